@@ -45,29 +45,29 @@ Status CheckBegin(const BeginOptions& options) {
   return CheckName("label", options.label);
 }
 
-Status AskToBegin(Coordinators& coordinators, v1::BeginRequest* request, v1::BeginReply* reply,
+Status AskToBegin(Coordinators& coordinators, v1::BeginRequest request, v1::BeginReply* reply,
                   std::string* traceparent) {
-  request->set_client(coordinators.client());
-  coordinators.reports().Take(request->mutable_finished());
+  request.set_client(coordinators.client());
+  coordinators.reports().Take(request.mutable_finished());
   Failure failure = coordinators.Call<v1::BeginRequest, v1::BeginReply>(
-      "Begin", &Coordinators::Stub::Begin, *request, reply,
+      "Begin", &Coordinators::Stub::Begin, request, reply,
       {std::chrono::steady_clock::now() + coordinators.options().begin_retry_for, MayBeginAgain},
       [](const v1::BeginReply&) { return true; }, traceparent->empty() ? nullptr : traceparent);
   if (failure.status.ok()) return Ok();
-  coordinators.reports().PutBack(request->finished());
+  coordinators.reports().PutBack(request.finished());
   if (failure.gtrid.empty()) return failure.status;
   return {failure.status.code(),
           failure.status.message() + " (live transaction: " + failure.gtrid + ")"};
 }
 
 // Takes in the branches that Begin registered, and begins those of our own sessions.
-Status TakeRegistered(const BeginOptions& options, const v1::BeginReply& reply,
+Status TakeRegistered(const BeginOptions& options, v1::BeginReply reply,
                       internal::TransactionImpl* transaction) {
   for (size_t i = 0; i < options.branches.size(); ++i) {
     const PlannedBranch& planned = options.branches[i];
     v1::RegisteredBranch branch;
     if (i < static_cast<size_t>(reply.branches_size())) {
-      branch = reply.branches(static_cast<int>(i));
+      branch.Swap(reply.mutable_branches(static_cast<int>(i)));
     }
     if (!planned.session) {
       // Without a gid it was not registered (several agents serve the resource): Open does it.
@@ -83,8 +83,8 @@ Status TakeRegistered(const BeginOptions& options, const v1::BeginReply& reply,
                         "' with Begin: it is older than this library; use Enlist instead");
     }
     transaction->Hold(std::make_shared<internal::AppBranchImpl>(
-        internal::AppBranchImpl::Identity{branch.gid(), planned.resource, branch.kind(),
-                                          branch.statements()},
+        internal::AppBranchImpl::Identity{std::move(*branch.mutable_gid()), planned.resource,
+                                          branch.kind(), std::move(*branch.mutable_statements())},
         *planned.session, planned.finisher.value_or(Finisher::kApp)));
   }
   auto failure = internal::BeginAll(transaction->held());
@@ -128,15 +128,15 @@ Result<Client> Client::Connect(ClientOptions options) {
 Result<Transaction> Client::Begin(BeginOptions options) {
   if (Status status = CheckBegin(options); !status.ok()) return status;
   const bool three_phase = options.protocol == Protocol::kThreePhase;
-  v1::BeginRequest request = internal::ToProto(options);
   std::string traceparent = rpc::SendableTraceparent(options.traceparent);
   // One that was begun ahead belongs to no span.
-  std::string kind = traceparent.empty() ? internal::BegunAhead::KindOf(request) : "";
+  std::string kind = traceparent.empty() ? internal::BegunAhead::KindOf(options) : "";
   internal::BegunAhead::Asked asked = impl_->AskAhead(kind, std::chrono::steady_clock::now());
   v1::BeginReply reply;
   if (asked.begun) {
     reply = *std::move(asked.begun);
-  } else if (Status status = AskToBegin(*impl_, &request, &reply, &traceparent); !status.ok()) {
+  } else if (Status status = AskToBegin(*impl_, internal::ToProto(options), &reply, &traceparent);
+             !status.ok()) {
     return status;
   }
   using Origin = internal::TransactionImpl::Origin;
@@ -152,7 +152,8 @@ Result<Transaction> Client::Begin(BeginOptions options) {
         "begin with kTwoPhase");
   }
   if (committed || options.branches.empty()) return transaction;
-  if (Status begun = TakeRegistered(options, reply, impl.get()); !begun.ok()) return begun;
+  if (Status begun = TakeRegistered(options, std::move(reply), impl.get()); !begun.ok())
+    return begun;
   return transaction;
 }
 

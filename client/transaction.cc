@@ -16,13 +16,10 @@ Result<Agent> Agent::Connect(AgentOptions options) {
   }
   const auto credentials = internal::MakeCredentials(options.tls);
   if (!credentials.ok()) return credentials.status();
-  std::vector<internal::AgentSet::Member> members;
+  std::vector<std::shared_ptr<internal::AgentImpl>> members;
   for (std::string& endpoint : endpoints) {
-    auto channel = internal::MakeChannel(endpoint, options.tls, *credentials);
     options.endpoint = std::move(endpoint);
-    members.push_back(
-        {std::make_shared<internal::AgentImpl>(options, v1::BranchService::NewStub(channel)),
-         channel});
+    members.push_back(std::make_shared<internal::AgentImpl>(options, *credentials));
   }
   return Agent(std::make_shared<internal::AgentSet>(std::move(members)));
 }

@@ -52,13 +52,13 @@ Vote VoteOf(v1::BranchVote::Vote vote) {
 
 }  // namespace
 
-void Fill(const adapters::BranchStatements& from, v1::BranchStatements* to) {
-  for (const std::string& sql : from.begin) to->add_begin(sql);
-  for (const std::string& sql : from.prepare) to->add_prepare(sql);
-  for (const std::string& sql : from.abandon) to->add_abandon(sql);
-  to->set_commit(from.commit);
-  to->set_rollback(from.rollback);
-  to->set_mark(from.mark);
+void Fill(adapters::BranchStatements from, v1::BranchStatements* to) {
+  for (std::string& sql : from.begin) to->add_begin(std::move(sql));
+  for (std::string& sql : from.prepare) to->add_prepare(std::move(sql));
+  for (std::string& sql : from.abandon) to->add_abandon(std::move(sql));
+  to->set_commit(std::move(from.commit));
+  to->set_rollback(std::move(from.rollback));
+  to->set_mark(std::move(from.mark));
   to->set_prepare_tells(from.prepare_tells);
 }
 

@@ -24,7 +24,7 @@ uint32_t Milliseconds(Duration duration);
 std::string Words(std::string_view text, size_t bytes_max = 4096);
 
 // How a service works in an app-held branch: agents and coordinators both tell it.
-void Fill(const adapters::BranchStatements& from, v1::BranchStatements* to);
+void Fill(adapters::BranchStatements from, v1::BranchStatements* to);
 
 // INVALID_ARGUMENT names the field.
 Result<AppHeldNews> FromProto(const v1::AppHeld& app_held);

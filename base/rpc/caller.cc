@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/net/local_user.h"
+#include "base/rpc/peer_address.h"
 #include "base/visible.h"
 
 namespace assent::rpc {
@@ -14,7 +15,7 @@ namespace {
 
 constexpr char kCommonName[] = "x509_common_name";
 constexpr char kOtherName[] = "x509_subject_alternative_name";
-// Of a connection that UnixAcceptor has handed to gRPC.
+// Of a connection that Port has handed to gRPC at a unix socket.
 constexpr std::string_view kDescriptor = "fd:";
 constexpr char kAtUnixSocket[] = "somebody at the unix socket";
 constexpr std::string_view kCertificate = "certificate ";
@@ -25,19 +26,6 @@ bool IsFromOutside(std::string_view peer) {
   constexpr std::array<std::string_view, 4> kSchemes = {"ipv4:", "ipv6:", "unix:", kDescriptor};
   return std::any_of(kSchemes.begin(), kSchemes.end(),
                      [&](std::string_view scheme) { return peer.starts_with(scheme); });
-}
-
-void ReplaceOnce(std::string_view from, std::string_view to, std::string* text) {
-  const size_t at = text->find(from);
-  if (at != std::string::npos) text->replace(at, from.size(), to);
-}
-
-// "127.0.0.1:40000", "[::1]:40000".
-std::string AddressIn(const std::string& peer) {
-  std::string address = peer.substr(peer.find(':') + 1);
-  ReplaceOnce("%5B", "[", &address);
-  ReplaceOnce("%5D", "]", &address);
-  return address;
 }
 
 Caller Certified(std::string_view name) {

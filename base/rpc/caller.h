@@ -17,7 +17,7 @@ struct Caller {
 Caller CallerOf(const grpc::ServerContextBase& context);
 
 // Whose calls share a limit: all of one certificate, or without TLS all from one address, or of
-// one user at a UnixAcceptor. Cheap.
+// one user at the unix socket of a Port. Cheap.
 std::string ClientOf(const grpc::ServerContextBase& context);
 
 // Where the call comes from, as gRPC writes it of the connections that it has accepted itself.

@@ -119,7 +119,7 @@ void LinkMetrics::Expose(End end, const std::vector<const LinkMetrics*>& links,
   auto messages = page.Counters("assent_link_messages_total",
                                 "Protocol messages between coordinator and agents, by kind.");
   auto batches = page.Counters("assent_link_batches_total",
-                               "gRPC messages that carried them: each takes what had gathered.");
+                               "Batches that carried them: each takes what had gathered.");
   for (const bool out : {false, true}) {
     const char* direction = out ? "out" : "in";
     const auto sum = [&](auto counter_of) {

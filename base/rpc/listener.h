@@ -34,5 +34,11 @@ struct Listener {
 Result<std::unique_ptr<grpc::Server>> StartServer(grpc::ServerBuilder& builder,
                                                   std::vector<Listener>& listeners,
                                                   bool bare_error_details = false);
+// For a server that is handed its connections (port.h).
+inline Result<std::unique_ptr<grpc::Server>> StartServer(grpc::ServerBuilder& builder,
+                                                         bool bare_error_details) {
+  std::vector<Listener> none;
+  return StartServer(builder, none, bare_error_details);
+}
 
 }  // namespace assent::rpc

@@ -98,4 +98,11 @@ bool UsesProxy(const std::string& target) {
   return true;
 }
 
+bool GoesThroughProxy(const std::string& target) {
+  for (const char* variable : {"grpc_proxy", "https_proxy", "http_proxy"}) {
+    if (const char* proxy = std::getenv(variable)) return *proxy != '\0' && UsesProxy(target);
+  }
+  return false;
+}
+
 }  // namespace assent::rpc

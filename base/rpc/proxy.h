@@ -12,6 +12,8 @@ namespace assent::rpc {
 // loopback and unix sockets, where nothing leaves this machine, nor to what no_grpc_proxy, no_proxy
 // or NO_PROXY names, the first of them that is set.
 bool UsesProxy(const std::string& target);
+// Whether it names one, too.
+bool GoesThroughProxy(const std::string& target);
 
 // Whether `list`, the text of a no_proxy, names `host`. Its entries, between commas or spaces:
 //   *                         every host

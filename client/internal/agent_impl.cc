@@ -5,6 +5,32 @@
 
 namespace assent::client::internal {
 
+AgentImpl::AgentImpl(AgentOptions options, Credentials credentials)
+    : options_(std::move(options)),
+      credentials_(std::move(credentials)),
+      route_(
+          MakeRoute(options_.endpoint, options_.tls, credentials_, v1::DIRECT_PURPOSE_BRANCHES)) {}
+
+std::shared_ptr<direct::Calls> AgentImpl::Direct() {
+  std::shared_ptr<direct::Calls> calls = route_ == nullptr ? nullptr : route_->Current();
+  if (calls != nullptr) went_directly_.store(true, std::memory_order_relaxed);
+  return calls;
+}
+
+std::shared_ptr<const AgentImpl::Grpc> AgentImpl::ByGrpc() {
+  // Less than firewalls and load balancers give a connection that says nothing.
+  constexpr std::chrono::seconds kRestMax{30};
+  const bool direct = route_ != nullptr && route_->IsDialled();
+  const MonotonicTime now = std::chrono::steady_clock::now();
+  MutexLock lock(mutex_);
+  const bool rested = now - std::exchange(grpc_used_, now) > kRestMax;
+  if (grpc_ == nullptr || (direct ? rested : went_directly_.exchange(false))) {
+    auto channel = MakeChannel(options_.endpoint, options_.tls, credentials_.grpc);
+    grpc_ = std::make_shared<const Grpc>(Grpc{channel, v1::BranchService::NewStub(channel)});
+  }
+  return grpc_;
+}
+
 Status AgentImpl::CheckSize(const std::string& doing, size_t bytes) const {
   if (bytes <= kRequestBytesMax) return Ok();
   return InvalidArgument(doing + ": a request of " + std::to_string(bytes) + " bytes: at most " +

@@ -1,17 +1,29 @@
 // Calls to one agent, repeated under the same open_id or seq.
 #pragma once
 
+#include <algorithm>
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "assent/v1/branch_service.grpc.pb.h"
+#include "base/mutex.h"
 #include "client/internal/rpc.h"
 #include "client/internal/work_failure.h"
 #include "client/options.h"
 
 namespace assent::client::internal {
+
+// The calls that direct connections carry.
+template <typename Request>
+inline constexpr std::optional<direct::Kind> kDirectKind = std::nullopt;
+template <>
+inline constexpr std::optional<direct::Kind> kDirectKind<v1::OpenRequest> = direct::Kind::kOpen;
+template <>
+inline constexpr std::optional<direct::Kind> kDirectKind<v1::ExecuteRequest> =
+    direct::Kind::kExecute;
 
 // Thread-safe.
 class AgentImpl {
@@ -25,8 +37,12 @@ class AgentImpl {
   // What an agent takes in one message is 16 MiB, wrapping included.
   static constexpr size_t kRequestBytesMax = (16 << 20) - (64 << 10);
 
-  AgentImpl(AgentOptions options, std::unique_ptr<Stub> stub)
-      : options_(std::move(options)), stub_(std::move(stub)) {}
+  struct Grpc {
+    std::shared_ptr<grpc::Channel> channel;  // Shared with the stub.
+    std::unique_ptr<Stub> stub;
+  };
+
+  AgentImpl(AgentOptions options, Credentials credentials);
 
   // Calls, and repeats the very same request while the answer is unclear or says to wait, for
   // options().retry_for since the first failure. `first`: what the first try answered, if it was
@@ -40,10 +56,31 @@ class AgentImpl {
   template <typename Request, typename Reply>
   grpc::Status Try(Method<Request, Reply> method, const Request& request, Reply* reply,
                    MonotonicTime deadline) {
+    reply->Clear();
+    if (auto call = SendDirectly(request)) return Await(*call, reply, deadline);
     grpc::ClientContext context;
     context.set_deadline(GrpcDeadline(Left(deadline) + kDeadlineSlack));
-    reply->Clear();
-    return (stub_.get()->*method)(&context, request, reply);
+    const std::shared_ptr<const Grpc> by = ByGrpc();
+    const grpc::Status status = (by->stub.get()->*method)(&context, request, reply);
+    if (status.ok()) Answered(*by, request);
+    return status;
+  }
+
+  // Begins a try over the direct connection. Null: it has to go by gRPC.
+  template <typename Request>
+  std::unique_ptr<direct::Calls::Call> SendDirectly(const Request& request) {
+    if (!kDirectKind<Request> || !direct::Route::Takes(request)) return nullptr;
+    std::shared_ptr<direct::Calls> calls = Direct();
+    if (calls == nullptr) return nullptr;
+    return std::make_unique<direct::Calls::Call>(std::move(calls), *kDirectKind<Request>, request);
+  }
+  static grpc::Status Await(direct::Calls::Call& call, direct::Message* reply,
+                            MonotonicTime deadline) {
+    return call.Await(reply, std::max(deadline, std::chrono::steady_clock::now()) + kDeadlineSlack);
+  }
+  template <typename Request>
+  void Answered(const Grpc& by, const Request&) {
+    if (kDirectKind<Request> && route_ != nullptr) route_->Answered(by.channel);
   }
 
   // As Call, and what its failure means for the transaction.
@@ -59,7 +96,11 @@ class AgentImpl {
   // gRPC would only say so after the sending, and then nobody could tell what was done.
   Status CheckSize(const std::string& doing, size_t bytes) const;
 
-  Stub& stub() { return *stub_; }
+  // Null: no direct connection stands.
+  std::shared_ptr<direct::Calls> Direct();
+  // To be kept for the time of a call. While calls go directly, nobody notices what becomes of
+  // gRPC's connection: it is made anew if it has rested for long, or the direct one has ended.
+  std::shared_ptr<const Grpc> ByGrpc() EXCLUDES(mutex_);
   const AgentOptions& options() const { return options_; }
 
  private:
@@ -73,7 +114,12 @@ class AgentImpl {
   bool TryAgain(const Failure& failure, MonotonicTime deadline, Tries* tries) const;
 
   const AgentOptions options_;
-  const std::unique_ptr<Stub> stub_;
+  const Credentials credentials_;
+  const std::unique_ptr<direct::Route> route_;  // May be null.
+  std::atomic<bool> went_directly_ = false;
+  Mutex mutex_;
+  std::shared_ptr<const Grpc> grpc_ GUARDED_BY(mutex_);  // Null: not needed yet.
+  MonotonicTime grpc_used_ GUARDED_BY(mutex_){};
 };
 
 template <typename Request, typename Reply>

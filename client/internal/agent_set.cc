@@ -15,7 +15,10 @@ constexpr milliseconds kConnectWithin{500};
 constexpr milliseconds kLookAgain{20};
 
 // Waits while it is being connected.
-bool IsConnected(grpc::Channel& channel, milliseconds within) {
+bool IsConnected(AgentImpl& agent, milliseconds within) {
+  if (agent.Direct() != nullptr) return true;
+  const std::shared_ptr<const AgentImpl::Grpc> by = agent.ByGrpc();
+  grpc::Channel& channel = *by->channel;
   const auto until = GrpcDeadline(within);
   while (true) {
     const grpc_connectivity_state state = channel.GetState(/*try_to_connect=*/true);
@@ -36,23 +39,23 @@ AgentSet::AgentSet(std::vector<Member> members)
     : members_(std::move(members)), passed_over_until_(members_.size()) {}
 
 std::shared_ptr<AgentImpl> AgentSet::Choose() {
-  if (members_.size() == 1) return members_.front().agent;
+  if (members_.size() == 1) return members_.front();
   // A request must not be sent to an agent that is gone: nobody could tell whether it was heard.
   const std::vector<size_t> order = InOrder();
   for (const size_t at : order) {
-    if (IsConnected(*members_[at].channel, kConnectWithin)) return members_[at].agent;
-    PassOver(*members_[at].agent);
+    if (IsConnected(*members_[at], kConnectWithin)) return members_[at];
+    PassOver(*members_[at]);
   }
   // All are gone, or come back just now: the first that does.
   const MonotonicTime until = std::chrono::steady_clock::now() + first().options().retry_for;
   while (std::chrono::steady_clock::now() < until) {
     for (const size_t at : order) {
-      if (IsConnected(*members_[at].channel, kLookAgain)) return members_[at].agent;
+      if (IsConnected(*members_[at], kLookAgain)) return members_[at];
       const auto soon = GrpcDeadline(kLookAgain);
-      members_[at].channel->WaitForStateChange(GRPC_CHANNEL_TRANSIENT_FAILURE, soon);
+      members_[at]->ByGrpc()->channel->WaitForStateChange(GRPC_CHANNEL_TRANSIENT_FAILURE, soon);
     }
   }
-  return members_[order.front()].agent;
+  return members_[order.front()];
 }
 
 std::vector<size_t> AgentSet::InOrder() {
@@ -69,7 +72,7 @@ std::vector<size_t> AgentSet::InOrder() {
   std::ranges::sort(order, {}, [&](size_t at) {
     const size_t turn = (at + first) % members_.size();
     // Each branch that an agent holds shares it.
-    return std::tuple(passed_over_until[at] > now, members_[at].agent.use_count(), turn);
+    return std::tuple(passed_over_until[at] > now, members_[at].use_count(), turn);
   });
   return order;
 }
@@ -77,7 +80,7 @@ std::vector<size_t> AgentSet::InOrder() {
 void AgentSet::PassOver(const AgentImpl& agent) {
   MutexLock lock(mutex_);
   for (size_t i = 0; i < members_.size(); ++i) {
-    if (members_[i].agent.get() != &agent) continue;
+    if (members_[i].get() != &agent) continue;
     passed_over_until_[i] = std::chrono::steady_clock::now() + kPassedOver;
   }
 }

@@ -22,10 +22,7 @@ bool RefusesForNow(const grpc::Status& answer);
 // Thread-safe.
 class AgentSet {
  public:
-  struct Member {
-    std::shared_ptr<AgentImpl> agent;  // Shared with the branches that it holds.
-    std::shared_ptr<grpc::Channel> channel;
-  };
+  using Member = std::shared_ptr<AgentImpl>;  // Shared with the branches that it holds.
 
   // At least one.
   explicit AgentSet(std::vector<Member> members);
@@ -44,7 +41,7 @@ class AgentSet {
                                   Reply* reply, MonotonicTime deadline,
                                   std::shared_ptr<AgentImpl>* by);
 
-  const AgentImpl& first() const { return *members_.front().agent; }
+  const AgentImpl& first() const { return *members_.front(); }
 
  private:
   // Places of the members, the one that is to be preferred first.

@@ -210,15 +210,21 @@ FinishEnd FinishAll(const AppBranches& branches, Outcome outcome) {
   return finish;
 }
 
+std::string_view MarkOf(const AppSession& session) {
+  // Pools that reset a connection each time take its mark away each time.
+  if (session.vote().lost >= kLossesMax) return {};
+  std::string& mark = session.vote().mark;
+  if (mark.empty()) mark = RandomUuid();
+  return mark;
+}
+
 void ToProto(const AppSession& session, Finisher finisher, v1::AppHeld* out) {
   if (session.connection_id() != 0) out->set_connection_id(std::to_string(session.connection_id()));
   out->set_finisher(finisher == Finisher::kApp ? v1::FINISHER_APP : v1::FINISHER_AGENT);
   out->set_age_ms(static_cast<uint32_t>(std::clamp<int64_t>(session.age().count(), 0, UINT32_MAX)));
-  // Pools that reset a connection each time take its mark away each time.
-  if (session.vote().lost >= kLossesMax) return;
-  std::string& mark = session.vote().mark;
-  if (mark.empty()) mark = RandomUuid();
-  out->set_mark(mark);
+  const std::string_view mark = MarkOf(session);
+  if (mark.empty()) return;
+  out->set_mark(mark.data(), mark.size());
   out->set_tells(session.tells());
 }
 

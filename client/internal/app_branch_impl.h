@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -112,6 +113,8 @@ struct FinishEnd {
 };
 FinishEnd FinishAll(const AppBranches& branches, Outcome outcome);
 
+// With which the session is to vote for itself; it is given one if need be. Empty: it does not.
+std::string_view MarkOf(const AppSession& session);
 void ToProto(const AppSession& session, Finisher finisher, v1::AppHeld* out);
 
 struct BranchToEnlist {

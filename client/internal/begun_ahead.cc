@@ -10,6 +10,8 @@ namespace {
 
 // Two of a kind within this time are followed by a third, most probably.
 constexpr std::chrono::seconds kAgainWithin{1};
+// Enough for the kind of most transactions.
+constexpr size_t kKindBytes = 192;
 
 }  // namespace
 
@@ -29,13 +31,32 @@ v1::BeginRequest ToProto(const BeginOptions& options) {
   return request;
 }
 
-std::string BegunAhead::KindOf(v1::BeginRequest request) {
-  if (!request.client_key().empty()) return "";
-  for (v1::BranchRequest& branch : *request.mutable_branches()) {
-    if (branch.has_app_held()) branch.mutable_app_held()->clear_age_ms();
+// All that ToProto sends, but for the age of sessions.
+std::string BegunAhead::KindOf(const BeginOptions& options) {
+  if (!options.client_key.empty()) return "";
+  std::string kind;
+  kind.reserve(kKindBytes);
+  const auto add_number = [&kind](auto number) {
+    kind += std::to_string(static_cast<uint64_t>(number));
+    kind += ' ';
+  };
+  const auto add_text = [&](std::string_view text) {
+    add_number(text.size());
+    kind += text;
+  };
+  add_number(options.timeout.count());
+  add_number(options.protocol);
+  add_text(options.label);
+  for (const PlannedBranch& planned : options.branches) {
+    add_text(planned.resource);
+    add_number(planned.session.has_value());
+    if (!planned.session) continue;
+    add_number(planned.session->connection_id());
+    add_number(planned.finisher.value_or(Finisher::kApp));
+    add_number(planned.session->tells());
+    add_text(MarkOf(*planned.session));
   }
-  // Never empty, whatever the request has.
-  return "like " + request.SerializeAsString();
+  return kind;
 }
 
 BegunAhead::Asked BegunAhead::Ask(const std::string& kind, MonotonicTime now) {

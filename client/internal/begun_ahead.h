@@ -44,7 +44,7 @@ class BegunAhead {
   void Clear() EXCLUDES(mutex_);
 
   // What two requests have in common if one's answer serves the other. Empty: none does.
-  static std::string KindOf(v1::BeginRequest request);
+  static std::string KindOf(const BeginOptions& options);
 
  private:
   struct Waiting {

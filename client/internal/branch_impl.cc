@@ -82,9 +82,10 @@ std::optional<WorkFailure> BranchImpl::ReadStream(const v1::ExecuteRequest& requ
   if (Status size = agent_->CheckSize(doing, request.ByteSizeLong()); !size.ok()) {
     return Harmless(std::move(size));
   }
+  const std::shared_ptr<const AgentImpl::Grpc> by = agent_->ByGrpc();
   grpc::ClientContext context;
   context.set_deadline(GrpcDeadline(Left(transaction_->deadline()) + AgentImpl::kDeadlineSlack));
-  auto reader = agent_->stub().ExecuteStream(&context, request);
+  auto reader = by->stub->ExecuteStream(&context, request);
   v1::ExecutePart part;
   bool begun = false;
   bool wanted = true;
@@ -118,15 +119,45 @@ std::optional<WorkFailure> BranchImpl::ReadStream(const v1::ExecuteRequest& requ
 
 namespace {
 
-// One Open on its way.
+// One Open on its way: over a direct connection, or else by gRPC.
 struct OpenCall {
   std::shared_ptr<AgentImpl> agent;  // Shared with its set.
   v1::OpenRequest request;
   v1::OpenReply reply;
-  grpc::ClientContext context;
   grpc::Status status;
+  std::unique_ptr<direct::Calls::Call> direct;
+  std::shared_ptr<const AgentImpl::Grpc> by;
+  std::optional<grpc::ClientContext> context;
   std::unique_ptr<grpc::ClientAsyncResponseReaderInterface<v1::OpenReply>> reader;
 };
+
+// The first try of each goes out before any is awaited.
+void TryAll(const std::vector<std::unique_ptr<OpenCall>>& calls,
+            std::optional<grpc::CompletionQueue>& queue, MonotonicTime deadline) {
+  size_t by_grpc = 0;
+  for (const auto& call : calls) {
+    call->direct = call->agent->SendDirectly(call->request);
+    if (call->direct != nullptr) continue;
+    if (by_grpc++ == 0) queue.emplace();
+    call->context.emplace().set_deadline(GrpcDeadline(Left(deadline) + AgentImpl::kDeadlineSlack));
+    call->by = call->agent->ByGrpc();
+    call->reader = call->by->stub->AsyncOpen(&*call->context, call->request, &*queue);
+    call->reader->Finish(&call->reply, &call->status, call.get());
+  }
+  // These first: gRPC may need this thread to send them.
+  for (; by_grpc > 0; --by_grpc) {
+    void* tag = nullptr;
+    bool ok = false;
+    queue->Next(&tag, &ok);
+  }
+  for (const auto& call : calls) {
+    if (call->direct != nullptr) {
+      call->status = AgentImpl::Await(*call->direct, &call->reply, deadline);
+    } else if (call->status.ok()) {
+      call->agent->Answered(*call->by, call->request);
+    }
+  }
+}
 
 void WriteOpen(TransactionImpl& transaction, const BranchToOpen& wanted, v1::OpenRequest* request) {
   const OpenOptions& options = wanted.options;
@@ -207,24 +238,15 @@ WorkResult<std::vector<std::shared_ptr<BranchImpl>>> OpenBranches(
   std::vector<std::shared_ptr<BranchImpl>> branches;
   if (wanted.empty()) return branches;
   if (auto error = WhyNotNow(*transaction, wanted.front().resource)) return *std::move(error);
-  // The first try of each goes out before any is awaited; what has to be repeated is repeated one
-  // after the other.
-  grpc::CompletionQueue queue;
+  std::optional<grpc::CompletionQueue> queue;  // Outlives the calls.
   std::vector<std::unique_ptr<OpenCall>> calls;
   for (const BranchToOpen& branch : wanted) {
     OpenCall& call = *calls.emplace_back(std::make_unique<OpenCall>());
     call.agent = branch.agents->Choose();
     WriteOpen(*transaction, branch, &call.request);
-    call.context.set_deadline(
-        GrpcDeadline(Left(transaction->deadline()) + AgentImpl::kDeadlineSlack));
-    call.reader = call.agent->stub().AsyncOpen(&call.context, call.request, &queue);
-    call.reader->Finish(&call.reply, &call.status, &call);
   }
-  for (size_t i = 0; i < calls.size(); ++i) {
-    void* tag = nullptr;
-    bool ok = false;
-    queue.Next(&tag, &ok);
-  }
+  TryAll(calls, queue, transaction->deadline());
+  // What has to be repeated is repeated one after the other.
   std::optional<WorkError> failed;
   for (size_t i = 0; i < calls.size(); ++i) {
     OpenCall& call = *calls[i];

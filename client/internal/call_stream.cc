@@ -20,11 +20,19 @@ constexpr size_t kMessageBytes = 256 << 10;
 // After this the stream may have ended without anybody to notice.
 constexpr milliseconds kIdle{100};
 
+grpc::Status StatusOf(const v1::ClientAnswer& answer) {
+  if (!answer.has_error()) return grpc::Status::OK;
+  const v1::CallError& error = answer.error();
+  return {static_cast<grpc::StatusCode>(error.code()), error.message(),
+          error.detail().SerializeAsString()};
+}
+
 }  // namespace
 
-CallStream::CallStream(Dial dial, uint64_t client)
+CallStream::CallStream(Dial dial, uint64_t client, std::unique_ptr<direct::Route> route)
     : dial_(std::move(dial)),
       client_(client),
+      route_(std::move(route)),
       channel_(dial_()),
       stub_(v1::TransactionService::NewStub(channel_)) {}
 
@@ -41,6 +49,7 @@ CallStream::~CallStream() {
 }
 
 bool CallStream::IsDialled(milliseconds patience) {
+  if (route_ != nullptr && route_->IsDialled()) return true;
   std::shared_ptr<grpc::Channel> channel;
   {
     MutexLock lock(mutex_);
@@ -53,6 +62,44 @@ bool CallStream::IsDialled(milliseconds patience) {
 
 grpc::Status CallStream::Call(v1::ClientCall call, v1::ClientAnswer* answer,
                               MonotonicTime deadline) {
+  if (auto calls = direct::Route::Takes(call) ? Direct() : nullptr) {
+    const grpc::Status status =
+        direct::Calls::Call(std::move(calls), direct::Kind::kMessage, call).Await(answer, deadline);
+    return status.ok() ? StatusOf(*answer) : status;
+  }
+  return CallByGrpc(std::move(call), answer, deadline);
+}
+
+std::shared_ptr<direct::Calls> CallStream::Direct() {
+  std::shared_ptr<direct::Calls> calls = route_ == nullptr ? nullptr : route_->Current();
+  if (calls != nullptr && used_.load(std::memory_order_relaxed)) CloseIdle();
+  return calls;
+}
+
+void CallStream::CloseIdle() {
+  MutexLock lock(mutex_);
+  const auto is_idle = [&]() REQUIRES(mutex_) { return used_ && waiting_.empty() && !polled_; };
+  if (!is_idle()) return;
+  gathered_.Clear();  // Of callers who gave up.
+  if (context_) {
+    started_ = false;  // What is asked meanwhile is for the next stream.
+    context_->TryCancel();
+  }
+  while (is_idle() && stream_) Poll(MonotonicTime::max());
+  if (is_idle()) {
+    used_ = false;
+    Redial();
+  }
+  HandOn();
+}
+
+void CallStream::Redial() {
+  channel_ = dial_();
+  stub_ = v1::TransactionService::NewStub(channel_);
+}
+
+grpc::Status CallStream::CallByGrpc(v1::ClientCall call, v1::ClientAnswer* answer,
+                                    MonotonicTime deadline) {
   Waiter me{answer};
   MutexLock lock(mutex_);
   const MonotonicTime now = steady_clock::now();
@@ -84,6 +131,7 @@ grpc::Status CallStream::Call(v1::ClientCall call, v1::ClientAnswer* answer,
     }
   }
   HandOn();
+  if (route_ != nullptr && me.status.ok()) route_->Answered(channel_);
   return me.status;
 }
 
@@ -92,6 +140,7 @@ void CallStream::HandOn() {
 }
 
 void CallStream::KeepOpen(MonotonicTime give_up_at) {
+  if (Direct() != nullptr) return;
   MutexLock lock(mutex_);
   // Whoever waits for an answer sees to it, and an old coordinator misses nobody.
   const auto is_ours = [&]()
@@ -130,11 +179,7 @@ void CallStream::Deliver() {
     if (it == waiting_.end()) continue;  // Nobody waits any more, or it answers a ping.
     Waiter& waiter = *it->second;
     waiting_.erase(it);
-    if (answer.has_error()) {
-      const v1::CallError& error = answer.error();
-      waiter.status = {static_cast<grpc::StatusCode>(error.code()), error.message(),
-                       error.detail().SerializeAsString()};
-    }
+    waiter.status = StatusOf(answer);
     waiter.answer->Swap(&answer);
     waiter.answered = true;
     waiter.woken.NotifyOne();
@@ -144,6 +189,7 @@ void CallStream::Deliver() {
 // ---- The stream ---------------------------------------------------------------------------------
 
 void CallStream::Open() {
+  used_ = true;
   context_ = std::make_unique<grpc::ClientContext>();
   started_ = writing_ = worked_ = silent_ = asked_ = false;
   introduced_ = client_ == 0;
@@ -212,8 +258,7 @@ void CallStream::Ended() {
   grpc::Status why = end_;
   if (silent_) {
     why = {grpc::StatusCode::UNAVAILABLE, "the coordinator answers nothing any more"};
-    channel_ = dial_();
-    stub_ = v1::TransactionService::NewStub(channel_);
+    Redial();
   } else if (why.ok() || why.error_code() == grpc::StatusCode::CANCELLED) {
     why = {grpc::StatusCode::UNAVAILABLE, "the coordinator ended the stream of calls"};
   }

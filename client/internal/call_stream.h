@@ -1,5 +1,6 @@
 // The calls of all threads of a process to one coordinator, over one stream (TransactionService's
-// Converse). What is asked while a message is being written goes out together in the next.
+// Converse). What is asked while a message is being written goes out together in the next. Where
+// the coordinator offers a direct connection, the calls move to that, and the stream is ended.
 //
 // No thread is kept for it: one of those that wait for an answer reads for all, so that a thread
 // that is alone is never woken by another.
@@ -16,6 +17,7 @@
 
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "base/clock.h"
+#include "base/direct/route.h"
 #include "base/mutex.h"
 
 namespace assent::client::internal {
@@ -26,8 +28,10 @@ class CallStream {
   using Dial = std::function<std::shared_ptr<grpc::Channel>()>;
 
   // `dial` makes a channel whose connection is no other channel's: one whose coordinator says
-  // nothing any more is given up with it. `client`: who calls, as in v1::ClientCalls.
-  explicit CallStream(Dial dial, uint64_t client = 0);
+  // nothing any more is given up with it. `client`: who calls, as in v1::ClientCalls. `route` may
+  // be null.
+  explicit CallStream(Dial dial, uint64_t client = 0,
+                      std::unique_ptr<direct::Route> route = nullptr);
   // No call may be under way.
   ~CallStream();
   CallStream(const CallStream&) = delete;
@@ -59,6 +63,14 @@ class CallStream {
     CondVar woken{};
   };
 
+  // Null: none stands.
+  std::shared_ptr<direct::Calls> Direct() EXCLUDES(mutex_);
+  // Nobody would notice what becomes of a connection that is not used, and the coordinator would
+  // take it for a sign of life. So it is closed, and made anew when it is needed.
+  void CloseIdle() EXCLUDES(mutex_);
+  grpc::Status CallByGrpc(v1::ClientCall call, v1::ClientAnswer* answer, MonotonicTime deadline)
+      EXCLUDES(mutex_);
+  void Redial() REQUIRES(mutex_);
   void Open() REQUIRES(mutex_);
   // Writes what has gathered, and first who we are, unless a write is under way.
   void Write() REQUIRES(mutex_);
@@ -76,7 +88,9 @@ class CallStream {
 
   const Dial dial_;
   const uint64_t client_;
+  const std::unique_ptr<direct::Route> route_;
   std::atomic<bool> unknown_ = false;
+  std::atomic<bool> used_ = false;  // The channel.
   grpc::CompletionQueue queue_;
 
   Mutex mutex_;

@@ -54,8 +54,7 @@ Result<std::shared_ptr<Coordinators>> Coordinators::Make(ClientOptions options) 
   return coordinators;
 }
 
-Coordinators::Coordinators(ClientOptions options,
-                           std::shared_ptr<grpc::ChannelCredentials> credentials)
+Coordinators::Coordinators(ClientOptions options, Credentials credentials)
     : options_(std::move(options)), credentials_(std::move(credentials)) {
   MutexLock lock(mutex_);
   for (const std::string& endpoint : options_.endpoints) Find(endpoint);
@@ -169,12 +168,14 @@ size_t Coordinators::Find(const std::string& endpoint) {
   }
   // A stream lives on while nobody reads it, and must not be ended for pings that nobody answers:
   // it asks by itself whether anybody is there.
-  auto dial = [endpoint, tls = options_.tls, credentials = credentials_] {
+  auto dial = [endpoint, tls = options_.tls, credentials = credentials_.grpc] {
     return MakeChannel(endpoint, tls, credentials, /*pings=*/false);
   };
-  auto node = std::make_shared<const Node>(
-      Node{endpoint, std::make_unique<CallStream>(std::move(dial), client_),
-           v1::TransactionService::NewStub(MakeChannel(endpoint, options_.tls, credentials_))});
+  auto route =
+      MakeRoute(endpoint, options_.tls, credentials_, v1::DIRECT_PURPOSE_TRANSACTIONS, client_);
+  auto node = std::make_shared<const Node>(Node{
+      endpoint, std::make_unique<CallStream>(std::move(dial), client_, std::move(route)),
+      v1::TransactionService::NewStub(MakeChannel(endpoint, options_.tls, credentials_.grpc))});
 
   if (nodes_.size() < kNodesMax) {
     nodes_.push_back(std::move(node));

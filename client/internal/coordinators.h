@@ -144,7 +144,7 @@ class Coordinators {
     std::unique_ptr<Stub> stub;
   };
 
-  Coordinators(ClientOptions options, std::shared_ptr<grpc::ChannelCredentials> credentials);
+  Coordinators(ClientOptions options, Credentials credentials);
   template <typename Request, typename Reply>
   Failure Call(const char* verb, Method<Request, Reply> method, const Request& request,
                Reply* reply, const Patience& patience, bool (*settled)(const Reply&),
@@ -180,8 +180,8 @@ class Coordinators {
   void KeepOpen(MonotonicTime give_up_at) EXCLUDES(mutex_);
 
   const ClientOptions options_;
-  const std::shared_ptr<grpc::ChannelCredentials> credentials_;  // Shared with gRPC.
-  const uint64_t client_ = SystemRandom64() >> 11 | 1;           // Few enough digits for JSON.
+  const Credentials credentials_;
+  const uint64_t client_ = SystemRandom64() >> 11 | 1;  // Few enough digits for JSON.
   OpenTransactions open_;
   std::atomic<uint64_t> last_lock_ = 0;
   Lease lease_;

@@ -10,6 +10,7 @@
 #include "base/rpc/dial.h"
 #include "base/rpc/pings.h"
 #include "base/rpc/status.h"
+#include "base/tls/context.h"
 
 namespace assent::client::internal {
 namespace {
@@ -39,11 +40,32 @@ Failure ToFailure(const grpc::Status& status, const std::string& doing) {
   return failure;
 }
 
-Result<std::shared_ptr<grpc::ChannelCredentials>> MakeCredentials(const TlsOptions& tls) {
-  auto credentials = rpc::ChannelCredentials({tls.ca_file, tls.cert_file, tls.key_file});
+Result<Credentials> MakeCredentials(const TlsOptions& tls) {
+  const tls::TlsFiles files{tls.ca_file, tls.cert_file, tls.key_file};
+  auto credentials = rpc::ChannelCredentials(files);
   // To the caller of Connect these are wrong arguments.
   if (!credentials.ok()) return InvalidArgument(credentials.status().message());
-  return *std::move(credentials);
+  Credentials made{.grpc = *std::move(credentials), .direct = nullptr};
+  if (files.empty()) return made;
+  const std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+  made.direct.reset();
+  if (context == nullptr) return made;
+  net::PrepareTlsContext(*context);
+  if (tls::ConfigureContext(*context, files, tls::Side::kClient).ok()) made.direct = context;
+  return made;
+}
+
+std::unique_ptr<direct::Route> MakeRoute(const std::string& endpoint, const TlsOptions& tls,
+                                         const Credentials& credentials, v1::DirectPurpose purpose,
+                                         uint64_t client) {
+  if (!credentials.direct.has_value()) return nullptr;
+  direct::Target target{.endpoint = endpoint,
+                        .tls = *credentials.direct,
+                        .server_name = tls.server_name,
+                        .request = {}};
+  target.request.set_purpose(purpose);
+  target.request.set_client(client);
+  return std::make_unique<direct::Route>(std::move(target));
 }
 
 Status CheckEndpoint(const std::string& endpoint, bool unix_allowed) {
@@ -63,10 +85,8 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint, const Tl
   if (pings) {
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, rpc::kPingEveryMs);
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, rpc::kPingAnswerMs);
-  } else {
-    arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   }
-
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   // Repeating is our business: we know which repeats are safe.
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);

@@ -5,10 +5,12 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "assent/v1/common.pb.h"
 #include "base/clock.h"
+#include "base/direct/route.h"
 #include "base/status.h"
 #include "client/options.h"
 
@@ -33,14 +35,26 @@ struct Failure {
 // `doing` says what was tried and where; it begins the message.
 Failure ToFailure(const grpc::Status& status, const std::string& doing);
 
+struct Credentials {
+  std::shared_ptr<grpc::ChannelCredentials> grpc;
+  // For direct connections: the same files, null without any. Nothing: OpenSSL refuses what gRPC
+  // takes.
+  std::optional<std::shared_ptr<SSL_CTX>> direct;
+};
+
 // INVALID_ARGUMENT: a TLS file is missing, unreadable or of no use; the message has all problems.
-Result<std::shared_ptr<grpc::ChannelCredentials>> MakeCredentials(const TlsOptions& tls);
+Result<Credentials> MakeCredentials(const TlsOptions& tls);
+
+// Null where there can be no direct connection.
+std::unique_ptr<direct::Route> MakeRoute(const std::string& endpoint, const TlsOptions& tls,
+                                         const Credentials& credentials, v1::DirectPurpose purpose,
+                                         uint64_t client = 0);
 
 // INVALID_ARGUMENT unless "host:port" or, where allowed, "unix:/path".
 Status CheckEndpoint(const std::string& endpoint, bool unix_allowed);
 
-// `pings`: while a call waits, gRPC asks whether anybody is there. Without, the connection is the
-// channel's own, and ends with it.
+// The connection is the channel's own, and ends with it. `pings`: while a call waits, gRPC asks
+// whether anybody is there.
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint, const TlsOptions& tls,
                                            std::shared_ptr<grpc::ChannelCredentials> credentials,
                                            bool pings = true);

@@ -14,7 +14,9 @@ set(headers
 set(sources
   base/base32.cc base/check.cc base/ids.cc base/random.cc base/read_file.cc base/saved_text.cc base/status.cc
   base/visible.cc
-  base/net/address.cc base/tls/files.cc
+  base/direct/calls.cc base/direct/connection.cc base/direct/dial.cc base/direct/frame.cc base/direct/route.cc
+  base/net/address.cc base/socket/plain_stream.cc base/socket/sockets.cc base/socket/tls_stream.cc
+  base/tls/context.cc base/tls/files.cc
   base/rpc/connect_hint.cc base/rpc/credentials.cc base/rpc/dial.cc base/rpc/error_details.cc
   base/rpc/keep_awake.cc base/rpc/proxy.cc base/rpc/status.cc base/rpc/steady_waits.cc)
 
@@ -22,9 +24,9 @@ list(TRANSFORM client_sources PREPEND client/)
 list(APPEND sources ${client_sources})
 list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/)
 
-set(protos common status_details transaction_service branch_service)
+set(protos common status_details transaction_service branch_service direct)
 set(generated common.pb status_details.pb transaction_service.pb transaction_service.grpc.pb
-    branch_service.pb branch_service.grpc.pb)
+    branch_service.pb branch_service.grpc.pb direct.pb direct.grpc.pb)
 list(TRANSFORM protos REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/proto/assent/v1/\\1.proto")
 list(TRANSFORM generated REPLACE "(.+)" "${CMAKE_CURRENT_BINARY_DIR}/assent/v1/\\1.cc")
 add_custom_command(OUTPUT ${generated} DEPENDS ${protos} VERBATIM

@@ -21,13 +21,13 @@ if(ASSENT_GRPC)
             -P ${PROJECT_SOURCE_DIR}/cmake/EmbedFiles.cmake ${console_files})
 
   add_library(assent_coordinator_server STATIC ${CMAKE_CURRENT_BINARY_DIR}/console_files.cc console.cc
-    admin_service.cc agent_link.cc agent_links.cc attend_stream.cc backup_stream.cc client_stream.cc etcd_health.cc
-    etcd_options.cc
+    admin_service.cc agent_link.cc agent_links.cc attend_stream.cc backup_stream.cc client_stream.cc conversation.cc
+    direct_client.cc direct_link.cc etcd_health.cc etcd_options.cc grpc_link.cc
     first_members.cc further_groups.cc further_logs.cc group_proto.cc http_calls.cc lock_proto.cc lock_service.cc metrics_page.cc operator_proto.cc options.cc proto_convert.cc record_codec.cc record_proto.cc restore_node.cc
     server.cc transaction_service.cc)
   add_library(assent::coordinator_server ALIAS assent_coordinator_server)
   target_link_libraries(assent_coordinator_server
-    PUBLIC assent::acts_wire assent::backup assent::coordinator_driver assent::http assent::http_api assent::link assent::link_metrics
+    PUBLIC assent::acts_wire assent::backup assent::coordinator_driver assent::direct_server assent::http assent::http_api assent::link assent::link_metrics
            assent::tracing assent::transport_page assent::txlog_etcd assent::txlog_replicated assent::rpc
            assent::proto assent::options
     PRIVATE assent::adapters_common assent::warnings)

@@ -1,6 +1,10 @@
 #include "coordinator/server/agent_links.h"
 
 #include <memory>
+#include <utility>
+
+#include "coordinator/server/direct_link.h"
+#include "coordinator/server/grpc_link.h"
 
 namespace assent::coordinator {
 namespace {
@@ -12,9 +16,7 @@ constexpr int kLooks = 4;
 
 AgentLinks::AgentLinks(const Drivers& drivers, uint64_t node_id, const Clock& clock,
                        LinkTimes times)
-    : drivers_(drivers), node_id_(node_id), clock_(clock), times_(times), watcher_([this] {
-        Watch();
-      }) {}
+    : times_(times), shared_{drivers, node_id, clock, metrics_}, watcher_([this] { Watch(); }) {}
 
 AgentLinks::~AgentLinks() {
   {
@@ -27,14 +29,48 @@ AgentLinks::~AgentLinks() {
 
 grpc::ServerBidiReactor<v1::AgentMessage, v1::CoordinatorMessage>* AgentLinks::Connect(
     grpc::CallbackServerContext* context) {
-  auto link = AgentLink::Start(next_id_.fetch_add(1), context, drivers_, node_id_, clock_, metrics_,
-                               [this](AgentLink* gone) {
-                                 MutexLock lock(mutex_);
-                                 open_.erase(gone);
-                               });
-  MutexLock lock(mutex_);
-  open_.insert(link.get());
+  auto link = GrpcLink::Start(next_id_.fetch_add(1), context, shared_,
+                              [this](AgentLink* gone) { Remove(gone); });
+  Add(link.get());
   return link.get();
+}
+
+class AgentLinks::DirectHandler final : public direct::Handler {
+ public:
+  DirectHandler(AgentLinks& links, std::shared_ptr<DirectLink> link)
+      : links_(links), link_(std::move(link)) {
+    links_.Add(link_.get());
+  }
+  ~DirectHandler() override {
+    link_->Gone();
+    links_.Remove(link_.get());
+  }
+
+  void Take(std::span<const direct::Frame> frames) override {
+    for (const direct::Frame& frame : frames) link_->Take(frame);
+  }
+
+ private:
+  AgentLinks& links_;
+  const std::shared_ptr<DirectLink> link_;
+};
+
+direct::MakeHandler AgentLinks::DirectLinks() {
+  return [this](std::shared_ptr<direct::Connection> connection, const direct::Origin& origin) {
+    return std::make_unique<DirectHandler>(
+        *this, std::make_shared<DirectLink>(next_id_.fetch_add(1), origin.peer, shared_,
+                                            std::move(connection)));
+  };
+}
+
+void AgentLinks::Add(AgentLink* link) {
+  MutexLock lock(mutex_);
+  open_.insert(link);
+}
+
+void AgentLinks::Remove(AgentLink* link) {
+  MutexLock lock(mutex_);
+  open_.erase(link);
 }
 
 void AgentLinks::Renew() {
@@ -46,7 +82,7 @@ void AgentLinks::Watch() {
   const auto look = times_.heartbeat / kLooks;
   MutexLock lock(mutex_);
   while (!stopping_) {
-    const MonotonicTime now = clock_.Now();
+    const MonotonicTime now = shared_.clock.Now();
     for (AgentLink* link : open_) {
       if (now - link->LastHeard() > times_.silence_max) link->CloseSilent();
       // At the next look it would be overdue.

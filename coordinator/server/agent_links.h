@@ -1,4 +1,4 @@
-// The links of agents: takes in each stream that comes, keeps it alive, and ends it when its agent
+// The links of agents: takes in each that comes, keeps it alive, and ends it when its agent
 // has fallen silent.
 #pragma once
 
@@ -9,6 +9,7 @@
 
 #include "assent/v1/agent_link.grpc.pb.h"
 #include "base/clock.h"
+#include "base/direct/server.h"
 #include "base/mutex.h"
 #include "base/rpc/link_metrics.h"
 #include "coordinator/server/agent_link.h"
@@ -32,20 +33,25 @@ class AgentLinks final : public v1::AgentLink::CallbackService {
   grpc::ServerBidiReactor<v1::AgentMessage, v1::CoordinatorMessage>* Connect(
       grpc::CallbackServerContext* context) override EXCLUDES(mutex_);
 
+  // For DIRECT_PURPOSE_LINK. This object must outlive the connections.
+  direct::MakeHandler DirectLinks();
+
   // Has every agent dial again, and hear how many groups there are.
   void Renew() EXCLUDES(mutex_);
 
   const rpc::LinkMetrics& metrics() const { return metrics_; }
 
  private:
-  void Watch() EXCLUDES(mutex_);
+  class DirectHandler;
 
-  const Drivers& drivers_;
-  const uint64_t node_id_;
-  const Clock& clock_;
+  void Watch() EXCLUDES(mutex_);
+  void Add(AgentLink* link) EXCLUDES(mutex_);
+  void Remove(AgentLink* link) EXCLUDES(mutex_);
+
   const LinkTimes times_;
   std::atomic<LinkId> next_id_{1};
   rpc::LinkMetrics metrics_;
+  const LinkShared shared_;
 
   Mutex mutex_;
   CondVar changed_;

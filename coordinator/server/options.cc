@@ -43,6 +43,9 @@ void DescribeIdentity(OptionSet& set, Options& o) {
   set.Add("bare_error_details", &o.bare_error_details,
           "Send the details of gRPC errors as a bare ErrorDetail, not inside a google.rpc.Status: "
           "for programs with stubs of their own that read them so (docs/client.md).");
+  set.Add("direct_connections", &o.direct_connections,
+          "Let libassent and agents send their busiest calls to `listen` without gRPC, which saves "
+          "processor time (docs/direct-connections.md).");
   rpc::AddTlsOptions(set, &o.tls);
   set.Add("peer_listen", &o.peer_listen,
           "Address for the other nodes of the group, HOST:PORT, such as 127.0.0.1:7401. Anything "

@@ -23,6 +23,7 @@ struct Options {
   std::string http_listen = "127.0.0.1:7402";
   std::string api_listen;  // Empty: no calls over HTTP.
   bool bare_error_details = false;
+  bool direct_connections = true;
   rpc::TlsFiles tls;
   // Of a group of several nodes.
   std::string peer_listen;   // Empty: a group of one that nobody can join.

@@ -147,7 +147,7 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
           (mark.tells || !kind->vote_needs_answer)) {
         kind->vote_itself(*branch.gid, {mark.text, mark.connection_id}, &statements);
       }
-      link::Fill(statements, one->mutable_statements());
+      link::Fill(std::move(statements), one->mutable_statements());
     }
   }
 }

@@ -14,6 +14,7 @@
 #include "base/rpc/services.h"
 #include "base/self_check.h"
 #include "base/tls/certificate_ends.h"
+#include "coordinator/server/direct_client.h"
 #include "coordinator/server/etcd_health.h"
 #include "coordinator/server/first_members.h"
 #include "coordinator/server/http_calls.h"
@@ -193,6 +194,7 @@ std::string Server::MetricsText() const {
   Expose(log_metrics_, page);
   ExposeQueues(driver_.metrics(), driver_.queue_depth(), page);
   rpc::LinkMetrics::Expose(rpc::LinkMetrics::End::kCoordinator, {&links_.metrics()}, page);
+  direct::Server::Expose(direct_metrics_.load(), page);
   Expose(RefusedCalls::OfProcess(), page);
   Expose(span_metrics_, page);
   process_.Expose(page);
@@ -335,23 +337,32 @@ Status Server::Listen() {
   builder.RegisterService(&links_);
   builder.SetMaxReceiveMessageSize(static_cast<int>(options_.message_bytes_max));
   const bool local = options_.listen.starts_with(net::kUnixScheme);
-  std::vector<rpc::Listener> listeners;
-  if (!local) {
-    listeners.push_back({.option = "listen",
-                         .address = options_.listen,
-                         .credentials = *credentials,
-                         .has_tls = !options_.tls.empty()});
+  direct::ServerOptions direct{.tls = local ? tls::TlsFiles{} : options_.tls,
+                               .payload_bytes_max = options_.message_bytes_max,
+                               .purposes = {}};
+  if (options_.direct_connections) {
+    direct.purposes = {{v1::DIRECT_PURPOSE_TRANSACTIONS, DirectClients(drivers_)},
+                       {v1::DIRECT_PURPOSE_LINK, links_.DirectLinks()}};
   }
-  auto started = rpc::StartServer(builder, listeners, options_.bare_error_details);
+  auto direct_server = direct::Server::Start(std::move(direct));
+  if (!direct_server.ok()) return direct_server.status();
+  direct_ = *std::move(direct_server);
+  direct_metrics_.store(direct_.get());
+  builder.RegisterService(direct_.get());
+  auto port = rpc::Port::Open({.option = "listen",
+                               .address = options_.listen,
+                               .credentials = *credentials,
+                               .has_tls = !options_.tls.empty()},
+                              builder);
+  if (!port.ok()) return port.status();
+  port_ = *std::move(port);
+  auto started = rpc::StartServer(builder, options_.bare_error_details);
   if (!started.ok()) return started.status();
   grpc_ = std::move(*started);
+  port_->Start(*grpc_, direct_->AtPort());
   address_ = options_.listen;
-  if (local) {
-    auto acceptor = rpc::UnixAcceptor::Start("listen", options_.listen, *grpc_);
-    if (!acceptor.ok()) return acceptor.status();
-    unix_acceptor_ = *std::move(acceptor);
-  } else {
-    address_ = address_.substr(0, address_.rfind(':') + 1) + std::to_string(listeners[0].port);
+  if (!local) {
+    address_ = address_.substr(0, address_.rfind(':') + 1) + std::to_string(port_->number());
   }
   if (!http::IsOff(options_.api_listen)) {
     auto calls = ServeHttpCalls(options_, *grpc_);
@@ -413,7 +424,8 @@ Server::~Server() {
   if (further_) further_->Stop();
   transactions_.CloseStreams();
   if (http_calls_) http_calls_->RefuseCalls();
-  unix_acceptor_.reset();
+  port_.reset();
+  if (direct_) direct_->Stop({grpc::UNAVAILABLE, "this coordinator is stopping: retry"});
   if (grpc_) grpc_->Shutdown(std::chrono::system_clock::now() + kGrace);
   http_calls_.reset();  // All of its calls have ended with gRPC's.
 }

@@ -11,12 +11,13 @@
 #include <thread>
 
 #include "base/clock.h"
+#include "base/direct/server.h"
 #include "base/http/http_server.h"
 #include "base/metrics/process.h"
 #include "base/metrics/sampler.h"
 #include "base/mutex.h"
 #include "base/rpc/keep_awake.h"
-#include "base/rpc/unix_acceptor.h"
+#include "base/rpc/port.h"
 #include "base/status.h"
 #include "coordinator/server/admin_service.h"
 #include "coordinator/server/agent_links.h"
@@ -120,11 +121,13 @@ class Server {
   LockService locks_;
   AgentLinks links_;
   rpc::KeepAwake keep_awake_;
+  std::unique_ptr<direct::Server> direct_;
+  std::atomic<const direct::Server*> direct_metrics_ = nullptr;  // The same, for other threads.
   std::unique_ptr<grpc::Server> grpc_;
-  std::unique_ptr<rpc::UnixAcceptor> unix_acceptor_;  // Null: `listen` is a port.
-  std::unique_ptr<http_api::Server> http_calls_;      // Null: api_listen is off.
-  std::unique_ptr<http::Server> pages_;               // Only reads what the others count.
-  std::unique_ptr<metrics::Sampler> sampler_;         // Looks for them.
+  std::unique_ptr<rpc::Port> port_;
+  std::unique_ptr<http_api::Server> http_calls_;  // Null: api_listen is off.
+  std::unique_ptr<http::Server> pages_;           // Only reads what the others count.
+  std::unique_ptr<metrics::Sampler> sampler_;     // Looks for them.
 };
 
 }  // namespace assent::coordinator

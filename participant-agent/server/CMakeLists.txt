@@ -11,14 +11,15 @@ target_link_libraries(assent_agent_driver
 
 if(ASSENT_GRPC)
   add_library(assent_agent_server STATIC
-    branch_service.cc database_threads.cc finish_pool.cc http_calls.cc inspector.cc link.cc link_stream.cc lock_reader.cc login_gate.cc looker.cc
+    branch_service.cc database_threads.cc direct_branches.cc direct_link_stream.cc finish_pool.cc grpc_link_stream.cc
+    http_calls.cc inspector.cc link.cc link_stream.cc lock_reader.cc login_gate.cc looker.cc
     loss_review.cc
     measured_manager.cc options.cc proto_convert.cc query_desk.cc replica_router.cc replica_set.cc
     resource_watcher.cc row_writer.cc server.cc
     voter_links.cc voter_service.cc work_session.cc)
   add_library(assent::agent_server ALIAS assent_agent_server)
   target_link_libraries(assent_agent_server
-    PUBLIC assent::agent_driver assent::http assent::http_api assent::link assent::link_metrics assent::proto assent::rpc
+    PUBLIC assent::agent_driver assent::direct_server assent::http assent::http_api assent::link assent::link_metrics assent::proto assent::rpc
     PRIVATE assent::warnings)
 
   # Only the program links the adapters.

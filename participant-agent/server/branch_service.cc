@@ -35,7 +35,7 @@ Reply<T> Finishing(grpc::ServerUnaryReactor* reactor, Fill fill) {
 }
 
 template <typename Reply>
-void Fill(const Worked& worked, Reply* reply) {
+void FillWorked(const Worked& worked, Reply* reply) {
   if (worked.results != nullptr) {
     const std::vector<v1::StatementResult>& results = worked.results->statements;
     reply->mutable_results()->Add(results.begin(), results.end());
@@ -46,12 +46,19 @@ void Fill(const Worked& worked, Reply* reply) {
   if (worked.verdict.has_value()) ToProto(*worked.verdict, reply->mutable_verdict());
 }
 
-CallError Full() {
-  return {.code = Code::kResourceExhausted,
-          .reason = Reason::kLimit,
-          .message = "the agent has " + std::to_string(kInboxMax) +
-                     " requests waiting, its maximum, or is stopping; retry",
-          .retry_delay_ms = 100};
+template <typename T, typename Asked, typename Proto>
+grpc::ServerUnaryReactor* Forward(EventInbox& driver, Result<Asked> asked, Proto* reply) {
+  auto* reactor = new LargeReply;
+  if (!asked.ok()) {
+    reactor->Finish(rpc::ToGrpc(asked.status()));
+    return reactor;
+  }
+  asked->reply = Finishing<T>(reactor, [reactor, reply](T answer) {
+    reactor->held = std::move(answer.held);
+    Fill(answer, reply);
+  });
+  if (!driver.TryPost(*std::move(asked))) reactor->Finish(ToGrpc(InboxFull()));
+  return reactor;
 }
 
 // A text shown in a message, cut where it gets long.
@@ -198,59 +205,66 @@ Status CheckVote(const v1::VoteRequest& request) {
   return link::FromProto(request.app_held()).status();
 }
 
+Result<OpenAsked> ReadOpen(const v1::OpenRequest& request) {
+  if (Status status = CheckOpen(request); !status.ok()) return status;
+  OpenAsked asked;
+  if (request.gid().empty()) {
+    asked.gtrid = *ParseGtrid(request.gtrid());
+    asked.open_id = request.open_id();
+    asked.resource = request.resource();
+  } else {
+    asked.gid = *ParseGid(request.gid());
+    asked.gtrid = asked.gid->gtrid;
+    asked.holder = request.agent_incarnation();
+    asked.remaining = std::chrono::milliseconds(request.remaining_ms());
+  }
+  asked.start = {.isolation = FromProto(request.isolation()), .read_only = request.read_only()};
+  if (request.lock_timeout_ms() > 0) {
+    asked.start.lock_timeout = std::chrono::milliseconds(request.lock_timeout_ms());
+  }
+  asked.work = {.statements = FromProto(request.statements()), .prepare = request.prepare()};
+  return asked;
+}
+
+Result<ExecuteAsked> ReadExecute(const v1::ExecuteRequest& request) {
+  if (Status status = CheckExecute(request); !status.ok()) return status;
+  return ExecuteAsked{
+      .gid = *ParseGid(request.gid()),
+      .seq = request.seq(),
+      .work = {.statements = FromProto(request.statements()), .prepare = request.prepare()},
+      .reply = {}};
+}
+
+void Fill(const OpenAnswer& answer, v1::OpenReply* reply) {
+  reply->set_gid(ToString(answer.gid));
+  reply->set_remaining_ms(link::Milliseconds(answer.remaining));
+  FillWorked(answer.worked, reply);
+}
+
+void Fill(const ExecuteAnswer& answer, v1::ExecuteReply* reply) {
+  FillWorked(answer.worked, reply);
+}
+
+CallError InboxFull() {
+  return {.code = Code::kResourceExhausted,
+          .reason = Reason::kLimit,
+          .message = "the agent has " + std::to_string(kInboxMax) +
+                     " requests waiting, its maximum, or is stopping; retry",
+          .retry_delay_ms = 100};
+}
+
 grpc::ServerUnaryReactor* BranchServiceImpl::Open(grpc::CallbackServerContext* context,
                                                   const v1::OpenRequest* request,
                                                   v1::OpenReply* reply) {
-  auto* reactor = new LargeReply;
-  if (Status status = CheckOpen(*request); !status.ok()) {
-    reactor->Finish(rpc::ToGrpc(status));
-    return reactor;
-  }
-  OpenAsked asked;
-  asked.client = rpc::ClientOf(*context);
-  if (request->gid().empty()) {
-    asked.gtrid = *ParseGtrid(request->gtrid());
-    asked.open_id = request->open_id();
-    asked.resource = request->resource();
-  } else {
-    asked.gid = *ParseGid(request->gid());
-    asked.gtrid = asked.gid->gtrid;
-    asked.holder = request->agent_incarnation();
-    asked.remaining = std::chrono::milliseconds(request->remaining_ms());
-  }
-  asked.start = {.isolation = FromProto(request->isolation()), .read_only = request->read_only()};
-  if (request->lock_timeout_ms() > 0) {
-    asked.start.lock_timeout = std::chrono::milliseconds(request->lock_timeout_ms());
-  }
-  asked.work = {.statements = FromProto(request->statements()), .prepare = request->prepare()};
-  asked.reply = Finishing<OpenAnswer>(reactor, [reactor, reply](OpenAnswer answer) {
-    reactor->held = std::move(answer.held);
-    reply->set_gid(ToString(answer.gid));
-    reply->set_remaining_ms(link::Milliseconds(answer.remaining));
-    Fill(answer.worked, reply);
-  });
-  if (!driver_.TryPost(std::move(asked))) reactor->Finish(ToGrpc(Full()));
-  return reactor;
+  Result<OpenAsked> asked = ReadOpen(*request);
+  if (asked.ok()) asked->client = rpc::ClientOf(*context);
+  return Forward<OpenAnswer>(driver_, std::move(asked), reply);
 }
 
 grpc::ServerUnaryReactor* BranchServiceImpl::Execute(grpc::CallbackServerContext*,
                                                      const v1::ExecuteRequest* request,
                                                      v1::ExecuteReply* reply) {
-  auto* reactor = new LargeReply;
-  if (Status status = CheckExecute(*request); !status.ok()) {
-    reactor->Finish(rpc::ToGrpc(status));
-    return reactor;
-  }
-  ExecuteAsked asked{
-      .gid = *ParseGid(request->gid()),
-      .seq = request->seq(),
-      .work = {.statements = FromProto(request->statements()), .prepare = request->prepare()},
-      .reply = Finishing<ExecuteAnswer>(reactor, [reactor, reply](ExecuteAnswer answer) {
-        reactor->held = std::move(answer.held);
-        Fill(answer.worked, reply);
-      })};
-  if (!driver_.TryPost(std::move(asked))) reactor->Finish(ToGrpc(Full()));
-  return reactor;
+  return Forward<ExecuteAnswer>(driver_, ReadExecute(*request), reply);
 }
 
 grpc::ServerWriteReactor<v1::ExecutePart>* BranchServiceImpl::ExecuteStream(
@@ -262,7 +276,7 @@ grpc::ServerWriteReactor<v1::ExecutePart>* BranchServiceImpl::ExecuteStream(
                                           .seq = request->seq(),
                                           .statement = FromProto(request->statements(0)),
                                           .stream = writer})) {
-    writer->Fail(Full());
+    writer->Fail(InboxFull());
   }
   return writer.get();
 }
@@ -288,7 +302,7 @@ grpc::ServerUnaryReactor* BranchServiceImpl::Enlist(grpc::CallbackServerContext*
                       link::Fill(answer.statements, reply->mutable_statements());
                     })};
   if (!request->again().empty()) asked.again = *ParseGid(request->again());
-  if (!driver_.TryPost(std::move(asked))) reactor->Finish(ToGrpc(Full()));
+  if (!driver_.TryPost(std::move(asked))) reactor->Finish(ToGrpc(InboxFull()));
   return reactor;
 }
 
@@ -306,7 +320,7 @@ grpc::ServerUnaryReactor* BranchServiceImpl::Vote(grpc::CallbackServerContext* c
                      ToProto(verdict, reply->mutable_verdict());
                    })};
   if (request->has_app_held()) asked.app_held = *link::FromProto(request->app_held());
-  if (!driver_.TryPost(std::move(asked))) reactor->Finish(ToGrpc(Full()));
+  if (!driver_.TryPost(std::move(asked))) reactor->Finish(ToGrpc(InboxFull()));
   return reactor;
 }
 

@@ -23,6 +23,14 @@ Status CheckStream(const v1::ExecuteRequest& request);
 Status CheckEnlist(const v1::EnlistRequest& request);
 Status CheckVote(const v1::VoteRequest& request);
 
+// What the driver is asked, without the way for its answer. Errors as above.
+Result<OpenAsked> ReadOpen(const v1::OpenRequest& request);
+Result<ExecuteAsked> ReadExecute(const v1::ExecuteRequest& request);
+void Fill(const OpenAnswer& answer, v1::OpenReply* reply);
+void Fill(const ExecuteAnswer& answer, v1::ExecuteReply* reply);
+// The driver has not taken a call.
+CallError InboxFull();
+
 class BranchServiceImpl final : public v1::BranchService::CallbackService {
  public:
   explicit BranchServiceImpl(EventInbox& driver) : driver_(driver) {}

@@ -2,6 +2,7 @@
 
 #include <grpcpp/create_channel.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/log.h"
@@ -9,11 +10,13 @@
 #include "base/rpc/dial.h"
 #include "base/rpc/status.h"
 #include "link/wire.h"
+#include "participant-agent/server/direct_link_stream.h"
+#include "participant-agent/server/grpc_link_stream.h"
 
 namespace assent::agent {
 namespace {
 
-constexpr auto kDialAgainMin = std::chrono::milliseconds(50);
+constexpr auto kDialAgainMax = std::chrono::milliseconds(800);
 constexpr auto kDialAgainRefused = std::chrono::seconds(5);
 
 std::shared_ptr<grpc::Channel> MakeChannel(
@@ -43,6 +46,7 @@ Link::~Link() {
 void Link::Stop() {
   MutexLock lock(mutex_);
   stopping_ = true;
+  if (dial_ != nullptr) dial_->Cancel();
   if (stream_ != nullptr) stream_->Cancel();
   changed_.NotifyAll();
 }
@@ -88,7 +92,7 @@ void Link::BackOff(bool long_wait) {
   const MonotonicTime now = std::chrono::steady_clock::now();
   MutexLock lock(mutex_);
   const MonotonicTime until =
-      now + (long_wait || refused_ ? Duration(kDialAgainRefused) : Duration(kDialAgainMin));
+      now + (long_wait || refused_ ? Duration(kDialAgainRefused) : dial_again_);
   while (!stopping_ && hello_version_ == said_version_ && changed_.WaitUntil(mutex_, until)) {
   }
   refused_ = false;
@@ -115,23 +119,75 @@ void Link::Run() {
 
 void Link::TakeCredentials() {
   auto current = security_.credentials->Current();
-  if (current == credentials_) return;
+  if (current == credentials_ && channel_ != nullptr) return;
   credentials_ = std::move(current);
-  stub_ = v1::AgentLink::NewStub(MakeChannel(target_, credentials_, security_.server_name));
+  channel_ = MakeChannel(target_, credentials_, security_.server_name);
+  stub_ = v1::AgentLink::NewStub(channel_);
+}
+
+Result<std::shared_ptr<direct::Connection>> Link::DialDirectly(direct::Dial& dial) {
+  const std::shared_ptr<direct::Connection> none;
+  {
+    MutexLock lock(mutex_);
+    if (stopping_ || !direct_tries_.IsDue(std::chrono::steady_clock::now())) return none;
+    dial_ = &dial;
+  }
+  direct::Target target{.endpoint = target_,
+                        .tls = security_.direct == nullptr ? nullptr : security_.direct->Current(),
+                        .server_name = security_.server_name,
+                        .request = {}};
+  target.request.set_purpose(v1::DIRECT_PURPOSE_LINK);
+  auto connection = dial.Run(channel_, target);
+  {
+    MutexLock lock(mutex_);
+    dial_ = nullptr;
+    if (stopping_) return none;
+    said_version_ = hello_version_;
+  }
+  if (connection.ok()) {
+    direct_tries_.Succeeded();
+    return connection;
+  }
+  if (dial.offer_status().ok()) {
+    LogInfo("link_not_direct",
+            {{"coordinator", target_}, {"error", connection.status().message()}});
+    direct_tries_.Failed(std::chrono::steady_clock::now());
+    return none;
+  }
+  // Whoever has refused the offer, a proxy perhaps, may still take the stream.
+  if (channel_->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY) return none;
+  return rpc::FromGrpc(dial.offer_status());
 }
 
 grpc::Status Link::Converse() {
   TakeCredentials();
+  auto dial = std::make_unique<direct::Dial>();
+  auto connection = DialDirectly(*dial);
+  if (!connection.ok()) return rpc::ToGrpc(connection.status());
+  const bool direct = *connection != nullptr;
+  const LinkStream::Owner owner{.link = this, .driver = driver_, .metrics = metrics_};
   std::shared_ptr<LinkStream> stream;
   {
     MutexLock lock(mutex_);
     if (stopping_) return grpc::Status(grpc::StatusCode::CANCELLED, "stopping");
     said_version_ = hello_version_;
-    stream = stream_ = LinkStream::Start(*stub_, hello_, this, driver_, metrics_);
+    stream = stream_ = !direct ? GrpcLinkStream::Start(*stub_, hello_, owner)
+                               : std::make_shared<DirectLinkStream>(*std::move(connection),
+                                                                    dial->context(), hello_, owner);
+  }
+  dial.reset();
+  if (direct) {
+    // Nobody would notice what becomes of a connection that is not used: the next try makes its
+    // own.
+    stub_ = nullptr;
+    channel_ = nullptr;
   }
   // From here on a newer hello cancels the stream.
   std::optional<grpc::Status> end;
   while (!end.has_value()) end = stream->WaitEnd(stream->KeepAlive(kHeartbeat));
+  // Each try costs the coordinator new connections, with their handshakes.
+  const bool in_vain = direct && !stream->welcomed();
+  dial_again_ = in_vain ? std::min<Duration>(2 * dial_again_, kDialAgainMax) : kDialAgainMin;
   MutexLock lock(mutex_);
   stream_ = nullptr;
   return *end;

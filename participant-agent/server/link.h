@@ -1,8 +1,8 @@
 // The way to one coordinator node: dials, says hello, and dials again when the stream has ended.
 // What it hears it posts to the driver; what it shall say the driver hands over in batches.
 //
-// A thread of its own dials, waits between two tries and keeps a silent stream alive; what is said
-// and heard does not pass through it, see LinkStream.
+// A thread of its own dials, waits between two tries and keeps a silent stream alive. The stream
+// runs over a direct connection where the coordinator offers one, and else by gRPC.
 #pragma once
 
 #include <grpcpp/security/credentials.h>
@@ -13,9 +13,11 @@
 
 #include "assent/v1/agent_link.grpc.pb.h"
 #include "base/clock.h"
+#include "base/direct/dial.h"
 #include "base/mutex.h"
 #include "base/rpc/link_metrics.h"
 #include "base/rpc/renewed_credentials.h"
+#include "base/tls/renewed_context.h"
 #include "participant-agent/server/coordinator_link.h"
 #include "participant-agent/server/events.h"
 #include "participant-agent/server/link_stream.h"
@@ -25,6 +27,7 @@ namespace assent::agent {
 struct LinkSecurity {
   std::shared_ptr<rpc::RenewedChannelCredentials> credentials;
   std::string server_name;  // What certificates must carry. Empty: the host that is dialled.
+  std::shared_ptr<tls::RenewedContext> direct = nullptr;  // The same files. Null: no TLS.
 };
 
 class Link final : public CoordinatorLink {
@@ -53,11 +56,15 @@ class Link final : public CoordinatorLink {
   static constexpr auto kSilenceMax = std::chrono::seconds(3);
 
  private:
+  static constexpr auto kDialAgainMin = std::chrono::milliseconds(50);
+
   void Run();
-  // Makes another channel if there is a renewed certificate.
+  // Makes another channel if there is none, or a renewed certificate.
   void TakeCredentials();
   // One stream, from dial to end; what it ended with.
   grpc::Status Converse() EXCLUDES(mutex_);
+  // Null: the stream is to go by gRPC. An error: the coordinator can't be reached.
+  Result<std::shared_ptr<direct::Connection>> DialDirectly(direct::Dial& dial) EXCLUDES(mutex_);
   // False: stop.
   bool WaitForHello() EXCLUDES(mutex_);
   void BackOff(bool long_wait) EXCLUDES(mutex_);
@@ -67,7 +74,10 @@ class Link final : public CoordinatorLink {
   const LinkSecurity security_;
   // Of the thread.
   std::shared_ptr<grpc::ChannelCredentials> credentials_;  // Of the stub's channel.
+  std::shared_ptr<grpc::Channel> channel_;
   std::unique_ptr<v1::AgentLink::Stub> stub_;
+  direct::Tries direct_tries_;
+  Duration dial_again_ = kDialAgainMin;
   rpc::LinkMetrics metrics_;
 
   Mutex mutex_;
@@ -77,6 +87,7 @@ class Link final : public CoordinatorLink {
   uint64_t said_version_ GUARDED_BY(mutex_) = 0;   // On the present stream, or the last.
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool refused_ GUARDED_BY(mutex_) = false;
+  direct::Dial* dial_ GUARDED_BY(mutex_) = nullptr;  // While it runs.
   // The present stream, with whoever speaks on it just now.
   std::shared_ptr<LinkStream> stream_ GUARDED_BY(mutex_);
   std::thread thread_;

@@ -38,6 +38,9 @@ void AddOptions(OptionSet& set, Options* options) {
   set.Add("bare_error_details", &options->bare_error_details,
           "Send the details of gRPC errors as a bare ErrorDetail, not inside a google.rpc.Status: "
           "for programs with stubs of their own that read them so (docs/client.md).");
+  set.Add("direct_connections", &options->direct_connections,
+          "Let libassent send their busiest calls to `listen` without gRPC, which saves processor "
+          "time (docs/direct-connections.md).");
   set.Add(
       "voter_listen", &options->voter_listen,
       "Where other agents ask for its votes in three-phase commits while no coordinator leads, "

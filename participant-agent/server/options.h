@@ -39,6 +39,7 @@ struct Options {
   std::string http_listen = "127.0.0.1:7412";
   std::string api_listen;  // Empty: no calls over HTTP.
   bool bare_error_details = false;
+  bool direct_connections = true;
   std::string voter_listen;   // Empty: no part in three-phase commits.
   std::string voter_address;  // Empty: voter_listen.
   tls::TlsFiles tls;

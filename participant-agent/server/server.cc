@@ -13,6 +13,7 @@
 #include "base/self_check.h"
 #include "base/tls/certificate_ends.h"
 #include "participant-agent/server/database_threads.h"
+#include "participant-agent/server/direct_branches.h"
 #include "participant-agent/server/http_calls.h"
 #include "participant-agent/server/login_gate.h"
 #include "participant-agent/server/measured_manager.h"
@@ -63,18 +64,7 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFac
   if (!journal.ok()) return journal.status();
 
   std::unique_ptr<Server> server(new Server(options, *std::move(journal), std::move(factory)));
-  rpc::EnableHealthAndReflection();
-  grpc::ServerBuilder builder;
-  builder.SetMaxReceiveMessageSize(static_cast<int>(kRequestBytesMax));
-  builder.RegisterService(&server->service_);
-  std::vector<rpc::Listener> listeners{{.option = "listen",
-                                        .address = options.listen,
-                                        .credentials = *server_credentials,
-                                        .has_tls = !options.tls.empty()}};
-  auto grpc_server = rpc::StartServer(builder, listeners, options.bare_error_details);
-  if (!grpc_server.ok()) return grpc_server.status();
-  server->grpc_ = *std::move(grpc_server);
-  server->port_ = listeners.front().port;
+  if (Status listening = server->Listen(*server_credentials); !listening.ok()) return listening;
   if (!http::IsOff(options.api_listen)) {
     auto calls = ServeHttpCalls(options, *server->grpc_);
     if (!calls.ok()) return calls.status();
@@ -82,7 +72,13 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFac
   }
 
   if (Status voters = server->ListenForVoters(*server_credentials); !voters.ok()) return voters;
-  const LinkSecurity security{*channel_credentials, options.tls_server_name};
+  LinkSecurity security{*channel_credentials, options.tls_server_name};
+  if (!options.tls.empty()) {
+    auto context =
+        tls::RenewedContext::Make(options.tls, tls::Side::kClient, &net::PrepareTlsContext);
+    if (!context.ok()) return context.status();
+    security.direct = *std::move(context);
+  }
   server->links_ = std::make_unique<Links>(security, server->inbox_);
   server->driver_->DialWith(*server->links_);
   server->voter_links_ = std::make_unique<VoterLinks>(security, server->inbox_);
@@ -93,6 +89,36 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFac
   server->driver_->LookAtSelfWith([own = server.get()] { return own->LookAtSelf(); });
   server->driver_thread_ = std::thread([driver = server->driver_.get()] { driver->Run(); });
   return server;
+}
+
+Status Server::Listen(std::shared_ptr<grpc::ServerCredentials> credentials) {
+  rpc::EnableHealthAndReflection();
+  grpc::ServerBuilder builder;
+  builder.SetMaxReceiveMessageSize(static_cast<int>(kRequestBytesMax));
+  builder.RegisterService(&service_);
+  const bool local = options_.listen.starts_with(net::kUnixScheme);
+  direct::ServerOptions direct{.tls = local ? tls::TlsFiles{} : options_.tls,
+                               .payload_bytes_max = kRequestBytesMax,
+                               .purposes = {}};
+  if (options_.direct_connections) {
+    direct.purposes = {{v1::DIRECT_PURPOSE_BRANCHES, DirectBranches(inbox_)}};
+  }
+  auto direct_server = direct::Server::Start(std::move(direct));
+  if (!direct_server.ok()) return direct_server.status();
+  direct_ = *std::move(direct_server);
+  builder.RegisterService(direct_.get());
+  auto port = rpc::Port::Open({.option = "listen",
+                               .address = options_.listen,
+                               .credentials = std::move(credentials),
+                               .has_tls = !options_.tls.empty()},
+                              builder);
+  if (!port.ok()) return port.status();
+  port_ = *std::move(port);
+  auto started = rpc::StartServer(builder, options_.bare_error_details);
+  if (!started.ok()) return started.status();
+  grpc_ = *std::move(started);
+  port_->Start(*grpc_, direct_->AtPort());
+  return Ok();
 }
 
 Status Server::ListenForVoters(std::shared_ptr<grpc::ServerCredentials> credentials) {
@@ -120,6 +146,7 @@ Status Server::OpenPages() {
     std::vector<const rpc::LinkMetrics*> links;
     for (const Link* link : links_->All()) links.push_back(&link->metrics());
     rpc::LinkMetrics::Expose(rpc::LinkMetrics::End::kAgent, links, page);
+    direct::Server::Expose(direct_.get(), page);
     process_.Expose(page);
     return {.content_type = metrics::kTextFormat, .body = page.Text()};
   };
@@ -170,6 +197,8 @@ Server::~Server() {
   }
   voter_links_.reset();
   if (http_calls_) http_calls_->RefuseCalls();
+  port_.reset();
+  if (direct_) direct_->Stop({grpc::UNAVAILABLE, "this agent is stopping: retry"});
   for (grpc::Server* listening : {grpc_.get(), voters_.get()}) {
     if (listening == nullptr) continue;
     listening->Shutdown(std::chrono::system_clock::now() + std::chrono::seconds(1));

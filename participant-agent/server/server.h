@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "base/checkup.h"
+#include "base/direct/server.h"
 #include "base/http/http_server.h"
 #include "base/metrics/process.h"
 #include "base/metrics/sampler.h"
 #include "base/rpc/keep_awake.h"
+#include "base/rpc/port.h"
 #include "http-api/server.h"
 #include "participant-agent/server/branch_service.h"
 #include "participant-agent/server/driver.h"
@@ -40,10 +42,11 @@ class Server {
   ~Server();
 
   // The port that was bound; 1 for a unix socket.
-  int port() const { return port_; }
+  int port() const { return port_->number(); }
 
  private:
   Server(const Options& options, std::unique_ptr<Journal> journal, ManagerFactory factory);
+  Status Listen(std::shared_ptr<grpc::ServerCredentials> credentials);
   Status ListenForVoters(std::shared_ptr<grpc::ServerCredentials> credentials);
   Status OpenPages();
   std::vector<checkup::Check> LookAtSelf() const;
@@ -59,10 +62,11 @@ class Server {
   BranchServiceImpl service_{inbox_};
   VoterServiceImpl voter_service_{inbox_};
   rpc::KeepAwake keep_awake_;
+  std::unique_ptr<direct::Server> direct_;
   std::unique_ptr<grpc::Server> grpc_;
+  std::unique_ptr<rpc::Port> port_;
   std::unique_ptr<grpc::Server> voters_;  // On a port of its own. Null: no three-phase commits.
   std::unique_ptr<http_api::Server> http_calls_;  // Null: api_listen is off.
-  int port_ = 0;
   std::thread driver_thread_;
   metrics::Process process_;
   std::unique_ptr<http::Server> pages_;  // Only reads what the others count.

@@ -1,6 +1,8 @@
 // The agent's end of AgentLink by itself: a stream to a coordinator that hears when it is told to.
 #include "participant-agent/server/link.h"
 
+#include "participant-agent/server/grpc_link_stream.h"
+
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/security/server_credentials.h>
@@ -277,8 +279,8 @@ TEST_F(LinkTest, LockWaitsThatGatherDuringAWriteFollowIt) {
       grpc::CreateChannel(coordinator.address(), grpc::InsecureChannelCredentials()));
   rpc::LinkMetrics metrics;
   // Without a Link there are no heartbeats that could take them along.
-  const auto stream =
-      LinkStream::Start(*stub, link::ToProto(HelloOf("a")), /*link=*/nullptr, inbox_, metrics);
+  const auto stream = GrpcLinkStream::Start(*stub, link::ToProto(HelloOf("a")),
+                                            {/*link=*/nullptr, inbox_, metrics});
   EXPECT_EQ(NextEvent(), "welcomed");
   AgentInput more_than_the_window;
   more_than_the_window.registers.resize(64, {.resource = std::string(500'000, 'g')});
@@ -293,7 +295,7 @@ TEST_F(LinkTest, LockWaitsThatGatherDuringAWriteFollowIt) {
 
 TEST_F(LinkTest, ACoordinatorThatHearsNothingCostsBoundedMemory) {
   constexpr uint64_t kEach = 1000;
-  constexpr uint64_t kSends = 4 * LinkStream::kOutgoingItemsMax / kEach;
+  constexpr uint64_t kSends = 4 * GrpcLinkStream::kOutgoingItemsMax / kEach;
   Coordinator coordinator(/*listens=*/false);
   Link link(coordinator.address(), Plain(), inbox_);
   link.SetHello(HelloOf("a"));
@@ -314,8 +316,8 @@ TEST_F(LinkTest, ACoordinatorThatHearsNothingCostsBoundedMemory) {
   std::vector<uint64_t> heard = coordinator.requests();
   EXPECT_EQ(heard.back(), 2u);
   // As many as may gather, and as many under way.
-  EXPECT_LE(std::count(heard.begin(), heard.end(), 1u), 2 * LinkStream::kOutgoingItemsMax);
-  EXPECT_GE(std::count(heard.begin(), heard.end(), 1u), LinkStream::kOutgoingItemsMax / 2);
+  EXPECT_LE(std::count(heard.begin(), heard.end(), 1u), 2 * GrpcLinkStream::kOutgoingItemsMax);
+  EXPECT_GE(std::count(heard.begin(), heard.end(), 1u), GrpcLinkStream::kOutgoingItemsMax / 2);
 }
 
 TEST_F(LinkTest, EndsThoughTheCoordinatorHearsNothing) {

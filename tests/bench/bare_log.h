@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "txlog/transport/fd.h"
+#include "txlog/transport/sockets.h"
 
 namespace assent::bench {
 

@@ -82,13 +82,16 @@ Status WireAgent::Register(const std::string& gtrid_text) {
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
   const auto waiter = std::make_shared<Waiter>();
   link::AgentInput said;
+  const Seat* leader = nullptr;
+  {
+    MutexLock lock(mutex_);
+    leader = LeaderOf(gtrid->group);
+    if (leader == nullptr) return Unavailable("its group has no leader");
+    Ask(next_request_, *gtrid, &said);
+    waiting_.emplace(next_request_++, waiter);
+  }
+  leader->link->Send(std::move(said));  // Without the lock, which the answers need.
   MutexLock lock(mutex_);
-  const uint64_t request = next_request_++;
-  Ask(request, *gtrid, &said);
-  const Seat* leader = LeaderOf(gtrid->group);
-  if (leader == nullptr) return Unavailable("its group has no leader");
-  waiting_.emplace(request, waiter);
-  leader->link->Send(std::move(said));
   while (!waiter->status) {
     if (!waiter->answered.WaitUntil(mutex_, until)) {
       return DeadlineExceeded("a registration is unanswered");

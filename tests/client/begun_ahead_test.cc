@@ -24,9 +24,7 @@ class BegunAheadTest : public ClientTest {
     reply.set_gtrid(gtrid);
     return reply;
   }
-  static std::string KindOf(const BeginOptions& options) {
-    return BegunAhead::KindOf(internal::ToProto(options));
-  }
+  static std::string KindOf(const BeginOptions& options) { return BegunAhead::KindOf(options); }
   // Empty: none was begun.
   std::string Take(const BeginOptions& options, MonotonicTime now) {
     const BegunAhead::Asked asked = ahead_.Ask(KindOf(options), now);

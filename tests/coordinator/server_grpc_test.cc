@@ -1,4 +1,5 @@
 // The whole node over gRPC: from Begin to END, refusals, links that come and go, start and stop.
+#include "coordinator/server/grpc_link.h"
 #include "tests/coordinator/grpc_fixture.h"
 
 #include <atomic>
@@ -156,7 +157,7 @@ TEST_F(GrpcTest, AnAgentThatHearsNothingIsGoneBeforeItCostsMuchMemory) {
   Start();
   DeafAgent deaf(channel_, HelloOf("a", 1));
   // Many of them fit into buffers on the way before the node has read as many as it takes.
-  constexpr size_t kMost = 500 * AgentLink::kBatchesMax;
+  constexpr size_t kMost = 500 * GrpcLink::kBatchesMax;
   EXPECT_LT(deaf.Ask(kMost), kMost);
   // Its place is free at once.
   auto second = Connect("a", 2);
@@ -168,7 +169,7 @@ TEST_F(GrpcTest, StoppingIsQuickThoughAnAgentHearsNothing) {
   Start();
   DeafAgent deaf(channel_, HelloOf("a", 1));
   // Far more than fits into the stream's window.
-  EXPECT_EQ(deaf.Ask(AgentLink::kBatchesMax / 2), AgentLink::kBatchesMax / 2);
+  EXPECT_EQ(deaf.Ask(GrpcLink::kBatchesMax / 2), GrpcLink::kBatchesMax / 2);
   const auto since = std::chrono::steady_clock::now();
   server_.reset();
   EXPECT_LT(std::chrono::steady_clock::now() - since, seconds(2));

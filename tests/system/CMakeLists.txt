@@ -2,7 +2,7 @@
 if(ASSENT_GRPC)
   set(programs assentd assent_agent assentctl)
   assent_test(NAME system_test LABEL db TIMEOUT 600 COST 150
-    SOURCES bad_input_test.cc cost_test.cc heuristic_test.cc lifecycle_test.cc
+    SOURCES bad_input_test.cc cost_test.cc direct_connections_test.cc heuristic_test.cc lifecycle_test.cc
                         memory_test.cc operations_doc_test.cc own_vote_test.cc stream_test.cc
             small_house.cc system_fixture.cc tls_test.cc
             topology_test.cc vanished_client_test.cc
@@ -30,7 +30,7 @@ if(ASSENT_GRPC)
     LIBS assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   assent_test(NAME several_agents_test LABEL db TIMEOUT 300 SOURCES several_agents_test.cc system_fixture.cc
-    LIBS assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
+    LIBS assent::test_scrape assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   assent_test(NAME backup_point_test LABEL db TIMEOUT 300 SOURCES backup_point_test.cc system_fixture.cc
     LIBS assent::test_bank assent::test_doc_page assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})

@@ -3,6 +3,7 @@
 
 #include "tests/support/connect.h"
 #include "tests/support/process.h"
+#include "tests/support/scrape.h"
 #include "tests/system/ctl_fixture.h"
 
 namespace assent::system_tests {
@@ -84,6 +85,24 @@ TEST_F(SeveralAgents, WhatADeadOneHasPreparedTheOtherEnds) {
   EXPECT_TRUE(WaitUntil(seconds(20), [] { return InPostgres("left") && PreparedNow() == 0; }))
       << Ctl("in-doubt list").output;
   ASSERT_TRUE(House().postgres_agent().Start().ok());
+}
+
+// gRPC's own connection to it has rested meanwhile, and has not heard of its end.
+TEST_F(SeveralAgents, OneThatWasReachedDirectlyGetsNoWorkOnceItIsDead) {
+  const client::Agent both = Both();
+  int id = 0;
+  const auto commits = [&] { return Insert(both, "direct " + std::to_string(++id)).committed(); };
+  const auto is_reached = [](const AgentProcess& agent) {
+    const auto scrape = test_support::Scrape::From(agent.http_endpoint());
+    return scrape.ok() && scrape->Sum("assent_direct_connections") > 0;
+  };
+  ASSERT_TRUE(WaitUntil(seconds(20), [&] {
+    return commits() && is_reached(House().postgres_agent()) && is_reached(*second_);
+  }));
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(commits());
+  second_->Kill9();
+  for (int i = 0; i < 4; ++i) EXPECT_TRUE(commits());
+  ASSERT_TRUE(second_->Start().ok());
 }
 
 }  // namespace

@@ -2,9 +2,9 @@
 # is one thread around epoll.
 add_library(assent_transport STATIC
   acceptor.cc dialer.cc engine.cc frame.cc frame_link.cc handshake.cc metrics.cc outboxes.cc
-  plain_stream.cc poller.cc resolver.cc sockets.cc tls_stream.cc transport.cc)
+  poller.cc resolver.cc transport.cc)
 add_library(assent::transport ALIAS assent_transport)
-target_link_libraries(assent_transport PUBLIC assent::base assent::tls
+target_link_libraries(assent_transport PUBLIC assent::base assent::socket assent::tls
                       PRIVATE assent::net OpenSSL::SSL assent::warnings)
 
 add_library(assent_transport_page STATIC metrics_page.cc)

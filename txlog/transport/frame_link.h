@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "txlog/transport/frame.h"
-#include "txlog/transport/stream.h"
+#include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
 
@@ -60,7 +60,7 @@ class FrameLink {
   uint64_t bytes_received() const { return bytes_received_; }
   uint64_t bytes_sent() const { return bytes_sent_; }
   const Stream& stream() const { return *stream_; }
-  const std::string& why() const { return why_.empty() ? stream_->why() : why_; }
+  std::string why() const { return why_.empty() ? stream_->why() : why_; }
 
  private:
   struct Outgoing {

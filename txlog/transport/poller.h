@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "txlog/transport/fd.h"
+#include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
 

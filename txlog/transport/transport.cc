@@ -1,8 +1,5 @@
 #include "txlog/transport/transport.h"
 
-#include <pthread.h>
-
-#include <csignal>
 #include <set>
 #include <thread>
 #include <utility>
@@ -16,8 +13,6 @@
 
 namespace assent::txlog {
 namespace {
-
-constexpr size_t kTlsReadBytes = 64 << 10;
 
 Status CheckOptions(const TransportOptions& options) {
   const tls::TlsFiles& files = options.tls;
@@ -78,18 +73,6 @@ Status CheckPeers(const TransportOptions& options, const std::vector<Peer>& peer
   return Ok();
 }
 
-void Prepare(SSL_CTX& context) {
-  SSL_CTX_set_min_proto_version(&context, TLS1_3_VERSION);
-  // A connection lasts: nothing is resumed.
-  SSL_CTX_set_num_tickets(&context, 0);
-  SSL_CTX_set_session_cache_mode(&context, SSL_SESS_CACHE_OFF);
-  // A connection that breaks between frames has lost nothing that anybody was promised, and frames
-  // know their length.
-  SSL_CTX_set_options(&context, SSL_OP_IGNORE_UNEXPECTED_EOF);
-  SSL_CTX_set_read_ahead(&context, 1);
-  SSL_CTX_set_default_read_buffer_len(&context, kTlsReadBytes);
-}
-
 }  // namespace
 
 class Transport::Impl {
@@ -105,7 +88,8 @@ class Transport::Impl {
   Status Start() {
     const TransportOptions& options = shared_.options;
     if (!options.tls.empty()) {
-      auto context = tls::RenewedContext::Make(options.tls, tls::Side::kServer, &Prepare);
+      auto context =
+          tls::RenewedContext::Make(options.tls, tls::Side::kServer, &net::PrepareTlsContext);
       if (!context.ok()) return context.status();
       shared_.tls = std::move(*context);
     }
@@ -114,14 +98,7 @@ class Transport::Impl {
     port_ = listening->port;
     engine_ = std::make_unique<Engine>(shared_, std::move(*listening));
     engine_->SetPeers(options.peers);
-    thread_ = std::thread([this] {
-      // OpenSSL writes to sockets that the other side may have closed.
-      sigset_t pipe;
-      sigemptyset(&pipe);
-      sigaddset(&pipe, SIGPIPE);
-      pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
-      engine_->Run();
-    });
+    thread_ = std::thread([this] { engine_->Run(); });
     return Ok();
   }
 

@@ -14,7 +14,7 @@
 #include <filesystem>
 #include <future>
 
-#include "base/rpc/unix_acceptor.h"
+#include "base/rpc/port.h"
 
 namespace assent::rpc {
 namespace {
@@ -39,13 +39,12 @@ class NotedCalls final : public grpc::CallbackGenericService {
 Caller CalledAt(const std::string& address, const std::string& forged = "") {
   NotedCalls listener;
   grpc::ServerBuilder builder;
-  int port = 0;
-  const bool local = address.starts_with("unix:");
-  if (!local) builder.AddListeningPort(address, grpc::InsecureServerCredentials(), &port);
+  auto port = Port::Open({"listen", address, grpc::InsecureServerCredentials()}, builder).value();
   builder.RegisterCallbackGenericService(&listener);
   const auto server = builder.BuildAndStart();
-  const auto acceptor = local ? UnixAcceptor::Start("listen", address, *server).value() : nullptr;
-  const std::string target = local ? address : "127.0.0.1:" + std::to_string(port);
+  port->Start(*server, {});
+  const std::string target =
+      address.starts_with("unix:") ? address : "127.0.0.1:" + std::to_string(port->number());
   grpc::GenericStub stub(grpc::CreateChannel(target, grpc::InsecureChannelCredentials()));
   grpc::ClientContext context;
   if (!forged.empty()) context.AddMetadata(kCallerKey, forged);
@@ -56,6 +55,7 @@ Caller CalledAt(const std::string& address, const std::string& forged = "") {
   stub.UnaryCall(&context, "/test/Call", {}, &request, &reply,
                  [&](const grpc::Status&) { done.set_value(); });
   done.get_future().wait();
+  port.reset();
   return listener.called.get_future().get();
 }
 

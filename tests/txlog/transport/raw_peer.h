@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
-#include "txlog/transport/fd.h"
 #include "txlog/transport/frame.h"
 #include "txlog/transport/handshake.h"
+#include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
 

@@ -7,7 +7,7 @@
 #include "tests/txlog/transport/raw_peer.h"
 #include "tests/txlog/transport/test_certificates.h"
 #include "tests/txlog/transport/test_node.h"
-#include "txlog/transport/stream.h"
+#include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
 namespace {

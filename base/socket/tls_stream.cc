@@ -1,6 +1,7 @@
 #include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -8,14 +9,15 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/socket/stream.h"
 #include "base/tls/context.h"
-#include "txlog/transport/stream.h"
 
-namespace assent::txlog {
+namespace assent::net {
 namespace {
 
 // What one record of TLS holds at most: small frames are gathered up to that.
 constexpr size_t kRecordBytes = 16 << 10;
+constexpr size_t kTlsReadBytes = 64 << 10;
 
 bool IsNumeric(const std::string& host) {
   in6_addr address;
@@ -23,10 +25,37 @@ bool IsNumeric(const std::string& host) {
          inet_pton(AF_INET6, host.c_str(), &address) == 1;
 }
 
+int SendQuietly(BIO* bio, const char* bytes, int size) {
+  BIO_clear_retry_flags(bio);
+  const auto sent = static_cast<int>(send(static_cast<int>(BIO_get_fd(bio, nullptr)), bytes,
+                                          static_cast<size_t>(size), MSG_NOSIGNAL));
+  if (sent < 0 && BIO_sock_should_retry(sent) != 0) BIO_set_retry_write(bio);
+  return sent;
+}
+
+// OpenSSL's own sockets use write(2), so that a closed connection would end the process by SIGPIPE.
+const BIO_METHOD* QuietSocket() {
+  static const BIO_METHOD* const kMethod = [] {
+    const BIO_METHOD* usual = BIO_s_socket();
+    BIO_METHOD* made = BIO_meth_new(BIO_TYPE_SOCKET, "socket without SIGPIPE");
+    ASSENT_CHECK(made != nullptr);
+    BIO_meth_set_create(made, BIO_meth_get_create(usual));
+    BIO_meth_set_destroy(made, BIO_meth_get_destroy(usual));
+    BIO_meth_set_ctrl(made, BIO_meth_get_ctrl(usual));
+    BIO_meth_set_read(made, BIO_meth_get_read(usual));
+    BIO_meth_set_write(made, &SendQuietly);
+    return made;
+  }();
+  return kMethod;
+}
+
 class Tls final : public Stream {
  public:
   Tls(Fd fd, SSL_CTX& context) : fd_(std::move(fd)), ssl_(SSL_new(&context)) {
-    ASSENT_CHECK(ssl_ != nullptr && SSL_set_fd(ssl_, fd_.get()) == 1);
+    BIO* socket = BIO_new(QuietSocket());
+    ASSENT_CHECK(ssl_ != nullptr && socket != nullptr);
+    BIO_set_fd(socket, fd_.get(), BIO_NOCLOSE);
+    SSL_set_bio(ssl_, socket, socket);
     SSL_set_mode(ssl_, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
   }
   ~Tls() override { SSL_free(ssl_); }
@@ -143,6 +172,18 @@ class Tls final : public Stream {
 
 }  // namespace
 
+void PrepareTlsContext(SSL_CTX& context) {
+  SSL_CTX_set_min_proto_version(&context, TLS1_3_VERSION);
+  // A connection lasts: nothing is resumed.
+  SSL_CTX_set_num_tickets(&context, 0);
+  SSL_CTX_set_session_cache_mode(&context, SSL_SESS_CACHE_OFF);
+  // A connection that breaks between frames has lost nothing that anybody was promised, and frames
+  // know their length.
+  SSL_CTX_set_options(&context, SSL_OP_IGNORE_UNEXPECTED_EOF);
+  SSL_CTX_set_read_ahead(&context, 1);
+  SSL_CTX_set_default_read_buffer_len(&context, kTlsReadBytes);
+}
+
 std::unique_ptr<Stream> TlsClientStream(Fd fd, SSL_CTX& context, const std::string& expected) {
   auto stream = std::make_unique<Tls>(std::move(fd), context);
   stream->DialAs(expected);
@@ -155,4 +196,4 @@ std::unique_ptr<Stream> TlsServerStream(Fd fd, SSL_CTX& context) {
   return stream;
 }
 
-}  // namespace assent::txlog
+}  // namespace assent::net

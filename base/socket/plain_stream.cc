@@ -4,9 +4,9 @@
 #include <cstring>
 #include <utility>
 
-#include "txlog/transport/stream.h"
+#include "base/socket/stream.h"
 
-namespace assent::txlog {
+namespace assent::net {
 namespace {
 
 class Plain final : public Stream {
@@ -58,4 +58,4 @@ class Plain final : public Stream {
 
 std::unique_ptr<Stream> PlainStream(Fd fd) { return std::make_unique<Plain>(std::move(fd)); }
 
-}  // namespace assent::txlog
+}  // namespace assent::net

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-namespace assent::txlog {
+namespace assent::net {
 
 class Fd {
  public:
@@ -24,6 +24,8 @@ class Fd {
 
   int get() const { return fd_; }
   bool valid() const { return fd_ >= 0; }
+  // Whoever gets it closes it.
+  int Release() { return std::exchange(fd_, -1); }
   void Reset() {
     if (fd_ >= 0) close(std::exchange(fd_, -1));
   }
@@ -32,4 +34,4 @@ class Fd {
   int fd_;
 };
 
-}  // namespace assent::txlog
+}  // namespace assent::net

@@ -1,8 +1,9 @@
-#include "txlog/transport/sockets.h"
+#include "base/socket/sockets.h"
 
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/un.h>
 
 #include <cerrno>
 #include <cstring>
@@ -10,7 +11,7 @@
 
 #include "base/net/address.h"
 
-namespace assent::txlog {
+namespace assent::net {
 namespace {
 
 constexpr int kBacklog = 64;
@@ -33,6 +34,19 @@ std::string ToString(const SocketAddress& address) {
   }
   const bool v6 = address.storage.ss_family == AF_INET6;
   return (v6 ? "[" : "") + std::string(host) + (v6 ? "]:" : ":") + port;
+}
+
+std::string UnixPath(const std::string& address) {
+  const size_t slashes = address.compare(kUnixScheme.size(), 3, "///") == 0 ? 2 : 0;
+  return address.substr(kUnixScheme.size() + slashes, kUnixPathBytesMax);
+}
+
+SocketAddress UnixAddress(const std::string& address) {
+  SocketAddress made{.storage = {}, .length = sizeof(sockaddr_un)};
+  auto* at = reinterpret_cast<sockaddr_un*>(&made.storage);
+  at->sun_family = AF_UNIX;
+  UnixPath(address).copy(at->sun_path, kUnixPathBytesMax);
+  return made;
 }
 
 Result<std::vector<SocketAddress>> Resolve(const std::string& host, const std::string& port,
@@ -60,7 +74,7 @@ Result<ListeningSocket> Listen(const std::string& option, const std::string& add
   const auto fail = [&](const std::string& why) {
     return FailedPrecondition(option + " " + address + ": cannot listen: " + why);
   };
-  const auto at = net::SplitHostPort(address);
+  const auto at = SplitHostPort(address);
   if (!at) return fail("not HOST:PORT");
   Result<std::vector<SocketAddress>> addresses = Resolve(at->host, at->port, false);
   if (!addresses.ok()) return fail(addresses.status().message());
@@ -115,4 +129,4 @@ Fd Accept(int listener, SocketAddress* from, bool* exhausted) {
   }
 }
 
-}  // namespace assent::txlog
+}  // namespace assent::net

@@ -9,11 +9,12 @@
 #include <span>
 #include <string>
 
-#include "txlog/transport/fd.h"
+#include "base/mutex.h"
+#include "base/socket/fd.h"
 
-namespace assent::txlog {
+namespace assent::net {
 
-// Not thread-safe.
+// Not thread-safe, but a plain one may be read by one thread while another writes.
 class Stream {
  public:
   enum class Io {
@@ -41,23 +42,30 @@ class Stream {
   // has no certificates and does not mind.
   virtual bool PeerIs(const std::string& name) const = 0;
 
-  const std::string& why() const { return why_; }
+  std::string why() const EXCLUDES(mutex_) {
+    MutexLock lock(mutex_);
+    return why_;
+  }
 
  protected:
-  Io Close(std::string why) {
+  Io Close(std::string why) EXCLUDES(mutex_) {
+    MutexLock lock(mutex_);
     why_ = std::move(why);
     return Io::kClosed;
   }
 
  private:
-  std::string why_;
+  mutable Mutex mutex_;
+  std::string why_ GUARDED_BY(mutex_);
 };
 
 std::unique_ptr<Stream> PlainStream(Fd fd);
+// Sets what the context of either side needs beside its certificates.
+void PrepareTlsContext(SSL_CTX& context);
 // The side that dialled: refuses a certificate that is not for `expected`.
 std::unique_ptr<Stream> TlsClientStream(Fd fd, SSL_CTX& context, const std::string& expected);
 // The other side: a certificate of the authority is enough here, since only the first frame tells
 // who it is meant to be. Ask PeerIs then.
 std::unique_ptr<Stream> TlsServerStream(Fd fd, SSL_CTX& context);
 
-}  // namespace assent::txlog
+}  // namespace assent::net

@@ -1,0 +1,60 @@
+// The frames of a direct connection (docs/direct-connections.md). Knows no socket.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+
+namespace assent::direct {
+
+// The first byte on a connection. Neither HTTP/2 nor TLS begins with it.
+inline constexpr char kFirstByte = '\xA5';
+
+enum class Kind : uint8_t {
+  kHello = 1,    // v1::DirectOffer. The server answers with an empty one.
+  kPing = 2,     // Empty. The server answers with the same.
+  kEnd = 3,      // v1::DirectError: why the server ends the connection.
+  kError = 4,    // v1::DirectError: the answer to a call that has failed.
+  kMessage = 5,  // Whatever else the purpose says: a call, an answer, a message of a link.
+  kOpen = 6,     // v1::OpenRequest.
+  kExecute = 7,  // v1::ExecuteRequest.
+};
+
+struct Frame {
+  Kind kind{};
+  uint64_t id = 0;  // Of a call and its answer.
+  std::string_view payload;
+};
+
+// The payload's size (4 bytes), kind (1) and id (8); numbers with their lowest byte first.
+inline constexpr size_t kHeaderBytes = 13;
+
+// Appends a frame, and answers where its payload is to be written.
+char* AppendFrame(Kind kind, uint64_t id, size_t payload_bytes, std::string* to);
+
+// Cuts bytes into frames, however they arrive. Not thread-safe.
+class FrameReader {
+ public:
+  explicit FrameReader(size_t payload_bytes_max) : payload_bytes_max_(payload_bytes_max) {}
+
+  void set_payload_bytes_max(size_t most) { payload_bytes_max_ = most; }
+
+  // Where the next bytes go; never empty. Ends the life of the frames that were cut before.
+  std::span<char> Room();
+  // So many were written there: adds the frames that are whole now.
+  // RESOURCE_EXHAUSTED: the next one is too large.
+  Status Cut(size_t bytes, std::vector<Frame>* frames);
+
+ private:
+  size_t payload_bytes_max_;
+  std::vector<char> buffer_;
+  size_t begin_ = 0;  // Of what is not cut yet,
+  size_t end_ = 0;    // and its end.
+};
+
+}  // namespace assent::direct

@@ -1,0 +1,72 @@
+// Listens in gRPC's place, and hands it the connections that are its own. So direct connections
+// (base/direct) need no other port, and at a unix socket the server can tell which user calls: of a
+// connection that it is handed there, gRPC names the descriptor as the peer "fd:N"
+// (grpc_server_add_channel_from_fd in its source), which the kernel can be asked about.
+#pragma once
+
+#include <grpcpp/server.h>
+#include <grpcpp/server_builder.h>
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "base/rpc/listener.h"
+#include "base/socket/epoll.h"
+#include "base/socket/fd.h"
+#include "base/status.h"
+
+namespace assent::rpc {
+
+class Port {
+ public:
+  // Before the server is built. A stale socket file is replaced; on a unix socket the credentials
+  // are not used. Errors: those of net::CheckCanListen.
+  static Result<std::unique_ptr<Port>> Open(const Listener& listener, grpc::ServerBuilder& builder);
+  // Removes the socket file. Connections that were handed on go on.
+  ~Port();
+  Port(const Port&) = delete;
+  Port& operator=(const Port&) = delete;
+
+  // Who gets the connections that begin with a certain byte, without that byte.
+  struct Others {
+    char first_byte = 0;
+    std::function<void(net::Fd)> take;  // Null: gRPC gets all.
+  };
+  // `server` runs, and must not be shut down while this lives.
+  void Start(grpc::Server& server, Others others);
+
+  // That was bound; 1 for a unix socket.
+  int number() const { return number_; }
+
+ private:
+  struct Unsorted {
+    net::Fd socket;
+    MonotonicTime until;
+  };
+
+  Port() = default;
+  void Run();
+  void Accept(int listener);
+  // False: its first byte has not come.
+  bool Sort(net::Fd& socket);
+  void HandOnSilent(MonotonicTime now);
+  void HandToGrpc(net::Fd socket);
+
+  std::string path_;  // Empty: TCP.
+  int number_ = 1;
+  std::vector<net::Fd> listeners_;
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;  // For TCP.
+  grpc::Server* server_ = nullptr;
+  Others others_;
+  net::Epoll epoll_;
+  net::Fd stop_;
+  std::map<int, Unsorted> unsorted_;  // Of the thread; by their descriptors.
+  std::thread thread_;
+};
+
+}  // namespace assent::rpc

@@ -1,0 +1,62 @@
+#include "coordinator/server/direct_client.h"
+
+#include <utility>
+
+#include "coordinator/server/conversation.h"
+
+namespace assent::coordinator {
+namespace {
+
+class DirectConversation final : public Conversation {
+ public:
+  DirectConversation(Drivers& drivers, std::string client,
+                     std::shared_ptr<direct::Connection> connection)
+      : Conversation(drivers, std::move(client)), connection_(std::move(connection)) {}
+
+ private:
+  void Gather(v1::ClientAnswer answer) override {
+    connection_->Add(direct::Kind::kMessage, answer.id(), &answer);
+  }
+  void Flush() override { connection_->Flush(); }
+
+  const std::shared_ptr<direct::Connection> connection_;
+};
+
+class DirectClient final : public direct::Handler {
+ public:
+  DirectClient(Drivers& drivers, std::shared_ptr<direct::Connection> connection,
+               const direct::Origin& origin)
+      : connection_(std::move(connection)),
+        conversation_(std::make_shared<DirectConversation>(drivers, origin.client, connection_)) {
+    conversation_->Introduce(origin.request.client());
+  }
+  ~DirectClient() override { conversation_->Leave(); }
+
+  void Take(std::span<const direct::Frame> frames) override {
+    for (const direct::Frame& frame : frames) {
+      if (frame.kind != direct::Kind::kMessage || !Parse(frame, &call_)) {
+        connection_->AddError(direct::Kind::kError, frame.id,
+                              {grpc::INTERNAL, "the call is unreadable: is each text UTF-8?"});
+        continue;
+      }
+      call_.set_id(frame.id);
+      conversation_->Read(call_);
+    }
+    conversation_->Post();
+  }
+
+ private:
+  const std::shared_ptr<direct::Connection> connection_;
+  const std::shared_ptr<Conversation> conversation_;
+  v1::ClientCall call_;
+};
+
+}  // namespace
+
+direct::MakeHandler DirectClients(Drivers& drivers) {
+  return [&drivers](std::shared_ptr<direct::Connection> connection, const direct::Origin& origin) {
+    return std::make_unique<DirectClient>(drivers, std::move(connection), origin);
+  };
+}
+
+}  // namespace assent::coordinator

@@ -1,0 +1,141 @@
+#include "base/direct/calls.h"
+
+#include "base/rpc/pings.h"
+#include "tests/base/direct/echo_server.h"
+
+namespace assent::direct {
+namespace {
+
+using std::chrono::milliseconds;
+
+class DirectCallsTest : public testing::TestWithParam<Way> {
+ protected:
+  std::future<std::string> AskBeside(const std::string& text, Duration patience = kLong) {
+    return std::async(std::launch::async, [=, this] { return Ask(calls_, text, patience); });
+  }
+  bool Holds(size_t calls) {
+    return Eventually([&] { return server_.held() == calls; });
+  }
+
+  EchoServer server_{GetParam()};
+  const std::shared_ptr<Calls> calls_ = server_.Connect();
+};
+
+TEST_P(DirectCallsTest, EachOfManyThreadsHearsItsOwnAnswers) {
+  std::vector<std::jthread> threads;
+  for (int thread = 0; thread < 16; ++thread) {
+    threads.emplace_back([this, thread] {
+      for (size_t i = 0; i < 300; ++i) {
+        const std::string text = std::to_string(thread) + std::string(i * i % 40'000, '.');
+        ASSERT_TRUE(calls_->Stands());
+        ASSERT_EQ(Ask(calls_, text), text);
+      }
+    });
+  }
+}
+
+TEST_P(DirectCallsTest, AnErrorComesWithItsDetailsAndEndsOnlyItsCall) {
+  v1::DirectOffer answer;
+  const grpc::Status status =
+      Calls::Call(calls_, Kind::kMessage, Text("fail")).Await(&answer, After(kLong));
+  EXPECT_EQ(status.error_code(), grpc::ABORTED);
+  EXPECT_EQ(status.error_message(), "no");
+  EXPECT_EQ(status.error_details(), "details");
+  EXPECT_EQ(Ask(calls_, "next"), "next");
+}
+
+TEST_P(DirectCallsTest, OneThreadHasSeveralUnderWay) {
+  Calls::Call slow(calls_, Kind::kMessage, Text("hold"));
+  Calls::Call quick(calls_, Kind::kMessage, Text("quick"));
+  ASSERT_TRUE(Holds(1));
+  server_.Release();
+  EXPECT_EQ(Awaited(slow), "hold");
+  EXPECT_EQ(Awaited(quick, milliseconds(0)), "quick") << "it came before its deadline";
+}
+
+TEST_P(DirectCallsTest, WhoGivesUpLeavesTheReadingToAnotherAndThenTheConnectionEnds) {
+  auto impatient = AskBeside("hold", milliseconds(300));
+  ASSERT_TRUE(Holds(1));
+  auto patient = AskBeside("hold");
+  EXPECT_EQ(impatient.get(), "DEADLINE_EXCEEDED no answer in time");
+  EXPECT_FALSE(calls_->Stands());
+  // Unless this machine stalled, and the second call came after the end.
+  if (!calls_->closed()) {
+    ASSERT_TRUE(Holds(2));
+    server_.Release();
+    EXPECT_EQ(patient.get(), "hold");
+  }
+  EXPECT_TRUE(Eventually([&] { return server_.connections() == 0; }));
+}
+
+TEST_P(DirectCallsTest, ALargeAnswerIsHeldUntilItIsRead) {
+  Calls::Call call(calls_, Kind::kMessage, Text("large"));
+  ASSERT_TRUE(Eventually([&] { return server_.large.use_count() > 1; }));
+  EXPECT_EQ(Awaited(call).size(), EchoServer::kLargeBytes);
+  EXPECT_TRUE(Eventually([&] { return server_.large.use_count() == 1; }));
+  EXPECT_EQ(Ask(calls_, "next"), "next");
+}
+
+TEST_P(DirectCallsTest, WhoReadsNothingIsNotReadEither) {
+  Calls::Call large(calls_, Kind::kMessage, Text("large"));
+  ASSERT_TRUE(Eventually([&] { return server_.large.use_count() > 1; }));
+  const std::shared_ptr<Calls> other = server_.Connect();
+  EXPECT_EQ(Ask(other, "others are served"), "others are served");
+  Calls::Call behind(calls_, Kind::kMessage, Text("hold"));
+  EXPECT_EQ(Ask(other, "still"), "still");
+  EXPECT_EQ(server_.held(), 0U);
+  EXPECT_EQ(Awaited(large).size(), EchoServer::kLargeBytes);
+  EXPECT_TRUE(Holds(1));
+}
+
+TEST_P(DirectCallsTest, ALargeAnswerThatNobodyWaitsForIsLetGo) {
+  {
+    const Calls::Call call(calls_, Kind::kMessage, Text("large"));
+    ASSERT_TRUE(Eventually([&] { return server_.large.use_count() > 1; }));
+  }
+  EXPECT_TRUE(Eventually([&] { return server_.large.use_count() == 1; }));
+}
+
+TEST_P(DirectCallsTest, WhoWaitsHearsWhyTheServerStops) {
+  auto first = AskBeside("hold");
+  auto second = AskBeside("hold");
+  ASSERT_TRUE(Holds(2));
+  server_.Stop();
+  EXPECT_EQ(first.get(), "UNAVAILABLE stopping");
+  EXPECT_EQ(second.get(), "UNAVAILABLE stopping");
+}
+
+TEST_P(DirectCallsTest, AnEndWhileNobodyCallsIsSeenBeforeTheNextCall) {
+  EXPECT_TRUE(calls_->Stands());
+  server_.Stop();
+  EXPECT_TRUE(Eventually([&] { return !calls_->Stands(); }));
+}
+
+// With TLS, OpenSSL's own sockets would raise SIGPIPE.
+TEST_P(DirectCallsTest, WritingToAClosedConnectionIsAnError) {
+  server_.Stop();
+  const std::string text(500'000, 'x');
+  Calls::Call first(calls_, Kind::kMessage, Text(text));
+  Calls::Call second(calls_, Kind::kMessage, Text(text));
+  EXPECT_TRUE(Awaited(first).starts_with("UNAVAILABLE"));
+  EXPECT_TRUE(Awaited(second).starts_with("UNAVAILABLE"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Ways, DirectCallsTest,
+                         testing::Values(Way::kPlain, Way::kTls, Way::kUnix));
+
+TEST(DirectSilenceTest, AServerThatAnswersNothingIsGivenUpAndOneThatIsSlowIsNot) {
+  EchoServer slow(Way::kPlain);
+  EchoServer frozen(Way::kPlain);
+  const std::shared_ptr<Calls> to_slow = slow.Connect();
+  auto waited = std::async(std::launch::async, [&] { return Ask(to_slow, "hold"); });
+  ASSERT_TRUE(Eventually([&] { return slow.held() == 1; }));
+  const MonotonicTime due = After(milliseconds(rpc::kPingEveryMs + rpc::kPingAnswerMs));
+  EXPECT_EQ(Ask(frozen.Connect(), "freeze"), "UNAVAILABLE the server answers nothing any more");
+  EXPECT_GE(std::chrono::steady_clock::now(), due);
+  slow.Release();
+  EXPECT_EQ(waited.get(), "hold");
+}
+
+}  // namespace
+}  // namespace assent::direct
