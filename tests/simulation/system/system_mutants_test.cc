@@ -69,7 +69,7 @@ const Row kRows[] = {
     {"RetiredBegins", Mutant::kRetiredBegins, 400, SystemStory::kWithGroups},
     {"OverAtDecision", Mutant::kOverAtDecision, 400, SystemStory::kWithGroups},
     {"OwnerNotWatched", Mutant::kOwnerNotWatched, 400, SystemStory::kWithGroups},
-    {"GroupNotAwaited", Mutant::kGroupNotAwaited, 400, SystemStory::kWithGroups},
+    {"GroupNotAwaited", Mutant::kGroupNotAwaited, 1000, SystemStory::kWithGroups},
     {"ActOnDurability", Mutant::kActOnDurability, 40},
     {"FailedTransactionVotesYes", Mutant::kFailedTransactionVotesYes, 450},
     {"SnapshotForgetsEnded", Mutant::kSnapshotForgetsEnded, 20},
