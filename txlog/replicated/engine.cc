@@ -457,7 +457,9 @@ void ReplicatedEngine::Close() {
   if (dead_.exchange(true)) return;
   HardState state = store_->hard_state();
   state.log_floor = store_->last_index();
-  if (Status s = store_->SaveHardState(state); !s.ok()) {
+  Status s = store_->Settle();
+  if (s.ok()) s = store_->SaveHardState(state);
+  if (!s.ok()) {
     LogWarning("log_floor_not_saved", {{"reason", s.message()}});
   }
 }

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <unordered_map>
 #include <variant>
@@ -95,7 +96,10 @@ class ReplicatedEngine {
   // Writes and forces all that waits, one write and one fdatasync for as much as fits, and does
   // what follows from it.
   void Flush();
-  // Both.
+  // Before the Flush of each, for the groups of a node: where several have entries to append, one
+  // forced write does for them. `shared` outlives the engines.
+  static void ForceTogether(std::span<ReplicatedEngine* const> engines, SharedWrites& shared);
+  // Take and Flush.
   void Handle(std::vector<EngineInput> inputs);
 
   // Whatever waits is answered (kInDoubt, UNAVAILABLE), and how far the log reaches is noted
@@ -103,6 +107,7 @@ class ReplicatedEngine {
   void Close();
 
   const NodeIdentity& identity() const { return recovered_.identity; }
+  Disk& disk() const { return disk_; }
   const raft::Raft& raft() const { return raft_; }
 
  private:
@@ -156,10 +161,18 @@ class ReplicatedEngine {
   Status WriteAndForce(const std::vector<Entry>& entries);
   Status DoInstall(const raft::InstallFromStaged& install);
   void WritesForced(uint64_t write);
+  void HadRoom();
+  static Entry ToStored(const raft::Entry& entry);
   void OutOfRoom(uint64_t write, const std::string& reason);
   void After(const raft::ReadEntries& action);
   void After(const raft::Compact& action);
   void RunSlowly(std::function<std::function<void()>()> work);
+
+  // engine_shared.cc
+  // All that waits is one small batch that goes on where the log ends.
+  bool CanShareWrites(const SharedWrites& shared) const;
+  // Answers the number of the last write; nothing: it has failed, and that is dealt with.
+  std::optional<uint64_t> WriteUnforced();
 
   // engine_snapshots.cc
   void Answer(const raft::ReadSnapshotChunk& asked);

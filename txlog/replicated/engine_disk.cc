@@ -15,14 +15,14 @@ namespace {
 // A batch beyond this takes long enough to write that the first of it should not wait for the rest.
 constexpr uint64_t kBatchBytesMax = 1 << 20;
 
-Entry ToStored(raft::Entry& entry) {
+}  // namespace
+
+Entry ReplicatedEngine::ToStored(const raft::Entry& entry) {
   return {.index = entry.index,
           .term = entry.term,
           .type = static_cast<EntryType>(entry.type),
           .payload = std::string(entry.view())};
 }
-
-}  // namespace
 
 // Each round may make the next: what is forced is committed, what is committed is applied, what is
 // applied makes room.
@@ -49,13 +49,7 @@ void ReplicatedEngine::FlushWrites() {
   uint64_t forced = 0, failed = 0;
   Status s = DoWrites(&forced, &failed);
   if (forced != 0) WritesForced(forced);
-  if (s.ok()) {
-    if (refused_for_room_ > 0) {
-      LogInfo("log_disk_has_room", {{"refused_meanwhile", refused_for_room_}});
-      refused_for_room_ = 0;
-    }
-    return;
-  }
+  if (s.ok()) return HadRoom();
   if (s.code() == Code::kResourceExhausted && !early) {
     OutOfRoom(failed, s.message());
   } else {
@@ -182,6 +176,11 @@ void ReplicatedEngine::WritesForced(uint64_t write) {
   Step(raft::Forced{write});
 }
 
+void ReplicatedEngine::HadRoom() {
+  if (refused_for_room_ == 0) return;
+  LogInfo("log_disk_has_room", {{"refused_meanwhile", std::exchange(refused_for_room_, 0)}});
+}
+
 // One line when the disk fills up and one when there is room again, however many are refused.
 void ReplicatedEngine::OutOfRoom(uint64_t write, const std::string& reason) {
   if (refused_for_room_++ == 0) {
@@ -220,6 +219,7 @@ void ReplicatedEngine::After(const raft::ReadEntries& action) {
 void ReplicatedEngine::After(const raft::Compact& action) {
   // A newer one may have been installed since.
   if (action.index < store_->snapshot_index()) return;
+  if (Status s = store_->Settle(); !s.ok()) return Die(s);
   std::vector<std::string> covered = store_->DropCovered(action.index, action.term);
   LogInfo("log_compacted", {{"index", action.index}, {"segments_removed", covered.size()}});
   if (covered.empty()) return;

@@ -82,6 +82,7 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
   static Result<std::unique_ptr<Impl>> OpenBeside(Impl& first, uint32_t group,
                                                   const ReplicatedLogOptions& options,
                                                   Listener& listener) {
+    if (Status s = first.ShareWrites(); !s.ok()) return s;
     auto opened = OpenEngine(options, listener);
     if (!opened.ok()) return opened;
     Impl& impl = **opened;
@@ -173,6 +174,7 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
                                                   Listener& listener) {
     auto impl = std::make_unique<Impl>();
     impl->self_ = options.node_id;
+    impl->directory_ = options.directory;
     impl->tick_ = options.election_timeout / kTicksInElectionTimeout;
     auto engine = ReplicatedEngine::Open(
         options, listener, *impl, *impl->spares_, *impl->slow_,
@@ -195,7 +197,18 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
   }
 
   // ---- The log thread, which works for all groups of the node: what comes for several of them at
-  // the same time makes one turn, and wakes it once.
+  // the same time makes one turn and one forced write, and wakes it once.
+
+  // On a full disk each group forces its own writes.
+  Status ShareWrites() EXCLUDES(share_mutex_) {
+    MutexLock lock(share_mutex_);
+    if (shared_owner_ != nullptr) return Ok();
+    auto made = SharedWrites::Create(engine_->disk(), directory_);
+    if (!made.ok()) return made.status().code() == Code::kResourceExhausted ? Ok() : made.status();
+    shared_owner_ = *std::move(made);
+    shared_.store(shared_owner_.get());
+    return Ok();
+  }
 
   void TakeOn(Impl& beside) EXCLUDES(work_mutex_) {
     {
@@ -233,6 +246,11 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
       if (!more) break;
     }
     if (ticks) next_tick_ = std::chrono::steady_clock::now() + tick_;
+    if (SharedWrites* shared = shared_.load()) {
+      std::vector<ReplicatedEngine*> engines;
+      for (Impl* log : logs) engines.push_back(log->engine_.get());
+      ReplicatedEngine::ForceTogether(engines, *shared);
+    }
     for (Impl* log : logs) {
       log->Finish();
       // The followers of one group are not to wait for what the disk does for the others.
@@ -325,7 +343,11 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
   }
 
   uint64_t self_ = 0;
+  std::string directory_;
   Duration tick_{};
+  Mutex share_mutex_;
+  std::unique_ptr<SharedWrites> shared_owner_ GUARDED_BY(share_mutex_);  // Null: no further group.
+  std::atomic<SharedWrites*> shared_ = nullptr;  // The same, for the log thread.
   Inbox<EngineInput> inbox_{kInboxBound};
   Mutex mutex_;
   std::vector<ProposalAsked> behind_next_ GUARDED_BY(mutex_);

@@ -61,8 +61,9 @@ class ReplicatedLog final : public DecisionLog {
 
   // The log of a further group of the same nodes. Its messages travel on the connections of
   // `first`, if that has any, and so it reaches the members of that group alone. The log thread of
-  // `first` works for it too, in the ticks of that one. `group`: from 1, the same at every node.
-  // `first` must outlive it. Errors as Open.
+  // `first` works for it too, in the ticks of that one, and if its directory lies below that of
+  // `first`, they share forced writes. `group`: from 1, the same at every node. `first` must
+  // outlive it. Errors as Open.
   static Result<std::unique_ptr<ReplicatedLog>> OpenBeside(ReplicatedLog& first, uint32_t group,
                                                            ReplicatedLogOptions options,
                                                            Listener& listener);

@@ -1,5 +1,5 @@
 // What a start reads, checks and repairs. Everything is read and judged before anything is changed:
-// a directory that is refused is left as it was found.
+// a directory that is refused is left as it was found, but for shared writes that were completed.
 #include <algorithm>
 
 #include "base/check.h"
@@ -77,6 +77,7 @@ Status LogStore::Recover(Recovered* recovered) {
   Result<std::unique_ptr<DirectoryLock>> lock = disk_.Lock(directory);
   if (!lock.ok()) return lock.status();
   lock_ = std::move(*lock);
+  if (Status s = SharedWrites::Replay(disk_, directory); !s.ok()) return s;
 
   const std::string hard_state_path = Path(kHardStateFile);
   Result<std::string> bytes = ReadFile(disk_, hard_state_path);

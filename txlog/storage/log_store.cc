@@ -2,6 +2,7 @@
 #include "txlog/storage/log_store.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "base/log.h"
@@ -182,6 +183,7 @@ Status LogStore::Write(std::span<const Entry> entries) {
   last_index_ = index;
   unforced_ = true;
   unforced_batch_ = {.records = entries.size(), .bytes = buffer.size()};
+  unforced_bytes_ = std::move(buffer);
   return Ok();
 }
 
@@ -196,12 +198,49 @@ Status LogStore::Force() {
     if (Status s = disk_.SyncDirectory(options_.directory); !s.ok()) return s;
     directory_dirty_ = false;
   }
+  NoteForced();
+  if (options_.observer != nullptr) options_.observer->OnForced(unforced_batch_);
+  return Ok();
+}
+
+void LogStore::NoteForced() {
   forced_.Note(hard_state_.term, last_index_);
   unforced_ = false;
-  if (options_.observer != nullptr) options_.observer->OnForced(unforced_batch_);
+  unforced_bytes_ = {};
   // Only now: the name of the former spare belongs to a segment, durably.
   spare_.Prepare();
+}
+
+Status LogStore::ForceTogether(std::span<LogStore* const> stores, SharedWrites& shared) {
+  if (stores.empty()) return Ok();
+  std::vector<SharedWrites::Piece> pieces;
+  LogObserver::Forced all;
+  for (LogStore* store : stores) {
+    ASSENT_CHECK(store->unforced_ && !store->directory_dirty_);
+    const Segment& segment = *store->segments_.back();
+    const std::string& bytes = store->unforced_bytes_;
+    pieces.push_back({segment.path, segment.end - bytes.size(), bytes});
+    store->shared_ = &shared;
+    all.records += store->unforced_batch_.records;
+    all.bytes += bytes.size();
+  }
+  const auto begin = std::chrono::steady_clock::now();
+  const Status forced = shared.Force(pieces);
+  all.took = std::chrono::steady_clock::now() - begin;
+  if (forced.code() == Code::kResourceExhausted) {
+    for (LogStore* store : stores) {
+      if (Status s = store->Force(); !s.ok()) return s;
+    }
+    return Ok();
+  }
+  if (!forced.ok()) return forced;
+  for (LogStore* store : stores) store->NoteForced();
+  if (LogObserver* observer = stores.front()->options_.observer) observer->OnForced(all);
   return Ok();
+}
+
+Status LogStore::Settle() {
+  return shared_ == nullptr ? Ok() : std::exchange(shared_, nullptr)->Settle();
 }
 
 Status LogStore::Roll(uint64_t bytes_needed) {
@@ -300,6 +339,7 @@ Result<std::vector<Entry>> LogStore::ReadWithin(Index from, Index to, uint64_t b
 Status LogStore::TruncateAfter(Index last_kept) {
   ASSENT_CHECK(!unforced_ && last_kept >= snapshot_index_ && last_kept <= last_index_ &&
                last_kept + 1 >= segments_.front()->first_index);
+  if (Status s = Settle(); !s.ok()) return s;
   if (hard_state_.log_floor > last_kept) {
     HardState lower = hard_state_;
     lower.log_floor = last_kept;
@@ -360,6 +400,7 @@ Status LogStore::InstallIncoming(Index index, Term term) {
   ASSENT_CHECK(!unforced_ && !directory_dirty_ && index > snapshot_index_ &&
                term <= hard_state_.term);
   const std::string incoming = Path(IncomingName(index));
+  if (Status s = Settle(); !s.ok()) return s;
   if (Status s = DropIncomingBefore(index); !s.ok()) return s;
   if (TermAt(index) == term) {
     if (Status s = disk_.Rename(incoming, Path(SnapshotName(index))); !s.ok()) return s;
@@ -429,7 +470,8 @@ Status LogStore::ReplaceEverything(Index index, Term term) {
 }
 
 std::vector<std::string> LogStore::DropCovered(Index index, Term term) {
-  ASSENT_CHECK(!unforced_ && index >= snapshot_index_ && index <= last_index_);
+  ASSENT_CHECK(!unforced_ && shared_ == nullptr && index >= snapshot_index_ &&
+               index <= last_index_);
   snapshot_index_ = index;
   snapshot_term_ = term;
   std::vector<std::string> paths;

@@ -19,6 +19,7 @@
 #include "txlog/storage/executor.h"
 #include "txlog/storage/forced_mark.h"
 #include "txlog/storage/format.h"
+#include "txlog/storage/shared_writes.h"
 #include "txlog/storage/spare_segment.h"
 
 namespace assent::txlog {
@@ -46,8 +47,9 @@ struct Recovered {
 
 class LogStore {
  public:
-  // Reads everything, cuts a torn tail, removes leftovers, and forces what it found (a killed
-  // process may have left bytes that only the page cache holds).
+  // Replays shared writes, also those of the groups below this directory. Then reads everything,
+  // cuts a torn tail, removes leftovers, and forces what it found (a killed process may have left
+  // bytes that only the page cache holds).
   //
   // FAILED_PRECONDITION: not bootstrapped, in use, of another cluster or node, of a newer format.
   // DATA_LOSS: damaged; nothing was changed. Messages name file, offset and remedy.
@@ -88,6 +90,11 @@ class LogStore {
   Status Write(std::span<const Entry> entries);
   // One fdatasync.
   Status Force();
+  // In place of the Force of each: one fdatasync for all. None of the batches has rolled over;
+  // `shared` covers the directories and outlives the stores. The first one's observer is told.
+  static Status ForceTogether(std::span<LogStore* const> stores, SharedWrites& shared);
+  // From now on the segments themselves hold all that was forced. Before DropCovered.
+  Status Settle();
 
   // Entries `from` to `to`, both included and there, read back from disk.
   Result<std::vector<Entry>> Read(Index from, Index to);
@@ -152,6 +159,7 @@ class LogStore {
   Index Floor() const;
   void TellCut(const std::string& path, std::string_view bytes, const SegmentScan& scan) const;
   Status ForceFound();
+  void NoteForced();
   Status Roll(uint64_t bytes_needed);
   Status TakeBack(bool rolled);
   Status CutFile(Segment& segment, uint64_t offset);
@@ -173,6 +181,8 @@ class LogStore {
   uint64_t last_batch_offset_ = 0;                  // In the last segment.
   bool unforced_ = false;
   LogObserver::Forced unforced_batch_;  // What OnForced will tell.
+  std::string unforced_bytes_;          // At the end of the last segment.
+  SharedWrites* shared_ = nullptr;      // May have pieces of the segments.
   bool directory_dirty_ = false;
 };
 

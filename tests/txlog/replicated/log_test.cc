@@ -7,10 +7,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
 #include <atomic>
 #include <cstdlib>
 #include <filesystem>
 #include <future>
+#include <latch>
 #include <thread>
 
 #include "base/log.h"
@@ -130,6 +132,60 @@ TEST_F(LogTest, OneThreadWorksForAllGroupsOfANode) {
   EXPECT_EQ(durable, kLast) << "what was asked for before is taken up";
   EXPECT_EQ(thread_of(*further[0]), thread_of(*log)) << "the others go on";
   further.clear();
+}
+
+TEST_F(LogTest, WhatComesForSeveralGroupsTogetherIsForcedOnce) {
+  options_.on_death = [](const Status&) {};
+  const auto directory_of = [](size_t group) {
+    return group == 0 ? "/node" : "/node/group-" + std::to_string(group);
+  };
+  const auto open_all = [&](std::array<RecordingListener, 4>& listeners) {
+    std::vector<std::unique_ptr<ReplicatedLog>> logs;
+    options_.directory = directory_of(0);
+    logs.push_back(MustOpen(listeners[0]));
+    for (uint32_t group = 1; group < listeners.size(); ++group) {
+      options_.directory = directory_of(group);
+      logs.push_back(
+          ReplicatedLog::OpenBeside(*logs[0], group, options_, listeners[group]).value());
+    }
+    return logs;
+  };
+  for (size_t group = 0; group < 4; ++group) {
+    options_.directory = directory_of(group);
+    MakeDirectory();
+  }
+  {
+    std::array<RecordingListener, 4> listeners;
+    auto logs = open_all(listeners);
+    for (auto& log : logs) ASSERT_EQ(Propose(*log, "alone", 2), Fate::kDurable);
+    for (size_t group = 0; group < logs.size(); ++group) {
+      ASSERT_TRUE(disk_.WaitForced(directory_of(group) + "/segment.spare", options_.segment_bytes));
+    }
+    std::latch durable(std::ssize(logs));
+    int before = 0;
+    // On the log's thread, so that all of them are there when it looks next.
+    logs[0]->ListMembers([&](const GroupProgress&) {
+      before = disk_.syncs();
+      for (auto& log : logs) {
+        log->Propose("together", 2, [&](Fate fate) {
+          EXPECT_EQ(fate, Fate::kDurable);
+          durable.count_down();
+        });
+      }
+    });
+    durable.wait();
+    EXPECT_EQ(disk_.syncs(), before + 1);
+    disk_.CrashAt(1);
+    while (!logs.empty()) logs.pop_back();
+  }
+  disk_.PowerLoss();
+  std::array<RecordingListener, 4> listeners;
+  auto logs = open_all(listeners);
+  for (RecordingListener& listener : listeners) {
+    ASSERT_TRUE(listener.WaitApplied(6));
+    EXPECT_THAT(listener.story(), testing::Contains("apply 5 2 together"));
+  }
+  while (!logs.empty()) logs.pop_back();
 }
 
 class ForcedSizes final : public LogObserver {
