@@ -1,6 +1,7 @@
 #include "coordinator/core/deadlocks.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -9,11 +10,11 @@
 namespace assent::coordinator {
 
 Deadlocks::Findings Deadlocks::Hear(const Source& source, const link::LockWaits& seen,
-                                    const IsUndecided& undecided) {
-  std::map<std::tuple<Gtrid, Gtrid, uint64_t>, uint64_t> known;
+                                    const Known& known) {
+  std::map<std::tuple<Gtrid, Gtrid, uint64_t>, uint64_t> heard;
   if (auto before = seen_.find(source); before != seen_.end()) {
     for (const Wait& one : before->second.waits) {
-      known.emplace(std::tuple(one.waiter, one.holder, one.wait), one.since);
+      heard.emplace(std::tuple(one.waiter, one.holder, one.wait), one.since);
     }
   }
   if (seen.waits.empty()) {
@@ -23,43 +24,69 @@ Deadlocks::Findings Deadlocks::Hear(const Source& source, const link::LockWaits&
   // A greater number is of another life of this program.
   Seen now{.round = seen.round <= round_ ? seen.round : 0};
   for (const link::LockWait& one : seen.waits) {
-    const auto same = known.find({one.waiter, one.holder, one.wait});
+    const auto same = heard.find({one.waiter, one.holder, one.wait});
     now.waits.push_back(
-        {one.waiter, one.holder, one.wait, same == known.end() ? round_ : same->second});
+        {one.waiter, one.holder, one.wait, same == heard.end() ? round_ : same->second});
   }
   seen_[source] = std::move(now);
+  return Judge(known);
+}
 
-  Findings findings;
-  if (WaitsAt(0, undecided).empty()) return findings;
+Deadlocks::Findings Deadlocks::Judge(const Known& known) {
+  const Graph suspects = WaitsAt(0, known.undecided);
+  if (suspects.empty()) return {};
+  Findings findings{.deadlocks = Proved(OldestFirst(suspects, known)), .look_again = {}};
   std::set<Gtrid> victims;
-  const auto is_left = [&](const Gtrid& gtrid) {
-    return !victims.contains(gtrid) && undecided(gtrid);
-  };
+  for (const auto& deadlock : findings.deadlocks) victims.insert(deadlock.front().waiter);
+  findings.look_again = BeginRound(
+      [&](const Gtrid& gtrid) { return suspects.contains(gtrid) && !victims.contains(gtrid); });
+  return findings;
+}
+
+// Without those whose age is not known.
+std::vector<Gtrid> Deadlocks::OldestFirst(const Graph& graph, const Known& known) {
+  std::set<std::pair<MonotonicTime, Gtrid>> begun;
+  for (const auto& [gtrid, node] : graph) {
+    if (const auto at = known.begun_at(gtrid)) begun.emplace(*at, gtrid);
+  }
+  std::vector<Gtrid> gtrids;
+  gtrids.reserve(begun.size());
+  for (const auto& [at, gtrid] : begun) gtrids.push_back(gtrid);
+  return gtrids;
+}
+
+std::vector<std::vector<Deadlocks::Step>> Deadlocks::Proved(
+    const std::vector<Gtrid>& oldest_first) const {
+  Ranks left;
+  for (const Gtrid& gtrid : oldest_first) left.emplace(gtrid, left.size());
   // A cycle can be proved for any round that all of its databases have answered.
   std::set<uint64_t> rounds;
   for (const auto& [from, one] : seen_) rounds.insert(one.round);
   rounds.erase(0);
   if (MutantOn(Mutant::kDeadlockAtOnce)) rounds.insert(0);
+  std::vector<std::vector<Step>> deadlocks;
   for (const uint64_t round : rounds) {
-    Graph lasting = WaitsAt(round, is_left);
-    while (!lasting.empty()) {
-      const Gtrid youngest = lasting.rbegin()->first;
-      std::vector<Step> cycle = CycleThrough(youngest, lasting);
-      if (cycle.empty()) {
-        Drop({youngest}, &lasting);
-        continue;
+    Graph lasting = WaitsAt(round, [&left](const Gtrid& gtrid) { return left.contains(gtrid); });
+    for (auto youngest = oldest_first.rbegin(); youngest != oldest_first.rend(); ++youngest) {
+      while (lasting.contains(*youngest)) {
+        std::vector<Step> cycle = CycleThrough(*youngest, lasting);
+        if (cycle.empty()) {
+          Drop({*youngest}, &lasting);
+          break;
+        }
+        BeginWithVictim(left, &cycle);
+        left.erase(cycle.front().waiter);
+        Drop({cycle.front().waiter}, &lasting);
+        deadlocks.push_back(std::move(cycle));
       }
-      BeginWithVictim(&cycle);
-      const Gtrid victim = cycle.front().waiter;
-      findings.deadlocks.push_back(std::move(cycle));
-      victims.insert(victim);
-      Drop({victim}, &lasting);
     }
   }
+  return deadlocks;
+}
 
-  // What else seems to be a cycle has to be looked at again. Where that is under way, none of its
-  // waits is newer than the round.
-  const Graph unproved = WaitsAt(0, is_left);
+// Where a round is under way for a cycle, none of its waits is newer than the round.
+std::vector<Deadlocks::Source> Deadlocks::BeginRound(const Counts& counts) {
+  const Graph unproved = WaitsAt(0, counts);
   bool is_new = false;
   std::set<Source> sources;
   for (const auto& [waiter, node] : unproved) {
@@ -69,22 +96,21 @@ Deadlocks::Findings Deadlocks::Hear(const Source& source, const link::LockWaits&
       sources.insert(*edge.source);
     }
   }
-  if (!is_new) return findings;
+  if (!is_new) return {};
   ++round_;
-  findings.look_again.assign(sources.begin(), sources.end());
-  return findings;
+  return {sources.begin(), sources.end()};
 }
 
 void Deadlocks::Close(uint64_t link) {
   std::erase_if(seen_, [link](const auto& one) { return one.first.link == link; });
 }
 
-Deadlocks::Graph Deadlocks::WaitsAt(uint64_t round, const IsUndecided& undecided) const {
+Deadlocks::Graph Deadlocks::WaitsAt(uint64_t round, const Counts& counts) const {
   Graph graph;
   for (const auto& [source, seen] : seen_) {
     for (const Wait& wait : seen.waits) {
       const bool lasted = round == 0 || (wait.since < round && round <= seen.round);
-      if (!lasted || !undecided(wait.waiter) || !undecided(wait.holder)) continue;
+      if (!lasted || !counts(wait.waiter) || !counts(wait.holder)) continue;
       Node& waiter = graph[wait.waiter];
       waiter.waits.push_back({&wait, &source});
       ++waiter.holders_left;
@@ -144,12 +170,12 @@ std::vector<Deadlocks::Step> Deadlocks::CycleThrough(const Gtrid& first, const G
 
 // Who is only before somebody in the queue for a lock keeps him waiting, too, and its end would
 // help nobody. Who waits in one database and keeps somebody waiting in another holds a lock there.
-void Deadlocks::BeginWithVictim(std::vector<Step>* cycle) {
+void Deadlocks::BeginWithVictim(const Ranks& ranks, std::vector<Step>* cycle) {
   auto victim = cycle->end();
   auto before = cycle->end() - 1;
   for (auto one = cycle->begin(); one != cycle->end(); before = one++) {
     if (before->resource == one->resource) continue;
-    if (victim == cycle->end() || victim->waiter < one->waiter) victim = one;
+    if (victim == cycle->end() || ranks.at(victim->waiter) < ranks.at(one->waiter)) victim = one;
   }
   if (victim != cycle->end()) std::rotate(cycle->begin(), victim, cycle->end());
 }

@@ -13,10 +13,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <set>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "base/clock.h"
 #include "link/messages.h"
 
 namespace assent::coordinator {
@@ -43,14 +44,21 @@ class Deadlocks {
     std::vector<std::vector<Step>> deadlocks;
     std::vector<Source> look_again;  // With round().
   };
-  // Whether the transaction is here, and nothing is decided about it.
-  using IsUndecided = std::function<bool(const Gtrid&)>;
+  // What the coordinator knows of a transaction.
+  struct Known {
+    // It is here, and nothing is decided about it.
+    std::function<bool(const Gtrid&)> undecided;
+    // Only asked of one that seems to be on a cycle. Nothing: not yet known, and its cycles wait.
+    std::function<std::optional<MonotonicTime>(const Gtrid&)> begun_at;
+  };
 
   // Rounds are numbered from `round` on: agents may still answer to an earlier life of this
   // program.
   explicit Deadlocks(uint64_t round) : round_(round) {}
 
-  Findings Hear(const Source& source, const link::LockWaits& seen, const IsUndecided& undecided);
+  Findings Hear(const Source& source, const link::LockWaits& seen, const Known& known);
+  // What follows from all that was heard, now that more is known.
+  Findings Judge(const Known& known);
   // The newest that has begun. Agents name it in what they see from then on.
   uint64_t round() const { return round_; }
   // Nothing more is heard on this link.
@@ -78,15 +86,22 @@ class Deadlocks {
     size_t behind_left = 0;
   };
   using Graph = std::map<Gtrid, Node>;
+  using Counts = std::function<bool(const Gtrid&)>;
+  // The younger, the higher.
+  using Ranks = std::map<Gtrid, size_t>;
 
   // Who may be on a cycle of waits that all lasted through the moment when `round` began; 0: of any
   // that are known.
-  Graph WaitsAt(uint64_t round, const IsUndecided& undecided) const;
+  Graph WaitsAt(uint64_t round, const Counts& counts) const;
+  static std::vector<Gtrid> OldestFirst(const Graph& graph, const Known& known);
+  std::vector<std::vector<Step>> Proved(const std::vector<Gtrid>& oldest_first) const;
+  // Of the waits that still seem to form cycles, if a round has to begin for them.
+  std::vector<Source> BeginRound(const Counts& counts);
   // And whoever is on no cycle without them.
   static void Drop(std::vector<Gtrid> gtrids, Graph* graph);
   static std::vector<Step> CycleThrough(const Gtrid& first, const Graph& graph);
   // `cycle` begins with its youngest, and that stays so if all of it is in one database.
-  static void BeginWithVictim(std::vector<Step>* cycle);
+  static void BeginWithVictim(const Ranks& ranks, std::vector<Step>* cycle);
 
   std::map<Source, Seen> seen_;
   uint64_t round_;

@@ -75,6 +75,8 @@ struct GroupNote {
     kRelease = 6,
     kWasHeld = 7,
     kNotHeld = 8,
+    kHowOld = 9,
+    kAges = 10,
   };
 
   Kind kind = Kind::kWatch;
@@ -82,6 +84,7 @@ struct GroupNote {
   HoldId hold{};
   std::string resource{};
   std::string message{};
+  std::vector<uint64_t> ages_us{};  // kAges: one for each of `gtrids`.
 
   bool operator==(const GroupNote&) const = default;
 };

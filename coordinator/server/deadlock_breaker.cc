@@ -16,6 +16,7 @@ void DeadlockBreaker::Hear(const AgentRegistry::Link& link, const link::LockWait
 }
 
 void DeadlockBreaker::Hear(const GroupNote& note) {
+  if (note.kind != GroupNote::Kind::kDeadlock) return ages_.Hear(note);
   for (const Gtrid& victim : note.gtrids) {
     live_.Deliver(victim, DeadlockFound{.resource = note.resource, .message = note.message});
   }
@@ -27,10 +28,22 @@ bool DeadlockBreaker::IsUndecided(const Gtrid& gtrid) const {
   return !victims_.contains(gtrid);
 }
 
-void DeadlockBreaker::Hear(const Deadlocks::Source& source, const link::LockWaits& seen) {
+Deadlocks::Known DeadlockBreaker::Known() {
   std::erase_if(victims_, [this](const auto& one) { return one.second <= node_.now; });
-  const Deadlocks::Findings found =
-      deadlocks_.Hear(source, seen, [this](const Gtrid& gtrid) { return IsUndecided(gtrid); });
+  return {.undecided = [this](const Gtrid& gtrid) { return IsUndecided(gtrid); },
+          .begun_at = [this](const Gtrid& gtrid) { return ages_.BegunAt(gtrid); }};
+}
+
+void DeadlockBreaker::Hear(const Deadlocks::Source& source, const link::LockWaits& seen) {
+  ActOn(deadlocks_.Hear(source, seen, Known()));
+}
+
+void DeadlockBreaker::GoOn() {
+  LookAtLocks();
+  while (ages_.GoOn()) ActOn(deadlocks_.Judge(Known()));
+}
+
+void DeadlockBreaker::ActOn(const Deadlocks::Findings& found) {
   for (const auto& deadlock : found.deadlocks) Break(deadlock);
   if (found.look_again.empty()) return;
   const AppWork work = live_.AppHeldWork();

@@ -14,6 +14,7 @@
 #include "coordinator/server/live_transactions.h"
 #include "coordinator/server/locks.h"
 #include "coordinator/server/node.h"
+#include "coordinator/server/transaction_ages.h"
 
 namespace assent::coordinator {
 
@@ -24,16 +25,17 @@ class DeadlockBreaker {
       : node_(node),
         live_(live),
         locks_(locks),
+        ages_(node, live),
         deadlocks_(static_cast<uint64_t>(node.now.time_since_epoch().count())) {}
 
   void Hear(const AgentRegistry::Link& link, const link::LockWaits& seen);
-  // kDeadlock, of group 0.
+  // kDeadlock, kHowOld and kAges.
   void Hear(const GroupNote& note);
   void Close(LinkId link) { deadlocks_.Close(link); }
   // kAppHeldWork: what happens on sessions of applications no agent sees by itself.
   void LookAtApplications();
-  // Transactions that wait for named locks. After each batch of events; also kLockWaits.
-  void LookAtLocks();
+  // After each batch of events; also kLockWaits.
+  void GoOn();
 
  private:
   using AppWork = std::map<std::string, LiveTransactions::AppWork>;
@@ -43,6 +45,10 @@ class DeadlockBreaker {
 
   void Hear(const Deadlocks::Source& source, const link::LockWaits& seen);
   bool IsUndecided(const Gtrid& gtrid) const;
+  Deadlocks::Known Known();
+  void ActOn(const Deadlocks::Findings& found);
+  // At transactions that wait for named locks.
+  void LookAtLocks();
   void HearLocks();
   void Ask(AgentRegistry::Link& link, const std::string& resource, const AppWork& work) const;
   void Break(const std::vector<Deadlocks::Step>& deadlock);
@@ -50,6 +56,7 @@ class DeadlockBreaker {
   Node& node_;
   LiveTransactions& live_;
   const Locks& locks_;
+  TransactionAges ages_;
   std::optional<MonotonicTime> next_look_;  // At the named locks.
   bool locks_told_ = false;                 // The last look has found waits.
   std::map<Gtrid, MonotonicTime>

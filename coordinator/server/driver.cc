@@ -80,7 +80,7 @@ void Driver::HandleEach(std::vector<DriverEvent>& events) {
   FireTimers();
   handover_.GoOn(/*in_time=*/true);
   moments_.GoOn();
-  deadlocks_.LookAtLocks();
+  deadlocks_.GoOn();
   locks_.GoOn();
   share_.GoOn();
   node_.agents.Flush();
@@ -397,6 +397,8 @@ void Driver::On(NoteHeard& event) {
     case GroupNote::Kind::kOver:
       return locks_.Hear(event.note);
     case GroupNote::Kind::kDeadlock:
+    case GroupNote::Kind::kHowOld:
+    case GroupNote::Kind::kAges:
       return deadlocks_.Hear(event.note);
     case GroupNote::Kind::kHold:
     case GroupNote::Kind::kHeld:

@@ -64,6 +64,7 @@ void Fill(const GroupNote& from, v1::GroupNote* to) {
   to->set_hold_number(from.hold.number);
   to->set_resource(from.resource);
   to->set_message(from.message);
+  to->mutable_ages_us()->Add(from.ages_us.begin(), from.ages_us.end());
 }
 
 Result<GroupNote> Read(const v1::GroupNote& from) {
@@ -73,7 +74,12 @@ Result<GroupNote> Read(const v1::GroupNote& from) {
   GroupNote note{.kind = static_cast<GroupNote::Kind>(from.kind()),
                  .hold = {.term = from.hold_term(), .number = from.hold_number()},
                  .resource = from.resource(),
-                 .message = from.message()};
+                 .message = from.message(),
+                 .ages_us = {from.ages_us().begin(), from.ages_us().end()}};
+  if (note.kind == GroupNote::Kind::kAges && from.ages_us_size() != from.gtrids_size()) {
+    return DataLoss("a note with " + std::to_string(from.ages_us_size()) + " ages of " +
+                    std::to_string(from.gtrids_size()) + " transactions");
+  }
   for (const std::string& text : from.gtrids()) {
     Result<Gtrid> gtrid = ParseGtrid(text);
     if (!gtrid.ok()) return DataLoss(gtrid.status().message());

@@ -1,5 +1,7 @@
 #include "coordinator/server/node.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <utility>
 
 #include "adapters/common/kinds.h"
@@ -32,6 +34,15 @@ void Node::Propose(const Record& record, Term meant_for, Proposal about, bool wi
     log->ProposeWithNext(codec.Encode(record), meant_for, std::move(done));
   } else {
     log->Propose(codec.Encode(record), meant_for, std::move(done));
+  }
+}
+
+void Node::Note(GroupNote::Kind kind, const std::vector<Gtrid>& gtrids) {
+  constexpr ptrdiff_t kInOneNote = 1'000;
+  for (auto from = gtrids.begin(); from != gtrids.end();) {
+    const auto to = from + std::min(kInOneNote, gtrids.end() - from);
+    Note({.kind = kind, .gtrids = {from, to}});
+    from = to;
   }
 }
 

@@ -74,6 +74,8 @@ struct Node {
   void Propose(const Record& record, Term term, Proposal about, bool with_next = false);
   // For the leader of another group. It is lost if the log does not take it.
   void Note(const GroupNote& note) { Propose(note, term, NoteProposal{}); }
+  // As many notes as it takes to name them all.
+  void Note(GroupNote::Kind kind, const std::vector<Gtrid>& gtrids);
   // In group 0: whether the transaction is of one of the cluster's other groups.
   bool IsOfFurtherGroup(const Gtrid& gtrid) const {
     return gtrid.group != 0 && gtrid.group < table.groups() &&

@@ -1,7 +1,5 @@
 #include "coordinator/server/watched_owners.h"
 
-#include <algorithm>
-#include <cstddef>
 #include <utility>
 
 #include "base/mutant.h"
@@ -32,22 +30,13 @@ bool WatchedOwners::IsOver(const Gtrid& gtrid) const {
 void WatchedOwners::GoOn() {
   std::vector<Gtrid> over = std::exchange(changed_, {});
   std::erase_if(over, [this](const Gtrid& one) { return !IsOver(one) || asked_.erase(one) == 0; });
-  Tell(GroupNote::Kind::kOver, over);
+  node_.Note(GroupNote::Kind::kOver, over);
   if (!elsewhere_.empty() && node_.now >= again_) {
     unnamed_.assign(elsewhere_.begin(), elsewhere_.end());
     again_ = node_.now + kAgain;
     node_.timers.Add(again_, {TimerKind::kOtherGroups, {}});
   }
-  Tell(GroupNote::Kind::kWatch, std::exchange(unnamed_, {}));
-}
-
-void WatchedOwners::Tell(GroupNote::Kind kind, const std::vector<Gtrid>& gtrids) {
-  constexpr ptrdiff_t kInOneNote = 1'000;
-  for (auto from = gtrids.begin(); from != gtrids.end();) {
-    const auto to = from + std::min(kInOneNote, gtrids.end() - from);
-    node_.Note({.kind = kind, .gtrids = {from, to}});
-    from = to;
-  }
+  node_.Note(GroupNote::Kind::kWatch, std::exchange(unnamed_, {}));
 }
 
 void WatchedOwners::LeadLost() {

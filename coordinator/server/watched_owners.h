@@ -38,7 +38,6 @@ class WatchedOwners {
 
  private:
   bool IsOver(const Gtrid& gtrid) const;
-  void Tell(GroupNote::Kind kind, const std::vector<Gtrid>& gtrids);
 
   Node& node_;
   const LiveTransactions& live_;

@@ -3,8 +3,10 @@
 #include <gmock/gmock.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <random>
 #include <set>
 #include <string>
@@ -24,17 +26,19 @@ const Deadlocks::Source kPostgres{.link = 1, .resource = "pg"};
 const Deadlocks::Source kMariadb{.link = 2, .resource = "my"};
 
 Gtrid T(uint64_t seq) { return {.cluster = "bank", .incarnation = 7, .epoch = 3, .seq = seq}; }
-bool Always(const Gtrid&) { return true; }
+// All are undecided, and began at one moment: then the highest gtrid is the youngest.
+const Deadlocks::Known kAllAlike{.undecided = [](const Gtrid&) { return true; },
+                                 .begun_at = [](const Gtrid&) { return MonotonicTime{}; }};
 
 class DeadlocksTest : public testing::Test {
  protected:
   Deadlocks::Findings Hear(const Deadlocks::Source& source, uint64_t round,
                            std::vector<link::LockWait> waits) {
-    return deadlocks_.Hear(source, {source.resource, round, std::move(waits)}, undecided_);
+    return deadlocks_.Hear(source, {source.resource, round, std::move(waits)}, known_);
   }
 
   Deadlocks deadlocks_{kFirst};
-  Deadlocks::IsUndecided undecided_ = Always;
+  Deadlocks::Known known_ = kAllAlike;
 };
 
 TEST_F(DeadlocksTest, TheYoungestGoesOnceBothWaitsHaveLastedThroughOneMoment) {
@@ -49,6 +53,21 @@ TEST_F(DeadlocksTest, TheYoungestGoesOnceBothWaitsHaveLastedThroughOneMoment) {
   EXPECT_THAT(found.deadlocks[0],
               ElementsAre(Deadlocks::Step{T(2), "my"}, Deadlocks::Step{T(1), "pg"}));
   EXPECT_THAT(found.look_again, IsEmpty());
+}
+
+TEST_F(DeadlocksTest, ACycleWaitsForItsAgesAndTheLatestBeginGoes) {
+  std::map<Gtrid, MonotonicTime> begun = {{T(2), MonotonicTime{}}};
+  known_.begun_at = [&begun](const Gtrid& gtrid) {
+    return begun.contains(gtrid) ? std::optional(begun.at(gtrid)) : std::nullopt;
+  };
+  for (const uint64_t round : {uint64_t{0}, kFirst + 1}) {
+    Hear(kPostgres, round, {{T(1), T(2), 11}});
+    EXPECT_THAT(Hear(kMariadb, round, {{T(2), T(1), 22}}).deadlocks, IsEmpty());
+  }
+  EXPECT_EQ(deadlocks_.round(), kFirst + 1) << "the round does not wait for them";
+  begun[T(1)] = MonotonicTime{} + std::chrono::seconds(1);
+  EXPECT_THAT(deadlocks_.Judge(known_).deadlocks,
+              ElementsAre(ElementsAre(Deadlocks::Step{T(1), "pg"}, Deadlocks::Step{T(2), "my"})));
 }
 
 TEST_F(DeadlocksTest, ALookThatBeganBeforeTheRoundProvesNothing) {
@@ -70,7 +89,7 @@ TEST_F(DeadlocksTest, AnotherWaitForTheSameIsAnotherWait) {
 }
 
 TEST_F(DeadlocksTest, WhoIsBeingDecidedIsNoVictimAndWaitsForNobody) {
-  undecided_ = [](const Gtrid& gtrid) { return gtrid != T(3); };
+  known_.undecided = [](const Gtrid& gtrid) { return gtrid != T(3); };
   const std::vector<link::LockWait> pg = {{T(1), T(2), 1}, {T(3), T(1), 2}};
   const std::vector<link::LockWait> my = {{T(2), T(1), 3}, {T(1), T(3), 4}};
   Hear(kPostgres, 0, pg);
@@ -230,9 +249,12 @@ class History {
     const Answer answer = std::move(*first);
     answers_.erase(first);
     const auto found = deadlocks_.Hear(
-        {.link = database, .resource = answer.waits.resource}, answer.waits, [&](const Gtrid& one) {
-          return std::find(alive_.begin(), alive_.end(), one.seq) != alive_.end();
-        });
+        {.link = database, .resource = answer.waits.resource}, answer.waits,
+        {.undecided =
+             [&](const Gtrid& one) {
+               return std::find(alive_.begin(), alive_.end(), one.seq) != alive_.end();
+             },
+         .begun_at = kAllAlike.begun_at});
     for (const Deadlocks::Source& source : found.look_again) {
       asked_[source.link] = deadlocks_.round();
     }

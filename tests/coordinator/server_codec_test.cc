@@ -67,7 +67,8 @@ TEST(RecordCodecTest, EveryKindComesBackAsItWas) {
                        .gtrids = {SomeGtrid(1), SomeGtrid(2)},
                        .hold = {.term = 3, .number = 9},
                        .resource = "pg",
-                       .message = "why"};
+                       .message = "why",
+                       .ages_us = {17, 0}};
   EXPECT_EQ(RoundTrip(note), note);
   const End end{.gtrids = {SomeGtrid(1), SomeGtrid(2)}};
   EXPECT_EQ(RoundTrip(end).gtrids, end.gtrids);

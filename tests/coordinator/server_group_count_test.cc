@@ -132,26 +132,64 @@ TEST_F(GroupCountTest, NoCommandGivesFurtherGroupsToAClusterThatMayHaveOlderNode
   EXPECT_THAT(refused.refusal().status.message(), testing::HasSubstr("set groups = 4"));
 }
 
-TEST_F(GroupCountTest, AVictimOfAnotherGroupIsNamedToIt) {
-  BootWithMembers();
-  auto agent = Connect("agent-pg", {"pg"}, 1);
-  const Gtrid own = Begin();
-  Gtrid other = own;
-  other.group = 2;
-  const auto tell = [&](uint64_t round) {
-    Say(*agent, {.lock_waits = {{.resource = "pg", .round = round, .waits = {{own, other, 1}}},
-                                {.resource = "my", .round = round, .waits = {{other, own, 2}}}}});
-  };
-  tell(0);
-  EXPECT_EQ(codec_.Count<GroupNote>(), 0u) << "not after one look";
-  ASSERT_FALSE(agent->told.lock_looks.empty());
-  tell(agent->told.lock_looks.back().round);
-  tell(agent->told.lock_looks.back().round);
-  ASSERT_EQ(codec_.Count<GroupNote>(), 1u);
-  const auto& note = std::get<GroupNote>(codec_.records().back());
-  EXPECT_EQ(note.kind, GroupNote::Kind::kDeadlock);
-  EXPECT_EQ(note.gtrids, std::vector{other});
-  EXPECT_EQ(Get(own)->state, ViewState::kActive);
+// A transaction of group 0 and one of group 2 wait for each other.
+class DeadlockOfTwoGroupsTest : public GroupCountTest {
+ protected:
+  static constexpr std::chrono::milliseconds kOwnAge{100};
+
+  void SetUp() override {
+    BootWithMembers();
+    agent_ = Connect("agent-pg", {"pg"}, 1);
+    other_ = own_ = Begin();
+    other_.group = 2;
+    Pass(kOwnAge);
+    TellWaits(0);
+    ASSERT_FALSE(agent_->told.lock_looks.empty());
+    TellWaits(agent_->told.lock_looks.back().round);
+    ASSERT_EQ(codec_.Count<GroupNote>(), 1u);
+    ASSERT_EQ(LastNote(), (GroupNote{.kind = GroupNote::Kind::kHowOld, .gtrids = {other_}}));
+    ASSERT_EQ(Get(own_)->state, ViewState::kActive);
+  }
+  void TellWaits(uint64_t round) {
+    Say(*agent_,
+        {.lock_waits = {{.resource = "pg", .round = round, .waits = {{own_, other_, 1}}},
+                        {.resource = "my", .round = round, .waits = {{other_, own_, 2}}}}});
+  }
+  void TellAge(std::chrono::microseconds age) {
+    driver_->Post(NoteHeard{2,
+                            2,
+                            {.kind = GroupNote::Kind::kAges,
+                             .gtrids = {other_},
+                             .ages_us = {static_cast<uint64_t>(age.count())}}});
+    Pump();
+  }
+  const GroupNote& LastNote() { return std::get<GroupNote>(codec_.records().back()); }
+  void ExpectTheOtherToGo() {
+    ASSERT_EQ(codec_.Count<GroupNote>(), 2u);
+    EXPECT_EQ(LastNote().kind, GroupNote::Kind::kDeadlock);
+    EXPECT_EQ(LastNote().gtrids, std::vector{other_});
+    EXPECT_EQ(Get(own_)->state, ViewState::kActive);
+  }
+
+  std::shared_ptr<FakeAgent> agent_;
+  Gtrid own_;
+  Gtrid other_;
+};
+
+TEST_F(DeadlockOfTwoGroupsTest, AYoungerOneOfAnotherGroupIsNamedToIt) {
+  TellAge(kOwnAge / 2);
+  ExpectTheOtherToGo();
+}
+
+TEST_F(DeadlockOfTwoGroupsTest, AnOlderOneOfAHigherGroupStays) {
+  TellAge(kOwnAge * 2);
+  EXPECT_EQ(codec_.Count<GroupNote>(), 1u);
+  EXPECT_EQ(Commit(own_)->abort.value().failure.cause, branch::Cause::kDeadlock);
+}
+
+TEST_F(DeadlockOfTwoGroupsTest, OneWhoseGroupIsSilentCountsAsTheYoungest) {
+  Pass(TransactionAges::kPatience);
+  ExpectTheOtherToGo();
 }
 
 class HoldOfAllGroupsTest : public GroupCountTest {

@@ -72,10 +72,11 @@ class GroupsTogether : public Groups {
     auto& agent = postgres ? House().postgres_agent() : House().mariadb_agent();
     return client::Agent::Connect(test_support::ToAgent(House(), agent)).value();
   }
-  // Keeps the lock of the first account there.
-  static bool Touch(client::Transaction& transaction, bool postgres) {
+  // Keeps the lock of the first account there, and does `then`.
+  static bool Touch(client::Transaction& transaction, bool postgres, const char* then = nullptr) {
     client::OpenOptions work{.lock_timeout = seconds(30)};
     work.statements = {{"UPDATE contested SET n = n + 1", {}}};
+    if (then != nullptr) work.statements.push_back({then, {}});
     const char* resource = postgres ? Deployment::kPostgresResource : Deployment::kMariadbResource;
     return transaction.Open(AgentOf(postgres), resource, work).ok();
   }
@@ -117,13 +118,14 @@ class GroupsTogether : public Groups {
 using Engines = testing::Types<WithRaft, WithEtcd>;
 TYPED_TEST_SUITE(GroupsTogether, Engines);
 
-TYPED_TEST(GroupsTogether, ADeadlockOfTwoGroupsEndsWithinASecond) {
+TYPED_TEST(GroupsTogether, TheYoungestOfADeadlockOfTwoGroupsGoesWithinASecond) {
   ASSERT_NO_FATAL_FAILURE(this->MakeContestedRows());
   std::vector<std::chrono::steady_clock::duration> took;
-  for (uint32_t group = 1; group < kGroups; ++group) {
-    client::Transaction stays = this->BeginIn(group - 1);
+  for (uint32_t group = 0; group < kGroups; ++group) {
+    client::Transaction stays = this->BeginIn((group + 1) % kGroups);
+    // Ages of different groups are only as exact as the time that a note takes.
+    ASSERT_TRUE(this->Touch(stays, true, "SELECT pg_sleep(0.3)"));
     client::Transaction goes = this->BeginIn(group);
-    ASSERT_TRUE(this->Touch(stays, true));
     ASSERT_TRUE(this->Touch(goes, false));
     const auto made = std::chrono::steady_clock::now();
     auto waits = std::async(std::launch::async, [&] { return this->Touch(stays, false); });
