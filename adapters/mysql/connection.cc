@@ -334,6 +334,18 @@ std::optional<SqlError> Connection::Run(const std::string& sql) {
   return std::nullopt;
 }
 
+std::optional<SqlError> Connection::RunUntilOneFails(const std::vector<std::string>& statements) {
+  if (facts_.flavour == Flavour::kMariadb) {
+    std::string all = "BEGIN NOT ATOMIC ";
+    for (const std::string& statement : statements) all += statement + "; ";
+    return Run(all + "END");
+  }
+  for (const std::string& statement : statements) {
+    if (auto error = Run(statement)) return error;
+  }
+  return std::nullopt;
+}
+
 std::variant<std::vector<Row>, SqlError> Connection::Query(const std::string& sql) {
   auto answers = QueryEach({sql});
   return std::move(answers.back());

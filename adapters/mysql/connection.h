@@ -58,6 +58,10 @@ class Connection {
   std::optional<SqlError> Run(const std::string& sql);
   std::variant<std::vector<Row>, SqlError> Query(const std::string& sql);
 
+  // Statements of ours that answer no rows. MariaDB takes them in one round trip, as a compound
+  // statement, which ends at the first error.
+  std::optional<SqlError> RunUntilOneFails(const std::vector<std::string>& statements);
+
   // Several queries in one round trip, on connections of Purpose::kFinish. They run in order up to
   // the first that fails: as many answers as ran, and only the last can be an error.
   std::vector<std::variant<std::vector<Row>, SqlError>> QueryEach(

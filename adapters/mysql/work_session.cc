@@ -329,6 +329,23 @@ PrepareAnswer MysqlWorkSession::VoteNo(WorkError error) {
   return PrepareAnswer{.vote = Vote::kNo, .error = std::move(error)};
 }
 
+std::optional<WorkError> MysqlWorkSession::EndAndPrepare() {
+  std::vector<std::string> statements;
+  if (options_.witness) statements.push_back(WriteWitness(options_.database, gid_));
+  statements.push_back("XA END " + LiteralOf());
+  statements.push_back("XA PREPARE " + LiteralOf());
+  const std::optional<SqlError> error = connection_->RunUntilOneFails(statements);
+  if (!error) return std::nullopt;
+  std::string doing = "XA END and XA PREPARE " + LiteralOf();
+  if (options_.witness && error->message.find(kWitnessTable) != std::string::npos) {
+    doing = "the branch can't write its row into " + std::string(kWitnessTable) +
+            " (`assentctl doctor` makes that table again if it is gone)";
+  } else if (options_.witness) {
+    doing = "INSERT INTO " + std::string(kWitnessTable) + ", " + doing;
+  }
+  return ToWorkError(*error, doing);
+}
+
 PrepareAnswer MysqlWorkSession::Prepare() {
   if (connection_->lost()) return VoteNo(SessionLost());
   if (state_ != State::kActive) {
@@ -347,30 +364,20 @@ PrepareAnswer MysqlWorkSession::Prepare() {
     }
     statement_timeout_set_ = false;
   }
-  if (options_.witness && !read_only_) {
-    if (auto error = connection_->Run(WriteWitness(options_.database, gid_))) {
-      return VoteNo(
-          ToWorkError(*error, "the branch can't write its row into " + std::string(kWitnessTable) +
-                                  " (`assentctl doctor` makes that table again if it is gone)"));
-    }
-  }
-  if (auto error = connection_->Run("XA END " + LiteralOf())) {
-    return VoteNo(ToWorkError(*error, "XA END " + LiteralOf()));
-  }
   if (read_only_) {
     // Only branches that the server itself kept from writing may vote so (docs/protocols.md, 16).
     // Not prepared at all: a read-only branch would vanish with its session or at a crash.
-    if (auto error = connection_->Run("XA ROLLBACK " + LiteralOf())) {
-      return VoteNo(ToWorkError(*error, "XA ROLLBACK " + LiteralOf() + " of a read-only branch"));
+    for (const char* verb : {"XA END ", "XA ROLLBACK "}) {
+      if (auto error = connection_->Run(verb + LiteralOf())) {
+        return VoteNo(ToWorkError(*error, verb + LiteralOf() + " of a read-only branch"));
+      }
     }
     BranchOver();
     return PrepareAnswer{.vote = Vote::kReadOnly};
   }
   connection_->tracked().gtid.clear();
-  if (auto error = connection_->Run("XA PREPARE " + LiteralOf())) {
-    // If the connection was lost, nobody knows; if the branch is prepared, the scan finds it.
-    return VoteNo(ToWorkError(*error, "XA PREPARE " + LiteralOf()));
-  }
+  // If the connection was lost, nobody knows; if the branch is prepared, the scan finds it.
+  if (auto error = EndAndPrepare()) return VoteNo(*std::move(error));
   // OK is the whole proof: unlike PostgreSQL, which answers the PREPARE of a failed transaction
   // with success, these servers answer OK only for a branch that is in the list now. (Tried: a
   // failed statement undone, a victim of a deadlock, another gid, no branch at all.) Asking XA

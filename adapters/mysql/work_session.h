@@ -91,6 +91,7 @@ class MysqlWorkSession final : public WorkSession {
   WorkError StatementFailed(const std::string& sql, WorkError error, bool dooms);
   // The branch is over, and the session free for another.
   void BranchOver();
+  std::optional<WorkError> EndAndPrepare();
   PrepareAnswer VoteNo(WorkError error);
   std::string LiteralOf() const;
   Evidence EvidenceOf(const std::string& gtid) const;  // Of a vote.
