@@ -328,6 +328,7 @@ void ReplicatedEngine::Perform(raft::WriteEntries& action) {
 // files follow in their turn.
 void ReplicatedEngine::Perform(raft::InstallFromStaged& action) {
   ASSENT_CHECK(staged_ != nullptr);
+  links_.SendQueued();
   listener_.OnSnapshot(action.meta.index, action.meta.term, std::move(*staged_));
   staged_.reset();
   writes_.emplace_back(std::move(action));

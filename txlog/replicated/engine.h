@@ -30,6 +30,8 @@ class PeerLinks {
   virtual ~PeerLinks() = default;
   // May be lost; the core sends again what matters.
   virtual void Send(uint64_t to, std::string bytes) = 0;
+  // What comes next may take long: what was given to Send must not wait for it.
+  virtual void SendQueued() {}
   // Whom this node talks to from now on, itself included.
   virtual void SetMembers(const std::vector<Member>& members) = 0;
 };
@@ -160,6 +162,7 @@ class ReplicatedEngine {
   Status DoEntries(std::vector<Entry> entries);
   Status WriteAndForce(const std::vector<Entry>& entries);
   Status DoInstall(const raft::InstallFromStaged& install);
+  void SendHeld(uint64_t write);
   void WritesForced(uint64_t write);
   void HadRoom();
   static Entry ToStored(const raft::Entry& entry);

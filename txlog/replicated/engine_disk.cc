@@ -29,9 +29,11 @@ Entry ReplicatedEngine::ToStored(const raft::Entry& entry) {
 void ReplicatedEngine::Flush() {
   while (!dead_.load()) {
     if (!writes_.empty()) {
+      links_.SendQueued();
       FlushWrites();
     } else if (!after_writes_.empty()) {
       for (AfterWrites& one : std::exchange(after_writes_, {})) {
+        links_.SendQueued();
         std::visit([this](const auto& action) { After(action); }, one);
       }
     } else if (applied_) {
@@ -167,12 +169,17 @@ Status ReplicatedEngine::DoInstall(const raft::InstallFromStaged& install) {
   return Ok();
 }
 
-void ReplicatedEngine::WritesForced(uint64_t write) {
+void ReplicatedEngine::SendHeld(uint64_t write) {
   while (!held_.empty() && held_.front().after_write <= write) {
     raft::Send send = std::move(held_.front());
     held_.pop_front();
     SendNow(send.message);
   }
+}
+
+void ReplicatedEngine::WritesForced(uint64_t write) {
+  SendHeld(write);
+  links_.SendQueued();
   Step(raft::Forced{write});
 }
 

@@ -52,6 +52,7 @@ void ReplicatedEngine::ForceTogether(std::span<ReplicatedEngine* const> engines,
   std::ranges::copy_if(engines, std::back_inserter(able),
                        [&](const ReplicatedEngine* one) { return one->CanShareWrites(shared); });
   if (able.size() < 2) return;
+  for (ReplicatedEngine* engine : able) engine->links_.SendQueued();
   std::vector<std::pair<ReplicatedEngine*, uint64_t>> written;
   std::vector<LogStore*> stores;
   // Steps of transactions, not of an election.
@@ -70,6 +71,10 @@ void ReplicatedEngine::ForceTogether(std::span<ReplicatedEngine* const> engines,
   if (records) ASSENT_FAILPOINT("coord.fsync.before");
   const Status forced = LogStore::ForceTogether(stores, shared);
   if (records && forced.ok()) ASSENT_FAILPOINT("coord.fsync.after");
+  // First those of all groups, so that they leave together.
+  for (const auto& [engine, write] : written) {
+    if (forced.ok()) engine->SendHeld(write);
+  }
   for (const auto& [engine, write] : written) {
     if (forced.ok()) {
       engine->WritesForced(write);

@@ -132,19 +132,25 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
     if (carrier_ == nullptr) return;
     txlog::Message message(std::move(bytes));
     if (group_mark_ != nullptr) message.parts.insert(message.parts.begin(), group_mark_);
-    (void)carrier_->Send(to, std::move(message));
+    (void)carrier_->Queue(to, std::move(message));
+  }
+  // Those of all groups.
+  void SendQueued() override {
+    if (carrier_ != nullptr) carrier_->Flush();
   }
 
   // Who is no member any more is talked to for a while yet: a leader that is removed must hear that
   // its removal is acknowledged, and who was removed should hear of it.
   void SetMembers(const std::vector<Member>& members) override {
-    if (first_ != nullptr) return;
+    Impl& first = first_ == nullptr ? *this : *first_;
     const MonotonicTime until =
         std::chrono::steady_clock::now() + kFarewell * kTicksInElectionTimeout * tick_;
-    for (const Member& before : members_) leaving_[before.id] = {before.peer_address, until};
-    for (const Member& member : members) leaving_.erase(member.id);
+    for (const Member& before : members_) {
+      if (std::ranges::find(members, before.id, &Member::id) != members.end()) continue;
+      first.leaving_[before.id] = {before.peer_address, until};
+    }
     members_ = members;
-    SetPeers();
+    first.SetPeers();
   }
 
   // ---- TransportHandler: the transport's thread ------------------------------------------------
@@ -232,12 +238,13 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
     } while (!EndClosed());
   }
 
+  std::vector<Impl*> AtWork() EXCLUDES(work_mutex_) {
+    MutexLock lock(work_mutex_);
+    return at_work_;
+  }
+
   void Turn() EXCLUDES(work_mutex_) {
-    std::vector<Impl*> logs;
-    {
-      MutexLock lock(work_mutex_);
-      logs = at_work_;
-    }
+    const std::vector<Impl*> logs = AtWork();
     const bool ticks = std::chrono::steady_clock::now() >= next_tick_;
     for (Impl* log : logs) log->Begin(ticks);
     for (int takes = 1; takes < kTakesBeforeFlush; ++takes) {
@@ -259,6 +266,7 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
       next_tick_ = std::chrono::steady_clock::now() + tick_;
       inbox_.Wake();  // Those before this one have more to finish.
     }
+    SendQueued();
   }
 
   // Lets go of the logs that are closed and have nothing left to do. True: this one is among them.
@@ -320,14 +328,17 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
     }
   }
 
-  void SetPeers() {
+  // The members of all groups, since the further ones follow a change of the first only later.
+  void SetPeers() EXCLUDES(work_mutex_) {
     if (transport_ == nullptr) return;
     std::vector<Peer> peers;
     std::set<uint64_t> listed;
-    for (const Member& member : members_) {
-      listed.insert(member.id);
-      if (member.id == self_ || member.peer_address.empty()) continue;
-      peers.push_back({.member = member.id, .address = member.peer_address});
+    for (const Impl* log : AtWork()) {
+      for (const Member& member : log->members_) {
+        if (!listed.insert(member.id).second) continue;
+        if (member.id == self_ || member.peer_address.empty()) continue;
+        peers.push_back({.member = member.id, .address = member.peer_address});
+      }
     }
     for (const auto& [id, former] : leaving_) {
       if (id == self_ || former.peer_address.empty() || !listed.insert(id).second) continue;

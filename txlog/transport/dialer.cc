@@ -33,6 +33,7 @@ void Dialer::Drop() {
   if (token_ != 0) shared_.poller.Remove(std::exchange(token_, 0));
   if (link_) counters_.messages_dropped.Add(link_->unwritten_messages());
   link_.reset();
+  broken_ = false;
   connecting_.Reset();
   if (phase_ != Phase::kUp) return;
   phase_ = Phase::kResting;
@@ -128,6 +129,7 @@ void Dialer::ConnectNext(MonotonicTime now) {
 }
 
 void Dialer::OnReady(uint32_t events) {
+  if (broken_) return;
   const MonotonicTime now = shared_.Now();
   if (phase_ == Phase::kConnecting) {
     if (Status status = ConnectResult(connecting_.get()); !status.ok()) {
@@ -237,22 +239,23 @@ void Dialer::OnWelcome(const Welcome& welcome) {
 void Dialer::Send(std::vector<Message> messages) {
   if (phase_ != Phase::kUp) return;
   for (Message& message : messages) link_->Queue(FrameType::kMessage, std::move(message));
-  Flush(shared_.Now());
+  if (!broken_) Write(shared_.Now());
 }
 
-void Dialer::Flush(MonotonicTime now) {
+void Dialer::Write(MonotonicTime now) {
   const uint64_t before = link_->bytes_sent();
-  const bool alive = link_->Flush(now);
+  broken_ = !link_->Flush(now);
   counters_.bytes_out.Add(link_->bytes_sent() - before);
   if (const FrameLink::Count written = link_->TakeWritten(); written.messages > 0) {
     counters_.messages_out.Add(written.messages);
     shared_.outboxes.Written(peer_.member, written.cost);
   }
-  if (alive) {
-    Watch();
-  } else {
-    Fail(link_->why());
-  }
+  if (!broken_) Watch();
+}
+
+void Dialer::Flush(MonotonicTime now) {
+  Write(now);
+  if (broken_) Fail(link_->why());
 }
 
 void Dialer::Watch() {
@@ -274,7 +277,9 @@ void Dialer::Tick(MonotonicTime now) {
     case Phase::kUp:
       break;
   }
-  if (now - link_->last_received() >= options.silence_max) {
+  if (broken_) {
+    Fail(link_->why());
+  } else if (now - link_->last_received() >= options.silence_max) {
     Fail("silent for " + Milliseconds(options.silence_max));
   } else if (link_->idle() && now - link_->last_sent() >= options.heartbeat_interval) {
     link_->Queue(FrameType::kHeartbeat, Message());
@@ -284,6 +289,7 @@ void Dialer::Tick(MonotonicTime now) {
 
 MonotonicTime Dialer::next_deadline() const {
   if (phase_ != Phase::kUp) return deadline_;
+  if (broken_) return {};
   const MonotonicTime silent = link_->last_received() + shared_.options.silence_max;
   if (!link_->idle()) return silent;
   return std::min(silent, link_->last_sent() + shared_.options.heartbeat_interval);

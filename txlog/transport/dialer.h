@@ -26,7 +26,8 @@ class Dialer final : public Poller::Watcher {
 
   const Peer& peer() const { return peer_; }
 
-  // What Outboxes::Take had for this peer.
+  // What Outboxes::Take had for this peer. Also for a thread that stands in for the transport's,
+  // so the owner hears of a broken connection only with the next Tick.
   void Send(std::vector<Message> messages);
   // The peer has just shown that it lives: ends the wait for the next attempt.
   void DialNow();
@@ -48,6 +49,7 @@ class Dialer final : public Poller::Watcher {
   void Receive(MonotonicTime now);
   FrameLink::Take OnFrame(Frame& frame);
   void OnWelcome(const Welcome& welcome);
+  void Write(MonotonicTime now);
   void Flush(MonotonicTime now);
   void Watch();
 
@@ -77,6 +79,7 @@ class Dialer final : public Poller::Watcher {
   Fd connecting_;
   std::unique_ptr<FrameLink> link_;  // From kShaking on.
   Poller::Token token_ = 0;          // 0: none.
+  bool broken_ = false;              // A write to link_ has failed.
   std::string frame_problem_;        // Why OnFrame closed the link: this,
   std::optional<Refusal> refusal_;   // or that.
   MonotonicTime up_since_;

@@ -13,10 +13,11 @@ Engine::Engine(Shared& shared, ListeningSocket listening)
       }) {}
 
 void Engine::Run() {
+  MutexLock lock(seat_);
   while (Obey()) {
-    const MonotonicTime until = NextDeadline();
+    wakes_at_ = NextDeadline();
     // Whoever sends or wishes from now on wakes us; who did before is served without a sleep.
-    shared_.poller.Wait(shared_.outboxes.MaySleep() ? until : MonotonicTime{});
+    shared_.poller.Wait(shared_.outboxes.MaySleep() ? wakes_at_ : MonotonicTime{}, seat_);
     shared_.outboxes.Awake();
 
     for (const Resolver::Answer& answer : resolver_.TakeAnswers()) {
@@ -30,6 +31,14 @@ void Engine::Run() {
     acceptor_.Tick(now);
   }
   dialers_.clear();
+}
+
+bool Engine::SendInItsPlace() {
+  if (!seat_.TryLock()) return false;
+  SendAll();
+  const bool may_sleep_on = NextDeadline() >= wakes_at_ && shared_.outboxes.MaySleep();
+  seat_.Unlock();
+  return may_sleep_on;
 }
 
 bool Engine::Obey() {

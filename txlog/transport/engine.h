@@ -20,10 +20,12 @@ class Engine {
   Engine(Shared& shared, ListeningSocket listening);
 
   // The loop, until Stop.
-  void Run();
+  void Run() EXCLUDES(seat_);
 
   // Any thread.
   void SetPeers(std::vector<Peer> peers) EXCLUDES(mutex_);
+  // Sends what waits, in place of the sleeping loop. False: that has to be woken all the same.
+  bool SendInItsPlace() EXCLUDES(seat_);
   void Resume() EXCLUDES(mutex_);
   void Stop() EXCLUDES(mutex_);
 
@@ -46,6 +48,9 @@ class Engine {
   Resolver resolver_;
   Acceptor acceptor_;
   std::map<MemberId, std::unique_ptr<Dialer>> dialers_;
+  // Of the loop unless it sleeps: all that belongs to the transport's thread goes with it.
+  Mutex seat_;
+  MonotonicTime wakes_at_ GUARDED_BY(seat_){};
   Mutex mutex_;
   Wishes wishes_ GUARDED_BY(mutex_);
 };

@@ -75,12 +75,14 @@ void Poller::Tell(Token token, uint32_t events) {
   if (it != watched_.end()) it->second.watcher->OnReady(events);
 }
 
-void Poller::Wait(MonotonicTime until) {
+void Poller::Wait(MonotonicTime until, Mutex& seat) {
   const MonotonicTime now = std::chrono::steady_clock::now();
   std::array<epoll_event, 64> events;
-  const int n = epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()),
-                           again_.empty() ? Milliseconds(until - now) : 0);
+  const int timeout = again_.empty() ? Milliseconds(until - now) : 0;
+  seat.Unlock();
+  const int n = epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), timeout);
   ASSENT_CHECK(n >= 0 || errno == EINTR);
+  seat.Lock();
   const std::vector<Token> again = std::exchange(again_, {});
   for (int i = 0; i < n; ++i) {
     const Token token = events[static_cast<size_t>(i)].data.u64;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/mutex.h"
 #include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
@@ -25,7 +26,7 @@ class Waker {
   const Fd fd_;
 };
 
-// Of one thread.
+// Of one thread at a time.
 class Poller {
  public:
   class Watcher {
@@ -47,8 +48,9 @@ class Poller {
   // Once more in the next Wait, whatever the socket says.
   void CallAgain(Token token);
 
-  // Waits until something is ready, the waker wakes, or `until`; tells the watchers.
-  void Wait(MonotonicTime until);
+  // Waits until something is ready, the waker wakes, or `until`; tells the watchers. While it
+  // sleeps `seat` is free, and whoever has that may call the others.
+  void Wait(MonotonicTime until, Mutex& seat) REQUIRES(seat);
 
   // Shared with threads that may outlive this object.
   const std::shared_ptr<Waker>& waker() const { return waker_; }

@@ -1,5 +1,6 @@
 #include "txlog/transport/transport.h"
 
+#include <atomic>
 #include <set>
 #include <thread>
 #include <utility>
@@ -115,6 +116,17 @@ class Transport::Impl {
     return result;
   }
 
+  SendResult Queue(MemberId to, Message message) {
+    bool wake = false;
+    const SendResult result = shared_.outboxes.Push(to, std::move(message), &wake);
+    if (wake) wake_owed_.store(true);
+    return result;
+  }
+
+  void Flush() {
+    if (wake_owed_.exchange(false) && !engine_->SendInItsPlace()) shared_.poller.waker()->Wake();
+  }
+
   void Resume() {
     if (shared_.owner_full.exchange(false)) engine_->Resume();
   }
@@ -124,6 +136,7 @@ class Transport::Impl {
 
  private:
   Shared shared_;
+  std::atomic<bool> wake_owed_ = false;
   uint16_t port_ = 0;
   std::unique_ptr<Engine> engine_;
   std::thread thread_;
@@ -148,6 +161,10 @@ Status Transport::SetPeers(std::vector<Peer> peers) { return impl_->SetPeers(std
 SendResult Transport::Send(MemberId to, Message message) {
   return impl_->Send(to, std::move(message));
 }
+SendResult Transport::Queue(MemberId to, Message message) {
+  return impl_->Queue(to, std::move(message));
+}
+void Transport::Flush() { impl_->Flush(); }
 void Transport::Resume() { impl_->Resume(); }
 uint16_t Transport::port() const { return impl_->port(); }
 uint64_t Transport::incarnation() const { return impl_->shared().us.incarnation; }

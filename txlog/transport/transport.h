@@ -116,6 +116,10 @@ class Transport {
 
   // Never blocks.
   SendResult Send(MemberId to, Message message);
+  // The same in two steps, for a thread that would rather write to the sockets itself than wake
+  // the transport's. What is queued, and what others send after it, may wait until Flush.
+  SendResult Queue(MemberId to, Message message);
+  void Flush();
 
   // There is room again, after OnMessage has answered false. Cheap otherwise.
   void Resume();

@@ -33,11 +33,13 @@ class TransportTest : public ::testing::TestWithParam<bool> {
     ASSERT_TRUE(a.owner().WaitUp(b.AsPeer().member));
     ASSERT_TRUE(b.owner().WaitUp(a.AsPeer().member));
   }
-  // Until there is room.
-  static void SendSurely(TestNode& from, MemberId to, const std::string& text) {
+  // Until there is room. `itself`: by Queue and Flush.
+  static void SendSurely(TestNode& from, MemberId to, const std::string& text,
+                         bool itself = false) {
     SendResult result = SendResult::kFull;
     ASSERT_TRUE(Eventually([&] {
-      result = from->Send(to, Message(text));
+      result = itself ? from->Queue(to, Message(text)) : from->Send(to, Message(text));
+      if (itself) from->Flush();
       return result != SendResult::kFull;
     }));
     ASSERT_EQ(result, SendResult::kQueued);
@@ -92,7 +94,7 @@ TEST_P(TransportTest, OrderIsKeptUnderLoad) {
         std::string text = std::to_string(thread) + " " + std::to_string(i) + " ";
         // Mostly small ones, some larger than a record of TLS or the reader's buffer.
         text.append(i % 1000 == 999 ? 100'000 : i % 50, 'x');
-        SendSurely(a, 2, text);
+        SendSurely(a, 2, text, /*itself=*/thread != 0);
       }
     });
   }
@@ -108,6 +110,27 @@ TEST_P(TransportTest, OrderIsKeptUnderLoad) {
               static_cast<size_t>(number % 1000 == 999 ? 100'000 : number % 50));
   }
   EXPECT_EQ(a.owner().ups(), 1u) << "the connection never broke";
+}
+
+// No heartbeat wakes the transport's thread, so that nothing is sent by chance.
+TEST_P(TransportTest, WhatASenderCannotWriteItselfIsWrittenForIt) {
+  const auto quiet = [this](MemberId member) {
+    TransportOptions options = Options(member);
+    options.heartbeat_interval = std::chrono::minutes(10);
+    options.silence_max = std::chrono::hours(1);
+    return options;
+  };
+  TestNode a(quiet(1));
+  TestNode b(quiet(2));
+  Join(a, b);
+  const std::string large(TransportOptions().message_bytes_max, 'x');
+  for (const std::string& text : {std::string("first"), large, std::string("last")}) {
+    SendSurely(a, 2, text, /*itself=*/true);
+    ASSERT_TRUE(b.owner().WaitMessages(1));
+    EXPECT_TRUE(b.owner().Take()[0].bytes == text);
+  }
+  EXPECT_EQ(a->Send(2, Message("by the thread")), SendResult::kQueued);
+  EXPECT_TRUE(b.owner().WaitMessages(1));
 }
 
 TEST_P(TransportTest, ALargeMessageArrivesWholeAndALargerOneIsNotSent) {
