@@ -25,11 +25,17 @@ FurtherGroups::FurtherGroups(Drivers& drivers, FurtherLogs& logs, const Clock& c
       clock_(clock),
       codec_(codec),
       options_(std::move(options)),
+      on_disk_(logs.CountOnDisk()),
       keeper_(drivers, options_.node_id, options_.members) {}
 
 FurtherGroups::~FurtherGroups() { Stop(); }
 
+void FurtherGroups::Start() {
+  if (on_disk_ > 1) Open({});
+}
+
 void FurtherGroups::Open(GroupsTold told) {
+  told.more.push_back({.count = on_disk_, .members = {}});
   MutexLock lock(mutex_);
   told_ = std::move(told);
   changed_.NotifyAll();

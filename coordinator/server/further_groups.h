@@ -34,7 +34,7 @@ struct FurtherGroupsOptions {
   std::function<void(Status)> on_fatal;
 };
 
-// Thread-safe, but for Open and Stop, which one thread calls at a time.
+// Thread-safe, but for Start, Open and Stop, which one thread calls at a time.
 class FurtherGroups {
  public:
   // All must outlive this object.
@@ -43,6 +43,9 @@ class FurtherGroups {
   // Closes the logs. Nobody may use the drivers any more.
   ~FurtherGroups();
 
+  // Opens those that are on its disk, before group 0 has told anything. A node that was removed
+  // from group 0 is told nothing any more, and the others may need its vote to follow.
+  void Start() EXCLUDES(mutex_);
   // Never blocks: they are opened soon.
   void Open(GroupsTold told) EXCLUDES(mutex_);
   // Ends the drivers, whose calls are answered. No group is opened any more.
@@ -64,7 +67,8 @@ class FurtherGroups {
   const Clock& clock_;
   const Codec& codec_;
   const FurtherGroupsOptions options_;
-  GroupKeeper keeper_;  // Of the thread.
+  const uint32_t on_disk_;  // At the start.
+  GroupKeeper keeper_;      // Of the thread.
 
   mutable Mutex mutex_;
   CondVar changed_;

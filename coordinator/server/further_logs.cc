@@ -43,6 +43,13 @@ Result<std::unique_ptr<txlog::DecisionLog>> FurtherRaftLogs::Open(const GroupSta
   return std::unique_ptr<txlog::DecisionLog>(*std::move(opened));
 }
 
+uint32_t FurtherRaftLogs::CountOnDisk() const {
+  uint32_t count = 1;
+  std::error_code error;
+  while (std::filesystem::exists(DirectoryOf(options_.directory, count), error)) ++count;
+  return count;
+}
+
 // A directory is made beside its place, so that one that is there is whole. One that was there and
 // is lost must not be made anew: this node would vote again as it has voted already.
 Status FurtherRaftLogs::Make(const GroupStart& start, const MoreGroups& with) {

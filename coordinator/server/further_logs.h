@@ -23,6 +23,8 @@ class FurtherLogs {
   virtual Result<std::unique_ptr<txlog::DecisionLog>> Open(const GroupStart& start,
                                                            const MoreGroups& with,
                                                            txlog::Listener& listener) = 0;
+  // So many groups, with group 0, have a log on this node's own disk.
+  virtual uint32_t CountOnDisk() const { return 1; }
 };
 
 // In directories below that of group 0, whose thread and connections they share.
@@ -36,6 +38,7 @@ class FurtherRaftLogs final : public FurtherLogs {
 
   Result<std::unique_ptr<txlog::DecisionLog>> Open(const GroupStart& start, const MoreGroups& with,
                                                    txlog::Listener& listener) override;
+  uint32_t CountOnDisk() const override;
 
  private:
   // Makes the directory of this group, if it was never there.

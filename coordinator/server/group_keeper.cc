@@ -15,8 +15,9 @@ namespace {
 // Leads and members are changed once this was due for so long: a node that restarts is back by
 // then.
 constexpr int kSteady = 3;
-constexpr int kRest = 2;         // After a lead has gone: until all have heard of it,
-constexpr int kRestFailed = 30;  // or could not go: each time twice as long, up to an hour.
+constexpr int kWithoutFirst = 10;  // Longer than an election takes.
+constexpr int kRest = 2;           // After a lead has gone: until all have heard of it,
+constexpr int kRestFailed = 30;    // or could not go: each time twice as long, up to an hour.
 constexpr int kRestMax = 3'600;
 constexpr int kCalm = 600;  // Without a lead to give away: then earlier moves are forgotten.
 
@@ -57,7 +58,10 @@ void GroupKeeper::Look() {
         }});
   }
   if (before.size() != groups) return;
-  if (members_ == Members::kOwn) FollowMembers(before);
+  if (members_ == Members::kOwn) {
+    FollowMembers(before);
+    GiveUpWithoutFirst(before);
+  }
   // To lead a retired group is no work.
   before.erase(before.lower_bound(drivers_.open()), before.end());
   SpreadLeads(before);
@@ -93,6 +97,23 @@ void GroupKeeper::SpreadLeads(const GroupsSeen& groups) {
                                    }
                                  },
                              .spares_live = true});
+}
+
+void GroupKeeper::GiveUpWithoutFirst(const GroupsSeen& groups) {
+  const std::vector<LeadMove> moves = MovesWithoutFirst(node_id_, groups);
+  without_first_ = moves.empty() ? 0 : without_first_ + 1;
+  if (without_first_ < kWithoutFirst) return;
+  without_first_ = 0;
+  for (const LeadMove& move : moves) {
+    LogWarning("lead_given_up", {{"group", move.group},
+                                 {"to", move.to},
+                                 {"reason", "this node knows of no leader of group 0"}});
+    drivers_.Find(move.group)
+        ->TryPost(TransferCall{.to = move.to,
+                               .drain = kGroupDrain,
+                               .reply = [](const Answer<MembershipAnswer>&) {},
+                               .spares_live = true});
+  }
 }
 
 void GroupKeeper::FollowMembers(const GroupsSeen& groups) {

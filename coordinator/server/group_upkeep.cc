@@ -41,6 +41,8 @@ std::optional<LeadMove> NextMove(uint64_t self, const GroupsSeen& groups, bool m
     if (seen.group.leader != self) continue;
     for (const txlog::Member& member : seen.group.members) {
       if (!member.voter || leads[member.id] >= fewest) continue;
+      // One that group 0 does not have is about to leave this group, too.
+      if (Find(groups.at(0).group.members, member.id) == nullptr) continue;
       if (must_be_near && !IsNear(seen, member.id)) continue;
       fewest = leads[member.id];
       best = {number, member.id};
@@ -49,11 +51,29 @@ std::optional<LeadMove> NextMove(uint64_t self, const GroupsSeen& groups, bool m
   return best;
 }
 
+std::vector<LeadMove> MovesWithoutFirst(uint64_t self, const GroupsSeen& groups) {
+  const txlog::Group& first = groups.at(0).group;
+  std::vector<LeadMove> moves;
+  for (const auto& [number, seen] : groups) {
+    if (first.leader != 0 || seen.group.leader != self) continue;
+    uint64_t to = 0;
+    for (const txlog::Member& member : seen.group.members) {
+      if (!member.voter || member.id == self || !IsNear(seen, member.id)) continue;
+      // The next higher id, so that in the end each has had its turn.
+      if (to == 0 || member.id - self < to - self) to = member.id;
+    }
+    if (to != 0) moves.push_back({number, to});
+  }
+  return moves;
+}
+
 std::optional<txlog::MembershipChange> NextChange(uint64_t self, const txlog::Group& first,
                                                   const txlog::GroupProgress& own) {
   using Kind = txlog::MembershipChange::Kind;
   if (own.group.leader != self || first.members.empty()) return std::nullopt;
-  if (first.leader == 0) {
+  // Who is the only voter has to find a successor, however old its news of group 0 is.
+  const bool alone = std::ranges::count(own.group.members, true, &txlog::Member::voter) == 1;
+  if (first.leader == 0 && !alone) {
     const txlog::Member* here = Find(own.group.members, self);
     // Group 0 does not talk to whoever was removed from it, and here nobody else can do it.
     if (here == nullptr || Find(first.members, self) != nullptr) return std::nullopt;
@@ -71,7 +91,7 @@ std::optional<txlog::MembershipChange> NextChange(uint64_t self, const txlog::Gr
     if (IsNear(own, member.id)) return txlog::MembershipChange{Kind::kPromote, member};
     awaited = true;
   }
-  if (awaited) return std::nullopt;
+  if (awaited || first.leader == 0) return std::nullopt;
   for (const txlog::Member& member : own.group.members) {
     if (Find(first.members, member.id) == nullptr) {
       return txlog::MembershipChange{Kind::kRemove, member};

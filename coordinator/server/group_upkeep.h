@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "txlog/decision_log.h"
 
@@ -25,6 +26,11 @@ struct LeadMove {
 // leads at least two less, so that no lead ever goes back and forth. `must_be_near`: and has nearly
 // all of the log, which etcd does not tell.
 std::optional<LeadMove> NextMove(uint64_t self, const GroupsSeen& groups, bool must_be_near = true);
+
+// The further groups that `self` leads, and who could take each over, while it knows of no leader
+// of group 0. It may have been removed from the cluster and never be told, and all that groups have
+// to hear of each other comes through group 0.
+std::vector<LeadMove> MovesWithoutFirst(uint64_t self, const GroupsSeen& groups);
 
 // The next step that brings the members of a group that `self` leads to those of group 0.
 std::optional<txlog::MembershipChange> NextChange(uint64_t self, const txlog::Group& first,

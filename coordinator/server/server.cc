@@ -298,6 +298,7 @@ void Server::PrepareFurtherGroups(std::unique_ptr<FurtherLogs> logs) {
   further_ =
       std::make_unique<FurtherGroups>(drivers_, *further_logs_, clock_, codec_, std::move(options));
   driver_.OnMoreGroups([this](GroupsTold told) { further_->Open(std::move(told)); });
+  further_->Start();
 }
 
 void Server::RenewEtcd() {

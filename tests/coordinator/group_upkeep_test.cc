@@ -67,6 +67,13 @@ TEST(GroupUpkeep, NoLeadGoesToANodeThatIsAway) {
   EXPECT_EQ(NextMove(1, Led({1, 1, 2, 2}, 3)), std::nullopt);
 }
 
+TEST(GroupUpkeep, NoLeadGoesToANodeThatWasRemovedFromTheFirst) {
+  GroupsSeen seen = Led({1, 1, 1});
+  seen[0] = LedBy(1, {NodeOf(1), NodeOf(3)});
+  for (auto& [number, group] : seen) group.members.back().reachable = false;
+  EXPECT_EQ(NextMove(1, seen), std::nullopt);
+}
+
 TEST(GroupUpkeep, NothingMovesWhileAGroupHasNoLeader) {
   EXPECT_EQ(NextMove(1, Led({1, 1, 1, 0})), std::nullopt);
 }
@@ -108,6 +115,22 @@ TEST(GroupUpkeep, WhoeverWasRemovedLeavesTheGroupsThatItLeads) {
   EXPECT_EQ(change->member.id, 3u);
   EXPECT_EQ(NextChange(3, LedBy(0, {NodeOf(1), NodeOf(2), NodeOf(3)}).group, own), std::nullopt)
       << "there is only no leader";
+}
+
+TEST(GroupUpkeep, WhoeverHearsNothingOfTheFirstGivesUpWhatItLeads) {
+  EXPECT_EQ(MovesWithoutFirst(2, Led({0, 2, 1, 2})), (std::vector<LeadMove>{{1, 3}, {3, 3}}));
+  EXPECT_EQ(MovesWithoutFirst(3, Led({0, 3})), (std::vector<LeadMove>{{1, 1}}));
+  EXPECT_EQ(MovesWithoutFirst(2, Led({0, 2}, /*away=*/3)), (std::vector<LeadMove>{{1, 1}}));
+  EXPECT_TRUE(MovesWithoutFirst(2, Led({1, 2, 1, 2})).empty());
+}
+
+TEST(GroupUpkeep, AnOnlyVoterThatWasRemovedFindsASuccessorFirst) {
+  const txlog::Group first = LedBy(0, {NodeOf(2)}).group;
+  EXPECT_EQ(NextChange(1, first, LedBy(1, {NodeOf(1)})).value().kind, ChangeKind::kAddLearner);
+  EXPECT_EQ(NextChange(1, first, LedBy(1, {NodeOf(1), NodeOf(2, false)})).value().kind,
+            ChangeKind::kPromote);
+  EXPECT_EQ(NextChange(1, first, LedBy(1, {NodeOf(1), NodeOf(2)})).value().kind,
+            ChangeKind::kRemove);
 }
 
 TEST(GroupUpkeep, ALearnerOfTheFirstIsOneEverywhere) {

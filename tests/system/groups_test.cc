@@ -159,7 +159,7 @@ class GroupsLater : public Groups {
   static void SetUpTestSuite() { StartHouse({.coordinators = 3, .tls = TlsUnderTest()}); }
 };
 
-TEST_F(GroupsLater, ARunningClusterGetsThemAndANewNodeTakesPart) {
+TEST_F(GroupsLater, ARunningClusterGetsThem) {
   StartLoad();
   auto work = TheProbe().CommitOne(seconds(10));
   ASSERT_TRUE(work.ok()) << work.status().ToString();
@@ -184,8 +184,61 @@ TEST_F(GroupsLater, ARunningClusterGetsThemAndANewNodeTakesPart) {
   EndLoad();
 }
 
-// ---- The day when all nodes are gone
-// -------------------------------------------------------------
+class GroupsMove : public Groups {
+ protected:
+  static void SetUpTestSuite() {
+    StartHouse({.coordinators = 1,
+                .can_grow = true,
+                .coordinator_settings = {{"groups", std::to_string(kGroups)}},
+                .tls = TlsUnderTest()});
+  }
+  static bool AllHaveOnly(const AssentdProcess& node, const AssentdProcess& gone) {
+    for (uint32_t group = 0; group < kGroups; ++group) {
+      const CtlAnswer list =
+          CtlAt(node.endpoint(), {"member", "list", "--group", std::to_string(group)});
+      if (list.code != 0 || list.output.find(gone.peer_endpoint()) != std::string::npos)
+        return false;
+    }
+    return true;
+  }
+};
+
+// The old node alone has the further groups when it is removed, and then it restarts.
+TEST_F(GroupsMove, AllFollowToTheNodeThatReplacesTheOnlyOne) {
+  AssentdProcess& old = *House().coordinators().front();
+  ASSERT_TRUE(WaitUntil(seconds(30), [] { return AreSpread(WhoLeads(), 1); }));
+  const client::BeginOptions keyed{.client_key = "order-4711"};
+  ASSERT_NE(coordinator::HomeOf(keyed.client_key, kGroups), 0u);
+  auto joining = House().AddJoining(2, old);
+  ASSERT_TRUE(joining.ok()) << joining.status().ToString();
+  AssentdProcess& next = **joining;
+  client::Client client = client::Client::Connect(ToCoordinator(House())).value();
+  client::Transaction before = client.Begin(keyed).value();
+  client::Agent agent = client::Agent::Connect(ToAgent(House(), House().postgres_agent())).value();
+  client::OpenOptions work;
+  work.statements = {{"INSERT INTO probe VALUES ($1)", {before.gtrid()}}};
+  ASSERT_TRUE(WaitUntil(
+      seconds(30), [&] { return before.Open(agent, Deployment::kPostgresResource, work).ok(); }));
+  ASSERT_TRUE(before.Commit().committed());
+
+  ASSERT_TRUE(next.Start().ok());
+  ASSERT_EQ(Ctl({"member", "add", "2", next.peer_endpoint(), next.endpoint()}).code, 0);
+  ASSERT_TRUE(WaitUntil(seconds(30), [] { return Ctl({"member", "promote", "2"}).code == 0; }));
+  ASSERT_TRUE(WaitUntil(seconds(30), [] { return Ctl({"member", "remove", "1"}).code == 0; }));
+  old.Kill9();
+  ASSERT_TRUE(old.Start().ok());
+  ASSERT_TRUE(WaitUntil(seconds(90), [&] { return AllHaveOnly(next, old); })) << old.Log();
+  EXPECT_TRUE(old.Terminate().ok());
+
+  const auto again = client.Begin(keyed);
+  ASSERT_TRUE(again.ok()) << again.status().ToString();
+  EXPECT_TRUE(again->already_committed());
+  EXPECT_EQ(again->gtrid(), before.gtrid());
+  Services services(House(), 1);
+  EXPECT_TRUE(WaitUntil(seconds(30), [&] { return services.Committed().size() == kGroups; }));
+}
+
+// ---- The day when all nodes are gone ------------------------------------------------------------
 
 class GroupsBackup : public BackupTest {
  protected:

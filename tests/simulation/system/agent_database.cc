@@ -265,7 +265,15 @@ void AgentDatabase::Inspect(agent::CoordinatorLink* from, uint64_t id,
       });
 }
 
+// Further groups hear late that they are to hold, which shows only if the databases answer far
+// apart.
 void AgentDatabase::TellPosition(agent::CoordinatorLink* from, uint64_t id) {
+  if (world_.checker.layout().count == 1) return ReadPosition(from, id);
+  Later(std::chrono::microseconds(world_.timeline.Draw(100 * kMilli)),
+        [this, from, id] { ReadPosition(from, id); });
+}
+
+void AgentDatabase::ReadPosition(agent::CoordinatorLink* from, uint64_t id) {
   Ask<std::string>(
       [&database = database_, &checker = world_.checker] {
         return database.up() ? checker.OnPosition(database.name()) : std::string();

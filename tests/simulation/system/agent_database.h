@@ -80,6 +80,7 @@ class AgentDatabase final : public agent::Database {
                  agent::JournalWord word, SimDatabase::Via via,
                  std::function<void(std::optional<agent::FinishAnswered>)> then);
   void Look(std::vector<agent::Look> looks);
+  void ReadPosition(agent::CoordinatorLink* from, uint64_t id);
   void Watch();
   void Probe();
   void List(bool ask_all);

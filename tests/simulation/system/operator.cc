@@ -43,6 +43,16 @@ const txlog::raft::Config* Operator::config() {
   return leader == nullptr ? nullptr : &leader->raft().config();
 }
 
+bool Operator::HaveFollowed() {
+  for (uint32_t group = 1; group < world_.checker.layout().count; ++group) {
+    SimNode* leader = Leader(group);
+    if (leader == nullptr || config() == nullptr) return false;
+    if (leader->raft().config().members != config()->members) return false;
+    if (leader->raft().commit_index() < leader->raft().last_index()) return false;
+  }
+  return true;
+}
+
 bool Operator::content() {
   const txlog::raft::Config* now = config();
   if (now == nullptr || joining_ != 0 || leaving_ != 0) return false;
@@ -51,7 +61,7 @@ bool Operator::content() {
 }
 
 bool Operator::MayLose(uint64_t id) {
-  if (joining_ != 0 || leaving_ != 0) return false;
+  if (joining_ != 0 || leaving_ != 0 || !HaveFollowed()) return false;
   const txlog::raft::Config* now = config();
   if (now == nullptr) return false;
   size_t voters = 0, lost = 0;
@@ -94,6 +104,7 @@ void Operator::Step() {
     if (member(leaving_) != nullptr) return Change(Kind::kRemove, leaving_);
     // Committed only if the leader says so by its config and nothing newer can undo it.
     if (leader->raft().commit_index() < leader->raft().last_index()) return;
+    if (!HaveFollowed()) return;
     if (!nodes_.at(leaving_)->lost()) nodes_.at(leaving_)->Lose();
     leaving_ = 0;
     return;

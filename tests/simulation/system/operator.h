@@ -42,6 +42,8 @@ class Operator {
  private:
   void Loop();
   void Step();
+  // The further groups have the members of group 0, for good.
+  bool HaveFollowed();
   void Change(txlog::MembershipChange::Kind kind, uint64_t id);
 
   World& world_;

@@ -1,5 +1,6 @@
 #include "tests/simulation/system/sim_groups.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "tests/simulation/system/sim_node.h"
@@ -14,6 +15,7 @@ void SimGroups::Starts(uint32_t group, coordinator::Driver& driver) {
   if (group != 0) return driver.Attach(process_->drivers);
   process_ = std::make_unique<Process>(driver, first_.id());
   driver.OnMoreGroups([this](coordinator::GroupsTold told) { Told(std::move(told)); });
+  if (!further_.empty()) Told({});
 }
 
 void SimGroups::Crash(bool power_loss) {
@@ -36,6 +38,7 @@ uint32_t SimGroups::count() const { return first_.up() ? process_->drivers.count
 
 void SimGroups::Told(coordinator::GroupsTold told) {
   if (!process_->told) Look();
+  told.more.push_back({.count = static_cast<uint32_t>(1 + further_.size()), .members = {}});
   process_->told = std::move(told);
   first_.Later(world_.timeline.Between(50, world_.slow_work_max), [this] { OpenAll(); });
 }
@@ -52,7 +55,11 @@ void SimGroups::OpenAll() {
         std::vector<txlog::Member> members;
         members.reserve(more.members.size());
         for (const auto& member : more.members) members.push_back(SimNode::MemberOf(member.id));
-        node->Bootstrap(members, world_.FirstRecordOf(group, told.first));
+        if (std::ranges::find(members, first_.id(), &txlog::Member::id) == members.end()) {
+          node->BootstrapJoining();
+        } else {
+          node->Bootstrap(members, world_.FirstRecordOf(group, told.first));
+        }
       }
       node->Start();
       if (!first_.up()) return;

@@ -45,6 +45,7 @@ SystemStory::SystemStory(uint64_t seed, Tracing tracing, const coordinator::Code
       makes_points_(seed % (seed >= kWithGroups ? 3 : 5) == 0),
       takes_locks_(seed >= kWithGroups ? seed % 3 == 1 : seed % 7 == 3),
       has_groups_(seed >= kWithGroups),
+      moves_groups_(has_groups_ && seed % 4 == 2),
       lock_user_(world_, operator_, nodes_, seed) {
   SetLogLevel(LogLevel::kError);
   Draw();
@@ -103,9 +104,9 @@ void SystemStory::Draw() {
   if (has_groups_) DrawGroups();
 }
 
-// No node is replaced in these stories: the operator looks after group 0 alone.
 void SystemStory::DrawGroups() {
-  std::ranges::replace(faults_, &SystemStory::FlipByte, &SystemStory::CrashNode);
+  if (!moves_groups_)
+    std::ranges::replace(faults_, &SystemStory::FlipByte, &SystemStory::CrashNode);
   Habits& habits = world_.habits;
   habits.three_phase = 0;
   habits.keyed = static_cast<unsigned>(timeline_.Between(200, 900));
@@ -194,7 +195,7 @@ void SystemStory::Build() {
   for (uint64_t id = 1; towns_ && id <= count; ++id) {
     if (Chance(700)) network_.PutFarAway(id, timeline_.Between(5 * kMilli, 50 * kMilli));
   }
-  const bool restless = count > 1 && !has_groups_ && Chance(350);
+  const bool restless = has_groups_ ? moves_groups_ : count > 1 && Chance(350);
   operator_.Run(count + 1, restless, [this, to_peer](uint64_t id) {
     nodes_[id] = std::make_unique<SimNode>(world_, id, to_peer);
     nodes_[id]->BootstrapJoining();

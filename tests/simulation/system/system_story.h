@@ -125,6 +125,7 @@ class SystemStory {
   const bool makes_points_;  // For backups. Not drawn, so that all else is as without it.
   const bool takes_locks_;   // Likewise.
   const bool has_groups_;
+  const bool moves_groups_;  // Nodes are replaced, and all groups have to follow.
   LockUser lock_user_;
   std::vector<Fault> faults_;
   Micros between_faults_ = 0;
