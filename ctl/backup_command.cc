@@ -98,13 +98,23 @@ Result<BackupHeader> SaveOne(Connection& connection, const std::string& file, bo
   return writer.header();
 }
 
+Status WithoutSomeGroups(const std::string& file) {
+  return Aborted("groups of coordinators were added or opened meanwhile, and " + file +
+                 " can't be restored without them: repeat it with --force");
+}
+
 Result<Backups> Save(const BackupArguments& arguments, const ConnectionOptions& options,
                      std::ostream& err) {
   Progress progress(err);
   Result<Connection> connection = Connection::Make(options);
   if (!connection.ok()) return connection.status();
   auto only = SaveOne(*connection, arguments.file, arguments.force, progress);
-  if (only.ok()) return Backups{*std::move(only)};
+  if (only.ok()) {
+    // A leader that has not yet opened its further groups answers as if it had none.
+    const Result<uint32_t> on_record = connection->CountGroups();
+    if (on_record.ok() && *on_record > 1) return WithoutSomeGroups(arguments.file);
+    return Backups{*std::move(only)};
+  }
   if (only.status().code() != Code::kInvalidArgument) return only.status();
   // Where there are several groups, each wants to be named.
   const Result<uint32_t> groups = connection->CountGroups();
@@ -120,10 +130,7 @@ Result<Backups> Save(const BackupArguments& arguments, const ConnectionOptions& 
   }
   const Result<uint32_t> by_now = connection->CountGroups();
   if (!by_now.ok()) return by_now.status();
-  if (*by_now != *groups) {
-    return Aborted("groups of coordinators were added meanwhile, and " + arguments.file +
-                   " can't be restored without them: repeat it with --force");
-  }
+  if (*by_now != *groups) return WithoutSomeGroups(arguments.file);
   return backups;
 }
 

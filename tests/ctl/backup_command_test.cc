@@ -63,7 +63,13 @@ class FakeNode final : public v1::AdminService::Service {
   std::string leader;  // Where the leader is; empty: here.
   std::string bytes = SomeBackup();
   grpc::Status end;
+  uint32_t groups = 0;
 
+  grpc::Status GetStatus(grpc::ServerContext*, const v1::GetStatusRequest*,
+                         v1::GetStatusReply* reply) override {
+    reply->set_groups(groups);
+    return grpc::Status::OK;
+  }
   grpc::Status Backup(grpc::ServerContext*, const v1::BackupRequest*,
                       grpc::ServerWriter<v1::BackupChunk>* writer) override {
     if (!leader.empty()) {
@@ -138,6 +144,13 @@ TEST_F(BackupCommand, SavesWhatTheLeaderSends) {
   EXPECT_EQ(header["group_incarnation"], "77");
   EXPECT_EQ(header["decisions"], 812);
   EXPECT_EQ(header["state_bytes"], 700'000);
+}
+
+TEST_F(BackupCommand, OneGroupOfSeveralIsNoBackup) {
+  leader_.groups = 4;
+  const Answer saved = Run({file_});
+  EXPECT_EQ(saved.code, kExitError);
+  EXPECT_THAT(saved.err, HasSubstr("can't be restored without them"));
 }
 
 TEST_F(BackupCommand, ReplacesAFileOnlyByForce) {
