@@ -182,6 +182,8 @@ TEST_F(EtcdVersionsTest, ALeaderGivesUpWhenAnAlarmIsRaised) {
                                    health.trouble.find("etcdctl alarm disarm") != std::string::npos;
                           }))
         << alarm << ": " << log_->health().trouble;
+    // The servers are asked only now and then, so the alarm before may still be among theirs.
+    EXPECT_TRUE(WaitUntil(kPatience, [&] { return log_->health().alarms().size() == 1; }));
     EXPECT_THAT(log_->health().alarms(), ElementsAre(alarm));
     etcd_.RaiseAlarm("");
     ASSERT_TRUE(WaitReady()) << alarm;
