@@ -15,9 +15,10 @@ namespace {
 // Leads and members are changed once this was due for so long: a node that restarts is back by
 // then.
 constexpr int kSteady = 3;
-constexpr int kWithoutFirst = 10;  // Longer than an election takes.
-constexpr int kRest = 2;           // After a lead has gone: until all have heard of it,
-constexpr int kRestFailed = 30;    // or could not go: each time twice as long, up to an hour.
+constexpr int kWithoutFirst = 10;     // Longer than an election takes.
+constexpr int kWithoutFirstMax = 60;  // Then the lead goes even if transactions abort for it.
+constexpr int kRest = 2;              // After a lead has gone: until all have heard of it,
+constexpr int kRestFailed = 30;       // or could not go: each time twice as long, up to an hour.
 constexpr int kRestMax = 3'600;
 constexpr int kCalm = 600;  // Without a lead to give away: then earlier moves are forgotten.
 
@@ -78,12 +79,16 @@ void GroupKeeper::SpreadLeads(const GroupsSeen& groups) {
   }
   const std::optional<LeadMove> move = NextMove(node_id_, groups, members_ == Members::kOwn);
   calm_ = move ? 0 : std::min(calm_ + 1, kCalm);
-  if (calm_ == kCalm) moves_ = 0;
+  if (calm_ == kCalm) {
+    moves_ = 0;
+    moves_of_.clear();
+  }
   uneven_ = move ? uneven_ + 1 : 0;
   if (uneven_ < kSteady) return;
-  // Where the lead goes to whoever is first, it may go to the wrong one again and again.
-  rest_ =
-      members_ == Members::kOwn ? kRest : std::min(kRest << std::min(moves_++ / 4, 16), kRestMax);
+  // Where the lead goes to whoever is first, it may go to the wrong one again and again. Elsewhere
+  // a node that does not hear group 0 gives it back each time.
+  const int in_vain = members_ == Members::kOwn ? moves_of_[move->group]++ : moves_++ / 4;
+  rest_ = std::min(kRest << std::min(in_vain, 16), kRestMax);
   LogInfo("lead_spreads", {{"group", move->group}, {"to", move->to}});
   drivers_.Find(move->group)
       ->TryPost(TransferCall{.to = members_ == Members::kOwn ? move->to : 0,
@@ -102,8 +107,7 @@ void GroupKeeper::SpreadLeads(const GroupsSeen& groups) {
 void GroupKeeper::GiveUpWithoutFirst(const GroupsSeen& groups) {
   const std::vector<LeadMove> moves = MovesWithoutFirst(node_id_, groups);
   without_first_ = moves.empty() ? 0 : without_first_ + 1;
-  if (without_first_ < kWithoutFirst) return;
-  without_first_ = 0;
+  if (without_first_ == 0 || without_first_ % kWithoutFirst != 0) return;
   for (const LeadMove& move : moves) {
     LogWarning("lead_given_up", {{"group", move.group},
                                  {"to", move.to},
@@ -112,7 +116,7 @@ void GroupKeeper::GiveUpWithoutFirst(const GroupsSeen& groups) {
         ->TryPost(TransferCall{.to = move.to,
                                .drain = kGroupDrain,
                                .reply = [](const Answer<MembershipAnswer>&) {},
-                               .spares_live = true});
+                               .spares_live = without_first_ < kWithoutFirstMax});
   }
 }
 

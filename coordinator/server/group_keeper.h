@@ -39,11 +39,12 @@ class GroupKeeper {
   const Members members_;
   const std::shared_ptr<Seen> seen_;
   // In looks:
-  int uneven_ = 0;         // For how long another spread of the leads would be better.
-  int rest_ = 0;           // Until the next lead may go.
-  int calm_ = 0;           // For how long there was none to give away.
-  int without_first_ = 0;  // For how long it has led others, and group 0 had no leader.
-  int moves_ = 0;          // Lately; no number of looks.
+  int uneven_ = 0;                    // For how long another spread of the leads would be better.
+  int rest_ = 0;                      // Until the next lead may go.
+  int calm_ = 0;                      // For how long there was none to give away.
+  int without_first_ = 0;             // For how long it has led others, and group 0 had no leader.
+  int moves_ = 0;                     // Lately; no number of looks.
+  std::map<uint32_t, int> moves_of_;  // The same, by group.
   std::map<uint32_t, int> changed_members_;  // By group: for how long its members are others.
 };
 
