@@ -161,7 +161,8 @@ TEST_P(MysqlStream, WarningsAreNoError) {
 }
 
 TEST_P(MysqlStream, ASinkThatWantsNoMoreEndsTheStreamSoonAndTheBranch) {
-  const char* const endless = "SELECT n, REPEAT('x', 50000) FROM numbers";  // 50 GB.
+  const char* const endless =
+      "SELECT n, REPEAT('x', 500) FROM numbers, digits x, digits y";  // 50 GB.
   for (bool keep : {false, true}) {
     CollectingSink sink;
     sink.rows_wanted = 3;

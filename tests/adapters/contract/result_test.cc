@@ -296,8 +296,9 @@ TEST_P(Results, ASinkThatWantsNoMoreEndsTheStreamSoonAndTheBranch) {
     Start(*session);
     CollectingSink sink;
     sink.rows_wanted = 3;
-    StatementResult result = Stream(
-        *session, "SELECT n, REPEAT('x', 50000) FROM " + server().Numbers(6), sink, {}, keep);
+    // 50 GB in narrow rows: MariaDB 10 sends all of a join's buffer before it heeds KILL QUERY.
+    StatementResult result =
+        Stream(*session, "SELECT n, REPEAT('x', 500) FROM " + server().Numbers(8), sink, {}, keep);
     EXPECT_EQ(sink.count, 3u);
     ASSERT_TRUE(result.error.has_value());
     EXPECT_EQ(result.error->code, "CANCELLED");
