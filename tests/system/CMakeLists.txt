@@ -56,7 +56,7 @@ if(ASSENT_GRPC)
     LIBS assent::test_support assent::test_doc_page assent::client PROGRAMS ${programs})
 
   # Calls over HTTP.
-  assent_test(NAME http_calls_test LABEL db TIMEOUT 300 SOURCES http_doc_test.cc http_group_test.cc
+  assent_test(NAME http_calls_test LABEL db TIMEOUT 300 SOURCES http_doc_test.cc http_group_test.cc http_locks_test.cc
     LIBS assent::test_support assent::test_doc_page assent::client nlohmann_json::nlohmann_json
     PROGRAMS ${programs})
 

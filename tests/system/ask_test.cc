@@ -16,7 +16,7 @@ constexpr int64_t kBalance = 1000;
 class AskTest : public CtlTest {
  protected:
   static void SetUpTestSuite() {
-    StartHouse({});
+    StartHouse({.http_calls = true});
     bank_ = std::make_unique<test_support::Bank>(
         House(), test_support::BankOptions{
                      .accounts = kAccounts, .initial_balance = kBalance, .concurrency = 6});
@@ -55,6 +55,17 @@ TEST_F(AskTest, AnswersAsTableCsvAndJson) {
   const nlohmann::json one = CtlJson(count + "--resources 'bank_p*'");
   EXPECT_EQ(one["resources"], nlohmann::json({"bank_pg"}));
   EXPECT_EQ(one["rows"], nlohmann::json::parse(R"([["bank_pg",100]])"));
+}
+
+TEST_F(AskTest, AServiceAsksByACall) {
+  const auto ran =
+      test_support::Run({"/usr/bin/curl", "--silent", "--fail-with-body", "--json",
+                         R"({"sql": "SELECT count(*) AS accounts FROM accounts", "reduce": "sum"})",
+                         "http://" + House().coordinator().api_endpoint() + "/v1/questions"},
+                        {}, {}, House().dir() + "/curl.log", seconds(30));
+  ASSERT_TRUE(ran.ok()) << ran.status().ToString();
+  EXPECT_TRUE(ran->status.ok()) << ran->output;
+  EXPECT_THAT(ran->output, HasSubstr("\"rows\":[[200]]"));
 }
 
 TEST_F(AskTest, SaysWhatIsWrongAndWhoseAnswerIsMissing) {
