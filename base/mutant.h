@@ -112,6 +112,9 @@ namespace assent {
   /* Named locks. */                                                                               \
   X(kLockGrantedUnseen, "lock_granted_unseen")               /* while another holds it */          \
   X(kLockTokenReused, "lock_token_reused")                   /* fencing tokens must grow */        \
+  X(kLockWaiterPassed, "lock_waiter_passed")                 /* by one who would share it */       \
+  X(kLeaseNotRenewed, "lease_not_renewed")                   /* though its client is told so */    \
+  X(kLeaseEndsNoLock, "lease_ends_no_lock")                  /* a silent client keeps them */      \
   X(kLockEndsAtDecision, "lock_ends_at_decision")            /* and not with the last branch */    \
   X(kLockDroppedByNextLeader, "lock_dropped_by_next_leader") /* though it may commit */            \
   /* Several groups. */                                                                            \

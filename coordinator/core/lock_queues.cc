@@ -72,7 +72,7 @@ void LockQueues::Release(Call call, const std::string& name, const LockOwner& ow
 
 bool LockQueues::Renew(uint64_t client, MonotonicTime now) {
   if (!leases_.contains(client)) return false;
-  Keep(client, now + lease_);
+  if (!MutantOn(Mutant::kLeaseNotRenewed)) Keep(client, now + lease_);
   return true;
 }
 
@@ -122,7 +122,7 @@ void LockQueues::Go(const std::string& name, Queue* queue) {
         std::any_of(after.begin(), after.end(),
                     [&](const NamedLocks::Holder& holder) { return holder.owner == wish.owner; });
     if (!holds) {
-      open = open &&
+      open = (open || MutantOn(Mutant::kLockWaiterPassed)) &&
              (NamedLocks::MayShare(after, wish.shared) || MutantOn(Mutant::kLockGrantedUnseen));
       if (!open) continue;
       after.push_back({.owner = wish.owner, .shared = wish.shared});
@@ -241,7 +241,7 @@ void LockQueues::TimePassed(MonotonicTime now) {
     const uint64_t client = lease_ends_.begin()->second;
     lease_ends_.erase(lease_ends_.begin());
     leases_.erase(client);
-    if (locks_.CountOf(ClientOf(client)) == 0) continue;
+    if (locks_.CountOf(ClientOf(client)) == 0 || MutantOn(Mutant::kLeaseEndsNoLock)) continue;
     ++ending_[client];
     changes_.push_back({.kind = LockChange::Kind::kLeaseEnded, .owner = ClientOf(client)});
   }

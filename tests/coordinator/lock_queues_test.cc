@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
 #include <random>
 
 #include "base/mutant.h"
@@ -307,6 +308,44 @@ TEST_F(Locks, WhoeverWatchesHearsOfEachChange) {
   EXPECT_EQ(ResultOf(101), Result::kTimeUp);
 }
 
+// Sees that nobody passes another who waits, and that no lease ends before its time.
+class Referee {
+ public:
+  void Asked(LockQueues::Call call, const std::string& name, const LockOwner& owner) {
+    const Wish wish(name, owner);
+    if (unanswered_[wish]++ == 0) waits_since_[wish] = call;
+    wishes_.emplace(call, wish);
+  }
+  void Answered(const std::vector<LockQueues::Answer>& answers) {
+    for (const LockQueues::Answer& answer : answers) {
+      if (auto wish = wishes_.extract(answer.call)) --unanswered_[wish.mapped()];
+    }
+  }
+  void Renewed(uint64_t client, MonotonicTime now) { lasts_until_[client] = now + kLease; }
+
+  std::string WrongWith(const LockChange& change, const NamedLocks& locks, const LockQueues& queues,
+                        MonotonicTime now) {
+    if (change.kind == LockChange::Kind::kLeaseEnded && now < lasts_until_[change.owner.client]) {
+      return "a lease ended before its time";
+    }
+    if (change.kind != LockChange::Kind::kGrant || locks.FindHolder(change.name, change.owner)) {
+      return "";
+    }
+    for (const LockQueues::Waiter& waiter : queues.WaitersOf(change.name)) {
+      if (waiter.number < waits_since_[{change.name, change.owner}]) return "a waiter was passed";
+    }
+    return "";
+  }
+
+ private:
+  using Wish = std::pair<std::string, LockOwner>;
+
+  std::map<LockQueues::Call, Wish> wishes_;  // Of the calls without an answer.
+  std::map<Wish, int> unanswered_;
+  std::map<Wish, LockQueues::Call> waits_since_;
+  std::map<uint64_t, MonotonicTime> lasts_until_;  // By client.
+};
+
 // Whatever is called in whatever order, and however late the log answers: one holder at a time, and
 // each has a higher token than all before.
 // Nothing, or what was wrong.
@@ -318,14 +357,16 @@ std::string Shuffle(uint64_t seed) {
   std::vector<std::vector<LockChange>> under_way;
   std::map<uint64_t, LockOwner> owners;     // By token.
   std::map<std::string, uint64_t> highest;  // Token of each name.
+  Referee referee;
   for (LockQueues::Call call = 1; call < 400; ++call) {
     const std::string name(1, static_cast<char>('a' + random() % 3));
     const LockOwner owner =
         random() % 4 == 0 ? Of(Transaction(random() % 4)) : Client(1 + random() % 4, random() % 2);
-    switch (random() % 8) {
+    switch (random() % 9) {
       case 0:
       case 1:
       case 2:
+        referee.Asked(call, name, owner);
         queues.Acquire(call, {.name = name, .owner = owner, .shared = random() % 3 == 0},
                        now + seconds(random() % 20), now);
         break;
@@ -339,6 +380,9 @@ std::string Shuffle(uint64_t seed) {
         now += seconds(random() % 6);
         queues.TimePassed(now);
         break;
+      case 6:
+        if (queues.Renew(owner.client, now)) referee.Renewed(owner.client, now);
+        break;
       default:
         if (under_way.empty()) break;
         if (random() % 10 == 0) {
@@ -350,7 +394,12 @@ std::string Shuffle(uint64_t seed) {
         under_way.erase(under_way.begin());
         break;
     }
-    if (auto changes = queues.TakeChanges(); !changes.empty()) under_way.push_back(changes);
+    referee.Answered(queues.TakeAnswers());
+    const std::vector<LockChange> changes = queues.TakeChanges();
+    for (const LockChange& change : changes) {
+      if (auto wrong = referee.WrongWith(change, locks, queues, now); !wrong.empty()) return wrong;
+    }
+    if (!changes.empty()) under_way.push_back(changes);
     for (const auto& [held, holders] : locks.all()) {
       const bool one_alone = std::any_of(holders.begin(), holders.end(),
                                          [](const auto& holder) { return !holder.shared; });
@@ -388,11 +437,19 @@ TEST(LocksAtRandom, OneHolderAtATime) {
 }
 
 TEST(LocksAtRandom, SeededBugsAreFound) {
-  for (const Mutant mutant : {Mutant::kLockGrantedUnseen, Mutant::kLockTokenReused}) {
+  const std::map<Mutant, std::string> bugs = {
+      {Mutant::kLockGrantedUnseen, "two hold"},
+      {Mutant::kLockTokenReused, "token"},
+      {Mutant::kLockWaiterPassed, "a waiter was passed"},
+      {Mutant::kLeaseNotRenewed, "a lease ended before its time"},
+      {Mutant::kLeaseEndsNoLock, "a silent client kept a lock"}};
+  for (const auto& [mutant, wrong] : bugs) {
     const ScopedMutant on(mutant);
     bool found = false;
-    for (uint64_t seed = 1; seed <= kSeeds && !found; ++seed) found = !Shuffle(seed).empty();
-    EXPECT_TRUE(found) << static_cast<int>(mutant);
+    for (uint64_t seed = 1; seed <= kSeeds && !found; ++seed) {
+      found = Shuffle(seed).find(wrong) != std::string::npos;
+    }
+    EXPECT_TRUE(found) << wrong;
   }
 }
 
