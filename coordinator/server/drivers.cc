@@ -2,7 +2,6 @@
 
 #include <charconv>
 #include <map>
-#include <span>
 #include <utility>
 
 #include "coordinator/core/key_home.h"
@@ -41,19 +40,33 @@ Driver& Drivers::ForBegin(const std::string& client_key) {
     Driver* home = Find(HomeOf(client_key, groups));
     return home == nullptr ? first() : *home;
   }
-  std::array<Driver*, kGroupsMax> led{};
-  size_t leads = 0;
-  for (uint32_t group = 0; group < groups; ++group) {
-    Driver* driver = Find(group);
-    if (driver != nullptr && driver->metrics().begins.value() != 0) led.at(leads++) = driver;
+  Driver* driver = Beginning(turn_.load(std::memory_order_relaxed));
+  if (driver == nullptr || driver->metrics().live.value() >= kTogether) driver = NextTurn();
+  return driver == nullptr ? first() : *driver;
+}
+
+Driver* Drivers::Beginning(uint32_t group) const {
+  Driver* driver = group < open() ? Find(group) : nullptr;
+  return driver != nullptr && driver->metrics().begins.value() != 0 ? driver : nullptr;
+}
+
+// None has two turns in a row, since a group that is paused or stalled always has the fewest.
+Driver* Drivers::NextTurn() {
+  const uint32_t groups = open();
+  const uint32_t last = turn_.load(std::memory_order_relaxed);
+  Driver* best = nullptr;
+  uint32_t chosen = last;
+  for (uint32_t step = 1; step <= groups; ++step) {
+    const uint32_t group = (last + step) % groups;
+    Driver* driver = Beginning(group);
+    if (driver == nullptr || group == last) continue;
+    if (best != nullptr && driver->metrics().live.value() >= best->metrics().live.value()) continue;
+    best = driver;
+    chosen = group;
   }
-  if (leads == 0) return first();
-  Driver* best = led.at(turn_.load(std::memory_order_relaxed) % leads);
-  if (best->metrics().live.value() < kTogether) return *best;
-  for (Driver* driver : std::span(led).first(leads)) {
-    if (driver->metrics().live.value() < best->metrics().live.value()) best = driver;
-  }
-  return *best;
+  if (best == nullptr) return Beginning(last);
+  turn_.store(chosen, std::memory_order_relaxed);
+  return best;
 }
 
 Result<Driver*> Drivers::Named(const std::string& text) const {

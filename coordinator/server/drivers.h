@@ -30,8 +30,9 @@ class Drivers final : public OtherGroups {
   // As the log of group 0 says. The first `added` of its groups are here: all, unless one could not
   // be opened.
   void SetLayout(const GroupLayout& layout, uint32_t added);
-  // Transactions without a key go to another of the groups that this node leads.
-  void NextTurn() { turn_.fetch_add(1, std::memory_order_relaxed); }
+  // From now on transactions without a key go to another of the groups that this node leads: the
+  // one with the fewest, among equals the next. Null: it leads none that begins any.
+  Driver* NextTurn();
 
   // So many groups of the cluster are open here.
   uint32_t count() const { return count_.load(std::memory_order_acquire); }
@@ -46,9 +47,8 @@ class Drivers final : public OtherGroups {
 
   // Of a group that is not here the first one says why.
   Driver& Of(const Gtrid& gtrid) const;
-  // Where a transaction is to begin: where its key belongs, or in one of the groups that this node
-  // leads: the one whose turn it is while that has less than kTogether transactions, or else the
-  // one with the fewest.
+  // Where a transaction is to begin: where its key belongs, or in the group whose turn it is. A
+  // turn ends early when its group has kTogether transactions, or begins none any more.
   Driver& ForBegin(const std::string& client_key);
   // INVALID_ARGUMENT: no group has this number. UNAVAILABLE: it is not open here yet.
   Result<Driver*> Named(const std::string& text) const;
@@ -66,12 +66,15 @@ class Drivers final : public OtherGroups {
   const LeftKeys* KeysLeftIn(uint32_t group) const override;
 
  private:
+  // Null: this node begins no transactions in that group.
+  Driver* Beginning(uint32_t group) const;
+
   std::array<std::atomic<Driver*>, kGroupsMax> drivers_{};
   std::atomic<uint32_t> count_ = 1;
   std::atomic<uint32_t> open_ = 1;
   Mutex mutex_;
   std::map<uint64_t, uint64_t> clients_ GUARDED_BY(mutex_);  // By connection.
-  std::atomic<uint32_t> turn_ = 0;
+  std::atomic<uint32_t> turn_ = 0;                           // The group whose turn it is.
 };
 
 }  // namespace assent::coordinator
