@@ -60,7 +60,7 @@ set_target_properties(assent_log_bench PROPERTIES OUTPUT_NAME assent-log-bench)
 target_link_libraries(assent_log_bench PRIVATE assent_log_bench_lib assent::options assent::warnings)
 
 assent_test(NAME bench_report_test LABEL unit LIBS assent_bench_lib nlohmann_json::nlohmann_json
-  SOURCES histogram_test.cc plot_test.cc report_test.cc)
+  SOURCES histogram_test.cc paired_ratio_test.cc plot_test.cc report_test.cc)
 assent_test(NAME bench_distance_test LABEL unit LIBS assent_bench_lib SOURCES distance_test.cc)
 assent_test(NAME log_bench_test LABEL unit LIBS assent_log_bench_lib nlohmann_json::nlohmann_json
   SOURCES log_bench_test.cc log_report_test.cc soak_judge_test.cc

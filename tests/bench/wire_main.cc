@@ -2,7 +2,6 @@
 // whole transaction, in latency and in processor time of either end. Several builds of assentd can
 // be measured in turns, so that a busy machine troubles each alike.
 
-#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <map>
@@ -10,6 +9,8 @@
 #include <vector>
 
 #include "base/options.h"
+#include "tests/bench/median.h"
+#include "tests/bench/paired_ratio.h"
 #include "tests/bench/wire.h"
 
 namespace assent::bench {
@@ -30,9 +31,8 @@ int Fail(const std::string& what) {
   return 1;
 }
 
-double Median(std::vector<double> values) {
-  std::sort(values.begin(), values.end());
-  return values[values.size() / 2];
+double RateOf(const WireCost& cost) {
+  return static_cast<double>(cost.calls) * 1e9 / static_cast<double>(cost.wall.count());
 }
 
 // Medians over the rounds, in microseconds a call.
@@ -48,9 +48,7 @@ void Print(const std::string& side, const std::vector<WireCost>& costs) {
   std::printf(
       "%-7s c%-3d %8.0f/s  p50 %6.0f  p99 %6.0f  cpu us: server %6.2f own %6.2f both %6.2f  "
       "waits: server %5.2f own %5.2f  %s\n",
-      NameOf(costs[0].op).c_str(), costs[0].concurrency, median([](const WireCost& c) {
-        return static_cast<double>(c.calls) * 1e9 / static_cast<double>(c.wall.count());
-      }),
+      NameOf(costs[0].op).c_str(), costs[0].concurrency, median(RateOf),
       median([](const WireCost& c) { return c.latency.Quantile(0.5).count(); }),
       median([](const WireCost& c) { return c.latency.Quantile(0.99).count(); }),
       median([&](const WireCost& c) { return per_call(c.server_cpu, c); }),
@@ -64,6 +62,20 @@ void Print(const std::string& side, const std::vector<WireCost>& costs) {
   const double share = 100 / median([](const WireCost& c) { return static_cast<double>(c.calls); });
   for (size_t node = 0; node < costs[0].led.size(); ++node) {
     std::printf(" %.0f %%", share * median([&](const WireCost& c) { return c.led[node]; }));
+  }
+  std::printf("\n");
+}
+
+void PrintRatio(const std::vector<WireCost>& costs, const std::vector<WireCost>& of_first) {
+  std::vector<double> ratios;
+  for (size_t round = 0; round < costs.size(); ++round) {
+    ratios.push_back(RateOf(costs[round]) / RateOf(of_first[round]));
+  }
+  const PairedRatio ratio = Summarize(std::move(ratios));
+  std::printf("  rate over the first: %.2f", ratio.median);
+  if (ratio.interval) {
+    std::printf(" (%.2f to %.2f at 95 %% confidence)", ratio.interval->first,
+                ratio.interval->second);
   }
   std::printf("\n");
 }
@@ -99,14 +111,18 @@ int Run(const Arguments& arguments) {
     for (int concurrency : arguments.concurrencies) {
       std::vector<std::vector<WireCost>> costs(sides.size());
       for (int round = 0; round < arguments.rounds; ++round) {
-        for (size_t i = 0; i < sides.size(); ++i) {
+        for (size_t turn = 0; turn < sides.size(); ++turn) {
+          const size_t i = (static_cast<size_t>(round) + turn) % sides.size();
           auto cost =
               sides[i]->Measure(op, concurrency, std::chrono::milliseconds(arguments.milliseconds));
           if (!cost.ok()) return Fail(cost.status().ToString());
           costs[i].push_back(*std::move(cost));
         }
       }
-      for (size_t i = 0; i < sides.size(); ++i) Print(NameOf(wanted[i]), costs[i]);
+      for (size_t i = 0; i < sides.size(); ++i) {
+        Print(NameOf(wanted[i]), costs[i]);
+        if (i > 0) PrintRatio(costs[i], costs[0]);
+      }
       std::fflush(stdout);
     }
   }
