@@ -1,4 +1,5 @@
-# Included by a project that fetches Assent, at its project(): what CMake goes by must be the same at its end.
+# Included by a project that fetches Assent, at its project(): what CMake goes by must be the same at its end, and
+# the library asks for nothing of what only servers and tests need.
 set(watched BUILD_TESTING CMAKE_CXX_EXTENSIONS CMAKE_CXX_FLAGS CMAKE_CXX_STANDARD CMAKE_CXX_COMPILER_LAUNCHER
     CMAKE_EXPORT_COMPILE_COMMANDS CMAKE_MODULE_PATH CMAKE_RUNTIME_OUTPUT_DIRECTORY)
 foreach(name IN LISTS watched)
@@ -15,6 +16,15 @@ function(compare_with_before)
   get_target_property(exported assent::client INTERFACE_COMPILE_OPTIONS)
   if(options OR exported)
     message(FATAL_ERROR "Assent adds to the flags of others: ${options} ${exported}")
+  endif()
+  get_property(found GLOBAL PROPERTY PACKAGES_FOUND)
+  get_target_property(linked assent::client LINK_LIBRARIES)
+  if("${found};${linked}" MATCHES "GTest|spdlog|toml|nlohmann|prometheus|[Pp][Qq]|[Mm][Aa][Rr][Ii][Aa]|HTTPLIB")
+    message(FATAL_ERROR "The library needs ${CMAKE_MATCH_0}: it finds ${found} and links ${linked}")
+  endif()
+  get_target_property(own assent::client COMPILE_OPTIONS)
+  if(own MATCHES "-Werror")
+    message(FATAL_ERROR "A newer compiler's warnings would fail the library: ${own}")
   endif()
 endfunction()
 cmake_language(DEFER CALL compare_with_before)
