@@ -12,7 +12,6 @@ set(ASSENT_APART
   tests/agent/journal_test.cc
   tests/agent/recovery_scan_test.cc
   tests/agent/voter_seats_test.cc
-  tests/agent/witness_test.cc
   tests/bench/soak_judge.cc
   tests/coordinator/group_voter_test.cc
   tests/coordinator/inquiry_test.cc
@@ -20,15 +19,7 @@ set(ASSENT_APART
   tests/coordinator/restore_test.cc
   tests/coordinator/two_phase_test.cc
   tests/ctl/certs/store_test.cc
-  tests/ctl/ctl_test.cc
-  tests/ctl/in_doubt_command_test.cc
-  tests/ctl/member_command_test.cc
-  tests/ctl/past_command_test.cc
   tests/examples/own_drivers_test.cc
-  tests/simulation/system/sim_client.cc
-  tests/system/etcd_partition_test.cc
-  tests/system/runbook_doc_test.cc
-  tests/system/thawed_leader.cc
   tests/testdata/released/af61e5c/programs/bank_transfer.cc
   tests/testdata/released/af61e5c/programs/order_service.cc
   tests/testdata/released/af61e5c/programs/stock_service.cc

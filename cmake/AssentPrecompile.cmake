@@ -1,21 +1,27 @@
-# assent_precompile_headers(): has clang read the headers of other projects once, and not for each unit.
+# assent_precompile_headers(): has clang read the headers of other projects, and those that protoc makes, once
+# and not for each unit.
 # It loads from a precompiled header only what a unit uses, so a few large ones serve all targets.
 #
-# CMake's own PRECOMPILE_HEADERS includes them through a file of the build directory, whose path would keep
-# ccache from serving another clone. These are made of system headers alone. A missing #include goes
-# unnoticed here; the presets `clang` and `release` find it.
+# A missing #include goes unnoticed here; the presets `clang` and `release` find it.
 include(${CMAKE_CURRENT_LIST_DIR}/AssentTargets.cmake)
+
+# A precompiled header holds the paths of its files. With those of this clone, as CMake's own PRECOMPILE_HEADERS
+# would write them, ccache would serve no other. Ninja, ccache and clang all run in the build directory.
+set(ASSENT_ANY_BUILD_DIR /proc/self/cwd)
 
 set(ASSENT_HEADERS_OF_ALL
   algorithm array atomic charconv chrono condition_variable deque filesystem fstream functional future map memory
   mutex optional random set span sstream string thread unordered_map unordered_set variant vector nlohmann/json.hpp)
-set(ASSENT_HEADERS_OF_TESTS regex gmock/gmock.h gtest/gtest.h)
+set(ASSENT_HEADERS_OF_TESTS regex gmock/gmock.h gtest/gtest.h ${ASSENT_ANY_BUILD_DIR}/precompiled/uses.h)
 # These define objects, so that a unit which has them must link gRPC.
 set(ASSENT_HEADERS_OF_GRPC
   grpcpp/grpcpp.h grpcpp/generic/async_generic_service.h grpcpp/impl/codegen/proto_utils.h
   grpcpp/support/client_callback.h grpcpp/support/server_callback.h grpcpp/impl/codegen/server_callback_handlers.h
   grpcpp/support/method_handler.h google/protobuf/extension_set.h google/protobuf/generated_message_reflection.h
   google/protobuf/map_field_inl.h google/protobuf/message.h google/protobuf/unknown_field_set.h)
+foreach(service IN ITEMS admin branch lock transaction)
+  list(APPEND ASSENT_HEADERS_OF_GRPC ${ASSENT_ANY_BUILD_DIR}/proto/assent/v1/${service}_service.grpc.pb.h)
+endforeach()
 
 # Sets VARIABLE to whether TARGET links gRPC, by itself or through other targets.
 function(links_grpc target variable)
@@ -38,16 +44,23 @@ endfunction()
 
 function(add_precompiled_header name file headers flags)
   separate_arguments(common NATIVE_COMMAND "${CMAKE_CXX_FLAGS}")
+  set(generated)
+  if(name MATCHES _grpc$)
+    # Under their other name Ninja does not know that it makes them.
+    get_property(generated TARGET assent_proto PROPERTY SOURCES)
+    list(FILTER generated INCLUDE REGEX "\\.pb\\.h$")
+  endif()
   list(TRANSFORM headers PREPEND "-include;")
-  file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/precompiled)
-  add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/${file} DEPFILE ${PROJECT_BINARY_DIR}/${file}.d VERBATIM
+  add_custom_command(OUTPUT ${PROJECT_BINARY_DIR}/${file} DEPFILE ${PROJECT_BINARY_DIR}/${file}.d
+    DEPENDS ${generated} VERBATIM
     COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} ${CMAKE_CXX_COMPILER} ${common} ${flags} -std=c++${CMAKE_CXX_STANDARD}
-            -fpch-instantiate-templates -Xclang -fno-pch-timestamp -w ${headers} -MD -MF ${file}.d -o ${file}
-            -c -x c++-header /usr/include/stdc-predef.h)
+            -fpch-instantiate-templates -Xclang -fno-pch-timestamp -w -isystem ${ASSENT_ANY_BUILD_DIR}/proto
+            ${headers} -MD -MF ${file}.d -o ${file} -c -x c++-header /usr/include/stdc-predef.h)
   add_custom_target(${name} DEPENDS ${PROJECT_BINARY_DIR}/${file})
 endfunction()
 
 function(assent_precompile_headers)
+  configure_file(${PROJECT_SOURCE_DIR}/tests/support/precompiled_uses.h ${PROJECT_BINARY_DIR}/precompiled/uses.h COPYONLY)
   assent_compiled_targets(targets)
   foreach(target IN LISTS targets)
     get_property(options TARGET ${target} PROPERTY COMPILE_OPTIONS)

@@ -1,9 +1,12 @@
 # assent_test(NAME <name> LABEL unit|db|chaos|... SOURCES ... LIBS ... [PROGRAMS ...]
-#             [TIMEOUT seconds] [COST seconds] [ARGS ...])
+#             [TIMEOUT seconds] [COST seconds] [ARGS ...] [ONE_THREAD] [OF_FILES])
 #
 # One GoogleTest binary, one ctest entry. PROGRAMS are the targets that it runs, built with it. tests/run sets GTEST_OUTPUT and counts the single tests
 # from the XML, so that a binary that dies is counted as a failure and not as silence. Of tests that run side by side
 # those of the greatest COST begin: give one to what takes a minute or more.
+#
+# A test with ONE_THREAD has nothing to show to ThreadSanitizer, and is left out there. One OF_FILES reads files of the
+# repository and runs nothing of the product, so all sanitizers do without it.
 add_library(assent_test_paths STATIC ${PROJECT_SOURCE_DIR}/tests/support/paths.cc)
 target_include_directories(assent_test_paths PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(assent_test_paths PRIVATE
@@ -12,14 +15,24 @@ target_compile_definitions(assent_test_paths PRIVATE
 add_library(assent_test_leaks OBJECT ${PROJECT_SOURCE_DIR}/tests/support/leaks.cc)
 target_link_libraries(assent_test_leaks PRIVATE GTest::gtest assent::warnings)
 
+# Sanitizers look for faults of memory and threads, which a few stories meet, and cost twenty times.
+set(ASSENT_SEEDS_DIVISOR 1)
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  set(ASSENT_SEEDS_DIVISOR 10)
+endif()
+
 function(assent_test)
-  cmake_parse_arguments(T "" "NAME;LABEL;TIMEOUT;COST" "SOURCES;LIBS;PROGRAMS;ARGS" ${ARGN})
+  cmake_parse_arguments(T "ONE_THREAD;OF_FILES" "NAME;LABEL;TIMEOUT;COST" "SOURCES;LIBS;PROGRAMS;ARGS" ${ARGN})
   add_executable(${T_NAME} ${T_SOURCES} $<TARGET_OBJECTS:assent_test_leaks>)
   # CMake can't tell the language when all of its sources are another test's objects.
   set_target_properties(${T_NAME} PROPERTIES LINKER_LANGUAGE CXX)
   target_include_directories(${T_NAME} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${T_NAME} PRIVATE ${T_LIBS} assent_test_paths GTest::gmock
                         GTest::gtest_main assent::warnings)
+  target_compile_definitions(${T_NAME} PRIVATE ASSENT_SEEDS_DIVISOR=${ASSENT_SEEDS_DIVISOR})
+  if((T_ONE_THREAD AND CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread") OR (T_OF_FILES AND CMAKE_CXX_FLAGS MATCHES "-fsanitize"))
+    return()
+  endif()
   add_test(NAME ${T_NAME} COMMAND ${T_NAME} ${T_ARGS})
   # For what hangs. A slow machine must not make a test fail that goes on.
   if(NOT T_TIMEOUT)

@@ -249,7 +249,10 @@ size_t EveryOrder(const std::vector<BranchEvent>& events, int steps, Tried&& tri
   }
 }
 
-// What must hold whatever arrives in whatever order: tried with every sequence of five events.
+// Of each sequence. Sanitizers see all the code with one less, in a sixteenth of the time.
+constexpr int kEvents = ASSENT_SEEDS_DIVISOR == 1 ? 5 : 4;
+
+// What must hold whatever arrives in whatever order: tried with every sequence of events.
 TEST(Branch, NoOrderOfEventsBreaksTheRules) {
   const std::vector<BranchEvent> events = {
       WorkBegan{},
@@ -269,66 +272,68 @@ TEST(Branch, NoOrderOfEventsBreaksTheRules) {
           .finish = branch::Finish::kTransient, .on_session = true, .session_lost = true},
       Vanished{},
       LeaderCame{}};
-  const size_t tried = EveryOrder(events, 5, [](const std::vector<const BranchEvent*>& sequence) {
-    Branch branch;
-    bool session = true;
-    int prepares = 0;
-    bool voted_yes = false;
-    bool waits = false;  // Somebody called for work that prepares.
-    bool told_commit = false;
-    bool told_abort = false;
-    for (const BranchEvent* event : sequence) {
-      told_commit = told_commit || std::holds_alternative<CommitTold>(*event);
-      told_abort = told_abort || std::holds_alternative<AbortTold>(*event);
-      if (auto* began = std::get_if<WorkBegan>(event)) {
-        if (branch.working()) continue;  // The driver lets one call work at a time.
-        if (branch.phase() == Branch::Phase::kOpen) waits = began->prepares;
-      }
-      const bool worked = branch.working();
-      if (std::holds_alternative<SessionRolledBack>(*event) && worked) continue;  // One at a time.
-      if (auto* ended = std::get_if<WorkEnded>(event)) {
-        if (ended->prepared.has_value() && !(worked && waits)) continue;
-      }
-      for (const BranchAction& action : branch.Step(*event)) {
-        if (std::holds_alternative<RunPrepare>(action)) {
-          ++prepares;
-          ASSERT_FALSE(waits) << "prepared by the work and again";
+  const size_t tried =
+      EveryOrder(events, kEvents, [](const std::vector<const BranchEvent*>& sequence) {
+        Branch branch;
+        bool session = true;
+        int prepares = 0;
+        bool voted_yes = false;
+        bool waits = false;  // Somebody called for work that prepares.
+        bool told_commit = false;
+        bool told_abort = false;
+        for (const BranchEvent* event : sequence) {
+          told_commit = told_commit || std::holds_alternative<CommitTold>(*event);
+          told_abort = told_abort || std::holds_alternative<AbortTold>(*event);
+          if (auto* began = std::get_if<WorkBegan>(event)) {
+            if (branch.working()) continue;  // The driver lets one call work at a time.
+            if (branch.phase() == Branch::Phase::kOpen) waits = began->prepares;
+          }
+          const bool worked = branch.working();
+          if (std::holds_alternative<SessionRolledBack>(*event) && worked)
+            continue;  // One at a time.
+          if (auto* ended = std::get_if<WorkEnded>(event)) {
+            if (ended->prepared.has_value() && !(worked && waits)) continue;
+          }
+          for (const BranchAction& action : branch.Step(*event)) {
+            if (std::holds_alternative<RunPrepare>(action)) {
+              ++prepares;
+              ASSERT_FALSE(waits) << "prepared by the work and again";
+            }
+            if (std::holds_alternative<ReleaseSession>(action)) {
+              ASSERT_TRUE(session) << "a session is freed twice";
+              session = false;
+            }
+            if (std::holds_alternative<RollBackSession>(action) ||
+                std::holds_alternative<InterruptWork>(action)) {
+              ASSERT_TRUE(session) << "work on a session that is gone";
+              ASSERT_FALSE(branch.prepared()) << "a prepared branch is rolled back undecided";
+            }
+            if (auto* vote = std::get_if<SendVote>(&action)) {
+              ASSERT_FALSE(voted_yes && vote->vote == Vote::kNo) << "a yes is taken back";
+              voted_yes = voted_yes || vote->vote == Vote::kYes;
+            }
+            if (auto* vote = std::get_if<AnswerVote>(&action)) {
+              ASSERT_TRUE(waits) << "an answer that nobody waits for";
+              waits = false;
+              voted_yes = voted_yes || vote->vote == Vote::kYes;
+            }
+            if (auto* finish = std::get_if<FinishInPool>(&action)) {
+              ASSERT_TRUE(finish->decision == Decision::kCommit ? told_commit : told_abort);
+            }
+            if (auto* finish = std::get_if<FinishOnSession>(&action)) {
+              ASSERT_TRUE(session);
+              ASSERT_TRUE(finish->decision == Decision::kCommit ? told_commit : told_abort);
+            }
+            ASSERT_FALSE(std::holds_alternative<LookUp>(action)) << "of a branch of this agent's";
+          }
+          if (std::holds_alternative<WorkEnded>(*event)) {
+            ASSERT_FALSE(branch.over() && waits) << "a caller is never answered";
+            if (branch.phase() == Branch::Phase::kOpen) waits = false;  // Without a vote.
+          }
+          ASSERT_LE(prepares, 1) << "prepared twice under one gid";
         }
-        if (std::holds_alternative<ReleaseSession>(action)) {
-          ASSERT_TRUE(session) << "a session is freed twice";
-          session = false;
-        }
-        if (std::holds_alternative<RollBackSession>(action) ||
-            std::holds_alternative<InterruptWork>(action)) {
-          ASSERT_TRUE(session) << "work on a session that is gone";
-          ASSERT_FALSE(branch.prepared()) << "a prepared branch is rolled back undecided";
-        }
-        if (auto* vote = std::get_if<SendVote>(&action)) {
-          ASSERT_FALSE(voted_yes && vote->vote == Vote::kNo) << "a yes is taken back";
-          voted_yes = voted_yes || vote->vote == Vote::kYes;
-        }
-        if (auto* vote = std::get_if<AnswerVote>(&action)) {
-          ASSERT_TRUE(waits) << "an answer that nobody waits for";
-          waits = false;
-          voted_yes = voted_yes || vote->vote == Vote::kYes;
-        }
-        if (auto* finish = std::get_if<FinishInPool>(&action)) {
-          ASSERT_TRUE(finish->decision == Decision::kCommit ? told_commit : told_abort);
-        }
-        if (auto* finish = std::get_if<FinishOnSession>(&action)) {
-          ASSERT_TRUE(session);
-          ASSERT_TRUE(finish->decision == Decision::kCommit ? told_commit : told_abort);
-        }
-        ASSERT_FALSE(std::holds_alternative<LookUp>(action)) << "of a branch of this agent's";
-      }
-      if (std::holds_alternative<WorkEnded>(*event)) {
-        ASSERT_FALSE(branch.over() && waits) << "a caller is never answered";
-        if (branch.phase() == Branch::Phase::kOpen) waits = false;  // Without a vote.
-      }
-      ASSERT_LE(prepares, 1) << "prepared twice under one gid";
-    }
-  });
-  EXPECT_EQ(tried, 1'048'576u);  // 16^5
+      });
+  EXPECT_EQ(tried, size_t{1} << (4 * kEvents));  // 16 choices for each.
 }
 
 // As many events of a branch that an application holds. Returns what was broken, or nothing.
@@ -350,7 +355,7 @@ std::string WhatAnyOrderBreaks() {
       StillUndecided{},
       LeaderCame{}};
   std::string broken;
-  EveryOrder(events, 5, [&](const std::vector<const BranchEvent*>& sequence) {
+  EveryOrder(events, kEvents, [&](const std::vector<const BranchEvent*>& sequence) {
     Branch branch = Branch::HeldBy({.finishes = true});
     bool seen = false;  // A look, or the decision, has shown it prepared.
     bool looking = false;

@@ -86,7 +86,7 @@ v1::Transaction AbortedOne() {
   return t;
 }
 
-class FakeTransactions final : public v1::TransactionService::Service {
+class ListedTransactions final : public v1::TransactionService::Service {
  public:
   std::vector<v1::Transaction> all = {Committing(), Heuristic(), AbortedOne()};
   bool not_leader = false;
@@ -136,12 +136,12 @@ class FakeTransactions final : public v1::TransactionService::Service {
   }
 };
 
-class FakeAdmin final : public v1::AdminService::Service {
+class StatusAdmin final : public v1::AdminService::Service {
  public:
   v1::GetStatusReply status;
   std::vector<std::string> forgotten;
 
-  FakeAdmin() {
+  StatusAdmin() {
     status.set_version("0.1.0");
     status.set_cluster("prod-eu");
     status.set_cluster_uuid("6f1c0f0e-8f6e-4f6e-9d35-0a4d9a3a7c11");
@@ -190,7 +190,7 @@ class FakeAdmin final : public v1::AdminService::Service {
   }
 };
 
-struct Ran {
+struct CtlRan {
   int exit_code;
   std::string out;
   std::string err;
@@ -211,7 +211,7 @@ class CtlTest : public testing::Test {
   }
   ~CtlTest() override { unsetenv("ASSENT_ENDPOINT"); }
 
-  Ran Ctl(std::vector<std::string> arguments) {
+  CtlRan Ctl(std::vector<std::string> arguments) {
     std::vector<const char*> argv = {"assentctl"};
     for (const std::string& argument : arguments) argv.push_back(argument.c_str());
     std::ostringstream out, err;
@@ -238,14 +238,14 @@ class CtlTest : public testing::Test {
     EXPECT_EQ(actual, expected) << "differs from " << path;
   }
 
-  FakeTransactions transactions_;
-  FakeAdmin admin_;
+  ListedTransactions transactions_;
+  StatusAdmin admin_;
   std::string endpoint_;
   std::unique_ptr<grpc::Server> server_;
 };
 
 TEST_F(CtlTest, RollbackNeverGoesAgainstADecision) {
-  Ran ran = Ctl({"rollback", kAborted});
+  CtlRan ran = Ctl({"rollback", kAborted});
   EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
   EXPECT_EQ(ran.out, "rolled back " + std::string(kAborted) + "\n");
   ran = Ctl({"rollback", kCommitting});
@@ -256,22 +256,22 @@ TEST_F(CtlTest, RollbackNeverGoesAgainstADecision) {
 }
 
 TEST_F(CtlTest, AnOlderCoordinatorIsNamedWhereItCantDoACommand) {
-  const Ran ran = Ctl({"resource", "init", "stock_my"});
+  const CtlRan ran = Ctl({"resource", "init", "stock_my"});
   EXPECT_EQ(ran.exit_code, kExitError);
   EXPECT_THAT(ran.err, HasSubstr("coordinator HOST:PORT is of an older version"));
 }
 
 TEST_F(CtlTest, StatusTellsWhatIsUnderWay) {
-  Ran text = Ctl({"status"});
+  CtlRan text = Ctl({"status"});
   EXPECT_EQ(text.exit_code, kExitOk) << text.err;
   ExpectGolden("status.txt", text.out);
-  Ran json = Ctl({"status", "--json"});
+  CtlRan json = Ctl({"status", "--json"});
   ExpectGolden("status.json", json.out);
 }
 
 TEST_F(CtlTest, StatusWithHeuristicsAsksForAnOperator) {
   admin_.status.set_heuristic_transactions(1);
-  Ran ran = Ctl({"status"});
+  CtlRan ran = Ctl({"status"});
   EXPECT_EQ(ran.exit_code, kExitNeedsOperator);
   EXPECT_THAT(ran.out, HasSubstr("assentctl list --state heuristic"));
   EXPECT_EQ(Ctl({"status", "--json"}).exit_code, kExitNeedsOperator);
@@ -282,7 +282,7 @@ TEST_F(CtlTest, StatusAsksForAnOperatorWhereADatabaseIsNotServed) {
   v1::AgentTrouble& trouble = *stock.add_troubles();
   trouble.set_agent_id("agent-1");
   trouble.set_problem("the database can't be reached: Connection refused");
-  Ran ran = Ctl({"status"});
+  CtlRan ran = Ctl({"status"});
   EXPECT_EQ(ran.exit_code, kExitNeedsOperator);
   EXPECT_THAT(ran.out, HasSubstr("stock_my, by agent agent-1: the database can't be reached: "
                                  "Connection refused\n  -> assentctl doctor stock_my"));
@@ -302,7 +302,7 @@ TEST_F(CtlTest, StatusAsksForAnOperatorWhereADatabaseIsNotServed) {
 
 TEST_F(CtlTest, StatusAsksForAnOperatorWhereNobodyLeads) {
   admin_.status.set_leader(false);
-  const Ran ran = Ctl({"status"});
+  const CtlRan ran = Ctl({"status"});
   EXPECT_EQ(ran.exit_code, kExitNeedsOperator);
   EXPECT_THAT(ran.out, HasSubstr("no leader could be asked"));
 }
@@ -320,7 +320,7 @@ TEST_F(CtlTest, StatusShowsALogInEtcd) {
   v1::LogServer* down = log.add_servers();
   down->set_address("10.0.0.2:2379");
   down->set_problem("Connection refused");
-  Ran text = Ctl({"status"});
+  CtlRan text = Ctl({"status"});
   EXPECT_EQ(text.exit_code, kExitOk) << text.err;
   ExpectGolden("status_etcd.txt", text.out);
   ExpectGolden("status_etcd.json", Ctl({"status", "--json"}).out);
@@ -338,20 +338,20 @@ TEST_F(CtlTest, StatusShowsALogInEtcd) {
 }
 
 TEST_F(CtlTest, ListWalksThePagesInOrder) {
-  Ran text = Ctl({"list"});
+  CtlRan text = Ctl({"list"});
   EXPECT_EQ(text.exit_code, kExitOk) << text.err;
   ExpectGolden("list.txt", text.out);
   ExpectGolden("list.json", Ctl({"--json", "list"}).out);
 }
 
 TEST_F(CtlTest, ListSaysWhenMoreFollows) {
-  Ran ran = Ctl({"list", "--limit", "1"});
+  CtlRan ran = Ctl({"list", "--limit", "1"});
   EXPECT_THAT(ran.out, HasSubstr("the first 1; more follow: raise --limit"));
   EXPECT_TRUE(nlohmann::json::parse(Ctl({"list", "--limit=1", "--json"}).out)["more"]);
 }
 
 TEST_F(CtlTest, ListOfSomeStatesAndOfNone) {
-  Ran ran = Ctl({"list", "--state", "heuristic,ABORTED"});
+  CtlRan ran = Ctl({"list", "--state", "heuristic,ABORTED"});
   EXPECT_THAT(ran.out, testing::Not(HasSubstr(kCommitting)));
   EXPECT_THAT(ran.out, HasSubstr(kHeuristic));
   EXPECT_THAT(ran.out, HasSubstr(kAborted));
@@ -359,12 +359,12 @@ TEST_F(CtlTest, ListOfSomeStatesAndOfNone) {
 }
 
 TEST_F(CtlTest, ShowGivesTheSqlThatAgreesWithTheOutcome) {
-  Ran committing = Ctl({"show", kCommitting});
+  CtlRan committing = Ctl({"show", kCommitting});
   EXPECT_EQ(committing.exit_code, kExitOk) << committing.err;
   ExpectGolden("show_committing.txt", committing.out);
   ExpectGolden("show_committing.json", Ctl({"show", kCommitting, "--json"}).out);
 
-  Ran heuristic = Ctl({"show", kHeuristic});
+  CtlRan heuristic = Ctl({"show", kHeuristic});
   EXPECT_EQ(heuristic.exit_code, kExitNeedsOperator);
   ExpectGolden("show_heuristic.txt", heuristic.out);
   ExpectGolden("show_heuristic.json", Ctl({"show", kHeuristic, "--json"}).out);
@@ -377,7 +377,7 @@ TEST_F(CtlTest, ShowOffersNoVerbBeforeTheDecision) {
   transactions_.all[0].set_state(v1::STATE_PREPARING);
   transactions_.all[0].set_outcome(v1::OUTCOME_UNKNOWN);
   transactions_.all[0].mutable_branches(0)->set_state(v1::BRANCH_STATE_PREPARED);
-  Ran ran = Ctl({"show", kCommitting});
+  CtlRan ran = Ctl({"show", kCommitting});
   EXPECT_THAT(ran.out, HasSubstr("do not end it by hand"));
   EXPECT_THAT(ran.out, testing::Not(HasSubstr("COMMIT PREPARED")));
   EXPECT_THAT(ran.out, testing::Not(HasSubstr("ROLLBACK PREPARED")));
@@ -391,7 +391,7 @@ TEST_F(CtlTest, ForgetSaysWhatItDid) {
 }
 
 TEST_F(CtlTest, ForgetPassesTheRefusalOn) {
-  Ran live = Ctl({"forget", kCommitting});
+  CtlRan live = Ctl({"forget", kCommitting});
   EXPECT_EQ(live.exit_code, kExitError);
   EXPECT_EQ(live.out, "");
   EXPECT_EQ(live.err, "assentctl: coordinator HOST:PORT: it has no heuristic outcome\n");
@@ -401,12 +401,12 @@ TEST_F(CtlTest, ForgetPassesTheRefusalOn) {
 TEST_F(CtlTest, MalformedGtridNamesItAndTheRemedyWithoutACall) {
   server_->Shutdown();
   for (const char* verb : {"show", "forget"}) {
-    Ran ran = Ctl({verb, "not-a-gtrid"});
+    CtlRan ran = Ctl({verb, "not-a-gtrid"});
     EXPECT_EQ(ran.exit_code, kExitUsage);
     EXPECT_THAT(ran.err, HasSubstr("\"not-a-gtrid\""));
     EXPECT_THAT(ran.err, HasSubstr("assentctl list"));
     // What databases list is a gid.
-    Ran gid = Ctl({verb, "assent:" + std::string(kCommitting) + ":A.orders_pg.001.0001"});
+    CtlRan gid = Ctl({verb, "assent:" + std::string(kCommitting) + ":A.orders_pg.001.0001"});
     EXPECT_EQ(gid.exit_code, kExitUsage);
     EXPECT_THAT(gid.err, HasSubstr("give its transaction: " + std::string(kCommitting)));
   }
@@ -414,7 +414,7 @@ TEST_F(CtlTest, MalformedGtridNamesItAndTheRemedyWithoutACall) {
 
 TEST_F(CtlTest, UnreachableCoordinatorNamesItAndTheRemedy) {
   server_->Shutdown();
-  Ran ran = Ctl({"status"});
+  CtlRan ran = Ctl({"status"});
   EXPECT_EQ(ran.exit_code, kExitError);
   EXPECT_THAT(ran.err, HasSubstr("coordinator HOST:PORT can't be reached"));
   EXPECT_THAT(ran.err, HasSubstr("--endpoint"));
@@ -423,7 +423,7 @@ TEST_F(CtlTest, UnreachableCoordinatorNamesItAndTheRemedy) {
 
 TEST_F(CtlTest, SilentCoordinatorIsNotWaitedForLongerThanAsked) {
   transactions_.hang = true;
-  Ran ran = Ctl({"show", kCommitting, "--timeout-ms", "100"});
+  CtlRan ran = Ctl({"show", kCommitting, "--timeout-ms", "100"});
   EXPECT_EQ(ran.exit_code, kExitError);
   EXPECT_THAT(ran.err, HasSubstr("did not answer within 100 ms"));
 }
@@ -445,7 +445,7 @@ TEST_F(CtlTest, ALeaderThatIsNotThereIsNamed) {
 TEST_F(CtlTest, AGroupThatChoosesItsLeaderIsWaitedFor) {
   transactions_.elections = 3;
   transactions_.leader = "127.0.0.1:1";  // The one that died.
-  Ran ran = Ctl({"list"});
+  CtlRan ran = Ctl({"list"});
   EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
   EXPECT_LT(transactions_.elections, 0);
 }
@@ -457,7 +457,7 @@ TEST_F(CtlTest, ALeaderInACircleIsNotFollowedForEver) {
 }
 
 TEST_F(CtlTest, AnotherNodeIsAskedWhereOneCantBeReached) {
-  Ran ran = Ctl({"--endpoint", "127.0.0.1:1," + endpoint_, "status"});
+  CtlRan ran = Ctl({"--endpoint", "127.0.0.1:1," + endpoint_, "status"});
   EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
   EXPECT_THAT(ran.out, HasSubstr("node-1 at HOST:PORT"));
 }
@@ -466,7 +466,7 @@ TEST_F(CtlTest, AnotherNodeIsAskedWhereOneCantBeReached) {
 TEST_F(CtlTest, WhatChangesSomethingIsNotLostOnANodeThatIsSilent) {
   const int port = std::stoi(endpoint_.substr(endpoint_.find(':') + 1));
   test_support::SlowWay nowhere(port, std::chrono::hours(1));
-  Ran ran = Ctl({"--endpoint", nowhere.address() + "," + endpoint_, "forget", kHeuristic});
+  CtlRan ran = Ctl({"--endpoint", nowhere.address() + "," + endpoint_, "forget", kHeuristic});
   EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
   EXPECT_EQ(admin_.forgotten, std::vector<std::string>{kHeuristic});
   test_support::SlowWay neither(port, std::chrono::hours(1));
@@ -484,18 +484,18 @@ TEST_F(CtlTest, WrongUsageIsExitCodeTwoAndNamesTheValue) {
                                                 {"list", "--limit", "0"},
                                                 {"list", "--limit", "many"},
                                                 {"status", "--timeout-ms", "0"}}) {
-    Ran ran = Ctl(wrong);
+    CtlRan ran = Ctl(wrong);
     EXPECT_EQ(ran.exit_code, kExitUsage) << testing::PrintToString(wrong);
     EXPECT_NE(ran.err, "");
   }
   EXPECT_THAT(Ctl({"list", "--state", "frob"}).err, HasSubstr("'frob'"));
-  Ran endpoint = Ctl({"status", "--endpoint", "frob"});
+  CtlRan endpoint = Ctl({"status", "--endpoint", "frob"});
   EXPECT_EQ(endpoint.exit_code, kExitUsage);
   EXPECT_THAT(endpoint.err, HasSubstr("'frob'"));
 }
 
 TEST_F(CtlTest, TlsFilesThatAreNotThereAreNamed) {
-  Ran ran = Ctl({"status", "--tls-ca-file", "/does/not/exist.pem"});
+  CtlRan ran = Ctl({"status", "--tls-ca-file", "/does/not/exist.pem"});
   EXPECT_EQ(ran.exit_code, kExitError);
   EXPECT_THAT(ran.err, HasSubstr("/does/not/exist.pem"));
 }

@@ -26,14 +26,14 @@ namespace {
 using nlohmann::json;
 using testing::HasSubstr;
 
-const char kGtrid[] = "prod-eu.028q5cu4qnjff.0007.0000001a.000000v8";
+const char kInDoubt[] = "prod-eu.028q5cu4qnjff.0007.0000001a.000000v8";
 const char kHazard[] = "prod-eu.028q5cu4qnjfe.0007.0000001a.000000v9";
 
 std::string GidOf(const std::string& gtrid, const std::string& resource, int number) {
   return "assent:" + gtrid + ":A." + resource + ".00" + std::to_string(number) + ".0001";
 }
 
-class FakeAdmin final : public v1::AdminService::Service {
+class DoubtAdmin final : public v1::AdminService::Service {
  public:
   v1::ListInDoubtReply in_doubt;
   v1::ListOrphansReply orphans;
@@ -41,18 +41,18 @@ class FakeAdmin final : public v1::AdminService::Service {
   grpc::Status refusal;
   std::vector<std::string> asked;
 
-  FakeAdmin() {
+  DoubtAdmin() {
     v1::InDoubtTransaction* one = in_doubt.add_transactions();
     one->set_decided_ms(93'784'000);
     v1::Transaction* t = one->mutable_transaction();
-    t->set_gtrid(kGtrid);
+    t->set_gtrid(kInDoubt);
     t->set_label("transfer");
     t->set_state(v1::STATE_COMMITTED);
     t->set_outcome(v1::OUTCOME_COMMITTED);
     AddBranch(t, "orders_pg", "postgresql", 1, v1::BRANCH_STATE_COMMITTING);
     AddBranch(t, "stock_my", "mariadb", 2, v1::BRANCH_STATE_COMMITTED);
     v1::BranchInspection* found = one->add_inspections();
-    found->set_gid(GidOf(kGtrid, "orders_pg", 1));
+    found->set_gid(GidOf(kInDoubt, "orders_pg", 1));
     found->set_found(v1::BranchInspection::PREPARED);
     found->set_evidence("listed as prepared");
     found->set_prepared_ms(93'785'000);
@@ -185,7 +185,7 @@ class FakeAdmin final : public v1::AdminService::Service {
   std::mutex mutex_;  // `resolve --all` comes with several calls at a time.
 };
 
-class FakeTransactions final : public v1::TransactionService::Service {
+class DoubtTransactions final : public v1::TransactionService::Service {
  public:
   std::string labelled;  // The gtrid of the only one whose label is known.
 
@@ -197,7 +197,7 @@ class FakeTransactions final : public v1::TransactionService::Service {
   }
 };
 
-struct Ran {
+struct DoubtRan {
   int exit_code;
   std::string out;
   std::string err;
@@ -214,7 +214,7 @@ class InDoubtCommandTest : public testing::Test {
     server_ = builder.BuildAndStart();
     endpoint_ = "127.0.0.1:" + std::to_string(port);
   }
-  Ran Ctl(const std::vector<std::string>& arguments, const std::string& typed = "") {
+  DoubtRan Ctl(const std::vector<std::string>& arguments, const std::string& typed = "") {
     std::vector<const char*> argv = {"assentctl", "--endpoint", endpoint_.c_str()};
     for (const std::string& argument : arguments) argv.push_back(argument.c_str());
     std::istringstream in(typed);
@@ -224,8 +224,8 @@ class InDoubtCommandTest : public testing::Test {
     return {code, out.str(), err.str()};
   }
 
-  FakeAdmin admin_;
-  FakeTransactions transactions_;
+  DoubtAdmin admin_;
+  DoubtTransactions transactions_;
   std::string endpoint_;
   std::unique_ptr<grpc::Server> server_;
 };
@@ -234,12 +234,12 @@ TEST_F(InDoubtCommandTest, TellsPeopleWhatTheyNeed) {
   std::string told;
   for (const std::vector<std::string>& call : std::vector<std::vector<std::string>>{
            {"in-doubt", "list"},
-           {"in-doubt", "show", kGtrid},
+           {"in-doubt", "show", kInDoubt},
            {"orphans"},
            {"orphans", "--rollback", GidOf(kHazard, "stock_my", 1)}}) {
     told += "$ assentctl";
     for (const std::string& word : call) told += " " + word;
-    const Ran ran = Ctl(call);
+    const DoubtRan ran = Ctl(call);
     told += "\n" + ran.out + ran.err + "\nexit " + std::to_string(ran.exit_code) + "\n\n";
   }
   const std::string path = std::string(tests::TestDataDir()) + "/ctl/in_doubt.txt";
@@ -253,12 +253,12 @@ TEST_F(InDoubtCommandTest, TellsPeopleWhatTheyNeed) {
 
 TEST_F(InDoubtCommandTest, HandsTheFiltersOn) {
   Ctl({"in-doubt", "list", "--resource", "orders_pg", "--older-than", "1h30m", "--label",
-       "transfer", "--limit", "7", "--after", kGtrid});
+       "transfer", "--limit", "7", "--after", kInDoubt});
   ASSERT_EQ(admin_.asked.size(), 1u);
   EXPECT_EQ(admin_.asked[0],
             "resource: \"orders_pg\" older_than_ms: 5400000 label: \"transfer\" "
             "limit: 7 after: \"" +
-                std::string(kGtrid) + "\" inspect: true");
+                std::string(kInDoubt) + "\" inspect: true");
 }
 
 TEST_F(InDoubtCommandTest, WalksThePagesOfSeveralGroups) {
@@ -294,7 +294,7 @@ TEST_F(InDoubtCommandTest, WalksThePagesOfSeveralGroups) {
 TEST_F(InDoubtCommandTest, ADatabaseThatWasNotAskedShowsInTheExitCode) {
   admin_.in_doubt.mutable_transactions()->RemoveLast();  // The one that needs a person anyway.
   EXPECT_EQ(Ctl({"in-doubt", "list"}).exit_code, kExitNeedsOperator);
-  EXPECT_EQ(Ctl({"in-doubt", "show", kGtrid}).exit_code, kExitNeedsOperator);
+  EXPECT_EQ(Ctl({"in-doubt", "show", kInDoubt}).exit_code, kExitNeedsOperator);
   admin_.in_doubt.clear_unasked();
   EXPECT_EQ(Ctl({"in-doubt", "list"}).exit_code, kExitOk);
 }
@@ -321,13 +321,13 @@ TEST_F(InDoubtCommandTest, NothingIsRolledBackUnlessItIsConfirmed) {
   const std::string gid = GidOf(kHazard, "stock_my", 1);
   for (const char* typed : {"", "yes\n", "commit\n", "ROLLBACK\n"}) {
     admin_.asked.clear();
-    const Ran ran = Ctl({"orphans", "--rollback", gid}, typed);
+    const DoubtRan ran = Ctl({"orphans", "--rollback", gid}, typed);
     EXPECT_EQ(ran.exit_code, kExitError) << typed;
     EXPECT_THAT(ran.err, HasSubstr("nothing was done"));
     EXPECT_EQ(admin_.asked.size(), 1u) << "the dry run";
   }
   admin_.asked.clear();
-  const Ran ran = Ctl({"orphans", "--rollback", gid}, "rollback\n");
+  const DoubtRan ran = Ctl({"orphans", "--rollback", gid}, "rollback\n");
   EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
   EXPECT_THAT(ran.out, HasSubstr("settled, and forgotten"));
   EXPECT_THAT(admin_.asked,
@@ -352,7 +352,7 @@ TEST_F(InDoubtCommandTest, ManyAreResolvedTogetherAndTheFiltersNarrowThemDown) {
     call.insert(call.end(), filter.begin(), filter.end());
     return Ctl(call, "no\n");
   };
-  const Ran plan = found({});
+  const DoubtRan plan = found({});
   EXPECT_THAT(plan.out, HasSubstr("\n250 transactions\n"));
   EXPECT_THAT(plan.err, HasSubstr("looked at 100 of 250\nlooked at 200 of 250\n"));
   EXPECT_LT(plan.out.find(gtrids.front()), plan.out.find(gtrids.back())) << "in their order";
@@ -363,7 +363,7 @@ TEST_F(InDoubtCommandTest, ManyAreResolvedTogetherAndTheFiltersNarrowThemDown) {
   EXPECT_THAT(found({"--label", "other"}).out, HasSubstr("0 transactions"));
 
   admin_.asked.clear();
-  const Ran done = found({"--yes", "--reason", "ticket 4711"});
+  const DoubtRan done = found({"--yes", "--reason", "ticket 4711"});
   EXPECT_EQ(done.exit_code, kExitOk) << done.err;
   EXPECT_THAT(done.out, HasSubstr("250 ended, 0 left"));
   EXPECT_EQ(admin_.asked.size(), 3 * gtrids.size()) << "looked at, ended, forgotten";
@@ -371,7 +371,7 @@ TEST_F(InDoubtCommandTest, ManyAreResolvedTogetherAndTheFiltersNarrowThemDown) {
   admin_.silent_looks = 300;
   EXPECT_THAT(found({"--yes", "--reason", "ticket 4711"}).out, HasSubstr("250 ended, 0 left"));
   admin_.silent_looks = 100'000;
-  const Ran silent = found({"--yes", "--reason", "ticket 4711"});
+  const DoubtRan silent = found({"--yes", "--reason", "ticket 4711"});
   EXPECT_LT(100'000 - admin_.silent_looks, 400) << "each look at a frozen database takes seconds";
   EXPECT_EQ(silent.exit_code, kExitNeedsOperator);
   EXPECT_THAT(silent.err, HasSubstr("resource stock_my: did not answer within 2 s"));
@@ -383,7 +383,7 @@ TEST_F(InDoubtCommandTest, ASlowDatabaseIsGivenTime) {
                                          "--rollback",   "--yes", "--reason", "ticket 4711"};
   admin_.slow = kHazard;
   admin_.looks_until_gone = 3;
-  const Ran late = Ctl(call);
+  const DoubtRan late = Ctl(call);
   EXPECT_EQ(late.exit_code, kExitOk) << late.err;
   EXPECT_THAT(late.out, HasSubstr("1 ended, 0 left"));
   EXPECT_EQ(late.err, "waiting for 1 of 1 to end\n");
@@ -391,7 +391,7 @@ TEST_F(InDoubtCommandTest, ASlowDatabaseIsGivenTime) {
   for (const std::string& asked : admin_.asked) orders += asked.find("plan:") != asked.npos ? 1 : 0;
   EXPECT_EQ(orders, 1u) << "only what was confirmed";
   admin_.looks_until_gone = 100'000;
-  const Ran never = Ctl(call);
+  const DoubtRan never = Ctl(call);
   EXPECT_EQ(never.exit_code, kExitNeedsOperator);
   EXPECT_THAT(never.out, HasSubstr("0 ended, 1 left"));
 }
@@ -400,7 +400,7 @@ TEST_F(InDoubtCommandTest, WhatSomebodyElseHasEndedIsNotCalledEnded) {
   admin_.slow = kHazard;
   admin_.looks_until_gone = 3;
   admin_.overtaken = true;
-  const Ran ran = Ctl({"resolve", "--all", "--commit", "--yes", "--reason", "ticket 4711"});
+  const DoubtRan ran = Ctl({"resolve", "--all", "--commit", "--yes", "--reason", "ticket 4711"});
   EXPECT_EQ(ran.exit_code, kExitNeedsOperator);
   EXPECT_THAT(ran.out, HasSubstr("0 ended, 1 left"));
   EXPECT_THAT(ran.err, HasSubstr("not ended by you"));
@@ -408,7 +408,7 @@ TEST_F(InDoubtCommandTest, WhatSomebodyElseHasEndedIsNotCalledEnded) {
 
 TEST_F(InDoubtCommandTest, ADatabaseThatDoesNotAnswerWantsAnOperator) {
   admin_.silent_looks = 1;
-  const Ran ran = Ctl({"resolve", kHazard, "--rollback"});
+  const DoubtRan ran = Ctl({"resolve", kHazard, "--rollback"});
   EXPECT_EQ(ran.exit_code, kExitNeedsOperator);
   EXPECT_THAT(ran.out, HasSubstr("in the databases that answered"));
   admin_.orphans.clear_orphans();
@@ -419,7 +419,7 @@ TEST_F(InDoubtCommandTest, ADatabaseThatDoesNotAnswerWantsAnOperator) {
 
 TEST_F(InDoubtCommandTest, YesNeedsAReason) {
   const std::string gid = GidOf(kHazard, "stock_my", 1);
-  Ran ran = Ctl({"orphans", "--rollback", gid, "--yes"});
+  DoubtRan ran = Ctl({"orphans", "--rollback", gid, "--yes"});
   EXPECT_EQ(ran.exit_code, kExitUsage);
   EXPECT_THAT(ran.err, HasSubstr("--reason"));
   EXPECT_TRUE(admin_.asked.empty());
@@ -442,7 +442,7 @@ TEST_F(InDoubtCommandTest, BadInputNamesItselfAndTheRemedy) {
       {{"resolve", kHazard, "--rollback", "--label", "transfer"}, "--label narrows --all down"},
   };
   for (const auto& row : rows) {
-    const Ran ran = Ctl(row.call);
+    const DoubtRan ran = Ctl(row.call);
     EXPECT_EQ(ran.exit_code, kExitUsage) << row.said;
     EXPECT_THAT(ran.err, HasSubstr(row.said));
   }

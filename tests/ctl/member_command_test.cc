@@ -23,9 +23,9 @@ using nlohmann::json;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-class FakeNode final : public v1::AdminService::Service {
+class FakeMember final : public v1::AdminService::Service {
  public:
-  explicit FakeNode(uint64_t id) : id_(id) {
+  explicit FakeMember(uint64_t id) : id_(id) {
     grpc::ServerBuilder builder;
     int port = 0;
     builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
@@ -134,8 +134,8 @@ class MemberCommand : public testing::Test {
     return {exit_code, out.str(), err.str()};
   }
 
-  FakeNode follower_{1};
-  FakeNode leader_{2};
+  FakeMember follower_{1};
+  FakeMember leader_{2};
 };
 
 TEST_F(MemberCommand, ListAsksTheLeader) {

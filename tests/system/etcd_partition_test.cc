@@ -16,7 +16,7 @@ using std::chrono::seconds;
 using test_support::NoEtcd;
 using test_support::WaitUntil;
 
-constexpr milliseconds kLease{2000};
+constexpr milliseconds kCutLease{2000};
 constexpr int kEtcd = 3;  // Coordinators are nodes 1 and 2.
 
 enum class Direction { kBoth, kToEtcd, kFromEtcd };
@@ -31,7 +31,7 @@ class EtcdPartition : public PartitionTest, public testing::WithParamInterface<D
                 .etcd_servers = 3,
                 .etcd_place = places[kEtcd],
                 .places = places,
-                .coordinator_settings = {{"etcd_lease_ms", std::to_string(kLease.count())}},
+                .coordinator_settings = {{"etcd_lease_ms", std::to_string(kCutLease.count())}},
                 .tls = true,
                 .tls_dir = CertificateDir()});
   }
@@ -87,7 +87,7 @@ TEST_P(EtcdPartition, AStandbyThatIsCutOffDisturbsNobody) {
   Cut(*standby, GetParam());
   // Longer than its lease, which is only for taking the lead. Nothing to wait for: nothing must
   // happen.
-  std::this_thread::sleep_for(2 * kLease);
+  std::this_thread::sleep_for(2 * kCutLease);
   const uint64_t goal = Load().progress().committed + 30;
   EXPECT_TRUE(WaitUntil(seconds(20), [&] { return Load().progress().committed >= goal; }));
   Heal();

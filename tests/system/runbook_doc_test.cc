@@ -30,7 +30,7 @@ using test_support::WaitUntil;
 using testing::HasSubstr;
 using testing::Not;
 
-constexpr seconds kPatience{60};
+constexpr seconds kRunbookPatience{60};
 
 class RunbookDocTest : public GroupTest {
  protected:
@@ -71,7 +71,7 @@ class RunbookDocTest : public GroupTest {
                           const std::function<Status()>& release) {
     std::thread waiting([&] { EXPECT_TRUE(wait().ok()); });
     std::string shown;
-    EXPECT_TRUE(WaitUntil(kPatience, [&] {
+    EXPECT_TRUE(WaitUntil(kRunbookPatience, [&] {
       auto rows = query();
       EXPECT_TRUE(rows.ok()) << rows.status().ToString();
       shown.clear();
@@ -96,7 +96,7 @@ TEST_F(RunbookDocTest, ItsCommandsRun) {
     options.inherit_environment = false;
     options.working_dir = dir.path();
     return test_support::Run({"/bin/bash", "-ec", command}, environment, options, dir.File("log"),
-                             kPatience);
+                             kRunbookPatience);
   };
   ASSERT_TRUE(ran("assentctl certs init certs && assentctl certs client certs shop", {}).ok());
 
@@ -149,7 +149,7 @@ TEST_F(RunbookDocTest, TheCommandsWithinItsTextRun) {
       auto gtrid = PrepareLost(House(), number, "lost " + std::to_string(number));
       ASSERT_TRUE(gtrid.ok()) << gtrid.status().ToString();
       ReplaceAll("GTRID", *gtrid, &command);
-      ASSERT_TRUE(WaitUntil(kPatience, [&] {
+      ASSERT_TRUE(WaitUntil(kRunbookPatience, [&] {
         return Ctl({"orphans"}).output.find("bank_my.002") != std::string::npos &&
                Ctl({"show", *gtrid}).code == 3;
       })) << Ctl({"orphans"}).output;
@@ -163,12 +163,12 @@ TEST_F(RunbookDocTest, TheCommandsWithinItsTextRun) {
     // Instead of the word that a person types.
     if (words[0] == "resolve") words.insert(words.end(), {"--yes", "--reason", "the books say so"});
     CtlAnswer answer;
-    EXPECT_TRUE(WaitUntil(kPatience, [&] {  // Databases may be slow to answer.
+    EXPECT_TRUE(WaitUntil(kRunbookPatience, [&] {  // Databases may be slow to answer.
       answer = Ctl(words);
       return answer.code == 0 || (words[0] == "show" && answer.code == 3);
     })) << answer.output;
     // It does nothing while a database is slow to answer.
-    EXPECT_TRUE(WaitUntil(kPatience, [&] {
+    EXPECT_TRUE(WaitUntil(kRunbookPatience, [&] {
       answer = Ctl({"resolve", "--all", "--rollback", "--yes", "--reason", "for the next command"});
       const Result<int> left = House().PreparedBranches();
       return left.ok() && *left == 0;
@@ -182,7 +182,7 @@ TEST_F(RunbookDocTest, ItsQueriesOfMetricsHaveAnswers) {
   ASSERT_TRUE(prometheus.ok()) << prometheus.status().ToString();
   StartLoad();
   for (const DocBlock& block : Blocks("promql")) {
-    EXPECT_TRUE(WaitUntil(kPatience,
+    EXPECT_TRUE(WaitUntil(kRunbookPatience,
                           [&] {
                             auto samples = (*prometheus)->Query(block.text);
                             EXPECT_TRUE(samples.ok()) << samples.status().ToString();

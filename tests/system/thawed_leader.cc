@@ -19,7 +19,7 @@ using std::chrono::seconds;
 using test_support::AssentdProcess;
 using test_support::Scrape;
 
-constexpr seconds kLimit{30};
+constexpr seconds kThawLimit{30};
 constexpr int kQuestions = 8;  // Of each kind.
 
 using Question = RawNode::Word (RawNode::*)(const std::string&, milliseconds) const;
@@ -49,7 +49,7 @@ Status CheckApplied(const Probe& probe, const std::string& gtrid, bool expected,
 Result<ThawedLeader> ThawedLeader::Ask(test_support::Deployment& house, Probe& probe,
                                        const std::function<void(AssentdProcess&)>& then) {
   ThawedLeader thawed;
-  AssentdProcess* old = thawed.node = WaitLeader(house, kLimit);
+  AssentdProcess* old = thawed.node = WaitLeader(house, kThawLimit);
   if (old == nullptr) return Unavailable("nobody leads");
   const test_support::TlsPaths& tls = house.client_tls();
   RawNode asked(*old, tls);
@@ -63,7 +63,7 @@ Result<ThawedLeader> ThawedLeader::Ask(test_support::Deployment& house, Probe& p
   {
     Frost frost(*old);
     then(*old);
-    auto commit = probe.CommitOne(kLimit);
+    auto commit = probe.CommitOne(kThawLimit);
     if (!commit.ok()) return commit.status();
     thawed.next_commit = commit->committed;
     won = commit->gtrid;

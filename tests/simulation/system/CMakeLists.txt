@@ -12,7 +12,7 @@ target_link_libraries(assent_system_simulation
 add_executable(assent-sim sim_main.cc)
 target_link_libraries(assent-sim PRIVATE assent::system_simulation assent::warnings)
 
-assent_test(NAME system_story_test LABEL unit LIBS assent::system_simulation
+assent_test(NAME system_story_test LABEL unit ONE_THREAD LIBS assent::system_simulation
   SOURCES system_story_test.cc)
 if(ASSENT_FAILPOINTS)
   assent_test(NAME system_mutants_test LABEL sim TIMEOUT 600 LIBS assent::system_simulation

@@ -9,7 +9,6 @@ namespace assent::simulation {
 
 using coordinator::Answer;
 using coordinator::Outcome;
-using coordinator::Refusal;
 
 namespace {
 
@@ -30,7 +29,7 @@ uint64_t SimClient::AnotherNode() {
   return world_.deposed != 0 && world_.timeline.Chance(500) ? world_.deposed : AnyNode();
 }
 
-void SimClient::TakeHint(const Refusal& refusal) {
+void SimClient::TakeHint(const coordinator::Refusal& refusal) {
   leader_ = refusal.leader.empty() ? AnyNode() : std::strtoull(refusal.leader.c_str(), nullptr, 10);
   if (!nodes_.contains(leader_)) leader_ = AnyNode();
 }
@@ -82,7 +81,7 @@ void SimClient::Observe(const SimNode& at, const Call& call, const Answer<T>& an
   const uint64_t node = at.id();
   ++told_;
   const Gtrid& gtrid = call.gtrid;
-  if (const auto* refusal = std::get_if<Refusal>(&answer)) {
+  if (const auto* refusal = std::get_if<coordinator::Refusal>(&answer)) {
     if (refusal->status.code() == Code::kNotFound)
       world_.checker.Of(gtrid).OnNeverIssued(node, gtrid);
     return;
@@ -195,7 +194,7 @@ void SimClient::Begin() {
   Ask<coordinator::BeginAnswer>(leader_, std::move(call), [this](const auto* answer) {
     const auto* begun = answer == nullptr ? nullptr : std::get_if<coordinator::BeginAnswer>(answer);
     if (begun == nullptr) {
-      const auto* refusal = answer == nullptr ? nullptr : &std::get<Refusal>(*answer);
+      const auto* refusal = answer == nullptr ? nullptr : &std::get<coordinator::Refusal>(*answer);
       if (refusal == nullptr) {
         leader_ = AnyNode();
       } else if (refusal->reason == coordinator::Reason::kKeyInUse) {
@@ -285,7 +284,7 @@ void SimClient::Commit() {
           return Over(false);
         }
         if (told != nullptr && told->outcome == Outcome::kExpired) return Over(false);
-        if (answer != nullptr && told == nullptr) TakeHint(std::get<Refusal>(*answer));
+        if (answer != nullptr && told == nullptr) TakeHint(std::get<coordinator::Refusal>(*answer));
         if (answer == nullptr) leader_ = AnyNode();
         if (++now_.tries > kTriesMax && !calm_) return Over(false);
         Later(world_.timeline.Between(20 * kMilli, 300 * kMilli), [this] { Commit(); });
@@ -364,7 +363,7 @@ void SimClient::Rollback() {
     const auto* told =
         answer == nullptr ? nullptr : std::get_if<coordinator::RollbackAnswer>(answer);
     if (told != nullptr && told->outcome != Outcome::kUnknown) return Over(false);
-    if (answer != nullptr && told == nullptr) TakeHint(std::get<Refusal>(*answer));
+    if (answer != nullptr && told == nullptr) TakeHint(std::get<coordinator::Refusal>(*answer));
     if (answer == nullptr) leader_ = AnyNode();
     Later(world_.timeline.Between(20 * kMilli, 300 * kMilli), [this] { Rollback(); });
   });

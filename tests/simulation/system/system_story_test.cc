@@ -3,10 +3,14 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace assent::simulation {
 namespace {
 
-constexpr uint64_t kSeeds = 100;
+// With fewer lives than that, what is rare is not met at all.
+constexpr uint64_t kDivisor = std::min(ASSENT_SEEDS_DIVISOR, 4);
+constexpr uint64_t kSeeds = 100 / kDivisor;
 
 TEST(SystemStoryTest, HundredLivesComeRight) {
   SystemStory::Met met;
@@ -36,7 +40,7 @@ TEST(SystemStoryTest, HundredLivesComeRight) {
 }
 
 TEST(SystemStoryTest, LivesOfSeveralGroupsComeRight) {
-  constexpr uint64_t kLives = 15;
+  constexpr uint64_t kLives = 16 / kDivisor;
   SystemStory::Met met;
   for (uint64_t seed = 1; seed <= kLives; ++seed) {
     SystemStory story(SystemStory::kWithGroups + seed);

@@ -1,14 +1,10 @@
 set(sources
   layout_test.cc loading_test.cc presence_test.cc restoring_test.cc simulation_test.cc
   transcript_test.cc trouble_test.cc)
-set(divisor 1)
-if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-  set(divisor 10)
-else()
+if(ASSENT_SEEDS_DIVISOR EQUAL 1)
   list(APPEND sources mutants_test.cc)
 endif()
-assent_test(NAME txlog_etcd_test LABEL unit LIBS assent::etcd_simulation SOURCES ${sources})
-target_compile_definitions(txlog_etcd_test PRIVATE ASSENT_SEEDS_DIVISOR=${divisor})
+assent_test(NAME txlog_etcd_test LABEL unit ONE_THREAD LIBS assent::etcd_simulation SOURCES ${sources})
 
 if(TARGET assent::txlog_etcd)
   assent_test(NAME etcd_lineage_test LABEL unit LIBS assent::txlog_etcd SOURCES lineage_test.cc)

@@ -324,7 +324,7 @@ std::string FirstWrongLife(uint64_t seeds) {
 }
 
 TEST(Restoring, AGroupIsWholeWhateverComesLate) {
-  EXPECT_EQ(FirstWrongLife(1000), "");
+  EXPECT_EQ(FirstWrongLife(1000 / ASSENT_SEEDS_DIVISOR), "");
   Lives one(1);
   (void)one.Run();
   EXPECT_GT(one.groups, 2u);

@@ -1,10 +1,5 @@
 set(sources config_test.cc limits_test.cc log_view_test.cc simulation_test.cc transcript_test.cc)
-set(divisor 1)
-if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
-  # Sanitizers look for faults of memory and threads, which a few stories meet; they cost twenty times.
-  set(divisor 10)
-else()
+if(ASSENT_SEEDS_DIVISOR EQUAL 1)
   list(APPEND sources mutants_test.cc)
 endif()
-assent_test(NAME txlog_raft_test LABEL unit LIBS assent::simulation SOURCES ${sources})
-target_compile_definitions(txlog_raft_test PRIVATE ASSENT_SEEDS_DIVISOR=${divisor})
+assent_test(NAME txlog_raft_test LABEL unit ONE_THREAD LIBS assent::simulation SOURCES ${sources})

@@ -248,7 +248,7 @@ TEST(GroupOfOneOnSimulatedDisk, KeepsEveryPromiseThroughFiveHundredSeeds) {
   Quiet quiet;
   const char* only = std::getenv("ASSENT_SEED");
   const uint64_t from = only != nullptr ? std::stoull(only) : 1;
-  const uint64_t to = only != nullptr ? from : 500;
+  const uint64_t to = only != nullptr ? from : 500 / ASSENT_SEEDS_DIVISOR;
   int failed = 0;
   Met met;
   for (uint64_t seed = from; seed <= to && failed < 5; ++seed) {
@@ -265,14 +265,14 @@ TEST(GroupOfOneOnSimulatedDisk, KeepsEveryPromiseThroughFiveHundredSeeds) {
     }
   }
   if (only != nullptr) return;
-  EXPECT_GT(met.durable, 20000);
-  EXPECT_GT(met.refused_for_room, 500);
-  EXPECT_GT(met.in_doubt_survived, 100);
-  EXPECT_GT(met.in_doubt_gone, 100);
-  EXPECT_GT(met.started_from_snapshot, 500);
-  EXPECT_GT(met.failed_starts, 100);
-  EXPECT_GT(met.led_again, 100);
-  EXPECT_GT(met.reads, 1000);
+  EXPECT_GT(met.durable, 20000 / ASSENT_SEEDS_DIVISOR);
+  EXPECT_GT(met.refused_for_room, 500 / ASSENT_SEEDS_DIVISOR);
+  EXPECT_GT(met.in_doubt_survived, 100 / ASSENT_SEEDS_DIVISOR);
+  EXPECT_GT(met.in_doubt_gone, 100 / ASSENT_SEEDS_DIVISOR);
+  EXPECT_GT(met.started_from_snapshot, 500 / ASSENT_SEEDS_DIVISOR);
+  EXPECT_GT(met.failed_starts, 100 / ASSENT_SEEDS_DIVISOR);
+  EXPECT_GT(met.led_again, 100 / ASSENT_SEEDS_DIVISOR);
+  EXPECT_GT(met.reads, 1000 / ASSENT_SEEDS_DIVISOR);
 }
 
 #if defined(ASSENT_FAILPOINTS)
