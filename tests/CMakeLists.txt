@@ -1,9 +1,9 @@
 # tests mirror the rooms. Labels: unit (under a minute in all), db (real databases), mysql
 # (what db does, on MySQL), chaos (kills).
+set(ASSENT_TEST_FLAGS "" CACHE STRING "Compiler flags for tests and their support, after all others")
 add_subdirectory(simulation)
 
 # The simulation runs for longer than it compiles; for all else here the opposite is true.
-set(ASSENT_TEST_FLAGS "" CACHE STRING "Compiler flags for tests and their support, after all others")
 add_compile_options(${ASSENT_TEST_FLAGS})
 foreach(room IN ITEMS
     support base http-api link quorum txlog coordinator adapters agent client clients/node ctl house released system chaos examples fuzz bench soak)

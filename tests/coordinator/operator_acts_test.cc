@@ -6,20 +6,19 @@
 namespace assent::coordinator {
 namespace {
 
-using acts::Act;
 using acts::Kind;
 
-Act Next(const OperatorActs& acts, Kind kind, const std::string& subject) {
+acts::Act Next(const OperatorActs& acts, Kind kind, const std::string& subject) {
   const uint64_t number = acts.next_number();
   return {.number = number, .kind = kind, .subject = subject, .chain = std::to_string(number)};
 }
 
 TEST(OperatorActs, ADoubledOrLateRecordIsNotOfTheChain) {
   OperatorActs acts;
-  const Act first = Next(acts, Kind::kForget, "one");
+  const acts::Act first = Next(acts, Kind::kForget, "one");
   EXPECT_TRUE(acts.Add(first));
   EXPECT_FALSE(acts.Add(first));
-  Act gap = Next(acts, Kind::kForget, "three");
+  acts::Act gap = Next(acts, Kind::kForget, "three");
   ++gap.number;
   EXPECT_FALSE(acts.Add(gap));
   EXPECT_EQ(acts.kept.size(), 1u);
@@ -28,7 +27,7 @@ TEST(OperatorActs, ADoubledOrLateRecordIsNotOfTheChain) {
 TEST(OperatorActs, APauseLastsUntilResume) {
   OperatorActs acts;
   EXPECT_TRUE(acts.Add(Next(acts, Kind::kPause, "pg")));
-  Act end = Next(acts, Kind::kPause, "my");  // Of an earlier pause.
+  acts::Act end = Next(acts, Kind::kPause, "my");  // Of an earlier pause.
   end.ends = 1;
   EXPECT_TRUE(acts.Add(end));
   EXPECT_EQ(acts.FindPause("my"), nullptr);
@@ -67,7 +66,7 @@ TEST(OperatorActs, AResolutionOutlastsItsRecordAndItsTransaction) {
       << "of two at the same time the first counts";
   EXPECT_EQ(acts.ResolvedBefore(gtrid, 1, true), std::nullopt);
 
-  Act forgotten = Next(acts, Kind::kForget, gtrid);
+  acts::Act forgotten = Next(acts, Kind::kForget, gtrid);
   EXPECT_TRUE(acts.Add(forgotten));
   forgotten.ends = forgotten.number++;
   forgotten.result = acts::kDone;
@@ -79,7 +78,7 @@ TEST(OperatorActs, AResolutionOutlastsItsRecordAndItsTransaction) {
 TEST(OperatorActs, AResolutionThatCameTooLateDoesNotCount) {
   OperatorActs acts;
   EXPECT_TRUE(acts.Add(Next(acts, Kind::kResolveRollback, "one")));
-  Act late = Next(acts, Kind::kResolveCommit, "one");
+  acts::Act late = Next(acts, Kind::kResolveCommit, "one");
   EXPECT_TRUE(acts.Add(late));
   late.ends = late.number++;
   late.result = acts::kTooLate;

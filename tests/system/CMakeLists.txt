@@ -1,55 +1,59 @@
 # The programs as a whole, on real databases.
 if(ASSENT_GRPC)
   set(programs assentd assent_agent assentctl)
+  add_library(assent_system_fixture STATIC system_fixture.cc)
+  target_link_libraries(assent_system_fixture
+    PUBLIC assent::test_support assent::client GTest::gmock PRIVATE assent_test_paths assent::warnings)
+
   assent_test(NAME system_test LABEL db TIMEOUT 600 COST 150
     SOURCES bad_input_test.cc cost_test.cc direct_connections_test.cc heuristic_test.cc lifecycle_test.cc
                         memory_test.cc operations_doc_test.cc own_vote_test.cc stream_test.cc
-            small_house.cc system_fixture.cc tls_test.cc
+            small_house.cc tls_test.cc
             topology_test.cc vanished_client_test.cc
-    LIBS assent::certs assent::test_support assent::test_doc_page assent::test_scrape assent::client
+    LIBS assent_system_fixture assent::certs assent::test_support assent::test_doc_page assent::test_scrape assent::client
                   assent::link_metrics assent::proto assent::rpc PkgConfig::LIBPQXX mysqlcppconn
     PROGRAMS ${programs} bank_transfer)
 
-  assent_test(NAME in_doubt_test LABEL db TIMEOUT 300 SOURCES in_doubt_test.cc system_fixture.cc
-    LIBS assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
+  assent_test(NAME in_doubt_test LABEL db TIMEOUT 300 SOURCES in_doubt_test.cc
+    LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   # It measures times: nothing beside it.
   assent_test(NAME deadlock_test LABEL db TIMEOUT 300 SOURCES deadlock_test.cc small_house.cc
     LIBS assent::test_support assent::client PkgConfig::LIBPQXX mysqlcppconn PROGRAMS ${programs})
   set_tests_properties(deadlock_test PROPERTIES RUN_SERIAL TRUE)
 
-  assent_test(NAME witness_test LABEL db TIMEOUT 300 SOURCES witness_test.cc system_fixture.cc
-    LIBS assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
+  assent_test(NAME witness_test LABEL db TIMEOUT 300 SOURCES witness_test.cc
+    LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME by_hand_test LABEL db TIMEOUT 300 SOURCES by_hand_test.cc system_fixture.cc
-    LIBS assent::mariadb_under_test assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
+  assent_test(NAME by_hand_test LABEL db TIMEOUT 300 SOURCES by_hand_test.cc
+    LIBS assent_system_fixture assent::mariadb_under_test assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
   assent_test(NAME mysql_by_hand_test LABEL mysql TIMEOUT 300 SOURCES $<TARGET_OBJECTS:by_hand_test>
-    LIBS assent::mysql_under_test assent::client PROGRAMS ${programs})
+    LIBS assent_system_fixture assent::mysql_under_test assent::client PROGRAMS ${programs})
 
-  assent_test(NAME operators_test LABEL db TIMEOUT 300 SOURCES lost_transaction.cc operators_test.cc system_fixture.cc
-    LIBS assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
+  assent_test(NAME operators_test LABEL db TIMEOUT 300 SOURCES lost_transaction.cc operators_test.cc
+    LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME several_agents_test LABEL db TIMEOUT 300 SOURCES several_agents_test.cc system_fixture.cc
-    LIBS assent::test_scrape assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
+  assent_test(NAME several_agents_test LABEL db TIMEOUT 300 SOURCES several_agents_test.cc
+    LIBS assent_system_fixture assent::test_scrape assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME backup_point_test LABEL db TIMEOUT 300 SOURCES backup_point_test.cc system_fixture.cc
-    LIBS assent::test_bank assent::test_doc_page assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
+  assent_test(NAME backup_point_test LABEL db TIMEOUT 300 SOURCES backup_point_test.cc
+    LIBS assent_system_fixture assent::test_bank assent::test_doc_page assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME ask_test LABEL db TIMEOUT 300 SOURCES ask_test.cc system_fixture.cc
-    LIBS assent::test_bank assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
+  assent_test(NAME ask_test LABEL db TIMEOUT 300 SOURCES ask_test.cc
+    LIBS assent_system_fixture assent::test_bank assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   assent_test(NAME replicas_test LABEL db TIMEOUT 300 SOURCES replicas_test.cc
     LIBS assent::test_support assent::client PROGRAMS ${programs} ARGS --gtest_filter=-Mysql*)
   assent_test(NAME mysql_replicas_test LABEL mysql TIMEOUT 300 SOURCES $<TARGET_OBJECTS:replicas_test>
     LIBS assent::test_support assent::client PROGRAMS ${programs} ARGS --gtest_filter=Mysql*)
 
-  assent_test(NAME doctor_test LABEL db TIMEOUT 300 SOURCES doctor_test.cc system_fixture.cc
-    LIBS assent::adapters_common assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
+  assent_test(NAME doctor_test LABEL db TIMEOUT 300 SOURCES doctor_test.cc
+    LIBS assent_system_fixture assent::adapters_common assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   # What others collect of it.
   assent_test(NAME telemetry_test LABEL db TIMEOUT 300
-    SOURCES json_log_test.cc system_fixture.cc tracing_test.cc
-    LIBS assent::test_span_collector assent::test_doc_page assent::client assent::transport PkgConfig::HTTPLIB
+    SOURCES json_log_test.cc tracing_test.cc
+    LIBS assent_system_fixture assent::test_span_collector assent::test_doc_page assent::client assent::transport PkgConfig::HTTPLIB
     PROGRAMS ${programs})
 
   assent_test(NAME security_doc_test LABEL db TIMEOUT 300 SOURCES security_doc_test.cc
@@ -119,7 +123,7 @@ if(ASSENT_GRPC)
   assent_test(NAME postgres_failover_test LABEL db TIMEOUT 300 SOURCES losing_failover.cc postgres_failover_test.cc
     LIBS assent::test_support assent::client PROGRAMS ${programs})
   assent_test(NAME mysql_system_test LABEL mysql TIMEOUT 600
-    SOURCES mysql_failover_test.cc mysql_test.cc system_fixture.cc ../adapters/mysql_relay.cc
-    LIBS assent::test_support assent::client
+    SOURCES mysql_failover_test.cc mysql_test.cc ../adapters/mysql_relay.cc
+    LIBS assent_system_fixture assent::test_support assent::client
     PROGRAMS ${programs})
 endif()

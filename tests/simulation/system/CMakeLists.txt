@@ -12,6 +12,8 @@ target_link_libraries(assent_system_simulation
 add_executable(assent-sim sim_main.cc)
 target_link_libraries(assent-sim PRIVATE assent::system_simulation assent::warnings)
 
+# These only start stories and look at how they end.
+add_compile_options(${ASSENT_TEST_FLAGS})
 assent_test(NAME system_story_test LABEL unit ONE_THREAD LIBS assent::system_simulation
   SOURCES system_story_test.cc)
 if(ASSENT_FAILPOINTS)

@@ -52,6 +52,8 @@ SystemStory::SystemStory(uint64_t seed, Tracing tracing, const coordinator::Code
   Build();
 }
 
+SystemStory::~SystemStory() = default;
+
 // Each story has its own selection of faults: where all are mixed, little lives long enough to go
 // wrong.
 void SystemStory::Draw() {

@@ -30,6 +30,7 @@ class SystemStory {
   // `codec`: the real one, or null.
   explicit SystemStory(uint64_t seed, Tracing tracing = Tracing::kNone,
                        const coordinator::Codec* codec = nullptr);
+  ~SystemStory();  // Not inline: it takes seconds to compile.
 
   // Empty, or what went wrong first.
   std::string Run();
