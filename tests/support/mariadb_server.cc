@@ -35,6 +35,7 @@ Result<std::unique_ptr<MariadbServer>> MariadbServer::Create(const MariadbOption
   }
   std::unique_ptr<MariadbServer> server(new MariadbServer(std::move(program), std::move(settings)));
   Status made = server->MakeData(
+      folder.empty() ? "mariadbd" : folder + "/mariadbd",
       folder.empty()
           ? Argv{"mariadb-install-db", "--no-defaults", "--datadir=" + server->DataDir(),
                  "--tmpdir=" + server->TmpDir(), "--auth-root-authentication-method=normal",

@@ -11,6 +11,7 @@
 #include <chrono>
 #include <utility>
 
+#include "tests/support/blank_data.h"
 #include "tests/support/paths.h"
 
 namespace assent::test_support {
@@ -53,11 +54,14 @@ Result<std::string> Mysqld::Fetched(const std::string& name) {
   return output;
 }
 
-Status Mysqld::MakeData(const Argv& tool) {
+Status Mysqld::MakeData(const std::string& server, const Argv& tool) {
   for (const char* name : {"my", "tmp"}) {
     if (Status made = dir_.MakeDirForUnprivileged(name); !made.ok()) return made;
   }
-  return RunToEnd(tool, {}, ToolOptions(), dir_.File("install.log"), kStartTimeout);
+  const auto filled = FillWithBlankData(DataDir(), server, [&] {
+    return RunToEnd(tool, {}, ToolOptions(), dir_.File("install.log"), kStartTimeout);
+  });
+  return filled.status();
 }
 
 Status Mysqld::StartFirst(const std::vector<std::string>& statements) {

@@ -6,11 +6,15 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 #include <pqxx/pqxx>
 #include <sstream>
 #include <system_error>
 #include <utility>
+
+#include "base/random.h"
+#include "tests/support/blank_data.h"
 
 namespace assent::test_support {
 namespace {
@@ -40,6 +44,21 @@ void RemoveSharedMemory(const std::string& data_dir) {
   if (std::sscanf(line.c_str(), "%lu %d", &key, &id) == 2) shmctl(id, IPC_RMID, nullptr);
 }
 
+// Else agents would take a copy for the original. The identifier is the first field of pg_control.
+// With --force pg_resetwal accepts the file despite its checksum, and writes it and the WAL anew
+// (read_controlfile in pg_resetwal.c).
+Status RenewSystemIdentifier(const std::string& data_dir, const std::string& log_file) {
+  const std::string path = data_dir + "/global/pg_control";
+  std::string control = ReadFile(path);
+  uint64_t identifier = 0;
+  if (control.size() < sizeof identifier) return Internal("can't read " + path);
+  identifier = SystemRandom64() >> 1;  // SQL shows it as a bigint.
+  std::memcpy(control.data(), &identifier, sizeof identifier);
+  if (Status written = WriteFile(path, control); !written.ok()) return written;
+  return RunToEnd({PostgresServer::BinDir() + "/pg_resetwal", "--force", "-D", data_dir}, {},
+                  PostgresToolOptions(), log_file, kStartTimeout);
+}
+
 }  // namespace
 
 std::string PostgresServer::BinDir() {
@@ -67,10 +86,17 @@ Result<std::unique_ptr<PostgresServer>> PostgresServer::Create(const PostgresOpt
   }
   if (Status made = server->dir_.MakeDirForUnprivileged("pg"); !made.ok()) return made;
   // --no-sync: a data directory that is lost with the machine is no loss. The server itself syncs.
-  Status init = RunToEnd({BinDir() + "/initdb", "-D", server->DataDir(), "-U", kSuperuser, "-A",
-                          "trust", "-E", "UTF8", "--no-locale", "--no-sync"},
-                         {}, PostgresToolOptions(), server->dir_.File("initdb.log"), kStartTimeout);
-  if (!init.ok()) return init;
+  const std::string data = server->DataDir();
+  const std::string log = server->dir_.File("initdb.log");
+  const auto filled = FillWithBlankData(data, BinDir() + "/postgres", [&] {
+    return RunToEnd({BinDir() + "/initdb", "-D", data, "-U", kSuperuser, "-A", "trust", "-E",
+                     "UTF8", "--no-locale", "--no-sync"},
+                    {}, PostgresToolOptions(), log, kStartTimeout);
+  });
+  if (!filled.ok()) return filled.status();
+  if (*filled == BlankData::kCopied) {
+    if (Status renewed = RenewSystemIdentifier(data, log); !renewed.ok()) return renewed;
+  }
   if (Status started = server->Start(); !started.ok()) return started;
   Status created = server->Execute(std::string("CREATE DATABASE ") + kDatabase, kSuperuser);
   if (!created.ok()) return created;

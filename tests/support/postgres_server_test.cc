@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 namespace assent::test_support {
 namespace {
 
@@ -44,6 +46,17 @@ TEST(PostgresServer, PreparedBranchSurvivesKillAndRestart) {
   ASSERT_TRUE(server->Restart().ok());
   ASSERT_TRUE(server->Execute("COMMIT PREPARED 'g1'").ok());
   EXPECT_EQ(*server->Query("SELECT i, NULL FROM t"), (Rows{{"1", "NULL"}}));
+}
+
+TEST(PostgresServer, EachHasAnIdentityOfItsOwnAndNothingOfAnEarlierOne) {
+  std::set<Rows> identities;
+  for (int i = 0; i < 3; ++i) {  // All but the first are copies.
+    auto server = Started();
+    ASSERT_TRUE(server);
+    ASSERT_TRUE(server->Execute("CREATE TABLE t(i int)", PostgresServer::kSuperuser).ok());
+    identities.insert(server->Query("SELECT system_identifier FROM pg_control_system()").value());
+  }
+  EXPECT_EQ(identities.size(), 3u);
 }
 
 TEST(PostgresServer, ReportsSqlErrorsWithTheirState) {

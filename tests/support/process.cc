@@ -126,20 +126,6 @@ struct ChildPlan {
   _exit(127);
 }
 
-std::string FindProgram(const std::string& name) {
-  if (name.find('/') != std::string::npos) return access(name.c_str(), X_OK) == 0 ? name : "";
-  const char* path = std::getenv("PATH");
-  std::string rest = path != nullptr ? path : "";
-  rest += ":/usr/sbin:/sbin:/usr/bin:/bin";  // mariadbd stands in /usr/sbin.
-  for (size_t begin = 0; begin <= rest.size();) {
-    size_t end = std::min(rest.find(':', begin), rest.size());
-    std::string candidate = rest.substr(begin, end - begin) + "/" + name;
-    if (access(candidate.c_str(), X_OK) == 0) return candidate;
-    begin = end + 1;
-  }
-  return "";
-}
-
 std::vector<std::string> BuildEnvironment(const Environment& env, bool inherit) {
   Environment all;
   if (inherit) {
@@ -171,6 +157,20 @@ char StateOf(pid_t pid) {
 }
 
 }  // namespace
+
+std::string FindProgram(const std::string& name) {
+  if (name.find('/') != std::string::npos) return access(name.c_str(), X_OK) == 0 ? name : "";
+  const char* path = std::getenv("PATH");
+  std::string rest = path != nullptr ? path : "";
+  rest += ":/usr/sbin:/sbin:/usr/bin:/bin";  // mariadbd stands in /usr/sbin.
+  for (size_t begin = 0; begin <= rest.size();) {
+    size_t end = std::min(rest.find(':', begin), rest.size());
+    std::string candidate = rest.substr(begin, end - begin) + "/" + name;
+    if (access(candidate.c_str(), X_OK) == 0) return candidate;
+    begin = end + 1;
+  }
+  return "";
+}
 
 std::string ExitStatus::ToString() const {
   if (signal == 0) return "exit " + std::to_string(code);

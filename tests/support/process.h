@@ -22,6 +22,9 @@ using Argv =
     std::vector<std::string>;  // argv[0] is the program: a path, or a name to find in PATH.
 using Environment = std::map<std::string, std::string>;
 
+// The path of argv[0]; empty if there is no such program.
+std::string FindProgram(const std::string& name);
+
 struct SpawnOptions {
   // Run as FindUnprivilegedUser() when we are root.
   bool unprivileged = false;
