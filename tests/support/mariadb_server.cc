@@ -2,11 +2,26 @@
 
 #include <utility>
 
+#include "tests/support/blank_data.h"
+
 namespace assent::test_support {
 
 MariadbServer::MariadbServer(Argv program, Settings settings)
     : Mysqld("MariaDB", std::move(program), std::move(settings)) {
   identity_ = "mariadb-test-" + std::to_string(port());
+}
+
+Status MariadbServer::InstallData() {
+  if (Status made = MakeDirectories(); !made.ok()) return made;
+  const Argv options = {"--auth-root-authentication-method=normal", "--skip-test-db",
+                        "--skip-name-resolve", "--innodb-log-file-size=16M",
+                        "--innodb-buffer-pool-size=16M"};
+  const auto install = [this](Argv argv) {
+    argv.insert(argv.begin(), {"mariadb-install-db", "--no-defaults", "--datadir=" + DataDir(),
+                               "--tmpdir=" + TmpDir()});
+    return MakeData(argv);
+  };
+  return FillWithBlankData(DataDir(), "mariadbd", options, install).status();
 }
 
 Result<std::unique_ptr<MariadbServer>> MariadbServer::Create(const MariadbOptions& options) {
@@ -34,14 +49,9 @@ Result<std::unique_ptr<MariadbServer>> MariadbServer::Create(const MariadbOption
     program.push_back(folder + "/mariadbd");
   }
   std::unique_ptr<MariadbServer> server(new MariadbServer(std::move(program), std::move(settings)));
-  Status made = server->MakeData(
-      folder.empty() ? "mariadbd" : folder + "/mariadbd",
-      folder.empty()
-          ? Argv{"mariadb-install-db", "--no-defaults", "--datadir=" + server->DataDir(),
-                 "--tmpdir=" + server->TmpDir(), "--auth-root-authentication-method=normal",
-                 "--skip-test-db", "--skip-name-resolve", "--innodb-log-file-size=16M",
-                 "--innodb-buffer-pool-size=16M"}
-          : Argv{"cp", "-r", folder + "/data/.", server->DataDir()});
+  Status made = folder.empty()
+                    ? server->InstallData()
+                    : server->MakeData({"cp", "-r", folder + "/data/.", server->DataDir()});
   if (!made.ok()) return made;
   if (Status started = server->StartFirst(); !started.ok()) return started;
   return server;

@@ -27,6 +27,7 @@ class MariadbServer final : public Mysqld {
 
  private:
   MariadbServer(Argv program, Settings settings);
+  Status InstallData();  // For the host's server.
 };
 
 }  // namespace assent::test_support

@@ -19,8 +19,7 @@ Result<std::unique_ptr<MysqlServer>> MysqlServer::Create(const MysqlOptions& opt
   if (!options.log_bin) settings.emplace("disable-log-bin", "1");
   for (const auto& [name, value] : options.settings) settings[name] = value;
   std::unique_ptr<MysqlServer> server(new MysqlServer(*folder + "/mysqld", std::move(settings)));
-  Status made =
-      server->MakeData(*folder + "/mysqld", {"cp", "-r", *folder + "/data/.", server->DataDir()});
+  Status made = server->MakeData({"cp", "-r", *folder + "/data/.", server->DataDir()});
   if (!made.ok()) return made;
   // There is a root of localhost only, and without name resolution 127.0.0.1 is not that.
   Status started = server->StartFirst(

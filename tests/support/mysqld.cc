@@ -11,7 +11,6 @@
 #include <chrono>
 #include <utility>
 
-#include "tests/support/blank_data.h"
 #include "tests/support/paths.h"
 
 namespace assent::test_support {
@@ -54,14 +53,16 @@ Result<std::string> Mysqld::Fetched(const std::string& name) {
   return output;
 }
 
-Status Mysqld::MakeData(const std::string& server, const Argv& tool) {
+Status Mysqld::MakeDirectories() {
   for (const char* name : {"my", "tmp"}) {
     if (Status made = dir_.MakeDirForUnprivileged(name); !made.ok()) return made;
   }
-  const auto filled = FillWithBlankData(DataDir(), server, [&] {
-    return RunToEnd(tool, {}, ToolOptions(), dir_.File("install.log"), kStartTimeout);
-  });
-  return filled.status();
+  return Ok();
+}
+
+Status Mysqld::MakeData(const Argv& tool) {
+  if (Status made = MakeDirectories(); !made.ok()) return made;
+  return RunToEnd(tool, {}, ToolOptions(), dir_.File("install.log"), kStartTimeout);
 }
 
 Status Mysqld::StartFirst(const std::vector<std::string>& statements) {

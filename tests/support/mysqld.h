@@ -79,8 +79,9 @@ class Mysqld {
 
   std::string DataDir() const { return dir_.File("my"); }
   std::string TmpDir() const { return dir_.File("tmp"); }
-  // Makes both, and fills the first for the program `server`, by `tool` as the server's user.
-  Status MakeData(const std::string& server, const Argv& tool);
+  Status MakeDirectories();
+  // Makes both, then runs what fills the first, as the server's user.
+  Status MakeData(const Argv& tool);
   // The first start, with kDatabase in the end. The error carries the server's log.
   Status StartFirst(const std::vector<std::string>& statements = {});
 

@@ -85,13 +85,13 @@ Result<std::unique_ptr<PostgresServer>> PostgresServer::Create(const PostgresOpt
     return NotFound("no PostgreSQL in /usr/lib/postgresql: apt-get install postgresql");
   }
   if (Status made = server->dir_.MakeDirForUnprivileged("pg"); !made.ok()) return made;
-  // --no-sync: a data directory that is lost with the machine is no loss. The server itself syncs.
   const std::string data = server->DataDir();
   const std::string log = server->dir_.File("initdb.log");
-  const auto filled = FillWithBlankData(data, BinDir() + "/postgres", [&] {
-    return RunToEnd({BinDir() + "/initdb", "-D", data, "-U", kSuperuser, "-A", "trust", "-E",
-                     "UTF8", "--no-locale", "--no-sync"},
-                    {}, PostgresToolOptions(), log, kStartTimeout);
+  // --no-sync: a data directory that is lost with the machine is no loss. The server itself syncs.
+  const Argv initdb = {"-U", kSuperuser, "-A", "trust", "-E", "UTF8", "--no-locale", "--no-sync"};
+  const auto filled = FillWithBlankData(data, BinDir() + "/postgres", initdb, [&](Argv argv) {
+    argv.insert(argv.begin(), {BinDir() + "/initdb", "-D", data});
+    return RunToEnd(argv, {}, PostgresToolOptions(), log, kStartTimeout);
   });
   if (!filled.ok()) return filled.status();
   if (*filled == BlankData::kCopied) {

@@ -6,8 +6,8 @@ if(ASSENT_GRPC)
     PUBLIC assent::test_support assent::client GTest::gmock PRIVATE assent_test_paths assent::warnings)
 
   assent_test(NAME system_test LABEL db TIMEOUT 600 COST 150
-    SOURCES bad_input_test.cc cost_test.cc direct_connections_test.cc heuristic_test.cc lifecycle_test.cc
-                        memory_test.cc operations_doc_test.cc own_vote_test.cc stream_test.cc
+    SOURCES bad_input_test.cc cost_test.cc direct_connections_test.cc error_details_test.cc heuristic_test.cc
+            lifecycle_test.cc memory_test.cc operations_doc_test.cc own_vote_test.cc stream_test.cc
             small_house.cc tls_test.cc
             topology_test.cc vanished_client_test.cc
     LIBS assent_system_fixture assent::certs assent::test_support assent::test_doc_page assent::test_scrape assent::client
