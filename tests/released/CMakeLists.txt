@@ -6,6 +6,7 @@ if(ASSENT_GRPC)
     ${programs}/order_service.cc ${programs}/stock_service.cc)
   target_link_libraries(released_programs PRIVATE example_shop_proto assent::client PkgConfig::LIBPQXX mysqlcppconn)
 
+  assent_test(NAME released_client_test LABEL unit SOURCES client_api_test.cc LIBS assent::client)
   assent_test(NAME api_growth_test LABEL unit SOURCES api_growth.cc api_growth_test.cc
     LIBS assent::test_support protobuf::libprotobuf)
   assent_test(NAME released_test LABEL db TIMEOUT 300

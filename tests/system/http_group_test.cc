@@ -14,6 +14,8 @@ using nlohmann::json;
 using std::chrono::seconds;
 using test_support::AssentdProcess;
 
+constexpr size_t kMessageBytesMax = 64 << 10;
+
 class HttpGroupTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -22,6 +24,7 @@ class HttpGroupTest : public testing::Test {
     auto settings = test_support::TlsSettings(test_support::PathsOf(certificates, "node"));
     // The test counts on its leader, which a machine that stalls would else replace.
     settings["election_timeout_ms"] = "2500";
+    settings["message_bytes_max"] = std::to_string(kMessageBytesMax);
     auto group = AssentdProcess::CreateGroup(dir_, {.settings = settings, .http_calls = true}, 3);
     ASSERT_TRUE(group.ok()) << group.status().ToString();
     group_ = std::move(*group);
@@ -50,20 +53,27 @@ class HttpGroupTest : public testing::Test {
     return ran.ok() && ran->status.ok() ? ran->output : "";
   }
 
+  // Null if none is elected in time.
+  AssentdProcess* Leader() {
+    AssentdProcess* leader = nullptr;
+    test_support::WaitUntil(seconds(30), [&] {
+      for (auto& node : group_) {
+        const json status = json::parse(Curl(*node, "/v1/status"), nullptr, false);
+        if (status.is_object() && status["leader"] == true) leader = node.get();
+      }
+      return leader != nullptr;
+    });
+    return leader;
+  }
+
   test_support::TempDir dir_;
   test_support::TlsPaths tls_;
   std::vector<std::unique_ptr<AssentdProcess>> group_;
 };
 
 TEST_F(HttpGroupTest, FollowersSendToTheLeader) {
-  AssentdProcess* leader = nullptr;
-  ASSERT_TRUE(test_support::WaitUntil(seconds(30), [&] {
-    for (auto& node : group_) {
-      const json status = json::parse(Curl(*node, "/v1/status"), nullptr, false);
-      if (status.is_object() && status["leader"] == true) leader = node.get();
-    }
-    return leader != nullptr;
-  }));
+  AssentdProcess* leader = Leader();
+  ASSERT_NE(leader, nullptr);
   EXPECT_EQ(BareCurl(*leader, "/v1/status"), "");
   // It is logged only after curl has been turned away.
   EXPECT_TRUE(test_support::WaitUntil(seconds(30), [&] {
@@ -98,6 +108,27 @@ TEST_F(HttpGroupTest, FollowersSendToTheLeader) {
       return answer.starts_with("{\"gtrid\":");
     }));
   }
+}
+
+TEST_F(HttpGroupTest, CallersHaveTheNamesOfTheirCertificatesAndTheLimitsOfGrpc) {
+  AssentdProcess* leader = Leader();
+  ASSERT_NE(leader, nullptr);
+  json begun;
+  ASSERT_TRUE(test_support::WaitUntil(seconds(10), [&] {
+    begun = json::parse(Curl(*leader, "/v1/transactions", {"--json", "{}"}), nullptr, false);
+    return begun.contains("gtrid");
+  })) << begun;
+  const std::string ended =
+      Curl(*leader, "/v1/transactions/" + begun.value("gtrid", "") + "/end",
+           {"--json", R"({"reason": "stuck"})", "--header", "Assent-Caller: certificate boss"});
+  const std::string acts = Curl(*leader, "/v1/acts");
+  EXPECT_THAT(acts, testing::HasSubstr("certificate client")) << ended;
+  EXPECT_THAT(acts, testing::Not(testing::HasSubstr("boss")));
+
+  const json large = {{"label", std::string(kMessageBytesMax, 'x')}};
+  EXPECT_THAT(
+      Curl(*leader, "/v1/transactions", {"--json", large.dump(), "--write-out", "%{http_code}"}),
+      testing::EndsWith("413"));
 }
 
 }  // namespace

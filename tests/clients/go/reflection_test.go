@@ -105,6 +105,23 @@ func findLeader(t *testing.T) stranger {
 	}
 }
 
+func TestOnlyTheLeaderServes(t *testing.T) {
+	// Asked again where the lead moves between two answers.
+	serving := 0
+	for end := time.Now().Add(20 * time.Second); serving != 1 && time.Now().Before(end); {
+		findLeader(t)
+		serving = 0
+		for _, address := range strings.Split(os.Getenv("ASSENT_COORDINATORS"), ",") {
+			if (stranger{t, dial(address)}).serves() {
+				serving++
+			}
+		}
+	}
+	if serving != 1 {
+		t.Errorf("%d coordinators serve", serving)
+	}
+}
+
 func TestStrangerCanListAndCall(t *testing.T) {
 	const transactions, branches = "assent.v1.TransactionService", "assent.v1.BranchService"
 	_, agents := cluster()

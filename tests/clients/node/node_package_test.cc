@@ -228,15 +228,12 @@ TEST_F(NodePackageTest, TheRowsOfAKilledProcessAreFree) {
 }
 
 TEST_F(NodePackageTest, SpeaksMutualTls) {
-  const std::string certificates = test_support::TestCertificates();
-  test_support::AssentdOptions options;
-  options.settings = test_support::TlsSettings(test_support::PathsOf(certificates, "node"));
-  auto coordinator = test_support::AssentdProcess::Create(dir_, options);
-  ASSERT_TRUE(coordinator.ok()) << coordinator.status().ToString();
-  ASSERT_TRUE((*coordinator)->Start().ok());
+  const auto secure = Deployment::Start({.tls = true});
+  ASSERT_TRUE(secure.ok()) << secure.status().ToString();
   Environment places = Places();
-  places["COORDINATORS"] = (*coordinator)->endpoint();
-  places["TLS"] = certificates;
+  places["COORDINATORS"] = (*secure)->coordinator().endpoint();
+  places["POSTGRESQL_AGENT"] = (*secure)->postgres_agent().endpoint();
+  places["TLS"] = test_support::TestCertificates();
   const std::string said = Run({"tls.mjs"}, places);
   EXPECT_THAT(said, HasSubstr("committed\nUNAVAILABLE Begin at coordinator"));
   std::cout << said;

@@ -60,6 +60,13 @@ test('rolls back when the function throws, and throws the same error', async () 
   assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
 });
 
+test('leaves an agent that hangs soon after the deadline', {timeout: 15_000}, async () => {
+  const {client, leader} = await house({
+    nodes: [{Begin: () => ({gtrid: 'g1', remainingMs: 200})}], agents: {Open: () => new Promise(() => {})}});
+  await assert.rejects(client.transaction((tx) => tx.execute('pg', 'UPDATE a SET b = 1')), AbortedError);
+  assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
+});
+
 const failed = {results: [{error: {
   cause: 'BRANCH_CAUSE_DEADLOCK', databaseCode: '1213/40001', message: 'Deadlock found', branchDoomed: true}}]};
 

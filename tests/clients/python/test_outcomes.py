@@ -5,6 +5,8 @@ import os
 import socket
 import subprocess
 import sys
+import threading
+import time
 import unittest
 from typing import Any, List
 
@@ -110,6 +112,21 @@ class Ends(WithServers):
         self.assertEqual(self.asked(), ["Rollback"])
         assert tx.result is not None
         self.assertTrue(tx.result.aborted)
+
+    def test_agent_that_hangs_is_left_soon_after_the_deadline(self) -> None:
+        def hang(_request: Any, call: grpc.ServicerContext) -> work.OpenReply:
+            given_up = threading.Event()
+            call.add_callback(given_up.set)
+            given_up.wait()
+            return work.OpenReply()
+
+        self.agent.then("Open", hang)
+        began = time.monotonic()
+        with self.assertRaisesRegex(assent.Aborted, "Open .* Deadline Exceeded"):
+            with self.client.transaction(timeout=0.2) as tx:
+                tx.execute("pg", SQL, 5)
+        self.assertLess(time.monotonic() - began, 15)
+        self.assertEqual(self.asked(), ["Rollback"])
 
     def test_failed_statement_says_why(self) -> None:
         self.agent.then("Execute", fails_with(

@@ -2,7 +2,7 @@
 import {Client} from 'assent';
 import {client} from './client.mjs';
 
-await client.transaction((tx) => { console.log('begun', tx.gtrid); });
+await client.transaction((tx) => tx.execute('bank_pg', 'SELECT 1'));
 console.log('committed');
 const plain = new Client({coordinators: process.env.COORDINATORS, beginForMs: 0});
 await plain.transaction(() => 0).catch((error) => { console.log(error.code, error.message); });

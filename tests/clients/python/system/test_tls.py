@@ -1,4 +1,4 @@
-"""A coordinator that wants mutual TLS, with certificates as assentctl makes them."""
+"""Servers that want mutual TLS, with certificates as assentctl makes them."""
 import os
 import socket
 import subprocess
@@ -27,6 +27,8 @@ class MutualTls(unittest.TestCase):
                           ["client", "ca", "shop"]):
             subprocess.run([f"{BIN}/assentctl", "certs", *arguments], cwd=self.directory,
                            stdout=subprocess.PIPE, check=True)
+        files = self.directory / "ca"
+        self.tls = assent.Tls(f"{files}/ca.pem", f"{files}/shop.pem", f"{files}/shop.key")
         self.address = f"127.0.0.1:{free_port()}"
         config = self.directory / "assentd.toml"
         self.directory.joinpath("data").mkdir()
@@ -46,12 +48,17 @@ tls_key_file = "{self.directory}/ca/node1.key"
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
 
-    def test_with_and_without_certificate(self) -> None:
-        def file(name: str) -> str:
-            return str(self.directory / "ca" / name)
+    def test_agents_have_settings_of_their_own(self) -> None:
+        # The coordinator stands in for an agent: it has no Open, but says so only over TLS.
+        for agent_tls, said in ((self.tls, "UNIMPLEMENTED"), (None, "`agent_tls` for agents")):
+            with assent.Client(self.address, agents=self.address, tls=self.tls, agent_tls=agent_tls,
+                               patience=assent.Patience(work=0.5)) as client:
+                with self.assertRaisesRegex(assent.Aborted, said):
+                    with client.transaction() as tx:
+                        tx.execute("pg", "SELECT 1")
 
-        tls = assent.Tls(file("ca.pem"), file("shop.pem"), file("shop.key"))
-        with assent.Client(self.address, tls=tls) as client:
+    def test_with_and_without_certificate(self) -> None:
+        with assent.Client(self.address, tls=self.tls) as client:
             with client.transaction() as tx:
                 pass
             self.assertTrue(tx.result and tx.result.committed)
@@ -60,7 +67,7 @@ tls_key_file = "{self.directory}/ca/node1.key"
             with self.assertRaisesRegex(assent.Unavailable, "give `tls` for coordinators"):
                 client.transaction().begin()
         with self.assertRaisesRegex(assent.InvalidArgument, "cert_file is given without key_file"):
-            assent.Client(self.address, tls=assent.Tls(file("ca.pem"), file("shop.pem")))
+            assent.Client(self.address, tls=assent.Tls(self.tls.ca_file, self.tls.cert_file))
 
 
 if __name__ == "__main__":
