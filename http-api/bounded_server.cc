@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/http/compression.h"
 #include "base/http/task_queue.h"
 #include "base/log.h"
 #include "base/tls/context.h"
@@ -74,11 +75,12 @@ bool BoundedServer::process_and_close_socket(socket_t socket) {
     return stream.write(Busy(requests_max_)) > 0;
   }
   bool closed = false;
-  auto add_caller = [&connection](httplib::Request& request) {
+  auto adjust = [&connection](httplib::Request& request) {
     request.headers.erase(kCallerHeader);
     request.headers.emplace(kCallerHeader, connection.Peer());
+    http::CompressByGzipOnly(request);
   };
-  return process_request(connection, /*close_connection=*/true, closed, add_caller);
+  return process_request(connection, /*close_connection=*/true, closed, adjust);
 }
 
 }  // namespace assent::http_api

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/http/compression.h"
 #include "base/http/listener.h"
 #include "base/http/task_queue.h"
 #include "base/net/address.h"
@@ -80,6 +81,11 @@ class Server::Impl {
     server.set_read_timeout(kSilenceSecondsMax);
     server.set_write_timeout(kSilenceSecondsMax);
     server.set_payload_max_length(1024);
+    server.set_pre_routing_handler([](const httplib::Request& request, httplib::Response&) {
+      CompressByGzipOnly(
+          const_cast<httplib::Request&>(request));  // The library's own is not const.
+      return httplib::Server::HandlerResponse::Unhandled;
+    });
     for (const auto& page : pages_) {
       server.Get(page.first,
                  [&handler = page.second](const httplib::Request&, httplib::Response& answer) {

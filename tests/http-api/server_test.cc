@@ -113,6 +113,17 @@ TEST_F(ServerTest, DescribesItself) {
   EXPECT_EQ(answer->get_header_value("Content-Type"), "application/json");
 }
 
+TEST_F(ServerTest, CompressesByGzipOnly) {
+  Serve();
+  const auto encoding = [this](const char* accepted) {
+    const auto answer = Client().Get("/v1/openapi.json", {{"Accept-Encoding", accepted}});
+    EXPECT_EQ(JsonOf(answer)["info"]["title"], "assent-agent");
+    return answer->get_header_value("Content-Encoding");
+  };
+  EXPECT_EQ(encoding("gzip, deflate, br, zstd"), "gzip");
+  EXPECT_EQ(encoding("br"), "");
+}
+
 TEST_F(ServerTest, AStreamIsALineForEachPart) {
   Serve();
   branches_.stream = [](grpc::ServerWriter<v1::ExecutePart>* writer) {

@@ -116,6 +116,13 @@ TEST_F(HttpServerTest, AnswersItsPages) {
   EXPECT_THAT(unknown->body, HasSubstr("/metrics"));
 }
 
+TEST_F(HttpServerTest, BrowsersGetGzip) {
+  Serve();
+  RawConnection connection(port_);
+  connection.Say("GET /metrics HTTP/1.1\r\nHost: x\r\nAccept-Encoding: gzip, deflate, br\r\n\r\n");
+  EXPECT_THAT(connection.ReadAll(), HasSubstr("Content-Encoding: gzip"));
+}
+
 TEST_F(HttpServerTest, OtherMethodsAreRefused) {
   Serve();
   RawConnection connection(port_);
