@@ -251,13 +251,18 @@ function showTransactions(seen) {
 
 let shownGtrid = '';
 
+function hideOne() {
+  byId('one').hidden = true;
+  shownGtrid = '';
+}
+
 function showOne(seen) {
   const gtrid = chosen();
-  byId('one').hidden = !gtrid;
   if (!gtrid) {
-    shownGtrid = '';
+    hideOne();
     return;
   }
+  byId('one').hidden = false;
   const one = seen.shown;
   const facts = [['gtrid', gtrid]];
   if (one) {
@@ -423,7 +428,11 @@ async function run() {
 }
 
 byId('find').addEventListener('input', () => wake());
-window.addEventListener('hashchange', () => wake());
+window.addEventListener('hashchange', () => {
+  // Closing needs no answer from the coordinator.
+  if (!chosen()) hideOne();
+  wake();
+});
 document.addEventListener('visibilitychange', () => wake());
 document.addEventListener('keydown', (event) => {
   if (event.key === 'Escape' && chosen()) location.hash = '';

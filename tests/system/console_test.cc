@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 
@@ -210,6 +211,20 @@ TEST_F(ConsoleTest, AStoppedCoordinatorIsSeenOnItsOwnPage) {
     EXPECT_TRUE(Page().WaitFor(kAllIsWell, kSettled)) << Text("state");
     ExpectNoComplaints();
   }
+}
+
+TEST_F(ConsoleTest, EscapeClosesATransactionThoughTheCoordinatorHangs) {
+  AssentdProcess* follower = Others(Leader()).front();
+  ASSERT_TRUE(OpenAt(*follower));
+  ASSERT_TRUE(Page().Evaluate("location.hash = 'gtrid=any'").ok());
+  ASSERT_TRUE(Page().WaitFor(Says("one-facts", "any"), kSettled));
+  ASSERT_TRUE(test_support::Freeze(follower->pid()));
+  EXPECT_TRUE(Page().WaitFor(Says("state", "This coordinator does not answer"), kSettled));
+  EXPECT_TRUE(Page().Press("Escape").ok());
+  EXPECT_TRUE(Page().WaitFor("document.getElementById('one').hidden", kSettled));
+  kill(follower->pid(), SIGCONT);
+  EXPECT_TRUE(Page().WaitFor(kAllIsWell, kSettled)) << Text("state");
+  ExpectNoComplaints();
 }
 
 TEST_F(ConsoleTest, AStoppedAgentIsSeenSoon) {
