@@ -20,7 +20,7 @@ class Drivers final : public OtherGroups {
  public:
   static constexpr uint32_t kGroupsMax = 64;
   // Transactions of one group share messages and forced writes.
-  static constexpr int64_t kTogether = 256;
+  static constexpr int64_t kTogether = 1024;
 
   // `first` is that of group 0, and does not run yet. All must outlive this object.
   explicit Drivers(Driver& first);
