@@ -82,8 +82,8 @@ class Server::Impl {
     server.set_write_timeout(kSilenceSecondsMax);
     server.set_payload_max_length(1024);
     server.set_pre_routing_handler([](const httplib::Request& request, httplib::Response&) {
-      CompressByGzipOnly(
-          const_cast<httplib::Request&>(request));  // The library's own is not const.
+      // The library's own object is not const.
+      CompressByGzipOnly(const_cast<httplib::Request&>(request));
       return httplib::Server::HandlerResponse::Unhandled;
     });
     for (const auto& page : pages_) {
