@@ -1,4 +1,4 @@
-# assent_test(NAME <name> LABEL unit|db|chaos|... SOURCES ... LIBS ... [PROGRAMS ...]
+# assent_test(NAME <name> LABEL unit|db|chaos|... [unsanitized|memory] SOURCES ... LIBS ... [PROGRAMS ...]
 #             [TIMEOUT seconds] [COST seconds] [ARGS ...] [ONE_THREAD] [OF_FILES])
 #
 # One GoogleTest binary, one ctest entry. PROGRAMS are the targets that it runs, built with it. tests/run sets GTEST_OUTPUT and counts the single tests
@@ -7,6 +7,12 @@
 #
 # A test with ONE_THREAD has nothing to show to ThreadSanitizer, and is left out there. One OF_FILES reads files of the
 # repository and runs nothing of the product, so all sanitizers do without it.
+#
+# A whole tests/run runs unit and db under sanitizers. Without them it runs those that have a second label, too:
+#   unsanitized  all of it: it draws more seeds there, or sanitizers leave it out (OF_FILES implies this)
+#   memory       the tests with "Memory" in their names: sanitizers hide how much a process uses
+include(${CMAKE_CURRENT_LIST_DIR}/AssentTargets.cmake)
+
 add_library(assent_test_paths STATIC ${PROJECT_SOURCE_DIR}/tests/support/paths.cc)
 target_include_directories(assent_test_paths PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(assent_test_paths PRIVATE
@@ -22,14 +28,20 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
 endif()
 
 function(assent_test)
-  cmake_parse_arguments(T "ONE_THREAD;OF_FILES" "NAME;LABEL;TIMEOUT;COST" "SOURCES;LIBS;PROGRAMS;ARGS" ${ARGN})
+  cmake_parse_arguments(T "ONE_THREAD;OF_FILES" "NAME;TIMEOUT;COST" "LABEL;SOURCES;LIBS;PROGRAMS;ARGS" ${ARGN})
+  if(T_OF_FILES)
+    list(APPEND T_LABEL unsanitized)
+  endif()
   add_executable(${T_NAME} ${T_SOURCES} $<TARGET_OBJECTS:assent_test_leaks>)
   # CMake can't tell the language when all of its sources are another test's objects.
-  set_target_properties(${T_NAME} PROPERTIES LINKER_LANGUAGE CXX)
+  set_target_properties(${T_NAME} PROPERTIES LINKER_LANGUAGE CXX ASSENT_IS_TEST TRUE)
   target_include_directories(${T_NAME} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${T_NAME} PRIVATE ${T_LIBS} assent_test_paths GTest::gmock
                         GTest::gtest_main assent::warnings)
-  target_compile_definitions(${T_NAME} PRIVATE ASSENT_SEEDS_DIVISOR=${ASSENT_SEEDS_DIVISOR})
+  # Any other test would never be run with all of its seeds, so it does not compile.
+  if(unsanitized IN_LIST T_LABEL)
+    target_compile_definitions(${T_NAME} PRIVATE ASSENT_SEEDS_DIVISOR=${ASSENT_SEEDS_DIVISOR})
+  endif()
   if((T_ONE_THREAD AND CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread") OR (T_OF_FILES AND CMAKE_CXX_FLAGS MATCHES "-fsanitize"))
     return()
   endif()
@@ -41,15 +53,30 @@ function(assent_test)
   if(NOT T_COST)
     set(T_COST 0)
   endif()
-  set_tests_properties(${T_NAME} PROPERTIES LABELS ${T_LABEL} TIMEOUT ${T_TIMEOUT} COST ${T_COST})
+  set_tests_properties(${T_NAME} PROPERTIES LABELS "${T_LABEL}" TIMEOUT ${T_TIMEOUT} COST ${T_COST})
   # Those of one label, for builds that run no others.
-  if(NOT TARGET tests_${T_LABEL})
-    add_custom_target(tests_${T_LABEL})
-  endif()
-  add_dependencies(tests_${T_LABEL} ${T_NAME})
+  foreach(label IN LISTS T_LABEL)
+    if(NOT TARGET tests_${label})
+      add_custom_target(tests_${label})
+    endif()
+    add_dependencies(tests_${label} ${T_NAME})
+  endforeach()
   if(T_PROGRAMS)
     add_dependencies(${T_NAME} ${T_PROGRAMS})
   endif()
+endfunction()
+
+# assent_add_programs_target(): the target `programs` builds every executable that is no test.
+function(assent_add_programs_target)
+  add_custom_target(programs)
+  assent_compiled_targets(targets)
+  foreach(target IN LISTS targets)
+    get_property(type TARGET ${target} PROPERTY TYPE)
+    get_property(is_test TARGET ${target} PROPERTY ASSENT_IS_TEST)
+    if(type STREQUAL EXECUTABLE AND NOT is_test)
+      add_dependencies(programs ${target})
+    endif()
+  endforeach()
 endfunction()
 
 # assent_chaos_test(NAME <name> SOURCES ... LIBS ... [PROGRAMS ...] [TIMEOUT seconds]): the same tests twice, <name>

@@ -9,7 +9,7 @@ add_library(assent_mysql_family_tests OBJECT
   mysql_watch_test.cc mysql_witness_test.cc)
 target_link_libraries(assent_mysql_family_tests
   PUBLIC assent::mysql assent::test_support GTest::gmock mysqlcppconn PRIVATE assent::warnings)
-assent_test(NAME mariadb_adapter_test LABEL db TIMEOUT 600 COST 120
+assent_test(NAME mariadb_adapter_test LABEL db memory TIMEOUT 600 COST 120
   LIBS assent_mysql_family_tests assent::mariadb_under_test assent::test_doc_page
   SOURCES mariadb_only_test.cc mariadb_replica_test.cc)
 assent_test(NAME mysql_adapter_test LABEL mysql TIMEOUT 600

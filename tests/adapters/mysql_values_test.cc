@@ -431,7 +431,7 @@ TEST_P(MysqlValues, DecimalsAreComputedExactlyWhereTheServerComputes) {
             Cause::kStatementFailed);
 }
 
-TEST_P(MysqlValues, EndlessResultIsRefusedSoonAndNotHeld) {
+TEST_P(MysqlValues, EndlessResultIsRefusedSoonAndInLittleMemory) {
   // 10 to the power of 12, too many to be read to the end.
   const std::string endless = "SELECT a.n, REPEAT('x', 100) FROM numbers a, numbers b LIMIT ";
   MustExecute(*session_, Increment());

@@ -50,7 +50,7 @@ class PostgresStream : public PostgresTest {
   std::unique_ptr<WorkSession> session_;
 };
 
-TEST_F(PostgresStream, LargeRowsMakeSmallBatches) {
+TEST_F(PostgresStream, LargeRowsMakeSmallBatchesInLittleMemory) {
   CollectingSink sink;
   sink.rows_kept_max = 0;
   Streamed("SELECT repeat('x', 2000000) FROM generate_series(1, 150)", sink);

@@ -70,7 +70,7 @@ uint64_t Remembered(const Case& one, const DecisionTable& table) {
 
 class Million : public testing::TestWithParam<Case> {};
 
-TEST_P(Million, OutcomesFitIntoTheirBounds) {
+TEST_P(Million, OutcomesFitIntoTheirMemory) {
   const Case& one = GetParam();
   const RecordCodec codec;
   const size_t before = HeapInUse();

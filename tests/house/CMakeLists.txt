@@ -10,7 +10,7 @@ assent_test(NAME kubernetes_manifests_test LABEL unit OF_FILES TIMEOUT 300
 if(TARGET assentd AND TARGET assent-agent AND TARGET assentctl)
   assent_test(NAME release_binaries_test LABEL unit LIBS assent::base
     SOURCES release_binaries_test.cc PROGRAMS assentd assent_agent assentctl)
-  assent_test(NAME containerfile_test LABEL unit LIBS assent::test_support
+  assent_test(NAME containerfile_test LABEL unit unsanitized LIBS assent::test_support
     SOURCES containerfile_test.cc PROGRAMS assentd assent_agent assentctl)
   assent_test(NAME sample_config_test LABEL unit LIBS assent::base SOURCES sample_config_test.cc
     PROGRAMS assentd assent_agent assentctl)

@@ -1,2 +1,2 @@
-assent_test(NAME quorum_test LABEL unit ONE_THREAD LIBS assent::quorum
+assent_test(NAME quorum_test LABEL unit unsanitized ONE_THREAD LIBS assent::quorum
   SOURCES progress_test.cc story.cc story_test.cc transcripts_test.cc)

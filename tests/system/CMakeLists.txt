@@ -5,7 +5,7 @@ if(ASSENT_GRPC)
   target_link_libraries(assent_system_fixture
     PUBLIC assent::test_support assent::client GTest::gmock PRIVATE assent_test_paths assent::warnings)
 
-  assent_test(NAME system_test LABEL db TIMEOUT 600 COST 150
+  assent_test(NAME system_test LABEL db memory TIMEOUT 600 COST 150
     SOURCES bad_input_test.cc cost_test.cc direct_connections_test.cc error_details_test.cc heuristic_test.cc
             lifecycle_test.cc memory_test.cc operations_doc_test.cc own_vote_test.cc stream_test.cc
             small_house.cc tls_test.cc

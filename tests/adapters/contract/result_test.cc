@@ -213,7 +213,7 @@ TEST_P(Results, BeyondTheLimitsAreUndoneForWhoGoesOn) {
 }
 
 // What is refused is not fetched first.
-TEST_P(Results, TenMillionRowsAreRefusedWithoutBeingHeld) {
+TEST_P(Results, TenMillionRowsAreRefusedInLittleMemory) {
   auto session = Work();
   Start(*session);
   for (const char* condition : {"", " WHERE n > ?"}) {

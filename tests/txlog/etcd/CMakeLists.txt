@@ -4,7 +4,7 @@ set(sources
 if(ASSENT_SEEDS_DIVISOR EQUAL 1)
   list(APPEND sources mutants_test.cc)
 endif()
-assent_test(NAME txlog_etcd_test LABEL unit ONE_THREAD LIBS assent::etcd_simulation SOURCES ${sources})
+assent_test(NAME txlog_etcd_test LABEL unit unsanitized ONE_THREAD LIBS assent::etcd_simulation SOURCES ${sources})
 
 if(TARGET assent::txlog_etcd)
   assent_test(NAME etcd_lineage_test LABEL unit LIBS assent::txlog_etcd SOURCES lineage_test.cc)

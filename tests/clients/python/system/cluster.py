@@ -41,7 +41,8 @@ class Cluster:
                        if not key.startswith("ASSENT_")}
         self._process = subprocess.Popen(
             [f"{self._bin}/assent-quickstart", "--seconds", "1", "--no-faults", "--keep",
-             "--protocol", "3pc"], stdout=subprocess.PIPE, env=environment, text=True)
+             "--protocol", "3pc", "--programs", self._bin],
+            stdout=subprocess.PIPE, env=environment, text=True)
         said = self._read_until("quickstart: ")
         self.postgresql = self._find(r"(postgresql://\S+)", said)
         self._mysql_port = int(self._find(r"mariadb .*-P (\d+)", said))
