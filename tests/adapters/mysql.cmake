@@ -1,4 +1,4 @@
-assent_test(NAME mysql_unit_test LABEL unit LIBS assent::mysql
+assent_test(NAME mysql_unit_test LABEL unit ONE_THREAD LIBS assent::mysql
   SOURCES mysql_arithmetic_test.cc mysql_errors_test.cc mysql_evidence_test.cc mysql_facts_test.cc
   mysql_gtid_test.cc mysql_replica_gtid_test.cc mysql_screening_test.cc)
 # The same tests, compiled once, on MariaDB and on MySQL, and what only one of them does.

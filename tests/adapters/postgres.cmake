@@ -1,4 +1,4 @@
-assent_test(NAME postgres_unit_test LABEL unit LIBS assent::postgres
+assent_test(NAME postgres_unit_test LABEL unit ONE_THREAD LIBS assent::postgres
   SOURCES postgres_unit_test.cc postgres_waiters_test.cc)
 assent_test(NAME postgres_adapter_test LABEL db memory COST 110 TIMEOUT 600
   LIBS assent::postgres assent::test_support PkgConfig::LIBPQXX

@@ -1,7 +1,7 @@
 # The house rules: who includes whom, how long files may be, what may stand in them.
 assent_test(NAME house_test LABEL unit OF_FILES LIBS assent::base SOURCES rooms_test.cc tree_test.cc)
 # Its first run fetches Prometheus.
-assent_test(NAME prometheus_test LABEL unit TIMEOUT 600 LIBS assent::test_prometheus
+assent_test(NAME prometheus_test LABEL unit ONE_THREAD TIMEOUT 600 LIBS assent::test_prometheus
   SOURCES prometheus_test.cc)
 # Its first run fetches what Kubernetes publishes.
 assent_test(NAME kubernetes_manifests_test LABEL unit OF_FILES TIMEOUT 300

@@ -67,13 +67,13 @@ add_library(assent_test_doc_page STATIC doc_page.cc)
 add_library(assent::test_doc_page ALIAS assent_test_doc_page)
 target_link_libraries(assent_test_doc_page PUBLIC assent::test_support
                       PRIVATE assent_test_paths GTest::gtest assent::warnings)
-assent_test(NAME doc_page_test LABEL unit LIBS assent::test_doc_page SOURCES doc_page_test.cc)
+assent_test(NAME doc_page_test LABEL unit ONE_THREAD LIBS assent::test_doc_page SOURCES doc_page_test.cc)
 
 assent_test(NAME test_support_test LABEL db TIMEOUT 240 LIBS assent::mariadb_under_test mysqlcppconn
   SOURCES assent_processes_test.cc mysqld_test.cc postgres_server_test.cc process_test.cc stop_point_test.cc)
 assent_test(NAME mysql_server_test LABEL mysql TIMEOUT 600 LIBS assent::mysql_under_test mysqlcppconn
   SOURCES mysqld_test.cc)
-assent_test(NAME bank_books_test LABEL unit LIBS assent::test_support SOURCES bank_books_test.cc)
+assent_test(NAME bank_books_test LABEL unit ONE_THREAD LIBS assent::test_support SOURCES bank_books_test.cc)
 
 # What deploy/kubernetes says.
 add_library(assent_test_manifests STATIC manifests.cc)
