@@ -7,16 +7,14 @@ namespace {
 constexpr char kAlphabet[] = "0123456789abcdefghijklmnopqrstuv";
 }
 
-void AppendBase32(uint64_t value, size_t digits, std::string* text) {
-  text->append(digits, '0');
-  char* digit = text->data() + text->size();
-  for (; digits > 0 && value != 0; --digits, value >>= 5) *--digit = kAlphabet[value & 31];
+void WriteBase32(uint64_t value, std::span<char> digits) {
+  for (size_t i = digits.size(); i > 0; --i, value >>= 5) digits[i - 1] = kAlphabet[value & 31];
   ASSENT_CHECK(value == 0);
 }
 
 std::string EncodeBase32(uint64_t value, size_t digits) {
-  std::string text;
-  AppendBase32(value, digits, &text);
+  std::string text(digits, '0');
+  WriteBase32(value, text);
   return text;
 }
 

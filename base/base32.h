@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -12,8 +13,8 @@ namespace assent {
 
 // Exactly `digits` characters. `value` must fit: at most 5 * digits bits (checked).
 std::string EncodeBase32(uint64_t value, size_t digits);
-// The same behind `*text`.
-void AppendBase32(uint64_t value, size_t digits, std::string* text);
+// The same into `digits`, all of them.
+void WriteBase32(uint64_t value, std::span<char> digits);
 
 // Nothing if a character is outside of the alphabet or the number needs more than 64 bits.
 std::optional<uint64_t> DecodeBase32(std::string_view text);

@@ -50,25 +50,36 @@ std::optional<uint64_t> Number(std::string_view text, size_t digits) {
   return DecodeBase32(text);
 }
 
-void AppendNumber(uint64_t number, size_t digits, std::string* text) {
-  *text += '.';
-  AppendBase32(number, digits, text);
+// Each id is written some ten times for every transaction, so each field goes straight to its
+// place in a text of the right size.
+constexpr size_t kGtridNumbersBytes =
+    4 + kIncarnationDigits + kGroupDigits + kEpochDigits + kSeqDigits;
+constexpr size_t kBqualOtherBytes = 4 + kBranchDigits + kAttemptDigits;
+
+size_t BytesOf(const Gtrid& gtrid) { return gtrid.cluster.size() + kGtridNumbersBytes; }
+size_t BytesOf(const Bqual& bqual) { return bqual.resource.size() + kBqualOtherBytes; }
+
+// These return the end of what they wrote.
+char* Write(std::string_view text, char* to) { return to + text.copy(to, text.size()); }
+
+char* WriteNumber(uint64_t number, size_t digits, char* to) {
+  *to++ = '.';
+  WriteBase32(number, {to, digits});
+  return to + digits;
 }
 
-void Append(const Gtrid& gtrid, std::string* text) {
-  *text += gtrid.cluster;
-  AppendNumber(gtrid.incarnation, kIncarnationDigits, text);
-  AppendNumber(gtrid.group, kGroupDigits, text);
-  AppendNumber(gtrid.epoch, kEpochDigits, text);
-  AppendNumber(gtrid.seq, kSeqDigits, text);
+char* Write(const Gtrid& gtrid, char* to) {
+  to = WriteNumber(gtrid.incarnation, kIncarnationDigits, Write(gtrid.cluster, to));
+  to = WriteNumber(gtrid.group, kGroupDigits, to);
+  to = WriteNumber(gtrid.epoch, kEpochDigits, to);
+  return WriteNumber(gtrid.seq, kSeqDigits, to);
 }
 
-void Append(const Bqual& bqual, std::string* text) {
-  *text += static_cast<char>(bqual.mode);
-  *text += '.';
-  *text += bqual.resource;
-  AppendNumber(bqual.branch, kBranchDigits, text);
-  AppendNumber(bqual.attempt, kAttemptDigits, text);
+char* Write(const Bqual& bqual, char* to) {
+  *to++ = static_cast<char>(bqual.mode);
+  *to++ = '.';
+  to = WriteNumber(bqual.branch, kBranchDigits, Write(bqual.resource, to));
+  return WriteNumber(bqual.attempt, kAttemptDigits, to);
 }
 
 }  // namespace
@@ -76,28 +87,23 @@ void Append(const Bqual& bqual, std::string* text) {
 bool IsClusterName(std::string_view text) { return IsName(text, kClusterBytesMax, '-'); }
 bool IsResourceName(std::string_view text) { return IsName(text, kResourceBytesMax, '_'); }
 
-// Each is written some ten times for every transaction, so into one allocation.
 std::string ToString(const Gtrid& gtrid) {
-  std::string text;
-  text.reserve(kGtridBytesMax);
-  Append(gtrid, &text);
+  std::string text(BytesOf(gtrid), '\0');
+  Write(gtrid, text.data());
   return text;
 }
 
 std::string ToString(const Bqual& bqual) {
-  std::string text;
-  text.reserve(kBqualBytesMax);
-  Append(bqual, &text);
+  std::string text(BytesOf(bqual), '\0');
+  Write(bqual, text.data());
   return text;
 }
 
 std::string ToString(const Gid& gid) {
-  std::string text;
-  text.reserve(kGidPrefix.size() + kGtridBytesMax + 1 + kBqualBytesMax);
-  text += kGidPrefix;
-  Append(gid.gtrid, &text);
-  text += ':';
-  Append(gid.bqual, &text);
+  std::string text(kGidPrefix.size() + BytesOf(gid.gtrid) + 1 + BytesOf(gid.bqual), '\0');
+  char* colon = Write(gid.gtrid, Write(kGidPrefix, text.data()));
+  *colon = ':';
+  Write(gid.bqual, colon + 1);
   return text;
 }
 

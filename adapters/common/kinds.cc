@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "adapters/common/xid.h"
+#include "base/concat.h"
 
 namespace assent::adapters {
 namespace {
@@ -29,7 +31,7 @@ BranchStatements XaStatements(const Gid& gid) {
 
 // The mark in these errors tells the application that its session is at fault, and not the work.
 std::string OtherSession(const SessionMark& mark) {
-  return "session " + mark.text + " was reset, connected anew or rolled back";
+  return Concat({"session ", mark.text, " was reset, connected anew or rolled back"});
 }
 
 // PREPARE TRANSACTION alone proves little: in a failed transaction it answers as if all were well,
@@ -39,15 +41,15 @@ std::string OtherSession(const SessionMark& mark) {
 // if another role than the session's own will own it.
 void PostgresVotesItself(const Gid& gid, const SessionMark& mark, BranchStatements* to) {
   const std::string id = PostgresLiteral(gid);
-  to->mark = "SELECT set_config('assent.mark', '" + mark.text + "', false)";
-  to->begin = {"BEGIN; SET LOCAL assent.gid = " + id};
-  to->prepare = {
+  to->mark = Concat({"SELECT set_config('assent.mark', '", mark.text, "', false)"});
+  to->begin.front() = Concat({"BEGIN; SET LOCAL assent.gid = ", id});
+  constexpr std::string_view kTell =
       "SELECT CASE WHEN current_setting('synchronous_standby_names') = ''"
       " AND current_user = session_user"
-      " THEN concat(current_setting('assent.mark', true), ' ', pg_current_xact_id()) END,"
-      " (CASE WHEN current_setting('assent.gid', true) = " +
-          id + " THEN '0' ELSE '" + OtherSession(mark) + "' END)::int",
-      "PREPARE TRANSACTION " + id};
+      " THEN concat(current_setting('assent.mark', true), ' ', pg_current_xact_id()) END,";
+  to->prepare.insert(to->prepare.begin(),
+                     Concat({kTell, " (CASE WHEN current_setting('assent.gid', true) = ", id,
+                             " THEN '0' ELSE '", OtherSession(mark), "' END)::int"}));
   to->prepare_tells = true;
 }
 
@@ -76,15 +78,16 @@ std::string LaterMariadbEvidence(const std::string& evidence) {
 
 // Prepares only on the session that was marked, since the branch is tied to it and whoever ends it
 // later has to know it; and not on a server that is the primary no longer.
-void MariadbVotesItself(const Gid& gid, const SessionMark& mark, BranchStatements* to) {
-  const std::string id = XaLiteral(gid);
-  to->mark = "SET @assent_mark = '" + mark.text + "'";
-  to->prepare = {"BEGIN NOT ATOMIC IF NOT (@assent_mark <=> '" + mark.text +
-                 "' AND CONNECTION_ID() = " + mark.connection_id +
-                 " AND CONCAT(@@global.read_only) IN ('0', 'OFF')) THEN SIGNAL SQLSTATE '45000' "
-                 "SET MESSAGE_TEXT = '" +
-                 OtherSession(mark) + ", or its server is read-only now'; END IF; XA END " + id +
-                 "; XA PREPARE " + id + "; END"};
+void MariadbVotesItself(const Gid& /*gid*/, const SessionMark& mark, BranchStatements* to) {
+  to->mark = Concat({"SET @assent_mark = '", mark.text, "'"});
+  std::string checked = Concat({"BEGIN NOT ATOMIC IF NOT (@assent_mark <=> '", mark.text,
+                                "' AND CONNECTION_ID() = ", mark.connection_id,
+                                " AND CONCAT(@@global.read_only) IN ('0', 'OFF')) THEN ",
+                                "SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = '", OtherSession(mark),
+                                ", or its server is read-only now'; END IF; ", to->prepare.at(0),
+                                "; ", to->prepare.at(1), "; END"});
+  to->prepare.resize(1);
+  to->prepare.front() = std::move(checked);
 }
 
 // `inspect` lists every prepared branch, since XA RECOVER takes no condition.

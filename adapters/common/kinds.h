@@ -50,7 +50,8 @@ struct Kind {
   std::string_view session_id_sql;  // How a session learns what the server calls it.
 
   BranchStatements (*statements)(const Gid& gid) = nullptr;
-  // Changes them for a session that votes for itself. Null: none of this kind can.
+  // Changes them, as `statements` made them, for a session that votes for itself. Null: none of
+  // this kind can.
   void (*vote_itself)(const Gid& gid, const SessionMark& mark, BranchStatements* to) = nullptr;
   // Such a session can only vote if its driver hands on what a statement answers.
   bool vote_needs_answer = false;

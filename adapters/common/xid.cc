@@ -1,5 +1,6 @@
 #include "adapters/common/xid.h"
 
+#include "base/concat.h"
 #include "base/mutant.h"
 
 namespace assent::adapters {
@@ -16,11 +17,11 @@ std::string Hex(std::string_view bytes) {
 }
 
 std::string XaLiteral(const Gid& gid) {
-  return "X'" + Hex(ToString(gid.gtrid)) + "',X'" + Hex(ToString(gid.bqual)) + "'," +
-         std::to_string(kXidFormatId);
+  return Concat({"X'", Hex(ToString(gid.gtrid)), "',X'", Hex(ToString(gid.bqual)), "',",
+                 std::to_string(kXidFormatId)});
 }
 
-std::string PostgresLiteral(const Gid& gid) { return "'" + ToString(gid) + "'"; }
+std::string PostgresLiteral(const Gid& gid) { return Concat({"'", ToString(gid), "'"}); }
 
 std::optional<Gid> GidFromXaRecover(int64_t format_id, size_t gtrid_bytes, size_t bqual_bytes,
                                     std::string_view data) {

@@ -31,10 +31,10 @@ void ClientStream::OnReadDone(bool ok) {
 
 // ---- Writing ------------------------------------------------------------------------------------
 
-void ClientStream::Gather(v1::ClientAnswer answer) {
+void ClientStream::Gather(const v1::ClientAnswer& answer) {
   MutexLock lock(mutex_);
   if (ended_) return;
-  *gathered_.add_answers() = std::move(answer);
+  *gathered_.add_answers() = answer;
 }
 
 void ClientStream::Flush() {

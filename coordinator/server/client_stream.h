@@ -39,7 +39,7 @@ class ClientStream final : public grpc::ServerBidiReactor<v1::ClientCalls, v1::C
   void OnWriteDone(bool ok) override EXCLUDES(mutex_);
   void OnDone() override;
 
-  void Gather(v1::ClientAnswer answer) override EXCLUDES(mutex_);
+  void Gather(const v1::ClientAnswer& answer) override EXCLUDES(mutex_);
   // Writes what has gathered, unless a write is under way: then that is followed by another.
   void Flush() override EXCLUDES(mutex_);
   void End(const grpc::Status& status) EXCLUDES(mutex_);

@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "base/rpc/stack_arena.h"
 #include "coordinator/server/call.h"
 #include "coordinator/server/lock_proto.h"
 #include "coordinator/server/proto_convert.h"
@@ -99,7 +100,8 @@ void Conversation::Post() {
 template <typename T>
 Reply<T> Conversation::AnswerTo(uint64_t id, Driver& driver) {
   return [self = shared_from_this(), id, &driver](Answer<T> answer) {
-    v1::ClientAnswer said;
+    rpc::StackArena arena;
+    auto& said = arena.Make<v1::ClientAnswer>();
     said.set_id(id);
     if (const auto* refusal = std::get_if<Refusal>(&answer)) {
       Fill(*refusal, said.mutable_error());
@@ -111,7 +113,7 @@ Reply<T> Conversation::AnswerTo(uint64_t id, Driver& driver) {
       }
       Fill(told, PlaceOf(told, &said));
     }
-    self->Gather(std::move(said));
+    self->Gather(said);
     if (self->flush_due_.exchange(true)) return;
     driver.AfterBatch([self] {
       self->flush_due_.exchange(false);
@@ -124,7 +126,7 @@ void Conversation::Refuse(uint64_t id, const Refusal& why) {
   v1::ClientAnswer answer;
   answer.set_id(id);
   Fill(why, answer.mutable_error());
-  Gather(std::move(answer));
+  Gather(answer);
 }
 
 }  // namespace assent::coordinator

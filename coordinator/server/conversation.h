@@ -37,7 +37,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   // ---- Thread-safe
 
   // Keeps it for the next Flush.
-  virtual void Gather(v1::ClientAnswer answer) = 0;
+  virtual void Gather(const v1::ClientAnswer& answer) = 0;
   virtual void Flush() = 0;
 
  private:

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/rpc/stack_arena.h"
 #include "coordinator/server/conversation.h"
 
 namespace assent::coordinator {
@@ -14,7 +15,7 @@ class DirectConversation final : public Conversation {
       : Conversation(drivers, std::move(client)), connection_(std::move(connection)) {}
 
  private:
-  void Gather(v1::ClientAnswer answer) override {
+  void Gather(const v1::ClientAnswer& answer) override {
     connection_->Add(direct::Kind::kMessage, answer.id(), &answer);
   }
   void Flush() override { connection_->Flush(); }
@@ -34,13 +35,15 @@ class DirectClient final : public direct::Handler {
 
   void Take(std::span<const direct::Frame> frames) override {
     for (const direct::Frame& frame : frames) {
-      if (frame.kind != direct::Kind::kMessage || !Parse(frame, &call_)) {
+      rpc::StackArena arena;
+      auto& call = arena.Make<v1::ClientCall>();
+      if (frame.kind != direct::Kind::kMessage || !Parse(frame, &call)) {
         connection_->AddError(direct::Kind::kError, frame.id,
                               {grpc::INTERNAL, "the call is unreadable: is each text UTF-8?"});
         continue;
       }
-      call_.set_id(frame.id);
-      conversation_->Read(call_);
+      call.set_id(frame.id);
+      conversation_->Read(call);
     }
     conversation_->Post();
   }
@@ -48,7 +51,6 @@ class DirectClient final : public direct::Handler {
  private:
   const std::shared_ptr<direct::Connection> connection_;
   const std::shared_ptr<Conversation> conversation_;
-  v1::ClientCall call_;
 };
 
 }  // namespace

@@ -217,15 +217,19 @@ void Driver::On(BeginCall& call) {
 }
 
 void Driver::On(CommitCall& call) {
-  NoteReports(call.finished);
-  live_.CommitCame(call.gtrid);
-  if (moments_.Holds(call)) return;
-  if (call.next) BeginNext(call);
-  if (live_.contains(call.gtrid)) {
-    live_.Commit(call);
-  } else {
-    recorded_.Commit(call);
+  if (!live_.contains(call.gtrid)) {
+    // Its own branches may be among the reports, and then it is answered as applied.
+    NoteReports(call.finished);
+    return recorded_.Commit(call);
   }
+  const std::vector<Gid> finished = std::exchange(call.finished, {});
+  live_.CommitCame(call.gtrid);
+  if (!moments_.Holds(call)) {
+    if (call.next) BeginNext(call);
+    live_.Commit(call);
+  }
+  // Last, so that the log forces the decision meanwhile.
+  NoteReports(finished);
 }
 
 // Its answer rides in that of the Commit. Where there is none, whoever needs it calls Begin.

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "assent/v1/log_records.pb.h"
+#include "base/rpc/stack_arena.h"
 #include "coordinator/server/record_proto.h"
 
 namespace assent::coordinator {
@@ -29,9 +30,14 @@ Status TooNew(const std::string& what) {
                             "written by a newer one; run that, or a later one");
 }
 
+// Of the message itself, not of those within it.
+bool HasOwnUnknownFields(const google::protobuf::Message& message) {
+  return !message.GetReflection()->GetUnknownFields(message).empty();
+}
+
 bool HasUnknownFields(const google::protobuf::Message& message) {
+  if (HasOwnUnknownFields(message)) return true;
   const auto* reflection = message.GetReflection();
-  if (!reflection->GetUnknownFields(message).empty()) return true;
   std::vector<const google::protobuf::FieldDescriptor*> fields;
   reflection->ListFields(message, &fields);
   for (const auto* field : fields) {
@@ -47,6 +53,13 @@ bool HasUnknownFields(const google::protobuf::Message& message) {
   return false;
 }
 
+// Nearly all records are decisions, and to list the fields of one takes as long as to parse it.
+bool IsOfNewerVersion(const v1::LogRecord& record) {
+  if (!record.has_decide_commit()) return HasUnknownFields(record);
+  return HasOwnUnknownFields(record) || HasOwnUnknownFields(record.decide_commit()) ||
+         std::ranges::any_of(record.decide_commit().branches(), HasOwnUnknownFields);
+}
+
 }  // namespace
 
 std::string RecordCodec::Encode(const Record& record) const {
@@ -54,12 +67,13 @@ std::string RecordCodec::Encode(const Record& record) const {
 }
 
 Result<Record> RecordCodec::Decode(std::string_view bytes) const {
-  v1::LogRecord proto;
+  rpc::StackArena arena;
+  auto& proto = arena.Make<v1::LogRecord>();
   if (!proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return Damaged("log record");
   }
   // A field that is skipped might be the one that changes what the record means.
-  if (HasUnknownFields(proto)) return TooNew("log record");
+  if (IsOfNewerVersion(proto)) return TooNew("log record");
   Result<Record> record = FromProto(proto);
   if (!record.ok()) return Damaged("log record (" + record.status().message() + ")");
   return record;

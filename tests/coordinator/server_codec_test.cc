@@ -1,6 +1,8 @@
 // The bytes of log records: round trips, golden bytes, and what must stop a node.
 #include <gtest/gtest.h>
 
+#include <functional>
+
 #include "assent/v1/log_records.pb.h"
 #include "coordinator/server/record_codec.h"
 
@@ -147,6 +149,38 @@ TEST(RecordCodecTest, AnUnknownKindOrFieldIsARecordOfANewerVersion) {
     EXPECT_EQ(record.status().code(), Code::kFailedPrecondition);
     EXPECT_NE(record.status().message().find("newer"), std::string::npos);
   }
+}
+
+// Goes by the descriptors, so that it also tries a message that is added to a decision one day.
+void ForEachMessageIn(google::protobuf::Message* message,
+                      const std::function<void(google::protobuf::Message*)>& visit) {
+  visit(message);
+  const auto* reflection = message->GetReflection();
+  for (int i = 0; i < message->GetDescriptor()->field_count(); ++i) {
+    const auto* field = message->GetDescriptor()->field(i);
+    if (field->message_type() == nullptr) continue;
+    ForEachMessageIn(field->is_repeated() ? reflection->AddMessage(message, field)
+                                          : reflection->MutableMessage(message, field),
+                     visit);
+  }
+}
+
+TEST(RecordCodecTest, AnUnknownFieldIsFoundAnywhereInADecision) {
+  const RecordCodec codec;
+  v1::LogRecord record;
+  ASSERT_TRUE(record.ParseFromString(codec.Encode(SomeDecision())));
+  int tried = 0;
+  const auto expect_newer = [&](google::protobuf::Message* message) {
+    auto* unknown = message->GetReflection()->MutableUnknownFields(message);
+    unknown->AddVarint(1000, 1);
+    EXPECT_EQ(codec.Decode(record.SerializeAsString()).status().code(), Code::kFailedPrecondition)
+        << message->GetTypeName();
+    unknown->Clear();
+    ++tried;
+  };
+  expect_newer(&record);
+  ForEachMessageIn(record.mutable_decide_commit(), expect_newer);
+  EXPECT_GE(tried, 3);
 }
 
 TEST(RecordCodecTest, BytesThatMakeNoRecordAreDamaged) {
