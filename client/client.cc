@@ -87,7 +87,7 @@ Status TakeRegistered(const BeginOptions& options, v1::BeginReply reply,
                                           branch.kind(), std::move(*branch.mutable_statements())},
         *planned.session, planned.finisher.value_or(Finisher::kApp)));
   }
-  auto failure = internal::BeginAll(transaction->held());
+  auto failure = internal::BeginAll(transaction->threads(), transaction->held());
   if (!failure) return Ok();
   transaction->Doom(failure->as, failure->error);
   return failure->error.status;

@@ -25,11 +25,12 @@ AppBranches Those(const AppBranches& branches, State state) {
 
 // Runs one step of each at the same time.
 template <typename MakeStep>
-std::vector<SessionEnd> RunEach(const AppBranches& branches, MakeStep make_step) {
+std::vector<SessionEnd> RunEach(SessionThreads& threads, const AppBranches& branches,
+                                MakeStep make_step) {
   std::vector<SessionStep> steps;
   steps.reserve(branches.size());
   for (const auto& branch : branches) steps.push_back(make_step(*branch));
-  return RunAtOnce(steps);
+  return RunAtOnce(threads, steps);
 }
 
 }  // namespace
@@ -150,18 +151,18 @@ std::optional<WorkFailure> FirstFailure(const AppBranches& branches) {
   return std::nullopt;
 }
 
-std::optional<WorkFailure> BeginAll(const AppBranches& branches) {
+std::optional<WorkFailure> BeginAll(SessionThreads& threads, const AppBranches& branches) {
   std::vector<SessionEnd> ends =
-      RunEach(branches, [](const AppBranchImpl& branch) { return branch.BeginStep(); });
+      RunEach(threads, branches, [](const AppBranchImpl& branch) { return branch.BeginStep(); });
   for (size_t i = 0; i < branches.size(); ++i) branches[i]->BeginEnded(ends[i]);
   return FirstFailure(branches);
 }
 
-std::optional<WorkFailure> PrepareAll(const AppBranches& branches) {
+std::optional<WorkFailure> PrepareAll(SessionThreads& threads, const AppBranches& branches) {
   if (auto failure = FirstFailure(branches)) return failure;
   const AppBranches working = Those(branches, State::kWorking);
   std::vector<SessionEnd> ends =
-      RunEach(working, [](const AppBranchImpl& branch) { return branch.PrepareStep(); });
+      RunEach(threads, working, [](const AppBranchImpl& branch) { return branch.PrepareStep(); });
   for (size_t i = 0; i < working.size(); ++i) working[i]->PrepareEnded(ends[i]);
   std::optional<WorkFailure> failure = FirstFailure(working);
   return MayCommit(failure.has_value()) ? std::nullopt : failure;
@@ -176,7 +177,7 @@ bool AbandonAll(const AppBranches& branches) {
   return !working.empty();
 }
 
-FinishEnd FinishAll(const AppBranches& branches, Outcome outcome) {
+FinishEnd FinishAll(SessionThreads& threads, const AppBranches& branches, Outcome outcome) {
   FinishEnd finish;
   if (outcome != Outcome::kCommitted && outcome != Outcome::kAborted) return finish;
   AppBranches own;
@@ -191,7 +192,7 @@ FinishEnd FinishAll(const AppBranches& branches, Outcome outcome) {
     }
   }
   const bool commit = outcome == Outcome::kCommitted;
-  std::vector<SessionEnd> ends = RunEach(own, [commit](const AppBranchImpl& branch) {
+  std::vector<SessionEnd> ends = RunEach(threads, own, [commit](const AppBranchImpl& branch) {
     return commit ? branch.CommitStep() : branch.RollbackStep();
   });
   for (size_t i = 0; i < own.size(); ++i) {
@@ -254,7 +255,7 @@ WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transac
         AppBranchImpl::Identity{reply.gid(), wanted.resource, reply.kind(), reply.statements()},
         wanted.session, finisher);
     transaction.Hold(branch, wanted.options.again);
-    failure = BeginAll({branch});
+    failure = BeginAll(transaction.threads(), {branch});
     if (!failure) return branch;
   }
   failure->error.resource = wanted.resource;

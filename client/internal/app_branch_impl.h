@@ -98,10 +98,10 @@ using AppBranches = std::vector<std::shared_ptr<AppBranchImpl>>;  // Shared with
 std::optional<WorkFailure> FirstFailure(const AppBranches& branches);
 
 // Begins those sessions at the same time. The first failure.
-std::optional<WorkFailure> BeginAll(const AppBranches& branches);
+std::optional<WorkFailure> BeginAll(SessionThreads& threads, const AppBranches& branches);
 
 // Prepares those that are at work, at the same time. The first failure, also an earlier one's.
-std::optional<WorkFailure> PrepareAll(const AppBranches& branches);
+std::optional<WorkFailure> PrepareAll(SessionThreads& threads, const AppBranches& branches);
 
 // Gives up the work of those that are at work. False: there was none.
 bool AbandonAll(const AppBranches& branches);
@@ -111,7 +111,7 @@ struct FinishEnd {
   std::vector<std::string> committed;  // The gids that we committed, to be reported.
   Status failed;                       // The first of those that are left to the agent, or OK.
 };
-FinishEnd FinishAll(const AppBranches& branches, Outcome outcome);
+FinishEnd FinishAll(SessionThreads& threads, const AppBranches& branches, Outcome outcome);
 
 // With which the session is to vote for itself; it is given one if need be. Empty: it does not.
 std::string_view MarkOf(const AppSession& session);

@@ -24,6 +24,7 @@
 #include "client/internal/lease.h"
 #include "client/internal/open_transactions.h"
 #include "client/internal/rpc.h"
+#include "client/internal/session_threads.h"
 #include "client/options.h"
 
 namespace assent::client::internal {
@@ -123,6 +124,7 @@ class Coordinators {
   // when it breaks, until the outcome of each is known: the coordinator must not miss us.
   void NoteBegun();
   OpenTransactions& open() { return open_; }
+  SessionThreads& session_threads() { return session_threads_; }
   bool HasOpenTransactions() const { return open_.Any(std::chrono::steady_clock::now()); }
   // For a named lock, among those of this client.
   uint64_t NextLock() { return ++last_lock_; }
@@ -183,6 +185,7 @@ class Coordinators {
   const Credentials credentials_;
   const uint64_t client_ = SystemRandom64() >> 11 | 1;  // Few enough digits for JSON.
   OpenTransactions open_;
+  SessionThreads session_threads_;
   std::atomic<uint64_t> last_lock_ = 0;
   Lease lease_;
   Mutex mutex_;

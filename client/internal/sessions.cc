@@ -1,6 +1,5 @@
 #include "client/internal/sessions.h"
 
-#include <thread>
 #include <utility>
 
 namespace assent::client::internal {
@@ -37,10 +36,10 @@ bool StartLast(const SessionStep& step, SessionEnd* end) {
 
 }  // namespace
 
-std::vector<SessionEnd> RunAtOnce(const std::vector<SessionStep>& steps) {
+std::vector<SessionEnd> RunAtOnce(SessionThreads& threads, const std::vector<SessionStep>& steps) {
   std::vector<SessionEnd> ends(steps.size());
   std::vector<size_t> started;
-  std::vector<std::thread> threads;
+  std::vector<SessionThreads::Job> jobs;
   const SessionStep* own = nullptr;  // The one that blocks this thread.
   SessionEnd* own_end = nullptr;
   for (size_t i = 0; i < steps.size(); ++i) {
@@ -51,7 +50,7 @@ std::vector<SessionEnd> RunAtOnce(const std::vector<SessionStep>& steps) {
       own = &steps[i];
       own_end = &ends[i];
     } else {
-      threads.emplace_back([&step = steps[i], &end = ends[i]] { end = RunWhole(step); });
+      jobs.push_back(threads.Start([&step = steps[i], &end = ends[i]] { end = RunWhole(step); }));
     }
   }
   if (own != nullptr) *own_end = RunWhole(*own);
@@ -60,7 +59,7 @@ std::vector<SessionEnd> RunAtOnce(const std::vector<SessionStep>& steps) {
     ends[i].status = steps[i].session.Wait(&told);
     KeepFirst(std::move(told), &ends[i].told);
   }
-  for (std::thread& thread : threads) thread.join();
+  jobs.clear();  // Waits for them.
   return ends;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "client/app_session.h"
+#include "client/internal/session_threads.h"
 
 namespace assent::client::internal {
 
@@ -23,9 +24,9 @@ struct SessionEnd {
 };
 
 // One end for each step. Sessions that can start without waiting need no thread, and one of those
-// that can't needs none either: each other one gets a thread for this time. The statements before
+// that can't needs none either: each other one gets one of `threads`. The statements before
 // the last of a step are taken to be quick.
-std::vector<SessionEnd> RunAtOnce(const std::vector<SessionStep>& steps);
+std::vector<SessionEnd> RunAtOnce(SessionThreads& threads, const std::vector<SessionStep>& steps);
 
 // Runs all of them, whatever the others answer: for giving work up, where any may be in vain.
 void RunRegardless(const SessionStep& step);

@@ -113,7 +113,7 @@ void TransactionImpl::Hold(std::shared_ptr<AppBranchImpl> branch, const std::str
     held_.push_back(std::move(branch));
   }
   AbandonAll(replaced);
-  (void)FinishAll(replaced, Outcome::kAborted);
+  (void)FinishAll(threads(), replaced, Outcome::kAborted);
 }
 
 AppBranches TransactionImpl::held() {
@@ -125,11 +125,11 @@ std::optional<WorkFailure> TransactionImpl::Prepare(const AppBranches& branches)
   if (Status status = TakesWork(); !status.ok()) {
     return WorkFailure{.error = {.status = status, .doomed = status.code() == Code::kAborted}};
   }
-  return PrepareAll(branches);
+  return PrepareAll(threads(), branches);
 }
 
 Status TransactionImpl::Finish(const AppBranches& branches, Outcome outcome) {
-  FinishEnd end = FinishAll(branches, outcome);
+  FinishEnd end = FinishAll(threads(), branches, outcome);
   for (std::string& gid : end.committed) coordinators_->reports().Add(std::move(gid));
   return end.failed;
 }
@@ -194,7 +194,7 @@ CommitResult TransactionImpl::Commit(const CommitOptions& options) {
     doomed = rolls_back_ || doom_;
   }
   if (!doomed) {
-    if (auto failure = PrepareAll(held())) Doom(failure->as, failure->error);
+    if (auto failure = PrepareAll(threads(), held())) Doom(failure->as, failure->error);
   }
   {
     MutexLock lock(mutex_);
@@ -243,7 +243,7 @@ CommitResult TransactionImpl::EndByRollback(milliseconds retry_for) {
 
 CommitResult TransactionImpl::EndOwn(CommitResult result, Acknowledgement ack,
                                      MonotonicTime give_up_at) {
-  FinishEnd end = FinishAll(held(), result.outcome);
+  FinishEnd end = FinishAll(threads(), held(), result.outcome);
   if (!result.committed() || end.committed.empty()) return result;
   auto forget_ours = [&] {
     return std::erase_if(result.pending, [&](const PendingBranch& branch) {

@@ -58,6 +58,7 @@ class TransactionImpl {
   MonotonicTime deadline() const { return deadline_; }
   bool already_committed() const { return origin_ == Origin::kCommittedBefore; }
   bool joined() const { return origin_ == Origin::kJoined; }
+  SessionThreads& threads() const { return coordinators_->session_threads(); }
 
   // FAILED_PRECONDITION once Commit or Rollback was called; ABORTED when roll-back-only.
   Status TakesWork() EXCLUDES(mutex_);

@@ -4,7 +4,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <unistd.h>
+
 #include <barrier>
+#include <set>
+#include <vector>
 
 #include "tests/client/fake_session.h"
 
@@ -24,10 +28,11 @@ TEST(AppSessionTest, WhatADriverThrowsIsAStatus) {
 }
 
 TEST(RunAtOnceTest, StartedSessionsWorkWhileTheBlockingOneDoes) {
+  SessionThreads threads;
   FakeSession log;
   AppSession starting = log.Starting();
   AppSession blocking = log.Blocking();
-  auto ends = RunAtOnce({{starting, {"a", "b"}}, {blocking, {"c", "d"}}, {starting, {}}});
+  auto ends = RunAtOnce(threads, {{starting, {"a", "b"}}, {blocking, {"c", "d"}}, {starting, {}}});
   EXPECT_THAT(log.ran(), ElementsAre("start a", "wait", "start b", "c", "d", "wait"));
   ASSERT_EQ(ends.size(), 3u);
   for (const SessionEnd& end : ends) EXPECT_TRUE(end.status.ok());
@@ -35,20 +40,54 @@ TEST(RunAtOnceTest, StartedSessionsWorkWhileTheBlockingOneDoes) {
 
 // Each waits until all have come: one after the other, they would wait for ever.
 TEST(RunAtOnceTest, BlockingSessionsRunAtTheSameTime) {
+  SessionThreads threads;
   std::barrier<> all(3);
   AppSession session(1, [&](const std::string&) { all.arrive_and_wait(); });
-  auto ends = RunAtOnce({{session, {"x"}}, {session, {"x"}}, {session, {"x"}}});
+  auto ends = RunAtOnce(threads, {{session, {"x"}}, {session, {"x"}}, {session, {"x"}}});
   for (const SessionEnd& end : ends) EXPECT_TRUE(end.status.ok());
 }
 
+// Unlike std::thread::id, the kernel's number is not given to the next thread that is made.
+TEST(RunAtOnceTest, AThreadServesOneStepAfterAnother) {
+  SessionThreads threads;
+  std::set<pid_t> served_by;
+  const AppSession first(1, [](const std::string&) {});
+  const AppSession second(2, [&](const std::string&) { served_by.insert(gettid()); });
+  for (int step = 0; step < 100; ++step) RunAtOnce(threads, {{first, {"x"}}, {second, {"x"}}});
+  ASSERT_EQ(served_by.size(), 1U);
+  EXPECT_NE(*served_by.begin(), gettid());
+}
+
+TEST(SessionThreadsTest, AfterABurstOnlySoManyAreKept) {
+  constexpr size_t kAtOnce = SessionThreads::kIdleMax + 5;
+  SessionThreads threads;
+  std::set<pid_t> served_by;
+  for (int burst = 0; burst < 2; ++burst) {
+    std::barrier<> all(kAtOnce);
+    std::vector<pid_t> each(kAtOnce);
+    std::vector<SessionThreads::Job> jobs;
+    jobs.reserve(kAtOnce);
+    for (pid_t& one : each) {
+      jobs.push_back(threads.Start([&all, &one] {
+        all.arrive_and_wait();
+        one = gettid();
+      }));
+    }
+    jobs.clear();
+    served_by.insert(each.begin(), each.end());
+  }
+  EXPECT_EQ(served_by.size(), kAtOnce + 5);
+}
+
 TEST(RunAtOnceTest, FailureStopsItsOwnSessionAndNoOther) {
-  for (bool starting : {false, true}) {
-    for (size_t bad : {0u, 1u}) {
+  SessionThreads threads;
+  for (const bool starting : {false, true}) {
+    for (const size_t bad : {0u, 1u}) {
       FakeSession failing, other;
       failing.Fail(bad == 0 ? "first" : "second");
-      auto ends =
-          RunAtOnce({{starting ? failing.Starting() : failing.Blocking(), {"first", "second"}},
-                     {other.Blocking(), {"first", "second"}}});
+      auto ends = RunAtOnce(
+          threads, {{starting ? failing.Starting() : failing.Blocking(), {"first", "second"}},
+                    {other.Blocking(), {"first", "second"}}});
       EXPECT_FALSE(ends[0].status.ok());
       EXPECT_EQ(ends[0].failed, bad);
       EXPECT_TRUE(ends[1].status.ok());
