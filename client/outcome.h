@@ -90,9 +90,9 @@ struct PendingBranch {
   std::string gid;
   std::string resource;
   std::string reason;  // What it waits for, for people.
-  // App-held, and left to the session that prepared it. Commit ends those of its own Transaction
-  // before it answers, so this is one of another service, or one whose commit failed there; after
-  // finish_grace (2 s) the agent ends it.
+  // App-held, and left to the session that prepared it. Commit, unlike Decide, ends those of its
+  // own Transaction before it answers, so there this is one of another service, or one whose commit
+  // failed; after finish_grace (2 s) the agent ends it.
   bool yours = false;
 };
 

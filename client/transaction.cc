@@ -142,6 +142,10 @@ std::optional<WorkError> Transaction::failure() const { return impl_->failure();
 
 CommitResult Transaction::Commit(CommitOptions options) { return impl_->Commit(options); }
 
+CommitResult Transaction::Decide(std::chrono::milliseconds retry_for) {
+  return impl_->Decide(retry_for);
+}
+
 CommitResult Transaction::Rollback(std::chrono::milliseconds retry_for) {
   return impl_->Rollback(retry_for);
 }

@@ -33,11 +33,12 @@ struct Opening {
 };
 
 // A global transaction, from Begin to its outcome. Movable. Open and Enlist may be called from
-// several threads at once; Commit, Rollback and the destructor by one, when all work has returned.
+// several threads at once; Commit, Decide, Rollback and the destructor by one, when all work has
+// returned.
 //
-// The destructor of a transaction on which neither Commit nor Rollback was called rolls it back,
-// and gives up the work of app-held sessions: it tries for ClientOptions::destructor_timeout, and
-// otherwise the deadline does it.
+// The destructor of a transaction on which none of the three was called rolls it back, and gives up
+// the work of app-held sessions: it tries for ClientOptions::destructor_timeout, and otherwise the
+// deadline does it.
 //
 // A *joined* transaction (Client::Join) takes work as any other, but who began it ends it: Commit
 // and Rollback change nothing, RollbackOnly rolls back at once, and the destructor leaves it alone,
@@ -128,8 +129,18 @@ class Transaction {
   // kAborted, which is harmless as it had no effect.)
   CommitResult Commit(CommitOptions options = {});
 
+  // Commit as far as the outcome, for a service that tells its own caller as early as it can. As
+  // Commit with kDecided, but after kCommitted the sessions of the application are not ended yet,
+  // and `pending` lists them. Call Commit next: it ends them, and its result says whether their
+  // connections can be used again. (Rollback and the destructor commit them too.)
+  //
+  // Until then leave the sessions alone, and begin no other transaction on them. Their rows stay
+  // locked, and after the coordinator's finish_grace (2 s) the agents end the branches, as under
+  // Finisher::kAgent.
+  CommitResult Decide(std::chrono::milliseconds retry_for = CommitOptions{}.retry_for);
+
   // Rolls back. kAborted, or kUnknown if the coordinator could not be asked within `retry_for`; the
-  // deadline then rolls it back. kCommitted only if Commit came before.
+  // deadline then rolls it back. kCommitted only if Commit or Decide came before.
   CommitResult Rollback(std::chrono::milliseconds retry_for = std::chrono::seconds(5));
 
  private:

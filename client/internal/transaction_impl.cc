@@ -15,6 +15,14 @@ bool IsSettled(const Reply& reply) {
   return FromProto(reply.outcome()) != Outcome::kUnknown;
 }
 
+// Takes the branches that we have committed out of what is pending.
+void NoteCommitted(const std::vector<std::string>& gids, CommitResult* result) {
+  const size_t erased = std::erase_if(result->pending, [&](const PendingBranch& branch) {
+    return std::ranges::find(gids, branch.gid) != gids.end();
+  });
+  if (erased > 0 && result->pending.empty()) result->applied = !result->heuristic;
+}
+
 CommitResult UnknownBecause(const Failure& failure) {
   CommitResult result;
   result.why_unknown = failure.status;
@@ -130,6 +138,10 @@ std::optional<WorkFailure> TransactionImpl::Prepare(const AppBranches& branches)
 
 Status TransactionImpl::Finish(const AppBranches& branches, Outcome outcome) {
   FinishEnd end = FinishAll(threads(), branches, outcome);
+  {
+    MutexLock lock(mutex_);
+    if (decided_) NoteCommitted(end.committed, &*decided_);
+  }
   for (std::string& gid : end.committed) coordinators_->reports().Add(std::move(gid));
   return end.failed;
 }
@@ -170,6 +182,7 @@ void TransactionImpl::RollbackOnly(std::string why) {
 
 std::optional<CommitResult> TransactionImpl::Settled() {
   if (final_) return final_;
+  if (decided_) return decided_;
   CommitResult result;
   if (already_committed()) {
     result.outcome = Outcome::kCommitted;
@@ -185,11 +198,11 @@ std::optional<CommitResult> TransactionImpl::Settled() {
   return std::nullopt;
 }
 
-CommitResult TransactionImpl::Commit(const CommitOptions& options) {
+std::optional<CommitResult> TransactionImpl::PrepareToCommit(milliseconds retry_for) {
   bool doomed = false;
   {
     MutexLock lock(mutex_);
-    if (auto settled = Settled()) return *settled;
+    if (auto settled = Settled()) return settled;
     ended_ = true;
     doomed = rolls_back_ || doom_;
   }
@@ -201,12 +214,49 @@ CommitResult TransactionImpl::Commit(const CommitOptions& options) {
     // Once a Rollback was sent, a later Commit must not be: work may be missing.
     doomed = rolls_back_ = rolls_back_ || doom_.has_value();
   }
-  if (doomed) return Keep(EndByRollback(options.retry_for));
+  if (doomed) return Keep(EndByRollback(retry_for));
+  return std::nullopt;
+}
+
+CommitResult TransactionImpl::Commit(const CommitOptions& options) {
+  if (auto ended = EndDecided(options)) return *std::move(ended);
+  if (auto ended = PrepareToCommit(options.retry_for)) return *std::move(ended);
   const MonotonicTime give_up_at = std::chrono::steady_clock::now() + options.retry_for;
   return Keep(EndOwn(SendCommit(options.ack, give_up_at), options.ack, give_up_at));
 }
 
+CommitResult TransactionImpl::Decide(milliseconds retry_for) {
+  if (auto ended = PrepareToCommit(retry_for)) return *std::move(ended);
+  CommitResult result =
+      SendCommit(Acknowledgement::kDecided, std::chrono::steady_clock::now() + retry_for);
+  if (!result.committed()) return Keep(EndOwn(std::move(result), Acknowledgement::kDecided, {}));
+  MutexLock lock(mutex_);
+  decided_ = result;
+  return result;
+}
+
+std::optional<CommitResult> TransactionImpl::EndDecided(const CommitOptions& options) {
+  std::optional<CommitResult> result;
+  {
+    MutexLock lock(mutex_);
+    result.swap(decided_);
+  }
+  if (!result) return std::nullopt;
+  const MonotonicTime give_up_at = std::chrono::steady_clock::now() + options.retry_for;
+  // With a branch of ours to commit, EndOwn waits for the others.
+  const bool any_ours = std::ranges::any_of(held(), [](const auto& branch) {
+    return branch->finisher() == Finisher::kApp &&
+           branch->state() == AppBranchImpl::State::kPrepared;
+  });
+  if (options.ack == Acknowledgement::kApplied && !result->applied && !any_ours) {
+    CommitResult again = SendCommit(options.ack, give_up_at);
+    if (again.committed()) result = std::move(again);
+  }
+  return Keep(EndOwn(*std::move(result), options.ack, give_up_at));
+}
+
 CommitResult TransactionImpl::Rollback(milliseconds retry_for) {
+  if (auto ended = EndDecided({.ack = Acknowledgement::kDecided})) return *std::move(ended);
   {
     MutexLock lock(mutex_);
     if (auto settled = Settled()) return *settled;
@@ -217,6 +267,7 @@ CommitResult TransactionImpl::Rollback(milliseconds retry_for) {
 }
 
 void TransactionImpl::Abandon() {
+  if (EndDecided({.ack = Acknowledgement::kDecided})) return;
   if (joined()) {
     // A failed PREPARE or a vote of no was not made good by another attempt.
     if (auto failure = FirstFailure(held())) Doom(failure->as, failure->error);
@@ -245,14 +296,8 @@ CommitResult TransactionImpl::EndOwn(CommitResult result, Acknowledgement ack,
                                      MonotonicTime give_up_at) {
   FinishEnd end = FinishAll(threads(), held(), result.outcome);
   if (!result.committed() || end.committed.empty()) return result;
-  auto forget_ours = [&] {
-    return std::erase_if(result.pending, [&](const PendingBranch& branch) {
-      return std::ranges::find(end.committed, branch.gid) != end.committed.end();
-    });
-  };
-  const bool all_told = forget_ours() > 0;
+  NoteCommitted(end.committed, &result);
   for (const std::string& gid : end.committed) coordinators_->reports().Add(gid);
-  if (all_told && result.pending.empty()) result.applied = !result.heuristic;
   // The coordinator did not wait for the others while it waited for us. Where one of ours failed it
   // would not wait either.
   if (result.applied || result.pending.empty() || !end.failed.ok() ||
@@ -261,9 +306,8 @@ CommitResult TransactionImpl::EndOwn(CommitResult result, Acknowledgement ack,
   }
   CommitResult again = SendCommit(ack, give_up_at);
   if (!again.committed()) return result;
-  result = std::move(again);
-  forget_ours();
-  return result;
+  NoteCommitted(end.committed, &again);
+  return again;
 }
 
 CommitResult TransactionImpl::SendCommit(Acknowledgement ack, MonotonicTime give_up_at) {

@@ -89,7 +89,7 @@ class TransactionImpl {
   AppBranches held() EXCLUDES(mutex_);
   std::optional<WorkFailure> Prepare(const AppBranches& branches);
   // Ends those of a joined transaction.
-  Status Finish(const AppBranches& branches, Outcome outcome);
+  Status Finish(const AppBranches& branches, Outcome outcome) EXCLUDES(mutex_);
 
   // Makes the transaction roll-back-only. The first reason is kept: `as` is the cause that Commit
   // will name.
@@ -99,6 +99,7 @@ class TransactionImpl {
   void RollbackOnly(std::string why) EXCLUDES(mutex_);
 
   CommitResult Commit(const CommitOptions& options) EXCLUDES(mutex_);
+  CommitResult Decide(milliseconds retry_for) EXCLUDES(mutex_);
   CommitResult Rollback(milliseconds retry_for) EXCLUDES(mutex_);
   // See Transaction's destructor.
   void Abandon() EXCLUDES(mutex_);
@@ -111,6 +112,11 @@ class TransactionImpl {
 
   // What holds for a result that no coordinator has to be asked for.
   std::optional<CommitResult> Settled() REQUIRES(mutex_);
+  // Prepares our own branches. Nothing: Commit may be sent. Otherwise the transaction has ended
+  // without, now or before.
+  std::optional<CommitResult> PrepareToCommit(milliseconds retry_for) EXCLUDES(mutex_);
+  // Does what Decide has left of a commit. Nothing if it has left nothing.
+  std::optional<CommitResult> EndDecided(const CommitOptions& options) EXCLUDES(mutex_);
   CommitResult SendCommit(Acknowledgement ack, MonotonicTime give_up_at) EXCLUDES(mutex_);
   CommitResult SendRollback(milliseconds retry_for);
   // Gives up the sessions' work and sends Rollback; then rolls back what is prepared.
@@ -126,9 +132,10 @@ class TransactionImpl {
   const std::string traceparent_;
 
   Mutex mutex_;
-  bool ended_ GUARDED_BY(mutex_) = false;       // Commit or Rollback was called.
+  bool ended_ GUARDED_BY(mutex_) = false;       // Commit, Decide or Rollback was called.
   bool rolls_back_ GUARDED_BY(mutex_) = false;  // Rollback was called, or had to be sent.
   std::optional<DoomReason> doom_ GUARDED_BY(mutex_);
+  std::optional<CommitResult> decided_ GUARDED_BY(mutex_);  // Committed; ours are still to end.
   std::optional<CommitResult> final_ GUARDED_BY(mutex_);
   bool open_ GUARDED_BY(mutex_);  // Begun here, and the outcome is not known.
   std::vector<RegisteredBranch> registered_ GUARDED_BY(mutex_);

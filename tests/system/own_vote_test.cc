@@ -115,6 +115,27 @@ TEST_F(OwnVoteTest, OnlyItsFirstBranchIsLookedUp) {
   EXPECT_EQ(Asked(), before + 2);
 }
 
+TEST_F(OwnVoteTest, DecideTellsTheOutcomeBeforeTheSessionsCommit) {
+  ASSERT_TRUE(Keep("before-decide").committed());
+  client::Transaction transaction = Begin();
+  Insert("decided");
+  ASSERT_TRUE(transaction.Decide().committed());
+  EXPECT_TRUE(Coordinators().OutcomeOf(transaction.gtrid()).committed());
+  const CommitResult result = transaction.Commit();
+  EXPECT_TRUE(result.committed()) << result.ToString();
+  ExpectKept("decided");
+}
+
+TEST_F(OwnVoteTest, AgentsCommitWhatIsLeftForTooLongAfterDecide) {
+  ASSERT_TRUE(Keep("before-delay").committed());
+  client::Transaction transaction = Begin();
+  Insert("delayed");
+  ASSERT_TRUE(transaction.Decide().committed());
+  ExpectKept("delayed");
+  const CommitResult result = transaction.Commit();
+  EXPECT_TRUE(result.committed() && !result.heuristic) << result.ToString();
+}
+
 TEST_F(OwnVoteTest, ASessionThatWasResetIsLookedUpAgain) {
   ASSERT_TRUE(Keep("before-reset").committed());
   sessions_.InPostgres("DISCARD ALL");
