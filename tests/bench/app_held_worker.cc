@@ -50,7 +50,13 @@ class AppHeldWorker final : public Worker {
     calls_.End(Call::kPrepare);
 
     before_statement_ = Call::kCommit;
-    client::CommitResult result = transaction->Commit({.ack = house_.ack});
+    if (house_.ack == client::Acknowledgement::kDecided) {
+      if (Status decided = ToStatus(transaction->Decide(), house_.ack); !decided.ok()) {
+        return decided;
+      }
+      EndCallBeforeStatement();
+    }
+    const client::CommitResult result = transaction->Commit({.ack = house_.ack});
     if (Status committed = ToStatus(result, house_.ack); !committed.ok()) return committed;
     calls_.End(Call::kFinish);
     return Ok();

@@ -201,10 +201,10 @@ int main(int argc, char** argv) {
       "transfer", "One UPDATE and one INSERT in PostgreSQL and in MariaDB, all or nothing");
   transfer.Add(
       "mode", &arguments.modes,
-      "raw-seq, raw-overlapped, raw-logged, app-held, agent-held, three-phase, and, with Java, "
-      "bitronix "
-      "and bitronix-overlapped; with \"-watched\" behind it all programs are scraped each second, "
-      "and the console is open; several are measured in turns; none: all that need no Java");
+      "raw-seq, raw-overlapped, raw-logged, raw-checked, app-held, agent-held, three-phase, and, "
+      "with Java, bitronix and bitronix-overlapped; with \"-watched\" behind it all programs are "
+      "scraped each second, and the console is open; several are measured in turns; none: all that "
+      "need no Java");
   transfer.Add("concurrency", &arguments.concurrencies, "Clients at once").Between(1, 60);
   transfer.Add("seconds", &arguments.seconds, "Of one measurement").Between(1, 3600);
   transfer.Add("rounds", &arguments.rounds, "The table has their medians").Between(1, 100);

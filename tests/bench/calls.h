@@ -36,6 +36,11 @@ class CallTimes {
   }
   // Zero: not made.
   const std::array<std::chrono::nanoseconds, kCalls>& times() const { return times_; }
+  // What followed a durable decision; zero in a mode that makes none.
+  std::chrono::nanoseconds AfterDecision() const {
+    if (times_[static_cast<size_t>(Call::kCommit)].count() == 0) return {};
+    return times_[static_cast<size_t>(Call::kFinish)];
+  }
 
  private:
   std::chrono::steady_clock::time_point last_;

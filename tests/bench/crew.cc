@@ -17,6 +17,7 @@ using std::chrono::steady_clock;
 struct Hand {
   std::unique_ptr<Worker> worker;
   int64_t account = 0;
+  bool until_decided = false;  // Its latency ends there.
   Tally tally;
   Status status;
 };
@@ -38,8 +39,9 @@ void Work(Hand* hand, const Times& times, std::atomic<bool>* stop) {
       ++tally.committed;
       tally.to_mariadb -= PostgresChange(id);
       if (end < times.measure_from || end >= times.end) continue;
-      tally.histogram.Add(end - begin);
-      const auto& calls = hand->worker->calls().times();
+      const CallTimes& took = hand->worker->calls();
+      tally.histogram.Add(hand->until_decided ? end - begin - took.AfterDecision() : end - begin);
+      const auto& calls = took.times();
       for (size_t i = 0; i < kCalls; ++i) {
         if (calls[i].count() > 0) tally.calls[i].Add(calls[i]);
       }
@@ -76,6 +78,7 @@ MakeCrew ThreadsOf(MakeWorker make) {
     std::vector<Hand> hands(static_cast<size_t>(workers));
     for (size_t i = 0; i < hands.size(); ++i) {
       hands[i].account = static_cast<int64_t>(i);
+      hands[i].until_decided = house.ack == client::Acknowledgement::kDecided;
       auto worker = make(house, hands[i].account);
       if (!worker.ok()) return worker.status();
       hands[i].worker = *std::move(worker);
@@ -91,6 +94,7 @@ const std::vector<Mode>& Modes() {
       {kReferenceMode, ThreadsOf(MakeRawOverlapped)},
       {"raw-seq", ThreadsOf(MakeRawSeq)},
       {"raw-logged", ThreadsOf(MakeRawLogged)},
+      {"raw-checked", ThreadsOf(MakeRawChecked)},
       {"app-held", ThreadsOf(MakeAppHeld)},
       {"agent-held", ThreadsOf(MakeAgentHeld)},
       {"three-phase", ThreadsOf(MakeThreePhase)},

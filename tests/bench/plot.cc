@@ -27,9 +27,10 @@ struct Colour {
   const char* dark;
 };
 // By the place of a mode in Modes(), so that it has the same one in every picture.
-constexpr std::array<Colour, 8> kColours = {{{"#1f2328", "#f0f6fc"},
+constexpr std::array<Colour, 9> kColours = {{{"#1f2328", "#f0f6fc"},
                                              {"#6e7781", "#9198a1"},
                                              {"#9a6700", "#d29922"},
+                                             {"#1b7c83", "#39c5cf"},
                                              {"#0969da", "#58a6ff"},
                                              {"#bc4c00", "#f0883e"},
                                              {"#8250df", "#bc8cff"},

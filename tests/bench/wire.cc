@@ -3,6 +3,7 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
@@ -104,8 +105,22 @@ struct Hand {
   uint64_t calls = 0;
   Status status;
   std::vector<client::Transaction> begun;
+  std::vector<client::PlannedBranch> branches;
   std::map<uint32_t, uint64_t> by_group;  // Whole transactions.
 };
+
+// Answers each statement as PostgreSQL answers the one before PREPARE: with the mark that its first
+// statement has set, and a transaction id.
+client::AppSession SessionWithoutServer(uint64_t connection_id) {
+  const auto told = std::make_shared<std::string>();
+  const auto start = [told](const std::string& sql) {
+    if (!told->empty()) return;
+    const size_t end = sql.rfind('\'');
+    const size_t begin = sql.rfind('\'', end - 1) + 1;
+    *told = sql.substr(begin, end - begin) + " 1";
+  };
+  return {connection_id, start, [told] { return *told; }};
+}
 
 // Runs `work` once in each of `hands`' threads; the first error, if any.
 Status InThreads(std::vector<Hand>& hands, const std::function<Status(Hand&)>& work) {
@@ -156,7 +171,10 @@ class WireBenchImpl final : public WireBench {
         status = Link(length, &cost);
         break;
       case WireOp::kWhole:
-        status = Whole(length, &cost);
+        status = Transactions(&WireBenchImpl::CommitRegistered, length, &cost);
+        break;
+      case WireOp::kOwn:
+        status = Own(length, &cost);
         break;
       case WireOp::kLock:
         status = Lock(length, &cost);
@@ -169,7 +187,12 @@ class WireBenchImpl final : public WireBench {
  private:
   Status Calls(WireOp op, milliseconds length, WireCost* cost);
   Status Link(milliseconds length, WireCost* cost);
-  Status Whole(milliseconds length, WireCost* cost);
+  // One transaction; its gtrid.
+  using Commit = Result<std::string> (WireBenchImpl::*)(Hand& hand);
+  Status Transactions(Commit commit, milliseconds length, WireCost* cost);
+  Result<std::string> CommitRegistered(Hand& hand);
+  Result<std::string> CommitOwn(Hand& hand);
+  Status Own(milliseconds length, WireCost* cost);
   Status Lock(milliseconds length, WireCost* cost);
   Status NeedAgent();
   // Nobody leads two groups more than another.
@@ -180,6 +203,7 @@ class WireBenchImpl final : public WireBench {
   const uint32_t groups_;
   client::Client client_;
   std::unique_ptr<WireAgent> agent_;
+  std::atomic<uint64_t> sessions_ = 0;
 };
 
 Status WireBenchImpl::Calls(WireOp op, milliseconds length, WireCost* cost) {
@@ -258,27 +282,36 @@ Status WireBenchImpl::Link(milliseconds length, WireCost* cost) {
   return Ok();
 }
 
-Status WireBenchImpl::Whole(milliseconds length, WireCost* cost) {
+Result<std::string> WireBenchImpl::CommitRegistered(Hand& /*hand*/) {
+  auto one = client_.Begin();
+  if (!one.ok()) return one.status();
+  for (int branch = 0; branch < 2; ++branch) {
+    if (Status registered = agent_->Register(one->gtrid()); !registered.ok()) return registered;
+  }
+  if (!one->Commit().committed()) return Internal("a commit failed");
+  return one->gtrid();
+}
+
+Result<std::string> WireBenchImpl::CommitOwn(Hand& hand) {
+  while (hand.branches.size() < 2) {
+    hand.branches.push_back({WireAgent::kResource, SessionWithoutServer(++sessions_)});
+  }
+  auto one = client_.Begin({.branches = hand.branches});
+  if (!one.ok()) return one.status();
+  if (!one->Commit().applied) return Internal("a commit failed");
+  return one->gtrid();
+}
+
+Status WireBenchImpl::Transactions(Commit commit, milliseconds length, WireCost* cost) {
   if (Status status = NeedAgent(); !status.ok()) return status;
   std::vector<Hand> hands(static_cast<size_t>(cost->concurrency));
   Meter meter(servers_);
   const auto end = steady_clock::now() + length;
   Status status = InThreads(hands, [&](Hand& hand) -> Status {
     while (steady_clock::now() < end) {
-      Status done = Timed(hand, [&]() -> Status {
-        auto one = client_.Begin();
-        if (!one.ok()) return one.status();
-        for (int branch = 0; branch < 2; ++branch) {
-          if (Status registered = agent_->Register(one->gtrid()); !registered.ok()) {
-            return registered;
-          }
-        }
-        const client::CommitResult result = one->Commit();
-        if (result.outcome != client::Outcome::kCommitted) return Internal("a commit failed");
-        ++hand.by_group[ParseGtrid(one->gtrid())->group];
-        return Ok();
-      });
-      if (!done.ok()) return done;
+      const Result<std::string> gtrid = Timed(hand, [&] { return (this->*commit)(hand); });
+      if (!gtrid.ok()) return gtrid.status();
+      ++hand.by_group[ParseGtrid(*gtrid)->group];
     }
     return Ok();
   });
@@ -292,6 +325,15 @@ Status WireBenchImpl::Whole(milliseconds length, WireCost* cost) {
     }
   }
   return status;
+}
+
+Status WireBenchImpl::Own(milliseconds length, WireCost* cost) {
+  if (Status status = NeedAgent(); !status.ok()) return status;
+  const uint64_t first_votes = agent_->votes() + 2 * static_cast<uint64_t>(cost->concurrency);
+  if (Status status = Transactions(&WireBenchImpl::CommitOwn, length, cost); !status.ok()) {
+    return status;
+  }
+  return agent_->votes() <= first_votes ? Ok() : Internal("sessions did not vote for themselves");
 }
 
 Status WireBenchImpl::Lock(milliseconds length, WireCost* cost) {
@@ -326,6 +368,8 @@ std::string NameOf(WireOp op) {
       return "link";
     case WireOp::kWhole:
       return "whole";
+    case WireOp::kOwn:
+      return "own";
     case WireOp::kLock:
       return "lock";
   }

@@ -21,7 +21,9 @@ enum class WireOp {
   kLink,    // An agent registers a branch: over the link, through the driver, and back.
   kWhole,   // Begin, two branches registered, prepared, decided, logged and committed, by an agent
             // that only says yes.
-  kLock,    // A named lock of its own for each of those at work, taken and given back: two records.
+  kOwn,  // Begin and Commit with two sessions of the application, which vote for themselves and end
+         // their branches. They get the statements of PostgreSQL, and send them nowhere.
+  kLock,  // A named lock of its own for each of those at work, taken and given back: two records.
 };
 std::string NameOf(WireOp op);
 
@@ -35,7 +37,7 @@ struct WireCost {
   uint64_t server_waits = 0;               // How often a thread of it gave up its processor.
   uint64_t own_waits = 0;
   Histogram latency;
-  // Of kWhole: the transactions that each node led.
+  // Of kWhole and kOwn: the transactions that each node led.
   std::vector<uint64_t> led;
 };
 

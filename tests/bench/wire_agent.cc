@@ -149,9 +149,10 @@ void WireAgent::Run() {
 }
 
 void WireAgent::Hear(const link::AgentOutput& said, link::AgentInput* reply) {
+  votes_ += said.prepares.size();
   for (const link::PrepareOrder& order : said.prepares) {
     reply->votes.push_back(
-        {.gid = order.gid, .vote = link::Vote::kYes, .evidence = "xid:1", .failure = {}});
+        {.gid = order.gid, .vote = link::Vote::kYes, .evidence = "xid=1 tli=1", .failure = {}});
   }
   for (const link::FinishOrder& order : said.finishes) {
     reply->finished.push_back(

@@ -1,6 +1,7 @@
 // An agent without databases: the real links, and behind them a thread that says yes to everything.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -43,6 +44,9 @@ class WireAgent {
 
   // Registers one branch of the transaction and waits for the answer: its gid, or the error.
   Status Register(const std::string& gtrid_text) EXCLUDES(mutex_);
+
+  // How many votes it was asked for.
+  uint64_t votes() const { return votes_.load(); }
 
   // Registers the same branch of each transaction again and again, one request of each under way at
   // a time, until `length` has passed; answers how many answers came and how long each took.
@@ -95,6 +99,7 @@ class WireAgent {
   MonotonicTime loops_end_ GUARDED_BY(mutex_){};
   Echo echo_ GUARDED_BY(mutex_);
   Status echo_failed_ GUARDED_BY(mutex_);
+  std::atomic<uint64_t> votes_ = 0;
   const uint32_t groups_;
   std::vector<Seat> seats_;  // The links never change; what is known of them does, under the mutex.
   std::thread thread_;

@@ -46,6 +46,7 @@ using MakeWorker = Result<std::unique_ptr<Worker>> (*)(const House& house, int64
 Result<std::unique_ptr<Worker>> MakeRawSeq(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawOverlapped(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawLogged(const House& house, int64_t account);
+Result<std::unique_ptr<Worker>> MakeRawChecked(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAppHeld(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAgentHeld(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeThreePhase(const House& house, int64_t account);
