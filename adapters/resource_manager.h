@@ -170,6 +170,10 @@ class WorkSession {
     (void)prepare;
   }
 
+  // A session that has rested for longer may have been cut off by something on the way, without a
+  // word: Start then begins alone, so that another session can take over.
+  static constexpr std::chrono::seconds kSurelyThere{60};
+
   // Begins a branch. After an error the session is clean again, or session_lost.
   virtual std::optional<WorkError> Start(const Gid& gid, const StartOptions& options) = 0;
 

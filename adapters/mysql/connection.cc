@@ -14,6 +14,8 @@
 #include <mutex>
 #include <utility>
 
+#include "adapters/common/xid.h"
+
 namespace assent::adapters::mysql {
 namespace {
 
@@ -332,6 +334,10 @@ std::optional<SqlError> Connection::Run(const std::string& sql) {
   auto result = Query(sql);
   if (auto* error = std::get_if<SqlError>(&result)) return *error;
   return std::nullopt;
+}
+
+std::optional<SqlError> Connection::PrepareAs(const std::string& name, const std::string& sql) {
+  return Run("PREPARE " + name + " FROM _utf8mb4 X'" + Hex(sql) + "'");
 }
 
 std::optional<SqlError> Connection::RunUntilOneFails(const std::vector<std::string>& statements) {

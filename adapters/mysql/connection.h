@@ -58,6 +58,9 @@ class Connection {
   std::optional<SqlError> Run(const std::string& sql);
   std::variant<std::vector<Row>, SqlError> Query(const std::string& sql);
 
+  // Prepares a statement of anybody's, for EXECUTE `name`.
+  std::optional<SqlError> PrepareAs(const std::string& name, const std::string& sql);
+
   // Statements of ours that answer no rows. MariaDB takes them in one round trip, as a compound
   // statement, which ends at the first error.
   std::optional<SqlError> RunUntilOneFails(const std::vector<std::string>& statements);

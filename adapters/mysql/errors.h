@@ -14,12 +14,14 @@ inline constexpr int kErKillDenied = 1095;
 inline constexpr int kErTableAccessDenied = 1142;
 inline constexpr int kErNoSuchTable = 1146;
 inline constexpr int kErSpecificAccessDenied = 1227;
+inline constexpr int kErNoSuchPrepared = 1243;
 inline constexpr int kErQueryInterrupted = 1317;
 inline constexpr int kErXaNota = 1397;
 inline constexpr int kErXaRmerr = 1401;
 inline constexpr int kErXaRbrollback = 1402;
 inline constexpr int kErXaRecoverPrivilege = 1401;  // MySQL: XA RECOVER without XA_RECOVER_ADMIN.
-inline constexpr int kErNoSuchQuery = 1957;         // MariaDB.
+inline constexpr int kErPrepareAgain = 1615;
+inline constexpr int kErNoSuchQuery = 1957;  // MariaDB.
 
 enum class Flavour { kMysql, kMariadb };
 
@@ -29,6 +31,13 @@ struct SqlError {
   std::string state;
   std::string message;
 };
+
+// What the server answers to a statement that was cancelled.
+inline SqlError Interrupted() {
+  return {.number = kErQueryInterrupted,
+          .state = "70100",
+          .message = "Query execution was interrupted"};
+}
 
 // "1397/XAE04"; empty for number 0.
 std::string CodeOf(const SqlError& error);

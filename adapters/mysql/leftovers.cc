@@ -35,6 +35,8 @@ std::string TrackingOn(const ServerFacts& facts) {
          (facts.flavour == Flavour::kMariadb ? ",last_gtid'" : "', session_track_gtids='OWN_GTID'");
 }
 
+constexpr char kQuestionName[] = "assent_leftovers";
+
 constexpr size_t kRole = 2;  // The column that has it.
 
 // How many locks there were does not matter: they are given back.
@@ -77,7 +79,13 @@ void Leftovers::NoteStatement(const std::string& sql) {
 }
 
 void Leftovers::AfterBranch(Connection& connection) {
-  if (used_) connection.Post(question_.empty() ? kGiveBack : question_);
+  if (!used_) return;
+  // A procedure may have prepared something else under that name.
+  if (kept_ == Kept::kYes && !changed_unseen_ && !connection.tracked().changed) {
+    connection.Post(std::string("EXECUTE ") + kQuestionName);
+  } else {
+    connection.Post(question_.empty() ? kGiveBack : question_);
+  }
 }
 
 std::optional<SqlError> Leftovers::BeforeBranch(Connection& connection, bool* renewed) {
@@ -88,8 +96,14 @@ std::optional<SqlError> Leftovers::BeforeBranch(Connection& connection, bool* re
   const bool clean =
       !question_.empty() && left == clean_ && !changed_unseen_ && !connection.tracked().changed;
   used_ = changed_unseen_ = false;
-  if (clean) return std::nullopt;
+  if (clean) {
+    if (kept_ == Kept::kNotYet && connection.facts().flavour == Flavour::kMariadb) {
+      kept_ = connection.PrepareAs(kQuestionName, question_) ? Kept::kRefused : Kept::kYes;
+    }
+    return std::nullopt;
+  }
   *renewed = true;
+  kept_ = Kept::kNotYet;
   if (auto error = connection.Renew()) return error;
   if (auto error = connection.Run(settings_)) return error;
   if (connection.facts().flavour == Flavour::kMariadb && !clean_.empty()) {  // Its role stays.
@@ -103,13 +117,14 @@ std::optional<SqlError> Leftovers::BeforeBranch(Connection& connection, bool* re
   return std::nullopt;
 }
 
+std::optional<SqlError> RollBackNothing(Connection& connection) {
+  if (auto error = connection.Run("SAVEPOINT assent_for_good")) return error;
+  return connection.Run("ROLLBACK TO SAVEPOINT assent_for_good");
+}
+
 std::variant<std::optional<std::string>, SqlError> WrittenForGood(Connection& connection,
                                                                   const std::string& sql,
                                                                   std::chrono::seconds took) {
-  // The server warns when it is asked to take something back that it can't.
-  for (const char* step : {"SAVEPOINT assent_for_good", "ROLLBACK TO SAVEPOINT assent_for_good"}) {
-    if (auto error = connection.Run(step)) return *std::move(error);
-  }
   auto warnings = connection.Query("SHOW WARNINGS");
   if (auto* error = std::get_if<SqlError>(&warnings)) return std::move(*error);
   const auto& warned = std::get<std::vector<Row>>(warnings);

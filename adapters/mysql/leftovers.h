@@ -7,6 +7,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <variant>
@@ -33,12 +34,19 @@ class Leftovers {
   std::string settings_;
   std::string question_;    // Empty: this server has no answer, or not for this user.
   std::vector<Row> clean_;  // Its answer in a new session.
+  // MariaDB keeps the question prepared for a session that has been found clean.
+  enum class Kept : uint8_t { kNotYet, kYes, kRefused };
+  Kept kept_ = Kept::kNotYet;
   bool used_ = false;
   bool changed_unseen_ = false;
 };
 
-// Names what the statement that ran last, and took so long, has written to a table that no rollback
-// takes back, with its engine; nothing if it has not, though the server thought that it might.
+// Asks the server to take back nothing, so that it warns if something can't be taken back.
+std::optional<SqlError> RollBackNothing(Connection& connection);
+
+// Right after a rollback: names what the statement before it, which took so long, has written to a
+// table that no rollback takes back, with its engine; nothing if it has not, though the server
+// thought that it might.
 std::variant<std::optional<std::string>, SqlError> WrittenForGood(Connection& connection,
                                                                   const std::string& sql,
                                                                   std::chrono::seconds took);

@@ -16,9 +16,7 @@ namespace {
 
 constexpr int kErTooManyPrepared = 1461;
 constexpr int kErNotForPrepared = 1295;
-constexpr int kErPrepareAgain = 1615;
 constexpr int kErOtherColumns = 2057;  // The table has other columns than when it was prepared.
-constexpr int kErInterrupted = 1317;
 
 bool IsOneOf(std::string_view word, std::initializer_list<std::string_view> list) {
   return std::find(list.begin(), list.end(), word) != list.end();
@@ -104,7 +102,7 @@ class Run {
       (void)AsText();
     }
     // Whoever wants no more rows may have had the statement broken off.
-    if (failed_ && !delivery_.wanted() && error_.number == kErInterrupted) failed_ = false;
+    if (failed_ && !delivery_.wanted() && error_.number == kErQueryInterrupted) failed_ = false;
     if (failed_) {
       const bool took_effect = executed_ && IsOfLibrary(error_);
       return StatementFailure{.error = std::move(error_), .took_effect = took_effect};
@@ -298,6 +296,10 @@ class Run {
 }  // namespace
 
 bool OnlyReads(std::string_view sql) { return IsQuery(FirstWord(sql)); }
+
+bool OnlyChanges(std::string_view sql) {
+  return ChangesRows(FirstWord(sql)) && !Mentions(sql, "returning");
+}
 
 std::variant<Ran, StatementFailure> RunStatement(Connection& connection, const std::string& sql,
                                                  const std::vector<Value>& parameters,

@@ -27,6 +27,8 @@ struct Ran {
 
 // Whether it can be broken off without a trace: it only reads.
 bool OnlyReads(std::string_view sql);
+// Whether it changes rows and gives none back.
+bool OnlyChanges(std::string_view sql);
 
 // Statements that answer with values are prepared at the server, with parameters or without, since
 // only so does it send them as they are; all others run as text. The first result is the answer;

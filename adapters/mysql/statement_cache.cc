@@ -19,9 +19,14 @@ PreparedStatement StatementCache::Take(const std::string& key) {
 
 void StatementCache::Keep(std::string key, PreparedStatement statement, bool may_be_the_only_time) {
   if (key.size() > kKeyBytesMax) return;
-  if (entries_.size() == kCountMax) entries_.erase(entries_.begin());
+  if (entries_.size() == room_) entries_.erase(entries_.begin());
   entries_.emplace(may_be_the_only_time ? entries_.begin() : entries_.end(), std::move(key),
                    std::move(statement));
+}
+
+void StatementCache::SetAside(size_t count) {
+  room_ = kCountMax - count;
+  while (entries_.size() > room_) entries_.erase(entries_.begin());
 }
 
 }  // namespace assent::adapters::mysql

@@ -31,10 +31,13 @@ class StatementCache {
   // are not kept.
   void Keep(std::string key, PreparedStatement statement, bool may_be_the_only_time);
   void Clear() { entries_.clear(); }
+  // So many of kCountMax are prepared otherwise from now on.
+  void SetAside(size_t count);
 
  private:
   using Entry = std::pair<std::string, PreparedStatement>;
   std::vector<Entry> entries_;  // Used last at the end.
+  size_t room_ = kCountMax;
 };
 
 }  // namespace assent::adapters::mysql

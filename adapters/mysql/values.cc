@@ -323,6 +323,7 @@ void Binding::Add(enum_field_types type, const void* value, size_t size) {
   bind.buffer_length = size;
   binds_.push_back(bind);
   types_ += static_cast<char>(type);
+  bytes_ += size;
 }
 
 std::variant<Binding, std::string> Binding::Make(const std::string& sql,

@@ -41,6 +41,8 @@ class Binding {
                                                  const std::vector<Value>& parameters);
   MYSQL_BIND* data() { return binds_.data(); }
   size_t size() const { return binds_.size(); }
+  // Of all values.
+  size_t bytes() const { return bytes_; }
   // One byte for the type of each.
   const std::string& types() const { return types_; }
 
@@ -50,6 +52,7 @@ class Binding {
   std::vector<MYSQL_BIND> binds_;
   std::vector<std::string> decimals_;  // Those that are not bound as they were given.
   std::string types_;
+  size_t bytes_ = 0;
 };
 
 }  // namespace assent::adapters::mysql

@@ -41,21 +41,10 @@ std::string IsolationName(Isolation isolation) {
   return "";
 }
 
-// SET TRANSACTION for the next transaction; empty if the defaults do.
-std::string Characteristics(const StartOptions& options) {
-  std::string text = IsolationName(options.isolation);
-  if (options.read_only) text += text.empty() ? "READ ONLY" : ", READ ONLY";
-  return text.empty() ? "" : "SET TRANSACTION " + text;
-}
-
 // The server undoes a failed statement by itself, all or nothing, except where one statement is
 // many. What one did that gives more rows than are taken, it does not: a query may have called a
 // function, in a view, too.
-bool UndoneByServer(const std::string& sql) {
-  std::string verb = FirstWord(sql);
-  return (verb == "INSERT" || verb == "UPDATE" || verb == "DELETE" || verb == "REPLACE") &&
-         !Mentions(sql, "returning");
-}
+bool UndoneByServer(const std::string& sql) { return OnlyChanges(sql); }
 
 }  // namespace
 
@@ -147,7 +136,27 @@ std::optional<SqlError> MysqlWorkSession::ApplyTimeouts(const StartOptions& opti
   return std::nullopt;
 }
 
+std::optional<SqlError> MysqlWorkSession::ReadySession(const StartOptions& options) {
+  bool renewed = false;
+  std::optional<SqlError> error = leftovers_.BeforeBranch(*connection_, &renewed);
+  if (renewed) {
+    lock_timeout_seconds_.reset();
+    statement_timeout_set_ = false;
+    routines_.Forget(*connection_);
+  }
+  return error ? error : ApplyTimeouts(options);
+}
+
+// For the next transaction alone.
+std::optional<SqlError> MysqlWorkSession::SetCharacteristics(const StartOptions& options) {
+  std::string text = IsolationName(options.isolation);
+  if (options.read_only) text += text.empty() ? "READ ONLY" : ", READ ONLY";
+  if (text.empty()) return std::nullopt;
+  return connection_->Run("SET TRANSACTION " + text);
+}
+
 std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOptions& options) {
+  const Announced announced = std::exchange(announced_, {});
   if (connection_->lost()) return SessionLost();
   if (state_ != State::kIdle) {
     return Misuse("XA START of " + ToString(gid) + " while the session still has branch " +
@@ -156,18 +165,16 @@ std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOpti
   gid_ = gid;
   read_only_ = options.read_only;
   doom_.reset();
-  bool renewed = false;
-  std::optional<SqlError> error = leftovers_.BeforeBranch(*connection_, &renewed);
-  if (renewed) {
-    lock_timeout_seconds_.reset();
-    statement_timeout_set_ = false;
-  }
-  if (!error) error = ApplyTimeouts(options);
-  std::string characteristics = Characteristics(options);
-  if (!error && !characteristics.empty()) error = connection_->Run(characteristics);
-  if (!error) error = connection_->Run("XA START " + LiteralOf());
-  if (!error) {
+  ahead_.reset();
+  routines_.WorkOver();
+  std::optional<SqlError> error = ReadySession(options);
+  if (!error && MayGoAhead(announced, options)) error = StartAhead(announced, options);
+  if (!error && !ahead_) {
+    error = SetCharacteristics(options);
+    if (!error) error = connection_->Run("XA START " + LiteralOf());
     connection_->tracked() = {};  // That was us.
+  }
+  if (!error) {
     state_ = State::kActive;
     return std::nullopt;
   }
@@ -229,6 +236,30 @@ WorkError MysqlWorkSession::Failed(const std::string& sql, const StatementFailur
 void MysqlWorkSession::SetExecuting(bool executing) {
   MutexLock lock(cancel_mutex_);
   executing_ = executing;
+  if (executing) cancelled_ = false;
+}
+
+bool MysqlWorkSession::WasCancelled() {
+  MutexLock lock(cancel_mutex_);
+  return cancelled_;
+}
+
+std::optional<WorkError> MysqlWorkSession::RefuseIfNotTakenBack(
+    const std::string& sql, std::chrono::steady_clock::time_point begun) {
+  const auto took = std::chrono::steady_clock::now() - begun;
+  const auto written =
+      WrittenForGood(*connection_, sql, std::chrono::duration_cast<std::chrono::seconds>(took));
+  if (const auto* error = std::get_if<SqlError>(&written)) {
+    return ToWorkError(*error, "after the statement");
+  }
+  const auto& table = std::get<std::optional<std::string>>(written);
+  if (!table) return std::nullopt;
+  return WorkError{
+      .cause = Cause::kNotPreparable,
+      .detail = "the statement wrote to a table that can't roll back, and what it wrote stays: " +
+                *table +
+                "; make it transactional (ALTER TABLE ... ENGINE=InnoDB), or write to it "
+                "outside of distributed transactions"};
 }
 
 std::optional<WorkError> MysqlWorkSession::LookAfter(const std::string& sql,
@@ -240,22 +271,10 @@ std::optional<WorkError> MysqlWorkSession::LookAfter(const std::string& sql,
     error = connection_->Run("SET NAMES utf8mb4 COLLATE utf8mb4_general_ci");
   }
   if (!error && tracked.may_write_for_good) {
-    const auto took = std::chrono::steady_clock::now() - begun;
-    auto written =
-        WrittenForGood(*connection_, sql, std::chrono::duration_cast<std::chrono::seconds>(took));
-    if (auto* failed = std::get_if<SqlError>(&written)) {
-      error = std::move(*failed);
-    } else if (auto& table = std::get<std::optional<std::string>>(written)) {
-      return StatementFailed(
-          sql,
-          {.cause = Cause::kNotPreparable,
-           .detail =
-               "the statement wrote to a table that can't roll back, and what it wrote stays: " +
-               *table +
-               "; make it transactional (ALTER TABLE ... ENGINE=InnoDB), or write to it "
-               "outside of distributed transactions"},
-          true);
-    }
+    error = RollBackNothing(*connection_);
+    auto refusal = error ? std::nullopt : RefuseIfNotTakenBack(sql, begun);
+    routines_.RuleOut(*connection_);
+    if (refusal) return StatementFailed(sql, *std::move(refusal), true);
   }
   if (!error) return std::nullopt;
   return StatementFailed(sql, ToWorkError(*error, "after the statement"), true);
@@ -280,12 +299,14 @@ std::variant<Ran, WorkError> MysqlWorkSession::Perform(const std::string& sql,
     return Failed(sql, *failure, keep_on_error, savepoint);
   }
   if (auto error = LookAfter(sql, begun)) return *std::move(error);
+  routines_.StepWentWell();
   return std::get<Ran>(answer);
 }
 
 std::variant<ResultSet, WorkError> MysqlWorkSession::Execute(const std::string& sql,
                                                              const std::vector<Value>& parameters,
                                                              bool keep_on_error) {
+  if (ahead_ && ahead_->answered < ahead_->statements) return ExecuteAhead(*ahead_, sql);
   LimitedRows rows;
   // Anything else than a query must be carried out to its end, so that everybody knows what it did.
   auto answer = Perform(sql, parameters, keep_on_error, rows, OnlyReads(sql));
@@ -320,6 +341,8 @@ Result<StatementResult> MysqlWorkSession::ExecuteStreamed(const Statement& state
 
 void MysqlWorkSession::BranchOver() {
   state_ = State::kIdle;
+  ahead_.reset();
+  rests_since_ = std::chrono::steady_clock::now();
   leftovers_.AfterBranch(*connection_);
 }
 
@@ -329,12 +352,22 @@ PrepareAnswer MysqlWorkSession::VoteNo(WorkError error) {
   return PrepareAnswer{.vote = Vote::kNo, .error = std::move(error)};
 }
 
-std::optional<WorkError> MysqlWorkSession::EndAndPrepare() {
+std::vector<std::string> MysqlWorkSession::StepsToPrepare() const {
   std::vector<std::string> statements;
   if (options_.witness) statements.push_back(WriteWitness(options_.database, gid_));
   statements.push_back("XA END " + LiteralOf());
   statements.push_back("XA PREPARE " + LiteralOf());
-  const std::optional<SqlError> error = connection_->RunUntilOneFails(statements);
+  return statements;
+}
+
+std::optional<WorkError> MysqlWorkSession::EndAndPrepare() {
+  std::optional<SqlError> error;
+  if (ahead_ && ahead_->prepare) {
+    error = ahead_->progress.error;
+  } else {
+    connection_->tracked().gtid.clear();
+    error = connection_->RunUntilOneFails(StepsToPrepare());
+  }
   if (!error) return std::nullopt;
   std::string doing = "XA END and XA PREPARE " + LiteralOf();
   if (options_.witness && error->message.find(kWitnessTable) != std::string::npos) {
@@ -350,6 +383,10 @@ PrepareAnswer MysqlWorkSession::Prepare() {
   if (connection_->lost()) return VoteNo(SessionLost());
   if (state_ != State::kActive) {
     return PrepareAnswer{.vote = Vote::kNo, .error = Misuse("no branch is open on this session")};
+  }
+  // One of them may have failed.
+  if (ahead_ && ahead_->answered < ahead_->statements) {
+    return VoteNo(Misuse("PREPARE of " + ToString(gid_) + " before all announced statements"));
   }
   // The server would prepare a branch with a failed statement and say OK.
   if (doom_) {
@@ -375,7 +412,6 @@ PrepareAnswer MysqlWorkSession::Prepare() {
     BranchOver();
     return PrepareAnswer{.vote = Vote::kReadOnly};
   }
-  connection_->tracked().gtid.clear();
   // If the connection was lost, nobody knows; if the branch is prepared, the scan finds it.
   if (auto error = EndAndPrepare()) return VoteNo(*std::move(error));
   // OK is the whole proof: unlike PostgreSQL, which answers the PREPARE of a failed transaction
@@ -395,8 +431,8 @@ PrepareAnswer MysqlWorkSession::Prepare() {
 bool MysqlWorkSession::Rollback() {
   if (connection_->lost()) return false;
   if (state_ != State::kActive) return true;
-  // XA END fails where it stands ended already, or where the server has rolled the branch back
-  // (MariaDB 1399, MySQL 1614 but ended all the same); XA ROLLBACK then tells.
+  // XA END fails where it stands ended or prepared already, or where the server has rolled the
+  // branch back (MariaDB 1399, MySQL 1614 but ended all the same); XA ROLLBACK then tells.
   (void)connection_->Run("XA END " + LiteralOf());
   if (connection_->Run("XA ROLLBACK " + LiteralOf())) {
     // What state the session is in can't be told; closing it rolls back.
@@ -410,6 +446,7 @@ bool MysqlWorkSession::Rollback() {
 void MysqlWorkSession::Cancel() {
   MutexLock lock(cancel_mutex_);
   if (!executing_) return;
+  cancelled_ = true;
   auto opened = Connection::Open(options_, Purpose::kFinish);
   if (auto* connection = std::get_if<std::unique_ptr<Connection>>(&opened)) {
     (void)(*connection)->Run("KILL QUERY " + std::to_string(facts().connection_id));

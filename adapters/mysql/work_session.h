@@ -12,6 +12,7 @@
 #include "adapters/mysql/finish.h"
 #include "adapters/mysql/identity.h"
 #include "adapters/mysql/leftovers.h"
+#include "adapters/mysql/routines.h"
 #include "adapters/mysql/statement.h"
 #include "adapters/resource_manager.h"
 #include "base/mutex.h"
@@ -25,6 +26,7 @@ class MysqlWorkSession final : public WorkSession {
   static std::variant<std::unique_ptr<MysqlWorkSession>, WorkError> Open(
       const ConnectOptions& options, std::shared_ptr<FinishMemory> memory);
 
+  void Announce(const std::vector<Statement>& statements, bool prepare) override;
   std::optional<WorkError> Start(const Gid& gid, const StartOptions& options) override;
   std::variant<ResultSet, WorkError> Execute(const std::string& sql,
                                              const std::vector<Value>& parameters,
@@ -55,6 +57,20 @@ class MysqlWorkSession final : public WorkSession {
     std::string detail;
   };
 
+  struct Announced {
+    const std::vector<Statement>* statements = nullptr;
+    bool prepare = false;
+  };
+  // What Start has done of that.
+  struct Ahead {
+    std::chrono::steady_clock::time_point begun;
+    size_t statements = 0;
+    size_t answered = 0;
+    bool prepare =
+        false;  // It came as far as that: the branch is prepared unless there is an error.
+    Progress progress;
+  };
+
   MysqlWorkSession(const ConnectOptions& options, std::unique_ptr<Connection> connection,
                    std::shared_ptr<FinishMemory> memory);
 
@@ -72,7 +88,21 @@ class MysqlWorkSession final : public WorkSession {
     MysqlWorkSession& session_;
   };
   void SetExecuting(bool executing) EXCLUDES(cancel_mutex_);
+  // Whether what was executing last has been sent a Cancel.
+  bool WasCancelled() EXCLUDES(cancel_mutex_);
 
+  // In work_ahead.cc.
+  bool MayGoAhead(const Announced& work, const StartOptions& options) const;
+  // Where it leaves neither an error nor `ahead_`, no branch has begun.
+  std::optional<SqlError> StartAhead(const Announced& work, const StartOptions& options);
+  std::variant<ResultSet, WorkError> ExecuteAhead(Ahead& ahead, const std::string& sql);
+  // As LookAfter, where the branch is prepared already.
+  std::optional<WorkError> LookAfterPrepared(const std::string& sql,
+                                             std::chrono::steady_clock::time_point begun);
+
+  // Without what the last branch has left, and with the timeouts of the next.
+  std::optional<SqlError> ReadySession(const StartOptions& options);
+  std::optional<SqlError> SetCharacteristics(const StartOptions& options);
   std::optional<SqlError> ApplyTimeouts(const StartOptions& options);
   // Runs one statement from beginning to end. Rows that the sink does not want are cut off at the
   // server where `may_interrupt`; then it may be undone.
@@ -88,9 +118,13 @@ class MysqlWorkSession final : public WorkSession {
   // What must not go on after a statement that went well.
   std::optional<WorkError> LookAfter(const std::string& sql,
                                      std::chrono::steady_clock::time_point begun);
+  // Right after a rollback of the statement.
+  std::optional<WorkError> RefuseIfNotTakenBack(const std::string& sql,
+                                                std::chrono::steady_clock::time_point begun);
   WorkError StatementFailed(const std::string& sql, WorkError error, bool dooms);
   // The branch is over, and the session free for another.
   void BranchOver();
+  std::vector<std::string> StepsToPrepare() const;
   std::optional<WorkError> EndAndPrepare();
   PrepareAnswer VoteNo(WorkError error);
   std::string LiteralOf() const;
@@ -110,9 +144,14 @@ class MysqlWorkSession final : public WorkSession {
   std::optional<int64_t> lock_timeout_seconds_;
   bool statement_timeout_set_ = false;
   Leftovers leftovers_;
+  Routines routines_;  // Behind connection_, on which they are prepared.
+  Announced announced_;
+  std::optional<Ahead> ahead_;
+  std::chrono::steady_clock::time_point rests_since_ = std::chrono::steady_clock::now();
 
   Mutex cancel_mutex_;
   bool executing_ GUARDED_BY(cancel_mutex_) = false;
+  bool cancelled_ GUARDED_BY(cancel_mutex_) = false;
 };
 
 }  // namespace assent::adapters::mysql

@@ -18,14 +18,6 @@ namespace assent::adapters::postgres {
 
 using Comes = Pipeline::Comes;
 
-namespace {
-
-// A session that has rested for longer may have been cut off by something on the way, without a
-// word.
-constexpr std::chrono::seconds kSurelyThere{60};
-
-}  // namespace
-
 void PostgresWorkSession::Announce(const std::vector<Statement>& statements, bool prepare) {
   announced_ = &statements;
   prepare_announced_ = prepare;

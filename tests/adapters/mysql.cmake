@@ -11,6 +11,6 @@ target_link_libraries(assent_mysql_family_tests
   PUBLIC assent::mysql assent::test_support GTest::gmock mysqlcppconn PRIVATE assent::warnings)
 assent_test(NAME mariadb_adapter_test LABEL db memory TIMEOUT 600 COST 120
   LIBS assent_mysql_family_tests assent::mariadb_under_test assent::test_doc_page
-  SOURCES mariadb_only_test.cc mariadb_replica_test.cc)
+  SOURCES mariadb_ahead_test.cc mariadb_only_test.cc mariadb_replica_test.cc)
 assent_test(NAME mysql_adapter_test LABEL mysql TIMEOUT 600
   LIBS assent_mysql_family_tests assent::mysql_under_test SOURCES mysql_only_test.cc)

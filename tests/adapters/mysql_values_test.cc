@@ -139,6 +139,9 @@ TEST_P(MysqlValues, StatementStaysPreparedFromBranchToBranch) {
   };
   const std::string update = "UPDATE " + table_ + " SET n = ? WHERE id = ?";
   MustExecute(*session_, update, {int64_t{5}, int64_t{1}});
+  // After its first branch a session prepares a statement of its own.
+  ASSERT_TRUE(session_->Rollback());
+  MustStart(*session_, FreshGid());
   const std::string before = prepares();
   ASSERT_TRUE(session_->Rollback());
   MustStart(*session_, FreshGid());

@@ -27,6 +27,32 @@ TEST_P(Work, APreparedBranchEndsAsDecidedAndFreesItsSession) {
   }
 }
 
+// An adapter may send such work in one exchange, at once or when it has come some times.
+TEST_P(Work, AnnouncedWorkIsAnsweredStatementByStatement) {
+  const auto session = Contract::Work();
+  const std::string update = "UPDATE {t} SET n = n + 1 WHERE id <= ?";
+  const std::string insert = "INSERT INTO {t} VALUES (?, 0)";
+  for (const int64_t fresh : {11, 12, 13, 14, 14, 15}) {
+    const bool is_there =
+        !Query(Fill("SELECT 1 FROM {t} WHERE id = " + std::to_string(fresh))).empty();
+    const std::vector<Statement> work = {{server().Native(Fill(update)), {int64_t{2}}},
+                                         {server().Native(Fill(insert)), {fresh}}};
+    session->Announce(work, /*prepare=*/true);
+    const Gid gid = Start(*session);
+    EXPECT_EQ(Execute(*session, update, {int64_t{2}}).rows_affected, 2u);
+    if (is_there) {
+      EXPECT_EQ(Fails(*session, insert, {fresh}).cause, Cause::kStatementFailed);
+      EXPECT_EQ(session->Prepare().vote, Vote::kNo);
+      continue;
+    }
+    EXPECT_EQ(Execute(*session, insert, {fresh}).rows_affected, 1u);
+    const PrepareAnswer vote = session->Prepare();
+    ASSERT_EQ(vote.vote, Vote::kYes) << vote;
+    EXPECT_EQ(End(*session, Decision::kCommit, gid, vote.evidence).finish, Finish::kDone);
+  }
+  EXPECT_EQ(N(), 5);
+}
+
 TEST_P(Work, RollbackIsIdempotentAndFreesTheSession) {
   auto session = Contract::Work();
   EXPECT_TRUE(session->Rollback());

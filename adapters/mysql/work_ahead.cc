@@ -1,0 +1,137 @@
+// Branches of MariaDB whose work is known when they begin, and has come before: Start does all of
+// it in one exchange (routine.h). Each verb then takes its own answer, so that whoever calls them
+// notices no difference.
+//
+// Only for statements that change rows and give none back: no result can be too large there.
+#include <utility>
+
+#include "adapters/mysql/routines.h"
+#include "adapters/mysql/statement.h"
+#include "adapters/mysql/values.h"
+#include "adapters/mysql/work_session.h"
+
+namespace assent::adapters::mysql {
+namespace {
+
+// All values travel in one packet, which must stay far below any max_allowed_packet.
+constexpr size_t kValueBytesMax = 64 << 10;
+
+// The server did not run the statement, and will if it is prepared anew.
+bool NeedsPreparing(const SqlError& error) {
+  return error.number == kErPrepareAgain || error.number == kErNoSuchPrepared;
+}
+
+// "Data truncated" (1265) is such an error in strict mode.
+bool LooksLikeWarning(const SqlError& error) {
+  return error.state.starts_with("01") || error.state.starts_with("02");
+}
+
+// None if any of the statements has to go by itself.
+std::vector<Binding> BindAll(const std::vector<Statement>& statements) {
+  std::vector<Binding> bindings;
+  size_t bytes = 0;
+  for (const Statement& statement : statements) {
+    if (statement.keep_on_error || !OnlyChanges(statement.sql)) return {};
+    auto made = Binding::Make(statement.sql, statement.parameters);
+    auto* binding = std::get_if<Binding>(&made);
+    if (binding == nullptr) return {};
+    bytes += binding->bytes();
+    bindings.push_back(std::move(*binding));
+  }
+  if (bytes > kValueBytesMax) return {};
+  return bindings;
+}
+
+}  // namespace
+
+void MysqlWorkSession::Announce(const std::vector<Statement>& statements, bool prepare) {
+  announced_ = {.statements = &statements, .prepare = prepare};
+}
+
+bool MysqlWorkSession::MayGoAhead(const Announced& work, const StartOptions& options) const {
+  // When a session turns out to be lost after all was sent, nobody knows what was done. So one that
+  // may be lost already begins with XA START alone: another one can then take over.
+  return work.statements != nullptr && facts().flavour == Flavour::kMariadb && !options.read_only &&
+         std::chrono::steady_clock::now() - rests_since_ <= kSurelyThere;
+}
+
+std::optional<SqlError> MysqlWorkSession::StartAhead(const Announced& work,
+                                                     const StartOptions& options) {
+  std::vector<Binding> bindings = BindAll(*work.statements);
+  if (bindings.empty()) return std::nullopt;
+  std::vector<Value> verbs = {"XA START " + LiteralOf()};
+  if (work.prepare) {
+    for (std::string& verb : StepsToPrepare()) verbs.emplace_back(std::move(verb));
+  }
+  Ahead ahead{.begun = std::chrono::steady_clock::now(), .statements = bindings.size()};
+  Progress& progress = ahead.progress;
+  {
+    const Executing executing(*this);  // Making a routine may wait for locks, too.
+    Routine* routine = routines_.For(*connection_, *work.statements, bindings, verbs.size() - 1);
+    if (WasCancelled()) return Interrupted();
+    if (routine == nullptr || connection_->HasEnded()) return std::nullopt;
+    if (auto error = SetCharacteristics(options)) return error;
+    connection_->tracked() = {};  // That was us.
+    progress = routine->Run(*connection_, bindings, verbs);
+  }
+  if (!progress.began) return progress.error;
+  for (const Statement& statement : *work.statements) leftovers_.NoteStatement(statement.sql);
+  // A cancel also ends the wait of XA PREPARE for a replica, which then answers as if all were
+  // well.
+  if (WasCancelled()) progress.error = Interrupted();
+
+  const SqlError error = progress.error.value_or(SqlError{});
+  if (progress.rows_affected.size() == ahead.statements) {
+    ahead.prepare = work.prepare;
+    if (progress.error && !work.prepare) progress.rows_affected.pop_back();
+  } else if (NeedsPreparing(error) || LooksLikeWarning(error)) {
+    // Nothing was prepared, so the branch can begin anew. XA START fails unless these have ended
+    // it.
+    (void)connection_->Run("XA END " + LiteralOf());
+    (void)connection_->Run("XA ROLLBACK " + LiteralOf());
+    if (NeedsPreparing(error)) routines_.RuleOut(*connection_);
+    leftovers_.AfterBranch(*connection_);
+    return ReadySession(options);
+  }
+  ahead_ = std::move(ahead);
+  return std::nullopt;
+}
+
+std::variant<ResultSet, WorkError> MysqlWorkSession::ExecuteAhead(Ahead& ahead,
+                                                                  const std::string& sql) {
+  const Progress& progress = ahead.progress;
+  const size_t number = ahead.answered++;
+  if (number == progress.rows_affected.size()) {
+    ahead.answered = ahead.statements;
+    return Failed(sql, {.error = progress.error.value_or(Interrupted())}, false, false);
+  }
+  // What the server tells of its session holds for all of them, and so comes with the last.
+  if (ahead.answered == ahead.statements && !progress.error) {
+    auto error = ahead.prepare ? LookAfterPrepared(sql, ahead.begun) : LookAfter(sql, ahead.begun);
+    if (error) return *std::move(error);
+  }
+  return ResultSet{.rows_affected = progress.rows_affected[number]};
+}
+
+std::optional<WorkError> MysqlWorkSession::LookAfterPrepared(
+    const std::string& sql, std::chrono::steady_clock::time_point begun) {
+  if (!connection_->tracked().may_write_for_good) return std::nullopt;
+  // The work has come to touch a table that can't roll back, which it did not when its routine was
+  // made. Only a rollback can tell whether it wrote there, and a prepared branch has no savepoints.
+  if (auto error = connection_->Run("XA ROLLBACK " + LiteralOf())) {
+    connection_->MarkLost();
+    return StatementFailed(sql, ToWorkError(*error, "after the statement"), true);
+  }
+  const std::optional<WorkError> error = RefuseIfNotTakenBack(sql, begun);
+  routines_.RuleOut(*connection_);
+  // The caller takes the branch for open, and will roll it back.
+  if (connection_->Run("XA START " + LiteralOf())) connection_->MarkLost();
+  return StatementFailed(
+      sql,
+      error.value_or(WorkError{.cause = Cause::kSerialization,
+                               .detail = "the definition of a table has changed since these "
+                                         "statements ran last; try the transaction again"}),
+      true);
+}
+
+}  // namespace assent::adapters::mysql
