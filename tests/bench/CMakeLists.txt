@@ -10,11 +10,11 @@ target_link_libraries(assent_bench_histogram PRIVATE assent::warnings)
 
 add_library(assent_bench_lib STATIC
   agent_held_worker.cc app_held_worker.cc bitronix.cc counts.cc crew.cc distance.cc house.cc onlookers.cc plot.cc processor_time.cc
-  bare_log.cc bare_loop.cc checked_worker.cc raw_worker.cc recovery.cc relay.cc report.cc sessions.cc transfer.cc worker.cc)
+  bare_log.cc bare_loop.cc bare_wire.cc checked_worker.cc raw_worker.cc recovery.cc relay.cc relayed_worker.cc report.cc sessions.cc transfer.cc worker.cc)
 target_include_directories(assent_bench_lib PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_bench_lib
   PUBLIC assent_bench_histogram assent::client assent::test_support
-  PRIVATE assent::adapters_common assent::proto assent::test_scrape assent_test_paths PkgConfig::LIBPQ PkgConfig::HTTPLIB mysqlcppconn nlohmann_json::nlohmann_json Threads::Threads assent::warnings)
+  PRIVATE assent::adapters assent::proto assent::test_scrape assent_test_paths PkgConfig::LIBPQ PkgConfig::HTTPLIB mysqlcppconn nlohmann_json::nlohmann_json Threads::Threads assent::warnings)
 
 add_executable(assent_bench bench_main.cc)
 set_target_properties(assent_bench PROPERTIES OUTPUT_NAME assent-bench)
@@ -60,7 +60,9 @@ set_target_properties(assent_log_bench PROPERTIES OUTPUT_NAME assent-log-bench)
 target_link_libraries(assent_log_bench PRIVATE assent_log_bench_lib assent::options assent::warnings)
 
 assent_test(NAME bench_report_test LABEL unit LIBS assent_bench_lib nlohmann_json::nlohmann_json
-  SOURCES histogram_test.cc paired_ratio_test.cc plot_test.cc report_test.cc)
+  SOURCES bare_log_test.cc histogram_test.cc paired_ratio_test.cc plot_test.cc report_test.cc)
+assent_test(NAME bench_transfer_test LABEL db LIBS assent_bench_lib SOURCES transfer_test.cc
+  PROGRAMS assentd assent_agent assentctl)
 assent_test(NAME bench_distance_test LABEL unit LIBS assent_bench_lib SOURCES distance_test.cc)
 assent_test(NAME log_bench_test LABEL unit LIBS assent_log_bench_lib nlohmann_json::nlohmann_json
   SOURCES log_bench_test.cc log_report_test.cc soak_judge_test.cc

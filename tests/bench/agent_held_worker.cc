@@ -26,16 +26,13 @@ class AgentHeldWorker final : public Worker {
 
     const int64_t change = PostgresChange(id);
     client::OpenOptions in_postgres;
-    in_postgres.statements = {
-        {"UPDATE accounts SET balance = balance + $1::bigint WHERE id = $2", {change, account_}},
-        {"INSERT INTO transfers(id, account, amount) VALUES ($1, $2, $3)", {id, account_, change}}};
+    in_postgres.statements = {{kPostgresSql.update, {change, account_}},
+                              {kPostgresSql.insert, {id, account_, change}}};
     in_postgres.prepare = protocol_ == client::Protocol::kTwoPhase;
     client::OpenOptions in_mariadb;
     const int64_t mariadb_change = MariadbChange(house_, id);
-    in_mariadb.statements = {
-        {"UPDATE accounts SET balance = balance + ? WHERE id = ?", {mariadb_change, account_}},
-        {"INSERT INTO transfers(id, account, amount) VALUES (?, ?, ?)",
-         {id, account_, mariadb_change}}};
+    in_mariadb.statements = {{kMariadbSql.update, {mariadb_change, account_}},
+                             {kMariadbSql.insert, {id, account_, mariadb_change}}};
     in_mariadb.prepare = in_postgres.prepare;
     std::vector<client::Opening> openings;
     for (const Ledger& ledger : house_.in_postgres) {

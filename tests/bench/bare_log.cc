@@ -5,34 +5,34 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
+#include <span>
 #include <system_error>
+#include <utility>
 
 namespace assent::bench {
 namespace {
 
-using txlog::Fd;
-
 constexpr size_t kRecordBytes = 128;
 // Written beforehand, and round and round, so that forcing a record changes nothing about the file.
 constexpr off_t kFileBytes = 4 << 20;
+// Only between nodes is there more than one byte to read.
+using Bytes = std::array<BareLog::Ask, 256>;
 
 Status LogFailed(const std::string& what) {
   return Unavailable("the bare log: " + what + ": " + std::generic_category().message(errno));
 }
 
-bool Send(int connection) { return ::send(connection, "", 1, MSG_NOSIGNAL) == 1; }
-
-bool Receive(int connection) {
-  char byte = 0;
-  return ::recv(connection, &byte, 1, 0) == 1;
-}
-
 }  // namespace
 
-Result<std::unique_ptr<BareLog>> BareLog::Start(const std::string& file) {
-  auto log = std::make_unique<BareLog>();
-  log->file_ = Fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+Result<std::unique_ptr<BareLog>> BareLog::Open(const std::string& file) {
+  auto port = BarePort::Open();
+  if (!port.ok()) return port.status();
+  auto log = std::make_unique<BareLog>(*std::move(port));
+  if (file.empty()) return log;
+  log->file_ = net::Fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   // Page by page: of a larger write the kernel may make one unit, and force all of it each time.
   const std::string page(4096, '\0');
   for (off_t at = 0; at < kFileBytes; at += std::ssize(page)) {
@@ -40,38 +40,53 @@ Result<std::unique_ptr<BareLog>> BareLog::Start(const std::string& file) {
       return LogFailed(file);
   }
   if (::fsync(log->file_.get()) != 0) return LogFailed(file);
-  log->listener_ = Fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  log->address_.sin_family = AF_INET;
-  log->address_.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  auto* address = reinterpret_cast<sockaddr*>(&log->address_);
-  socklen_t size = sizeof log->address_;
-  const int listener = log->listener_.get();
-  if (::bind(listener, address, size) != 0 || ::listen(listener, SOMAXCONN) != 0 ||
-      ::getsockname(listener, address, &size) != 0) {
-    return LogFailed("listening");
-  }
-  log->thread_ = std::thread([serving = log.get()] { serving->Serve(); });
   return log;
+}
+
+Result<BareLog::Peer> BareLog::StartPeer(const std::string& file) {
+  auto log = Open(file);
+  if (!log.ok()) return log.status();
+  (*log)->Launch();
+  auto connection = (*log)->Connect();
+  if (!connection.ok()) return connection.status();
+  return Peer{.log = *std::move(log), .connection = *std::move(connection)};
+}
+
+Result<std::unique_ptr<BareLog>> BareLog::Start(const std::string& file, int nodes) {
+  auto log = Open(file);
+  if (!log.ok()) return log;
+  for (int node = 1; node < nodes; ++node) {
+    auto follower = StartPeer(file + "." + std::to_string(node));
+    if (!follower.ok()) return follower.status();
+    (*log)->followers_.push_back(*std::move(follower));
+  }
+  auto agent = StartPeer("");
+  if (!agent.ok()) return agent.status();
+  (*log)->agent_ = *std::move(agent);
+  (*log)->Launch();
+  return log;
+}
+
+void BareLog::Launch() {
+  thread_ = std::thread([this] { Serve(); });
 }
 
 BareLog::~BareLog() {
   if (!thread_.joinable()) return;
-  ::shutdown(listener_.get(), SHUT_RDWR);
+  port_.Shut();
   thread_.join();
 }
 
-Result<Fd> BareLog::Connect() const {
-  Fd connection(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (::connect(connection.get(), reinterpret_cast<const sockaddr*>(&address_), sizeof address_) !=
-      0) {
-    return LogFailed("connecting");
-  }
-  return connection;
+Status BareLog::Call(const net::Fd& connection, Ask ask) {
+  char answer = 0;
+  if (SendByte(connection, static_cast<char>(ask)) && ReceiveByte(connection, &answer)) return Ok();
+  return Unavailable("the bare log does not answer");
 }
 
-Status BareLog::Record(const Fd& connection) {
-  if (Send(connection.get()) && Receive(connection.get())) return Ok();
-  return Unavailable("the bare log does not answer");
+uint64_t BareLog::forced() const {
+  uint64_t records = forced_;
+  for (const Peer& follower : followers_) records += follower.log->forced_;
+  return records;
 }
 
 bool BareLog::Force(size_t records) {
@@ -79,33 +94,69 @@ bool BareLog::Force(size_t records) {
   if (written_ + std::ssize(bytes) > kFileBytes) written_ = 0;
   const ssize_t written = ::pwrite(file_.get(), bytes.data(), bytes.size(), written_);
   written_ += std::ssize(bytes);
-  return written == std::ssize(bytes) && ::fdatasync(file_.get()) == 0;
+  if (written != std::ssize(bytes) || ::fdatasync(file_.get()) != 0) return false;
+  forced_ += records;
+  return true;
+}
+
+bool BareLog::AwaitMajority() {
+  const auto has_all = [](const Peer& follower) { return follower.unanswered == 0; };
+  std::vector<pollfd> polled;
+  for (const Peer& follower : followers_) polled.push_back({follower.connection.get(), POLLIN, 0});
+  while (std::ranges::count_if(followers_, has_all) < (std::ssize(followers_) + 1) / 2) {
+    if (::poll(polled.data(), polled.size(), -1) < 0) continue;
+    for (size_t i = 0; i < polled.size(); ++i) {
+      if (polled[i].revents == 0) continue;
+      Bytes answers;
+      const ssize_t count = ::recv(polled[i].fd, answers.data(), answers.size(), 0);
+      if (count <= 0) return false;
+      followers_[i].unanswered -= static_cast<size_t>(count);
+    }
+  }
+  return true;
+}
+
+bool BareLog::Read(const net::Fd& connection, Batch* batch) {
+  Bytes asks;
+  const ssize_t count = ::recv(connection.get(), asks.data(), asks.size(), 0);
+  if (count <= 0) return false;
+  for (const Ask ask : std::span(asks.data(), static_cast<size_t>(count))) {
+    if (ask == Ask::kEcho) return SendByte(connection, 0);
+    batch->waiting.push_back(&connection);
+    batch->commits = batch->commits || ask == Ask::kCommit;
+  }
+  return true;
+}
+
+bool BareLog::Answer(const Batch& batch) {
+  if (batch.commits && !Call(agent_.connection, Ask::kEcho).ok()) return false;
+  for (Peer& follower : followers_) {
+    if (!SendByte(follower.connection, static_cast<char>(Ask::kRecord))) return false;
+    ++follower.unanswered;
+  }
+  if (!Force(batch.waiting.size()) || !AwaitMajority()) return false;
+  if (batch.commits && !Call(agent_.connection, Ask::kEcho).ok()) return false;
+  for (const net::Fd* connection : batch.waiting) SendByte(*connection, 0);
+  return true;
 }
 
 void BareLog::Serve() {
-  std::vector<Fd> connections;
+  std::vector<net::Fd> connections;
   std::vector<pollfd> polled;
-  std::vector<int> waiting;
   while (true) {
     polled.clear();
-    waiting.clear();
-    for (const Fd& one : connections) polled.push_back({one.get(), POLLIN, 0});
-    polled.push_back({listener_.get(), POLLIN, 0});
+    for (const net::Fd& one : connections) polled.push_back({one.get(), POLLIN, 0});
+    polled.push_back({port_.fd(), POLLIN, 0});
     if (::poll(polled.data(), polled.size(), -1) < 0) continue;
+    Batch batch;
     for (size_t i = 0; i < connections.size(); ++i) {
-      if (polled[i].revents == 0) continue;
-      if (Receive(polled[i].fd)) {
-        waiting.push_back(polled[i].fd);
-      } else {
-        connections[i].Reset();
-      }
+      if (polled[i].revents != 0 && !Read(connections[i], &batch)) connections[i].Reset();
     }
-    if (!waiting.empty() && !Force(waiting.size())) return;
-    for (const int connection : waiting) Send(connection);
-    std::erase_if(connections, [](const Fd& one) { return !one.valid(); });
+    if (!batch.waiting.empty() && !Answer(batch)) return;
+    std::erase_if(connections, [](const net::Fd& one) { return !one.valid(); });
     if (polled.back().revents == 0) continue;
-    connections.emplace_back(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
-    if (!connections.back().valid()) return;  // The destructor has shut the listener down.
+    connections.push_back(port_.Accept());
+    if (!connections.back().valid()) return;  // The destructor has shut the port.
   }
 }
 

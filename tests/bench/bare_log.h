@@ -3,41 +3,71 @@
 // knows nothing of transactions and could recover none.
 #pragma once
 
-#include <netinet/in.h>
-
+#include <atomic>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "base/status.h"
-#include "txlog/transport/sockets.h"
+#include "tests/bench/bare_wire.h"
 
 namespace assent::bench {
 
 class BareLog {
  public:
-  // Listens on loopback, and writes `file`.
-  static Result<std::unique_ptr<BareLog>> Start(const std::string& file);
-  BareLog() = default;
+  enum class Ask : char {
+    kRecord,  // Answered when a record is on the disks of a majority of the nodes.
+    kEcho,    // Answered at once.
+    kCommit,  // kRecord, with a round trip to another thread before and behind it, as to an agent.
+  };
+
+  // Listens on loopback. Each node is a thread, and writes a file whose name begins with `file`.
+  static Result<std::unique_ptr<BareLog>> Start(const std::string& file, int nodes);
+  explicit BareLog(BarePort port) : port_(std::move(port)) {}
   ~BareLog();
   BareLog(const BareLog&) = delete;
   BareLog& operator=(const BareLog&) = delete;
 
   // A connection for one thread.
-  Result<txlog::Fd> Connect() const;
-  // Returns when a record is on disk.
-  static Status Record(const txlog::Fd& connection);
+  Result<net::Fd> Connect() const { return port_.Connect(); }
+  // Returns when it is answered.
+  static Status Call(const net::Fd& connection, Ask ask);
+  static Status Record(const net::Fd& connection) { return Call(connection, Ask::kRecord); }
+
+  // Records that are on disk, of all nodes together.
+  uint64_t forced() const;
 
  private:
-  void Serve();
-  // False: the disk has failed.
-  bool Force(size_t records);
+  struct Peer {
+    std::unique_ptr<BareLog> log;
+    net::Fd connection;
+    size_t unanswered = 0;
+  };
+  // What was read in one turn.
+  struct Batch {
+    std::vector<const net::Fd*> waiting;  // Once for each record.
+    bool commits = false;
+  };
 
-  txlog::Fd file_;
+  // Not serving yet. Without a file it only echoes.
+  static Result<std::unique_ptr<BareLog>> Open(const std::string& file);
+  static Result<Peer> StartPeer(const std::string& file);
+  void Launch();
+  void Serve();
+  // These are false when the connection, the disk or a peer has failed.
+  static bool Read(const net::Fd& connection, Batch* batch);
+  bool Answer(const Batch& batch);
+  bool Force(size_t records);
+  bool AwaitMajority();
+
+  const BarePort port_;
+  net::Fd file_;
   off_t written_ = 0;
-  txlog::Fd listener_;
-  sockaddr_in address_{};
+  std::atomic<uint64_t> forced_ = 0;
+  std::vector<Peer> followers_;
+  Peer agent_;
   std::thread thread_;
 };
 

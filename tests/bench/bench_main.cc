@@ -201,7 +201,8 @@ int main(int argc, char** argv) {
       "transfer", "One UPDATE and one INSERT in PostgreSQL and in MariaDB, all or nothing");
   transfer.Add(
       "mode", &arguments.modes,
-      "raw-seq, raw-overlapped, raw-logged, raw-checked, app-held, agent-held, three-phase, and, "
+      "raw-seq, raw-overlapped, raw-logged, raw-checked, raw-relayed, app-held, agent-held, "
+      "three-phase, and, "
       "with Java, bitronix and bitronix-overlapped; with \"-watched\" behind it all programs are "
       "scraped each second, and the console is open; several are measured in turns; none: all that "
       "need no Java");

@@ -19,7 +19,7 @@ using adapters::BranchStatements;
 
 class CheckedWorker final : public Worker {
  public:
-  CheckedWorker(Sessions sessions, int64_t account, txlog::Fd log)
+  CheckedWorker(Sessions sessions, int64_t account, net::Fd log)
       : sessions_(std::move(sessions)), account_(account), log_(std::move(log)) {}
 
   Status MarkSessions() {
@@ -82,7 +82,7 @@ class CheckedWorker final : public Worker {
 
   Sessions sessions_;
   const int64_t account_;
-  const txlog::Fd log_;
+  const net::Fd log_;
   const std::string mark_ = RandomUuid();
   std::vector<BranchStatements> statements_;  // Of this transfer; MariaDB's are the last.
 };

@@ -95,6 +95,7 @@ const std::vector<Mode>& Modes() {
       {"raw-seq", ThreadsOf(MakeRawSeq)},
       {"raw-logged", ThreadsOf(MakeRawLogged)},
       {"raw-checked", ThreadsOf(MakeRawChecked)},
+      {"raw-relayed", ThreadsOf(MakeRawRelayed)},
       {"app-held", ThreadsOf(MakeAppHeld)},
       {"agent-held", ThreadsOf(MakeAgentHeld)},
       {"three-phase", ThreadsOf(MakeThreePhase)},

@@ -86,7 +86,7 @@ Result<House> StartHouse(const HouseOptions& options) {
     if (!ledger.ok()) return ledger.status();
     in_postgres.push_back(*std::move(ledger));
   }
-  auto bare_log = BareLog::Start(dir->File("bare.log"));
+  auto bare_log = BareLog::Start(dir->File("bare.log"), options.coordinators);
   if (!bare_log.ok()) return bare_log.status();
   return House{.deployment = *std::move(deployment),
                .dir = std::move(dir),

@@ -27,15 +27,16 @@ struct Colour {
   const char* dark;
 };
 // By the place of a mode in Modes(), so that it has the same one in every picture.
-constexpr std::array<Colour, 9> kColours = {{{"#1f2328", "#f0f6fc"},
-                                             {"#6e7781", "#9198a1"},
-                                             {"#9a6700", "#d29922"},
-                                             {"#1b7c83", "#39c5cf"},
-                                             {"#0969da", "#58a6ff"},
-                                             {"#bc4c00", "#f0883e"},
-                                             {"#8250df", "#bc8cff"},
-                                             {"#1a7f37", "#3fb950"},
-                                             {"#bf3989", "#f778ba"}}};
+constexpr std::array<Colour, 10> kColours = {{{"#1f2328", "#f0f6fc"},
+                                              {"#6e7781", "#9198a1"},
+                                              {"#9a6700", "#d29922"},
+                                              {"#1b7c83", "#39c5cf"},
+                                              {"#a40e26", "#ff7b72"},
+                                              {"#0969da", "#58a6ff"},
+                                              {"#bc4c00", "#f0883e"},
+                                              {"#8250df", "#bc8cff"},
+                                              {"#1a7f37", "#3fb950"},
+                                              {"#bf3989", "#f778ba"}}};
 
 constexpr char kStyle[] =
     "  text { font: 14px system-ui, sans-serif; fill: #1f2328; }\n"

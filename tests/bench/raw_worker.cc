@@ -12,7 +12,7 @@ namespace {
 class RawWorker final : public Worker {
  public:
   // `log`: a connection to the bare log, where each decision is to be recorded, or none.
-  RawWorker(Sessions sessions, int64_t account, txlog::Fd log)
+  RawWorker(Sessions sessions, int64_t account, net::Fd log)
       : sessions_(std::move(sessions)), account_(account), log_(std::move(log)) {}
 
   Status Transfer(int64_t id) override {
@@ -58,11 +58,11 @@ class RawWorker final : public Worker {
  private:
   Sessions sessions_;
   const int64_t account_;
-  const txlog::Fd log_;
+  const net::Fd log_;
 };
 
 Result<std::unique_ptr<Worker>> Make(const House& house, int64_t account, Steps steps,
-                                     txlog::Fd log = txlog::Fd()) {
+                                     net::Fd log = net::Fd()) {
   auto sessions = Sessions::Open(house, steps);
   if (!sessions.ok()) return sessions.status();
   return std::unique_ptr<Worker>(

@@ -35,11 +35,9 @@ Result<std::unique_ptr<Postgres>> Postgres::Open(const ConnectOptions& options) 
                           options.user.c_str(), nullptr};
   std::unique_ptr<Postgres> made(new Postgres(PQconnectdbParams(keys, values, 0)));
   if (PQstatus(made->connection_) != CONNECTION_OK) return made->Error("connect");
-  Status update =
-      made->Prepare(kUpdate, "UPDATE accounts SET balance = balance + $1::bigint WHERE id = $2");
+  Status update = made->Prepare(kUpdate, kPostgresSql.update);
   if (!update.ok()) return update;
-  Status insert =
-      made->Prepare(kInsert, "INSERT INTO transfers(id, account, amount) VALUES ($1, $2, $3)");
+  Status insert = made->Prepare(kInsert, kPostgresSql.insert);
   if (!insert.ok()) return insert;
   return made;
 }
@@ -106,10 +104,8 @@ Result<std::unique_ptr<Mariadb>> Mariadb::Open(const ConnectOptions& options) {
     made->connection_.reset(driver->connect(map));
     sql::Connection& connection = *made->connection_;
     made->statement_.reset(connection.createStatement());
-    made->update_.reset(
-        connection.prepareStatement("UPDATE accounts SET balance = balance + ? WHERE id = ?"));
-    made->insert_.reset(
-        connection.prepareStatement("INSERT INTO transfers(id, account, amount) VALUES (?, ?, ?)"));
+    made->update_.reset(connection.prepareStatement(kMariadbSql.update));
+    made->insert_.reset(connection.prepareStatement(kMariadbSql.insert));
     std::unique_ptr<sql::ResultSet> id(made->statement_->executeQuery("SELECT CONNECTION_ID()"));
     id->next();
     made->connection_id_ = id->getUInt64(1);

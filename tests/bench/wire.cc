@@ -15,6 +15,7 @@
 
 #include "base/ids.h"
 #include "client/assent.h"
+#include "tests/bench/bare_log.h"
 #include "tests/bench/wire_agent.h"
 #include "tests/support/assent_processes.h"
 #include "tests/support/process.h"
@@ -176,6 +177,9 @@ class WireBenchImpl final : public WireBench {
       case WireOp::kOwn:
         status = Own(length, &cost);
         break;
+      case WireOp::kBare:
+        status = Bare(length, &cost);
+        break;
       case WireOp::kLock:
         status = Lock(length, &cost);
         break;
@@ -193,6 +197,7 @@ class WireBenchImpl final : public WireBench {
   Result<std::string> CommitRegistered(Hand& hand);
   Result<std::string> CommitOwn(Hand& hand);
   Status Own(milliseconds length, WireCost* cost);
+  Status Bare(milliseconds length, WireCost* cost);
   Status Lock(milliseconds length, WireCost* cost);
   Status NeedAgent();
   // Nobody leads two groups more than another.
@@ -203,6 +208,7 @@ class WireBenchImpl final : public WireBench {
   const uint32_t groups_;
   client::Client client_;
   std::unique_ptr<WireAgent> agent_;
+  std::unique_ptr<BareLog> bare_log_;
   std::atomic<uint64_t> sessions_ = 0;
 };
 
@@ -336,6 +342,35 @@ Status WireBenchImpl::Own(milliseconds length, WireCost* cost) {
   return agent_->votes() <= first_votes ? Ok() : Internal("sessions did not vote for themselves");
 }
 
+Status WireBenchImpl::Bare(milliseconds length, WireCost* cost) {
+  if (!bare_log_) {
+    auto log = BareLog::Start(dir_->File("bare.log"), static_cast<int>(servers_.size()));
+    if (!log.ok()) return log.status();
+    bare_log_ = *std::move(log);
+  }
+  std::vector<Hand> hands(static_cast<size_t>(cost->concurrency));
+  const Meter meter(servers_);
+  const auto end = steady_clock::now() + length;
+  Status status = InThreads(hands, [&](Hand& hand) -> Status {
+    const auto connection = bare_log_->Connect();
+    Status done = connection.status();
+    while (done.ok() && steady_clock::now() < end) {
+      done = Timed(hand, [&] {
+        using Ask = BareLog::Ask;
+        // Begin needs no round trip: two registrations, and Commit.
+        for (const Ask ask : {Ask::kEcho, Ask::kEcho, Ask::kCommit}) {
+          if (Status answered = BareLog::Call(*connection, ask); !answered.ok()) return answered;
+        }
+        return Ok();
+      });
+    }
+    return done;
+  });
+  meter.AddTo(cost);
+  Collect(hands, cost);
+  return status;
+}
+
 Status WireBenchImpl::Lock(milliseconds length, WireCost* cost) {
   std::vector<Hand> hands(static_cast<size_t>(cost->concurrency));
   Meter meter(servers_);
@@ -370,6 +405,8 @@ std::string NameOf(WireOp op) {
       return "whole";
     case WireOp::kOwn:
       return "own";
+    case WireOp::kBare:
+      return "bare";
     case WireOp::kLock:
       return "lock";
   }

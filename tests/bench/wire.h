@@ -23,6 +23,7 @@ enum class WireOp {
             // that only says yes.
   kOwn,  // Begin and Commit with two sessions of the application, which vote for themselves and end
          // their branches. They get the statements of PostgreSQL, and send them nowhere.
+  kBare,  // The round trips and the forced write of kWhole, of one byte each, with the bare log.
   kLock,  // A named lock of its own for each of those at work, taken and given back: two records.
 };
 std::string NameOf(WireOp op);

@@ -17,8 +17,8 @@ namespace assent::bench {
 namespace {
 
 struct Arguments {
-  std::vector<WireOp> ops = {WireOp::kBegin, WireOp::kCommit, WireOp::kLink, WireOp::kWhole,
-                             WireOp::kOwn};
+  std::vector<WireOp> ops = {WireOp::kBegin, WireOp::kCommit, WireOp::kLink,
+                             WireOp::kWhole, WireOp::kOwn,    WireOp::kBare};
   std::vector<int> concurrencies = {1, 8, 32};
   std::vector<std::string> bin_dirs = {""};
   int nodes = 1;
@@ -139,12 +139,13 @@ int main(int argc, char** argv) {
   assent::bench::Arguments arguments;
   const std::map<std::string, WireOp> names = {
       {"begin", WireOp::kBegin}, {"commit", WireOp::kCommit}, {"link", WireOp::kLink},
-      {"whole", WireOp::kWhole}, {"own", WireOp::kOwn},       {"lock", WireOp::kLock}};
+      {"whole", WireOp::kWhole}, {"own", WireOp::kOwn},       {"bare", WireOp::kBare},
+      {"lock", WireOp::kLock}};
   std::vector<std::string> ops;
   OptionSet set("assent-wire-bench",
                 "measures the calls of clients and the link of an agent, without databases",
                 ProgramKind::kTool);
-  set.Add("op", &ops, "begin, commit, link, whole, own, lock; none: all but lock");
+  set.Add("op", &ops, "begin, commit, link, whole, own, bare, lock; none: all but lock");
   set.Add("concurrency", &arguments.concurrencies, "Calls at once").Between(1, 1000);
   set.Add("side", &arguments.bin_dirs,
           "Directories with an assentd each, to be measured in turns; none: this one's");
@@ -157,7 +158,7 @@ int main(int argc, char** argv) {
     if (!ops.empty()) arguments.ops.clear();
     for (const std::string& op : ops) {
       if (!names.contains(op))
-        return {"--op " + op + ": choose among begin, commit, link, whole, own, lock"};
+        return {"--op " + op + ": choose among begin, commit, link, whole, own, bare, lock"};
       arguments.ops.push_back(names.at(op));
     }
     return {};

@@ -21,6 +21,17 @@ inline int64_t MariadbChange(const House& house, int64_t id) {
   return -PostgresChange(id) * std::ssize(house.in_postgres);
 }
 
+struct TransferSql {
+  const char* update;
+  const char* insert;
+};
+inline constexpr TransferSql kPostgresSql{
+    "UPDATE accounts SET balance = balance + $1::bigint WHERE id = $2",
+    "INSERT INTO transfers(id, account, amount) VALUES ($1, $2, $3)"};
+inline constexpr TransferSql kMariadbSql{
+    "UPDATE accounts SET balance = balance + ? WHERE id = ?",
+    "INSERT INTO transfers(id, account, amount) VALUES (?, ?, ?)"};
+
 // One thread's; its connections are open when it is made.
 class Worker {
  public:
@@ -47,6 +58,7 @@ Result<std::unique_ptr<Worker>> MakeRawSeq(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawOverlapped(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawLogged(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawChecked(const House& house, int64_t account);
+Result<std::unique_ptr<Worker>> MakeRawRelayed(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAppHeld(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAgentHeld(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeThreePhase(const House& house, int64_t account);

@@ -1,0 +1,29 @@
+#include "tests/bench/bare_log.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/support/temp_dir.h"
+
+namespace assent::bench {
+namespace {
+
+// A bare log that answered early would make every mode beside it look slower than it is.
+TEST(BareLog, AnswersOnceAMajorityHasForcedTheRecord) {
+  for (const int nodes : {1, 3, 5}) {
+    const test_support::TempDir dir;
+    const auto log = BareLog::Start(dir.File("log"), nodes);
+    ASSERT_TRUE(log.ok()) << log.status().ToString();
+    const auto connection = (*log)->Connect();
+    ASSERT_TRUE(connection.ok()) << connection.status().ToString();
+    ASSERT_TRUE(BareLog::Call(*connection, BareLog::Ask::kEcho).ok());
+    EXPECT_EQ((*log)->forced(), 0u);
+    for (int records = 1; records <= 20; ++records) {
+      const auto ask = records % 2 == 0 ? BareLog::Ask::kCommit : BareLog::Ask::kRecord;
+      ASSERT_TRUE(BareLog::Call(*connection, ask).ok());
+      EXPECT_GE((*log)->forced(), records * (nodes / 2 + 1)) << nodes;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace assent::bench

@@ -1,0 +1,31 @@
+// The cheapest message there is between two programs: one byte over TCP, on sockets that block.
+#pragma once
+
+#include <netinet/in.h>
+
+#include "base/socket/fd.h"
+#include "base/status.h"
+
+namespace assent::bench {
+
+// False: the other end is gone.
+bool SendByte(const net::Fd& connection, char byte);
+bool ReceiveByte(const net::Fd& connection, char* byte);
+
+// A port on loopback.
+class BarePort {
+ public:
+  static Result<BarePort> Open();
+
+  Result<net::Fd> Connect() const;
+  // Invalid after Shut.
+  net::Fd Accept() const;
+  void Shut() const;
+  int fd() const { return listener_.get(); }
+
+ private:
+  net::Fd listener_;
+  sockaddr_in address_{};
+};
+
+}  // namespace assent::bench

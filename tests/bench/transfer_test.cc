@@ -1,0 +1,32 @@
+#include "tests/bench/transfer.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <string>
+
+#include "tests/bench/bitronix.h"
+
+namespace assent::bench {
+namespace {
+
+// RunTransfer itself compares what was told committed with what the databases hold.
+TEST(Transfer, EveryModeCommitsAndForcesWhatItSays) {
+  TransferOptions options{
+      .concurrencies = {1}, .length = std::chrono::milliseconds(500), .rounds = 1};
+  for (const Mode& mode : Modes()) {
+    if (!IsBitronix(mode.name)) options.modes.push_back(mode);
+  }
+  const auto measured = RunTransfer(options, [](const Measurement&) {});
+  ASSERT_TRUE(measured.ok()) << measured.status().ToString();
+  ASSERT_EQ(measured->size(), options.modes.size());
+  for (const Measurement& one : *measured) {
+    std::map<std::string, double> counts;
+    for (const auto& [name, value] : one.counts) counts[name] = value;
+    EXPECT_GE(counts.at("mariadbd forced"), 1.9) << one.mode;
+    EXPECT_EQ(counts.at("assentd forced") >= 0.99, !one.mode.starts_with("raw-")) << one.mode;
+  }
+}
+
+}  // namespace
+}  // namespace assent::bench
