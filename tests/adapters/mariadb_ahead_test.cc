@@ -111,7 +111,7 @@ class MariadbAhead : public MysqlTest {
   bool SomebodyUpdates() {
     return test_support::WaitUntil(std::chrono::seconds(20), [&] {
       return !Ask("SELECT 1 FROM information_schema.processlist WHERE info LIKE 'UPDATE $ %' "
-                  "AND state IN ('Updating', 'User sleep')")
+                  "AND state = 'Updating'")
                   .empty();
     });
   }
@@ -440,16 +440,20 @@ TEST_P(MariadbAhead, ACancelEndsIt) {
   EXPECT_EQ(Ask("SELECT COUNT(*) FROM $ WHERE id = 100"), Rows{{"0"}});
 }
 
-// SLEEP answers 1 when it is cancelled, and does not fail.
-TEST_P(MariadbAhead, ACancelThatTheServerSwallowsIsNoYes) {
-  const auto sleeping = [&](int64_t seconds) {
-    return Work{{Named("UPDATE $ SET n = n + SLEEP(?) WHERE id = 1"), {seconds}}};
-  };
-  Accustom(sleeping(0));
-  auto waiting = std::async(std::launch::async, [&] { return Commit(sleeping(60)); });
-  EXPECT_TRUE(SomebodyUpdates());
+TEST_P(MariadbAhead, APrepareThatWasCancelledBeforeAReplicaHadItIsNoYes) {
+  if (!GetParam().log_bin) GTEST_SKIP() << "it has no binary log";
+  Accustom(Transfer(100));
+  Make(
+      "SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC, GLOBAL "
+      "rpl_semi_sync_master_timeout = 60000, GLOBAL rpl_semi_sync_master_enabled = ON");
+  auto waiting = std::async(std::launch::async, [&] { return Begin(Transfer(100)); });
+  EXPECT_TRUE(test_support::WaitUntil(
+      std::chrono::seconds(20), [&] { return Counter("Rpl_semi_sync_master_wait_sessions") > 0; }));
   session_->Cancel();
-  EXPECT_EQ(waiting.get().vote.vote, Vote::kNo);
+  // The server hears of the cancel when it stops waiting.
+  Make("SET GLOBAL rpl_semi_sync_master_enabled = OFF");
+  EXPECT_EQ(Finish(waiting.get()).vote.vote, Vote::kNo);
+  EXPECT_EQ(N(), "0");
 }
 
 // A Start that fails with a lost session is tried again under the same gid.
