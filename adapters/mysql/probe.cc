@@ -40,6 +40,12 @@ class Prober {
           "replica has stopped with error 1397 at an XA COMMIT, skip that event: STOP REPLICA; SET "
           "GLOBAL sql_slave_skip_counter = 1; START REPLICA");
     }
+    if (facts_.flavour == Flavour::kMariadb && On("rpl_semi_sync_master_enabled") &&
+        Value("rpl_semi_sync_master_wait_point") != "AFTER_SYNC") {
+      Warn("rpl_semi_sync_master_wait_point",
+           "set it to AFTER_SYNC: otherwise XA PREPARE waits for no replica, and a failover can "
+           "lose a branch that has voted");
+    }
     if (On("log_bin") && Value("binlog_format") == "STATEMENT") {
       Warn("binlog_format",
            "set it to ROW: replicas may carry out the statements of prepared branches in another "
@@ -131,7 +137,8 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
       "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('innodb_flush_log_at_trx_commit', 'log_bin', "
       "'sync_binlog', 'binlog_format', 'read_only', 'super_read_only', 'wsrep_on', "
       "'default_storage_engine', 'wait_timeout', 'idle_transaction_timeout', "
-      "'idle_write_transaction_timeout', 'idle_readonly_transaction_timeout')");
+      "'idle_write_transaction_timeout', 'idle_readonly_transaction_timeout', "
+      "'rpl_semi_sync_master_enabled', 'rpl_semi_sync_master_wait_point')");
   if (auto* error = std::get_if<SqlError>(&read)) return Lost("SHOW GLOBAL VARIABLES", *error);
   std::map<std::string, std::string> variables;
   for (const Row& row : std::get<std::vector<Row>>(read)) {

@@ -17,6 +17,29 @@ TEST_P(MariadbOnly, EvidenceNamesTheSessionThatPrepared) {
   (void)End(branch, Decision::kAbort);
 }
 
+TEST_P(MariadbOnly, AWaitPointAtWhichNoVoteWaitsForAReplicaIsWarnedOf) {
+  if (!GetParam().log_bin) GTEST_SKIP() << "it has no binary log";
+  const auto set = [](const std::string& assignment) {
+    ASSERT_TRUE(server().Execute("SET GLOBAL rpl_semi_sync_master_" + assignment).ok());
+  };
+  const auto warned = [&] {
+    return Find(MustProbe(resource()), "rpl_semi_sync_master_wait_point") != nullptr;
+  };
+  set("timeout = 10");
+  for (const std::string point : {"AFTER_SYNC", "AFTER_COMMIT"}) {
+    set("wait_point = " + point);
+    EXPECT_FALSE(warned());
+    set("enabled = ON");
+    EXPECT_EQ(warned(), point == "AFTER_COMMIT");
+    // There is no replica: whoever waits for one times out, and the server gives up on them.
+    const Prepared branch = PrepareIncrement();
+    EXPECT_EQ(server().Query("SHOW STATUS LIKE 'Rpl_semi_sync_master_status'")->at(0).at(1),
+              point == "AFTER_COMMIT" ? "ON" : "OFF");
+    set("enabled = OFF");
+    (void)End(branch, Decision::kAbort);
+  }
+}
+
 TEST_P(MariadbOnly, HandSqlShowsTheBranchAsItIsWritten) {
   Prepared branch = PrepareAndClose();
   auto sql = HandSqlOf(branch.gid);
