@@ -25,8 +25,8 @@ struct Progress {
   bool began = false;
   std::vector<uint64_t> rows_affected;  // Of each statement that went well.
   // Of the step behind those. Where the server did not say how far it came, it counts as the first
-  // statement's: after a loss of the connection, when all may be done and prepared, and after an
-  // error whose SQLSTATE is that of a warning, which no handler can tell from one.
+  // statement's: after a cancel or a loss of the connection, when all may be done and prepared, and
+  // after an error whose SQLSTATE is that of a warning, which no handler can tell from one.
   std::optional<SqlError> error;
 };
 

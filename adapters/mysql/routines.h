@@ -31,7 +31,7 @@ class Routines {
                const std::vector<Binding>& bindings, size_t verbs);
   // The next statement of the work that was asked for last has gone well by itself.
   void StepWentWell();
-  // That work is to be done step by step from now on.
+  // That work is to be done step by step, until the session is made as new.
   void RuleOut(Connection& connection);
   // What is done from now on is no longer that work.
   void WorkOver();

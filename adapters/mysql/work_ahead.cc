@@ -1,6 +1,5 @@
 // Branches of MariaDB whose work is known when they begin, and has come before: Start does all of
-// it in one exchange (routine.h). Each verb then takes its own answer, so that whoever calls them
-// notices no difference.
+// it in one exchange (routine.h). Each verb then takes its own answer, as it would step by step.
 //
 // Only for statements that change rows and give none back: no result can be too large there.
 #include <utility>
@@ -85,13 +84,14 @@ std::optional<SqlError> MysqlWorkSession::StartAhead(const Announced& work,
     ahead.prepare = work.prepare;
     if (progress.error && !work.prepare) progress.rows_affected.pop_back();
   } else if (NeedsPreparing(error) || LooksLikeWarning(error)) {
-    // Nothing was prepared, so the branch can begin anew. XA START fails unless these have ended
-    // it.
+    // Nothing was prepared, so the branch can begin anew, unless it would write for good twice. XA
+    // START fails unless these verbs have ended it.
     (void)connection_->Run("XA END " + LiteralOf());
     (void)connection_->Run("XA ROLLBACK " + LiteralOf());
-    if (NeedsPreparing(error)) routines_.RuleOut(*connection_);
+    const bool repeatable = !RefuseIfNotTakenBack("", ahead.begun);
+    if (!repeatable || NeedsPreparing(error)) routines_.RuleOut(*connection_);
     leftovers_.AfterBranch(*connection_);
-    return ReadySession(options);
+    return repeatable ? ReadySession(options) : error;
   }
   ahead_ = std::move(ahead);
   return std::nullopt;

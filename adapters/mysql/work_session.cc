@@ -205,6 +205,10 @@ std::optional<WorkError> MysqlWorkSession::Refuse(const std::string& sql, bool k
                      .code = doom_->code,
                      .detail = "the branch can only roll back: " + doom_->detail};
   }
+  // The server may have ended the branch, and would commit this by itself.
+  if (ahead_ && (ahead_->prepare || ahead_->answered < ahead_->statements)) {
+    return Misuse("this statement is not the next of those that were announced");
+  }
   if (auto refusal = Screen(sql)) {
     return StatementFailed(sql, {.cause = refusal->cause, .detail = refusal->why}, !keep_on_error);
   }

@@ -36,6 +36,8 @@ class MariadbAhead : public MysqlTest {
   }
   void TearDown() override {
     session_.reset();
+    // Other tests would take it for written by them.
+    if (!IsSkipped()) Make("DROP TABLE IF EXISTS audit_$");
     MysqlTest::TearDown();
   }
 
@@ -184,6 +186,21 @@ TEST_P(MariadbAhead, AFailureWithTheStateOfAWarningIsThatOfItsStatement) {
   EXPECT_EQ(heard.vote.vote, Vote::kNo);
   EXPECT_TRUE(Commit(with("known")).prepared_by_start);
   EXPECT_EQ(N(), "2");
+
+  Make("CREATE TABLE audit_$ (id INT) ENGINE=MyISAM");
+  Make("CREATE TRIGGER audits_$ BEFORE UPDATE ON $ FOR EACH ROW INSERT INTO audit_$ VALUES (1)");
+  const Work lasting = with("other");
+  session_->Announce(lasting, true);
+  EXPECT_EQ(session_->Start(FreshGid(), {}).value_or(WorkError{}).code, "1265/01000");
+  EXPECT_EQ(Ask("SELECT COUNT(*) FROM audit_$"), Rows{{"1"}}) << "it must not run twice";
+}
+
+TEST_P(MariadbAhead, NothingRunsBehindWhatWasAnnouncedWithItsPrepare) {
+  Accustom(Transfer(100));
+  const Heard heard = Begin(Transfer(100));
+  EXPECT_EQ(MustFail(*session_, Increment()).cause, Cause::kMisuse);
+  EXPECT_EQ(Finish(heard).vote.vote, Vote::kYes);
+  EXPECT_EQ(N(), "1");
 }
 
 TEST_P(MariadbAhead, WorkThatNeverWentWellKeepsItsOwnError) {
@@ -319,9 +336,13 @@ TEST_P(MariadbAhead, WhatATriggerLeavesIsGoneInTheNextBranch) {
       "CREATE TRIGGER meddles_$ BEFORE INSERT ON $ FOR EACH ROW "
       "IF NEW.id = 101 THEN SELECT 1 INTO @a; "
       "ELSEIF NEW.id = 102 THEN SET SESSION unique_checks = 0; END IF");
-  for (const int64_t fresh : {101, 102}) {
-    Accustom(Transfer(100));
-    ASSERT_TRUE(Commit(Transfer(fresh)).prepared_by_start);
+  for (const auto& [fresh, id] : {std::pair(101, 201), {102, 202}, {101, 1}, {102, 1}}) {
+    Make("DELETE FROM $ WHERE id IN (101, 102)");
+    // The second fails where its row is there.
+    Accustom({Transfer(100)[1], Transfer(200)[1]});
+    const int64_t before = Counter("Com_execute_immediate");
+    EXPECT_EQ(Commit({Transfer(fresh)[1], Transfer(id)[1]}).vote.vote == Vote::kYes, id != 1);
+    EXPECT_GT(Counter("Com_execute_immediate"), before) << "it did not go ahead";
     MustStart(*session_, FreshGid());
     EXPECT_THAT(MustExecute(*session_, "SELECT @a IS NULL, @@unique_checks").rows.at(0),
                 ElementsAre(Value(int64_t{1}), Value(int64_t{1})));
@@ -451,7 +472,9 @@ TEST_P(MariadbAhead, APrepareThatWasCancelledBeforeAReplicaHadItIsNoYes) {
       std::chrono::seconds(20), [&] { return Counter("Rpl_semi_sync_master_wait_sessions") > 0; }));
   session_->Cancel();
   // The server hears of the cancel when it stops waiting.
-  Make("SET GLOBAL rpl_semi_sync_master_enabled = OFF");
+  Make(
+      "SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL rpl_semi_sync_master_timeout = "
+      "DEFAULT, GLOBAL rpl_semi_sync_master_wait_point = DEFAULT");
   EXPECT_EQ(Finish(waiting.get()).vote.vote, Vote::kNo);
   EXPECT_EQ(N(), "0");
 }

@@ -38,6 +38,7 @@ TEST_P(MariadbOnly, AWaitPointAtWhichNoVoteWaitsForAReplicaIsWarnedOf) {
     set("enabled = OFF");
     (void)End(branch, Decision::kAbort);
   }
+  set("timeout = DEFAULT");
 }
 
 TEST_P(MariadbOnly, HandSqlShowsTheBranchAsItIsWritten) {
