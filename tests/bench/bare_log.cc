@@ -68,7 +68,10 @@ Result<std::unique_ptr<BareLog>> BareLog::Start(const std::string& file, int nod
 }
 
 void BareLog::Launch() {
-  thread_ = std::thread([this] { Serve(); });
+  thread_ = std::thread([this] {
+    Serve();
+    port_.Shut();  // After a failure nobody is to wait for an answer.
+  });
 }
 
 BareLog::~BareLog() {
@@ -83,10 +86,10 @@ Status BareLog::Call(const net::Fd& connection, Ask ask) {
   return Unavailable("the bare log does not answer");
 }
 
-uint64_t BareLog::forced() const {
-  uint64_t records = forced_;
-  for (const Peer& follower : followers_) records += follower.log->forced_;
-  return records;
+int BareLog::Holding(uint64_t records) const {
+  int nodes = forced_ >= records ? 1 : 0;
+  for (const Peer& follower : followers_) nodes += follower.log->forced_ >= records ? 1 : 0;
+  return nodes;
 }
 
 bool BareLog::Force(size_t records) {

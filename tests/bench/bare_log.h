@@ -32,12 +32,14 @@ class BareLog {
 
   // A connection for one thread.
   Result<net::Fd> Connect() const { return port_.Connect(); }
+  // The same for kEcho alone, to a thread that never waits for the disk.
+  Result<net::Fd> ConnectEcho() const { return agent_.log->Connect(); }
   // Returns when it is answered.
   static Status Call(const net::Fd& connection, Ask ask);
   static Status Record(const net::Fd& connection) { return Call(connection, Ask::kRecord); }
 
-  // Records that are on disk, of all nodes together.
-  uint64_t forced() const;
+  // How many nodes have forced at least so many records. To followers a batch is one record.
+  int Holding(uint64_t records) const;
 
  private:
   struct Peer {

@@ -16,11 +16,11 @@ TEST(BareLog, AnswersOnceAMajorityHasForcedTheRecord) {
     const auto connection = (*log)->Connect();
     ASSERT_TRUE(connection.ok()) << connection.status().ToString();
     ASSERT_TRUE(BareLog::Call(*connection, BareLog::Ask::kEcho).ok());
-    EXPECT_EQ((*log)->forced(), 0u);
-    for (int records = 1; records <= 20; ++records) {
+    EXPECT_EQ((*log)->Holding(1), 0);
+    for (uint64_t records = 1; records <= 50; ++records) {
       const auto ask = records % 2 == 0 ? BareLog::Ask::kCommit : BareLog::Ask::kRecord;
       ASSERT_TRUE(BareLog::Call(*connection, ask).ok());
-      EXPECT_GE((*log)->forced(), records * (nodes / 2 + 1)) << nodes;
+      EXPECT_GT((*log)->Holding(records), nodes / 2) << nodes;
     }
   }
 }

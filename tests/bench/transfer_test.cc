@@ -13,7 +13,7 @@ namespace {
 // RunTransfer itself compares what was told committed with what the databases hold.
 TEST(Transfer, EveryModeCommitsAndForcesWhatItSays) {
   TransferOptions options{
-      .concurrencies = {1}, .length = std::chrono::milliseconds(500), .rounds = 1};
+      .concurrencies = {1}, .length = std::chrono::milliseconds(1500), .rounds = 1};
   for (const Mode& mode : Modes()) {
     if (!IsBitronix(mode.name)) options.modes.push_back(mode);
   }

@@ -352,16 +352,17 @@ Status WireBenchImpl::Bare(milliseconds length, WireCost* cost) {
   const Meter meter(servers_);
   const auto end = steady_clock::now() + length;
   Status status = InThreads(hands, [&](Hand& hand) -> Status {
-    const auto connection = bare_log_->Connect();
-    Status done = connection.status();
+    const auto log = bare_log_->Connect();
+    const auto echo = bare_log_->ConnectEcho();
+    Status done = log.ok() ? echo.status() : log.status();
     while (done.ok() && steady_clock::now() < end) {
       done = Timed(hand, [&] {
-        using Ask = BareLog::Ask;
         // Begin needs no round trip: two registrations, and Commit.
-        for (const Ask ask : {Ask::kEcho, Ask::kEcho, Ask::kCommit}) {
-          if (Status answered = BareLog::Call(*connection, ask); !answered.ok()) return answered;
+        for (int branch = 0; branch < 2; ++branch) {
+          Status answered = BareLog::Call(*echo, BareLog::Ask::kEcho);
+          if (!answered.ok()) return answered;
         }
-        return Ok();
+        return BareLog::Call(*log, BareLog::Ask::kCommit);
       });
     }
     return done;
