@@ -47,6 +47,7 @@ TEST_P(DirectCallsTest, AnErrorComesWithItsDetailsAndEndsOnlyItsCall) {
 TEST_P(DirectCallsTest, OneThreadHasSeveralUnderWay) {
   Calls::Call slow(calls_, Kind::kMessage, Text("hold"));
   Calls::Call quick(calls_, Kind::kMessage, Text("quick"));
+  ASSERT_EQ(Ask(calls_, "behind"), "behind");  // So the server has answered `quick`.
   ASSERT_TRUE(Holds(1));
   server_.Release();
   EXPECT_EQ(Awaited(slow), "hold");
