@@ -216,6 +216,19 @@ TEST_P(MariadbAhead, TextStaysTextInTheRoutine) {
   EXPECT_EQ(N(), "12");
 }
 
+TEST_P(MariadbAhead, TheSlowQueryLogHintsAtTheStatements) {
+  Make("SET GLOBAL log_output = 'TABLE', GLOBAL long_query_time = 0, GLOBAL slow_query_log = ON");
+  session_ = OpenWork(resource());
+  Accustom(Transfer(100));
+  EXPECT_TRUE(Commit(Transfer(100)).prepared_by_start);
+  Make(
+      "SET GLOBAL slow_query_log = OFF, GLOBAL long_query_time = DEFAULT, GLOBAL log_output = "
+      "DEFAULT");
+  EXPECT_FALSE(Ask("SELECT 1 FROM mysql.slow_log WHERE sql_text LIKE "
+                   "'BEGIN NOT ATOMIC %/* UPDATE $ SET n = n + ? WHERE id = ? */%'")
+                   .empty());
+}
+
 TEST_P(MariadbAhead, NothingRunsWhereTheBranchCantBegin) {
   const Work work = Transfer(100);
   Accustom(work);
