@@ -81,13 +81,13 @@ grpc::ServerWriteReactor<v1::BackupChunk>* BackupStream::Start(grpc::CallbackSer
   auto* stream = new BackupStream(&slot);
   const bool taken = driver.TryPost(
       BackupCall{[stream](Answer<BackupAnswer> answer) { stream->Begin(std::move(answer)); }});
-  if (!taken) stream->Finish(ToGrpc(NotTaken(driver)));
+  if (!taken) stream->End(ToGrpc(NotTaken(driver)));
   return stream;
 }
 
 void BackupStream::Begin(Answer<BackupAnswer> answer) {
   if (const auto* refusal = std::get_if<Refusal>(&answer)) {
-    Finish(ToGrpc(*refusal));
+    End(ToGrpc(*refusal));
     return;
   }
   auto& backup = std::get<BackupAnswer>(answer);
@@ -100,12 +100,12 @@ void BackupStream::Begin(Answer<BackupAnswer> answer) {
 
 void BackupStream::OnWriteDone(bool ok) {
   if (!ok) {
-    Finish(grpc::Status::CANCELLED);
+    End(grpc::Status::CANCELLED);
     return;
   }
   slot_->NoteProgress();
   if (ended_) {
-    Finish(grpc::Status::OK);
+    End(grpc::Status::OK);
     return;
   }
   const std::string_view piece = std::string_view(state_).substr(sent_, kChunkBytes);
@@ -116,9 +116,13 @@ void BackupStream::OnWriteDone(bool ok) {
   StartWrite(&chunk_);
 }
 
-void BackupStream::OnDone() {
-  if (slot_ != nullptr) slot_->Release();
-  delete this;
+// The slot is free before the caller hears of the end, since it may ask for another at once.
+void BackupStream::End(const grpc::Status& status) {
+  std::string().swap(state_);
+  slot_->Release();
+  Finish(status);
 }
+
+void BackupStream::OnDone() { delete this; }
 
 }  // namespace assent::coordinator

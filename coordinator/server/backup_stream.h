@@ -43,6 +43,7 @@ class BackupStream final : public grpc::ServerWriteReactor<v1::BackupChunk> {
   // On the driver's thread.
   void Begin(Answer<BackupAnswer> answer);
   void OnWriteDone(bool ok) override;
+  void End(const grpc::Status& status);
   void OnDone() override;
 
   BackupSlot* const slot_;  // Null if it was refused.
