@@ -146,6 +146,7 @@ class DecisionLog {
 
   // Runs `done` once everything committed before this call has been handed to OnApplied and this
   // node has proved that it still leads (read index). UNAVAILABLE: it does not; ask the leader.
+  // Each other node is told that those entries are committed once it has all of them.
   virtual void ReadBarrier(std::function<void(Status)> done) = 0;
 
   // Keeps `state`, which reflects every entry up to and including `index` (already applied), and

@@ -120,9 +120,6 @@ void Driver::Fire(const Timer& timer) {
     case TimerKind::kDrawAgain:
       log_.DrawAgain();
       break;
-    case TimerKind::kTellFollowers:
-      log_.TellFollowersAgain();
-      break;
     case TimerKind::kAskVoters:
       live_.AskVoters(timer.gtrid);
       break;

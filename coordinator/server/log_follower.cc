@@ -213,18 +213,9 @@ Status LogFollower::AfterApply(const GroupNote& record, ApplyAnswer) {
   return Ok();
 }
 
-// Other groups' leaders wait for the entry. A barrier is sent to all followers at once and tells
-// them what is committed, which they would else hear with the next heartbeat.
+// Other groups' leaders wait for the entry. Without a barrier, followers would only learn with the
+// next heartbeat that it is committed.
 void LogFollower::TellFollowersNow() {
-  if (!node_.Ready()) return;
-  node_.log->ReadBarrier([](const Status&) {});
-  // One that has not yet answered that it has the entry is told nothing of it.
-  constexpr std::chrono::milliseconds kSlowerBy{15};
-  node_.timers.Cancel(tell_again_);
-  tell_again_ = node_.timers.Add(node_.now + kSlowerBy, {TimerKind::kTellFollowers, {}});
-}
-
-void LogFollower::TellFollowersAgain() {
   if (node_.Ready()) node_.log->ReadBarrier([](const Status&) {});
 }
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 
 #include "base/status.h"
 #include "coordinator/server/act_recorder.h"
@@ -50,8 +49,6 @@ class LogFollower {
 
   // The log refused the group's incarnation a while ago.
   void DrawAgain();
-  // kTellFollowers.
-  void TellFollowersAgain();
 
  private:
   Status Apply(const txlog::Applied& entry);
@@ -97,7 +94,6 @@ class LogFollower {
   std::function<void(bool)> tell_serving_ = [](bool) {};
   bool drawing_ = false;  // The group has no incarnation, and gets one from this leader.
   bool tick_set_ = false;
-  std::optional<TimerQueue::Id> tell_again_;
   Term applied_term_ = 0;  // Of the entry that is being applied.
 };
 

@@ -31,14 +31,13 @@ enum class TimerKind {
   kLockWaits,       // Transactions may wait for named locks in a circle.
   kLocks,           // Somebody waits for a lock no longer, or a lease ends.
   kOtherGroups,     // Something is to be told to other groups again.
-  kTellFollowers,   // Of an entry that other groups wait for.
   kTick,            // The group's clock for retention.
 };
 
 struct Timer {
   TimerKind kind = TimerKind::kTick;
   // Unless kFlushEnds, kDrained, kDrawAgain, kClientGrace, kOperatorWaits, kQuietMoment,
-  // kAppHeldWork, kLockWaits, kLocks, kOtherGroups, kTellFollowers or kTick.
+  // kAppHeldWork, kLockWaits, kLocks, kOtherGroups or kTick.
   Gtrid gtrid;
 };
 

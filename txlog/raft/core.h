@@ -120,6 +120,7 @@ class Raft::Core {
   void FeedAll();
   void SendEntries(Peer& peer, std::vector<Entry> entries);
   void LeaderTick();
+  void SendHeartbeat(const Peer& peer);
   void BroadcastHeartbeat();
   void CheckQuorum();
   void CountMatches();

@@ -120,12 +120,14 @@ void Raft::Core::LeaderTick() {
   HurryTransfer();
 }
 
+void Raft::Core::SendHeartbeat(const Peer& peer) {
+  SendTo(peer.id, Heartbeat{.commit = std::min(peer.match, commit_),
+                            .read_round = reads_.round(),
+                            .sent = peer.mode == Peer::Mode::kReplicate ? peer.next - 1 : 0});
+}
+
 void Raft::Core::BroadcastHeartbeat() {
-  for (const Peer& peer : peers_) {
-    SendTo(peer.id, Heartbeat{.commit = std::min(peer.match, commit_),
-                              .read_round = reads_.round(),
-                              .sent = peer.mode == Peer::Mode::kReplicate ? peer.next - 1 : 0});
-  }
+  for (const Peer& peer : peers_) SendHeartbeat(peer);
 }
 
 void Raft::Core::CheckQuorum() {
@@ -189,6 +191,7 @@ void Raft::Core::SettleCommitted() {
 }
 
 void Raft::Core::Acknowledge(Peer& peer, Index match) {
+  const bool was_behind_round = peer.match < reads_.round_commit();
   peer.Acknowledged(match);
   switch (peer.mode) {
     case Peer::Mode::kProbe:
@@ -200,6 +203,8 @@ void Raft::Core::Acknowledge(Peer& peer, Index match) {
       if (peer.match >= peer.snapshot.meta.index) peer.Probe(peer.match + 1);
       break;
   }
+  // The round's heartbeat could only call committed what this peer had acknowledged by then.
+  if (was_behind_round && peer.match >= reads_.round_commit()) SendHeartbeat(peer);
 }
 
 void Raft::Core::Handle(const Message& message, const AppendReply& body) {

@@ -30,6 +30,8 @@ class ReadBarriers {
   }
   // Heartbeats carry it; 0: there was none yet. Rises for ever.
   uint64_t round() const { return round_; }
+  // What was committed when the latest round began.
+  Index round_commit() const { return round_commit_; }
   bool round_under_way() const { return !round_ids_.empty(); }
 
   // A majority has answered the round under way.

@@ -41,8 +41,10 @@ TEST(SystemStoryTest, HundredLivesComeRight) {
 
 TEST(SystemStoryTest, LivesOfSeveralGroupsComeRight) {
   constexpr uint64_t kLives = 16 / kDivisor;
+  // Only about one life in six finds a key that has moved.
+  constexpr uint64_t kLivesMax = 40;
   SystemStory::Met met;
-  for (uint64_t seed = 1; seed <= kLives; ++seed) {
+  for (uint64_t seed = 1; seed <= (met.keys_found_moved == 0 ? kLivesMax : kLives); ++seed) {
     SystemStory story(SystemStory::kWithGroups + seed);
     EXPECT_EQ(story.Run(), "") << "seed " << SystemStory::kWithGroups + seed;
     met += story.met();

@@ -35,7 +35,7 @@ const Case kCases[] = {
     {Mutant::kRaftAckBeforeForced, Focus::kElections, 50},
     {Mutant::kRaftPrevNotChecked, Focus::kElections, 50},
     {Mutant::kRaftTruncateOnMatch, Focus::kElections, 50},
-    {Mutant::kRaftApplyUncommitted, Focus::kGeneral, 50},
+    {Mutant::kRaftApplyUncommitted, Focus::kGeneral, 1000},
     {Mutant::kRaftStaleRead, Focus::kGeneral, 20},
     {Mutant::kRaftTwoConfigChanges, Focus::kMembers, 50},
     {Mutant::kRaftConfigBeforeNoop, Focus::kFirstChanges, 4000},

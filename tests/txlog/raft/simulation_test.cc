@@ -27,7 +27,7 @@ TEST(RaftSimulation, Elections) {
 }
 
 TEST(RaftSimulation, Members) {
-  ExpectMany("changes", RunSeeds<RaftStory>(Focus::kMembers, 200).changes, 300);
+  ExpectMany("changes", RunSeeds<RaftStory>(Focus::kMembers, 400).changes, 300);
 }
 
 TEST(RaftSimulation, FirstChanges) {
