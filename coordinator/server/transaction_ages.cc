@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/log.h"
+
 namespace assent::coordinator {
 
 using std::chrono::microseconds;
@@ -55,6 +57,9 @@ bool TransactionAges::GoOn() {
       if (asked.begun) continue;
       const MonotonicTime due = asked.at + kPatience;
       if (due <= node_.now) {
+        LogWarning("deadlock_age_unknown",
+                   {{"gtrid", ToString(gtrid)},
+                    {"why", "its group has not answered in time, so it counts as the youngest"}});
         asked.begun = MonotonicTime::max();
         has_news_ = true;
       } else {

@@ -87,6 +87,15 @@ class GroupsTogether : public Groups {
       ASSERT_TRUE(House().mariadb().Execute(sql).ok());
     }
   }
+  // Group 0 has had no answer about it in time, as when the machine stalls.
+  static bool AgeWasUnknown(const client::Transaction& transaction) {
+    const std::string line = "deadlock_age_unknown gtrid=" + transaction.gtrid();
+    return WaitUntil(seconds(5), [&] {
+      return std::ranges::any_of(House().coordinators(), [&](const auto& node) {
+        return node->Log().find(line) != std::string::npos;
+      });
+    });
+  }
   static void SetGroups(uint32_t count) {
     CtlAnswer set;
     EXPECT_TRUE(WaitUntil(seconds(30), [&] {
@@ -121,21 +130,27 @@ TYPED_TEST_SUITE(GroupsTogether, Engines);
 TYPED_TEST(GroupsTogether, TheYoungestOfADeadlockOfTwoGroupsGoesWithinASecond) {
   ASSERT_NO_FATAL_FAILURE(this->MakeContestedRows());
   std::vector<std::chrono::steady_clock::duration> took;
+  int older_went = 0;
   for (uint32_t group = 0; group < kGroups; ++group) {
-    client::Transaction stays = this->BeginIn((group + 1) % kGroups);
+    client::Transaction older = this->BeginIn((group + 1) % kGroups);
     // Ages of different groups are only as exact as the time that a note takes.
-    ASSERT_TRUE(this->Touch(stays, true, "SELECT pg_sleep(0.3)"));
-    client::Transaction goes = this->BeginIn(group);
-    ASSERT_TRUE(this->Touch(goes, false));
+    ASSERT_TRUE(this->Touch(older, true, "SELECT pg_sleep(0.3)"));
+    client::Transaction younger = this->BeginIn(group);
+    ASSERT_TRUE(this->Touch(younger, false));
     const auto made = std::chrono::steady_clock::now();
-    auto waits = std::async(std::launch::async, [&] { return this->Touch(stays, false); });
-    EXPECT_FALSE(this->Touch(goes, true));
-    EXPECT_TRUE(waits.get());
+    auto waits = std::async(std::launch::async, [&] { return this->Touch(older, false); });
+    const bool younger_stays = this->Touch(younger, true);
+    EXPECT_NE(waits.get(), younger_stays);
     took.push_back(std::chrono::steady_clock::now() - made);
-    EXPECT_TRUE(stays.Commit().committed());
-    const client::CommitResult aborted = goes.Commit();
+    if (younger_stays) {
+      ++older_went;
+      EXPECT_TRUE(this->AgeWasUnknown(older)) << older.gtrid() << " went, but is the older";
+    }
+    EXPECT_TRUE((younger_stays ? younger : older).Commit().committed());
+    const client::CommitResult aborted = (younger_stays ? older : younger).Commit();
     EXPECT_EQ(aborted.abort.cause, client::AbortCause::kDeadlock) << aborted.ToString();
   }
+  EXPECT_LE(older_went, 1) << "groups keep answering too late";
   std::ranges::sort(took);
   const auto median = std::chrono::duration_cast<std::chrono::milliseconds>(took[took.size() / 2]);
   std::cout << "ended after " << median.count() << " ms\n";
