@@ -337,19 +337,6 @@ uint16_t PickFreePort() {
   std::abort();
 }
 
-bool WaitUntil(milliseconds timeout, const std::function<bool()>& condition) {
-  const auto start = std::chrono::steady_clock::now();
-  while (!condition()) {
-    const auto waited = std::chrono::steady_clock::now() - start;
-    if (waited >= timeout) return false;
-    // Each question may cost a server a new connection: seldom enough that waiting leaves the
-    // processors to others, and at most a tenth of the time too late.
-    std::this_thread::sleep_for(
-        std::clamp<std::chrono::nanoseconds>(waited / 10, milliseconds(5), milliseconds(100)));
-  }
-  return true;
-}
-
 std::vector<pid_t> ChildrenOf(pid_t parent) {
   std::vector<pid_t> children;
   std::error_code error;

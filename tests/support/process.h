@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 
@@ -94,10 +95,6 @@ Status RunToEnd(const Argv& argv, const Environment& env, const SpawnOptions& op
 // harnesses on this machine will not be given it). It lies below the range from which the kernel
 // draws ports of outgoing connections, so that it is still free after a server was killed.
 uint16_t PickFreePort();
-
-// Asks `condition` until it holds; false if it did not within `timeout`. For
-// conditions of other processes, which have nothing better to wait on.
-bool WaitUntil(std::chrono::milliseconds timeout, const std::function<bool()>& condition);
 
 // Stops any process by SIGSTOP, and returns when all of its threads stand, which is some time after
 // the signal. False if there is no such process or it does not stop.
