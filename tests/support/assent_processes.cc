@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/random.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
@@ -15,7 +16,6 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr seconds kProgramStopTimeout{20};
-constexpr seconds kRunTimeout{30};
 
 std::string Program(const std::string& bin_dir, const std::string& name) {
   return (bin_dir.empty() ? OwnBinDir() : bin_dir) + "/" + name;
@@ -79,7 +79,7 @@ SpawnOptions ServerProcess::Options() const {
 
 Status ServerProcess::Start(const Environment& env) {
   if (Status launched = Launch(env); !launched.ok()) return launched;
-  return WaitReady();
+  return WaitReady(kHangTimeout);
 }
 
 Status ServerProcess::Launch(const Environment& env) {
@@ -107,7 +107,7 @@ Result<Finished> ServerProcess::RunWith(const std::vector<std::string>& argument
                                         const Environment& env) {
   Argv argv = {program_};
   argv.insert(argv.end(), arguments.begin(), arguments.end());
-  return test_support::Run(argv, env, Options(), output_file_, kRunTimeout);
+  return test_support::Run(argv, env, Options(), output_file_, kHangTimeout);
 }
 
 void ServerProcess::Kill9() {

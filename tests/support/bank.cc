@@ -160,7 +160,7 @@ bool Bank::WorkOn(client::Transaction* transaction, size_t database, const Trans
   const auto takers = static_cast<int64_t>(house_.databases.size()) - 1;
   const int64_t change = database == transfer.giver ? -transfer.amount * takers : transfer.amount;
   client::OpenOptions open;
-  open.lock_timeout = seconds(2);
+  open.lock_timeout = options_.lock_timeout;
   if (house_.databases[database].is_postgres) {
     open.statements = {
         {"UPDATE accounts SET balance = balance + $1 WHERE id = $2 AND balance + $1 >= 0",

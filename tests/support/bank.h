@@ -53,6 +53,7 @@ struct BankOptions {
   // Within which Commit must arrive; after it a vanished client's transaction is rolled back.
   std::chrono::milliseconds transaction_timeout{10'000};
   client::Protocol protocol = client::Protocol::kTwoPhase;
+  std::chrono::milliseconds lock_timeout{2'000};
 };
 
 // Counts of the moment, for a progress line.

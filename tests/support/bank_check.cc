@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "tests/support/bank.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
@@ -12,8 +13,6 @@ using client::Outcome;
 
 // Transfers asked once more at the end: enough to see a pattern, few enough to take no time.
 constexpr size_t kAskedAgainMax = 500;
-// Until a group that has just lost its leader has another.
-constexpr std::chrono::seconds kAskAgainFor{30};
 
 Result<Books> ReadBooks(const std::function<Result<Rows>(const std::string&)>& query) {
   Books books;
@@ -97,7 +96,7 @@ void Bank::AskAgain(const std::vector<ToldTransfer>& told, BankReport* report) {
     if (told[i].told == Told::kUnknown) continue;
     const Outcome before =
         told[i].told == Told::kCommitted ? Outcome::kCommitted : Outcome::kAborted;
-    client::CommitResult now = client_->Resolve(told[i].gtrid, kAskAgainFor);
+    client::CommitResult now = client_->Resolve(told[i].gtrid, kHangTimeout);
     if (now.outcome == before) continue;
     if (now.unknown()) {
       report->problems.push_back("nobody answered what became of transfer " + told[i].id + " (" +

@@ -9,8 +9,6 @@
 namespace assent::test_support {
 namespace {
 
-constexpr std::chrono::seconds kServingTimeout{30};
-
 std::string CertificatesOf(const DeploymentOptions& options) {
   return options.tls_dir.empty() ? TestCertificates() : options.tls_dir;
 }
@@ -34,7 +32,7 @@ AgentOptions MakeAgentOptions(const DeploymentOptions& options,
 
 // An agent is `ready` when it listens; its database may take longer.
 Status WaitServing(const AgentProcess& agent) {
-  if (WaitUntil(kServingTimeout, [&] { return agent.IsKnownToServe(1); })) return Ok();
+  if (WaitUntil([&] { return agent.IsKnownToServe(1); })) return Ok();
   return Unavailable(agent.name() +
                      " does not serve its database; its log: " + Tail(agent.log_file()));
 }

@@ -4,11 +4,10 @@
 #include <utility>
 
 #include "tests/support/paths.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
-
-constexpr std::chrono::seconds kPatience{20};
 
 std::string Trimmed(std::string text) { return text.substr(0, text.find_last_not_of('\n') + 1); }
 
@@ -115,7 +114,7 @@ Status EtcdServers::RestoreSnapshot(const std::string& file, const std::string& 
 
 Status EtcdServers::WaitHealthy() {
   Status last;
-  const bool healthy = WaitUntil(kPatience, [&] {
+  const bool healthy = WaitUntil([&] {
     for (Server& server : servers_) {
       if (server.process == nullptr) continue;
       auto answer = CtlOn(server.client, {"endpoint", "health"});
@@ -132,7 +131,7 @@ Status EtcdServers::WaitHealthy() {
 
 Result<size_t> EtcdServers::Leader() {
   size_t leader = servers_.size();
-  WaitUntil(kPatience, [&] {
+  WaitUntil([&] {
     for (size_t i = 0; i < servers_.size(); ++i) {
       if (servers_[i].process == nullptr) continue;
       // Endpoint, id, version, size, leads, ...
@@ -167,16 +166,18 @@ Result<std::string> EtcdServers::Ctl(const std::vector<std::string>& arguments) 
 
 Result<std::string> EtcdServers::CtlOn(const std::string& endpoints,
                                        const std::vector<std::string>& arguments) {
-  Argv argv = {programs_ + "/etcdctl", "--endpoints=" + endpoints, "--dial-timeout=2s",
-               "--command-timeout=2s"};
+  // The `endpoint` commands are polled and may address a frozen server, so they give up early.
+  const bool polled = !arguments.empty() && arguments.front() == "endpoint";
+  const std::string timeout = std::to_string(polled ? 2 : kHangTimeout.count()) + "s";
+  Argv argv = {programs_ + "/etcdctl", "--endpoints=" + endpoints, "--dial-timeout=" + timeout,
+               "--command-timeout=" + timeout};
   if (!options_.tls.ca_file.empty()) {
     argv.push_back("--cacert=" + options_.tls.ca_file);
     argv.push_back("--cert=" + options_.tls.cert_file);
     argv.push_back("--key=" + options_.tls.key_file);
   }
   argv.insert(argv.end(), arguments.begin(), arguments.end());
-  auto ran =
-      Run(argv, {{"ETCDCTL_API", "3"}}, {}, dir_.File("etcdctl.out"), std::chrono::seconds(10));
+  auto ran = Run(argv, {{"ETCDCTL_API", "3"}}, {}, dir_.File("etcdctl.out"), 2 * kHangTimeout);
   if (!ran.ok()) return ran.status();
   if (!ran->status.ok()) return Internal("etcdctl: " + Trimmed(ran->output));
   return ran->output;

@@ -9,6 +9,7 @@
 #include "tests/support/paths.h"
 #include "tests/support/process.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
@@ -50,7 +51,7 @@ Result<std::vector<json>> ReadManifests(const std::vector<std::string>& files) {
   Argv argv = {"/usr/bin/python3", "-c", kToJson};  // Debian's, which sees Debian's modules.
   for (const std::string& file : files) argv.push_back(Folder() + "/" + file);
   TempDir dir;
-  auto ran = Run(argv, {}, {}, dir.File("out"), std::chrono::seconds(20));
+  auto ran = Run(argv, {}, {}, dir.File("out"), kHangTimeout);
   if (!ran.ok()) return ran.status();
   if (!ran->status.ok()) return Internal(ran->output);
   return json::parse(ran->output).get<std::vector<json>>();

@@ -3,15 +3,14 @@
 #include <unistd.h>
 
 #include "tests/support/process.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
 
-constexpr std::chrono::seconds kCommandPatience{10};
-
 Status RunAll(const std::vector<Argv>& commands) {
   for (const Argv& argv : commands) {
-    auto ran = Run(argv, {}, {}, "/dev/null", kCommandPatience);
+    auto ran = Run(argv, {}, {}, "/dev/null", kHangTimeout);
     std::string command;
     for (const std::string& word : argv) command += word + " ";
     if (!ran.ok()) return Unavailable(command + ": " + ran.status().message());

@@ -17,6 +17,7 @@
 #include "tests/support/scattered_house.h"
 #include "tests/support/stop_point.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
@@ -30,7 +31,6 @@ constexpr int kClients = 4;
 // COMMIT goes to three agents; the first of the 101st transfer's is where the leader stops.
 constexpr int kCommitsSaid = 3 * 100;
 constexpr seconds kStepMax{60};
-constexpr seconds kSettle{25};
 // Within which agents do what a coordinator told them before its end; shorter than their patience.
 constexpr milliseconds kLastWords{300};
 // So long the side that was cut off is watched, which must not decide.
@@ -212,8 +212,8 @@ int Demo::End(const Status& told) {
   if (g_interrupted != 0) return 130;
   BankReport report;
   if (told.ok()) {
-    bank_->Stop(kSettle);
-    report = bank_->Check(kSettle);
+    bank_->Stop(kHangTimeout);
+    report = bank_->Check(kHangTimeout);
   } else {
     report.problems.push_back(told.message());
   }

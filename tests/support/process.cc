@@ -310,16 +310,6 @@ uint16_t PickFreePort() {
   for (int tries = 0; tries < 10'000; ++tries) {
     auto port = static_cast<uint16_t>(kFirst + SystemRandom64() % kCount);
 
-    int probe = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    ASSENT_CHECK(probe >= 0);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(port);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    bool is_free = bind(probe, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
-    close(probe);
-    if (!is_free) continue;
-
     // An abstract unix socket of that number, held until we end, is the reservation: it needs no
     // file and can't be left behind.
     int reservation = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -329,7 +319,22 @@ uint16_t PickFreePort() {
     std::string text = "assent-test-port-" + std::to_string(port);
     std::memcpy(name.sun_path + 1, text.data(), text.size());
     auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + text.size());
-    if (bind(reservation, reinterpret_cast<sockaddr*>(&name), size) == 0) return port;
+    if (bind(reservation, reinterpret_cast<sockaddr*>(&name), size) != 0) {
+      close(reservation);
+      continue;
+    }
+
+    // Probe only after reserving: the probe occupies the port for a moment, and would otherwise
+    // make the bind of another test program's server fail.
+    int probe = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    ASSENT_CHECK(probe >= 0);
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(port);
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    bool is_free = bind(probe, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+    close(probe);
+    if (is_free) return port;
     close(reservation);
   }
   std::fprintf(stderr, "no free TCP port between %d and %d on 127.0.0.1\n", int{kFirst},
@@ -353,7 +358,7 @@ std::vector<pid_t> ChildrenOf(pid_t parent) {
 
 bool Freeze(pid_t pid) {
   if (kill(pid, SIGSTOP) != 0) return false;
-  return WaitUntil(std::chrono::seconds(30), [pid] {
+  return WaitUntil([pid] {
     std::error_code error;
     for (const auto& thread :
          std::filesystem::directory_iterator("/proc/" + std::to_string(pid) + "/task", error)) {

@@ -10,12 +10,12 @@
 
 #include "tests/support/paths.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 bool Alive(pid_t pid) { return kill(pid, 0) == 0; }
 
@@ -45,11 +45,11 @@ TEST(TempDir, IsLeftBehindWhenKept) {
 TEST(Process, ReportsExitCodeAndSignal) {
   auto process = Process::Spawn({"sh", "-c", "exit 7"});
   ASSERT_TRUE(process.ok()) << process.status().ToString();
-  auto status = (*process)->Wait(seconds(10));
+  auto status = (*process)->Wait(kHangTimeout);
   ASSERT_TRUE(status.has_value());
   EXPECT_EQ(status->code, 7);
 
-  auto sleeper = Process::Spawn({"sleep", "100"});
+  auto sleeper = Process::Spawn({"sleep", "3600"});
   ASSERT_TRUE(sleeper.ok());
   EXPECT_FALSE((*sleeper)->Wait(milliseconds(20)).has_value());
   EXPECT_TRUE((*sleeper)->Running());
@@ -66,7 +66,7 @@ TEST(Process, NamesAMissingProgram) {
 TEST(Process, IsKilledAndReapedAtDestruction) {
   pid_t pid = -1;
   {
-    auto process = Process::Spawn({"sleep", "100"});
+    auto process = Process::Spawn({"sleep", "3600"});
     ASSERT_TRUE(process.ok());
     pid = (*process)->pid();
     ASSERT_TRUE(Alive(pid));
@@ -76,13 +76,13 @@ TEST(Process, IsKilledAndReapedAtDestruction) {
 
 TEST(Process, OutlivesTheThreadThatSpawnedIt) {
   std::unique_ptr<Process> process;
-  std::thread([&] { process = std::move(*Process::Spawn({"sleep", "100"})); }).join();
+  std::thread([&] { process = std::move(*Process::Spawn({"sleep", "3600"})); }).join();
   EXPECT_FALSE(process->Wait(milliseconds(100)).has_value());
 }
 
 // A harness that is killed; run by the test below in a process of its own.
 TEST(DISABLED_Harness, SpawnsAChildAndIsKilled) {
-  auto process = Process::Spawn({"sleep", "100"});
+  auto process = Process::Spawn({"sleep", "3600"});
   ASSERT_TRUE(process.ok());
   ASSERT_TRUE(WriteFile(std::getenv("PID_FILE"), std::to_string((*process)->pid())).ok());
   raise(SIGKILL);
@@ -95,15 +95,14 @@ TEST(Process, DiesWithTheHarness) {
                       "--gtest_also_run_disabled_tests", "--gtest_filter=DISABLED_Harness.*"},
                      {{"PID_FILE", dir.File("pid")}, {"GTEST_OUTPUT", ""}});
   ASSERT_TRUE(harness.ok());
-  auto status = (*harness)->Wait(seconds(30));
+  auto status = (*harness)->Wait(kHangTimeout);
   ASSERT_TRUE(status.has_value());
   ASSERT_EQ(status->signal, SIGKILL);
   pid_t child = std::atoi(ReadFile(dir.File("pid")).c_str());
   ASSERT_GT(child, 0);
   // It is somebody else's to reap now; a zombie has no command line.
-  EXPECT_TRUE(WaitUntil(seconds(10), [child] {
-    return ReadFile("/proc/" + std::to_string(child) + "/cmdline").empty();
-  }));
+  EXPECT_TRUE(WaitUntil(
+      [child] { return ReadFile("/proc/" + std::to_string(child) + "/cmdline").empty(); }));
 }
 
 TEST(Process, RunsAsTheUnprivilegedUserWithItsOutputInAFile) {
@@ -111,7 +110,7 @@ TEST(Process, RunsAsTheUnprivilegedUserWithItsOutputInAFile) {
   SpawnOptions options;
   options.unprivileged = true;
   Status done = RunToEnd({"sh", "-c", "id -u; echo $COLOUR"}, {{"COLOUR", "green"}}, options,
-                         dir.File("out"), seconds(10));
+                         dir.File("out"), kHangTimeout);
   ASSERT_TRUE(done.ok()) << done.ToString();
   EXPECT_EQ(ReadFile(dir.File("out")), std::to_string(FindUnprivilegedUser().uid) + "\ngreen\n");
 }
@@ -119,7 +118,7 @@ TEST(Process, RunsAsTheUnprivilegedUserWithItsOutputInAFile) {
 TEST(RunToEnd, CarriesTheOutputOfAFailure) {
   TempDir dir;
   Status done =
-      RunToEnd({"sh", "-c", "echo it broke >&2; exit 3"}, {}, {}, dir.File("out"), seconds(10));
+      RunToEnd({"sh", "-c", "echo it broke >&2; exit 3"}, {}, {}, dir.File("out"), kHangTimeout);
   EXPECT_NE(done.message().find("it broke"), std::string::npos) << done.ToString();
   EXPECT_NE(done.message().find("exit 3"), std::string::npos) << done.ToString();
 }

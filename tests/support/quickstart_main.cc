@@ -21,6 +21,7 @@
 #include "tests/support/deployment.h"
 #include "tests/support/leader.h"
 #include "tests/support/prometheus_server.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
@@ -45,10 +46,6 @@ struct Options {
 constexpr milliseconds kDownFor{700};
 // A longer run goes through the faults again and again, one round in so many seconds.
 constexpr int kSecondsPerRound = 30;
-// Together with the start and the default run these stay below the promised 90 seconds.
-constexpr seconds kAskingMax{25};
-constexpr seconds kInDoubtMax{20};
-constexpr seconds kLeaderMax{10};
 // With the log in etcd: a leader that was killed is succeeded when its lease has ended.
 constexpr size_t kEtcdServers = 3;
 constexpr char kLeaseMs[] = "2000";
@@ -142,7 +139,7 @@ std::vector<Fault> Faults(Deployment* house) {
   std::vector<Fault> faults = {
       {house->coordinators().size() == 1 ? "the coordinator" : "the coordinator that leads",
        [house, killed] {
-         AssentdProcess* leader = WaitLeader(house->coordinators(), kLeaderMax);
+         AssentdProcess* leader = WaitLeader(house->coordinators(), kHangTimeout);
          *killed = leader == nullptr ? &house->coordinator() : leader;
          (*killed)->Kill9();
        },
@@ -302,14 +299,16 @@ int RunQuickstart(const Options& options) {
   {
     Progress progress(bank);
     auto done = RunFaults(options, house->get(), &progress);
+    // On a busy machine a short run can end before the first commit.
+    if (done.ok()) WaitUntil([&] { return Interrupted() || bank.progress().committed > 0; });
     if (Interrupted()) {
       bank.Stop(seconds(0));
       return 130;
     }
     if (done.ok()) faults = *done;
     progress.Say("waiting until nothing is in doubt");
-    bank.Stop(kAskingMax);
-    report = bank.Check(kInDoubtMax);
+    bank.Stop(kHangTimeout);
+    report = bank.Check(kHangTimeout);
     if (!done.ok()) report.problems.push_back(done.status().message());
   }
   PrintDetails(report);

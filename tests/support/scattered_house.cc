@@ -12,7 +12,6 @@ namespace assent::test_support {
 namespace {
 
 constexpr const char* kCluster = "bank";
-constexpr std::chrono::seconds kServingTimeout{30};
 
 template <typename Server>
 ScatteredHouse::Site MakeSite(const std::string& name, const std::string& kind,
@@ -107,7 +106,7 @@ Status ScatteredHouse::StartCoordinators(const std::array<Environment, kSites>& 
 
 Status ScatteredHouse::WaitServing() const {
   for (const Site& site : sites_) {
-    if (WaitUntil(kServingTimeout, [&] { return site.agent->Logged("resource_ready"); })) continue;
+    if (WaitUntil([&] { return site.agent->Logged("resource_ready"); })) continue;
     return Unavailable(site.agent->name() +
                        " does not serve its database; its log: " + Tail(site.agent->log_file()));
   }

@@ -6,12 +6,12 @@
 
 #include "base/failpoint.h"
 #include "tests/support/paths.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 // What the child of the tests below runs.
 TEST(DISABLED_StopPointChild, VisitsAStepTwice) {
@@ -50,13 +50,13 @@ TEST_F(StopPointTest, StopsAtTheVisitAskedForUntilReleased) {
   StopPoint stop("child.step", 2);
   auto child = SpawnChild(stop);
   ASSERT_TRUE(child);
-  Status reached = stop.WaitReached(seconds(30));
+  Status reached = stop.WaitReached(kHangTimeout);
   ASSERT_TRUE(reached.ok()) << reached.ToString();
   EXPECT_TRUE(Said("before 2"));
   EXPECT_FALSE(child->Wait(milliseconds(50)).has_value());
   EXPECT_FALSE(Said("done"));
   stop.Release();
-  auto status = child->Wait(seconds(30));
+  auto status = child->Wait(kHangTimeout);
   ASSERT_TRUE(status.has_value());
   EXPECT_TRUE(status->ok()) << status->ToString();
   EXPECT_TRUE(Said("done"));
@@ -67,7 +67,7 @@ TEST_F(StopPointTest, NamesAStepThatWasNotReached) {
   StopPoint stop("no.such.step");
   auto child = SpawnChild(stop);
   ASSERT_TRUE(child);
-  ASSERT_TRUE(child->Wait(seconds(30)).has_value());
+  ASSERT_TRUE(child->Wait(kHangTimeout).has_value());
   EXPECT_TRUE(Said("done"));
   Status reached = stop.WaitReached(milliseconds(0));
   EXPECT_EQ(reached.code(), Code::kDeadlineExceeded);
