@@ -11,19 +11,20 @@
 #include "tests/support/process.h"
 #include "tests/support/scrape.h"
 #include "tests/support/stop_point.h"
+#include "tests/support/wait.h"
 
 namespace assent::chaos {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 using test_support::Deployment;
+using test_support::kHangTimeout;
 using test_support::StopPoint;
 
-// What a transfer may take when something is killed and restarted on its way.
-constexpr auto kReachedWithin = seconds(15);
-constexpr auto kAskFor = seconds(40);
-constexpr auto kSettledWithin = seconds(30);
+// These only detect hangs. They exceed the transaction and prepare timeouts (kHangTimeout), because
+// a transaction may legitimately end by one of those.
+constexpr auto kAskFor = 2 * kHangTimeout;
+constexpr auto kSettledWithin = 2 * kHangTimeout;
 
 constexpr const char* kSchema = "CREATE TABLE walk (id VARCHAR(64) PRIMARY KEY)";
 
@@ -46,7 +47,11 @@ const char* PartName(Part part) {
 }
 
 Result<std::unique_ptr<Walk>> Walk::Create(const test_support::DeploymentOptions& options) {
-  auto house = Deployment::Start(options);
+  // A slow vote must not abort the transfer before it reaches the stop point.
+  test_support::DeploymentOptions relaxed = options;
+  relaxed.coordinator_settings.emplace("prepare_timeout_ms",
+                                       std::to_string(milliseconds(kHangTimeout).count()));
+  auto house = Deployment::Start(relaxed);
   if (!house.ok()) return house.status();
   if (Status s = (*house)->postgres().Execute(kSchema); !s.ok()) return s;
   if (Status s = (*house)->mariadb().Execute(kSchema); !s.ok()) return s;
@@ -65,7 +70,7 @@ Result<Ending> Walk::Run(const std::string& step, Part stopped, Part killed) {
   Ending ending;
   std::thread client([&] { ending.told = Transfer(id, &ending.log); });
 
-  Status trouble = stop.WaitReached(kReachedWithin);
+  Status trouble = stop.WaitReached(kHangTimeout);
   if (trouble.ok()) {
     Kill(killed);
     if (killed != stopped) stop.Release();
@@ -100,16 +105,20 @@ client::Outcome Walk::Transfer(const std::string& id, std::string* why) {
   client::ClientOptions options = test_support::ToCoordinator(*house_);
   options.begin_retry_for = kAskFor;
   auto coordinators = client::Client::Connect(options);
-  auto postgres_agent =
-      client::Agent::Connect(test_support::ToAgent(*house_, house_->postgres_agent()));
-  auto mariadb_agent =
-      client::Agent::Connect(test_support::ToAgent(*house_, house_->mariadb_agent()));
+  // Open is retried until the restarted process is connected again.
+  const auto connect_to = [&](const test_support::AgentProcess& agent) {
+    client::AgentOptions to_agent = test_support::ToAgent(*house_, agent);
+    to_agent.retry_for = kHangTimeout;
+    return client::Agent::Connect(to_agent);
+  };
+  auto postgres_agent = connect_to(house_->postgres_agent());
+  auto mariadb_agent = connect_to(house_->mariadb_agent());
   if (!coordinators.ok() || !postgres_agent.ok() || !mariadb_agent.ok()) {
     return client::Outcome::kUnknown;
   }
 
   client::BeginOptions begin;
-  begin.timeout = seconds(20);
+  begin.timeout = kHangTimeout;
   begin.label = id;
   begin.protocol = protocol_;
   auto transaction = coordinators->Begin(begin);
@@ -187,7 +196,7 @@ Status Walk::WaitAllEnded() {
   std::string last = "no answer";
   bool ended = test_support::WaitUntil(kSettledWithin, [&] {
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + seconds(2));
+    context.set_deadline(std::chrono::system_clock::now() + kHangTimeout);
     v1::GetStatusReply status;
     if (!stub->GetStatus(&context, {}, &status).ok()) return false;
     last = status.ShortDebugString();
@@ -232,7 +241,7 @@ bool Walk::BothAgentsWork() {
     auto agent = client::Agent::Connect(test_support::ToAgent(*house_, *process));
     if (!agent.ok() || !transaction->Open(*agent, resource).ok()) return false;
   }
-  return transaction->Rollback().aborted();
+  return transaction->Rollback(kAskFor).aborted();
 }
 
 Result<bool> Walk::StandsIn(Part database, const std::string& id) {
