@@ -111,7 +111,7 @@ class MariadbAhead : public MysqlTest {
     return {work[1], work[0]};
   }
   bool SomebodyUpdates() {
-    return test_support::WaitUntil(std::chrono::seconds(20), [&] {
+    return test_support::WaitUntil([&] {
       return !Ask("SELECT 1 FROM information_schema.processlist WHERE info LIKE 'UPDATE $ %' "
                   "AND state = 'Updating'")
                   .empty();
@@ -481,8 +481,8 @@ TEST_P(MariadbAhead, APrepareThatWasCancelledBeforeAReplicaHadItIsNoYes) {
       "SET GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC, GLOBAL "
       "rpl_semi_sync_master_timeout = 60000, GLOBAL rpl_semi_sync_master_enabled = ON");
   auto waiting = std::async(std::launch::async, [&] { return Begin(Transfer(100)); });
-  EXPECT_TRUE(test_support::WaitUntil(
-      std::chrono::seconds(20), [&] { return Counter("Rpl_semi_sync_master_wait_sessions") > 0; }));
+  EXPECT_TRUE(
+      test_support::WaitUntil([&] { return Counter("Rpl_semi_sync_master_wait_sessions") > 0; }));
   session_->Cancel();
   // The server hears of the cancel when it stops waiting.
   Make(

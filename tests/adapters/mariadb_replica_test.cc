@@ -8,7 +8,6 @@
 namespace assent::adapters {
 namespace {
 
-using std::chrono::seconds;
 using test_support::MariadbServer;
 using testing::HasSubstr;
 
@@ -29,7 +28,7 @@ class MariadbReplica : public ::testing::Test {
   }
   static bool WaitFor(const MariadbServer& server, const std::string& sql,
                       const std::string& value) {
-    return test_support::WaitUntil(seconds(60), [&] { return First(server, sql) == value; });
+    return test_support::WaitUntil([&] { return First(server, sql) == value; });
   }
   static std::string ErrorOf(const MariadbServer& replica) {
     auto rows = replica.Query("SHOW ALL REPLICAS STATUS");
@@ -47,7 +46,7 @@ class MariadbReplica : public ::testing::Test {
     const auto end = primary_->Query("SHOW MASTER STATUS")->at(0);
     const std::string applied = "MASTER_POS_WAIT('" + end.at(0) + "', " + end.at(1) + ", 1) >= 0";
     EXPECT_TRUE(WaitFor(*replica_, "SELECT " + applied, "1")) << ErrorOf(*replica_);
-    EXPECT_TRUE(test_support::WaitUntil(seconds(60), [&] {
+    EXPECT_TRUE(test_support::WaitUntil([&] {
       auto listed = replica_->Query("XA RECOVER");
       return listed.ok() && listed->size() == 1;
     })) << ErrorOf(*replica_);
@@ -56,7 +55,7 @@ class MariadbReplica : public ::testing::Test {
   FinishAnswer Commit(ResourceManager& resource, const Gid& gid) {
     auto session = OpenFinish(resource);
     FinishAnswer answer;
-    test_support::WaitUntil(seconds(60), [&] {
+    test_support::WaitUntil([&] {
       answer = session->Commit(gid, "", JournalWord::kWill);
       return answer.finish != Finish::kTransient || answer.session_lost;
     });
@@ -94,7 +93,7 @@ TEST_F(MariadbReplica, BranchesAreEndedOnThePrimaryAndReplicationGoesOn) {
   const Gid twice = Prepare();
   Run(*replica_, "XA COMMIT " + XaLiteral(twice));
   EXPECT_EQ(Commit(*resource_, twice).finish, Finish::kDone);
-  EXPECT_TRUE(test_support::WaitUntil(seconds(60), [&] { return ErrorOf(*replica_) == "1397"; }))
+  EXPECT_TRUE(test_support::WaitUntil([&] { return ErrorOf(*replica_) == "1397"; }))
       << ErrorOf(*replica_);
   const std::string remedy = test_support::DocBlockUnder(
       test_support::DocBlocks("docs/databases.md"), "The binary log", "sql");

@@ -10,8 +10,6 @@
 namespace assent::adapters {
 namespace {
 
-using std::chrono::seconds;
-
 class MysqlAppHeld : public MysqlTest {
  protected:
   std::unique_ptr<AppSession> Connect() {
@@ -43,7 +41,7 @@ class MysqlAppHeld : public MysqlTest {
   // A session with the connection id that this one had before the server was restarted.
   std::unique_ptr<AppSession> Reconnect(const std::string& id) {
     std::unique_ptr<AppSession> session;
-    EXPECT_TRUE(test_support::WaitUntil(seconds(60), [&] {
+    EXPECT_TRUE(test_support::WaitUntil([&] {
       session = Connect();
       return std::stoull(session->id()) >= std::stoull(id);
     }));
@@ -52,7 +50,7 @@ class MysqlAppHeld : public MysqlTest {
   }
   // So long that the start before this one can be told from the next by its second.
   void WaitUntilUpForSeconds() {
-    ASSERT_TRUE(test_support::WaitUntil(seconds(60), [&] {
+    ASSERT_TRUE(test_support::WaitUntil([&] {
       auto up = server().Query("SHOW GLOBAL STATUS LIKE 'Uptime'");
       return up.ok() && std::stoi((*up)[0][1]) >= 4;
     }));

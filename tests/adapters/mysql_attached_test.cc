@@ -77,7 +77,7 @@ TEST_P(MysqlAttached, TheSessionOfAnAgentThatIsGoneIsClosed) {
   Prepared branch = PrepareIncrement();
   auto finish = OpenFinish(resource());
   FinishAnswer answer;
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(30), [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     answer = finish->Commit(branch.gid, branch.evidence, JournalWord::kWill);
     return answer.finish != Finish::kTransient;
   })) << Describe(answer);

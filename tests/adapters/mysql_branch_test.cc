@@ -13,7 +13,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-using std::chrono::steady_clock;
 
 class MysqlBranch : public MysqlTest {
  protected:
@@ -89,11 +88,11 @@ TEST_P(MysqlBranch, LockTimeoutIsSetForTheBranchAndGivenBack) {
   Prepared holder = PrepareIncrement();
   auto session = OpenWork(resource());
   const Gid gid = MustStart(*session, FreshGid(), {.lock_timeout = milliseconds(1)});
-  auto begin = steady_clock::now();
   WorkError failed = MustFail(*session, Increment(), {}, /*keep_on_error=*/true);
   EXPECT_EQ(failed.cause, Cause::kLockTimeout);
   EXPECT_EQ(failed.code, "1205/HY000");
-  EXPECT_LT(steady_clock::now() - begin, seconds(10));
+  ResultSet applied = MustExecute(*session, "SELECT @@innodb_lock_wait_timeout = 1");
+  EXPECT_EQ(applied.rows.at(0).at(0), Value(int64_t{1})) << "1 ms is rounded up to 1 s";
   MustExecute(*session, Increment(2));  // Only the statement was undone.
   PrepareAnswer answer = session->Prepare();
   ASSERT_EQ(answer.vote, Vote::kYes) << Describe(answer);

@@ -9,7 +9,6 @@
 namespace assent::adapters {
 namespace {
 
-using std::chrono::seconds;
 using test_support::Mysqld;
 using test_support::WaitUntil;
 using testing::ElementsAre;
@@ -34,7 +33,7 @@ class MysqlFailover : public ::testing::TestWithParam<ServerUnderTest> {
     Run(*old_, "CREATE TABLE app (n INT)");
     Run(*old_, "CREATE TABLE t (n INT)");
     Run(*old_, "INSERT INTO t VALUES (0)");
-    ASSERT_TRUE(WaitUntil(seconds(60), [&] { return N() == "0"; })) << "nothing is replicated";
+    ASSERT_TRUE(WaitUntil([&] { return N() == "0"; })) << "nothing is replicated";
     address_ = std::make_unique<MysqlRelay>(old_->port());
     agent_ = Agent();
   }
@@ -115,7 +114,7 @@ class MysqlFailover : public ::testing::TestWithParam<ServerUnderTest> {
   }
   static FinishAnswer Commit(ResourceManager& resource, const Branch& branch) {
     FinishAnswer answer;
-    WaitUntil(seconds(20), [&] {
+    WaitUntil([&] {
       answer = OpenFinish(resource)->Commit(branch.gid, branch.evidence, JournalWord::kWill);
       return answer.detail.find("not sent yet") == std::string::npos;
     });
@@ -142,7 +141,7 @@ TEST_P(MysqlFailover, AReplicaThatHasAllTakesOver) {
   EXPECT_EQ(Commit(*agent_, ended).finish, Finish::kDone);
   const Branch prepared = Prepare();
   const Branch app_held = PrepareAppHeld();
-  ASSERT_TRUE(WaitUntil(seconds(60), [&] { return N() == "1" && ListedOnNew() == 2; }));
+  ASSERT_TRUE(WaitUntil([&] { return N() == "1" && ListedOnNew() == 2; }));
   old_->Kill9();
   Promote();
 
@@ -198,14 +197,15 @@ TEST_P(MysqlFailover, WhatAReplicaLacksIsNotDone) {
   EXPECT_EQ(Commit(*restarted, lost).finish, Finish::kHeuristicRollback);
   EXPECT_EQ(Commit(*restarted, app_held).finish, Finish::kHeuristicRollback);
   EXPECT_EQ(OpenFinish(*restarted)->Rollback(lost.gid, lost.evidence).finish, Finish::kDone);
-  auto seen = restarted->Inspect({.branches = {{.gid = lost.gid, .evidence = lost.evidence}}});
+  auto seen = restarted->Inspect({.branches = {{.gid = lost.gid, .evidence = lost.evidence}},
+                                  .limit = test_support::kHangTimeout});
   ASSERT_TRUE(seen.ok()) << seen.status().ToString();
   EXPECT_EQ(seen->at(0).found, branch::Found::kRolledBack) << seen->at(0).evidence;
 
   // Or the new server gets what it lacks, and all goes on.
   ASSERT_TRUE(old_->Start().ok());
   Replicate();
-  ASSERT_TRUE(WaitUntil(seconds(60), [&] { return ListedOnNew() == 2; }));
+  ASSERT_TRUE(WaitUntil([&] { return ListedOnNew() == 2; }));
   Promote();
   EXPECT_EQ(Fatals(MustProbe(*agent_)), "");
   EXPECT_EQ(Commit(*agent_, lost).finish, Finish::kDone);
@@ -218,7 +218,7 @@ TEST_P(MysqlFailover, WhatWasCommittedAndIsLostIsFound) {
   EXPECT_EQ(Fatals(MustProbe(*agent_)), "");
   const Branch received = Prepare();
   EXPECT_EQ(Commit(*agent_, received).finish, Finish::kDone);
-  ASSERT_TRUE(WaitUntil(seconds(60), [&] { return N() == "1"; }));
+  ASSERT_TRUE(WaitUntil([&] { return N() == "1"; }));
   Run(*new_, "STOP REPLICA");
   const Branch lost = Prepare();
   EXPECT_EQ(Commit(*agent_, lost).finish, Finish::kDone);
@@ -229,6 +229,7 @@ TEST_P(MysqlFailover, WhatWasCommittedAndIsLostIsFound) {
   for (const Branch& branch : {received, lost}) {
     request.branches.push_back({branch.gid, branch.evidence, JournalWord::kDone});
   }
+  request.limit = test_support::kHangTimeout;
   const auto seen = agent_->Inspect(request);
   ASSERT_TRUE(seen.ok()) << seen.status().ToString();
   EXPECT_EQ(seen->at(0).found, branch::Found::kCommitted) << seen->at(0).evidence;
@@ -246,7 +247,8 @@ TEST_P(MysqlFailover, WhatWasCommittedAndIsLostIsFound) {
   unsure.evidence.erase(number, end - number);
   EXPECT_EQ(Commit(*agent_, unsure).finish, Finish::kHazard);
   const auto seen_of_it =
-      agent_->Inspect({.branches = {{unsure.gid, unsure.evidence, JournalWord::kDone}}});
+      agent_->Inspect({.branches = {{unsure.gid, unsure.evidence, JournalWord::kDone}},
+                       .limit = test_support::kHangTimeout});
   ASSERT_TRUE(seen_of_it.ok()) << seen_of_it.status().ToString();
   EXPECT_EQ(seen_of_it->at(0).found, branch::Found::kUnknown) << seen_of_it->at(0).evidence;
 }

@@ -21,7 +21,7 @@ class StopServers : public ::testing::Environment {
 
 FinishAnswer AskWhileNotSentYet(const std::function<FinishAnswer()>& ask) {
   FinishAnswer answer;
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10), [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     answer = ask();
     return answer.detail.find("just ended") == std::string::npos &&
            answer.detail.find("being closed") == std::string::npos;
@@ -177,7 +177,7 @@ std::string MysqlTest::ConnectionId(WorkSession& session) {
 
 void MysqlTest::KillConnection(const std::string& id) {
   ASSERT_TRUE(server().Execute("KILL CONNECTION " + id).ok());
-  ASSERT_TRUE(test_support::WaitUntil(std::chrono::seconds(10), [&] {
+  ASSERT_TRUE(test_support::WaitUntil([&] {
     auto rows =
         server().Query("SELECT COUNT(*) FROM information_schema.processlist WHERE id = " + id);
     return rows.ok() && (*rows)[0][0] == "0";
@@ -272,7 +272,7 @@ FinishAnswer MysqlTest::Rollback(FinishSession& session, const Gid& gid, const E
 
 FinishAnswer MysqlTest::Settle(const std::function<FinishAnswer()>& ask) {
   FinishAnswer answer;
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10), [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     answer = ask();
     return answer.finish != Finish::kTransient;
   })) << Describe(answer);
@@ -283,9 +283,7 @@ void MysqlTest::ByHand(const std::string& sql) {
   if (GetParam().attaches) {
     EXPECT_TRUE(server().WaitUntilDetached()) << sql;
   }
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10), [&] {
-    return server().Execute(sql).ok();
-  })) << sql;
+  EXPECT_TRUE(test_support::WaitUntil([&] { return server().Execute(sql).ok(); })) << sql;
 }
 
 }  // namespace assent::adapters

@@ -17,6 +17,7 @@
 #include "adapters/common/xid.h"
 #include "adapters/resource_manager.h"
 #include "tests/support/servers_under_test.h"
+#include "tests/support/wait.h"
 
 namespace assent::adapters {
 
@@ -59,7 +60,11 @@ class MysqlTest : public ::testing::TestWithParam<ServerUnderTest> {
   void SetUp() override;
   void TearDown() override;  // No branch may be left over.
 
-  ConnectOptions Options() { return server().ConnectOptions(kCluster, kResource); }
+  ConnectOptions Options() {
+    ConnectOptions options = server().ConnectOptions(kCluster, kResource);
+    options.connect_timeout = test_support::kHangTimeout;
+    return options;
+  }
   static test_support::Mysqld& server();
   ResourceManager& resource() { return *resource_; }
 

@@ -5,20 +5,20 @@
 
 #include "tests/adapters/mysql_fixture.h"
 #include "tests/support/process.h"
+#include "tests/support/wait.h"
 
 namespace assent::adapters {
 namespace {
 
 using branch::Found;
 using branch::Inspection;
-using std::chrono::seconds;
 using test_support::WaitUntil;
 using testing::HasSubstr;
 
 class MysqlInspect : public MysqlTest {
  protected:
   static std::vector<Inspection> Inspect(ResourceManager& resource, InspectRequest request) {
-    request.limit = seconds(30);  // A busy machine may stall for longer than the usual limit.
+    request.limit = test_support::kHangTimeout;
     auto answer = resource.Inspect(request);
     EXPECT_TRUE(answer.ok()) << answer.status().ToString();
     return answer.ok() ? *std::move(answer) : std::vector<Inspection>(request.branches.size());
@@ -47,7 +47,7 @@ TEST_P(MysqlInspect, TellsTheLocksAndWhoCannotGoOn) {
   }
   std::thread blocked = Block(1);
   Inspection found;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     found = InspectOne(branch.gid, branch.evidence);
     // Sessions are read before locks, so the first look that has the wait may lack its statement.
     return found.waiting_count == 1 && !found.waiting.at(0).statement.empty();
@@ -76,7 +76,7 @@ TEST_P(MysqlInspect, TellsHowMuchPurgeHasLeftUndone) {
   constexpr uint64_t kCommits = 20;
   for (uint64_t i = 0; i < kCommits; ++i) ASSERT_TRUE(server().Execute(Increment(2)).ok());
   Inspection found;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     found = InspectOne(branch.gid, branch.evidence);
     return found.uncleaned >= kCommits || !found.untold.empty();
   })) << found.uncleaned;
@@ -95,7 +95,7 @@ TEST_P(MysqlInspect, ShowsBranchesTogetherThatTheServerCannotTellApart) {
   }
   std::thread blocked = Block(2);
   std::vector<Inspection> found;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     found = Inspect(resource(), {.branches = {{one.gid, one.evidence}, {two.gid, two.evidence}}});
     return found[0].waiting_count == 1 && found[1].waiting_count == 1;
   }));

@@ -145,9 +145,8 @@ TEST_P(MysqlLeftovers, NamedLocksAreFreeWhenTheirBranchIsOver) {
   MustStart(*session, FreshGid());
   MustExecute(*session, "SELECT GET_LOCK('" + table_ + "', 0)");
   EXPECT_TRUE(session->Rollback());
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10), [&] {
-    return server().Query("SELECT IS_FREE_LOCK('" + table_ + "')")->at(0).at(0) == "1";
-  }));
+  EXPECT_TRUE(test_support::WaitUntil(
+      [&] { return server().Query("SELECT IS_FREE_LOCK('" + table_ + "')")->at(0).at(0) == "1"; }));
 }
 
 TEST_P(MysqlLeftovers, TextIsUtf8WhateverABranchSets) {

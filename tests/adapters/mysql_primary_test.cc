@@ -141,7 +141,7 @@ TEST_P(MysqlPrimary, AFailedCommitIsJudgedByWhatIsLeft) {
   Prepared branch = PrepareAndClose();
   auto finish = OpenFinish(*failing);
   FinishAnswer answer;
-  ASSERT_TRUE(test_support::WaitUntil(std::chrono::seconds(10), [&] {
+  ASSERT_TRUE(test_support::WaitUntil([&] {
     answer = Commit(*finish, branch.gid, branch.evidence, JournalWord::kWill);
     return !answer.code.empty();
   }));

@@ -40,7 +40,7 @@ TEST_P(MysqlWatch, OneLookTellsOfAllWhoseSessionsAreGone) {
   first.session.reset();
   second.session.reset();
   std::optional<ServerWatch::Time> gone;
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10), [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     gone = Look(watch, *own, second).gone_since;
     return gone && Look(watch, *own, first).gone_since;
   }));
@@ -60,8 +60,7 @@ TEST_P(MysqlWatch, AReadOnlyServerIsSeenInTime) {
   ServerWatch watch;
   EXPECT_TRUE(IsPrimary(watch.WhyNotPrimaryNow(*own)));
   ASSERT_TRUE(server().Execute("SET GLOBAL read_only = 1").ok());
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10),
-                                      [&] { return !IsPrimary(watch.WhyNotPrimaryNow(*own)); }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return !IsPrimary(watch.WhyNotPrimaryNow(*own)); }));
   ASSERT_TRUE(server().Execute("SET GLOBAL read_only = 0").ok());
   EXPECT_TRUE(IsPrimary(watch.WhyNotPrimaryNow(*own))) << "that it was none is not remembered";
 }

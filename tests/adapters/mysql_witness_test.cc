@@ -33,7 +33,8 @@ class MysqlWitness : public MysqlTest {
     return branch;
   }
   Found FoundOf(const Prepared& branch) {
-    auto answer = witnessed_->Inspect({.branches = {{branch.gid, branch.evidence}}});
+    auto answer = witnessed_->Inspect(
+        {.branches = {{branch.gid, branch.evidence}}, .limit = test_support::kHangTimeout});
     EXPECT_TRUE(answer.ok()) << answer.status().ToString();
     return answer.ok() ? answer->front().found : Found::kPrepared;
   }
@@ -87,7 +88,7 @@ TEST_P(MysqlWitness, ALockedRowMeansThatTheBranchLives) {
   for (const bool commits : {false, true}) {
     AppSession holder(server().socket(), "bank");
     ASSERT_TRUE(holder.Run("BEGIN") && holder.Run(insert));
-    const auto begun = std::chrono::steady_clock::now();
+    // Waiting for the lock (50 s) would exceed finish_timeout (30 s) and lose the session.
     for (const FinishAnswer& answer :
          {Commit(*finish, branch.gid, branch.evidence, JournalWord::kNothing),
           Rollback(*finish, branch.gid, branch.evidence)}) {
@@ -96,8 +97,6 @@ TEST_P(MysqlWitness, ALockedRowMeansThatTheBranchLives) {
       EXPECT_FALSE(answer.session_lost);
     }
     EXPECT_EQ(FoundOf(branch), Found::kUnknown);
-    EXPECT_LT(std::chrono::steady_clock::now() - begun, std::chrono::seconds(20))
-        << "nothing waits for the lock, which would take 50 s each time";
     ASSERT_TRUE(holder.Run(commits ? "COMMIT" : "ROLLBACK"));
     const FinishAnswer answer = Commit(*finish, branch.gid, branch.evidence, JournalWord::kNothing);
     EXPECT_EQ(answer.finish, commits ? Finish::kDone : Finish::kHeuristicRollback)

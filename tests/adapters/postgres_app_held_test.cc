@@ -200,7 +200,7 @@ TEST_F(PostgresAppHeld, WhatNoStandbyHasConfirmedIsNoYes) {
   ASSERT_TRUE(session.Run("INSERT INTO t VALUES (1, 0)"));
   ASSERT_NO_FATAL_FAILURE(SetStandbyNames(Server(), "nobody"));
   auto break_off = [] {
-    EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(20), [] {
+    EXPECT_TRUE(test_support::WaitUntil([] {
       return Scalar(
                  "SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity"
                  " WHERE wait_event = 'SyncRep'") == "1";
@@ -217,8 +217,8 @@ TEST_F(PostgresAppHeld, WhatNoStandbyHasConfirmedIsNoYes) {
 
   Sql("ALTER SYSTEM RESET synchronous_standby_names");
   Sql("SELECT pg_reload_conf()");
-  ASSERT_TRUE(test_support::WaitUntil(
-      std::chrono::seconds(20), [] { return Scalar("SHOW synchronous_standby_names").empty(); }));
+  ASSERT_TRUE(
+      test_support::WaitUntil([] { return Scalar("SHOW synchronous_standby_names").empty(); }));
   EXPECT_EQ(Vote(*Finisher(), gid).vote, Vote::kYes);
 }
 

@@ -1,5 +1,6 @@
 // Room for prepared branches, and settings that are not durable: servers set up wrongly.
 #include "tests/adapters/postgres_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::adapters {
 namespace {
@@ -86,7 +87,7 @@ TEST_F(PostgresCapacity, EvidenceOfALaterEpochOfTransactionIds) {
   Status reset = test_support::RunToEnd(
       {PostgresServer::BinDir() + "/pg_resetwal", "-e", "5", "-D", server->socket_dir() + "/pg"},
       {}, {.unprivileged = true, .working_dir = "/"}, server->socket_dir() + "/resetwal.log",
-      std::chrono::seconds(30));
+      test_support::kHangTimeout);
   ASSERT_TRUE(reset.ok()) << reset.ToString();
   ASSERT_TRUE(server->Start().ok());
 

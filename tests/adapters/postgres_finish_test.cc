@@ -148,7 +148,7 @@ TEST_F(PostgresFinish, ABusyBranchIsAskedAgain) {
   ASSERT_NO_FATAL_FAILURE(SetStandbyNames(Server(), "nobody"));
   FinishAnswer first;
   std::thread holder([&] { first = Finisher()->Commit(gid, evidence, JournalWord::kNothing); });
-  EXPECT_TRUE(WaitUntil(std::chrono::seconds(20), [] {
+  EXPECT_TRUE(WaitUntil([] {
     return Scalar("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'") == "1";
   }));
   FinishAnswer commit = Finisher()->Commit(gid, evidence, JournalWord::kNothing);

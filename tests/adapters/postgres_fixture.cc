@@ -1,6 +1,7 @@
 #include "tests/adapters/postgres_fixture.h"
 
 #include <atomic>
+#include "tests/support/wait.h"
 
 namespace assent::adapters {
 
@@ -55,7 +56,9 @@ void PostgresTest::TearDown() {
 }
 
 ConnectOptions PostgresTest::Options() {
-  return Server().SocketConnectOptions(kCluster, kResource);
+  ConnectOptions options = Server().SocketConnectOptions(kCluster, kResource);
+  options.connect_timeout = test_support::kHangTimeout;
+  return options;
 }
 
 Gid PostgresTest::NewGid(const std::string& resource, const std::string& cluster) {
@@ -162,7 +165,7 @@ std::vector<Gid> PostgresTest::RecoveredGids(FinishSession& session) {
 void PostgresTest::SetStandbyNames(const PostgresServer& server, const std::string& names) {
   ASSERT_TRUE(server.Execute("ALTER SYSTEM SET synchronous_standby_names = '" + names + "'").ok());
   ASSERT_TRUE(server.Execute("SELECT pg_reload_conf()").ok());
-  ASSERT_TRUE(WaitUntil(std::chrono::seconds(20), [&] {
+  ASSERT_TRUE(WaitUntil([&] {
     const auto shown = server.Query("SHOW synchronous_standby_names");
     return shown.ok() && shown->at(0).at(0) == names;
   }));
@@ -176,8 +179,7 @@ void PostgresTest::KillSessions() {
   auto rows = Server().Query("SELECT pg_terminate_backend(pid) " + ours);
   ASSERT_TRUE(rows.ok()) << rows.status().ToString();
   ASSERT_FALSE(rows->empty()) << "there was no session to kill";
-  ASSERT_TRUE(WaitUntil(std::chrono::seconds(20),
-                        [&] { return Scalar("SELECT count(*) " + ours) == "0"; }));
+  ASSERT_TRUE(WaitUntil([&] { return Scalar("SELECT count(*) " + ours) == "0"; }));
 }
 
 }  // namespace assent::adapters

@@ -2,13 +2,13 @@
 #include <thread>
 
 #include "tests/adapters/postgres_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::adapters {
 namespace {
 
 using branch::Found;
 using branch::Inspection;
-using std::chrono::seconds;
 using test_support::WaitUntil;
 using testing::HasSubstr;
 
@@ -16,7 +16,7 @@ class PostgresInspect : public PostgresTest {
  protected:
   static std::vector<Inspection> Inspect(InspectRequest request,
                                          const ConnectOptions& options = Options()) {
-    request.limit = seconds(30);  // A busy machine may stall for longer than the usual limit.
+    request.limit = test_support::kHangTimeout;
     auto answer = MakePostgres(options)->Inspect(request);
     EXPECT_TRUE(answer.ok()) << answer.status().ToString();
     return answer.ok() ? *std::move(answer) : std::vector<Inspection>(request.branches.size());
@@ -40,9 +40,8 @@ TEST_F(PostgresInspect, TellsTheLocksAndWhoCannotGoOn) {
                           "ALTER TABLE t ADD COLUMN w int", "SELECT * FROM t"}) {
     blocked.emplace_back([sql] { Sql(sql); });
     ++waiting;
-    EXPECT_TRUE(WaitUntil(seconds(20), [&] {
-      return InspectOne(gid, evidence).waiting_count == waiting;
-    })) << sql;
+    EXPECT_TRUE(WaitUntil([&] { return InspectOne(gid, evidence).waiting_count == waiting; }))
+        << sql;
   }
   const Inspection found = InspectOne(gid, evidence);
   EXPECT_EQ(Finisher()->Rollback(gid, evidence).finish, Finish::kDone);
@@ -117,7 +116,7 @@ TEST_F(PostgresInspect, NamesTheGrantThatShowsStatements) {
   ConnectOptions options = Options();
   options.user = "app";
   Inspection found;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     found = Inspect({.branches = {{gid, evidence}}}, options).front();
     return found.waiting_count == 1;
   }));

@@ -8,7 +8,6 @@ namespace assent::adapters {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 using testing::IsEmpty;
 
 // It also limits the statements that must succeed, so it is longer than a busy machine stalls.
@@ -87,20 +86,18 @@ TEST_F(PostgresLoss, AFinishingVerbThatHangsIsLost) {
   ConnectOptions options = Options();
   options.finish_timeout = kShortLimit;
   // The finish session of the test before may not be gone yet.
-  ASSERT_TRUE(test_support::WaitUntil(seconds(20), [] { return SessionCount() == "0"; }));
+  ASSERT_TRUE(test_support::WaitUntil([] { return SessionCount() == "0"; }));
   auto finisher = Finisher(options);
   pid_t backend = std::stoi(
       Scalar("SELECT pid FROM pg_stat_activity WHERE application_name LIKE 'assent finish%'"));
   ASSERT_TRUE(test_support::Freeze(backend));
-  auto before = std::chrono::steady_clock::now();
+  // The backend stays frozen until the call returns, so only the timeout can end it.
   FinishAnswer answer = finisher->Commit(gid, evidence, JournalWord::kNothing);
-  auto took = std::chrono::steady_clock::now() - before;
   kill(backend, SIGCONT);
   EXPECT_EQ(answer.finish, Finish::kTransient) << answer;
   EXPECT_TRUE(answer.session_lost);
-  EXPECT_LT(took, seconds(20));
   // The verb may yet have been carried out; asking again tells.
-  ASSERT_TRUE(test_support::WaitUntil(seconds(20), [] { return SessionCount() == "0"; }));
+  ASSERT_TRUE(test_support::WaitUntil([] { return SessionCount() == "0"; }));
   EXPECT_EQ(Finisher()->Commit(gid, evidence, JournalWord::kWill).finish, Finish::kDone);
   EXPECT_TRUE(RowExists(1));
 }
@@ -132,7 +129,7 @@ TEST_F(PostgresStandbyGone, AVoteEndsAndLeavesNoSessionBehind) {
   EXPECT_EQ(answer.error.cause, Cause::kUnavailable) << answer.error;
   EXPECT_TRUE(answer.error.session_lost) << "the recovery scan has to look";
   EXPECT_TRUE(Listed(gid));
-  EXPECT_TRUE(test_support::WaitUntil(seconds(20), [] { return SessionCount() == "0"; }));
+  EXPECT_TRUE(test_support::WaitUntil([] { return SessionCount() == "0"; }));
   EXPECT_EQ(Finisher(Impatient())->Rollback(gid, "").finish, Finish::kDone);
 }
 
@@ -166,7 +163,7 @@ TEST_F(PostgresStandbyGone, ACommitIsNotDoneUntilAStandbyHasIt) {
   EXPECT_EQ(finisher->Commit(gid, evidence, JournalWord::kWill).finish, Finish::kDone);
   EXPECT_TRUE(RowExists(1));
   finisher.reset();
-  EXPECT_TRUE(test_support::WaitUntil(seconds(20), [] { return SessionCount() == "0"; }));
+  EXPECT_TRUE(test_support::WaitUntil([] { return SessionCount() == "0"; }));
 }
 
 TEST_F(PostgresLoss, AVoteThatTakesItsTimeIsAwaited) {

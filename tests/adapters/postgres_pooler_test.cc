@@ -6,7 +6,6 @@
 namespace assent::adapters {
 namespace {
 
-using std::chrono::seconds;
 using test_support::Process;
 using testing::HasSubstr;
 
@@ -37,9 +36,8 @@ class PostgresPooler : public PostgresTest {
     EXPECT_TRUE(started.ok()) << started.status().ToString();
     if (started.ok()) pooler_ = *std::move(started);
     options.host = dir_.path();
-    EXPECT_TRUE(test_support::WaitUntil(seconds(20), [&] {
-      return MakePostgres(options)->Identity().ok();
-    })) << test_support::Tail(dir_.File("log"));
+    EXPECT_TRUE(test_support::WaitUntil([&] { return MakePostgres(options)->Identity().ok(); }))
+        << test_support::Tail(dir_.File("log"));
     return options;
   }
   void TearDown() override {

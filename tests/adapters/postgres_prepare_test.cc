@@ -262,7 +262,7 @@ TEST_F(PostgresPrepare, AWaitForTheStandbyBrokenOffIsNoYes) {
   Execute(*session, "SET LOCAL synchronous_commit = off");
   ASSERT_NO_FATAL_FAILURE(SetStandbyNames(Server(), "nobody"));
   std::thread canceller([&] {
-    EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(20), [] {
+    EXPECT_TRUE(test_support::WaitUntil([] {
       return Scalar("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'") == "1";
     }));
     session->Cancel();
@@ -271,8 +271,8 @@ TEST_F(PostgresPrepare, AWaitForTheStandbyBrokenOffIsNoYes) {
   canceller.join();
   Sql("ALTER SYSTEM RESET synchronous_standby_names");
   Sql("SELECT pg_reload_conf()");
-  ASSERT_TRUE(test_support::WaitUntil(
-      std::chrono::seconds(20), [] { return Scalar("SHOW synchronous_standby_names").empty(); }));
+  ASSERT_TRUE(
+      test_support::WaitUntil([] { return Scalar("SHOW synchronous_standby_names").empty(); }));
   EXPECT_EQ(answer.vote, Vote::kNo);
   EXPECT_EQ(answer.error.cause, Cause::kUnavailable) << answer.error;
   EXPECT_TRUE(answer.error.session_lost) << "the recovery scan has to look";

@@ -174,8 +174,7 @@ TEST_F(PostgresProbe, TlsVerifiesAuthorityAndHost) {
   Sql("ALTER SYSTEM SET ssl_key_file = '" + dir + "/server.key'");
   Sql("ALTER SYSTEM SET ssl = on");
   Sql("SELECT pg_reload_conf()");
-  ASSERT_TRUE(
-      test_support::WaitUntil(std::chrono::seconds(20), [] { return Scalar("SHOW ssl") == "on"; }));
+  ASSERT_TRUE(test_support::WaitUntil([] { return Scalar("SHOW ssl") == "on"; }));
 
   ConnectOptions options = Server().ConnectOptions(kCluster, kResource);
   options.host = "127.0.0.1";

@@ -140,7 +140,8 @@ TEST_F(PostgresStandby, PromotedWithoutTheEndOfTheLog) {
   for (JournalWord word : {JournalWord::kNothing, JournalWord::kWill, JournalWord::kDone}) {
     answer = finisher->Commit(lost, of_lost, word);
     EXPECT_EQ(answer.finish, Finish::kHazard) << answer;
-    auto seen = MakePostgres(Standby())->Inspect({.branches = {{lost, of_lost, word}}});
+    auto seen = MakePostgres(Standby())->Inspect(
+        {.branches = {{lost, of_lost, word}}, .limit = test_support::kHangTimeout});
     ASSERT_TRUE(seen.ok()) << seen.status().ToString();
     EXPECT_EQ(seen->front().found, branch::Found::kUnknown) << seen->front().evidence;
   }
@@ -204,8 +205,9 @@ TEST_F(PostgresStandby, WhoSawTheVotesKnowsWhichOfThemAFailoverHasLost) {
   }
   EXPECT_EQ(finisher()->Rollback(received, of_received).finish, Finish::kHeuristicCommit);
   EXPECT_EQ(finisher()->Rollback(lost, of_lost).finish, Finish::kDone);
-  const auto seen = resource->Inspect(
-      {.branches = {{received, of_received}, {lost, of_lost}}, .endings_only = true});
+  const auto seen = resource->Inspect({.branches = {{received, of_received}, {lost, of_lost}},
+                                       .endings_only = true,
+                                       .limit = test_support::kHangTimeout});
   ASSERT_TRUE(seen.ok()) << seen.status().ToString();
   EXPECT_EQ(seen->at(0).found, branch::Found::kCommitted) << seen->at(0).evidence;
   EXPECT_EQ(seen->at(1).found, branch::Found::kRolledBack) << seen->at(1).evidence;
@@ -275,7 +277,7 @@ TEST_F(PostgresStandby, AVoteThatNoStandbyHasDoesNotClaimOne) {
     Execute(*step_by_step, "INSERT INTO t VALUES (92, 0)");
     votes[1] = step_by_step->Prepare();
   });
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(20), [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     return primary_->Query("SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep'")->size() ==
            2;
   }));

@@ -90,7 +90,7 @@ TEST_F(PostgresStream, KeepOnErrorUndoesOnlyTheStream) {
 
 TEST_F(PostgresStream, CancelInterruptsAStream) {
   std::thread canceller([&] {
-    WaitUntil(std::chrono::seconds(20), [] {
+    WaitUntil([] {
       return Scalar(
                  "SELECT count(*) FROM pg_stat_activity"
                  " WHERE wait_event = 'PgSleep' AND query LIKE 'FETCH%'") == "1";

@@ -132,7 +132,8 @@ TEST_F(PythonExampleTest, SaysWhichAgentIsMissingOrWrong) {
 TEST_F(PythonExampleTest, ServiceKilledBetweenPrepareAndCommit) {
   const Environment stubs = PythonStubs();
   const Books before = Look();
-  auto service = Start(TransferThatHolds("60", "5"), stubs, "prepared ");
+  // Both branches must be prepared and counted before the transaction expires.
+  auto service = Start(TransferThatHolds("3600", "30"), stubs, "prepared ");
   ASSERT_NE(service, nullptr);
   auto prepared = House().PreparedBranches();
   ASSERT_TRUE(prepared.ok());

@@ -14,8 +14,6 @@ using test_support::WaitUntil;
 namespace contract {
 namespace {
 
-constexpr std::chrono::seconds kPatience{30};
-
 // By name; null where a server can't be had.
 std::map<std::string, std::unique_ptr<Server>>& Servers() {
   static std::map<std::string, std::unique_ptr<Server>> servers;
@@ -215,7 +213,7 @@ FinishAnswer Contract::End(WorkSession& session, Decision decision, const Gid& g
 
 FinishAnswer Contract::Settled(const std::function<FinishAnswer()>& ask) {
   FinishAnswer answer;
-  EXPECT_TRUE(WaitUntil(kPatience, [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     answer = ask();
     return answer.finish != Finish::kTransient;
   })) << answer;
@@ -259,8 +257,7 @@ test_support::Rows Contract::Query(const std::string& sql) {
 
 void Contract::KillSession(const std::string& id) {
   (void)server().Query(Fill(dialect().end_session, id));
-  EXPECT_TRUE(
-      WaitUntil(kPatience, [&] { return Query(Fill(dialect().session_lives, id)).empty(); }));
+  EXPECT_TRUE(WaitUntil([&] { return Query(Fill(dialect().session_lives, id)).empty(); }));
 }
 
 }  // namespace contract

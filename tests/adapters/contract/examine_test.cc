@@ -13,8 +13,7 @@ class Examining : public Contract {
     if (IsPostgres()) {
       Sql("ALTER SYSTEM SET fsync = on");
       Sql("SELECT pg_reload_conf()");
-      EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(20),
-                                          [&] { return Query("SHOW fsync").at(0).at(0) == "on"; }));
+      EXPECT_TRUE(test_support::WaitUntil([&] { return Query("SHOW fsync").at(0).at(0) == "on"; }));
     } else {
       Sql("SET GLOBAL innodb_flush_log_at_trx_commit = 1");
       Sql("SET GLOBAL sync_binlog = 1");

@@ -33,9 +33,7 @@ class Finishing : public Contract {
   // SQL of a person, who tries again where a session that closed is not gone at once.
   void ByHand(const std::string& sql) {
     EXPECT_TRUE(server().WaitUntilDetached()) << sql;
-    EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(30), [&] {
-      return server().Execute(sql).ok();
-    })) << sql;
+    EXPECT_TRUE(test_support::WaitUntil([&] { return server().Execute(sql).ok(); })) << sql;
   }
 };
 INSTANTIATE_TEST_SUITE_P(Servers, Finishing, testing::ValuesIn(ServersUnderTest()), NameOf);
@@ -53,7 +51,7 @@ TEST_P(Finishing, SeveralAtOnceAreEndedAsEachWouldBeAlone) {
   auto finisher = Finisher();
   std::vector<FinishAnswer> answers;
   // A session that closed is not gone at once.
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(20), [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     answers = finisher->FinishAll(orders);
     return std::all_of(answers.begin(), answers.end(), [](const FinishAnswer& answer) {
       return answer.finish != Finish::kTransient;

@@ -9,7 +9,6 @@ namespace assent::adapters::contract {
 namespace {
 
 using branch::LockWait;
-using std::chrono::seconds;
 using test_support::WaitUntil;
 
 class Locks : public Contract {
@@ -22,7 +21,7 @@ class Locks : public Contract {
   // Another branch that wants row 1, or what `sql` wants.
   Blocked Block(const std::string& sql = Increment()) {
     Blocked blocked{.session = Work(), .done = {}};
-    Start(*blocked.session, {.lock_timeout = seconds(60)});
+    Start(*blocked.session, {.lock_timeout = std::chrono::hours(1)});
     blocked.done = std::async(std::launch::async, [this, sql, session = blocked.session.get()] {
       return session->Execute(Fill(sql), {}, false);
     });
@@ -32,22 +31,20 @@ class Locks : public Contract {
   using Holders = std::map<std::string, std::set<std::string>>;
   static Holders HoldersOf(FinishSession& finish, size_t waiters) {
     Holders holders;
-    EXPECT_TRUE(WaitUntil(seconds(20),
-                          [&] {
-                            holders.clear();
-                            const auto waits = finish.LockWaits();
-                            if (!waits.ok()) return false;
-                            for (const LockWait& one : *waits)
-                              holders[one.session].insert(one.holder);
-                            return holders.size() == waiters;
-                          }))
-        << holders.size() << " wait";
+    EXPECT_TRUE(WaitUntil([&] {
+      holders.clear();
+      const auto waits = finish.LockWaits();
+      if (!waits.ok()) return false;
+      for (const LockWait& one : *waits) holders[one.session].insert(one.holder);
+      return holders.size() == waiters;
+    })) << holders.size()
+        << " wait";
     return holders;
   }
   // Who waits on this session, as soon as it does.
   LockWait WaitOf(FinishSession& finish, const WorkSession& session) {
     LockWait found;
-    EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       // MariaDB has no news for a moment after each look.
       const auto waits = finish.LockWaits();
       if (!waits.ok()) {
@@ -100,14 +97,14 @@ TEST_P(Locks, AWaitKeepsItsNameAndTheNextHasAnother) {
 
   Start(*holder);
   Execute(*holder, Increment());
-  Start(*blocked.session, {.lock_timeout = seconds(60)});
+  Start(*blocked.session, {.lock_timeout = std::chrono::hours(1)});
   blocked.done = std::async(std::launch::async,
                             [&] { return blocked.session->Execute(Fill(Increment()), {}, false); });
   const LockWait next = WaitOf(*finish, *blocked.session);
   EXPECT_NE(next.wait, wait.wait);
   EXPECT_TRUE(finish->EndWait(wait).ok()) << "is over, and this one goes on";
   EXPECT_EQ(WaitOf(*finish, *blocked.session), next);
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] { return finish->EndWait(next).ok(); }));
+  EXPECT_TRUE(WaitUntil([&] { return finish->EndWait(next).ok(); }));
   EXPECT_FALSE(Succeeded(blocked));
   EXPECT_TRUE(blocked.session->Rollback());
   EXPECT_TRUE(holder->Rollback());
@@ -164,7 +161,7 @@ TEST_P(Locks, WhoHoldsALockAndWaitsForMoreStillHoldsIt) {
   Start(*holder);
   Execute(*holder, share);
   Blocked more{.session = Work(), .done = {}};
-  Start(*more.session, {.lock_timeout = seconds(60)});
+  Start(*more.session, {.lock_timeout = std::chrono::hours(1)});
   Execute(*more.session, share);
   more.done = std::async(std::launch::async,
                          [&] { return more.session->Execute(Fill(change), {}, false); });
@@ -194,7 +191,7 @@ TEST_P(Locks, WhoOnlyReadsElsewhereIsNotTakenForTheHolder) {
   Blocked first = Block(), second = Block();
   // One of them is behind the other, and that is told in any case.
   Holders holders;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     const auto waits = finish->LockWaits();
     if (!waits.ok()) return false;
     holders.clear();
@@ -227,7 +224,7 @@ TEST_P(Locks, AllOfALongQueueAreSeen) {
   std::vector<std::future<bool>> done;
   for (size_t i = 0; i < kWaiters; ++i) {
     queue.push_back(Work());
-    Start(*queue.back(), {.lock_timeout = seconds(60)});
+    Start(*queue.back(), {.lock_timeout = std::chrono::hours(1)});
     done.push_back(std::async(std::launch::async, [this, session = queue.back().get()] {
       const auto answer = session->Execute(Fill(Increment()), {}, false);
       return session->Rollback() && std::holds_alternative<ResultSet>(answer);

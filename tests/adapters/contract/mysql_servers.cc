@@ -4,6 +4,7 @@
 #include "tests/adapters/contract/server.h"
 #include "tests/adapters/mysql_app_session.h"
 #include "tests/support/servers_under_test.h"
+#include "tests/support/wait.h"
 
 namespace assent::adapters::contract {
 namespace {
@@ -145,7 +146,11 @@ class MysqlFamily final : public Server {
 
   const Kind& kind() const override { return *FindKind(is_mariadb_ ? "mariadb" : "mysql"); }
   const Dialect& dialect() const override { return dialect_; }
-  ConnectOptions Options() const override { return server_->ConnectOptions(kCluster, kResource); }
+  ConnectOptions Options() const override {
+    ConnectOptions options = server_->ConnectOptions(kCluster, kResource);
+    options.connect_timeout = test_support::kHangTimeout;
+    return options;
+  }
   std::unique_ptr<AppSession> Connect() const override {
     return std::make_unique<MysqlSession>(*server_);
   }

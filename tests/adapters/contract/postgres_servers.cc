@@ -3,6 +3,7 @@
 #include <pqxx/pqxx>
 
 #include "tests/adapters/contract/server.h"
+#include "tests/support/wait.h"
 
 namespace assent::adapters::contract {
 namespace {
@@ -153,7 +154,9 @@ class Postgres final : public Server {
   const Kind& kind() const override { return *FindKind("postgresql"); }
   const Dialect& dialect() const override { return dialect_; }
   ConnectOptions Options() const override {
-    return server_->SocketConnectOptions(kCluster, kResource);
+    ConnectOptions options = server_->SocketConnectOptions(kCluster, kResource);
+    options.connect_timeout = test_support::kHangTimeout;
+    return options;
   }
   std::unique_ptr<AppSession> Connect() const override {
     return std::make_unique<PostgresSession>(Options());

@@ -312,8 +312,8 @@ TEST_P(Results, CancelInterruptsAStream) {
   Start(*session);
   const std::string id = SessionId(*session);
   auto canceller = std::async(std::launch::async, [&] {
-    EXPECT_TRUE(test_support::WaitUntil(
-        std::chrono::seconds(30), [&] { return !Query(Fill(dialect().sleeps, id)).empty(); }));
+    EXPECT_TRUE(
+        test_support::WaitUntil([&] { return !Query(Fill(dialect().sleeps, id)).empty(); }));
     session->Cancel();
   });
   CollectingSink sink;

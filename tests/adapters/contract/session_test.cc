@@ -119,8 +119,7 @@ TEST_P(Session, LostDuringAStatementRollsBack) {
   auto running = std::async(std::launch::async, [&] {
     return session->Execute(Fill(dialect().sleep), {}, /*keep_on_error=*/true);
   });
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(30),
-                                      [&] { return !Query(Fill(dialect().sleeps, id)).empty(); }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return !Query(Fill(dialect().sleeps, id)).empty(); }));
   KillSession(id);
   auto answer = running.get();
   ASSERT_TRUE(std::holds_alternative<WorkError>(answer));

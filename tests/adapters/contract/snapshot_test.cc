@@ -1,5 +1,6 @@
 // ResourceManager::TakeSnapshot: what a query may see and do.
 #include "tests/adapters/contract/contract_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::adapters {
 namespace {
@@ -12,7 +13,7 @@ using testing::HasSubstr;
 class Snapshots : public Contract {
  protected:
   std::unique_ptr<Snapshot> Take() {
-    auto taken = resource().TakeSnapshot(std::chrono::seconds(10), /*of_primary=*/true);
+    auto taken = resource().TakeSnapshot(test_support::kHangTimeout, /*of_primary=*/true);
     if (const auto* error = std::get_if<WorkError>(&taken)) {
       ADD_FAILURE() << error->detail;
       return nullptr;

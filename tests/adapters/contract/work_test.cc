@@ -3,12 +3,12 @@
 #include <thread>
 
 #include "tests/adapters/contract/contract_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::adapters::contract {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
 class Work : public Contract {};
 INSTANTIATE_TEST_SUITE_P(Servers, Work, testing::ValuesIn(ServersUnderTest()), NameOf);
@@ -323,10 +323,9 @@ TEST_P(Work, CancelInterruptsTheStatementThatRuns) {
   const std::string id = SessionId(*session);
   auto running = std::async(std::launch::async,
                             [&] { return session->Execute(Fill(dialect().sleep), {}, false); });
-  EXPECT_TRUE(test_support::WaitUntil(seconds(30),
-                                      [&] { return !Query(Fill(dialect().sleeps, id)).empty(); }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return !Query(Fill(dialect().sleeps, id)).empty(); }));
   session->Cancel();
-  ASSERT_EQ(running.wait_for(seconds(30)), std::future_status::ready);
+  ASSERT_EQ(running.wait_for(test_support::kHangTimeout), std::future_status::ready);
   auto answer = running.get();
   ASSERT_TRUE(std::holds_alternative<WorkError>(answer));
   EXPECT_FALSE(std::get<WorkError>(answer).session_lost) << std::get<WorkError>(answer);
