@@ -17,6 +17,7 @@
 #include "tests/agent/fake_coordinator.h"
 #include "tests/agent/fake_disk.h"
 #include "tests/agent/fake_resource_manager.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 
@@ -57,7 +58,8 @@ class AgentFixture : public ::testing::Test {
     stub_.reset();
     agent_.reset();
     // Or WaitServed takes this agent's link for the next one's, and what is said goes nowhere.
-    EXPECT_TRUE(Eventually([this] { return !coordinator_ || coordinator_->agents() == 0; }));
+    EXPECT_TRUE(
+        test_support::WaitUntil([this] { return !coordinator_ || coordinator_->agents() == 0; }));
   }
   // An agent that serves its resource.
   void StartServing() {
@@ -67,20 +69,10 @@ class AgentFixture : public ::testing::Test {
   }
   // Until the agent has taken in that it is welcome: an Open shows it.
   void WaitWelcomed() {
-    EXPECT_TRUE(Eventually([this] {
+    EXPECT_TRUE(test_support::WaitUntil([this] {
       v1::OpenReply reply;
       return Open(ToString(coordinator_->NextGtrid()), "probe", {}, &reply).ok();
     }));
-  }
-
-  template <typename Condition>
-  static bool Eventually(Condition&& condition) {
-    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-    while (!condition()) {
-      if (std::chrono::steady_clock::now() > until) return false;
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    }
-    return true;
   }
 
   static void AddStatements(const std::vector<std::string>& sql, bool keep_on_error,
@@ -102,7 +94,7 @@ class AgentFixture : public ::testing::Test {
     request.set_read_only(read_only);
     AddStatements(sql, false, request.mutable_statements());
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(20));
+    context.set_deadline(std::chrono::system_clock::now() + test_support::kHangTimeout);
     return stub_->Open(&context, request, reply);
   }
   // A branch of a fresh transaction; its gid.
@@ -130,14 +122,14 @@ class AgentFixture : public ::testing::Test {
     request.set_prepare(prepare);
     AddStatements(sql, keep_on_error, request.mutable_statements());
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(20));
+    context.set_deadline(std::chrono::system_clock::now() + test_support::kHangTimeout);
     return stub_->Execute(&context, request, reply);
   }
 
   // A branch of Begin, as it is opened by its gid.
   grpc::Status OpenRegistered(const Gid& gid, const std::vector<std::string>& sql,
                               v1::OpenReply* reply, bool prepare = false,
-                              uint32_t remaining_ms = 60'000) {
+                              uint32_t remaining_ms = FakeCoordinator::kRemainingMs) {
     v1::OpenRequest request;
     request.set_gid(ToString(gid));
     request.set_remaining_ms(remaining_ms);
@@ -145,13 +137,13 @@ class AgentFixture : public ::testing::Test {
     request.set_prepare(prepare);
     AddStatements(sql, false, request.mutable_statements());
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(20));
+    context.set_deadline(std::chrono::system_clock::now() + test_support::kHangTimeout);
     return stub_->Open(&context, request, reply);
   }
 
   grpc::Status Enlist(const v1::EnlistRequest& request, v1::EnlistReply* reply) {
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(20));
+    context.set_deadline(std::chrono::system_clock::now() + test_support::kHangTimeout);
     return stub_->Enlist(&context, request, reply);
   }
   // `app_held`: null if it is to be left out.
@@ -160,7 +152,7 @@ class AgentFixture : public ::testing::Test {
     request.set_gid(gid);
     if (app_held != nullptr) *request.mutable_app_held() = *app_held;
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(20));
+    context.set_deadline(std::chrono::system_clock::now() + test_support::kHangTimeout);
     return stub_->Vote(&context, request, reply);
   }
 

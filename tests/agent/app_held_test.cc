@@ -4,6 +4,7 @@
 
 #include "base/mutant.h"
 #include "tests/agent/agent_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -215,7 +216,7 @@ TEST_F(AppHeldTest, WhatGathersDuringALookGoesIntoTheNext) {
   for (size_t i = 0; i < kMany; ++i) gids.push_back(UnheardBranch(std::to_string(i)));
   database_.HoldLooks(true);
   coordinator_->Prepare(gids[0], &app_held);
-  EXPECT_TRUE(Eventually([&] { return database_.looking(); }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return database_.looking(); }));
   for (size_t i = 1; i < kMany; ++i) coordinator_->Prepare(gids[i], &app_held);
   WaitTakenIn();
   database_.HoldLooks(false);
@@ -232,7 +233,7 @@ TEST_F(AppHeldTest, AVoteOutlastsADatabaseThatIsAway) {
   const std::string gid = UnheardBranch("a");
   database_.SetDown(true);
   v1::VoteReply reply;
-  EXPECT_TRUE(Eventually(
+  EXPECT_TRUE(test_support::WaitUntil(
       [&] { return Vote(gid, &app_held, &reply).error_code() == grpc::StatusCode::UNAVAILABLE; }));
   coordinator_->Prepare(gid, &app_held);
   WaitTakenIn();
@@ -372,7 +373,7 @@ TEST_F(AppHeldTest, WhatItsApplicationCommittedIsForgotten) {
   ASSERT_TRUE(database_.AppFinish(session_, GidOf(gid), true));
   coordinator_->Forget(gid);
   // It takes no room any more: of three, one is kept in reserve and one is the fixture's probe.
-  EXPECT_TRUE(Eventually([&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     v1::OpenReply reply;
     return Open(ToString(coordinator_->NextGtrid()), "1", {}, &reply).ok();
   }));
@@ -650,7 +651,7 @@ TEST_F(AppHeldTest, NeitherTimeNorALaterLeaderLosesIt) {
   ASSERT_TRUE(Vote(gid, nullptr, &reply).ok());
   EXPECT_TRUE(reply.verdict().has_ticket());
   coordinator_->Disregard();
-  coordinator_->SetRemaining(60'000);
+  coordinator_->SetRemaining(FakeCoordinator::kRemainingMs);
   const std::string idle = EnlistedBranch(app_held);
   coordinator_->Lead(6, true);
   EXPECT_EQ(coordinator_->NextInquiry()->gid(), gid);  // All that is prepared, whatever its age.
@@ -674,11 +675,11 @@ TEST_F(AppHeldTest, StoppingAnswersWhoWaits) {
                 (code == grpc::StatusCode::OK && reply.has_verdict()))
         << code;
   });
-  EXPECT_TRUE(Eventually([&] { return database_.looking(); }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return database_.looking(); }));
   std::thread stopper([&] { agent_.reset(); });
   // The look ends only when nobody takes its answer in any more.
   const std::string unknown = ToString(OtherGid());
-  EXPECT_TRUE(Eventually([&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     v1::ExecuteReply reply;
     return Execute(unknown, 1, {"select"}, &reply).error_code() ==
            grpc::StatusCode::RESOURCE_EXHAUSTED;

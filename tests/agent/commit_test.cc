@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "tests/agent/agent_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -123,7 +124,7 @@ TEST_F(CommitTest, PrepareWhileAStatementRunsVotesNo) {
     EXPECT_TRUE(Execute(gid, 2, {"block"}, &reply).ok());
     EXPECT_EQ(reply.results(0).error().database_code(), "57014");
   });
-  EXPECT_TRUE(Eventually([&] { return database_.blocked() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return database_.blocked() == 1; }));
   coordinator_->Prepare(gid);
   auto vote = coordinator_->NextVote();
   EXPECT_EQ(vote->vote(), v1::BranchVote::NO);
@@ -138,7 +139,7 @@ TEST_F(CommitTest, AnInterruptIsRepeatedUntilTheStatementEnds) {
     v1::ExecuteReply reply;
     EXPECT_TRUE(Execute(gid, 2, {"block"}, &reply).ok());
   });
-  EXPECT_TRUE(Eventually([&] { return database_.blocked() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return database_.blocked() == 1; }));
   database_.LoseCancels(1);
   coordinator_->Finish(gid, false);
   worker.join();  // Nobody lets go of the statement.
@@ -153,7 +154,7 @@ TEST_F(CommitTest, ABranchThatIsBeingOpenedTakesNoOtherWork) {
     v1::OpenReply reply;
     EXPECT_TRUE(Open(ToString(gtrid), "1", {"block"}, &reply).ok());
   });
-  EXPECT_TRUE(Eventually([&] { return database_.blocked() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return database_.blocked() == 1; }));
   // Its gid can be guessed.
   const Gid gid{.gtrid = gtrid, .bqual = {.resource = "orders_pg", .branch = 2, .attempt = 1}};
   std::thread joiner([&] {
@@ -232,10 +233,11 @@ TEST_F(CommitTest, WorkAfterPrepareIsRefused) {
 TEST_F(CommitTest, ADeadlineRollsAnOpenBranchBack) {
   StartServing();
   coordinator_->SetRemaining(300);
-  const std::string gid = Opened({"write a"});
-  auto lost = coordinator_->NextLost();
-  ASSERT_TRUE(lost.has_value());
-  EXPECT_EQ(lost->gid(), gid);
+  const Gtrid gtrid = coordinator_->NextGtrid();
+  v1::OpenReply opened;
+  (void)Open(ToString(gtrid), "1", {"write a"}, &opened);  // The deadline may pass during the call.
+  const std::string gid = coordinator_->NextLost()->gid();
+  EXPECT_EQ(ToString(GidOf(gid).gtrid), ToString(gtrid));
   v1::ExecuteReply reply;
   const grpc::Status status = Execute(gid, 2, {"write b"}, &reply);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::NOT_FOUND);
@@ -246,7 +248,7 @@ TEST_F(CommitTest, ADeadlineRollsAnOpenBranchBack) {
 // As when it waits for a lock: released clients try again after UNKNOWN_BRANCH.
 TEST_F(CommitTest, AStatementThatTheDeadlineEndsSaysSo) {
   StartServing();
-  coordinator_->SetRemaining(2'000);
+  coordinator_->SetRemaining(5'000);  // The statement must start before the deadline.
   const std::string gid = Opened({"write a"});
   v1::ExecuteReply reply;
   ASSERT_TRUE(Execute(gid, 2, {"block"}, &reply, true).ok());
@@ -262,7 +264,7 @@ TEST_F(CommitTest, AStatementThatARollbackEndsSaysSo) {
   const std::string gid = Opened({"write a"});
   v1::ExecuteReply reply;
   std::thread blocked([&] { EXPECT_TRUE(Execute(gid, 2, {"block"}, &reply).ok()); });
-  EXPECT_TRUE(Eventually([this] { return database_.blocked() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([this] { return database_.blocked() == 1; }));
   coordinator_->Finish(gid, false);
   blocked.join();
   EXPECT_EQ(reply.results(0).error().cause(), v1::BRANCH_CAUSE_UNKNOWN_BRANCH);

@@ -4,6 +4,7 @@
 
 #include "base/mutant.h"
 #include "tests/agent/agent_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -145,7 +146,7 @@ TEST_F(EarlyPrepareTest, APrepareOverTheLinkWaitsForTheWorkThatPrepares) {
     EXPECT_TRUE(Execute(gid, 2, {"block"}, &reply, false, true).ok());
     EXPECT_TRUE(reply.verdict().has_ticket());
   });
-  EXPECT_TRUE(Eventually([&] { return database_.blocked() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return database_.blocked() == 1; }));
   coordinator_->Prepare(gid);
   WaitWelcomed();  // It has been taken in.
   EXPECT_EQ(coordinator_->verdicts_waiting(), 0u);
@@ -163,7 +164,7 @@ TEST_F(EarlyPrepareTest, AnAbortInterruptsTheWorkThatWasToPrepare) {
     EXPECT_TRUE(Execute(gid, 2, {"block"}, &reply, false, true).ok());
     EXPECT_TRUE(reply.verdict().has_refusal());
   });
-  EXPECT_TRUE(Eventually([&] { return database_.blocked() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return database_.blocked() == 1; }));
   coordinator_->Finish(gid, false);
   worker.join();
   EXPECT_EQ(coordinator_->NextFinished()->state(), v1::BRANCH_STATE_ROLLED_BACK);
@@ -238,7 +239,7 @@ TEST_F(EarlyPrepareTest, AnOpenThatComesAfterTheForgettingIsRefused) {
   ASSERT_TRUE(OpenRegistered(gid, {"write a"}, &reply, true).ok());
   CommitAndForget(gid);
   grpc::Status status;
-  ASSERT_TRUE(Eventually([&] {  // Until it has forgotten, it answers as to the first.
+  ASSERT_TRUE(test_support::WaitUntil([&] {  // Until it has forgotten, it answers as to the first.
     status = OpenRegistered(gid, {"write a"}, &reply, true);
     return !status.ok();
   }));
@@ -292,7 +293,7 @@ TEST_F(EarlyPrepareTest, AnotherGroupsBranchIsNotTakenForOneOpenedBefore) {
   coordinator_->SetWelcome(welcome);
   coordinator_->DropLinks();
   grpc::Status status;
-  EXPECT_TRUE(Eventually([&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     status = OpenRegistered(gid, {"write b"}, &reply, true);
     return status.ok();
   })) << status.error_message();
@@ -302,7 +303,7 @@ TEST_F(EarlyPrepareTest, AnOpenOfAnEpochThatIsOverIsRefused) {
   StartServing();
   const Gid gid = Registered();
   coordinator_->Lead(6, true);
-  ASSERT_TRUE(Eventually([&] {
+  ASSERT_TRUE(test_support::WaitUntil([&] {
     v1::OpenReply reply;
     return Open(ToString(coordinator_->NextGtrid()), "later", {}, &reply).ok();
   }));
@@ -338,7 +339,8 @@ TEST_F(EarlyPrepareTest, TheDeadlineOfARegisteredBranchIsTheCallers) {
   StartServing();
   const Gid gid = Registered();
   v1::OpenReply reply;
-  ASSERT_TRUE(OpenRegistered(gid, {"write a"}, &reply, false, 300).ok());
+  // The deadline may pass during the call.
+  (void)OpenRegistered(gid, {"write a"}, &reply, false, 300);
   EXPECT_EQ(coordinator_->NextLost()->gid(), ToString(gid));
 }
 

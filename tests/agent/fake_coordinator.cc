@@ -1,4 +1,5 @@
 #include "tests/agent/fake_coordinator.h"
+#include "tests/support/wait.h"
 
 #include <grpcpp/server_builder.h>
 
@@ -50,7 +51,6 @@ grpc::Status FakeCoordinator::Connect(
   }
   while (stream->Read(&said)) {
     MutexLock lock(mutex_);
-    ++messages_heard_;
     v1::CoordinatorMessage reply;
     reply.set_heartbeat(true);
     for (const auto& wanted : said.registers()) Register(wanted, &reply);
@@ -133,7 +133,7 @@ void FakeCoordinator::Prepare(const std::string& gid, const v1::AppHeld* app_hel
   v1::CoordinatorMessage message;
   v1::PrepareBranch* prepare = message.add_prepares();
   prepare->set_gid(gid);
-  prepare->set_remaining_ms(10'000);
+  prepare->set_remaining_ms(kRemainingMs);
   if (app_held != nullptr) *prepare->mutable_app_held() = *app_held;
   Say(message);
 }
@@ -222,13 +222,8 @@ size_t FakeCoordinator::inquiries_waiting() {
   return inquiries_.size();
 }
 
-int FakeCoordinator::messages_heard() {
-  MutexLock lock(mutex_);
-  return messages_heard_;
-}
-
 bool FakeCoordinator::WaitServed(int resources) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto until = std::chrono::steady_clock::now() + test_support::kHangTimeout;
   MutexLock lock(mutex_);
   while (true) {
     for (const Peer* peer : peers_) {

@@ -15,6 +15,7 @@
 #include "assent/v1/agent_link.grpc.pb.h"
 #include "base/ids.h"
 #include "base/mutex.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 
@@ -26,7 +27,8 @@ class Heard : public std::optional<Message> {
   using std::optional<Message>::optional;
   Message& operator*() {
     if (this->has_value()) return this->value();
-    throw std::runtime_error("the agent said no " + Message::descriptor()->name() + " in time");
+    throw std::runtime_error("the agent said no " + std::string(Message::descriptor()->name()) +
+                             " in time");
   }
   Message* operator->() { return &**this; }
 };
@@ -34,6 +36,10 @@ class Heard : public std::optional<Message> {
 // Thread-safe.
 class FakeCoordinator final : public v1::AgentLink::Service {
  public:
+  // The default transaction timeout. It exceeds kHangTimeout, so that an expiring branch cannot
+  // satisfy a test's wait.
+  static constexpr uint32_t kRemainingMs = 600'000;
+
   // Listens on `port` (0: any free one).
   explicit FakeCoordinator(int port = 0);
   ~FakeCoordinator() override;
@@ -66,7 +72,7 @@ class FakeCoordinator final : public v1::AgentLink::Service {
   // Ends every stream; agents dial again.
   void DropLinks() EXCLUDES(mutex_);
 
-  // The oldest thing of its kind that was said and not taken yet; waits for it. Nothing after 10 s.
+  // The oldest thing of its kind that was said and not taken yet; waits for it. Empty on a hang.
   Heard<v1::BranchVote> NextVote() { return Next(votes_); }
   Heard<v1::BranchFinished> NextFinished() { return Next(finished_); }
   Heard<v1::Inquiry> NextInquiry() { return Next(inquiries_); }
@@ -83,8 +89,6 @@ class FakeCoordinator final : public v1::AgentLink::Service {
   size_t registers_waiting() EXCLUDES(mutex_);
   // Of votes and losses.
   size_t verdicts_waiting() EXCLUDES(mutex_);
-  // Messages heard so far, heartbeats included.
-  int messages_heard() EXCLUDES(mutex_);
   // Streams that exist.
   size_t agents() EXCLUDES(mutex_);
   // Waits until an agent with this many resources has been welcomed.
@@ -104,7 +108,7 @@ class FakeCoordinator final : public v1::AgentLink::Service {
 
   template <typename T>
   Heard<T> Next(std::vector<T>& list) EXCLUDES(mutex_) {
-    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    const auto until = std::chrono::steady_clock::now() + test_support::kHangTimeout;
     MutexLock lock(mutex_);
     while (list.empty() && changed_.WaitUntil(mutex_, until)) {
     }
@@ -121,10 +125,9 @@ class FakeCoordinator final : public v1::AgentLink::Service {
   std::optional<v1::BranchRegistered> refusal_ GUARDED_BY(mutex_);
   bool ignore_registrations_ GUARDED_BY(mutex_) = false;
   bool silent_ GUARDED_BY(mutex_) = false;
-  uint32_t remaining_ms_ GUARDED_BY(mutex_) = 60'000;
+  uint32_t remaining_ms_ GUARDED_BY(mutex_) = kRemainingMs;
   uint64_t next_seq_ GUARDED_BY(mutex_) = 0;
   uint32_t next_branch_ GUARDED_BY(mutex_) = 1;
-  int messages_heard_ GUARDED_BY(mutex_) = 0;
   std::vector<Peer*> peers_ GUARDED_BY(mutex_);
   // Under the mutex too; passed by reference to Next, where clang can't follow.
   std::vector<v1::BranchVote> votes_;

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "tests/support/process.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -102,12 +102,10 @@ TEST(FinishPool, WhatIsNewDoesNotWaitForAllThatWasLeftBehind) {
   for (uint64_t i = 0; i < kLeft; ++i) {
     pool.Post(Numbered(i), FinishInPool{.decision = Decision::kCommit, .behind = i});
   }
-  ASSERT_TRUE(
-      test_support::WaitUntil(std::chrono::seconds(10), [&] { return !order.ended().empty(); }));
+  ASSERT_TRUE(test_support::WaitUntil([&] { return !order.ended().empty(); }));
   pool.Post(Numbered(kNew), FinishInPool{.decision = Decision::kCommit});
   order.LetGo();
-  ASSERT_TRUE(test_support::WaitUntil(std::chrono::seconds(10),
-                                      [&] { return order.ended().size() == kLeft + 1; }));
+  ASSERT_TRUE(test_support::WaitUntil([&] { return order.ended().size() == kLeft + 1; }));
   const std::vector<uint64_t> ended = order.ended();
   const auto place = std::find(ended.begin(), ended.end(), kNew) - ended.begin();
   EXPECT_LE(place, 20) << "one exchange was under way, and another may have had its turn";
@@ -120,8 +118,7 @@ TEST(FinishPool, WhatWasLeftBehindEndsInTheOrderOfTheListing) {
   EventInbox driver{kInboxMax};
   FinishPool pool(database, driver, 1);
   const auto until = [&](size_t count) {
-    return test_support::WaitUntil(std::chrono::seconds(10),
-                                   [&] { return order.ended().size() >= count; });
+    return test_support::WaitUntil([&] { return order.ended().size() >= count; });
   };
   pool.Post(Numbered(0), FinishInPool{.decision = Decision::kCommit, .behind = 0});
   ASSERT_TRUE(until(1));
@@ -141,12 +138,13 @@ TEST(FinishPool, OneSessionEndsWhatWasLeftBehindWhileNewOnesCome) {
   OneDatabase database(order);
   EventInbox driver{kInboxMax};
   FinishPool pool(database, driver, 4);
+  const auto start = std::chrono::steady_clock::now();
   pool.MakeWay();
   for (uint64_t i = 0; i < kLeft; ++i) {
     pool.Post(Numbered(i), FinishInPool{.decision = Decision::kCommit, .behind = i});
   }
   const auto until = [&](size_t count) {
-    return test_support::WaitUntil(std::chrono::seconds(10), [&] {
+    return test_support::WaitUntil([&] {
       pool.MakeWay();  // New ones go on coming.
       return order.ended().size() >= count;
     });
@@ -155,8 +153,11 @@ TEST(FinishPool, OneSessionEndsWhatWasLeftBehindWhileNewOnesCome) {
   pool.Post(Numbered(kNew), FinishInPool{.decision = Decision::kCommit});
   ASSERT_TRUE(until(2));
   const std::vector<uint64_t> begun = order.ended();
-  EXPECT_EQ(begun.size(), 2u) << "another session ends what was left behind";
-  EXPECT_EQ(begun.back(), kNew);
+  // MakeWay holds for a second. After a longer stall, every session may work on the backlog.
+  if (std::chrono::steady_clock::now() - start < std::chrono::seconds(1)) {
+    EXPECT_EQ(begun.size(), 2u) << "another session ends what was left behind";
+    EXPECT_EQ(begun.back(), kNew);
+  }
   order.LetGo();
   ASSERT_TRUE(until(kLeft + 1));
 }
@@ -171,7 +172,7 @@ TEST(FinishPool, TryingAgainIsNoNewWork) {
     pool.Post(Numbered(i), FinishInPool{.decision = Decision::kCommit, .behind = i});
     if (i == 0) pool.Post(Numbered(kLeft), ReachDatabase{.attempt = 1, .slowly = true});
   }
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10), [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     pool.Post(Numbered(kLeft), ReachDatabase{.attempt = 1, .slowly = true});
     return order.ended().size() == 4;
   })) << "not every session ends what was left behind";
@@ -190,8 +191,7 @@ TEST(FinishPool, ABacklogIsWorkedOffOnlyWhileSomeEndAndNoSessionIsLost) {
     for (const uint64_t one : {number, number}) {
       const size_t count = order.ended().size();
       pool.Post(Numbered(one), FinishInPool{.decision = Decision::kCommit});
-      EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10),
-                                          [&] { return order.ended().size() > count; }));
+      EXPECT_TRUE(test_support::WaitUntil([&] { return order.ended().size() > count; }));
     }
   };
   const auto stick = [&] {

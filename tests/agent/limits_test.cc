@@ -6,8 +6,10 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "participant-agent/core/session_shares.h"
 #include "tests/agent/agent_fixture.h"
 #include "tests/support/process.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -205,8 +207,10 @@ TEST_F(LimitsTest, AClientThatHoldsAllSessionsLeavesTheNextToAnother) {
   ASSERT_TRUE(TryOpen(&reply).ok());
   // HTTP comes from an address, and all else here from a unix socket.
   httplib::Client other("127.0.0.1", port);
+  other.set_read_timeout(test_support::kHangTimeout);
   const std::string body = R"({"gtrid": ")" + ToString(coordinator_->NextGtrid()) +
                            R"(", "resource": "orders_pg", "open_id": "1"})";
+  const auto asked = std::chrono::steady_clock::now();
   const auto full = other.Post("/v1/branches", body, "application/json");
   ASSERT_TRUE(full) << httplib::to_string(full.error());
   EXPECT_EQ(full->status, 429) << full->body;
@@ -214,6 +218,11 @@ TEST_F(LimitsTest, AClientThatHoldsAllSessionsLeavesTheNextToAnother) {
   coordinator_->Prepare(first.gid());
   ASSERT_EQ(coordinator_->NextVote()->vote(), v1::BranchVote::YES);
   const grpc::Status refused = TryOpen(&reply);
+  if (refused.ok()) {
+    // Correct only if the reservation expired while the test was stalled.
+    EXPECT_GE(std::chrono::steady_clock::now() - asked, SessionShares::kAsksAgain);
+    return;
+  }
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
   EXPECT_THAT(refused.error_message(), HasSubstr("kept for clients that have fewer"));
   const auto opened = other.Post("/v1/branches", body, "application/json");
@@ -227,7 +236,7 @@ TEST_F(LimitsTest, ATransactionThatHoldsAllSessionsHearsThatThereAreNoMore) {
   const std::string gtrid = ToString(coordinator_->NextGtrid());
   v1::OpenReply reply;
   for (const char* id : {"1", "2", "3"}) {
-    ASSERT_TRUE(Eventually([&] { return Open(gtrid, id, {}, &reply).ok(); }));
+    ASSERT_TRUE(test_support::WaitUntil([&] { return Open(gtrid, id, {}, &reply).ok(); }));
   }
   const grpc::Status full = Open(gtrid, "4", {}, &reply);
   EXPECT_EQ(full.error_code(), grpc::StatusCode::INVALID_ARGUMENT) << "no retry can help";
@@ -251,7 +260,7 @@ TEST_F(LimitsTest, PreparedBranchesStayBelowTheDatabasesLimit) {
   EXPECT_THAT(full.error_message(), HasSubstr("max_prepared_transactions"));
   coordinator_->Finish(prepared, true);
   ASSERT_EQ(coordinator_->NextFinished()->state(), v1::BRANCH_STATE_COMMITTED);
-  EXPECT_TRUE(Eventually([&] { return TryOpen(&refused).ok(); }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return TryOpen(&refused).ok(); }));
 }
 
 TEST_F(LimitsTest, ADatabaseWithUnsafeSettingsIsNotServed) {
@@ -266,7 +275,7 @@ TEST_F(LimitsTest, ADatabaseWithUnsafeSettingsIsNotServed) {
   ASSERT_TRUE(coordinator_->WaitServed(0));
   v1::OpenReply reply;
   grpc::Status status;
-  EXPECT_TRUE(Eventually([&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     status = TryOpen(&reply);
     return status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
   }));

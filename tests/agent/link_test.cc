@@ -21,6 +21,7 @@
 #include "base/rpc/keep_awake.h"
 #include "link/wire.h"
 #include "tests/support/slow_way.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -29,8 +30,6 @@ LinkSecurity Plain() { return {*rpc::RenewedChannelCredentials::Make({}), ""}; }
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-constexpr seconds kPatience{20};
 
 // Welcomes whoever says hello, and reads on only while it listens.
 class Coordinator final : public v1::AgentLink::Service {
@@ -70,7 +69,8 @@ class Coordinator final : public v1::AgentLink::Service {
     return WaitFor([&]() REQUIRES(mutex_) { return messages_ >= count; });
   }
   // Waits until this registration was heard.
-  bool WaitRequest(uint64_t request, milliseconds most = kPatience) EXCLUDES(mutex_) {
+  bool WaitRequest(uint64_t request, milliseconds most = test_support::kHangTimeout)
+      EXCLUDES(mutex_) {
     return WaitFor(
         [&]() REQUIRES(mutex_) { return !requests_.empty() && requests_.back() == request; }, most);
   }
@@ -126,7 +126,8 @@ class Coordinator final : public v1::AgentLink::Service {
 
  private:
   template <typename Enough>
-  bool WaitFor(const Enough& enough, milliseconds most = kPatience) EXCLUDES(mutex_) {
+  bool WaitFor(const Enough& enough, milliseconds most = test_support::kHangTimeout)
+      EXCLUDES(mutex_) {
     const auto until = std::chrono::steady_clock::now() + most;
     MutexLock lock(mutex_);
     while (!enough()) {
@@ -178,7 +179,7 @@ class LinkTest : public ::testing::Test {
   // The kind of the next event, in the order of their posting; empty if none comes.
   std::string NextEvent() {
     if (next_ == events_.size()) {
-      events_ = inbox_.DrainUntil(std::chrono::steady_clock::now() + kPatience);
+      events_ = inbox_.DrainUntil(std::chrono::steady_clock::now() + test_support::kHangTimeout);
       next_ = 0;
       if (events_.empty()) return "";
     }
@@ -187,6 +188,37 @@ class LinkTest : public ::testing::Test {
     if (std::holds_alternative<LinkSaid>(event)) return "said";
     if (std::holds_alternative<LinkDown>(event)) return "down";
     return "other";
+  }
+
+  // Returns the time from the new hello to the welcome.
+  std::chrono::steady_clock::duration ReconnectAfterRefusal() {
+    Coordinator coordinator;
+    coordinator.Refuse({grpc::StatusCode::FAILED_PRECONDITION, "another cluster"});
+    Link link(coordinator.address(), Plain(), inbox_);
+    link.SetHello(HelloOf("a"));
+    EXPECT_TRUE(coordinator.WaitHellos(1));
+    coordinator.Refuse(grpc::Status::OK);
+    const auto since = std::chrono::steady_clock::now();
+    link.SetHello(HelloOf("b"));
+    EXPECT_EQ(NextEvent(), "welcomed");
+    const auto elapsed = std::chrono::steady_clock::now() - since;
+    EXPECT_EQ(coordinator.last_hello(), "b");
+    return elapsed;
+  }
+  // Returns how long the destructor took.
+  std::chrono::steady_clock::duration DestroyWithBlockedWrite() {
+    Coordinator coordinator(/*listens=*/false);
+    std::optional<Link> link;
+    link.emplace(coordinator.address(), Plain(), inbox_);
+    link->SetHello(HelloOf("a"));
+    EXPECT_EQ(NextEvent(), "welcomed");
+    FillWindow(*link);
+    const auto since = std::chrono::steady_clock::now();
+    link.reset();
+    const auto elapsed = std::chrono::steady_clock::now() - since;
+    EXPECT_EQ(NextEvent(), "said");
+    EXPECT_EQ(NextEvent(), "down");
+    return elapsed;
   }
 
   rpc::KeepAwake keep_awake_;
@@ -221,25 +253,15 @@ TEST_F(LinkTest, ACoordinatorFarAwayIsReached) {
   EXPECT_EQ(NextEvent(), "welcomed");
 }
 
-TEST_F(LinkTest, WhoIsRefusedTellsNothingAndTriesANewHelloAtOnce) {
-  Coordinator coordinator;
-  coordinator.Refuse({grpc::StatusCode::FAILED_PRECONDITION, "another cluster"});
-  Link link(coordinator.address(), Plain(), inbox_);
-  link.SetHello(HelloOf("a"));
-  ASSERT_TRUE(coordinator.WaitHellos(1));
-  coordinator.Refuse(grpc::Status::OK);
-  const auto since = std::chrono::steady_clock::now();
-  link.SetHello(HelloOf("b"));
-  EXPECT_EQ(NextEvent(), "welcomed");
-  EXPECT_LT(std::chrono::steady_clock::now() - since, seconds(4));
-  EXPECT_EQ(coordinator.last_hello(), "b");
-}
+TEST_F(LinkTest, ARefusedLinkPostsNothingAndSendsANewHello) { ReconnectAfterRefusal(); }
+
+TEST_F(LinkTest, PerfANewHelloSkipsTheBackoff) { EXPECT_LT(ReconnectAfterRefusal(), seconds(4)); }
 
 TEST_F(LinkTest, ASilentLinkSaysHeartbeats) {
   Coordinator coordinator;
   Link link(coordinator.address(), Plain(), inbox_);
-  link.SetHello(HelloOf("a"));
   const auto since = std::chrono::steady_clock::now();
+  link.SetHello(HelloOf("a"));
   EXPECT_TRUE(coordinator.WaitMessages(3));
   EXPECT_GE(std::chrono::steady_clock::now() - since, 2 * Link::kHeartbeat);
 }
@@ -289,7 +311,7 @@ TEST_F(LinkTest, LockWaitsThatGatherDuringAWriteFollowIt) {
   coordinator.Listen();
   EXPECT_TRUE(coordinator.WaitLockWaits(1));
   stream->Cancel();
-  while (!stream->WaitEnd(std::chrono::steady_clock::now() + kPatience)) {
+  while (!stream->WaitEnd(std::chrono::steady_clock::now() + test_support::kHangTimeout)) {
   }
 }
 
@@ -308,7 +330,7 @@ TEST_F(LinkTest, ACoordinatorThatHearsNothingCostsBoundedMemory) {
   }
   coordinator.Listen();
   // Whatever is said once there is room again is heard; what was too much is not.
-  const auto until = std::chrono::steady_clock::now() + kPatience;
+  const auto until = std::chrono::steady_clock::now() + test_support::kHangTimeout;
   do {
     link.Send(Asking(2));
   } while (!coordinator.WaitRequest(2, milliseconds(100)) &&
@@ -320,18 +342,10 @@ TEST_F(LinkTest, ACoordinatorThatHearsNothingCostsBoundedMemory) {
   EXPECT_GE(std::count(heard.begin(), heard.end(), 1u), GrpcLinkStream::kOutgoingItemsMax / 2);
 }
 
-TEST_F(LinkTest, EndsThoughTheCoordinatorHearsNothing) {
-  Coordinator coordinator(/*listens=*/false);
-  std::optional<Link> link;
-  link.emplace(coordinator.address(), Plain(), inbox_);
-  link->SetHello(HelloOf("a"));
-  ASSERT_EQ(NextEvent(), "welcomed");
-  FillWindow(*link);
-  const auto since = std::chrono::steady_clock::now();
-  link.reset();
-  EXPECT_LT(std::chrono::steady_clock::now() - since, seconds(5));
-  EXPECT_EQ(NextEvent(), "said");
-  EXPECT_EQ(NextEvent(), "down");
+TEST_F(LinkTest, EndsThoughTheCoordinatorHearsNothing) { DestroyWithBlockedWrite(); }
+
+TEST_F(LinkTest, PerfABlockedWriteDoesNotDelayDestruction) {
+  EXPECT_LT(DestroyWithBlockedWrite(), seconds(5));
 }
 
 TEST_F(LinkTest, EndsWhileOthersSpeak) {

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "tests/agent/agent_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -48,7 +49,7 @@ TEST_F(MembersTest, ANewMemberIsDialledAndLedBy) {
   ASSERT_TRUE(other_.WaitServed(1));
   coordinator_->Lead(9, false);
   v1::OpenReply reply;
-  ASSERT_TRUE(Eventually([&] {
+  ASSERT_TRUE(test_support::WaitUntil([&] {
     Gtrid gtrid = other_.NextGtrid();
     gtrid.epoch = 9;
     // Until the agent has taken in who leads, it registers with the first.
@@ -64,7 +65,7 @@ TEST_F(MembersTest, AMemberThatLeftTheGroupIsDialledNoMore) {
   ASSERT_TRUE(other_.WaitServed(1));
   SayMembers(*coordinator_, false);
   SayMembers(other_, false);
-  ASSERT_TRUE(Eventually([&] { return other_.agents() == 0; }));
+  ASSERT_TRUE(test_support::WaitUntil([&] { return other_.agents() == 0; }));
   other_.Disregard();
   v1::OpenReply reply;  // And nothing else has changed.
   EXPECT_TRUE(Open(ToString(coordinator_->NextGtrid()), "one", {"write a"}, &reply).ok());
@@ -77,7 +78,7 @@ TEST_F(MembersTest, EachGroupHasALinkOfItsOwn) {
   welcome.set_groups(3);
   coordinator_->SetWelcome(welcome);
   StartServing();
-  ASSERT_TRUE(Eventually([&] { return coordinator_->agents() == 3; }));
+  ASSERT_TRUE(test_support::WaitUntil([&] { return coordinator_->agents() == 3; }));
   std::set<uint32_t> groups;
   while (groups.size() < 3) {
     auto hello = coordinator_->NextHello();
@@ -88,7 +89,8 @@ TEST_F(MembersTest, EachGroupHasALinkOfItsOwn) {
   Gtrid gtrid = coordinator_->NextGtrid();
   gtrid.group = 2;
   v1::OpenReply reply;
-  EXPECT_TRUE(Eventually([&] { return Open(ToString(gtrid), "one", {"write a"}, &reply).ok(); }));
+  EXPECT_TRUE(test_support::WaitUntil(
+      [&] { return Open(ToString(gtrid), "one", {"write a"}, &reply).ok(); }));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "tests/agent/agent_fixture.h"
 #include "tests/support/process.h"
 #include "tests/support/scrape.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -166,11 +167,11 @@ class AgentMetricsTest : public AgentFixture {
   }
   // Gauges are published when the driver's round is over, which may be after its messages.
   bool Becomes(const std::string& name, const Scrape::Labels& labels, double value) {
-    return Eventually([&] { return Page().Sum(name, labels) == value; });
+    return test_support::WaitUntil([&] { return Page().Sum(name, labels) == value; });
   }
   std::string HealthNow(int status) {
     std::string body;
-    EXPECT_TRUE(Eventually([&] {
+    EXPECT_TRUE(test_support::WaitUntil([&] {
       auto answer = test_support::HttpGet(options_.http_listen, "/healthz");
       if (!answer.ok() || answer->status != status) return false;
       body = answer->body;
@@ -243,9 +244,10 @@ TEST_F(AgentMetricsTest, CommitsThatADatabaseHasLostAreReportedOnceItIsBack) {
     database_.SetDown(true);
     ASSERT_TRUE(Becomes("assent_agent_resource_served", {}, 0));
     database_.SetDown(false);
-    ASSERT_TRUE(Eventually([&] { return database_.reviews() > reviews; }));
+    ASSERT_TRUE(test_support::WaitUntil([&] { return database_.reviews() > reviews; }));
     const double before = listings();
-    EXPECT_TRUE(Eventually([&] { return listings() >= before + 2; })) << "they wait for no review";
+    EXPECT_TRUE(test_support::WaitUntil([&] { return listings() >= before + 2; }))
+        << "they wait for no review";
     database_.HoldReviews(false);
     ASSERT_TRUE(Becomes(missing, {{"resource", "orders_pg"}}, 1)) << "once";
   }
@@ -297,10 +299,10 @@ TEST_F(AgentMetricsTest, HealthNamesWhatIsMissing) {
   EXPECT_THAT(HealthNow(503), AllOf(HasSubstr("orders_pg"), Not(HasSubstr("no link"))));
   database_.SetDown(false);
   EXPECT_EQ(HealthNow(200), "{\"status\":\"serving\"}\n");
-  EXPECT_EQ(Page().Sum("assent_agent_resource_served"), 1);
+  EXPECT_TRUE(Becomes("assent_agent_resource_served", {}, 1));
   coordinator_.reset();
   EXPECT_THAT(HealthNow(503), HasSubstr("no link to a coordinator that leads"));
-  EXPECT_EQ(Page().Sum("assent_agent_link_up"), 0);
+  EXPECT_TRUE(Becomes("assent_agent_link_up", {}, 0));
 }
 
 TEST_F(AgentMetricsTest, ATakenPortIsNamedWithItsKey) {

@@ -3,6 +3,7 @@
 
 #include "base/mutant.h"
 #include "tests/agent/agent_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -195,10 +196,12 @@ TEST_F(RecoveryTest, WhatWasDoneIsSaidUntilItIsForgotten) {
 TEST_F(RecoveryTest, ManyInquiriesDoNotBreakTheLink) {
   constexpr size_t kMany = 60'000;  // More than gRPC's 4 MiB for one message.
   for (size_t i = 0; i < kMany; ++i) database_.PutPrepared(OtherGid());
+  // The welcome triggers a scan. Periodic scans of this size could outpace a slow driver.
+  options_.recovery_scan_interval = std::chrono::minutes(10);
   options_.inquiry_age = std::chrono::minutes(10);
   StartAgent();
   ASSERT_TRUE(coordinator_->WaitServed(1));
-  EXPECT_TRUE(Eventually([&] { return coordinator_->inquiries_waiting() >= kMany; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return coordinator_->inquiries_waiting() >= kMany; }));
 }
 
 // Bytes of a database without an encoding, and text of megabytes: said in a way that can be heard.
@@ -223,13 +226,13 @@ TEST_F(RecoveryTest, WordsOfADatabaseDoNotBreakTheLink) {
 
 TEST_F(RecoveryTest, ARegistrationInFlightSurvivesALostLink) {
   StartServing();
+  coordinator_->Disregard();
   coordinator_->IgnoreRegistrations(true);
   v1::OpenReply reply;
   std::thread opener([&] {
     EXPECT_TRUE(Open(ToString(coordinator_->NextGtrid()), "1", {"write a"}, &reply).ok());
   });
-  const int before = coordinator_->messages_heard();
-  EXPECT_TRUE(Eventually([&] { return coordinator_->messages_heard() > before + 1; }));
+  EXPECT_TRUE(coordinator_->NextRegister().has_value());
   coordinator_->IgnoreRegistrations(false);
   coordinator_->DropLinks();
   opener.join();
@@ -238,15 +241,15 @@ TEST_F(RecoveryTest, ARegistrationInFlightSurvivesALostLink) {
 
 TEST_F(RecoveryTest, ARegistrationThatComesAfterItsEpochOpensNothing) {
   StartServing();
+  coordinator_->Disregard();
   coordinator_->IgnoreRegistrations(true);
   const Gtrid gtrid = coordinator_->NextGtrid();
-  const int before = coordinator_->messages_heard();
   std::thread opener([&] {
     v1::OpenReply reply;
     EXPECT_EQ(DetailOf(Open(ToString(gtrid), "1", {"write a"}, &reply)).reason(),
               v1::REASON_NOT_ACTIVE);
   });
-  EXPECT_TRUE(Eventually([&] { return coordinator_->messages_heard() > before + 1; }));
+  EXPECT_TRUE(coordinator_->NextRegister().has_value());
   coordinator_->IgnoreRegistrations(false);
   coordinator_->Lead(6, true);
   opener.join();
@@ -267,7 +270,7 @@ TEST_F(RecoveryTest, ACommitOutlastsADatabaseThatIsAway) {
   coordinator_->Finish(gid, true, "fake=1");
   EXPECT_EQ(coordinator_->NextFinished()->state(), v1::BRANCH_STATE_COMMITTING);
   v1::OpenReply reply;
-  EXPECT_TRUE(Eventually([&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     return Open(ToString(coordinator_->NextGtrid()), "1", {}, &reply).error_code() ==
            grpc::StatusCode::UNAVAILABLE;
   }));
@@ -423,7 +426,7 @@ TEST_F(RecoveryTest, StoppingRollsBackWhatIsOpenAndKeepsWhatIsPrepared) {
     v1::ExecuteReply reply;
     EXPECT_FALSE(Execute(open, 2, {"block"}, &reply).ok());
   });
-  EXPECT_TRUE(Eventually([&] { return database_.blocked() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return database_.blocked() == 1; }));
   agent_.reset();  // The stub stays: its call is answered.
   worker.join();
   EXPECT_EQ(database_.sessions(), 0);
@@ -469,7 +472,7 @@ TEST_F(RecoveryTest, ANodeOfTheGroupBeforeUsesUpNoPermissionToRepin) {
   StartAgent();  // The one or the other is met first.
   EXPECT_TRUE(restored.WaitServed(1));
   // Work of the restored group is done here, that of the group before is not.
-  EXPECT_TRUE(Eventually([&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     v1::OpenReply reply;
     return Open(ToString(restored.NextGtrid()), "new", {}, &reply).ok();
   }));

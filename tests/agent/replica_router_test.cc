@@ -10,6 +10,8 @@
 #include <thread>
 #include <utility>
 
+#include "tests/support/wait.h"
+
 namespace assent::agent {
 namespace {
 
@@ -113,7 +115,7 @@ class ReplicaRouterTest : public testing::Test {
     set_ = set.get();
     manager_ = WithReplicas(std::make_unique<NotingPrimary>(primary_), std::move(set));
     session_ = std::get<std::unique_ptr<WorkSession>>(manager_->OpenWorkSession());
-    while (set_->Borrow() == nullptr) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    ASSERT_TRUE(test_support::WaitUntil([this] { return set_->Borrow() != nullptr; }));
   }
   void TearDown() override {
     silent_.hangs = false;

@@ -4,6 +4,7 @@
 #include "participant-agent/server/results.h"
 #include "participant-agent/server/row_writer.h"
 #include "tests/agent/agent_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -49,17 +50,19 @@ class StreamTest : public AgentFixture {
     request.set_prepare(prepare);
     AddStatements(sql, keep_on_error, request.mutable_statements());
     auto stream = std::make_unique<Stream>();
-    stream->context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(60));
+    stream->context.set_deadline(std::chrono::system_clock::now() + 2 * test_support::kHangTimeout);
     stream->reader = stub_->ExecuteStream(&stream->context, request);
     return stream;
   }
   // Until the database waits for the reader.
   void WaitStalled() {
     uint64_t before = 0;
-    int same = 0;
-    EXPECT_TRUE(Eventually([&] {
-      same = std::exchange(before, database_.rows_given()) == before ? same + 1 : 0;
-      return before > 0 && same == 40;
+    auto changed = std::chrono::steady_clock::now();
+    EXPECT_TRUE(test_support::WaitUntil([&] {
+      const auto now = std::chrono::steady_clock::now();
+      const uint64_t rows = database_.rows_given();
+      if (std::exchange(before, rows) != rows) changed = now;
+      return rows > 0 && now - changed >= std::chrono::milliseconds(200);
     }));
   }
   static std::string Endless() { return "stream " + std::to_string(kEndless) + " 1000"; }
@@ -135,7 +138,7 @@ TEST_F(StreamTest, AnAbortDoesNotWaitForTheReader) {
 
 TEST_F(StreamTest, NorDoesTheDeadline) {
   StartServing();
-  coordinator_->SetRemaining(300);
+  coordinator_->SetRemaining(5'000);  // The stream must start before the deadline.
   const std::string gid = Opened({"write a"});
   auto stream = Start(gid, 2, {Endless()});
   EXPECT_EQ(coordinator_->NextLost()->gid(), gid);
@@ -196,7 +199,7 @@ TEST_F(StreamTest, ARepeatIsRefusedWhileItRunsAndAfter) {
   StartServing();
   const std::string gid = Opened({});
   auto stream = Start(gid, 1, {"block"});
-  EXPECT_TRUE(Eventually([&] { return database_.blocked() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return database_.blocked() == 1; }));
   auto refused = [&](uint64_t seq) {
     const grpc::Status streamed = Start(gid, seq, {"select"})->ReadAll();
     v1::ExecuteReply reply;

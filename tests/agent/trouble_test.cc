@@ -2,8 +2,10 @@
 // once in its log and to each caller, bothers nobody with it, and goes on by itself afterwards.
 #include <gmock/gmock.h>
 
+#include "participant-agent/core/retry_pause.h"
 #include "participant-agent/server/login_gate.h"
 #include "tests/agent/agent_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -28,7 +30,7 @@ class TroubleTest : public AgentFixture {
     return Open(ToString(coordinator_->NextGtrid()), "1", {"write x"}, &reply);
   }
   bool OpensOnceAgain() {
-    return Eventually([this] { return TryOpen().ok(); });
+    return test_support::WaitUntil([this] { return TryOpen().ok(); });
   }
 };
 
@@ -37,7 +39,7 @@ TEST_F(TroubleTest, ARefusedLoginIsSaidOnceAndTriedEverMoreSeldom) {
   ::testing::internal::CaptureStderr();
   const auto began = std::chrono::steady_clock::now();
   StartAgent();
-  EXPECT_TRUE(Eventually([this] { return database_.logins() >= 5; }));
+  EXPECT_TRUE(test_support::WaitUntil([this] { return database_.logins() >= 5; }));
   EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::milliseconds(2'900));
   const grpc::Status refused = TryOpen();
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
@@ -54,12 +56,15 @@ TEST_F(TroubleTest, ARefusedLoginIsSaidOnceAndTriedEverMoreSeldom) {
 TEST_F(TroubleTest, NobodyElseLogsInMeanwhile) {
   auto manager = Gated(database_.MakeManager("test", "orders_pg"));
   database_.RefuseLogins(kWrongPassword);
+  const auto began = std::chrono::steady_clock::now();
   for (int i = 0; i < 100; ++i) {
     auto opened = manager->OpenFinishSession();
     EXPECT_EQ(std::get<adapters::WorkError>(opened).detail, kWrongPassword.detail);
     EXPECT_EQ(manager->OpenWorkSession().index(), 1u);
   }
-  EXPECT_LE(database_.logins(), 3);
+  // The gate allows one more login after each pause.
+  EXPECT_LE(database_.logins(),
+            1 + (std::chrono::steady_clock::now() - began) / RetryPause::kFirst);
   database_.RefuseLogins(std::nullopt);
   EXPECT_TRUE(manager->Probe().ok());
   EXPECT_EQ(manager->OpenWorkSession().index(), 0u) << "at once after a probe that succeeded";
@@ -74,7 +79,7 @@ TEST_F(TroubleTest, ASettingThatIsMendedIsNoticed) {
   database_.SetReport(report);
   ::testing::internal::CaptureStderr();
   StartAgent();
-  EXPECT_TRUE(Eventually([this] { return database_.logins() >= 4; }));
+  EXPECT_TRUE(test_support::WaitUntil([this] { return database_.logins() >= 4; }));
   EXPECT_THAT(TryOpen().error_message(), HasSubstr("fsync is off: set it to on"));
   report.findings.clear();
   database_.SetReport(report);
@@ -89,7 +94,7 @@ TEST_F(TroubleTest, AnotherServerIsServedIfItHasTakenOver) {
       {.fatal = true, .name = "read_only", .value = "1", .remedy = "give the primary's address"}};
   database_.SetReport(report);
   StartAgent();
-  EXPECT_TRUE(Eventually(
+  EXPECT_TRUE(test_support::WaitUntil(
       [this] { return TryOpen().error_message().find("read_only") != std::string::npos; }));
   report.identity = "fake-2";
   report.findings.clear();
@@ -104,12 +109,12 @@ TEST_F(TroubleTest, AServerWithOtherDataIsNotServed) {
       {.fatal = true, .name = "read_only", .value = "1", .remedy = "give the primary's address"}};
   database_.SetReport(report);
   StartAgent();
-  EXPECT_TRUE(Eventually(
+  EXPECT_TRUE(test_support::WaitUntil(
       [this] { return TryOpen().error_message().find("read_only") != std::string::npos; }));
   report.identity = "fake-2";
   report.findings.clear();
   database_.SetReport(report);
-  EXPECT_TRUE(Eventually([this] {
+  EXPECT_TRUE(test_support::WaitUntil([this] {
     return TryOpen().error_message().find("its database was fake-1 and is now fake-2") !=
            std::string::npos;
   }));

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "tests/agent/agent_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::agent {
 namespace {
@@ -31,6 +32,31 @@ class Witness : public AgentFixture {
       auto inquiry = coordinator_->NextInquiry();
       if (!inquiry.has_value() || inquiry->voter()) return inquiry;
     }
+  }
+  // Returns how long the agent took to ask about all rows.
+  std::chrono::steady_clock::duration ResolveLeftoverRows() {
+    const Gid ended = OtherGid(), expired = OtherGid(), unfinished = OtherGid();
+    Gid of_before = OtherGid();
+    ++of_before.gtrid.incarnation;
+    StartServing();
+    for (const Gid& gid : {ended, expired, unfinished, of_before}) database_.LeaveWitness(gid);
+    coordinator_->Lead(6, true);  // A new leader is asked at once.
+    const auto begun = std::chrono::steady_clock::now();
+    for (int i = 0; i < 4; ++i) EXPECT_TRUE(coordinator_->NextInquiry()->voter());
+    const auto elapsed = std::chrono::steady_clock::now() - begun;
+    coordinator_->Forget(ToString(ended));
+    coordinator_->Answer(ToString(expired), v1::InquiryAnswer::HAZARD);
+    coordinator_->Answer(ToString(of_before), v1::InquiryAnswer::HAZARD);
+    // Somebody has committed it behind the agent's back: the group learns that it is done.
+    database_.FailCommits(1, {.finish = Finish::kDone});
+    coordinator_->Answer(ToString(unfinished), v1::InquiryAnswer::COMMIT);
+    auto finished = coordinator_->NextFinished();
+    EXPECT_EQ(finished->gid(), ToString(unfinished));
+    EXPECT_EQ(finished->state(), v1::BRANCH_STATE_COMMITTED);
+    coordinator_->Forget(ToString(unfinished));
+    EXPECT_TRUE(test_support::WaitUntil([this] { return database_.Witnesses().size() == 1; }));
+    EXPECT_THAT(database_.Witnesses(), ElementsAre(of_before)) << "a restored group can't tell";
+    return elapsed;
   }
 };
 
@@ -150,32 +176,14 @@ TEST_F(Witness, ItsRowIsDeletedWithTheForget) {
   EXPECT_EQ(coordinator_->NextFinished()->state(), v1::BRANCH_STATE_COMMITTED);
   EXPECT_THAT(database_.Witnesses(), ElementsAre(GidOf(gid)));
   coordinator_->Forget(gid);
-  EXPECT_TRUE(Eventually([this] { return database_.Witnesses().empty(); }));
+  EXPECT_TRUE(test_support::WaitUntil([this] { return database_.Witnesses().empty(); }));
 }
 
-TEST_F(Witness, TheGroupIsAskedAboutRowsThatStay) {
-  const Gid ended = OtherGid(), expired = OtherGid(), unfinished = OtherGid();
-  Gid of_before = OtherGid();
-  ++of_before.gtrid.incarnation;
-  StartServing();
-  for (const Gid& gid : {ended, expired, unfinished, of_before}) database_.LeaveWitness(gid);
-  coordinator_->Lead(6, true);  // A new leader is asked at once.
-  const auto begun = std::chrono::steady_clock::now();
-  for (int i = 0; i < 4; ++i) EXPECT_TRUE(coordinator_->NextInquiry()->voter());
-  EXPECT_LT(std::chrono::steady_clock::now() - begun, std::chrono::seconds(10))
+TEST_F(Witness, TheGroupIsAskedAboutRowsThatStay) { ResolveLeftoverRows(); }
+
+TEST_F(Witness, PerfLeftoverRowsAreReadWithoutAPause) {
+  EXPECT_LT(ResolveLeftoverRows(), std::chrono::seconds(10))
       << "each listing reads on: only at the end there is a pause";
-  coordinator_->Forget(ToString(ended));
-  coordinator_->Answer(ToString(expired), v1::InquiryAnswer::HAZARD);
-  coordinator_->Answer(ToString(of_before), v1::InquiryAnswer::HAZARD);
-  // Somebody has committed it behind the agent's back: the group learns that it is done.
-  database_.FailCommits(1, {.finish = Finish::kDone});
-  coordinator_->Answer(ToString(unfinished), v1::InquiryAnswer::COMMIT);
-  auto finished = coordinator_->NextFinished();
-  EXPECT_EQ(finished->gid(), ToString(unfinished));
-  EXPECT_EQ(finished->state(), v1::BRANCH_STATE_COMMITTED);
-  coordinator_->Forget(ToString(unfinished));
-  EXPECT_TRUE(Eventually([this] { return database_.Witnesses().size() == 1; }));
-  EXPECT_THAT(database_.Witnesses(), ElementsAre(of_before)) << "a restored group can't tell";
 }
 
 TEST_F(Witness, PostgresqlNeedsNone) {
