@@ -21,6 +21,7 @@
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "base/mutex.h"
 #include "coordinator/server/server.h"
+#include "tests/support/wait.h"
 
 namespace assent::coordinator {
 
@@ -42,7 +43,7 @@ class WireAgent {
   void Say(const v1::AgentMessage& message) { stream_->Write(message); }
   // Waits until what was told holds what the test wants.
   bool WaitFor(const std::function<bool(const v1::CoordinatorMessage&)>& enough,
-               std::chrono::milliseconds most = std::chrono::seconds(10)) EXCLUDES(mutex_) {
+               std::chrono::milliseconds most = test_support::kHangTimeout) EXCLUDES(mutex_) {
     const auto deadline = std::chrono::steady_clock::now() + most;
     MutexLock lock(mutex_);
     while (!enough(told_)) {
@@ -57,6 +58,12 @@ class WireAgent {
   int heartbeats() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     return heartbeats_;
+  }
+  // Waits for the answer to the hello. False if the stream ended without a welcome.
+  bool Welcomed() EXCLUDES(mutex_) {
+    MutexLock lock(mutex_);
+    while (!ended_ && !told_.has_welcome()) changed_.Wait(mutex_);
+    return told_.has_welcome();
   }
   // How the stream ended; waits for it.
   grpc::Status End() EXCLUDES(mutex_) {
@@ -104,6 +111,14 @@ class GrpcTest : public ::testing::Test {
     options_.listen = "127.0.0.1:0";
     options_.http_listen = "";
     options_.segment_bytes = 256 << 10;
+    // No timeout expires unless a test shortens it. WireAgent sends no heartbeats.
+    constexpr std::chrono::minutes kNever{10};
+    options_.link_silence_max = kNever;
+    options_.transaction_timeout = kNever;
+    options_.prepare_timeout = kNever;
+    options_.apply_wait = kNever;
+    options_.resend_interval = kNever;
+    options_.resend_interval_max = kNever;
   }
   ~GrpcTest() override {
     server_.reset();

@@ -7,7 +7,9 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "coordinator/server/limits.h"
 #include "coordinator/server/proto_convert.h"
+#include "tests/support/wait.h"
 
 namespace assent::coordinator {
 namespace {
@@ -102,22 +104,34 @@ TEST_F(GrpcTest, AMalformedRegisterIsAnsweredAndTheLinkLives) {
 TEST_F(GrpcTest, ASecondAgentOfOneIdIsRefusedWhileTheFirstIsAlive) {
   Bootstrap();
   Start();
+  const auto since = std::chrono::steady_clock::now();
   auto first = Connect("a", 1);
   WireAgent second(channel_, HelloOf("a", 2));
-  EXPECT_EQ(second.End().error_code(), grpc::ALREADY_EXISTS);
+  if (second.Welcomed()) {
+    // Correct only if the test stalled for so long that the first agent counts as dead.
+    EXPECT_GE(std::chrono::steady_clock::now() - since, Limits().link_takeover);
+  } else {
+    EXPECT_EQ(second.End().error_code(), grpc::ALREADY_EXISTS);
+  }
   WireAgent speechless(channel_, {});
   EXPECT_EQ(speechless.End().error_code(), grpc::INVALID_ARGUMENT);
 }
 
-TEST_F(GrpcTest, HeartbeatsFlowAndASilentAgentIsGone) {
-  options_.link_silence_max = milliseconds(4000);  // Room for heartbeats beside a stall.
+TEST_F(GrpcTest, HeartbeatsFlow) {
+  Bootstrap();
+  Start();
+  auto agent = Connect();
+  EXPECT_TRUE(test_support::WaitUntil([&] { return agent->heartbeats() >= 2; }));
+}
+
+TEST_F(GrpcTest, ASilentAgentIsGone) {
+  options_.link_silence_max = milliseconds(4000);  // The welcome must arrive within it.
   Bootstrap();
   Start();
   const auto since = std::chrono::steady_clock::now();  // Its silence begins with its hello.
   auto agent = Connect();
   EXPECT_FALSE(agent->End().ok());
   EXPECT_GE(std::chrono::steady_clock::now() - since, milliseconds(3900));
-  EXPECT_GE(agent->heartbeats(), 2);
   // Its place is free at once.
   Connect("a", 2);
 }
@@ -164,15 +178,42 @@ TEST_F(GrpcTest, AnAgentThatHearsNothingIsGoneBeforeItCostsMuchMemory) {
   CommitOne(*second);
 }
 
-TEST_F(GrpcTest, StoppingIsQuickThoughAnAgentHearsNothing) {
-  Bootstrap();
-  Start();
-  DeafAgent deaf(channel_, HelloOf("a", 1));
-  // Far more than fits into the stream's window.
-  EXPECT_EQ(deaf.Ask(GrpcLink::kBatchesMax / 2), GrpcLink::kBatchesMax / 2);
-  const auto since = std::chrono::steady_clock::now();
-  server_.reset();
-  EXPECT_LT(std::chrono::steady_clock::now() - since, seconds(2));
+class GrpcStopTest : public GrpcTest {
+ protected:
+  // Returns how long the server took to stop.
+  std::chrono::steady_clock::duration StopWithBlockedLink() {
+    Bootstrap();
+    Start();
+    DeafAgent deaf(channel_, HelloOf("a", 1));
+    // Far more than fits into the stream's window.
+    EXPECT_EQ(deaf.Ask(GrpcLink::kBatchesMax / 2), GrpcLink::kBatchesMax / 2);
+    const auto since = std::chrono::steady_clock::now();
+    server_.reset();
+    const auto elapsed = std::chrono::steady_clock::now() - since;
+    return elapsed;
+  }
+  // Returns how long the server took to stop.
+  std::chrono::steady_clock::duration StopWithPendingCommit() {
+    Bootstrap();
+    Start();
+    auto agent = Connect();
+    std::string gtrid = Begin();
+    Register(*agent, gtrid);
+    auto commit = Commit(gtrid);
+    EXPECT_TRUE(agent->WaitFor([](const auto& told) { return told.prepares_size() > 0; }));
+    const auto since = std::chrono::steady_clock::now();
+    server_.reset();
+    const auto elapsed = std::chrono::steady_clock::now() - since;
+    EXPECT_EQ(commit.get().first.error_code(), grpc::UNAVAILABLE);
+    EXPECT_FALSE(agent->End().ok());
+    return elapsed;
+  }
+};
+
+TEST_F(GrpcStopTest, ABlockedLinkDoesNotPreventStopping) { StopWithBlockedLink(); }
+
+TEST_F(GrpcStopTest, PerfStoppingIsQuickWithABlockedLink) {
+  EXPECT_LT(StopWithBlockedLink(), seconds(2));
 }
 
 TEST_F(GrpcTest, AgentsMayComeAndGoWhileTheNodeStops) {
@@ -201,19 +242,10 @@ TEST_F(GrpcTest, AgentsMayComeAndGoWhileTheNodeStops) {
   }
 }
 
-TEST_F(GrpcTest, StoppingIsQuickAndAnswersWhoeverWaits) {
-  Bootstrap();
-  Start();
-  auto agent = Connect();
-  std::string gtrid = Begin();
-  Register(*agent, gtrid);
-  auto commit = Commit(gtrid);
-  ASSERT_TRUE(agent->WaitFor([](const auto& told) { return told.prepares_size() > 0; }));
-  const auto since = std::chrono::steady_clock::now();
-  server_.reset();
-  EXPECT_LT(std::chrono::steady_clock::now() - since, seconds(2));
-  EXPECT_EQ(commit.get().first.error_code(), grpc::UNAVAILABLE);
-  EXPECT_FALSE(agent->End().ok());
+TEST_F(GrpcStopTest, StoppingAnswersAPendingCommit) { StopWithPendingCommit(); }
+
+TEST_F(GrpcStopTest, PerfStoppingIsQuickWithAPendingCommit) {
+  EXPECT_LT(StopWithPendingCommit(), seconds(2));
 }
 
 TEST_F(GrpcTest, StartingSaysWhatIsWrong) {

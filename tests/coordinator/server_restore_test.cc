@@ -9,6 +9,7 @@
 #include "coordinator/server/first_members.h"
 #include "coordinator/server/restore_node.h"
 #include "tests/coordinator/grpc_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::coordinator {
 namespace {
@@ -38,9 +39,8 @@ class RestoreTest : public GrpcTest {
       auto agent = Connect();
       committed_ = CommitOne(*agent);
     }
-    while (GetStatus().unfinished_transactions() > 0) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    }
+    EXPECT_TRUE(
+        test_support::WaitUntil([this] { return GetStatus().unfinished_transactions() == 0; }));
     Write(Backup());
     server_.reset();
     options_.data_dir = root_ + "/restored";

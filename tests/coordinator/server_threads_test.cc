@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "tests/coordinator/driver_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::coordinator {
 namespace {
@@ -65,7 +66,10 @@ TEST(DriverThreadsTest, ManyClientsCommitAtOnce) {
   FakeLog log;
   log.Append(1, codec.Encode(GroupStart{
                     .cluster = "bank", .cluster_uuid = kUuid, .incarnation = kIncarnation}));
-  Driver driver(Limits{}, clock, codec, [](Status) { FAIL(); });
+  Limits limits;
+  limits.prepare_timeout = std::chrono::minutes(10);
+  limits.apply_wait = std::chrono::minutes(10);
+  Driver driver(limits, clock, codec, [](Status) { FAIL(); });
   driver.Attach(log);
   log.Start(driver);
   std::atomic<int> committed{0};
@@ -99,7 +103,7 @@ TEST(DriverThreadsTest, ManyClientsCommitAtOnce) {
     });
   }
   for (std::thread& client : clients) client.join();
-  EXPECT_EQ(all.get_future().wait_for(std::chrono::seconds(20)), std::future_status::ready);
+  EXPECT_EQ(all.get_future().wait_for(test_support::kHangTimeout), std::future_status::ready);
   driver.Stop();
   thread.join();
   agent->Stop();

@@ -6,6 +6,7 @@
 #include "tests/coordinator/tracing/ended_transactions.h"
 #include "tests/support/span_collector.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/wait.h"
 #include "txlog/transport/sockets.h"
 
 namespace assent::coordinator {
@@ -15,7 +16,8 @@ using namespace std::chrono_literals;
 using std::chrono::steady_clock;
 using test_support::SpanCollector;
 
-constexpr size_t kSpans = 9;  // Of CommittedOfThree.
+constexpr size_t kSpans = 9;        // Of CommittedOfThree.
+constexpr auto kFlushTimeout = 1s;  // Of ~SpanExporter.
 
 class SpanExporterTest : public testing::Test {
  protected:
@@ -34,33 +36,77 @@ class SpanExporterTest : public testing::Test {
     return started.ok() ? *std::move(started) : nullptr;
   }
   bool Dropped(uint64_t spans) {
-    const auto until = steady_clock::now() + 30s;
-    while (metrics_.dropped.value() < spans && steady_clock::now() < until) {
-      std::this_thread::yield();
-    }
-    return metrics_.dropped.value() >= spans;
+    return test_support::WaitUntil([&] { return metrics_.dropped.value() >= spans; });
   }
-  // None of them may wait for the collector.
-  static void TakeMany(SpanExporter& exporter, int count) {
+  bool Sent(uint64_t spans) {
+    return test_support::WaitUntil([&] { return metrics_.sent.value() >= spans; });
+  }
+  // Returns how long the destructor took.
+  static steady_clock::duration Stop(std::unique_ptr<SpanExporter>& exporter) {
+    const auto before = steady_clock::now();
+    exporter.reset();
+    return steady_clock::now() - before;
+  }
+
+  struct Times {
+    steady_clock::duration take;
+    steady_clock::duration stop;
+  };
+  // Returns how long the calls took together.
+  static steady_clock::duration TakeMany(SpanExporter& exporter, int count) {
     const auto before = steady_clock::now();
     for (int i = 0; i < count; ++i) exporter.Take(CommittedOfThree());
-    EXPECT_LT(steady_clock::now() - before, 5s);
+    return steady_clock::now() - before;
+  }
+  Times FlushOnStop() {
+    const SpanCollector collector;
+    auto exporter = To(collector.url());
+    const Times times{.take = TakeMany(*exporter, 50), .stop = Stop(exporter)};
+    // Spans may be dropped only once the flush has timed out.
+    if (times.stop < kFlushTimeout) {
+      EXPECT_EQ(collector.spans().size(), 50 * kSpans);
+      EXPECT_EQ(metrics_.sent.value(), 50 * kSpans);
+    }
+    EXPECT_EQ(metrics_.sent.value() + metrics_.dropped.value(), 50 * kSpans);
+    return times;
+  }
+  // The exporter retries forever, so a call that waits for the collector hangs.
+  Times Overflow(const std::string& url) {
+    auto exporter = To(url);
+    const auto take = TakeMany(*exporter, 1'000);
+    EXPECT_TRUE(Dropped(1)) << "there is room for some only";
+    const auto stop = Stop(exporter);
+    EXPECT_EQ(metrics_.sent.value(), 0u);
+    return {.take = take, .stop = stop};
+  }
+  Times ExportToStoppedCollector() {
+    const std::string url = SpanCollector().url();
+    return Overflow(url);
+  }
+  Times ExportToSilentCollector() {
+    answer_within_ = 200ms;
+    // The kernel takes connections for it, and that is all.
+    auto silent = txlog::Listen("test", "127.0.0.1:0");
+    EXPECT_TRUE(silent.ok()) << silent.status().ToString();
+    if (!silent.ok()) return {};
+    return Overflow("http://127.0.0.1:" + std::to_string(silent->port));
   }
 
   SpanMetrics metrics_;
   // Long, since what is answered too late is sent again, and then counted twice.
-  std::chrono::milliseconds answer_within_ = 20s;
+  std::chrono::milliseconds answer_within_ = test_support::kHangTimeout;
 };
 
 TEST_F(SpanExporterTest, EveryTransactionArrives) {
   const SpanCollector collector;
   auto exporter = To(collector.url());
   exporter->Take(CommittedOfThree());
-  ASSERT_TRUE(collector.WaitFor([&] { return collector.spans().size() == kSpans; }));
+  ASSERT_TRUE(Sent(kSpans));
+  EXPECT_EQ(collector.spans().size(), kSpans);
   EXPECT_THAT(collector.complaints(), testing::IsEmpty());
   EXPECT_EQ(collector.resource(), nlohmann::json({{"service.name", "assentd"}}));
-  // What waits when the program ends is sent.
   TakeMany(*exporter, 50);
+  EXPECT_TRUE(Sent(51 * kSpans));
   exporter.reset();
   EXPECT_EQ(collector.spans().size(), 51 * kSpans);
   EXPECT_EQ(metrics_.sent.value(), 51 * kSpans);
@@ -72,10 +118,11 @@ TEST_F(SpanExporterTest, ABusyCollectorIsAskedAgain) {
   collector.Answer(503);
   auto exporter = To(collector.url());
   exporter->Take(CommittedOfThree());
-  ASSERT_TRUE(collector.WaitFor([&] { return collector.requests() >= 3; }));
+  ASSERT_TRUE(test_support::WaitUntil([&] { return collector.requests() >= 3; }));
   EXPECT_EQ(metrics_.sent.value(), 0u);
   collector.Answer(200);
-  ASSERT_TRUE(collector.WaitFor([&] { return collector.spans().size() == kSpans; }));
+  ASSERT_TRUE(Sent(kSpans));
+  EXPECT_EQ(collector.spans().size(), kSpans);
   exporter.reset();
   EXPECT_EQ(metrics_.sent.value(), kSpans);
   EXPECT_EQ(metrics_.dropped.value(), 0u);
@@ -99,33 +146,28 @@ TEST_F(SpanExporterTest, WhatIsRefusedIsNotRepeated) {
                              testing::HasSubstr("refuses some of the spans")));
 }
 
-TEST_F(SpanExporterTest, NobodyWaitsForACollectorThatIsGone) {
-  std::string url;
-  {
-    const SpanCollector collector;
-    url = collector.url();
-  }
-  auto exporter = To(url);
-  TakeMany(*exporter, 1'000);
-  EXPECT_TRUE(Dropped(1)) << "there is room for some only";
-  const auto before = steady_clock::now();
-  exporter.reset();
-  EXPECT_LT(steady_clock::now() - before, 5s);
-  EXPECT_EQ(metrics_.sent.value(), 0u);
+TEST_F(SpanExporterTest, StoppingFlushesQueuedSpans) { FlushOnStop(); }
+
+TEST_F(SpanExporterTest, PerfTheFlushEndsWithinItsTimeout) {
+  const Times times = FlushOnStop();
+  EXPECT_LT(times.take, 5s);
+  EXPECT_LT(times.stop, kFlushTimeout);
 }
 
-TEST_F(SpanExporterTest, NobodyWaitsForACollectorThatNeverAnswers) {
-  answer_within_ = 200ms;
-  // The kernel takes connections for it, and that is all.
-  auto silent = txlog::Listen("test", "127.0.0.1:0");
-  ASSERT_TRUE(silent.ok()) << silent.status().ToString();
-  auto exporter = To("http://127.0.0.1:" + std::to_string(silent->port));
-  TakeMany(*exporter, 1'000);
-  EXPECT_TRUE(Dropped(1));
-  const auto before = steady_clock::now();
-  exporter.reset();
-  EXPECT_LT(steady_clock::now() - before, 5s);
-  EXPECT_EQ(metrics_.sent.value(), 0u);
+TEST_F(SpanExporterTest, NobodyWaitsForACollectorThatIsGone) { ExportToStoppedCollector(); }
+
+TEST_F(SpanExporterTest, PerfAStoppedCollectorDelaysNoCaller) {
+  const Times times = ExportToStoppedCollector();
+  EXPECT_LT(times.take, 5s);
+  EXPECT_LT(times.stop, 5s);
+}
+
+TEST_F(SpanExporterTest, NobodyWaitsForACollectorThatNeverAnswers) { ExportToSilentCollector(); }
+
+TEST_F(SpanExporterTest, PerfASilentCollectorDelaysNoCaller) {
+  const Times times = ExportToSilentCollector();
+  EXPECT_LT(times.take, 5s);
+  EXPECT_LT(times.stop, 5s);
 }
 
 TEST_F(SpanExporterTest, OverTlsOnlyToWhomTheAuthorityKnows) {
@@ -134,7 +176,8 @@ TEST_F(SpanExporterTest, OverTlsOnlyToWhomTheAuthorityKnows) {
   const std::string authority = test_support::PathsOf(ours, "node").ca_file;
   auto exporter = To(collector.url(), authority);
   exporter->Take(CommittedOfThree());
-  ASSERT_TRUE(collector.WaitFor([&] { return collector.spans().size() == kSpans; }));
+  ASSERT_TRUE(Sent(kSpans));
+  EXPECT_EQ(collector.spans().size(), kSpans);
   exporter.reset();
 
   test_support::TempDir other;
@@ -144,9 +187,12 @@ TEST_F(SpanExporterTest, OverTlsOnlyToWhomTheAuthorityKnows) {
     testing::internal::CaptureStderr();
     exporter = To(collector.url(), stranger);
     exporter->Take(CommittedOfThree());
-    exporter.reset();
-    EXPECT_THAT(testing::internal::GetCapturedStderr(),
-                testing::HasSubstr("certificate is refused"));
+    const bool flushed = Stop(exporter) < kFlushTimeout;
+    const std::string logged = testing::internal::GetCapturedStderr();
+    // A handshake that outlasts the flush timeout is abandoned without a message.
+    if (flushed) {
+      EXPECT_THAT(logged, testing::HasSubstr("certificate is refused"));
+    }
   }
   EXPECT_EQ(collector.requests(), 1u);
 }
