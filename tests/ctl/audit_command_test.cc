@@ -13,6 +13,7 @@
 #include "base/acts/chain.h"
 #include "base/acts/wire.h"
 #include "ctl/ctl.h"
+#include "tests/ctl/hang_timeout.h"
 
 namespace assent::ctl {
 namespace {
@@ -67,6 +68,7 @@ class AuditCommandTest : public testing::Test {
   int Audit(const std::vector<std::string>& arguments) {
     std::vector<const char*> argv = {"assentctl", "--endpoint", endpoint_.c_str(), "audit"};
     for (const std::string& argument : arguments) argv.push_back(argument.c_str());
+    AddHangTimeout(&argv);
     std::istringstream in;
     std::ostringstream out;
     const int code = ctl::Run(static_cast<int>(argv.size()), argv.data(), out, out, in);

@@ -21,6 +21,7 @@
 #include "base/crc32c.h"
 #include "base/rpc/status.h"
 #include "ctl/ctl.h"
+#include "tests/ctl/hang_timeout.h"
 #include "tests/support/temp_dir.h"
 
 namespace assent::ctl {
@@ -111,6 +112,7 @@ class BackupCommand : public testing::Test {
     arguments.insert(arguments.begin(), {"assentctl", "--endpoint", follower_.address, "backup"});
     std::vector<const char*> argv;
     for (const std::string& argument : arguments) argv.push_back(argument.c_str());
+    AddHangTimeout(&argv);
     std::ostringstream out, err;
     const int code = ctl::Run(static_cast<int>(argv.size()), argv.data(), out, err);
     return {code, out.str(), err.str()};

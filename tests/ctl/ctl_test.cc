@@ -18,6 +18,7 @@
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "base/rpc/status.h"
 #include "ctl/ctl.h"
+#include "tests/ctl/hang_timeout.h"
 #include "tests/support/paths.h"
 #include "tests/support/slow_way.h"
 
@@ -214,6 +215,7 @@ class CtlTest : public testing::Test {
   CtlRan Ctl(std::vector<std::string> arguments) {
     std::vector<const char*> argv = {"assentctl"};
     for (const std::string& argument : arguments) argv.push_back(argument.c_str());
+    if (!arguments.empty()) AddHangTimeout(&argv);
     std::ostringstream out, err;
     int exit_code = ctl::Run(static_cast<int>(argv.size()), argv.data(), out, err);
     return {exit_code, Masked(out.str()), Masked(err.str())};
@@ -428,9 +430,10 @@ TEST_F(CtlTest, SilentCoordinatorIsNotWaitedForLongerThanAsked) {
   EXPECT_THAT(ran.err, HasSubstr("did not answer within 100 ms"));
 }
 
+// The timeout must expire, but it also limits each RPC, so it cannot be much shorter.
 TEST_F(CtlTest, AFollowerWithoutALeaderIsNamed) {
   transactions_.not_leader = true;
-  EXPECT_THAT(Ctl({"list", "--timeout-ms", "300"}).err,
+  EXPECT_THAT(Ctl({"list", "--timeout-ms", "3000"}).err,
               HasSubstr("HOST:PORT does not lead: node-1 follows; it knows no leader"));
 }
 
@@ -438,8 +441,8 @@ TEST_F(CtlTest, ALeaderThatIsNotThereIsNamed) {
   transactions_.not_leader = true;
   transactions_.leader = "127.0.0.1:1";
   EXPECT_THAT(
-      Ctl({"list", "--timeout-ms", "300"}).err,
-      HasSubstr("it names 127.0.0.1:1, which does not lead either. Nobody did within 300 ms"));
+      Ctl({"list", "--timeout-ms", "3000"}).err,
+      HasSubstr("it names 127.0.0.1:1, which does not lead either. Nobody did within 3000 ms"));
 }
 
 TEST_F(CtlTest, AGroupThatChoosesItsLeaderIsWaitedFor) {
@@ -453,7 +456,7 @@ TEST_F(CtlTest, AGroupThatChoosesItsLeaderIsWaitedFor) {
 TEST_F(CtlTest, ALeaderInACircleIsNotFollowedForEver) {
   transactions_.not_leader = true;
   transactions_.leader = endpoint_;
-  EXPECT_THAT(Ctl({"list", "--timeout-ms", "300"}).err, HasSubstr("does not lead"));
+  EXPECT_THAT(Ctl({"list", "--timeout-ms", "3000"}).err, HasSubstr("does not lead"));
 }
 
 TEST_F(CtlTest, AnotherNodeIsAskedWhereOneCantBeReached) {

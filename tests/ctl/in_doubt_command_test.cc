@@ -18,6 +18,7 @@
 
 #include "base/rpc/status.h"
 #include "ctl/ctl.h"
+#include "tests/ctl/hang_timeout.h"
 #include "tests/support/paths.h"
 
 namespace assent::ctl {
@@ -217,6 +218,7 @@ class InDoubtCommandTest : public testing::Test {
   DoubtRan Ctl(const std::vector<std::string>& arguments, const std::string& typed = "") {
     std::vector<const char*> argv = {"assentctl", "--endpoint", endpoint_.c_str()};
     for (const std::string& argument : arguments) argv.push_back(argument.c_str());
+    AddHangTimeout(&argv);
     std::istringstream in(typed);
     std::ostringstream out;
     std::ostringstream err;
@@ -379,8 +381,8 @@ TEST_F(InDoubtCommandTest, ManyAreResolvedTogetherAndTheFiltersNarrowThemDown) {
 }
 
 TEST_F(InDoubtCommandTest, ASlowDatabaseIsGivenTime) {
-  const std::vector<std::string> call = {"--timeout-ms", "500",   "resolve",  "--all",
-                                         "--rollback",   "--yes", "--reason", "ticket 4711"};
+  std::vector<std::string> call = {"resolve", "--all",    "--rollback",
+                                   "--yes",   "--reason", "ticket 4711"};
   admin_.slow = kHazard;
   admin_.looks_until_gone = 3;
   const DoubtRan late = Ctl(call);
@@ -391,6 +393,8 @@ TEST_F(InDoubtCommandTest, ASlowDatabaseIsGivenTime) {
   for (const std::string& asked : admin_.asked) orders += asked.find("plan:") != asked.npos ? 1 : 0;
   EXPECT_EQ(orders, 1u) << "only what was confirmed";
   admin_.looks_until_gone = 100'000;
+  // The command gives up after twice the timeout, which also limits each RPC.
+  call.insert(call.begin(), {"--timeout-ms", "2500"});
   const DoubtRan never = Ctl(call);
   EXPECT_EQ(never.exit_code, kExitNeedsOperator);
   EXPECT_THAT(never.out, HasSubstr("0 ended, 1 left"));

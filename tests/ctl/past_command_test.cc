@@ -8,6 +8,7 @@
 
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "ctl/ctl.h"
+#include "tests/ctl/hang_timeout.h"
 
 namespace assent::ctl {
 namespace {
@@ -83,6 +84,7 @@ class PastCommandTest : public testing::Test {
     const std::string endpoint = "--endpoint=127.0.0.1:" + std::to_string(port_);
     std::vector<const char*> argv = {"assentctl", endpoint.c_str()};
     for (const std::string& argument : arguments) argv.push_back(argument.c_str());
+    AddHangTimeout(&argv);
     std::ostringstream out, err;
     EXPECT_EQ(ctl::Run(static_cast<int>(argv.size()), argv.data(), out, err), kExitOk) << err.str();
     return out.str();
