@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/mutant.h"
+#include "tests/support/wait.h"
 
 namespace assent {
 namespace {
@@ -27,7 +28,7 @@ class Record {
     threads_.push_back(std::this_thread::get_id());
     changed_.NotifyAll();
   }
-  bool WaitFor(size_t count, milliseconds most = seconds(20)) {
+  bool WaitFor(size_t count, milliseconds most = test_support::kHangTimeout) {
     const auto until = steady_clock::now() + most;
     MutexLock lock(mutex_);
     while (items_.size() < count && changed_.WaitUntil(mutex_, until)) {
@@ -79,7 +80,7 @@ class HelpedInboxTest : public testing::Test {
 
 TEST_F(HelpedInboxTest, APosterHandlesWhileNobodyElseDoes) {
   RunRecording();
-  const auto until = steady_clock::now() + seconds(20);
+  const auto until = steady_clock::now() + test_support::kHangTimeout;
   size_t posted = 0;
   do {  // At first the thread of Run may be at it.
     ASSERT_TRUE(inbox_.Post(0));
@@ -119,7 +120,8 @@ bool RestIsHandled() {
   while (!entered) std::this_thread::yield();
   inbox.Post(2);
   released = true;
-  const bool handled = record.WaitFor(2, seconds(MutantOn(Mutant::kHelperLeavesRest) ? 1 : 20));
+  const bool handled = record.WaitFor(
+      2, MutantOn(Mutant::kHelperLeavesRest) ? seconds(1) : test_support::kHangTimeout);
   poster.join();
   inbox.Close();
   runner.join();
@@ -152,7 +154,8 @@ bool OwnPostsAreHandled(bool helped) {
   } else {
     inbox.PostAndWake(0);
   }
-  const bool handled = record.WaitFor(4, seconds(MutantOn(Mutant::kHelperLeavesRest) ? 1 : 20));
+  const bool handled = record.WaitFor(
+      4, MutantOn(Mutant::kHelperLeavesRest) ? seconds(1) : test_support::kHangTimeout);
   inbox.Close();
   runner.join();
   return handled && record.items() == std::vector<int>{0, 1, 2, 3};
@@ -170,7 +173,7 @@ TEST_F(HelpedInboxTest, AHelperThatLeavesTheRestIsNoticed) {
   ScopedMutant mutant(Mutant::kHelperLeavesRest);
   bool all = true;
   // Now and then the thread of Run comes first and needs no help.
-  const auto until = steady_clock::now() + seconds(20);
+  const auto until = steady_clock::now() + test_support::kHangTimeout;
   while (all && steady_clock::now() < until) all = RestIsHandled();
   EXPECT_FALSE(all);
 }
@@ -179,7 +182,7 @@ TEST_F(HelpedInboxTest, AHelperThatLeavesWhatItPostedIsNoticed) {
   ScopedMutant mutant(Mutant::kHelperLeavesRest);
   bool all = true;
   // The thread of Run may come first many times in a row.
-  const auto until = steady_clock::now() + seconds(20);
+  const auto until = steady_clock::now() + test_support::kHangTimeout;
   while (all && steady_clock::now() < until) all = OwnPostsAreHandled(true);
   EXPECT_FALSE(all);
 }
@@ -194,6 +197,7 @@ TEST_F(HelpedInboxTest, ABatchOfAPosterMayAskForAnEarlierCall) {
   });
   ASSERT_TRUE(inbox_.Post(0));
   EXPECT_TRUE(record_.WaitFor(1));
+  Stop();  // The handler uses local variables.
 }
 
 TEST_F(HelpedInboxTest, ManyPostersLoseNothingAndEachKeepsItsOrder) {
@@ -216,6 +220,7 @@ TEST_F(HelpedInboxTest, ManyPostersLoseNothingAndEachKeepsItsOrder) {
   }
   for (std::thread& poster : posters) poster.join();
   EXPECT_TRUE(record_.WaitFor(1));
+  Stop();  // The handler uses local variables.
 }
 
 TEST_F(HelpedInboxTest, WhatWasPostedBeforeTheCloseIsHandledAndThenTheEndComesOnce) {

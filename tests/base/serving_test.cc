@@ -16,6 +16,7 @@
 
 #include "base/log.h"
 #include "base/options.h"
+#include "tests/support/wait.h"
 
 namespace assent {
 namespace {
@@ -35,7 +36,7 @@ class ServiceManager {
     if (name[0] == '@') address.sun_path[0] = '\0';
     const auto length = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
     EXPECT_EQ(bind(fd_, reinterpret_cast<sockaddr*>(&address), length), 0) << strerror(errno);
-    const timeval patience{.tv_sec = 30, .tv_usec = 0};
+    const timeval patience{.tv_sec = test_support::kHangTimeout.count(), .tv_usec = 0};
     setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
     setenv("NOTIFY_SOCKET", name.c_str(), 1);
   }

@@ -10,6 +10,7 @@
 #include "tests/support/etcd_servers.h"
 #include "tests/support/paths.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/wait.h"
 
 namespace assent::bench {
 namespace {
@@ -29,7 +30,7 @@ Result<Rates> UntilCounted(Load load, const Run& run) {
                             why.find("does not lead") != std::string::npos ||
                             why.find("is in doubt") != std::string::npos;
     const bool in_vain = rates.ok() ? rates->per_second <= 0 : lead_moved;
-    if (!in_vain || load.length > std::chrono::seconds(5)) return rates;
+    if (!in_vain || load.length > test_support::kHangTimeout / 4) return rates;
   }
 }
 Result<Rates> Inside(LogGroup& group, const Load& least) {

@@ -33,12 +33,13 @@ TEST(ConnectionTest, AClientThatTricklesIsGivenUp) {
   });
   size_t total = 0;
   {
+    const auto start = std::chrono::steady_clock::now();
     Connection connection(ends[0], nullptr, {.time = milliseconds(200), .bytes = 1'000'000});
     EXPECT_EQ(ReadAll(connection, &total), -1);
+    EXPECT_GE(std::chrono::steady_clock::now() - start, milliseconds(200));
     over = true;
   }
   client.join();
-  EXPECT_GT(total, 0u);
 }
 
 TEST(ConnectionTest, AClientThatSaysTooMuchIsGivenUp) {

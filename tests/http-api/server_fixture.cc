@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "participant-agent/server/http_calls.h"
+#include "tests/support/wait.h"
 
 namespace assent::http_api {
 
@@ -40,7 +41,8 @@ void ServerTest::Serve() {
 
 httplib::Client ServerTest::Client() const {
   httplib::Client client("127.0.0.1", port_);
-  client.set_read_timeout(60);
+  client.set_read_timeout(test_support::kHangTimeout.count());
+  client.set_write_timeout(test_support::kHangTimeout.count());
   return client;
 }
 

@@ -1,11 +1,13 @@
 // What clients may cost, and what they hear beyond it.
 #include <gmock/gmock.h>
 
+#include <atomic>
 #include <future>
 #include <vector>
 
 #include "base/mutex.h"
 #include "tests/http-api/server_fixture.h"
+#include "tests/support/wait.h"
 
 namespace assent::http_api {
 namespace {
@@ -91,13 +93,14 @@ TEST_F(ServerTest, WhoComesBeyondTheMaximumHearsSoAtOnce) {
     changed.NotifyAll();
   }
   for (auto& answer : hanging) EXPECT_EQ(answer.get(), 200);
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10),
-                                      [this] { return Execute("{}")->status == 200; }));
+  EXPECT_TRUE(test_support::WaitUntil([this] { return Execute("{}")->status == 200; }));
 }
 
 TEST_F(ServerTest, StopsWhileCallsHang) {
   Serve();
-  branches_.stream = [](grpc::ServerWriter<v1::ExecutePart>* writer) {
+  std::atomic<bool> streaming{false};
+  branches_.stream = [&streaming](grpc::ServerWriter<v1::ExecutePart>* writer) {
+    streaming = true;
     while (writer->Write({})) {
     }
     return grpc::Status::CANCELLED;
@@ -106,6 +109,7 @@ TEST_F(ServerTest, StopsWhileCallsHang) {
     return Say("POST /v1/branches/g/stream HTTP/1.1\r\nHost: x\r\n\r\n");
   });
   EXPECT_EQ(Execute("{}")->status, 200);
+  EXPECT_TRUE(test_support::WaitUntil([&] { return streaming.load(); }));
   server_->RefuseCalls();
   grpc_->Shutdown(std::chrono::system_clock::now());
   const auto late = Execute("{}");

@@ -2,6 +2,7 @@
 
 #include "base/rpc/pings.h"
 #include "tests/base/direct/echo_server.h"
+#include "tests/support/wait.h"
 
 namespace assent::direct {
 namespace {
@@ -10,11 +11,11 @@ using std::chrono::milliseconds;
 
 class DirectCallsTest : public testing::TestWithParam<Way> {
  protected:
-  std::future<std::string> AskBeside(const std::string& text, Duration patience = kLong) {
-    return std::async(std::launch::async, [=, this] { return Ask(calls_, text, patience); });
+  std::future<std::string> AskBeside(const std::string& text) {
+    return std::async(std::launch::async, [=, this] { return Ask(calls_, text); });
   }
   bool Holds(size_t calls) {
-    return Eventually([&] { return server_.held() == calls; });
+    return test_support::WaitUntil([&] { return server_.held() == calls; });
   }
 
   EchoServer server_{GetParam()};
@@ -36,8 +37,8 @@ TEST_P(DirectCallsTest, EachOfManyThreadsHearsItsOwnAnswers) {
 
 TEST_P(DirectCallsTest, AnErrorComesWithItsDetailsAndEndsOnlyItsCall) {
   v1::DirectOffer answer;
-  const grpc::Status status =
-      Calls::Call(calls_, Kind::kMessage, Text("fail")).Await(&answer, After(kLong));
+  const grpc::Status status = Calls::Call(calls_, Kind::kMessage, Text("fail"))
+                                  .Await(&answer, After(test_support::kHangTimeout));
   EXPECT_EQ(status.error_code(), grpc::ABORTED);
   EXPECT_EQ(status.error_message(), "no");
   EXPECT_EQ(status.error_details(), "details");
@@ -55,31 +56,32 @@ TEST_P(DirectCallsTest, OneThreadHasSeveralUnderWay) {
 }
 
 TEST_P(DirectCallsTest, WhoGivesUpLeavesTheReadingToAnotherAndThenTheConnectionEnds) {
-  auto impatient = AskBeside("hold", milliseconds(300));
-  ASSERT_TRUE(Holds(1));
-  auto patient = AskBeside("hold");
-  EXPECT_EQ(impatient.get(), "DEADLINE_EXCEEDED no answer in time");
+  Calls::Call first(calls_, Kind::kMessage, Text("hold"));
+  Calls::Call second(calls_, Kind::kMessage, Text("hold"));
+  ASSERT_TRUE(Holds(2));
+  auto patient = std::async(std::launch::async, [&] {
+    // Lets the first call become the reader. The assertions hold in either order.
+    std::this_thread::sleep_for(milliseconds(50));
+    return Awaited(second);
+  });
+  EXPECT_EQ(Awaited(first, milliseconds(300)), "DEADLINE_EXCEEDED no answer in time");
   EXPECT_FALSE(calls_->Stands());
-  // Unless this machine stalled, and the second call came after the end.
-  if (!calls_->closed()) {
-    ASSERT_TRUE(Holds(2));
-    server_.Release();
-    EXPECT_EQ(patient.get(), "hold");
-  }
-  EXPECT_TRUE(Eventually([&] { return server_.connections() == 0; }));
+  server_.Release();
+  EXPECT_EQ(patient.get(), "hold");
+  EXPECT_TRUE(test_support::WaitUntil([&] { return server_.connections() == 0; }));
 }
 
 TEST_P(DirectCallsTest, ALargeAnswerIsHeldUntilItIsRead) {
   Calls::Call call(calls_, Kind::kMessage, Text("large"));
-  ASSERT_TRUE(Eventually([&] { return server_.large.use_count() > 1; }));
+  ASSERT_TRUE(test_support::WaitUntil([&] { return server_.large.use_count() > 1; }));
   EXPECT_EQ(Awaited(call).size(), EchoServer::kLargeBytes);
-  EXPECT_TRUE(Eventually([&] { return server_.large.use_count() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return server_.large.use_count() == 1; }));
   EXPECT_EQ(Ask(calls_, "next"), "next");
 }
 
 TEST_P(DirectCallsTest, WhoReadsNothingIsNotReadEither) {
   Calls::Call large(calls_, Kind::kMessage, Text("large"));
-  ASSERT_TRUE(Eventually([&] { return server_.large.use_count() > 1; }));
+  ASSERT_TRUE(test_support::WaitUntil([&] { return server_.large.use_count() > 1; }));
   const std::shared_ptr<Calls> other = server_.Connect();
   EXPECT_EQ(Ask(other, "others are served"), "others are served");
   Calls::Call behind(calls_, Kind::kMessage, Text("hold"));
@@ -92,9 +94,9 @@ TEST_P(DirectCallsTest, WhoReadsNothingIsNotReadEither) {
 TEST_P(DirectCallsTest, ALargeAnswerThatNobodyWaitsForIsLetGo) {
   {
     const Calls::Call call(calls_, Kind::kMessage, Text("large"));
-    ASSERT_TRUE(Eventually([&] { return server_.large.use_count() > 1; }));
+    ASSERT_TRUE(test_support::WaitUntil([&] { return server_.large.use_count() > 1; }));
   }
-  EXPECT_TRUE(Eventually([&] { return server_.large.use_count() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return server_.large.use_count() == 1; }));
 }
 
 TEST_P(DirectCallsTest, WhoWaitsHearsWhyTheServerStops) {
@@ -109,7 +111,7 @@ TEST_P(DirectCallsTest, WhoWaitsHearsWhyTheServerStops) {
 TEST_P(DirectCallsTest, AnEndWhileNobodyCallsIsSeenBeforeTheNextCall) {
   EXPECT_TRUE(calls_->Stands());
   server_.Stop();
-  EXPECT_TRUE(Eventually([&] { return !calls_->Stands(); }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return !calls_->Stands(); }));
 }
 
 // With TLS, OpenSSL's own sockets would raise SIGPIPE.
@@ -130,7 +132,7 @@ TEST(DirectSilenceTest, AServerThatAnswersNothingIsGivenUpAndOneThatIsSlowIsNot)
   EchoServer frozen(Way::kPlain);
   const std::shared_ptr<Calls> to_slow = slow.Connect();
   auto waited = std::async(std::launch::async, [&] { return Ask(to_slow, "hold"); });
-  ASSERT_TRUE(Eventually([&] { return slow.held() == 1; }));
+  ASSERT_TRUE(test_support::WaitUntil([&] { return slow.held() == 1; }));
   const MonotonicTime due = After(milliseconds(rpc::kPingEveryMs + rpc::kPingAnswerMs));
   EXPECT_EQ(Ask(frozen.Connect(), "freeze"), "UNAVAILABLE the server answers nothing any more");
   EXPECT_GE(std::chrono::steady_clock::now(), due);

@@ -14,21 +14,11 @@
 #include "base/rpc/renewed_credentials.h"
 #include "base/tls/context.h"
 #include "tests/support/test_certificate.h"
+#include "tests/support/wait.h"
 
 namespace assent::direct {
 
-inline constexpr std::chrono::seconds kLong{20};
 inline MonotonicTime After(Duration time) { return std::chrono::steady_clock::now() + time; }
-
-template <typename Condition>
-bool Eventually(Condition condition) {
-  const MonotonicTime until = After(kLong);
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > until) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
-  }
-  return true;
-}
 
 inline v1::DirectOffer Text(std::string text) {
   v1::DirectOffer message;
@@ -180,7 +170,7 @@ class EchoServer {
 };
 
 // The answer, or the error as "CODE message".
-inline std::string Awaited(Calls::Call& call, Duration patience = kLong) {
+inline std::string Awaited(Calls::Call& call, Duration patience = test_support::kHangTimeout) {
   v1::DirectOffer answer;
   const grpc::Status status = call.Await(&answer, After(patience));
   if (status.ok()) return answer.ticket();
@@ -188,7 +178,7 @@ inline std::string Awaited(Calls::Call& call, Duration patience = kLong) {
          status.error_message();
 }
 inline std::string Ask(const std::shared_ptr<Calls>& calls, const std::string& text,
-                       Duration patience = kLong) {
+                       Duration patience = test_support::kHangTimeout) {
   Calls::Call call(calls, Kind::kMessage, Text(text));
   return Awaited(call, patience);
 }

@@ -6,15 +6,18 @@
 
 #include "base/socket/sockets.h"
 #include "tests/base/direct/echo_server.h"
+#include "tests/support/wait.h"
 
 namespace assent::direct {
 namespace {
+
+constexpr int kPollTimeoutMs = std::chrono::milliseconds(test_support::kHangTimeout).count();
 
 net::Fd Sent(int port, const std::string& bytes) {
   net::Fd socket =
       net::BeginConnect(net::Resolve("127.0.0.1", std::to_string(port), true)->front()).value();
   pollfd made{.fd = socket.get(), .events = POLLOUT, .revents = 0};
-  EXPECT_EQ(::poll(&made, 1, 20'000), 1);
+  EXPECT_EQ(::poll(&made, 1, kPollTimeoutMs), 1);
   EXPECT_EQ(::send(socket.get(), bytes.data(), bytes.size(), 0), std::ssize(bytes));
   return socket;
 }
@@ -22,7 +25,7 @@ net::Fd Sent(int port, const std::string& bytes) {
 // The first bytes that come; empty if the connection ends.
 std::string Heard(const net::Fd& socket) {
   pollfd said{.fd = socket.get(), .events = POLLIN, .revents = 0};
-  EXPECT_EQ(::poll(&said, 1, 20'000), 1);
+  EXPECT_EQ(::poll(&said, 1, kPollTimeoutMs), 1);
   std::string bytes(1'000, '\0');
   bytes.resize(std::max<ssize_t>(::recv(socket.get(), bytes.data(), bytes.size(), 0), 0));
   return bytes;
@@ -118,11 +121,11 @@ TEST(DirectRouteTest, IsDialledBesideTheCallsAndAgainAfterItsEnd) {
     route.Answered(server.Channel());
     return route.Current() != nullptr;
   };
-  ASSERT_TRUE(Eventually(dialled));
+  ASSERT_TRUE(test_support::WaitUntil(dialled));
   EXPECT_FALSE(Route::Takes(Text(std::string(Route::kRequestBytesMax, 'x'))));
   EXPECT_EQ(Ask(route.Current(), "hold", {}), "DEADLINE_EXCEEDED no answer in time");
   EXPECT_EQ(route.Current(), nullptr);
-  ASSERT_TRUE(Eventually(dialled));
+  ASSERT_TRUE(test_support::WaitUntil(dialled));
   EXPECT_EQ(Ask(route.Current(), "again"), "again");
 }
 

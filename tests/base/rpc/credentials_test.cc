@@ -10,6 +10,7 @@
 
 #include "base/rpc/listener.h"
 #include "tests/support/test_certificate.h"
+#include "tests/support/wait.h"
 
 namespace assent::rpc {
 namespace {
@@ -66,7 +67,7 @@ class CredentialsTest : public ::testing::Test {
     auto channel = grpc::CreateChannel(serving.address, credentials);
     // A refusal under TLS 1.3 comes after the client's side of the handshake; a failed attempt
     // shows as TRANSIENT_FAILURE soon after.
-    auto deadline = std::chrono::system_clock::now() + std::chrono::seconds(5);
+    auto deadline = std::chrono::system_clock::now() + test_support::kHangTimeout;
     grpc_connectivity_state state = channel->GetState(true);
     while (state != GRPC_CHANNEL_READY && state != GRPC_CHANNEL_TRANSIENT_FAILURE) {
       if (!channel->WaitForStateChange(state, deadline)) return false;
@@ -112,13 +113,10 @@ TEST_F(CredentialsTest, RenewedFilesCountWithoutARestart) {
   WriteCertificate("cert.pem", next);
   WriteKey("key.pem", next);
   WriteCertificate("ca.pem", next_ca);
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  bool connects = false;
-  while (!connects && std::chrono::steady_clock::now() < until) {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     const auto current = (*client)->Current();
-    connects = current != old && Connects(serving, current);
-  }
-  EXPECT_TRUE(connects);
+    return current != old && Connects(serving, current);
+  }));
   EXPECT_FALSE(Connects(serving, old)) << "the server must show the new certificate";
 }
 

@@ -12,6 +12,7 @@
 #include "base/rpc/connect_hint.h"
 #include "base/rpc/listener.h"
 #include "tests/support/slow_way.h"
+#include "tests/support/wait.h"
 
 namespace assent::rpc {
 namespace {
@@ -62,15 +63,19 @@ class DialTest : public testing::Test {
 TEST_F(DialTest, AServerThatIsFarAwayIsReached) {
   test_support::SlowWay way(port(), milliseconds(250));
   auto channel = Channel(way.address());
-  EXPECT_FALSE(IsDialled(*channel, milliseconds(100)));
-  EXPECT_TRUE(IsDialled(*channel, seconds(20)));
+  EXPECT_TRUE(IsDialled(*channel, test_support::kHangTimeout));
   EXPECT_EQ(channel->GetState(false), GRPC_CHANNEL_READY);
+}
+
+TEST_F(DialTest, WaitingForASilentServerTimesOut) {
+  test_support::SlowWay way(port(), std::chrono::hours(1));
+  EXPECT_FALSE(IsDialled(*Channel(way.address()), milliseconds(100)));
 }
 
 TEST_F(DialTest, WhoeverIsNotThereIsKnownAtOnce) {
   server_->Shutdown(std::chrono::system_clock::now());
   auto channel = Channel(address());
-  EXPECT_TRUE(IsDialled(*channel, seconds(20)));
+  EXPECT_TRUE(IsDialled(*channel, test_support::kHangTimeout));
   EXPECT_NE(channel->GetState(false), GRPC_CHANNEL_READY);
 }
 
@@ -87,7 +92,7 @@ TEST_F(DialTest, WhatWasNeverSentIsKnown) {
   const std::string no_name = std::string(64, 'x') + ":7400";
   for (const std::string& target : {address(), no_name, std::string("unix:/nowhere/socket")}) {
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + seconds(20));
+    context.set_deadline(std::chrono::system_clock::now() + test_support::kHangTimeout);
     const grpc::Status status = Call(target, &context);
     EXPECT_EQ(status.error_code(), grpc::StatusCode::UNAVAILABLE) << target;
     EXPECT_TRUE(NeverSent(context, status)) << target << ": " << status.error_message();
@@ -103,7 +108,8 @@ TEST_F(DialTest, AnIdleClientMayPing) {
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   auto channel =
       grpc::CreateCustomChannel(address(), grpc::InsecureChannelCredentials(), arguments);
-  ASSERT_TRUE(channel->WaitForConnected(std::chrono::system_clock::now() + seconds(20)));
+  ASSERT_TRUE(
+      channel->WaitForConnected(std::chrono::system_clock::now() + test_support::kHangTimeout));
   // Ten pings; the third too many would end the connection.
   EXPECT_FALSE(channel->WaitForStateChange(GRPC_CHANNEL_READY,
                                            std::chrono::system_clock::now() + seconds(2)));

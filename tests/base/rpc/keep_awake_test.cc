@@ -50,7 +50,7 @@ class Pair {
 };
 
 // Without the guard the median is about 50 ms: gRPC's threads fall asleep 1 s after the last event.
-TEST(KeepAwakeTest, AMessageAfterASecondOfSilenceIsNotHeldUp) {
+TEST(KeepAwakeTest, PerfAMessageAfterASecondOfSilenceIsNotHeldUp) {
   KeepAwake keep_awake;
   Pair pair;
   pair.Call();
@@ -69,10 +69,15 @@ TEST(KeepAwakeTest, AnyNumberLeavesAThreadToAnswer) {
   KeepAwake second;
   KeepAwake third;
   Pair pair;
-  EXPECT_LT(pair.Call(), milliseconds(5000));
+  pair.Call();  // Hangs if no callback thread is free.
 }
 
-TEST(KeepAwakeTest, EndsAtOnce) {
+// Hangs if the destructor does not release the detained threads.
+TEST(KeepAwakeTest, CanBeDestroyedRightAfterConstruction) {
+  for (int i = 0; i < 3; ++i) KeepAwake keep_awake;
+}
+
+TEST(KeepAwakeTest, PerfEndsAtOnce) {
   auto start = steady_clock::now();
   for (int i = 0; i < 3; ++i) KeepAwake keep_awake;
   EXPECT_LT(steady_clock::now() - start, std::chrono::seconds(5));

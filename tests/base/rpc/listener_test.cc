@@ -9,6 +9,7 @@
 #include <fstream>
 
 #include "base/rpc/services.h"
+#include "tests/support/wait.h"
 
 namespace assent::rpc {
 namespace {
@@ -35,7 +36,7 @@ class StartServerTest : public ::testing::Test {
   }
   static bool Answers(const std::string& address) {
     auto channel = grpc::CreateChannel(address, grpc::InsecureChannelCredentials());
-    return channel->WaitForConnected(std::chrono::system_clock::now() + std::chrono::seconds(5));
+    return channel->WaitForConnected(std::chrono::system_clock::now() + test_support::kHangTimeout);
   }
 
   std::string directory_;

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "base/rpc/dial.h"
+#include "tests/support/wait.h"
 
 namespace assent::rpc {
 namespace {
@@ -26,7 +27,7 @@ class ProxyTest : public testing::Test {
   // Until the first try has ended.
   static bool Reaches(const std::string& target, const grpc::ChannelArguments& arguments) {
     auto channel = grpc::CreateCustomChannel(target, grpc::InsecureChannelCredentials(), arguments);
-    EXPECT_TRUE(IsDialled(*channel, std::chrono::seconds(20)));
+    EXPECT_TRUE(IsDialled(*channel, test_support::kHangTimeout));
     return channel->GetState(false) == GRPC_CHANNEL_READY;
   }
 };

@@ -16,6 +16,8 @@
 #include <string>
 #include <thread>
 
+#include "tests/support/wait.h"
+
 namespace assent::rpc {
 namespace {
 
@@ -48,7 +50,7 @@ TEST(SteadyWaitsTest, NobodyWaitsForATimeByTheWallClock) {
   alarm.Set(&queue, std::chrono::system_clock::now() + std::chrono::hours(1), nullptr);
   absl::Notification over;
   std::thread waiter([&] { over.WaitForNotificationWithTimeout(absl::Hours(1)); });
-  const auto until = steady_clock::now() + std::chrono::seconds(20);
+  const auto until = steady_clock::now() + test_support::kHangTimeout;
   Waits waits;
   while (waits.others < 2 && steady_clock::now() < until) {
     waits = WaitsNow();

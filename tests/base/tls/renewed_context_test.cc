@@ -7,9 +7,9 @@
 #include <memory>
 #include <string>
 
-#include "tests/support/process.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/test_certificate.h"
+#include "tests/support/wait.h"
 
 namespace assent::tls {
 namespace {
@@ -48,19 +48,17 @@ TEST_F(RenewedContextTest, TakesTheRenewedCertificate) {
   const std::shared_ptr<SSL_CTX> before = context_->Current();
   EXPECT_EQ(context_->Current(), before) << "nothing is read anew without need";
   Write(second_);
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10),
-                                      [&] { return context_->Current() != before; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return context_->Current() != before; }));
   EXPECT_NE(Serial(*context_->Current()), Serial(*before));
 }
 
 TEST_F(RenewedContextTest, KeepsTheGoodOneUntilTheOtherIsWhole) {
   const std::shared_ptr<SSL_CTX> before = context_->Current();
   second_.WriteCertificate(files_.cert_file);  // And the key of the first.
-  const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(1'500);
-  while (std::chrono::steady_clock::now() < until) ASSERT_EQ(context_->Current(), before);
+  ASSERT_FALSE(test_support::WaitUntil(std::chrono::milliseconds(1'500),
+                                       [&] { return context_->Current() != before; }));
   second_.WriteKey(files_.key_file);
-  EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(10),
-                                      [&] { return context_->Current() != before; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return context_->Current() != before; }));
 }
 
 }  // namespace
