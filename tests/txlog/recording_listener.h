@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "tests/support/wait.h"
 #include "txlog/decision_log.h"
 
 namespace assent::txlog {
@@ -51,9 +52,9 @@ class RecordingListener final : public Listener {
     MutexLock lock(mutex_);
     return snapshots_wanted_;
   }
-  // False if it did not come to that within ten seconds.
+  // False if it did not come to that within kHangTimeout.
   bool WaitApplied(Index index) EXCLUDES(mutex_) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    const auto deadline = std::chrono::steady_clock::now() + test_support::kHangTimeout;
     MutexLock lock(mutex_);
     while (applied_.empty() || applied_.back().index < index) {
       if (!changed_.WaitUntil(mutex_, deadline)) return false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "tests/support/wait.h"
 
 namespace assent::txlog {
 namespace {
@@ -160,7 +161,7 @@ Status SimDisk::Sync(Inode& inode) {
 }
 
 bool SimDisk::WaitForced(const std::string& path, uint64_t bytes) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto deadline = std::chrono::steady_clock::now() + test_support::kHangTimeout;
   MutexLock lock(mutex_);
   while (true) {
     auto it = names_.find(path);

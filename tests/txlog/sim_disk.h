@@ -60,7 +60,7 @@ class SimDisk final : public Disk {
   void SetContent(const std::string& path, std::string bytes);
   void Flip(const std::string& path, uint64_t offset);
   int syncs();
-  // Until so many bytes of the file were forced; false after ten seconds.
+  // Until so many bytes of the file were forced; false after kHangTimeout.
   bool WaitForced(const std::string& path, uint64_t bytes);
 
  private:

@@ -3,14 +3,9 @@
 #include <future>
 #include <utility>
 
-#include "tests/support/process.h"
+#include "tests/support/wait.h"
 
 namespace assent::txlog {
-namespace {
-
-constexpr std::chrono::seconds kPatience{20};
-
-}  // namespace
 
 // ---- The listener -------------------------------------------------------------------------------
 
@@ -77,7 +72,7 @@ ContractListener::Seen ContractListener::seen() {
 }
 
 bool ContractListener::Wait(const std::function<bool(const Seen&)>& condition) {
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + test_support::kHangTimeout;
   MutexLock lock(mutex_);
   while (!condition(seen_)) {
     if (!changed_.WaitUntil(mutex_, deadline)) return condition(seen_);
@@ -121,7 +116,7 @@ void Contract::StopAll() {
 
 size_t Contract::WaitLeader() {
   size_t leader = processes_.size();
-  test_support::WaitUntil(kPatience, [&] {
+  test_support::WaitUntil([&] {
     for (size_t i = 0; i < processes_.size(); ++i) {
       if (processes_[i].log != nullptr && Seen(i).ready) leader = i;
     }
@@ -162,7 +157,7 @@ Status Contract::Barrier(size_t which) {
   auto answer = std::make_shared<std::promise<Status>>();
   std::future<Status> status = answer->get_future();
   At(which).log->ReadBarrier([answer](Status s) { answer->set_value(std::move(s)); });
-  if (status.wait_for(kPatience) != std::future_status::ready) {
+  if (status.wait_for(test_support::kHangTimeout) != std::future_status::ready) {
     return DeadlineExceeded("a barrier is not answered");
   }
   return status.get();
@@ -181,7 +176,7 @@ std::function<void(Fate)> Fates::At(size_t which) {
 }
 
 bool Fates::WaitAll() {
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + test_support::kHangTimeout;
   MutexLock lock(mutex_);
   while (come_ < fates_.size()) {
     if (!changed_.WaitUntil(mutex_, deadline)) return false;

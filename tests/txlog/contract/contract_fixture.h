@@ -41,7 +41,7 @@ class ContractListener final : public Listener {
     std::vector<std::string> Records() const;
   };
   Seen seen() EXCLUDES(mutex_);
-  // False if it did not hold within twenty seconds.
+  // False if it did not hold within kHangTimeout.
   bool Wait(const std::function<bool(const Seen&)>& condition) EXCLUDES(mutex_);
 
  private:
@@ -67,7 +67,7 @@ class Contract : public testing::TestWithParam<EngineUnderTest> {
   void StartAll();
   void Stop(size_t which);
   void StopAll();
-  // Who leads and is ready, of those that run; a failure if nobody is within twenty seconds.
+  // Who leads and is ready, of those that run; a failure if nobody is within kHangTimeout.
   size_t WaitLeader();
   // Another one than `leader`.
   size_t OtherThan(size_t leader) const { return leader == 0 ? 1 : 0; }
@@ -93,7 +93,7 @@ class Fates {
   explicit Fates(size_t count) : fates_(count), times_(count) {}
 
   std::function<void(Fate)> At(size_t which);
-  // False if some have not come within twenty seconds.
+  // False if some have not come within kHangTimeout.
   bool WaitAll() EXCLUDES(mutex_);
   std::vector<Fate> all() EXCLUDES(mutex_);
 

@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 
-#include "tests/support/process.h"
+#include "tests/support/wait.h"
 #include "tests/txlog/contract/contract_fixture.h"
 
 namespace assent::txlog {
@@ -16,8 +16,6 @@ namespace {
 
 using testing::Each;
 using testing::ElementsAre;
-
-constexpr std::chrono::seconds kPatience{20};
 
 std::vector<std::string> Numbered(const std::string& name, int count) {
   std::vector<std::string> records;
@@ -181,7 +179,7 @@ TEST_P(Contract, AsksForASnapshotWhenTheLogIsLong) {
       At(leader).listener->Wait([](const auto& seen) { return seen.snapshots_wanted > 0; }));
   const int before = Seen(leader).snapshots_wanted;
   At(leader).log->SaveSnapshot(Seen(leader).last_index, "state");
-  EXPECT_TRUE(test_support::WaitUntil(kPatience, [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     MustPropose(std::vector<std::string>(10, std::string(50'000, 'x')));
     return Seen(leader).snapshots_wanted > before;
   }));
@@ -251,7 +249,7 @@ TEST_P(Contract, TheLeadCanBeGivenAway) {
   ASSERT_TRUE(status.ok()) << status.ToString();
   EXPECT_THAT(Propose(leader, term, {"late"}), ElementsAre(Fate::kRefused));
   size_t next = leader;
-  EXPECT_TRUE(test_support::WaitUntil(kPatience, [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     next = WaitLeader();
     return next != leader;
   }));

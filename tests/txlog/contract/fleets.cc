@@ -3,6 +3,7 @@
 #include "tests/support/etcd_servers.h"
 #include "tests/support/process.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/wait.h"
 #include "tests/txlog/contract/fleet.h"
 #include "txlog/etcd/etcd_log.h"
 #include "txlog/etcd/group.h"
@@ -41,8 +42,10 @@ class RaftFleet final : public Fleet {
                                  .node_id = member.id,
                                  .segment_bytes = 256 << 10,
                                  .snapshot_after_bytes = snapshot_after_bytes};
-    const TransportOptions transport{.listen = member.peer_address,
-                                     .advertise = member.peer_address};
+    // The tests assume a stable leader, also during a slow fsync. Each election takes this long.
+    if (size() > 1) options.election_timeout = std::chrono::seconds(2);
+    TransportOptions transport{.listen = member.peer_address, .advertise = member.peer_address};
+    transport.silence_max = transport.greeting_max = test_support::kHangTimeout;
     auto log = ReplicatedLog::Open(options, size() == 1 ? nullptr : &transport, listener);
     if (!log.ok()) return log.status();
     return std::unique_ptr<DecisionLog>(std::move(*log));
@@ -67,6 +70,7 @@ class EtcdFleet final : public Fleet {
     static int groups = 0;
     fleet->prefix_ = "assent/group" + std::to_string(++groups);
     fleet->client_.endpoints = (*servers)->endpoints();
+    fleet->client_.request_timeout = test_support::kHangTimeout;
     Status made =
         etcd::BootstrapGroup(fleet->client_, fleet->prefix_, {kUuid, kCluster}, kFirstRecord);
     if (!made.ok()) return made;
@@ -81,7 +85,7 @@ class EtcdFleet final : public Fleet {
                            .cluster = kCluster,
                            .address = "process" + std::to_string(which) + ":7400",
                            // Also a slow etcd answers in a quarter of it.
-                           .lease = std::chrono::seconds(8),
+                           .lease = std::chrono::seconds(40),
                            .snapshot_after_bytes = snapshot_after_bytes};
     auto log = EtcdLog::Open(options, listener);
     if (!log.ok()) return log.status();

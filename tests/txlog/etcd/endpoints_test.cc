@@ -14,6 +14,7 @@
 #include "etcd/rpc.grpc.pb.h"
 #include "tests/support/certificates.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/wait.h"
 #include "txlog/etcd/ask.h"
 
 namespace assent::txlog::etcd {
@@ -61,7 +62,8 @@ class EndpointsTest : public testing::Test {
         Endpoints::Open({.endpoints = {"127.0.0.1:" + std::to_string(port)},
                          .tls = {dir_.File("ca.pem"), dir_.File("own.pem"), dir_.File("own.key")},
                          .user = "assent",
-                         .password = "first"});
+                         .password = "first",
+                         .request_timeout = test_support::kHangTimeout});
     EXPECT_TRUE(opened.ok()) << opened.status().ToString();
     endpoints_ = *std::move(opened);
   }

@@ -12,6 +12,7 @@
 
 #include "tests/support/etcd_servers.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/wait.h"
 #include "tests/txlog/contract/contract_fixture.h"
 #include "txlog/etcd/group.h"
 
@@ -27,7 +28,6 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 
 constexpr char kPrefix[] = "assent/bank";
-constexpr seconds kPatience{20};
 const etcd::Identity kIdentity{"3f0c2f4e-7a51-4d0b-9d7e-1c2b3a495867", "bank"};
 
 class EtcdLogTest : public testing::Test {
@@ -45,6 +45,7 @@ class EtcdLogTest : public testing::Test {
     ASSERT_TRUE(made.ok()) << made.status().ToString();
     servers_ = std::move(*made);
     client_.endpoints = servers_->endpoints();
+    client_.request_timeout = test_support::kHangTimeout;
     if (!options.tls.ca_file.empty()) {
       const auto paths = test_support::PathsOf(test_support::TestCertificates(), "client");
       client_.tls = {paths.ca_file, paths.cert_file, paths.key_file};
@@ -95,14 +96,14 @@ class EtcdLogTest : public testing::Test {
   // Until one is durable.
   static bool ProposeUntilDurable(Process& process, const std::string& name) {
     int tries = 0;
-    return WaitUntil(kPatience, [&] {
+    return WaitUntil([&] {
       return process.ready() && Propose(process, name + std::to_string(tries++)) == Fate::kDurable;
     });
   }
 
   std::unique_ptr<EtcdServers> servers_;
   etcd::ClientOptions client_;
-  seconds lease_{8};  // Also a slow etcd answers in a quarter of it.
+  seconds lease_{30};  // Also a slow etcd answers in a quarter of it.
 };
 
 TEST_F(EtcdLogTest, WantsAGroupThatIsItsOwn) {
@@ -220,7 +221,7 @@ TEST_F(EtcdLogTest, OneGroupDoesNotTouchAnother) {
 }
 
 TEST_F(EtcdLogTest, LeadsOnWhenServersOfEtcdDie) {
-  lease_ = seconds(2);  // The test may have to wait for as long.
+  lease_ = seconds(4);  // The test may have to wait for as long.
   Up({.servers = 3});
   if (servers_ == nullptr) return;
   Bootstrap();
@@ -258,7 +259,7 @@ TEST_F(EtcdLogTest, LeadsOnWhenServersOfEtcdDie) {
 }
 
 TEST_F(EtcdLogTest, StepsDownWithoutEtcdAndLeadsAgainWithIt) {
-  lease_ = seconds(4);  // The test may have to wait for as long.
+  lease_ = seconds(8);  // The test may have to wait for as long.
   Up();
   if (servers_ == nullptr) return;
   Bootstrap();
@@ -273,8 +274,8 @@ TEST_F(EtcdLogTest, StepsDownWithoutEtcdAndLeadsAgainWithIt) {
   ASSERT_TRUE(process->listener.Wait([](const auto& seen) { return !seen.leads; }));
   EXPECT_EQ(fate.get_future().get(), Fate::kInDoubt);
   // Said a moment after the lead is lost.
-  EXPECT_TRUE(WaitUntil(kPatience, [&] { return process->log->health().trouble != ""; }));
-  EXPECT_EQ(process->log->health().lease_left, milliseconds(0));
+  EXPECT_TRUE(WaitUntil([&] { return process->log->health().trouble != ""; }));
+  EXPECT_TRUE(WaitUntil([&] { return process->log->health().lease_left == milliseconds(0); }));
   std::promise<Status> read;
   process->log->ReadBarrier([&](Status s) { read.set_value(std::move(s)); });
   EXPECT_EQ(read.get_future().get().code(), Code::kUnavailable);
@@ -285,7 +286,7 @@ TEST_F(EtcdLogTest, StepsDownWithoutEtcdAndLeadsAgainWithIt) {
   // It may have been written: etcd got it before it stopped, or when it went on.
   const auto records = process->listener.seen().Records();
   EXPECT_LE(std::count(records.begin(), records.end(), "during"), 1);
-  EXPECT_TRUE(WaitUntil(kPatience, [&] { return process->log->health().trouble.empty(); }));
+  EXPECT_TRUE(WaitUntil([&] { return process->log->health().trouble.empty(); }));
 }
 
 TEST_F(EtcdLogTest, GoesOnWithARestartedEtcd) {
@@ -311,8 +312,16 @@ TEST_F(EtcdLogTest, AStandbyTakesOverWhenTheLeadersKeyGoes) {
   ASSERT_TRUE(standby->listener.Wait([](const auto& seen) { return seen.Records().size() == 2; }));
   EXPECT_FALSE(standby->ready());
   // As if its lease had ended, while it believes that it leads.
-  ASSERT_TRUE(servers_->Ctl({"del", std::string(kPrefix) + "/group/leader"}).ok());
-  ASSERT_TRUE(WaitReady(*standby));
+  // Both processes campaign, so the key is deleted again if the old leader wins.
+  Term deleted_term = 0;
+  const bool took_over = WaitUntil([&] {
+    if (const auto seen = leader->listener.seen(); seen.ready && seen.term > deleted_term) {
+      deleted_term = seen.term;
+      EXPECT_TRUE(servers_->Ctl({"del", std::string(kPrefix) + "/group/leader"}).ok());
+    }
+    return standby->ready();
+  });
+  ASSERT_TRUE(took_over);
   EXPECT_NE(Propose(*leader, "late"), Fate::kDurable);
   EXPECT_EQ(Propose(*standby, "b"), Fate::kDurable);
   ASSERT_TRUE(leader->listener.Wait([](const auto& seen) { return seen.Records().size() == 3; }));
@@ -336,8 +345,9 @@ TEST_F(EtcdLogTest, WhoStandsByIsListed) {
     return ids;
   };
   const auto both = testing::UnorderedElementsAre(leader->log->id(), standby->log->id());
-  EXPECT_TRUE(WaitUntil(kPatience, [&] { return listed(*leader).size() == 2; }));
+  EXPECT_TRUE(WaitUntil([&] { return listed(*leader).size() == 2; }));
   EXPECT_THAT(listed(*leader), both);
+  EXPECT_TRUE(WaitUntil([&] { return listed(*standby).size() == 2; }));
   EXPECT_THAT(listed(*standby), both);
   standby.reset();  // Gives its lease up.
   EXPECT_THAT(listed(*leader), ElementsAre(leader->log->id()));
@@ -370,7 +380,6 @@ TEST_F(EtcdLogTest, RefusesWhenEtcdHasNoSpaceAndLosesNothing) {
   if (servers_ == nullptr) return;
   Bootstrap();
   EtcdLogOptions options = Options();
-  options.lease = seconds(10);        // Also a slow etcd answers in a quarter of it.
   options.batch_bytes_max = 150'000;  // So that several are on their way at that moment.
   auto process = Open(options);
   ASSERT_TRUE(WaitReady(*process));
@@ -394,11 +403,11 @@ TEST_F(EtcdLogTest, RefusesWhenEtcdHasNoSpaceAndLosesNothing) {
     }
   }
   ASSERT_TRUE(full);
-  EXPECT_TRUE(WaitUntil(kPatience, [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     return process->log->health().trouble.find("NOSPACE") != std::string::npos;
   })) << process->log->health().trouble;
   EXPECT_FALSE(process->ready());
-  EXPECT_TRUE(WaitUntil(kPatience, [&] { return process->log->health().no_space(); }));
+  EXPECT_TRUE(WaitUntil([&] { return process->log->health().no_space(); }));
   // Another one can still read.
   auto standby = Open();
   ASSERT_TRUE(standby->listener.Wait(
@@ -409,9 +418,9 @@ TEST_F(EtcdLogTest, RefusesWhenEtcdHasNoSpaceAndLosesNothing) {
   servers_->SetArguments({"--quota-backend-bytes=40000000"});
   servers_->Kill9(0);
   ASSERT_TRUE(servers_->Start(0).ok());
-  EXPECT_TRUE(WaitUntil(kPatience, [&] { return servers_->Ctl({"alarm", "disarm"}).ok(); }));
+  EXPECT_TRUE(WaitUntil([&] { return servers_->Ctl({"alarm", "disarm"}).ok(); }));
   EXPECT_TRUE(ProposeUntilDurable(*process, "after"));
-  EXPECT_TRUE(WaitUntil(kPatience, [&] { return !process->log->health().no_space(); }));
+  EXPECT_TRUE(WaitUntil([&] { return !process->log->health().no_space(); }));
   // Durable is told before it is applied.
   ASSERT_TRUE(process->listener.Wait(
       [&](const auto& seen) { return seen.Records().size() > durable.size(); }));
@@ -460,7 +469,7 @@ TEST_F(EtcdLogTest, NoProcessStartsOnAnEtcdThatWasRestored) {
 }
 
 TEST_F(EtcdLogTest, AProcessThatRunsSeesWhatARestoredEtcdHasForgotten) {
-  lease_ = seconds(4);  // The test may have to wait for as long.
+  lease_ = seconds(8);  // The test may have to wait for as long.
   Up();
   if (servers_ == nullptr) return;
   Bootstrap();
@@ -489,7 +498,7 @@ TEST_F(EtcdLogTest, AProcessThatRunsSeesWhatARestoredEtcdHasForgotten) {
   EXPECT_NE(Propose(leader, "after"), Fate::kDurable);
   for (auto* died : {&leader_died, &standby_died}) {
     auto why = died->get_future();
-    ASSERT_EQ(why.wait_for(kPatience), std::future_status::ready);
+    ASSERT_EQ(why.wait_for(test_support::kHangTimeout), std::future_status::ready);
     const Status s = why.get();
     EXPECT_EQ(s.code(), Code::kDataLoss);
     EXPECT_THAT(s.message(), HasSubstr("etcd has gone back from revision"));
@@ -537,7 +546,7 @@ TEST_F(EtcdLogTest, AChangeOfUsersStopsNobody) {
   for (const test_support::Argv& command :
        {test_support::Argv{"openssl", "genrsa", "-out", key, "2048"},
         test_support::Argv{"openssl", "rsa", "-in", key, "-pubout", "-out", public_key}}) {
-    auto made = test_support::Run(command, {}, {}, dir.File("out"), kPatience);
+    auto made = test_support::Run(command, {}, {}, dir.File("out"), test_support::kHangTimeout);
     ASSERT_TRUE(made.ok() && made->status.ok()) << command[1];
   }
   Up({.arguments = {"--auth-token=jwt,pub-key=" + public_key + ",priv-key=" + key +
@@ -547,9 +556,7 @@ TEST_F(EtcdLogTest, AChangeOfUsersStopsNobody) {
   client_.user = "teller";
   client_.password = "pin";
   Bootstrap();
-  EtcdLogOptions options = Options();
-  options.lease = seconds(10);  // Etcd is slow while it changes users on a busy machine.
-  auto process = Open(options);
+  auto process = Open();
   ASSERT_TRUE(WaitReady(*process));
   const Term term = process->listener.seen().term;
   for (const char* name : {"one", "two"}) {

@@ -3,6 +3,7 @@
 #include <grpcpp/server_builder.h>
 
 #include <chrono>
+#include <map>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -152,6 +153,7 @@ class FakeEtcd::Leases final : public etcdserverpb::Lease::Service {
     // Refused as any write is.
     if (lease == 0) return ToStatus(etcd_.model_.Execute({.then = {Put{.key = "refused"}}}));
     etcd_.Fill(response->mutable_header());
+    ttls_[lease] = request->ttl();
     response->set_id(lease);
     response->set_ttl(request->ttl());
     return grpc::Status::OK;
@@ -182,7 +184,7 @@ class FakeEtcd::Leases final : public etcdserverpb::Lease::Service {
         const bool there = etcd_.model_.Keep(request.id(), std::chrono::steady_clock::now());
         etcd_.Fill(response.mutable_header());
         response.set_id(request.id());
-        response.set_ttl(there ? kLeaseSeconds : 0);
+        response.set_ttl(there ? ttls_[request.id()] : 0);
       }
       stream->Write(response);
     }
@@ -190,8 +192,8 @@ class FakeEtcd::Leases final : public etcdserverpb::Lease::Service {
   }
 
  private:
-  static constexpr int64_t kLeaseSeconds = 2;  // What these tests ask for.
   FakeEtcd& etcd_;
+  std::map<etcd::LeaseId, int64_t> ttls_;  // In seconds. Guarded by etcd_.mutex_.
 };
 
 class FakeEtcd::Watches final : public etcdserverpb::Watch::Service {

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "tests/support/process.h"
+#include "tests/support/wait.h"
 #include "tests/txlog/contract/contract_fixture.h"
 #include "tests/txlog/etcd/fake_etcd.h"
 #include "txlog/etcd/etcd_log.h"
@@ -25,11 +25,16 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 
 constexpr char kPrefix[] = "assent/bank";
-constexpr seconds kPatience{20};
+constexpr seconds kLongLease{40};
+// For tests whose duration is proportional to the lease.
+constexpr seconds kShortLease{4};
 
 class EtcdVersionsTest : public testing::Test {
  protected:
-  EtcdVersionsTest() { client_.endpoints = {etcd_.address()}; }
+  EtcdVersionsTest() {
+    client_.endpoints = {etcd_.address()};
+    client_.request_timeout = test_support::kHangTimeout;
+  }
   ~EtcdVersionsTest() override { log_.reset(); }
 
   void Bootstrap() {
@@ -41,7 +46,7 @@ class EtcdVersionsTest : public testing::Test {
                               .prefix = kPrefix,
                               .cluster = "bank",
                               .address = "here:7400",
-                              .lease = seconds(2),
+                              .lease = lease_,
                               .on_death = [this](const Status& why) { died_.set_value(why); }},
                              listener_);
     if (log.ok()) log_ = std::move(*log);
@@ -84,6 +89,7 @@ class EtcdVersionsTest : public testing::Test {
   grpc::Status stale_token_{StatusCode::INVALID_ARGUMENT,
                             "etcdserver: revision of auth store is old"};
   etcd::ClientOptions client_;
+  seconds lease_ = kLongLease;
   ContractListener listener_;
   std::promise<Status> died_;
   std::future<Status> death_ = died_.get_future();
@@ -96,7 +102,7 @@ TEST_F(EtcdVersionsTest, AnOrdinaryUserIsEnoughWhereStatusWantsTheRoleRoot) {
   Bootstrap();
   Lead();
   EXPECT_EQ(Propose("a"), Fate::kDurable);
-  EXPECT_TRUE(WaitUntil(kPatience, [&] { return log_->health().servers.size() == 1; }));
+  EXPECT_TRUE(WaitUntil([&] { return log_->health().servers.size() == 1; }));
   const etcd::ServerHealth server = log_->health().servers.at(0);
   EXPECT_TRUE(server.answers);
   EXPECT_TRUE(server.knows_leader);
@@ -115,7 +121,7 @@ TEST_F(EtcdVersionsTest, StatusIsAskedAsTheUser) {
   status_wants_root_ = false;
   Bootstrap();
   Lead();
-  EXPECT_TRUE(WaitUntil(kPatience, [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     const auto servers = log_->health().servers;
     return servers.size() == 1 && servers[0].version == "3.7.1";
   }));
@@ -170,34 +176,36 @@ TEST_F(EtcdVersionsTest, WhereNobodyIsAskedForAUserNoTokenIsNeeded) {
 
 // Though nobody asks for anything, and etcd keeps its lease.
 TEST_F(EtcdVersionsTest, ALeaderGivesUpWhenAnAlarmIsRaised) {
+  lease_ = kShortLease;
   Bootstrap();
   Lead();
   for (const char* alarm : {"CORRUPT", "NOSPACE"}) {
     etcd_.RaiseAlarm(alarm);
     ASSERT_TRUE(WaitNotLeading()) << alarm;
-    EXPECT_TRUE(WaitUntil(kPatience,
-                          [&] {
-                            const EtcdHealth health = log_->health();
-                            return health.alarm == alarm &&
-                                   health.trouble.find("etcdctl alarm disarm") != std::string::npos;
-                          }))
-        << alarm << ": " << log_->health().trouble;
+    EXPECT_TRUE(WaitUntil([&] {
+      const EtcdHealth health = log_->health();
+      return health.alarm == alarm &&
+             health.trouble.find("etcdctl alarm disarm") != std::string::npos;
+    })) << alarm
+        << ": " << log_->health().trouble;
     // The servers are asked only now and then, so the alarm before may still be among theirs.
-    EXPECT_TRUE(WaitUntil(kPatience, [&] { return log_->health().alarms().size() == 1; }));
+    EXPECT_TRUE(WaitUntil([&] { return log_->health().alarms().size() == 1; }));
     EXPECT_THAT(log_->health().alarms(), ElementsAre(alarm));
     etcd_.RaiseAlarm("");
     ASSERT_TRUE(WaitReady()) << alarm;
-    EXPECT_EQ(log_->health().trouble, "");
+    EXPECT_TRUE(WaitUntil([&] { return log_->health().trouble.empty(); }))
+        << log_->health().trouble;
   }
   EXPECT_EQ(Propose("after"), Fate::kDurable);
 }
 
 TEST_F(EtcdVersionsTest, ALeaderGivesUpOnAnErrorThatNobodyKnows) {
+  lease_ = kShortLease;
   Bootstrap();
   Lead();
   etcd_.Change([](auto& model) { model.SetFailing(true); });
   ASSERT_TRUE(WaitNotLeading());
-  EXPECT_TRUE(WaitUntil(kPatience, [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     return log_->health().trouble.find("unexpected error") != std::string::npos;
   })) << log_->health().trouble;
   etcd_.Change([](auto& model) { model.SetFailing(false); });
@@ -207,6 +215,7 @@ TEST_F(EtcdVersionsTest, ALeaderGivesUpOnAnErrorThatNobodyKnows) {
 
 // Before 3.4.42, 3.5.28 and 3.6.9.
 TEST_F(EtcdVersionsTest, AStaleReadEndsNobody) {
+  lease_ = kShortLease;
   Bootstrap();
   Lead();
   EXPECT_EQ(Propose("a"), Fate::kDurable);
@@ -217,9 +226,11 @@ TEST_F(EtcdVersionsTest, AStaleReadEndsNobody) {
                                   .cluster = "bank",
                                   .address = "there:7400",
                                   // It has to lead on, also if this machine stalls.
-                                  .lease = seconds(8)},
+                                  .lease = kLongLease},
                                  other);
   ASSERT_TRUE(successor.ok()) << successor.status().ToString();
+  // The successor must be running before the old leader may campaign again.
+  ASSERT_TRUE(other.Wait([](const auto& seen) { return seen.Records().size() == 2; }));
   std::promise<Status> moved;
   log_->TransferLeadership(0, [&](Status s) { moved.set_value(std::move(s)); });
   ASSERT_TRUE(moved.get_future().get().ok());
@@ -227,12 +238,12 @@ TEST_F(EtcdVersionsTest, AStaleReadEndsNobody) {
   const Index last = other.seen().last_index;
   ASSERT_TRUE(listener_.Wait([&](const auto& seen) { return seen.last_index >= last; }));
   etcd_.Change([](auto& model) { model.SetLag(3); });
-  EXPECT_TRUE(WaitUntil(kPatience, [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     etcd_.EndWatches();  // Again, since ours may not have begun when the first one ended.
     return log_->health().trouble.find("etcd has gone back from revision") != std::string::npos;
   })) << log_->health().trouble;
   // However long it lasts: etcd's log says otherwise.
-  EXPECT_EQ(death_.wait_for(seconds(3)), std::future_status::timeout);
+  EXPECT_EQ(death_.wait_for(lease_ + seconds(1)), std::future_status::timeout);
   etcd_.Change([](auto& model) { model.SetLag(0); });
   std::promise<Fate> fate;
   (*successor)->Propose("b", other.seen().term, [&](Fate f) { fate.set_value(f); });
@@ -265,7 +276,7 @@ TEST_F(EtcdVersionsTest, AFullEtcdThatDoesNoTransactionLeavesNothingInDoubt) {
   etcd_.Change([](auto& model) { model.SetTransactionsNeedSpace(true); });
   Bootstrap();
   Lead();
-  EXPECT_TRUE(WaitUntil(kPatience, [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     const auto servers = log_->health().servers;
     return servers.size() == 1 &&
            servers[0].problem.find("run 3.4.42, 3.5.32") != std::string::npos;

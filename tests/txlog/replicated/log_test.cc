@@ -16,6 +16,7 @@
 #include <thread>
 
 #include "base/log.h"
+#include "tests/support/wait.h"
 #include "tests/txlog/recording_listener.h"
 #include "tests/txlog/sim_disk.h"
 #include "txlog/replicated/replicated_log.h"
@@ -324,8 +325,10 @@ TEST_F(LogTest, SnapshotsWhenWantedAndStartsFromThem) {
     log->SaveSnapshot(covered, "the state");
     // Growth is counted from the snapshot on.
     for (int i = 0; i < 300; ++i) ASSERT_EQ(Propose(*log, record, 2), Fate::kDurable);
+    // The segment is deleted only after a background thread has written the snapshot.
+    EXPECT_TRUE(test_support::WaitUntil(
+        [&] { return !disk_.Exists(options_.directory + "/segment-00000000000000000001"); }));
   }
-  EXPECT_FALSE(disk_.Exists(options_.directory + "/segment-00000000000000000001"));
   RecordingListener listener;
   auto log = MustOpen(listener);
   ASSERT_TRUE(listener.WaitApplied(covered + 301));
@@ -364,6 +367,9 @@ TEST_F(LogDeathTest, FailedFlushEndsTheProcess) {
         RecordingListener listener;
         auto log = MustOpen(listener);
         listener.WaitApplied(3);
+        // The fault must hit the proposal, not the spare segment.
+        disk_.WaitForced(options_.directory + "/" + std::string(kSpareFile),
+                         options_.segment_bytes);
         disk_.FailSyncAt(1);
         Propose(*log, "lost?", 2);
       },

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "base/mutant.h"
+#include "tests/support/wait.h"
 #include "tests/txlog/transport/raw_peer.h"
 #include "tests/txlog/transport/test_node.h"
 
@@ -144,7 +145,7 @@ bool OldConnectionIsHeard(TestNode& node, const Hello& first, const Hello& secon
   EXPECT_TRUE(node.owner().WaitMessages(1));
   RawPeer newer = Greeted(node->port(), second);
   older.Write(Text("late"));
-  const bool ended = older.Ends(milliseconds(5000));
+  const bool ended = older.Ends();
   EXPECT_TRUE(newer.Write(Text("last")));
   while (true) {
     EXPECT_TRUE(node.owner().WaitMessages(1));
@@ -166,17 +167,22 @@ TEST_F(HostileTest, ANewerConnectionReplacesTheOlderOne) {
 
 class SilenceTest : public HostileTest {
  protected:
-  static TransportOptions Impatient() {
+  // Each test shortens only the timeout that it expects to expire.
+  static TransportOptions ShortSilenceTimeout() {
     TransportOptions options = Options();
     options.silence_max = milliseconds(200);
+    return options;
+  }
+  static TransportOptions ShortHandshakeTimeout() {
+    TransportOptions options = Options();
     options.greeting_max = milliseconds(700);
     return options;
   }
-  void SetUp() override { ASSERT_TRUE(impatient_->SetPeers({kTwo}).ok()); }
-  void Dial(const RawListener& listener) {
+  void SetUp() override {}
+  static void Dial(TestNode& node, const RawListener& listener) {
     Peer peer = kTwo;
     peer.address = "127.0.0.1:" + std::to_string(listener.port());
-    ASSERT_TRUE(impatient_->SetPeers({peer}).ok());
+    ASSERT_TRUE(node->SetPeers({peer}).ok());
   }
   static std::string WelcomeOf(MemberId member) {
     Welcome welcome;
@@ -185,17 +191,18 @@ class SilenceTest : public HostileTest {
     welcome.incarnation = 3;
     return EncodeFrame(FrameType::kWelcome, EncodeWelcome(welcome));
   }
-
-  TestNode impatient_{Impatient()};
 };
 
 TEST_F(SilenceTest, WhoGoesSilentIsLeft) {
-  RawPeer peer = Greeted(impatient_->port(), HelloOf(1));
+  TestNode node(ShortSilenceTimeout());
+  ASSERT_TRUE(node->SetPeers({kTwo}).ok());
+  RawPeer peer = Greeted(node->port(), HelloOf(1));
   EXPECT_TRUE(peer.Ends());
 }
 
 TEST_F(SilenceTest, WhoIsSilentFromTheStartIsLeft) {
-  RawPeer peer = RawPeer::Dial(impatient_->port());
+  TestNode node(ShortHandshakeTimeout());
+  RawPeer peer = RawPeer::Dial(node->port());
   EXPECT_TRUE(peer.Ends());
 }
 
@@ -213,56 +220,69 @@ TEST_F(SilenceTest, HeartbeatsKeepAConnection) {
 }
 
 TEST_F(SilenceTest, APeerThatGoesSilentIsDialledAgain) {
+  TestNode node(ShortSilenceTimeout());
   RawListener listener;
-  Dial(listener);
+  Dial(node, listener);
   for (size_t life = 1; life <= 2; ++life) {
     RawPeer peer = listener.Accept();
     ASSERT_EQ(peer.Read()->type, FrameType::kHello);
     ASSERT_TRUE(peer.Write(WelcomeOf(2)));
-    ASSERT_TRUE(impatient_.owner().WaitUps(life));
-    ASSERT_TRUE(impatient_.owner().WaitDowns(life));
+    ASSERT_TRUE(node.owner().WaitUps(life));
+    ASSERT_TRUE(node.owner().WaitDowns(life));
     EXPECT_TRUE(peer.Ends());
   }
 }
 
 TEST_F(SilenceTest, WhoNeverAnswersIsDialledAgain) {
+  TestNode node(ShortHandshakeTimeout());
   RawListener listener;
-  Dial(listener);
-  RawPeer first = listener.Accept();
-  RawPeer second = listener.Accept();
-  EXPECT_EQ(first.Read()->type, FrameType::kHello);
-  EXPECT_TRUE(first.Ends());
-  EXPECT_EQ(DecodeHello(second.Read()->payload)->attempt, 2u);
-  EXPECT_EQ(impatient_.owner().ups(), 0u);
+  Dial(node, listener);
+  for (uint64_t attempt = 1; attempt <= 2; ++attempt) {
+    std::optional<Frame> hello;
+    // A stalled node may time out before it sends its Hello.
+    const bool received = test_support::WaitUntil([&] {
+      RawPeer peer = listener.Accept();
+      hello = peer.Read();
+      EXPECT_TRUE(peer.Ends());
+      return hello.has_value();
+    });
+    ASSERT_TRUE(received);
+    ASSERT_EQ(hello->type, FrameType::kHello);
+    EXPECT_EQ(DecodeHello(hello->payload)->attempt, attempt);
+  }
+  EXPECT_EQ(node.owner().ups(), 0u);
 }
 
 TEST_F(SilenceTest, ABlackHoleIsGivenUpAndTriedAgain) {
+  TestNode node(ShortHandshakeTimeout());
   // One more connection than the backlog holds: the system answers nothing from then on.
   RawListener hole(0);
   RawPeer filler = RawPeer::Dial(hole.port());
-  Dial(hole);
   const auto from = std::chrono::steady_clock::now();
-  ASSERT_TRUE(Eventually([&] { return impatient_.counters(2).failures.value() >= 2; }));
+  Dial(node, hole);
+  ASSERT_TRUE(test_support::WaitUntil([&] { return node.counters(2).failures.value() >= 2; }));
   EXPECT_GE(std::chrono::steady_clock::now() - from, milliseconds(700));
-  EXPECT_EQ(impatient_.owner().ups(), 0u);
+  EXPECT_EQ(node.owner().ups(), 0u);
 }
 
 TEST_F(SilenceTest, AnAnswerOfAnotherMemberIsNoPeer) {
+  TestNode node(Options());
   RawListener listener;
-  Dial(listener);
+  Dial(node, listener);
   for (int i = 0; i < 2; ++i) {
     RawPeer peer = listener.Accept();
     ASSERT_EQ(peer.Read()->type, FrameType::kHello);
     ASSERT_TRUE(peer.Write(WelcomeOf(4)));
     EXPECT_TRUE(peer.Ends());
   }
-  EXPECT_EQ(impatient_.owner().ups(), 0u);
+  EXPECT_EQ(node.owner().ups(), 0u);
 }
 
 TEST_F(SilenceTest, ARefusalIsLoggedOnceWithItsTextAndRetriedWithPatience) {
+  TestNode node(Options());
   ::testing::internal::CaptureStderr();
   RawListener listener;
-  Dial(listener);
+  Dial(node, listener);
   for (int i = 0; i < 4; ++i) {
     RawPeer peer = listener.Accept();
     ASSERT_EQ(peer.Read()->type, FrameType::kHello);
@@ -280,7 +300,7 @@ TEST_F(HostileTest, ManyWhoSayNothingDoNotKeepAPeerOut) {
   RawPeer peer = Greeted(node_->port(), HelloOf(1));
   ASSERT_TRUE(peer.Write(Text("here")));
   EXPECT_TRUE(node_.owner().WaitMessages(1));
-  EXPECT_TRUE(idle[0].Ends(milliseconds(1000))) << "the oldest ones make room";
+  EXPECT_TRUE(idle[0].Ends()) << "the oldest ones make room";
 }
 
 TEST_F(HostileTest, APeerThatReadsNothingCostsBoundedMemory) {

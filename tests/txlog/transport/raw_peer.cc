@@ -14,7 +14,7 @@
 namespace assent::txlog {
 namespace {
 
-constexpr timeval kSocketPatience = {.tv_sec = 15, .tv_usec = 0};
+constexpr timeval kSocketPatience = {.tv_sec = test_support::kHangTimeout.count(), .tv_usec = 0};
 
 sockaddr_in Loopback(uint16_t port) {
   sockaddr_in address = {};

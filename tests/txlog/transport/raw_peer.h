@@ -6,13 +6,14 @@
 #include <optional>
 #include <string>
 
+#include "tests/support/wait.h"
 #include "txlog/transport/frame.h"
 #include "txlog/transport/handshake.h"
 #include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
 
-// A blocking socket; every call gives up after some seconds.
+// A blocking socket; every call gives up after kHangTimeout.
 class RawPeer {
  public:
   // Dials 127.0.0.1.
@@ -23,7 +24,7 @@ class RawPeer {
   // The next frame that is no heartbeat; nullopt at the end of the connection, or if none came.
   std::optional<Frame> Read();
   // Whether the connection ends within that time, whatever comes before.
-  bool Ends(std::chrono::milliseconds within = std::chrono::seconds(15));
+  bool Ends(std::chrono::milliseconds within = test_support::kHangTimeout);
   int fd() const { return fd_.get(); }
 
  private:

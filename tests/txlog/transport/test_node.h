@@ -10,13 +10,12 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "tests/support/wait.h"
 #include "txlog/transport/transport.h"
 
 namespace assent::txlog {
 
 inline constexpr const char* kTestCluster = "6f1c2a0e-5d0b-4a52-9f3c-0d8c5c1b7a11";
-// For conditions that must come; far beyond what they take.
-inline constexpr std::chrono::seconds kPatience{30};
 
 // Options for `member` that find out soon what takes seconds outside of tests.
 inline TransportOptions TestOptions(MemberId member) {
@@ -25,7 +24,9 @@ inline TransportOptions TestOptions(MemberId member) {
   options.cluster_uuid = kTestCluster;
   options.member = member;
   options.heartbeat_interval = std::chrono::milliseconds(50);
-  options.silence_max = std::chrono::seconds(10);  // A machine that stalls is no silent peer.
+  // These timeouts expire only in the tests that shorten them.
+  options.silence_max = std::chrono::hours(1);
+  options.greeting_max = std::chrono::hours(1);
   options.backoff_min = std::chrono::milliseconds(5);
   options.backoff_max = std::chrono::milliseconds(50);
   return options;
@@ -67,7 +68,7 @@ class Owner final : public TransportHandler {
     changed_.NotifyAll();
   }
 
-  // False after kPatience.
+  // False after kHangTimeout.
   bool WaitUp(MemberId peer) {
     return Wait([this, peer]() REQUIRES(mutex_) { return up_.contains(peer); });
   }
@@ -115,7 +116,7 @@ class Owner final : public TransportHandler {
 
  private:
   bool Wait(const std::function<bool()>& condition) EXCLUDES(mutex_) {
-    const auto deadline = std::chrono::steady_clock::now() + kPatience;
+    const auto deadline = std::chrono::steady_clock::now() + test_support::kHangTimeout;
     MutexLock lock(mutex_);
     while (!condition()) {
       if (!changed_.WaitUntil(mutex_, deadline)) return condition();
@@ -167,19 +168,8 @@ class TestNode {
   std::unique_ptr<Transport> transport_;
 };
 
-// Until a condition that nobody announces holds; false after kPatience.
-template <typename Condition>
-bool Eventually(Condition&& condition) {
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
-  Mutex mutex;
-  CondVar never;
-  while (!condition()) {
-    const auto now = std::chrono::steady_clock::now();
-    if (now > deadline) return false;
-    MutexLock lock(mutex);
-    never.WaitUntil(mutex, now + std::chrono::milliseconds(2));
-  }
-  return true;
+inline bool Eventually(const std::function<bool()>& condition) {
+  return test_support::WaitUntil(condition);
 }
 
 }  // namespace assent::txlog

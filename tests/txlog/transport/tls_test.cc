@@ -4,6 +4,7 @@
 #include <openssl/ssl.h>
 #include <poll.h>
 
+#include "tests/support/wait.h"
 #include "tests/txlog/transport/raw_peer.h"
 #include "tests/txlog/transport/test_certificates.h"
 #include "tests/txlog/transport/test_node.h"
@@ -31,7 +32,7 @@ class TlsTest : public ::testing::Test {
   }
   // Whether `a` gets up to `b`, decided once one of both has happened.
   static bool Connects(TestNode& a, MemberId to) {
-    EXPECT_TRUE(Eventually([&] {
+    EXPECT_TRUE(test_support::WaitUntil([&] {
       return a.counters(to).connects.value() > 0 || a.counters(to).failures.value() > 1;
     }));
     return a.counters(to).connects.value() > 0;
@@ -88,7 +89,10 @@ TEST_F(TlsTest, AnotherAuthorityIsNotTrustedByEither) {
 TEST_F(TlsTest, PlainAndTlsDoNotMixAndSaySo) {
   ::testing::internal::CaptureStderr();
   TestNode a(Options(1, certificates_.Node("IP:127.0.0.1")));
-  TestNode b(TestOptions(2));
+  TransportOptions plain = TestOptions(2);
+  // A Hello's checksum may look like the header of a longer TLS record; that attempt times out.
+  plain.greeting_max = std::chrono::seconds(3);
+  TestNode b(plain);
   ASSERT_TRUE(b->SetPeers({a.AsPeer()}).ok());
   ASSERT_TRUE(a->SetPeers({b.AsPeer()}).ok());
   EXPECT_FALSE(Connects(a, 2));
@@ -163,7 +167,7 @@ TEST_F(TlsTest, ADialledNodeWithAnExpiredCertificateIsLeft) {
   auto stream = TlsServerStream(Fd(dup(socket.fd())), *context);
   EXPECT_EQ(stream->Shake(), Stream::Io::kClosed);
   EXPECT_THAT(stream->why(), HasSubstr("certificate"));
-  ASSERT_TRUE(Eventually([&] { return node.counters(2).failures.value() > 0; }));
+  ASSERT_TRUE(test_support::WaitUntil([&] { return node.counters(2).failures.value() > 0; }));
   EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr("certificate has expired"));
   stream.reset();
   SSL_CTX_free(context);
@@ -192,7 +196,7 @@ TEST_F(TlsTest, AStrangerThatBecomesAMemberNeedsTheMembersCertificate) {
   ASSERT_TRUE(b.owner().WaitUp(1));
   ASSERT_TRUE(a->SetPeers({Named(b, "node-2")}).ok());
   EXPECT_TRUE(b.owner().WaitDown(1));
-  EXPECT_TRUE(Eventually([&] { return b.counters(1).failures.value() > 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return b.counters(1).failures.value() > 1; }));
   EXPECT_EQ(b.owner().ups(), 1u);
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <thread>
 
+#include "tests/support/wait.h"
 #include "tests/txlog/transport/test_certificates.h"
 #include "tests/txlog/transport/test_node.h"
 
@@ -37,7 +38,7 @@ class TransportTest : public ::testing::TestWithParam<bool> {
   static void SendSurely(TestNode& from, MemberId to, const std::string& text,
                          bool itself = false) {
     SendResult result = SendResult::kFull;
-    ASSERT_TRUE(Eventually([&] {
+    ASSERT_TRUE(test_support::WaitUntil([&] {
       result = itself ? from->Queue(to, Message(text)) : from->Send(to, Message(text));
       if (itself) from->Flush();
       return result != SendResult::kFull;
@@ -72,8 +73,8 @@ TEST_P(TransportTest, MessagesGoBothWays) {
   EXPECT_EQ(pong[1].bytes, "");
 
   const PeerCounters& counters = b.counters(1);
-  EXPECT_TRUE(Eventually([&] { return counters.messages_in.value() == 1; }));
-  EXPECT_TRUE(Eventually([&] { return counters.messages_out.value() == 2; }))
+  EXPECT_TRUE(test_support::WaitUntil([&] { return counters.messages_in.value() == 1; }));
+  EXPECT_TRUE(test_support::WaitUntil([&] { return counters.messages_out.value() == 2; }))
       << "counted behind the write, so perhaps after its arrival";
   EXPECT_EQ(counters.connects.value(), 1u);
   EXPECT_EQ(counters.up.value(), 1);
@@ -117,7 +118,6 @@ TEST_P(TransportTest, WhatASenderCannotWriteItselfIsWrittenForIt) {
   const auto quiet = [this](MemberId member) {
     TransportOptions options = Options(member);
     options.heartbeat_interval = std::chrono::minutes(10);
-    options.silence_max = std::chrono::hours(1);
     return options;
   };
   TestNode a(quiet(1));
@@ -159,7 +159,7 @@ TEST_P(TransportTest, ANodeThatComesBackIsConnectedAgain) {
   b.reset();
   ASSERT_TRUE(a.owner().WaitDown(2));
   EXPECT_EQ(a->Send(2, Message("lost")), SendResult::kDown);
-  ASSERT_TRUE(Eventually([&] { return a.counters(2).failures.value() >= 3; }))
+  ASSERT_TRUE(test_support::WaitUntil([&] { return a.counters(2).failures.value() >= 3; }))
       << "it must go on trying";
   options.peers = {a.AsPeer()};
   TestNode again(options);
@@ -172,11 +172,12 @@ TEST_P(TransportTest, ANodeThatComesBackIsConnectedAgain) {
 
 TEST_P(TransportTest, APeerThatIsHeardOfIsDialledAtOnce) {
   TransportOptions patient = Options(1);
-  patient.backoff_min = patient.backoff_max = std::chrono::minutes(2);
+  patient.backoff_min = patient.backoff_max = std::chrono::hours(1);
   TestNode a(patient);
   TestNode b(Options(2));
   ASSERT_TRUE(a->SetPeers({b.AsPeer()}).ok());
-  ASSERT_TRUE(Eventually([&] { return a.counters(2).failures.value() == 1; })) << "b knows no a";
+  ASSERT_TRUE(test_support::WaitUntil([&] { return a.counters(2).failures.value() == 1; }))
+      << "b knows no a";
   ASSERT_TRUE(b->SetPeers({a.AsPeer()}).ok());
   EXPECT_TRUE(a.owner().WaitUp(2)) << "long before its next attempt is due";
 }
@@ -220,8 +221,7 @@ TEST_P(TransportTest, WhatWaitsForASlowPeerIsBoundedAndNothingQueuedIsLost) {
   ASSERT_TRUE(b.owner().WaitRefused());
 
   // A peer that reads nothing is no dead peer, however long it takes.
-  const auto until = std::chrono::steady_clock::now() + options.silence_max + milliseconds(500);
-  ASSERT_TRUE(Eventually([&] { return std::chrono::steady_clock::now() > until; }));
+  std::this_thread::sleep_for(options.silence_max + milliseconds(500));
   ASSERT_TRUE(b.owner().WaitMessages(5));
   int next = 0;
   b.owner().SetRoom(SIZE_MAX);
@@ -231,8 +231,8 @@ TEST_P(TransportTest, WhatWaitsForASlowPeerIsBoundedAndNothingQueuedIsLost) {
     ASSERT_EQ(std::stoi(message.bytes), next++);
   }
   EXPECT_EQ(a.owner().ups(), 1u);
-  ASSERT_TRUE(Eventually([&] { return a.counters(2).queued_bytes.value() == 0; }));
-  EXPECT_TRUE(Eventually(
+  ASSERT_TRUE(test_support::WaitUntil([&] { return a.counters(2).queued_bytes.value() == 0; }));
+  EXPECT_TRUE(test_support::WaitUntil(
       [&] { return a.counters(2).messages_out.value() == static_cast<uint64_t>(queued); }));
   EXPECT_EQ(a.counters(2).messages_dropped.value(), refused);
 }
@@ -275,7 +275,7 @@ TEST_P(TransportTest, PeersComeAndGoAndOthersStay) {
   TestNode c(Options(3));
   Join(a, b);
   ASSERT_TRUE(c->SetPeers({a.AsPeer()}).ok());
-  ASSERT_TRUE(Eventually([&] { return c.counters(1).failures.value() > 0; }))
+  ASSERT_TRUE(test_support::WaitUntil([&] { return c.counters(1).failures.value() > 0; }))
       << "a does not know c";
   EXPECT_GT(a->counters().refused().value(), 0u);
   ASSERT_TRUE(a->SetPeers({b.AsPeer(), c.AsPeer()}).ok());
