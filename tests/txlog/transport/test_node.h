@@ -168,8 +168,4 @@ class TestNode {
   std::unique_ptr<Transport> transport_;
 };
 
-inline bool Eventually(const std::function<bool()>& condition) {
-  return test_support::WaitUntil(condition);
-}
-
 }  // namespace assent::txlog
