@@ -3,11 +3,11 @@
 
 #include "tests/support/bank.h"
 #include "tests/system/ctl_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
-using std::chrono::seconds;
 using testing::HasSubstr;
 
 constexpr int64_t kAccounts = 100;
@@ -28,24 +28,37 @@ class AskTest : public CtlTest {
   }
 
   static std::unique_ptr<test_support::Bank> bank_;
+  void AskUnderLoad(double* held_ms);
 };
 std::unique_ptr<test_support::Bank> AskTest::bank_;
 
-TEST_F(AskTest, AConsistentQuestionSeesEachTransferEverywhereOrNowhere) {
+void AskTest::AskUnderLoad(double* held_ms) {
   ASSERT_TRUE(bank_->Start().ok());
   for (int i = 0; i < 20; ++i) {
     const uint64_t before = bank_->progress().committed;
-    ASSERT_TRUE(test_support::WaitUntil(seconds(30),
-                                        [&] { return bank_->progress().committed > before + 10; }));
+    ASSERT_TRUE(test_support::WaitUntil([&] { return bank_->progress().committed > before + 10; }));
     const nlohmann::json total =
         CtlJsonAtRest("ask 'SELECT sum(balance) AS total FROM accounts' --reduce sum --consistent");
     ASSERT_TRUE(total.contains("rows")) << total;
     EXPECT_EQ(total["rows"],
               nlohmann::json::parse("[[\"" + std::to_string(2 * kAccounts * kBalance) + "\"]]"))
         << total;
-    EXPECT_LE(total["held_ms"], 2'000);
+    *held_ms = std::max(*held_ms, total["held_ms"].get<double>());
   }
-  bank_->Stop(seconds(30));
+  bank_->Stop(kHangTimeout);
+}
+
+TEST_F(AskTest, AConsistentQuestionSeesEachTransferEverywhereOrNowhere) {
+  double held_ms{};
+  AskUnderLoad(&held_ms);
+}
+
+// A separate suite, because the scenario needs a fresh cluster.
+using AskTestTiming = AskTest;
+TEST_F(AskTestTiming, PerfAConsistentQuestionHoldsCommitsForAtMostTwoSeconds) {
+  double held_ms{};
+  ASSERT_NO_FATAL_FAILURE(AskUnderLoad(&held_ms));
+  EXPECT_LE(held_ms, 2'000);
 }
 
 TEST_F(AskTest, AnswersAsTableCsvAndJson) {
@@ -62,7 +75,7 @@ TEST_F(AskTest, AServiceAsksByACall) {
       test_support::Run({"/usr/bin/curl", "--silent", "--fail-with-body", "--json",
                          R"({"sql": "SELECT count(*) AS accounts FROM accounts", "reduce": "sum"})",
                          "http://" + House().coordinator().api_endpoint() + "/v1/questions"},
-                        {}, {}, House().dir() + "/curl.log", seconds(30));
+                        {}, {}, House().dir() + "/curl.log", kHangTimeout);
   ASSERT_TRUE(ran.ok()) << ran.status().ToString();
   EXPECT_TRUE(ran->status.ok()) << ran->output;
   EXPECT_THAT(ran->output, HasSubstr("\"rows\":[[200]]"));
@@ -76,7 +89,7 @@ TEST_F(AskTest, SaysWhatIsWrongAndWhoseAnswerIsMissing) {
   EXPECT_EQ(wrote.exit_code, 3);
   EXPECT_THAT(wrote.output, HasSubstr("bank_pg is not in it"));
   EXPECT_THAT(wrote.output, HasSubstr("bank_my is not in it"));
-  const Ran late = Ctl("ask 'SELECT pg_sleep(5)' --resources bank_pg --limit-ms 200");
+  const Ran late = Ctl("ask 'SELECT pg_sleep(3600)' --resources bank_pg --limit-ms 200");
   EXPECT_EQ(late.exit_code, 3) << late.output;
   EXPECT_THAT(late.output, HasSubstr("bank_pg is not in it"));
 

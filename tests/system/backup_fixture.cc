@@ -6,6 +6,7 @@
 
 #include "tests/support/doc_page.h"
 #include "tests/support/doors_under_test.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 
@@ -24,7 +25,10 @@ AssentdProcess& BackupTest::Node(int id) {
   return *House().coordinators()[static_cast<size_t>(id - 1)];
 }
 
-void BackupTest::SetUpTestSuite() { StartHouse({.coordinators = 3, .tls = TlsUnderTest()}); }
+void BackupTest::SetUpTestSuite() {
+  StartHouse(
+      {.coordinators = 3, .coordinator_settings = LeadThatOutlastsStalls(), .tls = TlsUnderTest()});
+}
 
 std::string BackupTest::BlockUnder(const std::string& mark, const std::string& language,
                                    const std::string& page) {
@@ -111,7 +115,7 @@ void BackupTest::Restore(const std::string& refusal, const std::string& mark,
   EXPECT_EQ(commands[1], "assentd --config assentd.toml");  // As a process of the house.
   Status started = Node(1).Start();
   ASSERT_TRUE(started.ok()) << started.ToString();
-  ASSERT_TRUE(WaitUntil(seconds(20), [] {
+  ASSERT_TRUE(WaitUntil([] {
     const json status = Ask({"status"});
     return status.is_object() && status["leader"] == true;
   }));
@@ -137,7 +141,7 @@ void BackupTest::Repin() {
   EXPECT_THAT(CommandsUnder("Let each agent in"),
               ElementsAre("assent-agent --config assent-agent.toml --repin"));
   StartAgents({{"ASSENT_REPIN", "true"}});
-  EXPECT_TRUE(WaitUntil(seconds(20), [] { return BothAgentsLogged("pinned"); }));
+  EXPECT_TRUE(WaitUntil([] { return BothAgentsLogged("pinned"); }));
 }
 
 bool BackupTest::BothAgentsLogged(const std::string& event) {

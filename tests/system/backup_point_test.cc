@@ -9,12 +9,11 @@
 #include "tests/support/doc_page.h"
 #include "tests/support/mariadb_server.h"
 #include "tests/system/ctl_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
-using std::chrono::milliseconds;
-using std::chrono::seconds;
 using test_support::MariadbServer;
 using test_support::PostgresServer;
 using test_support::Rows;
@@ -65,7 +64,7 @@ class BackupPointTest : public CtlTest {
     copy.Set("recovery_target_action", "promote");
     const Status started = copy.Start();
     ASSERT_TRUE(started.ok()) << started.ToString();
-    ASSERT_TRUE(WaitUntil(seconds(60), [&] {
+    ASSERT_TRUE(WaitUntil([&] {
       auto recovering = copy.Query("SELECT pg_is_in_recovery()");
       return recovering.ok() && recovering->at(0).at(0) == "f";
     }));
@@ -76,7 +75,7 @@ class BackupPointTest : public CtlTest {
     constexpr size_t kSqlRunning = 11;
     constexpr size_t kError = 19;
     std::string error;
-    ASSERT_TRUE(WaitUntil(seconds(60), [&] {
+    ASSERT_TRUE(WaitUntil([&] {
       auto status = copy.Query("SHOW REPLICA STATUS");
       if (!status.ok() || status->empty()) return false;
       error = status->at(0).at(kError);
@@ -86,9 +85,10 @@ class BackupPointTest : public CtlTest {
     Run(copy, "STOP REPLICA");
     Run(copy, "RESET REPLICA ALL");
   }
+  void BackUpAndRestore(double* held_ms);
 };
 
-TEST_F(BackupPointTest, DatabasesRestoredToItHoldEachTransferTogetherOrNotAtAll) {
+void BackupPointTest::BackUpAndRestore(double* held_ms) {
   auto copy_pg = House().postgres().MakeStandby();
   ASSERT_TRUE(copy_pg.ok()) << copy_pg.status().ToString();
   ASSERT_TRUE((*copy_pg)->Stop().ok());
@@ -105,7 +105,7 @@ TEST_F(BackupPointTest, DatabasesRestoredToItHoldEachTransferTogetherOrNotAtAll)
   ASSERT_TRUE(bank.Start().ok());
   const auto commits = [&](uint64_t more) {
     const uint64_t before = bank.progress().committed;
-    return WaitUntil(seconds(60), [&] { return bank.progress().committed >= before + more; });
+    return WaitUntil([&] { return bank.progress().committed >= before + more; });
   };
   ASSERT_TRUE(commits(50));
   // As the page has it.
@@ -116,10 +116,10 @@ TEST_F(BackupPointTest, DatabasesRestoredToItHoldEachTransferTogetherOrNotAtAll)
   std::erase(command, '\n');
   const nlohmann::json point = CtlJsonAtRest(command);
   ASSERT_TRUE(commits(50)) << "work goes on";
-  bank.Stop(seconds(30));
+  bank.Stop(kHangTimeout);
   ASSERT_TRUE(point.contains("positions")) << point;
   EXPECT_TRUE(point["unasked"].empty()) << point;
-  EXPECT_LE(point["held_ms"], 2'000);
+  *held_ms = point["held_ms"].get<double>();
   std::map<std::string, std::string> positions;
   for (const auto& one : point["positions"]) positions[one["resource"]] = one["position"];
 
@@ -153,7 +153,7 @@ TEST_F(BackupPointTest, DatabasesRestoredToItHoldEachTransferTogetherOrNotAtAll)
   ASSERT_TRUE(agent.ok()) << agent.status().ToString();
   ASSERT_TRUE((*agent)->Start().ok());
   const client::Agent service = client::Agent::Connect({.endpoint = (*agent)->endpoint()}).value();
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     auto transaction = Coordinators().Begin();
     const client::OpenOptions work{.statements = {{"INSERT INTO again VALUES (1)"}}};
     return transaction.ok() &&
@@ -168,6 +168,19 @@ TEST_F(BackupPointTest, DatabasesRestoredToItHoldEachTransferTogetherOrNotAtAll)
   (*agent)->Kill9();
   ASSERT_TRUE(House().postgres_agent().Start().ok());
   ASSERT_TRUE(House().mariadb_agent().Start().ok());
+}
+
+TEST_F(BackupPointTest, DatabasesRestoredToItHoldEachTransferTogetherOrNotAtAll) {
+  double held_ms{};
+  BackUpAndRestore(&held_ms);
+}
+
+// A separate suite, because the scenario needs a fresh cluster.
+using BackupPointTestTiming = BackupPointTest;
+TEST_F(BackupPointTestTiming, PerfHoldsCommitsForAtMostTwoSeconds) {
+  double held_ms{};
+  ASSERT_NO_FATAL_FAILURE(BackUpAndRestore(&held_ms));
+  EXPECT_LE(held_ms, 2'000);
 }
 
 TEST_F(BackupPointTest, RefusesNamesThatCanBeMistaken) {

@@ -12,7 +12,6 @@ namespace {
 
 using client::Outcome;
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 using test_support::AgentProcess;
 using test_support::AssentdProcess;
 using test_support::TomlString;
@@ -112,7 +111,7 @@ TEST_F(BadRequest, AnExpiredDeadline) {
   ASSERT_TRUE(transaction.ok());
   const std::string gtrid = transaction->gtrid();
   ASSERT_TRUE(test_support::WaitUntil(
-      seconds(5), [&] { return Coordinators().OutcomeOf(gtrid).outcome == Outcome::kAborted; }));
+      [&] { return Coordinators().OutcomeOf(gtrid).outcome == Outcome::kAborted; }));
   auto branch = transaction->Open(PostgresAgent(), Deployment::kPostgresResource);
   EXPECT_FALSE(branch.ok());
   auto result = transaction->Commit();
@@ -374,7 +373,7 @@ TEST_F(BadStart, TwoAgentsOfOneId) {
   auto twin = AgentProcess::Create(*dir_, options);
   ASSERT_TRUE(twin.ok()) << twin.status().ToString();
   ASSERT_TRUE((*twin)->Launch().ok());
-  EXPECT_TRUE(test_support::WaitUntil(seconds(15), [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     return (*twin)->Log().find("agent id agent-pg is in use by a live agent") != std::string::npos;
   })) << (*twin)->Log();
   // The one that was there first goes on.

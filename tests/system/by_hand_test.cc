@@ -9,13 +9,13 @@
 #include "tests/support/servers_under_test.h"
 #include "tests/support/stop_point.h"
 #include "tests/system/ctl_fixture.h"
+#include "tests/system/timeouts.h"
 
 #if defined(ASSENT_FAILPOINTS)
 
 namespace assent::system_tests {
 namespace {
 
-using std::chrono::seconds;
 using test_support::WaitUntil;
 using testing::HasSubstr;
 
@@ -43,7 +43,7 @@ class ByHand : public CtlTest, public testing::WithParamInterface<std::tuple<boo
     const test_support::Mysqld& server = House().mariadb();
     if (Tested().attaches) {
       std::string holder;
-      ASSERT_TRUE(WaitUntil(seconds(20), [&] {
+      ASSERT_TRUE(WaitUntil([&] {
         // INNODB_TRX is a copy, which is renewed only when nobody has read it for 0.1 s.
         if (!server.Execute("DO SLEEP(0.15)").ok()) return false;
         const auto holders = server.Query(
@@ -78,7 +78,7 @@ TEST_P(ByHand, WhatIsToldIsWhatTheDatabasesHold) {
   ASSERT_TRUE(InsertInPostgres(*transaction, id).ok());
   ASSERT_TRUE(InsertInMariadb(*transaction, id).ok());
   auto service = std::async(std::launch::async, [&] { return transaction->Commit(); });
-  EXPECT_TRUE(stop.WaitReached(seconds(20)).ok());
+  EXPECT_TRUE(stop.WaitReached(kHangTimeout).ok());
   EndThePreparedBranch(commits ? "COMMIT" : "ROLLBACK");
   stop.Release();
   const client::CommitResult result = service.get();
@@ -88,7 +88,7 @@ TEST_P(ByHand, WhatIsToldIsWhatTheDatabasesHold) {
   const std::string state =
       commits == result.committed() ? (commits ? "ENDED" : "ABORTED") : "HEURISTIC";
   nlohmann::json shown;
-  ASSERT_TRUE(WaitUntil(seconds(30), [&] {
+  ASSERT_TRUE(WaitUntil([&] {
     shown = CtlJson("show " + transaction->gtrid());
     return shown["state"] == state && PreparedNow() == 0;
   })) << shown.dump(2);
@@ -96,8 +96,7 @@ TEST_P(ByHand, WhatIsToldIsWhatTheDatabasesHold) {
   EXPECT_EQ(InMariadb(id), commits);
   if (state != "HEURISTIC") return;
   EXPECT_THAT(shown.dump(), HasSubstr(commits ? "HEURISTIC_COMMIT" : "HEURISTIC_ROLLBACK"));
-  EXPECT_TRUE(
-      WaitUntil(seconds(20), [&] { return Ctl("forget " + transaction->gtrid()).exit_code == 0; }));
+  EXPECT_TRUE(WaitUntil([&] { return Ctl("forget " + transaction->gtrid()).exit_code == 0; }));
 }
 
 INSTANTIATE_TEST_SUITE_P(Branches, ByHand, testing::Combine(testing::Bool(), testing::Bool()),

@@ -14,6 +14,7 @@
 #include "tests/support/paths.h"
 #include "tests/support/stop_point.h"
 #include "tests/system/group_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -25,7 +26,6 @@ using testing::IsEmpty;
 
 // What the console promises.
 constexpr seconds kSeenWithin{2};
-constexpr seconds kSettled{30};
 // Each event happens so often and is judged by its median, since any one may meet a stall.
 constexpr int kRounds = 3;
 
@@ -38,8 +38,9 @@ const std::string kAllIsWell = Says("state", "every database is served");
 
 class ConsoleTest : public GroupTest {
  protected:
-  static void SetUpTestSuite() {
-    StartHouse({.coordinators = 3, .http_calls = true});
+  static void SetUpTestSuite() { StartWith(LeadThatOutlastsStalls()); }
+  static void StartWith(const test_support::Toml& settings) {
+    StartHouse({.coordinators = 3, .coordinator_settings = settings, .http_calls = true});
     auto browser = Browser::Start();
     ASSERT_TRUE(browser.ok()) << browser.status().ToString();
     browser_ = std::move(*browser);
@@ -55,12 +56,11 @@ class ConsoleTest : public GroupTest {
     ASSERT_TRUE(Page().Resize(1280, 900).ok());
     ASSERT_TRUE(Page().SetDark(false).ok());
   }
-  void TearDown() override {
+  void ExpectSeenInTime() {
+    ASSERT_FALSE(seen_after_.empty());
     std::sort(seen_after_.begin(), seen_after_.end());
-    if (!seen_after_.empty()) {
-      EXPECT_LE(seen_after_[seen_after_.size() / 2], kSeenWithin);
-    }
-    GroupTest::TearDown();
+    EXPECT_LE(seen_after_[seen_after_.size() / 2], kSeenWithin);
+    EXPECT_LE(seen_after_.back(), kSeenWithin + seconds(4));
   }
 
   static Browser& Page() { return *browser_; }
@@ -69,7 +69,7 @@ class ConsoleTest : public GroupTest {
     origin_ = "http://" + node.api_endpoint();
     const Status opened = Page().Open(origin_ + "/");
     if (!opened.ok()) return testing::AssertionFailure() << opened.ToString();
-    if (Page().WaitFor(kAllIsWell, kSettled)) return testing::AssertionSuccess();
+    if (Page().WaitFor(kAllIsWell, kHangTimeout)) return testing::AssertionSuccess();
     return testing::AssertionFailure() << "it says: " << Text("state") << "; "
                                        << testing::PrintToString(Page().Complaints(origin_));
   }
@@ -95,14 +95,17 @@ class ConsoleTest : public GroupTest {
     ASSERT_TRUE(Page().Resize(1280, 900).ok());
   }
   static void ExpectNoComplaints() { EXPECT_THAT(Page().Complaints(origin_), IsEmpty()); }
-  // `happen` is seen in time, counted from when it has happened.
-  void ExpectSoon(const std::string& condition, const std::function<void()>& happen) {
+  // Runs `happen`, waits for `condition` and records the delay between them.
+  void ExpectSeen(const std::string& condition, const std::function<void()>& happen) {
     happen();
     const auto since = steady_clock::now();
-    EXPECT_TRUE(Page().WaitFor(condition, kSettled)) << Text("state");
+    EXPECT_TRUE(Page().WaitFor(condition, kHangTimeout)) << Text("state");
     seen_after_.push_back(steady_clock::now() - since);
-    EXPECT_LE(seen_after_.back(), kSeenWithin + seconds(4)) << Text("state");
   }
+  void KillLeader();
+  void StopFollower();
+  void StopAgent();
+  void HoldBranchInDoubt();
 
  private:
   static inline std::unique_ptr<Browser> browser_;
@@ -110,18 +113,24 @@ class ConsoleTest : public GroupTest {
   std::vector<steady_clock::duration> seen_after_;
 };
 
+// Latency bounds apply to the default timeouts.
+class ConsoleTiming : public ConsoleTest {
+ protected:
+  static void SetUpTestSuite() { StartWith({}); }
+};
+
 TEST_F(ConsoleTest, ShowsAGroupAtWorkToTheKeyboardToo) {
   StartLoad({.concurrency = 4, .rollback_percent = 10});
   ASSERT_TRUE(OpenAt(*Leader()));
   ASSERT_TRUE(
-      Page().WaitFor("document.querySelectorAll('#slowest tbody a').length >= 10", kSettled));
+      Page().WaitFor("document.querySelectorAll('#slowest tbody a').length >= 10", kHangTimeout));
   ASSERT_TRUE(
-      Page().WaitFor("document.querySelectorAll('#aborted tbody a').length >= 1", kSettled));
+      Page().WaitFor("document.querySelectorAll('#aborted tbody a').length >= 1", kHangTimeout));
   ASSERT_TRUE(
-      Page().WaitFor("Number(document.querySelector('#tiles dd').textContent) > 0", kSettled));
-  EXPECT_THAT(Text("phases"), testing::HasSubstr("prepare bank_pg"));
-  EXPECT_THAT(Text("members"), testing::HasSubstr("leader"));
-  EXPECT_THAT(Text("aborted"), testing::HasSubstr("client rollback"));
+      Page().WaitFor("Number(document.querySelector('#tiles dd').textContent) > 0", kHangTimeout));
+  EXPECT_TRUE(Page().WaitFor(Says("phases", "prepare bank_pg"), kHangTimeout)) << Text("phases");
+  EXPECT_TRUE(Page().WaitFor(Says("members", "leader"), kHangTimeout)) << Text("members");
+  EXPECT_TRUE(Page().WaitFor(Says("aborted", "client rollback"), kHangTimeout)) << Text("aborted");
   Keep("group-at-work");
   ASSERT_TRUE(Page().SetDark(true).ok());
   Keep("group-at-work-dark");
@@ -137,15 +146,15 @@ TEST_F(ConsoleTest, ShowsAGroupAtWorkToTheKeyboardToo) {
   auto gtrid = Page().Evaluate("document.activeElement.textContent");
   ASSERT_TRUE(gtrid.ok());
   ASSERT_TRUE(Page().Press("Enter").ok());
-  ASSERT_TRUE(Page().WaitFor(Says("one-facts", gtrid->get<std::string>()), kSettled));
+  ASSERT_TRUE(Page().WaitFor(Says("one-facts", gtrid->get<std::string>()), kHangTimeout));
   ASSERT_TRUE(
-      Page().WaitFor("document.querySelectorAll('#timeline rect.apply').length >= 3", kSettled))
+      Page().WaitFor("document.querySelectorAll('#timeline rect.apply').length >= 3", kHangTimeout))
       << Text("one");
-  EXPECT_TRUE(Page().WaitFor("document.activeElement.id === 'one'", kSettled));
-  EXPECT_THAT(Text("moments"), testing::HasSubstr("bank_my voted"));
+  EXPECT_TRUE(Page().WaitFor("document.activeElement.id === 'one'", kHangTimeout));
+  EXPECT_TRUE(Page().WaitFor(Says("moments", "bank_my voted"), kHangTimeout)) << Text("moments");
   Keep("transaction");
   ASSERT_TRUE(Page().Press("Escape").ok());
-  EXPECT_TRUE(Page().WaitFor("document.getElementById('one').hidden", kSettled));
+  EXPECT_TRUE(Page().WaitFor("document.getElementById('one').hidden", kHangTimeout));
   ExpectNoComplaints();
 }
 
@@ -154,7 +163,7 @@ TEST_F(ConsoleTest, FitsOnAPhone) {
   ASSERT_TRUE(Page().Resize(360, 740, /*phone=*/true).ok());
   ASSERT_TRUE(OpenAt(*Leader()));
   ASSERT_TRUE(
-      Page().WaitFor("document.querySelectorAll('#slowest tbody a').length >= 10", kSettled));
+      Page().WaitFor("document.querySelectorAll('#slowest tbody a').length >= 10", kHangTimeout));
   auto wide = Page().Evaluate("document.documentElement.scrollWidth");
   ASSERT_TRUE(wide.ok());
   EXPECT_LE(wide->get<int>(), 360);
@@ -169,96 +178,124 @@ TEST_F(ConsoleTest, TextOfUsersStaysText) {
   auto transaction = client->Begin({.label = label});
   ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
   ASSERT_TRUE(OpenAt(*Leader()));
-  ASSERT_TRUE(Page().WaitFor(Says("live", label), kSettled)) << Text("live");
+  ASSERT_TRUE(Page().WaitFor(Says("live", label), kHangTimeout)) << Text("live");
   ASSERT_TRUE(Page().Evaluate("document.getElementById('find').focus()").ok());
   ASSERT_TRUE(Page().Type("no such text").ok());
-  EXPECT_TRUE(Page().WaitFor(Says("live", "None has this text."), kSettled)) << Text("live");
+  EXPECT_TRUE(Page().WaitFor(Says("live", "None has this text."), kHangTimeout)) << Text("live");
   ASSERT_TRUE(Page().Evaluate("document.getElementById('find').value = ''").ok());
   ASSERT_TRUE(Page().Type("<IMG SRC=x").ok());
-  EXPECT_TRUE(Page().WaitFor(Says("live", label), kSettled)) << Text("live");
+  EXPECT_TRUE(Page().WaitFor(Says("live", label), kHangTimeout)) << Text("live");
   ASSERT_TRUE(Page().Evaluate("document.querySelector('#live a').click()").ok());
-  EXPECT_TRUE(Page().WaitFor(Says("one-facts", label), kSettled)) << Text("one");
+  EXPECT_TRUE(Page().WaitFor(Says("one-facts", label), kHangTimeout)) << Text("one");
   auto hit = Page().Evaluate("Boolean(window.hit || document.querySelector('img'))");
   ASSERT_TRUE(hit.ok());
   EXPECT_EQ(*hit, false);
   ExpectNoComplaints();
-  EXPECT_EQ(transaction->Rollback().outcome, client::Outcome::kAborted);
+  EXPECT_EQ(transaction->Rollback(kHangTimeout).outcome, client::Outcome::kAborted);
 }
 
-TEST_F(ConsoleTest, AKilledLeaderIsSeenSoonAndSoIsTheNext) {
-  for (int round = 0; round < kRounds; ++round) {
-    AssentdProcess* leader = Leader();
-    ASSERT_NE(leader, nullptr);
-    ASSERT_TRUE(OpenAt(*Others(leader).front()));
-    const std::string other_leads =
-        "!" + Says("state", "Node " + std::to_string(leader->node_id()) + " leads");
-    ExpectSoon(other_leads, [&] { leader->Kill9(); });
-    Keep("killed-leader");
-    const std::string silent = Says("state", "Node " + std::to_string(leader->node_id()) + " at");
-    EXPECT_TRUE(Page().WaitFor(silent, kSettled)) << Text("state");
-    ASSERT_TRUE(leader->Start().ok());
-    EXPECT_TRUE(Page().WaitFor(kAllIsWell, kSettled)) << Text("state");
-    ExpectNoComplaints();
-  }
+void ConsoleTest::KillLeader() {
+  AssentdProcess* leader = Leader();
+  ASSERT_NE(leader, nullptr);
+  ASSERT_TRUE(OpenAt(*Others(leader).front()));
+  const std::string other_leads =
+      "!" + Says("state", "Node " + std::to_string(leader->node_id()) + " leads");
+  ExpectSeen(other_leads, [&] { leader->Kill9(); });
+  Keep("killed-leader");
+  const std::string silent = Says("state", "Node " + std::to_string(leader->node_id()) + " at");
+  EXPECT_TRUE(Page().WaitFor(silent, kHangTimeout)) << Text("state");
+  ASSERT_TRUE(leader->Start().ok());
+  EXPECT_TRUE(Page().WaitFor(kAllIsWell, kHangTimeout)) << Text("state");
+  ExpectNoComplaints();
 }
 
-TEST_F(ConsoleTest, AStoppedCoordinatorIsSeenOnItsOwnPage) {
+TEST_F(ConsoleTest, AKilledLeaderIsSeenAndSoIsTheNext) { KillLeader(); }
+
+TEST_F(ConsoleTiming, PerfAKilledLeaderIsSeenSoonAndSoIsTheNext) {
   for (int round = 0; round < kRounds; ++round) {
-    AssentdProcess* follower = Others(Leader()).front();
-    ASSERT_TRUE(OpenAt(*follower));
-    ExpectSoon(Says("state", "This coordinator does not answer"), [&] { follower->Terminate(); });
-    ASSERT_TRUE(follower->Start().ok());
-    EXPECT_TRUE(Page().WaitFor(kAllIsWell, kSettled)) << Text("state");
-    ExpectNoComplaints();
+    ASSERT_NO_FATAL_FAILURE(KillLeader());
   }
+  ExpectSeenInTime();
+}
+
+void ConsoleTest::StopFollower() {
+  AssentdProcess* follower = Others(Leader()).front();
+  ASSERT_TRUE(OpenAt(*follower));
+  ExpectSeen(Says("state", "This coordinator does not answer"), [&] { follower->Terminate(); });
+  ASSERT_TRUE(follower->Start().ok());
+  EXPECT_TRUE(Page().WaitFor(kAllIsWell, kHangTimeout)) << Text("state");
+  ExpectNoComplaints();
+}
+
+TEST_F(ConsoleTest, AStoppedCoordinatorIsSeenOnItsOwnPage) { StopFollower(); }
+
+TEST_F(ConsoleTiming, PerfAStoppedCoordinatorIsSeenOnItsOwnPage) {
+  for (int round = 0; round < kRounds; ++round) {
+    ASSERT_NO_FATAL_FAILURE(StopFollower());
+  }
+  ExpectSeenInTime();
 }
 
 TEST_F(ConsoleTest, EscapeClosesATransactionThoughTheCoordinatorHangs) {
   AssentdProcess* follower = Others(Leader()).front();
   ASSERT_TRUE(OpenAt(*follower));
   ASSERT_TRUE(Page().Evaluate("location.hash = 'gtrid=any'").ok());
-  ASSERT_TRUE(Page().WaitFor(Says("one-facts", "any"), kSettled));
+  ASSERT_TRUE(Page().WaitFor(Says("one-facts", "any"), kHangTimeout));
   ASSERT_TRUE(test_support::Freeze(follower->pid()));
-  EXPECT_TRUE(Page().WaitFor(Says("state", "This coordinator does not answer"), kSettled));
+  EXPECT_TRUE(Page().WaitFor(Says("state", "This coordinator does not answer"), kHangTimeout));
   EXPECT_TRUE(Page().Press("Escape").ok());
-  EXPECT_TRUE(Page().WaitFor("document.getElementById('one').hidden", kSettled));
+  EXPECT_TRUE(Page().WaitFor("document.getElementById('one').hidden", kHangTimeout));
   kill(follower->pid(), SIGCONT);
-  EXPECT_TRUE(Page().WaitFor(kAllIsWell, kSettled)) << Text("state");
+  EXPECT_TRUE(Page().WaitFor(kAllIsWell, kHangTimeout)) << Text("state");
   ExpectNoComplaints();
 }
 
-TEST_F(ConsoleTest, AStoppedAgentIsSeenSoon) {
-  for (int round = 0; round < kRounds; ++round) {
-    ASSERT_TRUE(OpenAt(*Leader()));
-    test_support::AgentProcess& agent = House().postgres_agent();
-    ExpectSoon(Says("state", "No agent serves bank_pg"), [&] { agent.Terminate(); });
-    EXPECT_THAT(Text("agents"), testing::HasSubstr("gone since"));
-    Keep("stopped-agent");
-    ASSERT_TRUE(agent.Start().ok());
-    EXPECT_TRUE(Page().WaitFor(kAllIsWell, kSettled)) << Text("state");
-    ExpectNoComplaints();
-  }
+void ConsoleTest::StopAgent() {
+  ASSERT_TRUE(OpenAt(*Leader()));
+  test_support::AgentProcess& agent = House().postgres_agent();
+  ExpectSeen(Says("state", "No agent serves bank_pg"), [&] { agent.Terminate(); });
+  EXPECT_TRUE(Page().WaitFor(Says("agents", "gone since"), kHangTimeout)) << Text("agents");
+  Keep("stopped-agent");
+  ASSERT_TRUE(agent.Start().ok());
+  EXPECT_TRUE(Page().WaitFor(kAllIsWell, kHangTimeout)) << Text("state");
+  ExpectNoComplaints();
 }
 
-TEST_F(ConsoleTest, ABranchInDoubtIsSeenSoon) {
+TEST_F(ConsoleTest, AStoppedAgentIsSeen) { StopAgent(); }
+
+TEST_F(ConsoleTiming, PerfAStoppedAgentIsSeenSoon) {
   for (int round = 0; round < kRounds; ++round) {
-    test_support::AgentProcess& agent = House().mariadb_agent();
-    test_support::StopPoint stop("agent.commit.before");
-    agent.Terminate();
-    ASSERT_TRUE(agent.Start(stop.Env()).ok());
-    ASSERT_TRUE(OpenAt(*Leader()));
-    StartLoad({.concurrency = 2});
-    ExpectSoon(Says("state", "Branches are in doubt on bank_my"), [&] {
-      const Status reached = stop.WaitReached(kSettled);
-      ASSERT_TRUE(reached.ok()) << reached.ToString();
-    });
-    EXPECT_THAT(Text("doubt"), testing::HasSubstr("bank_my"));
-    Keep("in-doubt");
-    stop.Release();
-    EXPECT_TRUE(Page().WaitFor(kAllIsWell, kSettled)) << Text("state");
-    ExpectNoComplaints();
-    EndLoad();
+    ASSERT_NO_FATAL_FAILURE(StopAgent());
   }
+  ExpectSeenInTime();
+}
+
+void ConsoleTest::HoldBranchInDoubt() {
+  test_support::AgentProcess& agent = House().mariadb_agent();
+  test_support::StopPoint stop("agent.commit.before");
+  agent.Terminate();
+  ASSERT_TRUE(agent.Start(stop.Env()).ok());
+  ASSERT_TRUE(OpenAt(*Leader()));
+  StartLoad({.concurrency = 2});
+  ExpectSeen(Says("state", "Branches are in doubt on bank_my"), [&] {
+    const Status reached = stop.WaitReached(kHangTimeout);
+    ASSERT_TRUE(reached.ok()) << reached.ToString();
+  });
+  EXPECT_TRUE(Page().WaitFor(Says("doubt", "bank_my"), kHangTimeout)) << Text("doubt");
+  Keep("in-doubt");
+  stop.Release();
+  EXPECT_TRUE(Page().WaitFor(kAllIsWell, kHangTimeout)) << Text("state");
+  ExpectNoComplaints();
+  EndLoad();
+}
+
+TEST_F(ConsoleTest, ABranchInDoubtIsSeen) { HoldBranchInDoubt(); }
+
+TEST_F(ConsoleTiming, PerfABranchInDoubtIsSeenSoon) {
+  for (int round = 0; round < kRounds; ++round) {
+    ASSERT_NO_FATAL_FAILURE(HoldBranchInDoubt());
+  }
+  ExpectSeenInTime();
 }
 
 }  // namespace

@@ -16,13 +16,13 @@
 #include "tests/support/process.h"
 #include "tests/support/scrape.h"
 #include "tests/system/system_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
 using client::Outcome;
 using rpc::LinkMetrics;
-using std::chrono::seconds;
 using test_support::DifferencesFromDocs;
 using test_support::Scrape;
 using test_support::WaitUntil;
@@ -220,7 +220,7 @@ class CostTest : public SystemTest {
       flow();
       if (HasFailure()) return;
       Pages after;
-      WaitUntil(seconds(30), [&] {
+      WaitUntil([&] {
         after = ReadPages();
         return Quiet(after) && Between(before, after) == cost;
       });
@@ -255,7 +255,7 @@ class CostTest : public SystemTest {
   }
   static Pages WaitQuiet() {
     Pages pages;
-    EXPECT_TRUE(WaitUntil(seconds(30), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       pages = ReadPages();
       return Quiet(pages);
     }));
@@ -330,7 +330,7 @@ TEST_F(CostTest, RolledBackByTheClient) {
     const std::string id = NextId();
     ASSERT_TRUE(InsertInPostgres(transaction, id).ok());
     ASSERT_TRUE(InsertInMariadb(transaction, id).ok());
-    ASSERT_EQ(transaction.Rollback().outcome, Outcome::kAborted);
+    ASSERT_EQ(transaction.Rollback(kHangTimeout).outcome, Outcome::kAborted);
   });
 }
 
@@ -403,13 +403,12 @@ TEST_F(CostTest, HealthSaysServing) {
        {House().coordinator().http_endpoint(), House().postgres_agent().http_endpoint(),
         House().mariadb_agent().http_endpoint()}) {
     std::string body;
-    EXPECT_TRUE(WaitUntil(seconds(30),
-                          [&] {
-                            auto health = test_support::HttpGet(endpoint, "/healthz");
-                            body = health.ok() ? health->body : health.status().ToString();
-                            return health.ok() && health->status == 200;
-                          }))
-        << endpoint << ": " << body;
+    EXPECT_TRUE(WaitUntil([&] {
+      auto health = test_support::HttpGet(endpoint, "/healthz");
+      body = health.ok() ? health->body : health.status().ToString();
+      return health.ok() && health->status == 200;
+    })) << endpoint
+        << ": " << body;
     EXPECT_EQ(body, "{\"status\":\"serving\"}\n");
   }
 }

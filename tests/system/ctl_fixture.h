@@ -9,6 +9,7 @@
 
 #include "tests/support/process.h"
 #include "tests/system/system_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 
@@ -20,8 +21,9 @@ class CtlTest : public SystemTest {
   };
   // As in a shell; `typed` goes to its standard input.
   static Ran Ctl(const std::string& arguments, const std::string& typed = "",
-                 std::chrono::seconds limit = std::chrono::seconds(30)) {
+                 std::chrono::seconds limit = kHangTimeout) {
     test_support::Environment environment = {{"ASSENT_ENDPOINT", House().coordinator().endpoint()}};
+    environment["ASSENT_TIMEOUT_MS"] = std::to_string(kStallTimeout.count());
     if (const test_support::TlsPaths& tls = House().client_tls(); !tls.ca_file.empty()) {
       environment.insert({{"ASSENT_TLS_CA_FILE", tls.ca_file},
                           {"ASSENT_TLS_CERT_FILE", tls.cert_file},
@@ -43,7 +45,7 @@ class CtlTest : public SystemTest {
   // The coordinator hears only a moment later that the link has ended.
   static void KillAndWaitUntilMissed(test_support::AgentProcess& agent) {
     agent.Kill9();
-    EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(30), [&] {
+    EXPECT_TRUE(test_support::WaitUntil([&] {
       const nlohmann::json status = CtlJson("status");
       return status.contains("agents") &&
              status["agents"].dump().find('"' + agent.name() + '"') == std::string::npos;
@@ -52,7 +54,7 @@ class CtlTest : public SystemTest {
   // For commands that hold all Commits, and so rather give up than wait for a machine that stalls.
   static nlohmann::json CtlJsonAtRest(const std::string& arguments) {
     Ran ran;
-    test_support::WaitUntil(std::chrono::seconds(30), [&] {
+    test_support::WaitUntil([&] {
       ran = Ctl(arguments + " --json");
       const bool database_left_out = ran.exit_code == 3;
       return !database_left_out && ran.output.find("repeat it") == std::string::npos;

@@ -10,6 +10,7 @@
 #include "tests/support/doc_page.h"
 #include "tests/support/postgres_server.h"
 #include "tests/support/servers_under_test.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -118,7 +119,8 @@ TEST_F(DatabasesDocTest, ItsStepsLeadToACommittedTransaction) {
   RunAll(**mysqld, of_witnesses.blocks.at("sql").at(0));
   if (HasFatalFailure()) return;
 
-  auto coordinator = test_support::AssentdProcess::Create(dir_, {.cluster = kCluster});
+  auto coordinator = test_support::AssentdProcess::Create(
+      dir_, {.cluster = kCluster, .settings = WithLongTimeouts()});
   ASSERT_TRUE(coordinator.ok() && (*coordinator)->Start().ok());
   auto witnessed = ResourceOf(of_other, (*mysqld)->port());
   witnessed.settings.merge(test_support::DocSettings(of_witnesses.blocks.at("toml").at(0)));
@@ -133,21 +135,19 @@ TEST_F(DatabasesDocTest, ItsStepsLeadToACommittedTransaction) {
   ASSERT_TRUE(coordinators.ok() && worker.ok());
   client::CommitResult result;
   std::string last;
-  EXPECT_TRUE(test_support::WaitUntil(
-      seconds(30),
-      [&] {  // Until it serves both.
-        auto transaction = coordinators->Begin();
-        if (!transaction.ok()) return false;
-        for (const std::string resource : {"bank_pg", "bank_my"}) {
-          auto branch = transaction->Open(*worker, resource);
-          if (!branch.ok()) return last = branch.status().ToString(), false;
-          auto changed = branch->Execute("UPDATE accounts SET balance = balance + 1 WHERE id = 1");
-          if (!changed.ok()) return last = changed.status().ToString(), false;
-        }
-        result = transaction->Commit();
-        return true;
-      }))
-      << last << (*agent)->Log();
+  EXPECT_TRUE(test_support::WaitUntil([&] {  // Until it serves both.
+    auto transaction = coordinators->Begin();
+    if (!transaction.ok()) return false;
+    for (const std::string resource : {"bank_pg", "bank_my"}) {
+      auto branch = transaction->Open(*worker, resource);
+      if (!branch.ok()) return last = branch.status().ToString(), false;
+      auto changed = branch->Execute("UPDATE accounts SET balance = balance + 1 WHERE id = 1");
+      if (!changed.ok()) return last = changed.status().ToString(), false;
+    }
+    result = transaction->Commit();
+    return true;
+  })) << last
+      << (*agent)->Log();
   EXPECT_TRUE(result.committed()) << result.ToString();
 
   // And by the service, on connections of its own.
@@ -160,7 +160,7 @@ TEST_F(DatabasesDocTest, ItsStepsLeadToACommittedTransaction) {
   ASSERT_TRUE(transfer.ok()) << transfer.status().ToString();
   EXPECT_EQ(transfer->status.code, 0) << transfer->output << (*agent)->Log();
   const std::string balance = "SELECT balance FROM accounts WHERE id = 1";
-  EXPECT_TRUE(test_support::WaitUntil(seconds(30), [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     auto left = (*postgres)->Query(balance);
     auto there = (*mysqld)->Query(balance);
     return left.ok() && there.ok() && left->at(0).at(0) == "51" && there->at(0).at(0) == "151";

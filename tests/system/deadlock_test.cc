@@ -25,6 +25,7 @@
 
 #include "client/assent.h"
 #include "tests/system/small_house.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -47,7 +48,7 @@ constexpr int kRounds = 3;
 class DeadlockTest : public testing::Test {
  protected:
   void SetUp() override { Build({}); }
-  void TearDown() override {
+  void ExpectResolvedInTime() {
     for (auto& [kind, times] : took_) {
       std::sort(times.begin(), times.end());
       EXPECT_LT(times[times.size() / 2], seconds(1)) << kind;
@@ -81,7 +82,7 @@ class DeadlockTest : public testing::Test {
     return *std::move(begun);
   }
   client::Branch Open(client::Transaction& transaction, const char* resource) {
-    auto opened = transaction.Open(*agent_, resource, {.lock_timeout = seconds(30)});
+    auto opened = transaction.Open(*agent_, resource, {.lock_timeout = kHangTimeout});
     EXPECT_TRUE(opened.ok()) << opened.status().ToString();
     return *std::move(opened);
   }
@@ -92,9 +93,12 @@ class DeadlockTest : public testing::Test {
   std::optional<client::Agent> agent_;
   int labels_ = 0;
   std::map<std::string, std::vector<milliseconds>> took_;
+  void DeadlockTwoTransactions();
+  void DeadlockWithPreparedBranches();
+  void DeadlockApplicationSessions();
 };
 
-TEST_F(DeadlockTest, OneOfTwoIsRolledBackWithinASecond) {
+void DeadlockTest::DeadlockTwoTransactions() {
   for (int round = 0; round < kRounds; ++round) {
     client::Transaction older = Begin(), younger = Begin();
     client::Branch older_pg = Open(older, kPg), older_my = Open(older, kMy);
@@ -122,8 +126,15 @@ TEST_F(DeadlockTest, OneOfTwoIsRolledBackWithinASecond) {
   }
 }
 
+TEST_F(DeadlockTest, OneOfTwoIsRolledBack) { DeadlockTwoTransactions(); }
+
+TEST_F(DeadlockTest, PerfOneOfTwoIsRolledBackWithinASecond) {
+  DeadlockTwoTransactions();
+  ExpectResolvedInTime();
+}
+
 // Its locks stay, and no session of it waits.
-TEST_F(DeadlockTest, ABranchThatIsPreparedAlreadyIsPartOfIt) {
+void DeadlockTest::DeadlockWithPreparedBranches() {
   for (int round = 0; round < 2 * kRounds; ++round) {
     const char* first = round % 2 == 0 ? kPg : kMy;
     const char* second = first == kPg ? kMy : kPg;
@@ -139,8 +150,15 @@ TEST_F(DeadlockTest, ABranchThatIsPreparedAlreadyIsPartOfIt) {
     EXPECT_TRUE(waits.get().ok()) << first;
     NoteEnded(first, made);
     EXPECT_EQ(older.Commit().outcome, Outcome::kCommitted);
-    EXPECT_EQ(younger.Rollback().abort.cause, AbortCause::kDeadlock);
+    EXPECT_EQ(younger.Rollback(kHangTimeout).abort.cause, AbortCause::kDeadlock);
   }
+}
+
+TEST_F(DeadlockTest, ABranchThatIsPreparedAlreadyIsPartOfIt) { DeadlockWithPreparedBranches(); }
+
+TEST_F(DeadlockTest, PerfAPreparedBranchIsRolledBackWithinASecond) {
+  DeadlockWithPreparedBranches();
+  ExpectResolvedInTime();
 }
 
 TEST_F(DeadlockTest, WhoOnlyWaitsForLongIsLeftAlone) {
@@ -204,7 +222,7 @@ class OwnSessions {
   std::optional<client::AppSession> in_my_;
 };
 
-TEST_F(DeadlockTest, SessionsOfApplicationsGoOnToo) {
+void DeadlockTest::DeadlockApplicationSessions() {
   OwnSessions older_sessions(house_), younger_sessions(house_);
   for (int round = 0; round < 2 * kRounds; ++round) {
     const char* first = round % 2 == 0 ? kPg : kMy;
@@ -219,12 +237,19 @@ TEST_F(DeadlockTest, SessionsOfApplicationsGoOnToo) {
     auto waits = std::async(std::launch::async, [&] { return older_sessions.Take(second); });
     EXPECT_FALSE(younger_sessions.Take(first));
     // It keeps its other lock until the application hears of it and gives up.
-    const CommitResult aborted = younger->Rollback();
+    const CommitResult aborted = younger->Rollback(kHangTimeout);
     EXPECT_EQ(aborted.abort.cause, AbortCause::kDeadlock) << aborted.ToString();
     EXPECT_TRUE(waits.get());
     NoteEnded(first, made);
     EXPECT_EQ(older->Commit().outcome, Outcome::kCommitted);
   }
+}
+
+TEST_F(DeadlockTest, SessionsOfApplicationsGoOnToo) { DeadlockApplicationSessions(); }
+
+TEST_F(DeadlockTest, PerfApplicationSessionsContinueWithinASecond) {
+  DeadlockApplicationSessions();
+  ExpectResolvedInTime();
 }
 
 // Transfers that commit within the time, each over a row of either database in either order. Who
@@ -258,7 +283,7 @@ int Transfers(const client::Client& client, const client::Agent& agent, seconds 
   return committed;
 }
 
-TEST_F(DeadlockTest, ManyWorkersInRandomOrderDoFiveTimesTheWork) {
+TEST_F(DeadlockTest, PerfManyWorkersInRandomOrderDoFiveTimesTheWork) {
   constexpr seconds kTime{15};
   const std::string more =
       "INSERT INTO account VALUES (3, 0), (4, 0), (5, 0), (6, 0), (7, 0), (8, 0)";

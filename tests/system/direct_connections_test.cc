@@ -37,7 +37,7 @@ class DirectConnectionsTest : public testing::Test {
     const auto count = [this](const std::string& endpoint) {
       return test_support::Scrape::From(endpoint, https_).value().Sum("assent_direct_connections");
     };
-    EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(30), [&] {
+    EXPECT_TRUE(test_support::WaitUntil([&] {
       return Commits() && count(house_->coordinator().http_endpoint()) == at_coordinator &&
              count(house_->postgres_agent().http_endpoint()) == at_agent;
     }));

@@ -40,6 +40,7 @@ class Doctor : public CtlTest {
     EXPECT_TRUE(rows.ok()) << rows.status().ToString();
     return rows.ok() ? static_cast<int>(rows->size()) : -1;
   }
+  void ExamineFrozenDatabase(std::chrono::steady_clock::duration* took);
 };
 
 TEST_F(Doctor, TriesEachDatabaseAndLeavesNothing) {
@@ -64,7 +65,7 @@ TEST_F(Doctor, SaysWhatIsWrongWithItsRemedy) {
   ASSERT_TRUE(House().postgres().Execute("ALTER SYSTEM SET fsync = off").ok());
   ASSERT_TRUE(House().postgres().Execute("SELECT pg_reload_conf()").ok());
   json fsync;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     fsync = Find(CtlJson("doctor bank_pg"), "bank_pg", "fsync");
     return fsync.is_object();
   }));
@@ -79,7 +80,7 @@ TEST_F(Doctor, SaysWhatIsWrongWithItsRemedy) {
   const Ran status = Ctl("status");
   EXPECT_EQ(status.exit_code, 3);
   EXPECT_THAT(status.output, HasSubstr("when it was last tried: fsync: off"));
-  EXPECT_TRUE(WaitUntil(seconds(20), [] { return Ctl("doctor bank_pg").exit_code == 0; }));
+  EXPECT_TRUE(WaitUntil([] { return Ctl("doctor bank_pg").exit_code == 0; }));
   EXPECT_EQ(Ctl("status").exit_code, 0);
 
   const Ran unknown = Ctl("doctor nowhere");
@@ -87,24 +88,34 @@ TEST_F(Doctor, SaysWhatIsWrongWithItsRemedy) {
   EXPECT_THAT(unknown.output, HasSubstr("no agent that is connected has it"));
 }
 
-TEST_F(Doctor, AFrozenDatabaseDoesNotHoldUpTheOthers) {
+void Doctor::ExamineFrozenDatabase(std::chrono::steady_clock::duration* took) {
   ASSERT_TRUE(test_support::Freeze(House().mariadb().pid()));
   const auto began = std::chrono::steady_clock::now();
   const json told = CtlJson("doctor");
-  const auto took = std::chrono::steady_clock::now() - began;
+  *took = std::chrono::steady_clock::now() - began;
   Ran status;
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     status = Ctl("status");
     return status.output.find("bank_my, by agent agent-my: the database can't be reached") !=
            std::string::npos;
   })) << status.output;
   EXPECT_EQ(status.exit_code, 3);
   ASSERT_EQ(kill(House().mariadb().pid(), SIGCONT), 0);
-  EXPECT_LT(took, seconds(15));
   EXPECT_EQ(Find(told, "bank_pg", "trial branch")["level"], "OK") << told.dump(2);
   EXPECT_EQ(told["problems"], 1) << told.dump(2);
-  EXPECT_TRUE(WaitUntil(seconds(30), [] { return Ctl("doctor").exit_code == 0; }));
-  EXPECT_TRUE(WaitUntil(seconds(30), [] { return Ctl("status").exit_code == 0; }));
+  EXPECT_TRUE(WaitUntil([] { return Ctl("doctor").exit_code == 0; }));
+  EXPECT_TRUE(WaitUntil([] { return Ctl("status").exit_code == 0; }));
+}
+
+TEST_F(Doctor, AFrozenDatabaseDoesNotHoldUpTheOthers) {
+  std::chrono::steady_clock::duration took{};
+  ExamineFrozenDatabase(&took);
+}
+
+TEST_F(Doctor, PerfAnswersWithinFifteenSecondsWithAFrozenDatabase) {
+  std::chrono::steady_clock::duration took{};
+  ASSERT_NO_FATAL_FAILURE(ExamineFrozenDatabase(&took));
+  EXPECT_LT(took, seconds(15));
 }
 
 // As if the agent had died between the two halves of a trial.
@@ -123,7 +134,7 @@ TEST_F(Doctor, WhatADeadAgentLeftBehindIsEnded) {
   EXPECT_EQ(orphans.exit_code, 0) << "it is of no transaction: " << orphans.output;
   EXPECT_EQ(Listed(in_postgres), 1) << "somebody may still be at it";
 
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     const auto rows = House().mariadb().Query("XA RECOVER");
     return Listed(in_postgres) == 0 && rows.ok() && rows->empty();
   }));
@@ -151,7 +162,7 @@ TEST_F(Doctor, ANewPasswordIsTakenUpOnReload) {
   auto agent = test_support::AgentProcess::Create(dir, options);
   ASSERT_TRUE(agent.ok()) << agent.status().ToString();
   ASSERT_TRUE((*agent)->Start().ok()) << (*agent)->Log();
-  ASSERT_TRUE(WaitUntil(seconds(30), [] { return Ctl("doctor third_my").exit_code == 0; }))
+  ASSERT_TRUE(WaitUntil([] { return Ctl("doctor third_my").exit_code == 0; }))
       << Ctl("doctor third_my").output;
 
   ASSERT_TRUE(
@@ -162,7 +173,7 @@ TEST_F(Doctor, ANewPasswordIsTakenUpOnReload) {
   EXPECT_THAT(refused.output, HasSubstr("Access denied"));
 
   (*agent)->Signal(SIGHUP);
-  EXPECT_TRUE(WaitUntil(seconds(30), [] { return Ctl("doctor third_my").exit_code == 0; }))
+  EXPECT_TRUE(WaitUntil([] { return Ctl("doctor third_my").exit_code == 0; }))
       << Ctl("doctor third_my").output;
   EXPECT_TRUE((*agent)->Logged("password_renewed"));
   EXPECT_THAT((*agent)->Log(), Not(HasSubstr("second"))) << "no password is logged";
@@ -200,7 +211,7 @@ TEST_F(DoctorUnderTls, SaysWhenCertificatesEnd) {
       Ctl("certs agent " + test_support::TestCertificates() + " agent --days 10 --force").exit_code,
       0);
   Ran status;
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     status = Ctl("status");
     return status.output.find("certificate: tls_cert_file: ends in 9 days") != std::string::npos;
   })) << status.output;

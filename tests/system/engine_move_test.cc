@@ -16,6 +16,7 @@
 #include "tests/support/stop_point.h"
 #include "tests/system/backup_fixture.h"
 #include "tests/system/raw_node.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -74,7 +75,9 @@ class EngineMove : public BackupTest {
     if (etcd.status().code() == Code::kNotFound) GTEST_SKIP() << etcd.status().message();
     ASSERT_TRUE(etcd.ok()) << etcd.status().ToString();
     etcd_ = std::move(*etcd);
-    StartHouse({.coordinators = coordinators, .tls = TlsUnderTest()});
+    StartHouse({.coordinators = coordinators,
+                .coordinator_settings = LeadThatOutlastsStalls(),
+                .tls = TlsUnderTest()});
   }
   static void TearDownTestSuite() {
     BackupTest::TearDownTestSuite();
@@ -120,26 +123,26 @@ class EngineMove : public BackupTest {
   // The bank's books are right, and what its clients were told is known from here on.
   void Work() {
     StartLoad();
-    EXPECT_TRUE(WaitUntil(seconds(30), [&] { return Load().progress().committed >= 20; }));
-    Load().Stop(seconds(30));
+    EXPECT_TRUE(WaitUntil([&] { return Load().progress().committed >= 20; }));
+    Load().Stop(kHangTimeout);
     for (const test_support::ToldTransfer& transfer : Load().Told()) {
       if (transfer.told == test_support::Told::kCommitted) committed_.push_back(transfer.gtrid);
     }
     EndLoad();
-    auto commit = TheProbe().CommitOne(seconds(20));
+    auto commit = TheProbe().CommitOne(kHangTimeout);
     ASSERT_TRUE(commit.ok()) << commit.status().ToString();
     committed_.push_back(commit->gtrid);
     probed_.push_back(commit->gtrid);
     auto open = TheProbe().Work();
     ASSERT_TRUE(open.ok()) << open.status().ToString();
-    EXPECT_TRUE(open->Rollback().aborted());
+    EXPECT_TRUE(open->Rollback(kHangTimeout).aborted());
     aborted_ = open->gtrid();
   }
 
   void ExpectEveryCommitAt(const AssentdProcess& leader) {
     const RawNode node(leader, House().client_tls());
     for (const std::string& gtrid : committed_) {
-      const RawNode::Word word = node.Get(gtrid, seconds(5));
+      const RawNode::Word word = node.Get(gtrid, kHangTimeout);
       ASSERT_EQ(word.outcome, v1::OUTCOME_COMMITTED) << leader.name() << ": " << word.ToString();
     }
   }
@@ -155,7 +158,7 @@ class EngineMove : public BackupTest {
       leader = Leader(leader);
       ASSERT_NE(leader, nullptr);
       ExpectEveryCommitAt(*leader);
-      EXPECT_EQ(RawNode(*leader, House().client_tls()).Get(aborted_, seconds(5)).outcome,
+      EXPECT_EQ(RawNode(*leader, House().client_tls()).Get(aborted_, kHangTimeout).outcome,
                 v1::OUTCOME_UNKNOWN);
     }
     for (const std::string& gtrid : probed_) {
@@ -172,10 +175,9 @@ class EngineMove : public BackupTest {
     auto open = TheProbe().Work();
     ASSERT_TRUE(open.ok()) << open.status().ToString();
     EXPECT_THAT(Shell(commands[0]).output, HasSubstr(open->gtrid()));
-    EXPECT_TRUE(open->Rollback().aborted());
-    EXPECT_TRUE(WaitUntil(seconds(30), [&] {
-      return Shell(commands[0]).output == "no transactions\n";
-    })) << Shell(commands[0]).output;
+    EXPECT_TRUE(open->Rollback(kHangTimeout).aborted());
+    EXPECT_TRUE(WaitUntil([&] { return Shell(commands[0]).output == "no transactions\n"; }))
+        << Shell(commands[0]).output;
     const CtlAnswer saved = Shell(commands[1]);
     ASSERT_EQ(saved.code, 0) << saved.output;
     const std::string incarnation = Incarnation();
@@ -200,7 +202,7 @@ class EngineMove : public BackupTest {
     ASSERT_THAT(commands, ElementsAre(kStart, "assentctl member list"));
     for (AssentdProcess* node : Others(&Node(1))) ASSERT_TRUE(node->Start().ok());
     CtlAnswer list;
-    ASSERT_TRUE(WaitUntil(seconds(20), [&] {
+    ASSERT_TRUE(WaitUntil([&] {
       list = Shell(commands[1]);
       return list.code == 0 && Lists(list.output);
     })) << list.output;
@@ -230,7 +232,7 @@ class EngineMove : public BackupTest {
         continue;
       }
       CtlAnswer answer;
-      ASSERT_TRUE(WaitUntil(step.Says("once ") ? seconds(30) : seconds(0), [&] {
+      ASSERT_TRUE(WaitUntil(step.Says("once ") ? kHangTimeout : seconds(0), [&] {
         answer = Shell(step.command, node);
         return answer.code == 0;
       })) << answer.output;
@@ -279,7 +281,7 @@ TEST_F(EngineMoveOfOne, FromRaftToEtcdAndBack) {
                                       Node(1).config_file(), "--restore", BackupFile()},
                                      midway.Env(), {.inherit_environment = false});
     ASSERT_TRUE(cut_short.ok()) << cut_short.status().ToString();
-    const Status reached = midway.WaitReached(seconds(20));
+    const Status reached = midway.WaitReached(kHangTimeout);
     ASSERT_TRUE(reached.ok()) << reached.ToString();
     (*cut_short)->Kill9();
     auto start = Node(1).RunWith({"--config", Node(1).config_file()});
@@ -406,8 +408,8 @@ TEST_F(EnginesDoc, WhoFollowsItGetsAGroupOnAnEtcdWithUsers) {
   ASSERT_TRUE(etcd.ok()) << etcd.status().ToString();
   const std::string users = Block("Add a user");
   const std::string health = users.substr(0, users.find("(umask")) + "etcdctl endpoint health";
-  ASSERT_TRUE(WaitUntil(seconds(20), [&] {
-    auto ran = test_support::Run(InShell(health), {}, {}, dir_.File("out"), seconds(20));
+  ASSERT_TRUE(WaitUntil([&] {
+    auto ran = test_support::Run(InShell(health), {}, {}, dir_.File("out"), kHangTimeout);
     return ran.ok() && ran->status.ok();
   })) << test_support::Tail(log);
   Follow(users);
@@ -430,10 +432,10 @@ TEST_F(EnginesDoc, WhoFollowsItGetsAGroupOnAnEtcdWithUsers) {
   auto group = AssentdProcess::CreateOnEtcd(dir_, options, 2, {client_});
   ASSERT_TRUE(group.ok()) << group.status().ToString();
   for (auto& node : *group) ASSERT_TRUE(node->Start().ok()) << node->Log();
-  AssentdProcess* leader = test_support::WaitLeader(*group, seconds(20), client);
+  AssentdProcess* leader = test_support::WaitLeader(*group, kHangTimeout, client);
   ASSERT_NE(leader, nullptr);
   EXPECT_TRUE(leader->Terminate().ok());
-  EXPECT_NE(test_support::WaitLeader(*group, seconds(20), client, leader), nullptr);
+  EXPECT_NE(test_support::WaitLeader(*group, kHangTimeout, client, leader), nullptr);
 }
 
 TEST(EnginesDocBlocks, NoBlockIsThereThatNoTestRuns) {

@@ -12,6 +12,7 @@
 #include "tests/system/group_fixture.h"
 #include "tests/system/raw_node.h"
 #include "tests/system/thawed_leader.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -24,65 +25,94 @@ constexpr milliseconds kLease{2000};
 
 class EtcdEngine : public GroupTest {
  protected:
-  static void SetUpTestSuite() {
+  static void SetUpTestSuite() { StartWith(WithLongTimeouts()); }
+  static void StartWith(const test_support::Toml& settings) {
     if (auto why_not = test_support::NoEtcd(); !why_not.empty()) GTEST_SKIP() << why_not;
-    StartHouse({.coordinators = 2,
-                .etcd_servers = 3,
-                .coordinator_settings = {{"etcd_lease_ms", std::to_string(kLease.count())}}});
+    StartHouse({.coordinators = 2, .etcd_servers = 3, .coordinator_settings = settings});
   }
 
   // Whoever led finds that out by its own clock.
   static bool NobodyLeads() {
-    return WaitUntil(seconds(20), [] {
+    return WaitUntil([] {
       return std::all_of(House().coordinators().begin(), House().coordinators().end(),
                          [](const auto& node) { return MetricOf(*node, "assent_leader") == 0; });
     });
   }
 
   // The bank gets on by so much.
-  ::testing::AssertionResult WorkGoesOn(seconds within) {
+  ::testing::AssertionResult WorkGoesOn() {
     const uint64_t goal = Load().progress().committed + 20;
-    if (WaitUntil(within, [&] { return Load().progress().committed >= goal; })) {
+    if (WaitUntil([&] { return Load().progress().committed >= goal; })) {
       return ::testing::AssertionSuccess();
     }
     return ::testing::AssertionFailure() << "nothing is committed";
   }
+  void KillLeaders(Failovers* failovers);
+  void FreezeLeader(milliseconds* took);
+  void StopLeaders(std::vector<milliseconds>* pauses, uint64_t* unsure);
 };
 
-TEST_F(EtcdEngine, TheNextCommitComesWhenTheLeaseOfAKilledLeaderHasEnded) {
+// Latency is measured with the shortest lease.
+class EtcdEngineTiming : public EtcdEngine {
+ protected:
+  static void SetUpTestSuite() { StartWith({{"etcd_lease_ms", std::to_string(kLease.count())}}); }
+};
+
+void EtcdEngine::KillLeaders(Failovers* failovers) {
   StartLoad();
   auto measured = Failovers::Measure(House(), TheProbe(), 5);
   ASSERT_TRUE(measured.ok()) << measured.status().ToString();
   std::printf("%s", measured->ToString().c_str());
-  EXPECT_LE(measured->median(), kLease + seconds(1));
-  // Any single one may meet a stall of the machine.
-  EXPECT_LE(measured->worst(), kLease + seconds(5));
+  *failovers = *measured;
   EndLoad();
 }
 
-TEST_F(EtcdEngine, AFrozenLeaderAnswersNothingStaleWhenItThaws) {
+TEST_F(EtcdEngine, CommitsResumeAfterALeaderWasKilled) {
+  Failovers failovers{};
+  KillLeaders(&failovers);
+}
+
+TEST_F(EtcdEngineTiming, PerfTheNextCommitComesWhenTheLeaseOfAKilledLeaderHasEnded) {
+  Failovers failovers{};
+  ASSERT_NO_FATAL_FAILURE(KillLeaders(&failovers));
+  EXPECT_LE(failovers.median(), kLease + seconds(1));
+  // Any single one may meet a stall of the machine.
+  EXPECT_LE(failovers.worst(), kLease + seconds(5));
+}
+
+void EtcdEngine::FreezeLeader(milliseconds* took) {
   StartLoad();
   auto thawed = ThawedLeader::Ask(House(), TheProbe(), [](AssentdProcess&) {});
   ASSERT_TRUE(thawed.ok()) << thawed.status().ToString();
   EXPECT_EQ(thawed->stale, std::vector<std::string>{});
   std::printf("  %lld ms from SIGSTOP of the leader to the next commit\n",
               static_cast<long long>(thawed->next_commit.count()));
-  // What any engine is given, for clients that wait for the frozen one, and the lease.
-  EXPECT_LE(thawed->next_commit, kLease + seconds(8));
+  *took = thawed->next_commit;
   EndLoad();
 }
 
-TEST_F(EtcdEngine, ALeaderThatIsToldToStopHandsOver) {
+TEST_F(EtcdEngine, AFrozenLeaderAnswersNothingStaleWhenItThaws) {
+  milliseconds took{};
+  FreezeLeader(&took);
+}
+
+TEST_F(EtcdEngineTiming, PerfAFrozenLeaderIsReplacedSoon) {
+  milliseconds took{};
+  ASSERT_NO_FATAL_FAILURE(FreezeLeader(&took));
+  // What any engine is given, for clients that wait for the frozen one, and the lease.
+  EXPECT_LE(took, kLease + seconds(8));
+}
+
+void EtcdEngine::StopLeaders(std::vector<milliseconds>* pauses, uint64_t* unsure) {
   StartLoad();
-  std::vector<milliseconds> pauses;
   for (int round = 0; round < 5; ++round) {
     // The other process must be there to take over, with both agents.
-    EXPECT_TRUE(WaitUntil(seconds(10), [] {
+    EXPECT_TRUE(WaitUntil([] {
       return std::all_of(
           House().coordinators().begin(), House().coordinators().end(),
           [](const auto& node) { return MetricOf(*node, "assent_agents_connected") == 2; });
     }));
-    ASSERT_TRUE(TheProbe().CommitOne(seconds(10)).ok());
+    ASSERT_TRUE(TheProbe().CommitOne(kHangTimeout).ok());
     AssentdProcess* leader = Leader();
     ASSERT_NE(leader, nullptr);
     auto ended = std::async(std::launch::async, [leader] { return leader->Terminate(); });
@@ -90,18 +120,31 @@ TEST_F(EtcdEngine, ALeaderThatIsToldToStopHandsOver) {
     milliseconds pause{0};
     for (bool over = false; !over;) {
       over = ended.wait_for(seconds(0)) == std::future_status::ready;
-      auto commit = TheProbe().CommitOne(seconds(20));
+      auto commit = TheProbe().CommitOne(kHangTimeout);
       ASSERT_TRUE(commit.ok()) << commit.status().ToString();
       pause = std::max(pause, commit->committed);
     }
     EXPECT_TRUE(ended.get().ok());
     std::printf("  %lld ms without a commit\n", static_cast<long long>(pause.count()));
-    pauses.push_back(pause);
+    pauses->push_back(pause);
     EXPECT_TRUE(leader->Logged("transfer_done")) << leader->Log();
     ASSERT_TRUE(leader->Start().ok());
   }
-  EXPECT_EQ(Load().progress().unsure, 0u) << "a client heard UNKNOWN";
+  *unsure = Load().progress().unsure;
   EndLoad();
+}
+
+TEST_F(EtcdEngine, ALeaderThatIsToldToStopHandsOver) {
+  std::vector<milliseconds> pauses;
+  uint64_t unsure = 0;
+  StopLeaders(&pauses, &unsure);
+}
+
+TEST_F(EtcdEngineTiming, PerfAHandoverPausesCommitsBriefly) {
+  std::vector<milliseconds> pauses;
+  uint64_t unsure = 0;
+  ASSERT_NO_FATAL_FAILURE(StopLeaders(&pauses, &unsure));
+  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
   std::sort(pauses.begin(), pauses.end());
   EXPECT_LE(pauses[pauses.size() / 2], milliseconds(300));
   // One of them may meet a stall of the machine that is as long as a lease.
@@ -115,7 +158,7 @@ TEST_F(EtcdEngine, ServersOfEtcdDieOneByOne) {
     auto leader = House().etcd()->Leader();
     ASSERT_TRUE(leader.ok()) << leader.status().ToString();
     House().etcd()->Kill9(*leader);
-    EXPECT_TRUE(WorkGoesOn(seconds(30)));
+    EXPECT_TRUE(WorkGoesOn());
     ASSERT_TRUE(House().etcd()->Start(*leader).ok());
     Status healthy = House().etcd()->WaitHealthy();
     ASSERT_TRUE(healthy.ok()) << healthy.ToString();
@@ -130,14 +173,14 @@ TEST_F(EtcdEngine, EtcdIsRestartedServerByServer) {
     ASSERT_TRUE(House().etcd()->Start(i).ok());
     Status healthy = House().etcd()->WaitHealthy();
     ASSERT_TRUE(healthy.ok()) << healthy.ToString();
-    EXPECT_TRUE(WorkGoesOn(seconds(30)));
+    EXPECT_TRUE(WorkGoesOn());
   }
   EndLoad();
 }
 
 TEST_F(EtcdEngine, AllOfEtcdIsDownForAMinute) {
   StartLoad();
-  EXPECT_TRUE(WorkGoesOn(seconds(30)));
+  EXPECT_TRUE(WorkGoesOn());
   for (size_t i = 0; i < House().etcd()->size(); ++i) House().etcd()->Kill9(i);
   EXPECT_TRUE(NobodyLeads());
   const uint64_t before = Load().progress().committed;
@@ -145,22 +188,23 @@ TEST_F(EtcdEngine, AllOfEtcdIsDownForAMinute) {
   EXPECT_EQ(Load().progress().committed, before);
   for (const auto& node : House().coordinators()) {
     EXPECT_TRUE(node->Running()) << node->Log();
-    EXPECT_EQ(RawNode(*node, House().client_tls()).Begin(seconds(2)).reason, v1::REASON_NOT_LEADER);
+    EXPECT_EQ(RawNode(*node, House().client_tls()).Begin(kHangTimeout).reason,
+              v1::REASON_NOT_LEADER);
   }
   for (size_t i = 0; i < House().etcd()->size(); ++i) {
     ASSERT_TRUE(House().etcd()->Start(i).ok());
   }
-  EXPECT_TRUE(WorkGoesOn(seconds(40)));
+  EXPECT_TRUE(WorkGoesOn());
   EndLoad();
 }
 
 TEST_F(EtcdEngine, AllOfEtcdStandsStillForAWhile) {
   StartLoad();
-  EXPECT_TRUE(WorkGoesOn(seconds(30)));
+  EXPECT_TRUE(WorkGoesOn());
   for (size_t i = 0; i < House().etcd()->size(); ++i) House().etcd()->Signal(i, SIGSTOP);
   EXPECT_TRUE(NobodyLeads());
   for (size_t i = 0; i < House().etcd()->size(); ++i) House().etcd()->Signal(i, SIGCONT);
-  EXPECT_TRUE(WorkGoesOn(seconds(40)));
+  EXPECT_TRUE(WorkGoesOn());
   EndLoad();
 }
 

@@ -7,6 +7,7 @@
 #include "tests/support/process.h"
 #include "tests/support/scrape.h"
 #include "tests/system/group_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -20,19 +21,15 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr seconds kPatience{30};
-
 class EtcdHealthTest : public GroupTest {
  protected:
   static void SetUpTestSuite() {
     if (auto why_not = test_support::NoEtcd(); !why_not.empty()) GTEST_SKIP() << why_not;
-    StartHouse({.coordinators = 2,
-                .etcd_servers = 3,
-                .coordinator_settings = {{"etcd_lease_ms", "2000"}}});
+    StartHouse({.coordinators = 2, .etcd_servers = 3, .coordinator_settings = WithLongTimeouts()});
   }
 
   static bool AllShow(const std::string& metric, double value) {
-    return WaitUntil(kPatience, [&] {
+    return WaitUntil([&] {
       for (const auto& node : House().coordinators()) {
         if (MetricOf(*node, metric) != value) return false;
       }
@@ -68,7 +65,7 @@ TEST_F(EtcdHealthTest, AMemberThatIsDownIsShown) {
   EXPECT_TRUE(AllShow("assent_etcd_server_up", 2));
   json log;
   // If that member led etcd or was the one that is asked, it takes a moment to do without it.
-  ASSERT_TRUE(WaitUntil(kPatience, [&] {
+  ASSERT_TRUE(WaitUntil([&] {
     const AssentdProcess* leader = Leader();
     if (leader == nullptr || Health(*leader, "/healthz").status != 200) return false;
     log = LogOf(*leader);
@@ -100,13 +97,12 @@ TEST_F(EtcdHealthTest, WhoLeadsAndWhoStandsByIsListed) {
     }
     return addresses;
   };
-  EXPECT_TRUE(WaitUntil(kPatience, [&] { return listed("standby").size() == 1; }));
+  EXPECT_TRUE(WaitUntil([&] { return listed("standby").size() == 1; }));
   EXPECT_THAT(listed("leader"), ElementsAre(leader->endpoint()));
   EXPECT_THAT(listed("standby"), ElementsAre(standby->endpoint()));
   EXPECT_THAT(Ctl({"member", "list"}).output, AllOf(HasSubstr("leader"), HasSubstr("standby")));
   standby->Kill9();
-  EXPECT_TRUE(WaitUntil(kPatience, [&] { return listed("standby").empty(); }))
-      << "its lease has ended";
+  EXPECT_TRUE(WaitUntil([&] { return listed("standby").empty(); })) << "its lease has ended";
   ASSERT_TRUE(standby->Start().ok());
 }
 
@@ -122,11 +118,12 @@ TEST_F(EtcdHealthTest, ThePageIsWhatTheDocumentSays) {
 }
 
 TEST_F(EtcdHealthTest, WithoutSpaceNothingIsDecidedUntilThereIsSome) {
-  ASSERT_TRUE(TheProbe().CommitOne(kPatience).ok());
+  ASSERT_TRUE(TheProbe().CommitOne(kHangTimeout).ok());
   // Less than it holds: the next write raises the alarm.
   RestartEtcd({"--quota-backend-bytes=10000"});
   EXPECT_FALSE(TheProbe().CommitOne(seconds(5)).ok());
   EXPECT_TRUE(AllShow("assent_etcd_no_space", 1));
+  EXPECT_TRUE(AllShow("assent_leader", 0));
   for (const auto& node : House().coordinators()) {
     for (const char* page : {"/healthz", "/readyz"}) {
       const auto health = Health(*node, page);
@@ -138,21 +135,20 @@ TEST_F(EtcdHealthTest, WithoutSpaceNothingIsDecidedUntilThereIsSome) {
     EXPECT_EQ(status.code, 3) << status.output;
     EXPECT_THAT(status.output, HasSubstr("etcd has raised the alarm NOSPACE"));
     EXPECT_EQ(LogOf(*node)["no_space"], true);
-    EXPECT_EQ(MetricOf(*node, "assent_leader"), 0);
   }
   RestartEtcd({});
   auto disarmed = House().etcd()->Ctl({"alarm", "disarm"});
   ASSERT_TRUE(disarmed.ok()) << disarmed.status().ToString();
-  auto commit = TheProbe().CommitOne(kPatience);
+  auto commit = TheProbe().CommitOne(kHangTimeout);
   EXPECT_TRUE(commit.ok()) << commit.status().ToString();
   EXPECT_TRUE(AllShow("assent_etcd_no_space", 0));
   EXPECT_TRUE(AllShow("assent_etcd_trouble", 0));
   for (const auto& node : House().coordinators()) {
-    EXPECT_TRUE(WaitUntil(kPatience, [&] { return Health(*node, "/readyz").status == 200; }))
+    EXPECT_TRUE(WaitUntil([&] { return Health(*node, "/readyz").status == 200; }))
         << Health(*node, "/readyz").body;
     // The lead may change once more while etcd settles.
     const auto status = [&] { return CtlAt(node->endpoint(), {"status"}); };
-    EXPECT_TRUE(WaitUntil(kPatience, [&] { return status().code == 0; })) << status().output;
+    EXPECT_TRUE(WaitUntil([&] { return status().code == 0; })) << status().output;
   }
 }
 

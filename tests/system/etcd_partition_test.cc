@@ -6,6 +6,7 @@
 #include "tests/support/etcd_servers.h"
 #include "tests/support/process.h"
 #include "tests/system/partition_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -16,7 +17,7 @@ using std::chrono::seconds;
 using test_support::NoEtcd;
 using test_support::WaitUntil;
 
-constexpr milliseconds kCutLease{2000};
+constexpr milliseconds kCutLease{5000};
 constexpr int kEtcd = 3;  // Coordinators are nodes 1 and 2.
 
 enum class Direction { kBoth, kToEtcd, kFromEtcd };
@@ -31,7 +32,8 @@ class EtcdPartition : public PartitionTest, public testing::WithParamInterface<D
                 .etcd_servers = 3,
                 .etcd_place = places[kEtcd],
                 .places = places,
-                .coordinator_settings = {{"etcd_lease_ms", std::to_string(kCutLease.count())}},
+                .coordinator_settings =
+                    WithLongTimeouts({{"etcd_lease_ms", std::to_string(kCutLease.count())}}),
                 .tls = true,
                 .tls_dir = CertificateDir()});
   }
@@ -45,6 +47,7 @@ class EtcdPartition : public PartitionTest, public testing::WithParamInterface<D
     }
   }
   static void Heal() { ASSERT_TRUE(Network().Heal().ok()); }
+  void CutOffStandby(uint64_t* unsure);
 };
 
 TEST_P(EtcdPartition, AnotherLeadsAndTheOneThatIsCutOffAnswersNothingStale) {
@@ -55,7 +58,7 @@ TEST_P(EtcdPartition, AnotherLeadsAndTheOneThatIsCutOffAnswersNothingStale) {
   auto open = TheProbe().Work();
   ASSERT_TRUE(open.ok()) << open.status().ToString();
   Cut(*old, GetParam());
-  auto commit = TheProbe().CommitOne(seconds(30));
+  auto commit = TheProbe().CommitOne(kHangTimeout);
   ASSERT_TRUE(commit.ok()) << commit.status().ToString();
   std::printf("  %s from the cut on\n", commit->ToString().c_str());
   EXPECT_EQ(TheProbe().coordinators().OutcomeOf(open->gtrid()).outcome, Outcome::kAborted);
@@ -69,16 +72,15 @@ TEST_P(EtcdPartition, AnotherLeadsAndTheOneThatIsCutOffAnswersNothingStale) {
   ASSERT_NE(leader, nullptr);
   Heal();
   // It follows, and takes over when it is asked to.
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
-    return MetricOf(*old, "assent_term") == MetricOf(*leader, "assent_term");
-  }));
+  EXPECT_TRUE(
+      WaitUntil([&] { return MetricOf(*old, "assent_term") == MetricOf(*leader, "assent_term"); }));
   EXPECT_TRUE(SaysThatItLeads(*leader)) << "who came back deposed the leader";
   EXPECT_EQ(Ctl({"member", "transfer"}).code, 0);
   EXPECT_EQ(Leader(leader), old);
   EndLoad();
 }
 
-TEST_P(EtcdPartition, AStandbyThatIsCutOffDisturbsNobody) {
+void EtcdPartition::CutOffStandby(uint64_t* unsure) {
   StartLoad();
   AssentdProcess* leader = Leader();
   ASSERT_NE(leader, nullptr);
@@ -89,12 +91,23 @@ TEST_P(EtcdPartition, AStandbyThatIsCutOffDisturbsNobody) {
   // happen.
   std::this_thread::sleep_for(2 * kCutLease);
   const uint64_t goal = Load().progress().committed + 30;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] { return Load().progress().committed >= goal; }));
+  EXPECT_TRUE(WaitUntil([&] { return Load().progress().committed >= goal; }));
   Heal();
   EXPECT_TRUE(SaysThatItLeads(*leader));
   EXPECT_EQ(MetricOf(*leader, "assent_term"), term);
-  EXPECT_EQ(Load().progress().unsure, 0u);
+  *unsure = Load().progress().unsure;
   EndLoad();
+}
+
+TEST_P(EtcdPartition, AStandbyThatIsCutOffDisturbsNobody) {
+  uint64_t unsure{};
+  CutOffStandby(&unsure);
+}
+
+TEST_P(EtcdPartition, PerfNoCommitTimesOutWhileAStandbyIsCutOff) {
+  uint64_t unsure{};
+  ASSERT_NO_FATAL_FAILURE(CutOffStandby(&unsure));
+  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
 }
 
 // These tests can fail: one that goes on by itself is found out.

@@ -8,6 +8,7 @@
 #include "ctl/render.h"
 #include "tests/support/leader.h"
 #include "tests/support/process.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -16,8 +17,6 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using test_support::AssentdProcess;
 using test_support::Deployment;
-
-constexpr seconds kLimit{30};
 
 std::string Joined(const std::vector<std::string>& words) {
   std::string all;
@@ -68,15 +67,16 @@ Result<Failovers> Failovers::Measure(Deployment& house, Probe& probe, int kills)
   Failovers measured;
   for (int kill = 1; kill <= kills; ++kill) {
     const std::string where = "kill " + std::to_string(kill) + ": ";
-    if (Status s = WaitWhole(house, kLimit); !s.ok()) return Status(s.code(), where + s.message());
+    if (Status s = WaitWhole(house, kHangTimeout); !s.ok())
+      return Status(s.code(), where + s.message());
     // So that the probe's client, too, knows the leader that dies.
-    if (auto before = probe.CommitOne(kLimit); !before.ok()) {
+    if (auto before = probe.CommitOne(kHangTimeout); !before.ok()) {
       return Status(before.status().code(), where + "before it, " + before.status().message());
     }
-    AssentdProcess* leader = WaitLeader(house, kLimit);
+    AssentdProcess* leader = WaitLeader(house, kHangTimeout);
     if (leader == nullptr) return Unavailable(where + "nobody leads");
     leader->Kill9();
-    auto commit = probe.CommitOne(kLimit);
+    auto commit = probe.CommitOne(kHangTimeout);
     if (!commit.ok()) return Status(commit.status().code(), where + commit.status().message());
     measured.commits_.push_back(std::move(*commit));
     if (Status s = leader->Start(); !s.ok()) return Status(s.code(), where + s.message());

@@ -24,7 +24,7 @@ class Failovers {
  public:
   // Kills (kill -9) the leader of a house under load and measures until a transaction that began
   // afterwards has committed, `kills` times. The killed node comes back each time, and the next
-  // one dies once the group is whole again. Answers what went wrong instead: no commit within 30 s,
+  // one dies once the group is whole again. Answers what went wrong instead: no commit within 60 s,
   // a node that does not come back.
   static Result<Failovers> Measure(test_support::Deployment& house, Probe& probe, int kills);
 

@@ -10,6 +10,7 @@
 #include "tests/support/process.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/lost_transaction.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -28,7 +29,7 @@ class FrozenNode : public GroupTest {
   static void SetUpTestSuite() {
     // With one node frozen, a short stall of either other one would else end the lead.
     StartHouse({.coordinators = 3,
-                .coordinator_settings = {{"election_timeout_ms", "2500"}},
+                .coordinator_settings = LeadThatOutlastsStalls(),
                 .tls = TlsUnderTest()});
   }
   void TearDown() override {
@@ -36,8 +37,8 @@ class FrozenNode : public GroupTest {
     GroupTest::TearDown();
   }
 
-  // Expects that a command, asked of the frozen node first, ends soon with `code` and says `words`.
-  static void Expect(const std::vector<std::string>& command, int code, const std::string& words) {
+  // Expects that a command, asked of the frozen node first, ends with `code` and says `words`.
+  void Expect(const std::vector<std::string>& command, int code, const std::string& words) {
     const auto start = steady_clock::now();
     const CtlAnswer answer = Ctl(command);
     const auto took = steady_clock::now() - start;
@@ -49,18 +50,24 @@ class FrozenNode : public GroupTest {
         line.c_str());
     EXPECT_EQ(answer.code, code) << line << "\n" << answer.output;
     EXPECT_THAT(answer.output, HasSubstr(words)) << line;
-    EXPECT_LT(took, kSome) << line;
+    durations_.emplace_back(line, took);
   }
+  void RunEveryCommand();
+
+  std::vector<std::pair<std::string, steady_clock::duration>> durations_;
 };
 
-TEST_F(FrozenNode, KeepsNoCommandFromItsAnswer) {
+void FrozenNode::RunEveryCommand() {
   AssentdProcess& frozen = House().coordinator();
   frozen.Signal(SIGSTOP);
   ASSERT_NE(Leader(&frozen), nullptr);
-  const auto commit = TheProbe().CommitOne(seconds(20));
+  const auto commit = TheProbe().CommitOne(kHangTimeout);
   ASSERT_TRUE(commit.ok()) << commit.status().ToString();
   const std::string& gtrid = commit->gtrid;
 
+  // The END record is written after Commit returns.
+  ASSERT_TRUE(
+      WaitUntil([] { return Ctl({"list"}).output.find("no transactions") != std::string::npos; }));
   Expect({"status"}, 0, "bank_pg");
   Expect({"list"}, 0, "no transactions");
   Expect({"show", gtrid}, 0, "COMMITTED");
@@ -94,7 +101,7 @@ TEST_F(FrozenNode, KeepsNoCommandFromItsAnswer) {
   const auto half = PrepareLost(House(), 2, "half");
   ASSERT_TRUE(whole.ok() && half.ok());
   CtlAnswer orphans;
-  ASSERT_TRUE(WaitUntil(seconds(60), [&] {
+  ASSERT_TRUE(WaitUntil([&] {
     orphans = Ctl({"orphans", "--json"});
     const auto told = nlohmann::json::parse(orphans.output, nullptr, /*allow_exceptions=*/false);
     return told.is_object() && told.contains("orphans") && told["orphans"].size() == 4;
@@ -111,13 +118,22 @@ TEST_F(FrozenNode, KeepsNoCommandFromItsAnswer) {
   ASSERT_TRUE((*fourth)->Start().ok());
   Expect({"member", "add", "4", (*fourth)->peer_endpoint(), (*fourth)->endpoint()}, 0, "learner");
   CtlAnswer promoted;
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     promoted = Ctl({"member", "promote", "4"});
     return promoted.code == 0;
   })) << promoted.output;
   Expect({"member", "remove", "4"}, 0, "no member any more");
   House().coordinators().pop_back();
   Expect({"member", "transfer"}, 0, "handed over");
+}
+
+TEST_F(FrozenNode, KeepsNoCommandFromItsAnswer) { RunEveryCommand(); }
+
+// A separate suite, because the scenario needs a fresh cluster.
+using FrozenNodeTiming = FrozenNode;
+TEST_F(FrozenNodeTiming, PerfEveryCommandAnswersSoon) {
+  RunEveryCommand();
+  for (const auto& [line, took] : durations_) EXPECT_LT(took, kSome) << line;
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include "tests/support/connect.h"
 #include "tests/support/doors_under_test.h"
 #include "tests/system/backup_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -117,7 +118,7 @@ class GroupBackupUnderLoadOnEtcd : public GroupBackupUnderLoad {
 void GroupBackupUnderLoad::LoseAndRestoreUnderLoad(const std::string& refusal) {
   Workers workers(4);
   auto wait_for = [&](size_t count) {
-    return WaitUntil(seconds(60), [&] { return workers.Committed().size() >= count; });
+    return WaitUntil([&] { return workers.Committed().size() >= count; });
   };
   ASSERT_TRUE(wait_for(50));
   const std::set<std::string> before = workers.Committed();
@@ -128,7 +129,7 @@ void GroupBackupUnderLoad::LoseAndRestoreUnderLoad(const std::string& refusal) {
   Restore(refusal);
   Repin();
   // Each prepared branch is committed, or listed as a hazard.
-  EXPECT_TRUE(WaitUntil(seconds(60), [] {
+  EXPECT_TRUE(WaitUntil([] {
     const json list = Ask({"list"});
     if (!list.is_object()) return false;
     int listed = 0;
@@ -142,12 +143,12 @@ void GroupBackupUnderLoad::LoseAndRestoreUnderLoad(const std::string& refusal) {
   })) << Ask({"list"}).dump(2);
   RecordProperty("hazards", static_cast<int>(Hazards().size()));
   for (const std::string& gtrid : Hazards()) Settle(gtrid);
-  EXPECT_TRUE(WaitUntil(seconds(20), [] { return PreparedNow() == 0; }));
+  EXPECT_TRUE(WaitUntil([] { return PreparedNow() == 0; }));
 
   const std::set<std::string> rows = InPostgres();
   EXPECT_EQ(rows, InMariadb());
   for (const std::string& gtrid : before) EXPECT_TRUE(rows.contains(gtrid)) << gtrid;
-  auto fresh = TheProbe().CommitOne(seconds(20));
+  auto fresh = TheProbe().CommitOne(kHangTimeout);
   EXPECT_TRUE(fresh.ok()) << fresh.status().ToString();
 }
 

@@ -8,12 +8,12 @@
 #include "tests/support/doc_page.h"
 #include "tests/system/backup_fixture.h"
 #include "tests/system/raw_node.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
 using client::Outcome;
-using std::chrono::seconds;
 using test_support::AgentProcess;
 using test_support::ReplaceAll;
 using test_support::WaitUntil;
@@ -56,7 +56,7 @@ class GroupBackup : public BackupTest {
 TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
   auto coordinators = client::Client::Connect(ToCoordinator(House()));
   ASSERT_TRUE(coordinators.ok());
-  auto ended = TheProbe().CommitOne(seconds(20));
+  auto ended = TheProbe().CommitOne(kHangTimeout);
   ASSERT_TRUE(ended.ok()) << ended.status().ToString();
   auto open = Prepared(*coordinators);
   auto decided = Prepared(*coordinators);
@@ -78,23 +78,23 @@ TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
 
   // The agents let nobody in by themselves.
   StartAgents();
-  EXPECT_TRUE(WaitUntil(seconds(20), [] { return BothAgentsLogged("link_refused"); }));
+  EXPECT_TRUE(WaitUntil([] { return BothAgentsLogged("link_refused"); }));
   EXPECT_THAT(House().postgres_agent().Log(), HasSubstr("--repin"));
   EXPECT_FALSE(BothAgentsLogged("link_up"));
   EXPECT_EQ(PreparedNow(), 6);
   Repin();
   StartAgents();  // For good.
 
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] { return IsApplied(*decided); })) << "the backup knows it";
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] { return Hazards().size() == 2; }));
+  EXPECT_TRUE(WaitUntil([&] { return IsApplied(*decided); })) << "the backup knows it";
+  EXPECT_TRUE(WaitUntil([&] { return Hazards().size() == 2; }));
   EXPECT_THAT(Hazards(), UnorderedElementsAre(open->gtrid(), later->gtrid()));
   EXPECT_EQ(PreparedNow(), 4) << "what nobody can tell is left alone";
   const RawNode node(Node(1), House().client_tls());
-  EXPECT_EQ(node.Get(ended->gtrid, seconds(5)).outcome, v1::OUTCOME_COMMITTED);
-  EXPECT_EQ(node.Get(decided->gtrid(), seconds(5)).outcome, v1::OUTCOME_COMMITTED);
-  EXPECT_EQ(node.Get(open->gtrid(), seconds(5)).outcome, v1::OUTCOME_UNKNOWN);
-  EXPECT_EQ(node.Commit(later->gtrid(), seconds(5)).outcome, v1::OUTCOME_UNKNOWN);
-  auto fresh = TheProbe().CommitOne(seconds(20));
+  EXPECT_EQ(node.Get(ended->gtrid, kHangTimeout).outcome, v1::OUTCOME_COMMITTED);
+  EXPECT_EQ(node.Get(decided->gtrid(), kHangTimeout).outcome, v1::OUTCOME_COMMITTED);
+  EXPECT_EQ(node.Get(open->gtrid(), kHangTimeout).outcome, v1::OUTCOME_UNKNOWN);
+  EXPECT_EQ(node.Commit(later->gtrid(), kHangTimeout).outcome, v1::OUTCOME_UNKNOWN);
+  auto fresh = TheProbe().CommitOne(kHangTimeout);
   ASSERT_TRUE(fresh.ok()) << fresh.status().ToString();
 
   // The operator, with the services' records at hand.
@@ -105,10 +105,10 @@ TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
                                   HasSubstr("end alike")));
   EndByHand(later->gtrid(), "commit");
   EndByHand(open->gtrid(), "rollback");
-  EXPECT_TRUE(WaitUntil(seconds(20), [] { return PreparedNow() == 0; }));
+  EXPECT_TRUE(WaitUntil([] { return PreparedNow() == 0; }));
   EXPECT_TRUE(IsApplied(*later));
   EXPECT_FALSE(IsApplied(*open));
-  EXPECT_TRUE(WaitUntil(seconds(30), [] { return Hazards().empty(); }));
+  EXPECT_TRUE(WaitUntil([] { return Hazards().empty(); }));
 
   // Two nodes of the group before come back, a majority of it: they lead among themselves, and
   // nobody listens.
@@ -117,10 +117,9 @@ TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
     Status started = Node(id).Start();
     ASSERT_TRUE(started.ok()) << started.ToString();
   }
-  EXPECT_TRUE(WaitUntil(seconds(20), [] {
-    return MetricOf(Node(2), "assent_leader") + MetricOf(Node(3), "assent_leader") == 1;
-  }));
-  EXPECT_TRUE(WaitUntil(seconds(20), [] {
+  EXPECT_TRUE(WaitUntil(
+      [] { return MetricOf(Node(2), "assent_leader") + MetricOf(Node(3), "assent_leader") == 1; }));
+  EXPECT_TRUE(WaitUntil([] {
     return Node(2).Logged("peer_refused") && Node(3).Logged("peer_refused") &&
            BothAgentsLogged("link_refused");
   }));
@@ -130,7 +129,7 @@ TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
     EXPECT_TRUE(Node(id).Terminate().ok());
     std::filesystem::remove_all(Node(id).data_dir());
   }
-  auto again = TheProbe().CommitOne(seconds(20));
+  auto again = TheProbe().CommitOne(kHangTimeout);
   ASSERT_TRUE(again.ok()) << again.status().ToString();
 
   // The group grows under its old ids. Who was made without the incarnation stays a stranger.
@@ -143,7 +142,7 @@ TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
   const CtlAnswer added = CtlAt(
       Node(1).endpoint(), {"member", "add", "2", Node(2).peer_endpoint(), Node(2).endpoint()});
   EXPECT_EQ(added.code, 0) << added.output;
-  EXPECT_TRUE(WaitUntil(seconds(20), [] { return Node(1).Logged("peer_refused"); }));
+  EXPECT_TRUE(WaitUntil([] { return Node(1).Logged("peer_refused"); }));
   EXPECT_THAT(Node(1).Log(), HasSubstr("group_incarnation"));
   EXPECT_NE(CtlAtFirst({"member", "promote", "2"}).code, 0);
   EXPECT_TRUE(Node(2).Terminate().ok());
@@ -159,7 +158,7 @@ TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
             0);
   for (const char* id : {"2", "3"}) {
     CtlAnswer promoted;
-    EXPECT_TRUE(WaitUntil(seconds(30), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       promoted = CtlAtFirst({"member", "promote", id});
       return promoted.code == 0;
     })) << promoted.output;
@@ -167,11 +166,11 @@ TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
   Node(1).Kill9();
   AssentdProcess* leader = Leader(&Node(1));
   ASSERT_NE(leader, nullptr);
-  EXPECT_EQ(RawNode(*leader, House().client_tls()).Get(decided->gtrid(), seconds(5)).outcome,
+  EXPECT_EQ(RawNode(*leader, House().client_tls()).Get(decided->gtrid(), kHangTimeout).outcome,
             v1::OUTCOME_COMMITTED);
-  EXPECT_EQ(RawNode(*leader, House().client_tls()).Get(ended->gtrid, seconds(5)).outcome,
+  EXPECT_EQ(RawNode(*leader, House().client_tls()).Get(ended->gtrid, kHangTimeout).outcome,
             v1::OUTCOME_COMMITTED);
-  auto last = TheProbe().CommitOne(seconds(20));
+  auto last = TheProbe().CommitOne(kHangTimeout);
   EXPECT_TRUE(last.ok()) << last.status().ToString();
   ASSERT_TRUE(Node(1).Start().ok());
 }

@@ -14,6 +14,7 @@
 #include "tests/support/process.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/thawed_leader.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -24,29 +25,54 @@ using test_support::WaitUntil;
 
 class GroupFailover : public GroupTest {
  protected:
-  static void SetUpTestSuite() { StartHouse({.coordinators = 3, .tls = TlsUnderTest()}); }
+  static void SetUpTestSuite() {
+    StartHouse({.coordinators = 3,
+                .coordinator_settings = LeadThatOutlastsStalls(),
+                .tls = TlsUnderTest()});
+  }
 
   void ExpectWhole() {
-    Status whole = WaitWhole(House(), seconds(30));
+    Status whole = WaitWhole(House(), kHangTimeout);
     ASSERT_TRUE(whole.ok()) << whole.ToString();
   }
+  void KillLeaders(Failovers* failovers);
+  void FreezeLeaders(std::chrono::milliseconds* worst);
+  void StopLeaders(std::chrono::milliseconds* worst, uint64_t* unsure);
+  void RestartEachNode(uint64_t* unsure);
 };
 
-// The promise, with some air for a machine that does other things too: assent-failover holds the
-// group to it.
-TEST_F(GroupFailover, TheNextCommitComesSoonAfterALeaderWasKilled) {
+// Latency bounds apply to the default timeouts.
+class GroupFailoverTiming : public GroupFailover {
+ protected:
+  static void SetUpTestSuite() { StartHouse({.coordinators = 3, .tls = TlsUnderTest()}); }
+};
+
+void GroupFailover::KillLeaders(Failovers* failovers) {
   StartLoad();
   auto measured = Failovers::Measure(House(), TheProbe(), 5);
   ASSERT_TRUE(measured.ok()) << measured.status().ToString();
   std::printf("%s", measured->ToString().c_str());
-  EXPECT_LE(measured->median(), seconds(2));
-  EXPECT_LE(measured->worst(), seconds(6));
+  *failovers = *measured;
   EndLoad();
+}
+
+TEST_F(GroupFailover, CommitsResumeAfterALeaderWasKilled) {
+  Failovers failovers{};
+  KillLeaders(&failovers);
+}
+
+TEST_F(GroupFailoverTiming, PerfTheNextCommitComesSoonAfterALeaderWasKilled) {
+  Failovers failovers{};
+  ASSERT_NO_FATAL_FAILURE(KillLeaders(&failovers));
+  // The promise, with some air for a machine that does other things too: assent-failover holds the
+  // group to it.
+  EXPECT_LE(failovers.median(), seconds(2));
+  EXPECT_LE(failovers.worst(), seconds(6));
 }
 
 // ---- Frozen -------------------------------------------------------------------------------------
 
-TEST_F(GroupFailover, AFrozenLeaderAnswersNothingStaleWhenItThaws) {
+void GroupFailover::FreezeLeaders(std::chrono::milliseconds* worst) {
   StartLoad();
   for (int round = 0; round < 2; ++round) {
     auto thawed = ThawedLeader::Ask(House(), TheProbe(), [](AssentdProcess&) {});
@@ -54,46 +80,82 @@ TEST_F(GroupFailover, AFrozenLeaderAnswersNothingStaleWhenItThaws) {
     EXPECT_EQ(thawed->stale, std::vector<std::string>{});
     std::printf("  %lld ms from SIGSTOP of the leader to the next commit\n",
                 static_cast<long long>(thawed->next_commit.count()));
-    EXPECT_LE(thawed->next_commit, seconds(8));
+    *worst = std::max(*worst, thawed->next_commit);
     ExpectWhole();
   }
   EndLoad();
+}
+
+TEST_F(GroupFailover, AFrozenLeaderAnswersNothingStaleWhenItThaws) {
+  std::chrono::milliseconds worst{};
+  FreezeLeaders(&worst);
+}
+
+TEST_F(GroupFailoverTiming, PerfAFrozenLeaderIsReplacedSoon) {
+  std::chrono::milliseconds worst{};
+  ASSERT_NO_FATAL_FAILURE(FreezeLeaders(&worst));
+  EXPECT_LE(worst, seconds(8));
 }
 
 // ---- Told to stop -------------------------------------------------------------------------------
 
-TEST_F(GroupFailover, ALeaderThatIsToldToStopHandsOver) {
+void GroupFailover::StopLeaders(std::chrono::milliseconds* worst, uint64_t* unsure) {
   ExpectWhole();
   StartLoad();
   for (int round = 0; round < 3; ++round) {
-    ASSERT_TRUE(TheProbe().CommitOne(seconds(10)).ok());
+    ASSERT_TRUE(TheProbe().CommitOne(kHangTimeout).ok());
     AssentdProcess* leader = Leader();
     ASSERT_NE(leader, nullptr);
     auto ended = std::async(std::launch::async, [leader] { return leader->Terminate(); });
-    auto commit = TheProbe().CommitOne(seconds(20));
+    auto commit = TheProbe().CommitOne(kHangTimeout);
     EXPECT_TRUE(ended.get().ok());
     ASSERT_TRUE(commit.ok()) << commit.status().ToString();
     std::printf("  %s from SIGTERM of the leader\n", commit->ToString().c_str());
-    EXPECT_LE(commit->committed, seconds(3));
+    *worst = std::max(*worst, commit->committed);
     EXPECT_TRUE(leader->Logged("transfer_done")) << leader->Log();
     ASSERT_TRUE(leader->Start().ok());
     ExpectWhole();
   }
-  EXPECT_EQ(Load().progress().unsure, 0u) << "a client heard UNKNOWN";
+  *unsure = Load().progress().unsure;
   EndLoad();
 }
 
-TEST_F(GroupFailover, ARollingRestartLosesNothing) {
+TEST_F(GroupFailover, ALeaderThatIsToldToStopHandsOver) {
+  std::chrono::milliseconds worst{};
+  uint64_t unsure = 0;
+  StopLeaders(&worst, &unsure);
+}
+
+TEST_F(GroupFailoverTiming, PerfAHandoverPausesCommitsBriefly) {
+  std::chrono::milliseconds worst{};
+  uint64_t unsure = 0;
+  StopLeaders(&worst, &unsure);
+  EXPECT_LE(worst, seconds(3));
+  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
+}
+
+void GroupFailover::RestartEachNode(uint64_t* unsure) {
   StartLoad();
   for (const auto& node : House().coordinators()) {
     const uint64_t goal = Load().progress().committed + 20;
     EXPECT_TRUE(node->Terminate().ok());
-    EXPECT_TRUE(WaitUntil(seconds(20), [&] { return Load().progress().committed >= goal; }));
+    EXPECT_TRUE(WaitUntil([&] { return Load().progress().committed >= goal; }));
     ASSERT_TRUE(node->Start().ok());
     ExpectWhole();
   }
-  EXPECT_EQ(Load().progress().unsure, 0u) << "a client heard UNKNOWN";
+  *unsure = Load().progress().unsure;
   EndLoad();
+}
+
+TEST_F(GroupFailover, ARollingRestartLosesNothing) {
+  uint64_t unsure{};
+  RestartEachNode(&unsure);
+}
+
+TEST_F(GroupFailoverTiming, PerfNoCommitTimesOutInARollingRestart) {
+  uint64_t unsure{};
+  ASSERT_NO_FATAL_FAILURE(RestartEachNode(&unsure));
+  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
 }
 
 // ---- Idle ---------------------------------------------------------------------------------------
@@ -112,7 +174,7 @@ double CpuSeconds(pid_t pid) {
   return (user + system) / static_cast<double>(sysconf(_SC_CLK_TCK));
 }
 
-TEST_F(GroupFailover, AnIdleNodeCostsUnderTwoPercentOfACore) {
+TEST_F(GroupFailoverTiming, PerfAnIdleNodeCostsUnderTwoPercentOfACore) {
   ExpectWhole();
   constexpr seconds kMeasured{10};
   // What else runs on the machine makes each wake-up dearer: a disturbed measurement is repeated.
@@ -139,16 +201,25 @@ TEST_F(GroupFailover, AnIdleNodeCostsUnderTwoPercentOfACore) {
 
 class GroupTls : public GroupTest {
  protected:
+  static void SetUpTestSuite() {
+    StartHouse({.coordinators = 3, .coordinator_settings = LeadThatOutlastsStalls(), .tls = true});
+  }
+  void ChangeLeaders(std::chrono::milliseconds* worst);
+};
+
+// Latency bounds apply to the default timeouts.
+class GroupTlsTiming : public GroupTls {
+ protected:
   static void SetUpTestSuite() { StartHouse({.coordinators = 3, .tls = true}); }
 };
 
-TEST_F(GroupTls, KillsHandOversAndTransfersAreTheSame) {
+void GroupTls::ChangeLeaders(std::chrono::milliseconds* worst) {
   StartLoad();
   auto measured = Failovers::Measure(House(), TheProbe(), 2);
   ASSERT_TRUE(measured.ok()) << measured.status().ToString();
   std::printf("%s", measured->ToString().c_str());
-  EXPECT_LE(measured->worst(), seconds(6));
-  Status whole = WaitWhole(House(), seconds(30));
+  *worst = measured->worst();
+  Status whole = WaitWhole(House(), kHangTimeout);
   ASSERT_TRUE(whole.ok()) << whole.ToString();
 
   AssentdProcess* leader = Leader();
@@ -159,12 +230,23 @@ TEST_F(GroupTls, KillsHandOversAndTransfersAreTheSame) {
   EXPECT_EQ(moved.code, 0) << moved.output;
   EXPECT_EQ(Leader(), next);
   EXPECT_TRUE(next->Terminate().ok());
-  auto commit = TheProbe().CommitOne(seconds(20));
+  auto commit = TheProbe().CommitOne(kHangTimeout);
   EXPECT_TRUE(commit.ok()) << commit.status().ToString();
   ASSERT_TRUE(next->Start().ok());
-  whole = WaitWhole(House(), seconds(30));
+  whole = WaitWhole(House(), kHangTimeout);
   EXPECT_TRUE(whole.ok()) << whole.ToString();
   EndLoad();
+}
+
+TEST_F(GroupTls, KillsHandOversAndTransfersAreTheSame) {
+  std::chrono::milliseconds worst{};
+  ChangeLeaders(&worst);
+}
+
+TEST_F(GroupTlsTiming, PerfFailoverTakesAtMostSixSeconds) {
+  std::chrono::milliseconds worst{};
+  ASSERT_NO_FATAL_FAILURE(ChangeLeaders(&worst));
+  EXPECT_LE(worst, seconds(6));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "tests/support/process.h"
 #include "tests/support/scrape.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 
@@ -39,8 +40,9 @@ void GroupTest::StartLoad(const test_support::BankOptions& options) {
 }
 
 void GroupTest::EndLoad() {
-  bank_->Stop(seconds(30));
-  const test_support::BankReport report = bank_->Check(seconds(30));
+  test_support::WaitUntil([this] { return bank_->progress().committed > 0; });
+  bank_->Stop(kHangTimeout);
+  const test_support::BankReport report = bank_->Check(kHangTimeout);
   if (!report.ok()) {
     ADD_FAILURE() << report.problems.size() << " problems, the first: " << report.problems.front();
   }
@@ -52,7 +54,7 @@ void GroupTest::EndLoad() {
 }
 
 AssentdProcess* GroupTest::Leader(const AssentdProcess* but) {
-  AssentdProcess* leader = WaitLeader(House(), seconds(20), but);
+  AssentdProcess* leader = WaitLeader(House(), kHangTimeout, but);
   EXPECT_NE(leader, nullptr) << "nobody leads";
   return leader;
 }

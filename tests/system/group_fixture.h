@@ -15,15 +15,13 @@
 #include "tests/support/leader.h"
 #include "tests/system/failover.h"
 #include "tests/system/probe.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 
 using test_support::AssentdProcess;
 using test_support::Bank;
 using test_support::Deployment;
-
-// Settings for tests that count on their leader, which a machine that stalls would else replace.
-inline test_support::Toml LeadThatOutlastsStalls() { return {{"election_timeout_ms", "2500"}}; }
 
 // A suite with one house. Every test leaves all of its processes running.
 class GroupTest : public testing::Test {

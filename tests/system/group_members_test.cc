@@ -9,6 +9,7 @@
 #include "tests/support/process.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/raw_node.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -31,7 +32,7 @@ class GroupMembers : public GroupTest {
 
   void CommitMore(uint64_t count) {
     const uint64_t goal = Load().progress().committed + count;
-    ASSERT_TRUE(WaitUntil(seconds(60), [&] { return Load().progress().committed >= goal; }));
+    ASSERT_TRUE(WaitUntil([&] { return Load().progress().committed >= goal; }));
   }
   // Until the leader keeps of what it committed at first nothing but a snapshot (and what it has in
   // memory yet).
@@ -49,13 +50,13 @@ class GroupMembers : public GroupTest {
     CtlAnswer added = Ctl({"member", "add", IdOf(node), node.peer_endpoint(), node.endpoint()});
     ASSERT_EQ(added.code, 0) << added.output;
     CtlAnswer promoted;
-    EXPECT_TRUE(WaitUntil(seconds(30), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       promoted = Ctl({"member", "promote", IdOf(node)});
       return promoted.code == 0;
     })) << promoted.output;
   }
   void ExpectCommits() {
-    auto commit = TheProbe().CommitOne(seconds(20));
+    auto commit = TheProbe().CommitOne(kHangTimeout);
     ASSERT_TRUE(commit.ok()) << commit.status().ToString();
   }
 };
@@ -65,7 +66,7 @@ class GrowingGroup : public GroupMembers {
   static void SetUpTestSuite() {
     StartHouse({.coordinators = 1,
                 .can_grow = true,
-                .coordinator_settings = kSmallLog,
+                .coordinator_settings = LeadThatOutlastsStalls(kSmallLog),
                 .tls = TlsUnderTest()});
   }
 };
@@ -85,7 +86,8 @@ TEST_F(GrowingGroup, GrowsFromOneToThreeAndShrinksAgainUnderLoad) {
   for (AssentdProcess* node : {*second, *third}) {
     ASSERT_TRUE(node->Start().ok());
     // Before it is a member, it answers that it can do nothing, and disturbs nobody.
-    EXPECT_EQ(RawNode(*node, House().client_tls()).Begin(seconds(2)).reason, v1::REASON_NOT_LEADER);
+    EXPECT_EQ(RawNode(*node, House().client_tls()).Begin(kHangTimeout).reason,
+              v1::REASON_NOT_LEADER);
     Admit(*node);
     // The second may have what the third lacks in memory still.
     EXPECT_TRUE(node != *second || node->Logged("log_snapshot_installed")) << node->Log();
@@ -93,7 +95,7 @@ TEST_F(GrowingGroup, GrowsFromOneToThreeAndShrinksAgainUnderLoad) {
   }
   CtlAnswer list;
   // A node that is silent for a moment counts as unreachable until it answers again.
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     list = Ctl({"member", "list"});
     return list.code == 0;
   })) << list.output;
@@ -108,8 +110,8 @@ TEST_F(GrowingGroup, GrowsFromOneToThreeAndShrinksAgainUnderLoad) {
   EXPECT_EQ(moved.code, 0) << moved.output;
   EXPECT_EQ(Leader(), *third);
   // The third may lead with the second alone before the first has heard of it.
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
-    return RawNode(*first, House().client_tls()).Begin(seconds(2)).leader == (*third)->endpoint();
+  EXPECT_TRUE(WaitUntil([&] {
+    return RawNode(*first, House().client_tls()).Begin(kHangTimeout).leader == (*third)->endpoint();
   }));
   CommitMore(20);
 
@@ -117,12 +119,13 @@ TEST_F(GrowingGroup, GrowsFromOneToThreeAndShrinksAgainUnderLoad) {
   CtlAnswer removed = Ctl({"member", "remove", "1"});
   EXPECT_EQ(removed.code, 0) << removed.output;
   const double term = MetricOf(**third, "assent_term");
-  std::this_thread::sleep_for(seconds(3));  // Several of its election timeouts.
+  std::this_thread::sleep_for(3 * kLongElectionTimeout);  // Several of its election timeouts.
   CommitMore(20);
   EXPECT_EQ(MetricOf(**third, "assent_term"), term) << "who was removed disturbs the others";
   EXPECT_EQ(MetricOf(**third, "assent_leader"), 1);
   EXPECT_EQ(MetricOf(*first, "assent_leader"), 0);
-  EXPECT_EQ(RawNode(*first, House().client_tls()).Begin(seconds(2)).reason, v1::REASON_NOT_LEADER);
+  EXPECT_EQ(RawNode(*first, House().client_tls()).Begin(kHangTimeout).reason,
+            v1::REASON_NOT_LEADER);
   EXPECT_TRUE(first->Terminate().ok());
 
   // Then the leader itself; the second is alone.
@@ -140,7 +143,9 @@ TEST_F(GrowingGroup, GrowsFromOneToThreeAndShrinksAgainUnderLoad) {
 class ReturningMember : public GroupMembers {
  protected:
   static void SetUpTestSuite() {
-    StartHouse({.coordinators = 3, .coordinator_settings = kSmallLog, .tls = TlsUnderTest()});
+    StartHouse({.coordinators = 3,
+                .coordinator_settings = LeadThatOutlastsStalls(kSmallLog),
+                .tls = TlsUnderTest()});
   }
 };
 
@@ -157,7 +162,7 @@ TEST_F(ReturningMember, CatchesUpBySnapshotAndKnowsAllThatWasDecided) {
   }
   ASSERT_NE(Leader(), nullptr);
   ASSERT_TRUE(away->Start().ok());
-  Status whole = WaitWhole(House(), seconds(30));
+  Status whole = WaitWhole(House(), kHangTimeout);
   ASSERT_TRUE(whole.ok()) << whole.ToString();
   EXPECT_TRUE(away->Logged("log_snapshot_installed")) << away->Log();
   // The bank asks once more about what it was told: at a leader that has heard it by snapshot.
@@ -184,7 +189,7 @@ TEST_F(ReturningMember, ThatLostItsDirectoryIsNotWhoItWas) {
   ASSERT_TRUE(joined->status.ok()) << joined->output;
   ASSERT_TRUE(lost->Launch().ok());
   ExpectCommits();  // The leader notices with the next entry.
-  auto ended = lost->WaitEnd(seconds(20));
+  auto ended = lost->WaitEnd(kHangTimeout);
   ASSERT_TRUE(ended.has_value()) << "it takes part: " << lost->Log();
   EXPECT_EQ(ended->code, 1) << ended->ToString();
   EXPECT_THAT(lost->Log(), HasSubstr("was a voter of this group before"));
@@ -203,7 +208,7 @@ TEST_F(ReturningMember, ThatLostItsDirectoryIsNotWhoItWas) {
   EXPECT_NE(absent.code, 0) << absent.output;
   EXPECT_EQ(Ctl({"member", "remove", "5"}).code, 0);
   Admit(**fresh);
-  Status whole = WaitWhole(House(), seconds(30));
+  Status whole = WaitWhole(House(), kHangTimeout);
   EXPECT_TRUE(whole.ok()) << whole.ToString();
   ExpectCommits();
 }

@@ -6,6 +6,7 @@
 #include "tests/support/process.h"
 #include "tests/system/partition_fixture.h"
 #include "tests/system/thawed_leader.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -14,14 +15,14 @@ using client::Outcome;
 using std::chrono::seconds;
 using test_support::WaitUntil;
 
-constexpr seconds kHealed{30};
-
 class GroupPartition : public PartitionTest {
  protected:
-  static void SetUpTestSuite() {
+  static void SetUpTestSuite() { StartWith(LeadThatOutlastsStalls()); }
+  static void StartWith(const test_support::Toml& settings) {
     if (!MakeNetwork(3)) return;
     StartHouse({.coordinators = 3,
                 .places = Network().Places(),
+                .coordinator_settings = settings,
                 .tls = true,
                 .tls_dir = CertificateDir()});
   }
@@ -40,16 +41,24 @@ class GroupPartition : public PartitionTest {
   }
   static void ExpectHealed() {
     ASSERT_TRUE(Network().Heal().ok());
-    Status whole = WaitWhole(House(), kHealed);
+    Status whole = WaitWhole(House(), kHangTimeout);
     ASSERT_TRUE(whole.ok()) << whole.ToString();
   }
   static void ExpectStepsDown(const AssentdProcess& node) {
-    EXPECT_TRUE(WaitUntil(seconds(5), [&] { return MetricOf(node, "assent_leader") == 0; }))
+    EXPECT_TRUE(WaitUntil([&] { return MetricOf(node, "assent_leader") == 0; }))
         << node.name() << " still says that it leads";
   }
+  void CutOffLeader(std::chrono::milliseconds* took);
+  void CutOffFollower(uint64_t* unsure);
 };
 
-TEST_F(GroupPartition, TheMajorityGoesOnAndTheMinorityAnswersNothingStale) {
+// Latency bounds apply to the default timeouts.
+class GroupPartitionTiming : public GroupPartition {
+ protected:
+  static void SetUpTestSuite() { StartWith({}); }
+};
+
+void GroupPartition::CutOffLeader(std::chrono::milliseconds* took) {
   StartLoad();
   AssentdProcess* old = Leader();
   ASSERT_NE(old, nullptr);
@@ -57,10 +66,10 @@ TEST_F(GroupPartition, TheMajorityGoesOnAndTheMinorityAnswersNothingStale) {
   auto open = TheProbe().Work();
   ASSERT_TRUE(open.ok()) << open.status().ToString();
   Isolate(*old);
-  auto commit = TheProbe().CommitOne(seconds(30));
+  auto commit = TheProbe().CommitOne(kHangTimeout);
   ASSERT_TRUE(commit.ok()) << commit.status().ToString();
   std::printf("  %s from the partition on\n", commit->ToString().c_str());
-  EXPECT_LE(commit->committed, seconds(5));
+  *took = commit->committed;
   EXPECT_EQ(TheProbe().coordinators().OutcomeOf(open->gtrid()).outcome, Outcome::kAborted);
 
   ExpectStepsDown(*old);
@@ -72,11 +81,22 @@ TEST_F(GroupPartition, TheMajorityGoesOnAndTheMinorityAnswersNothingStale) {
   ExpectHealed();
   EXPECT_EQ(MetricOf(*leader, "assent_leader"), 1) << "who came back deposed the leader";
   // Its log answers the leader before its driver has put the term on the page.
-  EXPECT_TRUE(WaitUntil(kHealed, [&] { return MetricOf(*old, "assent_term") == term; }));
+  EXPECT_TRUE(WaitUntil([&] { return MetricOf(*old, "assent_term") == term; }));
   EndLoad();
 }
 
-TEST_F(GroupPartition, AFollowerThatWasCutOffDisturbsNobodyWhenItIsBack) {
+TEST_F(GroupPartition, TheMajorityGoesOnAndTheMinorityAnswersNothingStale) {
+  std::chrono::milliseconds took{};
+  CutOffLeader(&took);
+}
+
+TEST_F(GroupPartitionTiming, PerfTheMajorityCommitsWithinFiveSeconds) {
+  std::chrono::milliseconds took{};
+  ASSERT_NO_FATAL_FAILURE(CutOffLeader(&took));
+  EXPECT_LE(took, seconds(5));
+}
+
+void GroupPartition::CutOffFollower(uint64_t* unsure) {
   StartLoad();
   AssentdProcess* leader = Leader();
   ASSERT_NE(leader, nullptr);
@@ -84,13 +104,24 @@ TEST_F(GroupPartition, AFollowerThatWasCutOffDisturbsNobodyWhenItIsBack) {
   AssentdProcess* follower = Others(leader).front();
   Isolate(*follower);
   const uint64_t goal = Load().progress().committed + 30;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] { return Load().progress().committed >= goal; }));
-  std::this_thread::sleep_for(seconds(2));  // Several of its election timeouts.
+  EXPECT_TRUE(WaitUntil([&] { return Load().progress().committed >= goal; }));
+  std::this_thread::sleep_for(3 * kLongElectionTimeout);  // Several of its election timeouts.
   ExpectHealed();
   EXPECT_EQ(MetricOf(*leader, "assent_leader"), 1);
   EXPECT_EQ(MetricOf(*leader, "assent_term"), term);
-  EXPECT_EQ(Load().progress().unsure, 0u);
+  *unsure = Load().progress().unsure;
   EndLoad();
+}
+
+TEST_F(GroupPartition, AFollowerThatWasCutOffDisturbsNobodyWhenItIsBack) {
+  uint64_t unsure{};
+  CutOffFollower(&unsure);
+}
+
+TEST_F(GroupPartitionTiming, PerfNoCommitTimesOutWhileAFollowerIsCutOff) {
+  uint64_t unsure{};
+  ASSERT_NO_FATAL_FAILURE(CutOffFollower(&unsure));
+  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
 }
 
 // Its heartbeats still arrive, and so nobody would replace it if it led on.
@@ -101,7 +132,7 @@ TEST_F(GroupPartition, ALeaderThatHearsNobodyGivesUp) {
     ASSERT_TRUE(Network().CutOneWay(other->node_id(), old->node_id()).ok());
   }
   ExpectStepsDown(*old);
-  auto commit = TheProbe().CommitOne(seconds(30));
+  auto commit = TheProbe().CommitOne(kHangTimeout);
   ASSERT_TRUE(commit.ok()) << commit.status().ToString();
   std::printf("  %s from then on\n", commit->ToString().c_str());
   ExpectHealed();
@@ -115,12 +146,13 @@ TEST_F(GroupPartition, WithoutAMajorityNobodyCommits) {
   for (const auto& node : House().coordinators()) ExpectStepsDown(*node);
   const uint64_t before = Load().progress().committed;
   for (const auto& node : House().coordinators()) {
-    EXPECT_EQ(RawNode(*node, House().client_tls()).Begin(seconds(2)).reason, v1::REASON_NOT_LEADER);
+    EXPECT_EQ(RawNode(*node, House().client_tls()).Begin(kHangTimeout).reason,
+              v1::REASON_NOT_LEADER);
   }
   std::this_thread::sleep_for(seconds(1));  // Nothing to wait for: nothing must happen.
   EXPECT_EQ(Load().progress().committed, before);
   ExpectHealed();
-  EXPECT_TRUE(TheProbe().CommitOne(seconds(10)).ok());
+  EXPECT_TRUE(TheProbe().CommitOne(kHangTimeout).ok());
   EndLoad();
 }
 

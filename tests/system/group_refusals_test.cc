@@ -12,11 +12,11 @@
 #include "tests/support/leader.h"
 #include "tests/support/process.h"
 #include "tests/support/temp_dir.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
-using std::chrono::seconds;
 using test_support::AssentdOptions;
 using test_support::AssentdProcess;
 using test_support::PathsOf;
@@ -38,7 +38,7 @@ class WrongNode : public testing::Test {
     ASSERT_TRUE(group.ok()) << group.status().ToString();
     group_ = std::move(*group);
     for (auto& node : group_) ASSERT_TRUE(node->Start().ok());
-    ASSERT_NE(WaitLeader(group_, seconds(20), Tls("client")), nullptr);
+    ASSERT_NE(WaitLeader(group_, kHangTimeout, Tls("client")), nullptr);
   }
   static void TearDownTestSuite() {
     group_.clear();
@@ -52,11 +52,11 @@ class WrongNode : public testing::Test {
   static AssentdOptions Options(const std::string& name) {
     AssentdOptions options;
     options.name = name;
-    options.settings = TlsSettings(Tls("node"));
+    options.settings = LeadThatOutlastsStalls(TlsSettings(Tls("node")));
     return options;
   }
 
-  static AssentdProcess& Leader() { return *WaitLeader(group_, seconds(20), Tls("client")); }
+  static AssentdProcess& Leader() { return *WaitLeader(group_, kHangTimeout, Tls("client")); }
   static AssentdProcess& Follower() {
     AssentdProcess& leader = Leader();
     return group_[0].get() == &leader ? *group_[1] : *group_[0];
@@ -80,7 +80,7 @@ class WrongNode : public testing::Test {
                                "--tls-key-file", tls.key_file});
     }
     argv.insert(argv.end(), arguments.begin(), arguments.end());
-    auto ran = test_support::Run(argv, {}, {}, dir_->File("ctl.out"), seconds(30));
+    auto ran = test_support::Run(argv, {}, {}, dir_->File("ctl.out"), kHangTimeout);
     if (!ran.ok()) return {-1, ran.status().ToString()};
     return {ran->status.code, ran->output};
   }
@@ -125,7 +125,7 @@ TEST_F(WrongNode, OfAnotherClusterIsRefusedByItsPeers) {
       Ctl({"member", "add", "9", (*stranger)->peer_endpoint(), (*stranger)->endpoint()});
   EXPECT_EQ(code, 0) << output;
   AssentdProcess& leader = Leader();
-  EXPECT_TRUE(WaitUntil(seconds(10), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     const std::string log = leader.Log();
     return log.find("peer_refused peer=9") != std::string::npos &&
            log.find("reason=cluster") != std::string::npos;
@@ -142,8 +142,12 @@ TEST_F(WrongNode, WithAnIdThatIsTakenIsNotAdded) {
       Ctl({"member", "add", "3", (*twice)->peer_endpoint(), (*twice)->endpoint()});
   EXPECT_NE(code, 0);
   EXPECT_THAT(output, HasSubstr("member 3 is a member already"));
-  auto [listed, members] = Ctl({"member", "list"});
-  EXPECT_EQ(listed, 0) << members;
+  std::string members;
+  EXPECT_TRUE(WaitUntil([&] {
+    const auto listed = Ctl({"member", "list"});
+    members = listed.second;
+    return listed.first == 0;
+  })) << members;
   EXPECT_THAT(members, HasSubstr(group_[2]->peer_endpoint()));
 }
 
@@ -158,12 +162,11 @@ TEST_F(WrongNode, BootstrappedAnewInAnEmptiedDirectoryIsRefusedByItsPeers) {
   ASSERT_TRUE(anew.ok()) << anew.status().ToString();
   ASSERT_TRUE(anew->status.ok()) << anew->output;
   ASSERT_TRUE(node.Launch().ok());
-  EXPECT_TRUE(WaitUntil(seconds(10),
-                        [&] {
-                          return node.Log().find("reason=directory") != std::string::npos &&
-                                 leader.Log().find("reason=directory") != std::string::npos;
-                        }))
-      << node.Log() << leader.Log();
+  EXPECT_TRUE(WaitUntil([&] {
+    return node.Log().find("reason=directory") != std::string::npos &&
+           leader.Log().find("reason=directory") != std::string::npos;
+  })) << node.Log()
+      << leader.Log();
   EXPECT_THAT(node.Log(), HasSubstr("how it had voted is lost"));
   EXPECT_FALSE(node.Logged("log_leader")) << node.Log();
 
@@ -195,9 +198,10 @@ TEST(WrongMembers, ThatDifferBetweenTheFirstNodesAreRefused) {
   ASSERT_TRUE(alone->status.ok()) << alone->output;
   ASSERT_TRUE(one.Launch().ok());
   ASSERT_TRUE(other.Launch().ok());
-  EXPECT_TRUE(WaitUntil(
-      seconds(10), [&] { return one.Log().find("reason=first_members") != std::string::npos; }))
-      << one.Log() << other.Log();
+  EXPECT_TRUE(WaitUntil([&] {
+    return one.Log().find("reason=first_members") != std::string::npos;
+  })) << one.Log()
+      << other.Log();
   EXPECT_THAT(one.Log(), HasSubstr("were bootstrapped with different members"));
   EXPECT_FALSE(one.Logged("log_leader")) << one.Log();
 }

@@ -58,7 +58,7 @@ class Groups : public GroupTest {
 
   static void ExpectSpread() {
     Leads leads;
-    EXPECT_TRUE(test_support::WaitUntil(std::chrono::seconds(60), [&] {
+    EXPECT_TRUE(test_support::WaitUntil([&] {
       leads = WhoLeads();
       return AreSpread(leads, 3);
     })) << Ctl({"status"}).output;

@@ -11,6 +11,7 @@
 #include "tests/support/etcd_servers.h"
 #include "tests/system/backup_fixture.h"
 #include "tests/system/groups_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -27,38 +28,40 @@ class GroupsFromTheStart : public Groups {
  protected:
   static void SetUpTestSuite() {
     // Elections take longer than a stall of the machine, which so neither causes nor outlasts one.
-    StartHouse({.coordinators = 3,
-                .coordinator_settings = {{"groups", std::to_string(kGroups)},
-                                         {"election_timeout_ms", "2500"}},
-                .tls = TlsUnderTest()});
+    StartHouse(
+        {.coordinators = 3,
+         .coordinator_settings = LeadThatOutlastsStalls({{"groups", std::to_string(kGroups)}}),
+         .tls = TlsUnderTest()});
   }
+  void KillOneLeader(std::set<uint32_t>* delayed);
+  void RestartEachNode(uint64_t* unsure);
 };
 
 TEST_F(GroupsFromTheStart, LeadersAreSpreadAndEveryGroupWorks) {
   ExpectSpread();
   Services services(House(), 0);
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] { return services.Committed().size() == kGroups; }))
+  EXPECT_TRUE(WaitUntil([&] { return services.Committed().size() == kGroups; }))
       << "some group begins nothing";
 }
 
 // The promise of several groups: only those that the lost node led wait for an election.
-TEST_F(GroupsFromTheStart, AKilledLeaderStopsNoOtherGroup) {
+void GroupsFromTheStart::KillOneLeader(std::set<uint32_t>* delayed) {
   ExpectSpread();
   StartLoad();
   auto services = std::make_unique<Services>(House(), 2);
-  ASSERT_TRUE(WaitUntil(seconds(30), [&] { return services->Committed().size() == kGroups; }));
+  ASSERT_TRUE(WaitUntil([&] { return services->Committed().size() == kGroups; }));
   Leads leads;
   // A group that is slow to answer under this load is shown without a leader.
-  ASSERT_TRUE(WaitUntil(seconds(60), [&] {
+  ASSERT_TRUE(WaitUntil([&] {
     leads = WhoLeads();
     return AreSpread(leads, 3);
   }));
   AssentdProcess& victim = Node(leads.at(0));
   victim.Kill9();
   std::map<uint32_t, int> before = services->Committed();
-  // Each of the others commits before any that has lost its leader does.
+  // Groups that kept their leader but did not commit before the first election ended.
   std::set<uint32_t> late;
-  ASSERT_TRUE(WaitUntil(seconds(30), [&] {
+  ASSERT_TRUE(WaitUntil([&] {
     std::map<uint32_t, int> now = services->Committed();
     late.clear();
     bool recovered = false;
@@ -70,9 +73,9 @@ TEST_F(GroupsFromTheStart, AKilledLeaderStopsNoOtherGroup) {
     }
     return recovered || late.empty();
   }));
-  EXPECT_EQ(late, std::set<uint32_t>{});
+  *delayed = late;
   // And in the end all of them do.
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     std::map<uint32_t, int> now = services->Committed();
     return std::ranges::all_of(
         leads, [&](const auto& one) { return now[one.first] > before[one.first] + 10; });
@@ -83,19 +86,41 @@ TEST_F(GroupsFromTheStart, AKilledLeaderStopsNoOtherGroup) {
   EndLoad();
 }
 
+TEST_F(GroupsFromTheStart, EveryGroupCommitsAfterALeaderWasKilled) {
+  std::set<uint32_t> delayed;
+  KillOneLeader(&delayed);
+}
+
+TEST_F(GroupsFromTheStart, PerfAKilledLeaderStopsNoOtherGroup) {
+  std::set<uint32_t> delayed;
+  ASSERT_NO_FATAL_FAILURE(KillOneLeader(&delayed));
+  EXPECT_EQ(delayed, std::set<uint32_t>{});
+}
+
 // Branches that a lost leader has decided are ended by the next one of their group.
-TEST_F(GroupsFromTheStart, ARollingRestartLosesNothing) {
+void GroupsFromTheStart::RestartEachNode(uint64_t* unsure) {
   StartLoad();
   for (const auto& node : House().coordinators()) {
     const uint64_t goal = Load().progress().committed + 20;
     EXPECT_TRUE(node->Terminate().ok());
-    EXPECT_TRUE(WaitUntil(seconds(30), [&] { return Load().progress().committed >= goal; }));
+    EXPECT_TRUE(WaitUntil([&] { return Load().progress().committed >= goal; }));
     ASSERT_TRUE(node->Start().ok());
-    Status whole = WaitWhole(House(), seconds(30));
+    Status whole = WaitWhole(House(), kHangTimeout);
     ASSERT_TRUE(whole.ok()) << whole.ToString();
   }
-  EXPECT_EQ(Load().progress().unsure, 0u) << "a client heard UNKNOWN";
+  *unsure = Load().progress().unsure;
   EndLoad();
+}
+
+TEST_F(GroupsFromTheStart, ARollingRestartLosesNothing) {
+  uint64_t unsure{};
+  RestartEachNode(&unsure);
+}
+
+TEST_F(GroupsFromTheStart, PerfNoCommitTimesOutInARollingRestart) {
+  uint64_t unsure{};
+  ASSERT_NO_FATAL_FAILURE(RestartEachNode(&unsure));
+  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
 }
 
 TEST_F(GroupsFromTheStart, AKeyCommitsOnceWhicheverNodeIsAsked) {
@@ -130,7 +155,7 @@ TEST_F(GroupsFromTheStart, AKeyCommitsOnceWhicheverNodeIsAsked) {
 TEST_F(GroupsFromTheStart, OperatorsSeeAndReachAllOfThem) {
   ExpectSpread();
   std::map<uint32_t, client::Transaction> live;
-  ASSERT_TRUE(WaitUntil(seconds(30), [&] {
+  ASSERT_TRUE(WaitUntil([&] {
     auto work = TheProbe().Work();
     if (!work.ok()) return false;
     const uint32_t group = ParseGtrid(work->gtrid())->group;
@@ -161,7 +186,7 @@ class GroupsLater : public Groups {
 
 TEST_F(GroupsLater, ARunningClusterGetsThem) {
   StartLoad();
-  auto work = TheProbe().CommitOne(seconds(10));
+  auto work = TheProbe().CommitOne(kHangTimeout);
   ASSERT_TRUE(work.ok()) << work.status().ToString();
   EXPECT_EQ(WhoLeads(), Leads{});
   for (const auto& node : House().coordinators()) {
@@ -171,7 +196,7 @@ TEST_F(GroupsLater, ARunningClusterGetsThem) {
                                                   test_support::ReadFile(file))
                     .ok());
     ASSERT_TRUE(node->Start().ok());
-    Status whole = WaitWhole(House(), seconds(30));
+    Status whole = WaitWhole(House(), kHangTimeout);
     ASSERT_TRUE(whole.ok()) << whole.ToString();
   }
   ExpectSpread();
@@ -179,7 +204,7 @@ TEST_F(GroupsLater, ARunningClusterGetsThem) {
   EXPECT_TRUE(applied.ok() && *applied);
   {
     Services services(House(), 0);
-    EXPECT_TRUE(WaitUntil(seconds(30), [&] { return services.Committed().size() == kGroups; }));
+    EXPECT_TRUE(WaitUntil([&] { return services.Committed().size() == kGroups; }));
   }
   EndLoad();
 }
@@ -206,7 +231,7 @@ class GroupsMove : public Groups {
 // The old node alone has the further groups when it is removed, and then it restarts.
 TEST_F(GroupsMove, AllFollowToTheNodeThatReplacesTheOnlyOne) {
   AssentdProcess& old = *House().coordinators().front();
-  ASSERT_TRUE(WaitUntil(seconds(30), [] { return AreSpread(WhoLeads(), 1); }));
+  ASSERT_TRUE(WaitUntil([] { return AreSpread(WhoLeads(), 1); }));
   const client::BeginOptions keyed{.client_key = "order-4711"};
   ASSERT_NE(coordinator::HomeOf(keyed.client_key, kGroups), 0u);
   auto joining = House().AddJoining(2, old);
@@ -217,14 +242,14 @@ TEST_F(GroupsMove, AllFollowToTheNodeThatReplacesTheOnlyOne) {
   client::Agent agent = client::Agent::Connect(ToAgent(House(), House().postgres_agent())).value();
   client::OpenOptions work;
   work.statements = {{"INSERT INTO probe VALUES ($1)", {before.gtrid()}}};
-  ASSERT_TRUE(WaitUntil(
-      seconds(30), [&] { return before.Open(agent, Deployment::kPostgresResource, work).ok(); }));
+  ASSERT_TRUE(
+      WaitUntil([&] { return before.Open(agent, Deployment::kPostgresResource, work).ok(); }));
   ASSERT_TRUE(before.Commit().committed());
 
   ASSERT_TRUE(next.Start().ok());
   ASSERT_EQ(Ctl({"member", "add", "2", next.peer_endpoint(), next.endpoint()}).code, 0);
-  ASSERT_TRUE(WaitUntil(seconds(30), [] { return Ctl({"member", "promote", "2"}).code == 0; }));
-  ASSERT_TRUE(WaitUntil(seconds(30), [] { return Ctl({"member", "remove", "1"}).code == 0; }));
+  ASSERT_TRUE(WaitUntil([] { return Ctl({"member", "promote", "2"}).code == 0; }));
+  ASSERT_TRUE(WaitUntil([] { return Ctl({"member", "remove", "1"}).code == 0; }));
   old.Kill9();
   ASSERT_TRUE(old.Start().ok());
   ASSERT_TRUE(WaitUntil(seconds(90), [&] { return AllHaveOnly(next, old); })) << old.Log();
@@ -235,7 +260,7 @@ TEST_F(GroupsMove, AllFollowToTheNodeThatReplacesTheOnlyOne) {
   EXPECT_TRUE(again->already_committed());
   EXPECT_EQ(again->gtrid(), before.gtrid());
   Services services(House(), 1);
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] { return services.Committed().size() == kGroups; }));
+  EXPECT_TRUE(WaitUntil([&] { return services.Committed().size() == kGroups; }));
 }
 
 // ---- The day when all nodes are gone ------------------------------------------------------------
@@ -289,7 +314,7 @@ void GroupsBackup::ExpectEachToGoOn(const std::string& second_refusal) {
   StartAgents();
   for (const auto& one : committed) {
     const std::string& gtrid = one.second;
-    EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       const json shown = Ask({"show", gtrid});
       return shown.is_object() && shown["outcome"] == "COMMITTED";
     })) << Ask({"show", gtrid});

@@ -12,6 +12,7 @@
 
 #include "tests/support/etcd_servers.h"
 #include "tests/system/groups_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -24,7 +25,7 @@ using testing::HasSubstr;
 // The lease is longer than a stall of the machine.
 struct WithEtcd {
   static constexpr size_t kEtcdServers = 1;
-  static test_support::Toml Settings() { return {{"etcd_lease_ms", "4000"}}; }
+  static test_support::Toml Settings() { return WithLongTimeouts({{"etcd_lease_ms", "4000"}}); }
 };
 struct WithRaft {
   static constexpr size_t kEtcdServers = 0;
@@ -48,7 +49,7 @@ class GroupsTogether : public Groups {
     ASSERT_NO_FATAL_FAILURE(Groups::SetUp());
     if (Engine::kEtcdServers == 0) return ExpectSpread();
     // On etcd a lead goes to whoever is first, so that an even spread may take long.
-    EXPECT_TRUE(WaitUntil(seconds(60), [] {
+    EXPECT_TRUE(WaitUntil([] {
       const Leads leads = WhoLeads();
       std::set<uint64_t> leaders;
       for (const auto& [group, leader] : leads) leaders.insert(leader);
@@ -74,7 +75,7 @@ class GroupsTogether : public Groups {
   }
   // Keeps the lock of the first account there, and does `then`.
   static bool Touch(client::Transaction& transaction, bool postgres, const char* then = nullptr) {
-    client::OpenOptions work{.lock_timeout = seconds(30)};
+    client::OpenOptions work{.lock_timeout = kHangTimeout};
     work.statements = {{"UPDATE contested SET n = n + 1", {}}};
     if (then != nullptr) work.statements.push_back({then, {}});
     const char* resource = postgres ? Deployment::kPostgresResource : Deployment::kMariadbResource;
@@ -90,7 +91,7 @@ class GroupsTogether : public Groups {
   // Group 0 has had no answer about it in time, as when the machine stalls.
   static bool AgeWasUnknown(const client::Transaction& transaction) {
     const std::string line = "deadlock_age_unknown gtrid=" + transaction.gtrid();
-    return WaitUntil(seconds(5), [&] {
+    return WaitUntil([&] {
       return std::ranges::any_of(House().coordinators(), [&](const auto& node) {
         return node->Log().find(line) != std::string::npos;
       });
@@ -98,7 +99,7 @@ class GroupsTogether : public Groups {
   }
   static void SetGroups(uint32_t count) {
     CtlAnswer set;
-    EXPECT_TRUE(WaitUntil(seconds(30), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       set = Ctl({"groups", std::to_string(count), "--reason", "for a test"});
       return set.code == 0;
     })) << set.output;
@@ -121,16 +122,19 @@ class GroupsTogether : public Groups {
     }
   }
 
+  void DeadlockAcrossGroups(std::vector<std::chrono::steady_clock::duration>* took,
+                            int* older_went);
+
   client::Client client_ = client::Client::Connect(test_support::ToCoordinator(House())).value();
   std::map<std::string, std::string> keys_;  // And their gtrids.
 };
 using Engines = testing::Types<WithRaft, WithEtcd>;
 TYPED_TEST_SUITE(GroupsTogether, Engines);
 
-TYPED_TEST(GroupsTogether, TheYoungestOfADeadlockOfTwoGroupsGoesWithinASecond) {
+template <typename Engine>
+void GroupsTogether<Engine>::DeadlockAcrossGroups(
+    std::vector<std::chrono::steady_clock::duration>* took, int* older_went) {
   ASSERT_NO_FATAL_FAILURE(this->MakeContestedRows());
-  std::vector<std::chrono::steady_clock::duration> took;
-  int older_went = 0;
   for (uint32_t group = 0; group < kGroups; ++group) {
     client::Transaction older = this->BeginIn((group + 1) % kGroups);
     // Ages of different groups are only as exact as the time that a note takes.
@@ -141,15 +145,27 @@ TYPED_TEST(GroupsTogether, TheYoungestOfADeadlockOfTwoGroupsGoesWithinASecond) {
     auto waits = std::async(std::launch::async, [&] { return this->Touch(older, false); });
     const bool younger_stays = this->Touch(younger, true);
     EXPECT_NE(waits.get(), younger_stays);
-    took.push_back(std::chrono::steady_clock::now() - made);
+    took->push_back(std::chrono::steady_clock::now() - made);
     if (younger_stays) {
-      ++older_went;
+      ++*older_went;
       EXPECT_TRUE(this->AgeWasUnknown(older)) << older.gtrid() << " went, but is the older";
     }
     EXPECT_TRUE((younger_stays ? younger : older).Commit().committed());
     const client::CommitResult aborted = (younger_stays ? older : younger).Commit();
     EXPECT_EQ(aborted.abort.cause, client::AbortCause::kDeadlock) << aborted.ToString();
   }
+}
+
+TYPED_TEST(GroupsTogether, TheYoungestOfADeadlockOfTwoGroupsGoes) {
+  std::vector<std::chrono::steady_clock::duration> took;
+  int older_went = 0;
+  this->DeadlockAcrossGroups(&took, &older_went);
+}
+
+TYPED_TEST(GroupsTogether, PerfADeadlockOfTwoGroupsEndsWithinASecond) {
+  std::vector<std::chrono::steady_clock::duration> took;
+  int older_went = 0;
+  ASSERT_NO_FATAL_FAILURE(this->DeadlockAcrossGroups(&took, &older_went));
   EXPECT_LE(older_went, 1) << "groups keep answering too late";
   std::ranges::sort(took);
   const auto median = std::chrono::duration_cast<std::chrono::milliseconds>(took[took.size() / 2]);
@@ -162,7 +178,7 @@ TYPED_TEST(GroupsTogether, ATransactionOfAnyGroupKeepsALockUntilItIsOver) {
   uint64_t last_token = 0;
   for (uint32_t group = 0; group < 2 * kGroups; ++group) {
     client::Transaction holder = this->BeginIn(group % kGroups);
-    const Result<uint64_t> token = holder.Lock("order-4711", {.wait = seconds(30)});
+    const Result<uint64_t> token = holder.Lock("order-4711", {.wait = kHangTimeout});
     ASSERT_TRUE(token.ok()) << token.status().ToString();
     EXPECT_GT(*token, last_token);
     last_token = *token;
@@ -173,24 +189,24 @@ TYPED_TEST(GroupsTogether, ATransactionOfAnyGroupKeepsALockUntilItIsOver) {
       EXPECT_TRUE(holder.Commit().committed());
     }
   }
-  EXPECT_TRUE(this->client_.Lock("order-4711", {.wait = seconds(30)}).ok());
+  EXPECT_TRUE(this->client_.Lock("order-4711", {.wait = kHangTimeout}).ok());
 }
 
 TYPED_TEST(GroupsTogether, AConsistentQuestionSeesEachTransferEverywhereOrNowhere) {
   this->StartLoad({.accounts = 100, .initial_balance = 1'000, .concurrency = 6});
   for (int i = 0; i < 10; ++i) {
     const uint64_t goal = this->Load().progress().committed + 20;
-    ASSERT_TRUE(WaitUntil(seconds(30), [&] { return this->Load().progress().committed > goal; }));
+    ASSERT_TRUE(WaitUntil([&] { return this->Load().progress().committed > goal; }));
     typename TestFixture::CtlAnswer total;
     // It rather gives up than hold all Commits while the machine stalls.
-    ASSERT_TRUE(WaitUntil(seconds(30), [&] {
+    ASSERT_TRUE(WaitUntil([&] {
       total = this->Ctl(
           {"ask", "SELECT sum(balance) AS total FROM accounts", "--reduce", "sum", "--consistent"});
       return total.code == 0;
     })) << total.output;
     EXPECT_EQ(total.output, "total\n200000\n");
   }
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     return this->Ctl({"backup-point", "nightly"}).output.find("lsn=") != std::string::npos;
   }));
 }
@@ -206,19 +222,17 @@ TYPED_TEST(GroupsTogether, TheyAreRetiredAndAddedUnderLoadAndNoKeyCommitsTwice) 
   client::Transaction under_way = this->BeginIn(kGroups - 1);
   ASSERT_TRUE(this->Touch(under_way, true));
   this->SetGroups(2);
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] {
-    return this->Ctl({"status"}).output.find("draining") != std::string::npos;
-  }));
+  EXPECT_TRUE(WaitUntil(
+      [&] { return this->Ctl({"status"}).output.find("draining") != std::string::npos; }));
   EXPECT_TRUE(under_way.Commit().committed()) << "a group that is retired ends what it has";
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] { return this->AreRetired(2); }))
-      << this->Ctl({"status"}).output;
+  EXPECT_TRUE(WaitUntil([&] { return this->AreRetired(2); })) << this->Ctl({"status"}).output;
   this->ExpectEveryKeyCommitted();
 
   AssentdProcess& victim = *this->House().coordinators().front();
   victim.Kill9();
   this->SetGroups(kGroups + 2);
   ASSERT_TRUE(victim.Start().ok());
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     const Leads leads = this->WhoLeads();
     return leads.size() == kGroups + 2 &&
            std::ranges::none_of(leads, [](const auto& one) { return one.second == 0; });
@@ -237,7 +251,7 @@ TEST_F(GroupsOnEtcd, AGroupWhoseKeysWereRemovedIsNotMadeAnew) {
   ASSERT_TRUE(House().etcd()->Ctl({"del", "--prefix", further}).ok());
   AssentdProcess& node = *House().coordinators().front();
   (void)node.Start();  // It may end before it says that it is ready.
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] { return !node.Running(); }));
+  EXPECT_TRUE(WaitUntil([&] { return !node.Running(); }));
   EXPECT_THAT(node.Log(), HasSubstr("somebody has removed the keys below " + further));
 }
 

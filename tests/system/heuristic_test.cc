@@ -10,6 +10,7 @@
 #include "tests/support/process.h"
 #include "tests/support/stop_point.h"
 #include "tests/system/system_fixture.h"
+#include "tests/system/timeouts.h"
 
 #if defined(ASSENT_FAILPOINTS)
 
@@ -17,7 +18,6 @@ namespace assent::system_tests {
 namespace {
 
 using client::Outcome;
-using std::chrono::seconds;
 using test_support::StopPoint;
 using test_support::WaitUntil;
 
@@ -42,7 +42,7 @@ class HeuristicOutcome : public SystemTest, public testing::WithParamInterface<c
       ASSERT_TRUE(InsertInMariadb(*transaction, id).ok());
       result = transaction->Commit();
     });
-    Status reached = stop.WaitReached(seconds(15));
+    Status reached = stop.WaitReached(kHangTimeout);
     EXPECT_TRUE(reached.ok()) << reached.ToString();
     auto rows = House().postgres().Query("SELECT gid FROM pg_prepared_xacts");
     EXPECT_TRUE(rows.ok() && rows->size() == 1u);
@@ -61,7 +61,7 @@ class HeuristicOutcome : public SystemTest, public testing::WithParamInterface<c
   }
   static v1::Transaction Get(const std::string& gtrid) {
     v1::Transaction transaction;
-    WaitUntil(seconds(10), [&] {
+    WaitUntil([&] {
       grpc::ClientContext context;
       v1::GetRequest request;
       request.set_gtrid(gtrid);
@@ -103,7 +103,7 @@ TEST_P(HeuristicOutcome, ARollbackByHandIsReportedAndKeptUntilForgotten) {
 
   // MariaDB's branch must be known to be done before the record may go.
   grpc::Status forgotten;
-  EXPECT_TRUE(WaitUntil(seconds(10), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     forgotten = Forget(gtrid);
     return forgotten.ok();
   })) << forgotten.error_message();

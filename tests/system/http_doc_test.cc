@@ -4,6 +4,7 @@
 
 #include "tests/support/doc_page.h"
 #include "tests/system/system_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -17,7 +18,8 @@ constexpr char kEndOfBlock[] = "==== end of block ====\n";
 class HttpDocTest : public testing::TestWithParam<bool> {
  protected:
   void SetUp() override {
-    auto house = Deployment::Start({.http_calls = true, .tls = GetParam()});
+    auto house = Deployment::Start(
+        {.coordinator_settings = WithLongTimeouts(), .http_calls = true, .tls = GetParam()});
     ASSERT_TRUE(house.ok()) << house.status().ToString();
     house_ = std::move(*house);
     for (const std::string sql : {"CREATE TABLE accounts (id BIGINT PRIMARY KEY, balance BIGINT)",
@@ -73,7 +75,7 @@ TEST_P(HttpDocTest, ItsCommandsAnswerWhatIsPrinted) {
   auto balance = house_->mariadb().Query("SELECT balance FROM accounts WHERE id = 2");
   ASSERT_TRUE(balance.ok());
   EXPECT_EQ((*balance)[0][0], "1050");
-  auto prepared = house_->WaitNothingPrepared(seconds(10));
+  auto prepared = house_->WaitNothingPrepared(kHangTimeout);
   EXPECT_TRUE(prepared.ok() && *prepared == 0);
 }
 

@@ -6,12 +6,12 @@
 
 #include "tests/support/assent_processes.h"
 #include "tests/support/certificates.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
 using nlohmann::json;
-using std::chrono::seconds;
 using test_support::AssentdProcess;
 
 constexpr size_t kMessageBytesMax = 64 << 10;
@@ -44,19 +44,19 @@ class HttpGroupTest : public testing::Test {
     test_support::Argv argv = {"/usr/bin/curl",
                                "--silent",
                                "--max-time",
-                               "20",
+                               std::to_string(kHangTimeout.count()),
                                "--cacert",
                                tls_.ca_file,
                                "https://" + node.api_endpoint() + path};
     argv.insert(argv.end(), more.begin(), more.end());
-    auto ran = test_support::Run(argv, {}, {}, dir_.File("curl"), seconds(30));
+    auto ran = test_support::Run(argv, {}, {}, dir_.File("curl"), kHangTimeout);
     return ran.ok() && ran->status.ok() ? ran->output : "";
   }
 
   // Null if none is elected in time.
   AssentdProcess* Leader() {
     AssentdProcess* leader = nullptr;
-    test_support::WaitUntil(seconds(30), [&] {
+    test_support::WaitUntil([&] {
       for (auto& node : group_) {
         const json status = json::parse(Curl(*node, "/v1/status"), nullptr, false);
         if (status.is_object() && status["leader"] == true) leader = node.get();
@@ -76,13 +76,13 @@ TEST_F(HttpGroupTest, FollowersSendToTheLeader) {
   ASSERT_NE(leader, nullptr);
   EXPECT_EQ(BareCurl(*leader, "/v1/status"), "");
   // It is logged only after curl has been turned away.
-  EXPECT_TRUE(test_support::WaitUntil(seconds(30), [&] {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     return leader->Log().find("peer did not return a certificate") != std::string::npos;
   })) << leader->Log();
   for (auto& node : group_) {
     // A follower learns soon who leads.
     std::string answer;
-    EXPECT_TRUE(test_support::WaitUntil(seconds(10), [&] {
+    EXPECT_TRUE(test_support::WaitUntil([&] {
       answer = Curl(*node, "/v1/transactions",
                     {"--json", "{}", "--write-out", "%{http_code} %{redirect_url}"});
       return answer.find("503 ") == std::string::npos;
@@ -103,7 +103,7 @@ TEST_F(HttpGroupTest, FollowersSendToTheLeader) {
   leader->Kill9();
   for (auto& node : group_) {
     if (node.get() == leader) continue;
-    EXPECT_TRUE(test_support::WaitUntil(seconds(30), [&] {
+    EXPECT_TRUE(test_support::WaitUntil([&] {
       const std::string answer = Curl(*node, "/v1/transactions", {"--json", "{}", "--location"});
       return answer.starts_with("{\"gtrid\":");
     }));
@@ -114,7 +114,7 @@ TEST_F(HttpGroupTest, CallersHaveTheNamesOfTheirCertificatesAndTheLimitsOfGrpc) 
   AssentdProcess* leader = Leader();
   ASSERT_NE(leader, nullptr);
   json begun;
-  ASSERT_TRUE(test_support::WaitUntil(seconds(10), [&] {
+  ASSERT_TRUE(test_support::WaitUntil([&] {
     begun = json::parse(Curl(*leader, "/v1/transactions", {"--json", "{}"}), nullptr, false);
     return begun.contains("gtrid");
   })) << begun;

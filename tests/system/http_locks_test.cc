@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "tests/support/assent_processes.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -22,8 +23,7 @@ class HttpLocksTest : public testing::Test {
     ASSERT_TRUE(node.ok()) << node.status().ToString();
     node_ = *std::move(node);
     ASSERT_TRUE(node_->Start().ok());
-    ASSERT_TRUE(test_support::WaitUntil(seconds(30),
-                                        [&] { return !Call("/v1/locks").contains("status"); }));
+    ASSERT_TRUE(test_support::WaitUntil([&] { return !Call("/v1/locks").contains("status"); }));
   }
 
   std::string Output(const test_support::Argv& argv) {
@@ -74,7 +74,7 @@ TEST_F(HttpLocksTest, AWatchEndsWhenAnotherHoldsTheLock) {
     return Acquire("report", 2, {{"label", "next"}, {"wait_ms", 60'000}});
   });
   json seen;
-  ASSERT_TRUE(test_support::WaitUntil(seconds(30), [&] {
+  ASSERT_TRUE(test_support::WaitUntil([&] {
     seen = Call("/v1/locks/report");
     return seen["lock"]["waiters"].size() == 1;
   }));
@@ -84,7 +84,7 @@ TEST_F(HttpLocksTest, AWatchEndsWhenAnotherHoldsTheLock) {
   EXPECT_EQ(watch.wait_for(seconds(0)), std::future_status::timeout);
 
   Call("/v1/locks/report/release", OfClient(1));
-  ASSERT_EQ(watch.wait_for(seconds(30)), std::future_status::ready);
+  ASSERT_EQ(watch.wait_for(kHangTimeout), std::future_status::ready);
   json changed = watch.get();
   EXPECT_EQ(changed["lock"]["holders"][0]["label"], "next") << changed;
   EXPECT_EQ(changed["lock"]["holders"][0]["token"], next.get()["token"]);
@@ -98,7 +98,7 @@ TEST_F(HttpLocksTest, AreListedWithHoldersAndWaiters) {
     return Acquire("order-1", 3, {{"label", "writes"}, {"wait_ms", 60'000}});
   });
   json orders;
-  ASSERT_TRUE(test_support::WaitUntil(seconds(30), [&] {
+  ASSERT_TRUE(test_support::WaitUntil([&] {
     orders = json::parse(List({"--prefix", "order", "--json"}))["locks"];
     return orders[0]["waiters"].size() == 1;
   }));

@@ -10,12 +10,12 @@
 #include "tests/support/assent_processes.h"
 #include "tests/support/stop_point.h"
 #include "tests/system/ctl_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
 using nlohmann::json;
-using std::chrono::seconds;
 using test_support::WaitUntil;
 using testing::HasSubstr;
 using testing::Not;
@@ -36,7 +36,7 @@ class InDoubt : public CtlTest {
   }
   // Until the agents have asked about it, and the group has all `branches` on record as hazards.
   static bool WaitHazard(const std::string& gtrid, size_t branches = 1) {
-    return WaitUntil(seconds(30), [&] {
+    return WaitUntil([&] {
       const json shown = json::parse(Ctl("show " + gtrid + " --json").output, nullptr,
                                      /*allow_exceptions=*/false);
       return shown.is_object() && shown.contains("branches") &&
@@ -61,14 +61,14 @@ TEST_F(InDoubt, ShowsLocksAndWhoWaitsForThem) {
     ASSERT_TRUE(InsertInMariadb(*transaction, "held").ok());
     EXPECT_TRUE(transaction->Commit().committed());
   });
-  const Status reached = stop.WaitReached(seconds(20));
+  const Status reached = stop.WaitReached(kHangTimeout);
   EXPECT_TRUE(reached.ok()) << reached.ToString();
   std::thread blocked([] {
     const Status done = House().postgres().Execute("ALTER TABLE kept ALTER id SET NOT NULL");
     EXPECT_TRUE(done.ok()) << done.ToString();
   });
   json branch;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     const json list = CtlJson("in-doubt list --older-than 0s --resource bank_pg");
     if (!list.contains("transactions") || list["transactions"].empty()) return false;
     branch = list["transactions"][0]["branches"][0];
@@ -76,7 +76,7 @@ TEST_F(InDoubt, ShowsLocksAndWhoWaitsForThem) {
   })) << branch.dump(2);
   // A database that is slow to answer is named instead.
   Ran shown;
-  WaitUntil(seconds(20), [&] {
+  WaitUntil([&] {
     shown = Ctl("in-doubt show " + gtrid);
     return shown.output.find("ALTER TABLE kept") != std::string::npos;
   });
@@ -84,7 +84,7 @@ TEST_F(InDoubt, ShowsLocksAndWhoWaitsForThem) {
   House().coordinator().Kill9();
   EXPECT_TRUE(House().coordinator().Start().ok());
   json later;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     const Ran listed = Ctl("in-doubt list --older-than 0s --label order-7 --json");
     later = json::parse(listed.output, nullptr, /*allow_exceptions=*/false);
     // A new leader counts its age from the moment at which it has read its log.
@@ -102,7 +102,7 @@ TEST_F(InDoubt, ShowsLocksAndWhoWaitsForThem) {
   EXPECT_EQ(branch["database"]["found"], "PREPARED");
   EXPECT_EQ(branch["database"]["locks"][0]["table"], "kept");
   EXPECT_THAT(shown.output, HasSubstr("ALTER TABLE kept"));
-  EXPECT_TRUE(WaitUntil(seconds(20), [] {
+  EXPECT_TRUE(WaitUntil([] {
     return Ctl("in-doubt list --older-than 0s").output.starts_with("nothing is in doubt");
   }));
 }

@@ -36,10 +36,16 @@ class JsonLogTest : public SystemTest {
   }
   static json LineAbout(const test_support::ServerProcess& server, const std::string& message,
                         const std::string& gtrid) {
-    for (const json& line : LinesOf(server)) {
-      if (line.value("message", "") == message && line.value("gtrid", "") == gtrid) return line;
-    }
-    return json::object();
+    json found = json::object();
+    test_support::WaitUntil([&] {
+      for (const json& line : LinesOf(server)) {
+        if (line.value("message", "") != message || line.value("gtrid", "") != gtrid) continue;
+        found = line;
+        return true;
+      }
+      return false;
+    });
+    return found;
   }
 };
 

@@ -15,6 +15,7 @@
 #include "tests/support/manifests.h"
 #include "tests/support/postgres_server.h"
 #include "tests/support/scrape.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -31,7 +32,6 @@ using testing::HasSubstr;
 
 constexpr char kUuid[] = "7d0c2f4e-7a51-4d0b-9d7e-1c2b3a495867";
 constexpr char kServerName[] = "assentd";
-constexpr seconds kPatience{20};
 
 class KubernetesTest : public testing::Test {
  protected:
@@ -173,7 +173,7 @@ class KubernetesTest : public testing::Test {
   // The pod that leads, and the other.
   std::pair<Pod*, Pod*> WaitRoles() {
     Pod* leader = nullptr;
-    EXPECT_TRUE(WaitUntil(kPatience, [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       for (Pod& pod : pods_) {
         if (Leads(pod)) leader = &pod;
       }
@@ -191,7 +191,7 @@ class KubernetesTest : public testing::Test {
     ASSERT_TRUE(made.status.ok()) << made.output;
     for (Pod& pod : pods_) Start(pod);
     for (Pod& pod : pods_) {
-      ASSERT_TRUE(WaitUntil(kPatience, [&] { return Ready(pod); })) << Logs();
+      ASSERT_TRUE(WaitUntil([&] { return Ready(pod); })) << Logs();
     }
   }
 
@@ -269,11 +269,12 @@ class KubernetesTest : public testing::Test {
   std::vector<json> objects_;
   std::string uuid_ = kUuid;
   Pod pods_[2];
+  void StopLeadingPods(std::chrono::steady_clock::duration* worst);
 };
 
 TEST_F(KubernetesTest, TheJobMayRunAgain) {
   Start(pods_[0]);
-  auto ended = pods_[0].process->Wait(kPatience);
+  auto ended = pods_[0].process->Wait(kHangTimeout);
   ASSERT_TRUE(ended.has_value());
   EXPECT_EQ(ended->code, 1);
   EXPECT_THAT(test_support::ReadFile(pods_[0].log), HasSubstr("bootstrap it first"));
@@ -296,12 +297,12 @@ TEST_F(KubernetesTest, TheJobMayRunAgain) {
   EXPECT_THAT(other.output, HasSubstr("already"));
   // Not of the group that is there.
   Start(pods_[0]);
-  ended = pods_[0].process->Wait(kPatience);
+  ended = pods_[0].process->Wait(kHangTimeout);
   ASSERT_TRUE(ended.has_value());
   EXPECT_EQ(ended->code, 1);
 }
 
-TEST_F(KubernetesTest, APodThatIsStoppedHandsOver) {
+void KubernetesTest::StopLeadingPods(std::chrono::steady_clock::duration* worst) {
   StartAll();
   if (HasFatalFailure()) return;
   for (bool hook : {true, false}) {
@@ -321,22 +322,33 @@ TEST_F(KubernetesTest, APodThatIsStoppedHandsOver) {
     } else {
       leader->process->Signal(SIGTERM);
     }
-    EXPECT_TRUE(WaitUntil(kPatience, [&] { return Leads(*standby); })) << Logs();
+    EXPECT_TRUE(WaitUntil([&] { return Leads(*standby); })) << Logs();
     const auto took = std::chrono::steady_clock::now() - start;
-    // Not by the end of its lease.
-    EXPECT_LT(
-        took,
-        milliseconds(std::stoi(EnvironmentOf("Deployment", *leader).at("ASSENT_ETCD_LEASE_MS"))));
+    *worst = std::max(*worst, took);
     std::printf("  %s: the other pod led after %lld ms\n", hook ? "preStop" : "SIGTERM",
                 static_cast<long long>(std::chrono::duration_cast<milliseconds>(took).count()));
     // Until SIGTERM, who asks the old one hears who leads.
     if (hook) {
-      EXPECT_TRUE(WaitUntil(kPatience, [&] { return Ready(*leader); })) << Logs();
+      EXPECT_TRUE(WaitUntil([&] { return Ready(*leader); })) << Logs();
     }
-    EXPECT_EQ(leader->process->Terminate(kPatience).code, 0) << Logs();
+    EXPECT_EQ(leader->process->Terminate(kHangTimeout).code, 0) << Logs();
+    EXPECT_THAT(test_support::ReadFile(leader->log), HasSubstr("transfer_done"));
     Start(*leader);
-    ASSERT_TRUE(WaitUntil(kPatience, [&] { return Ready(*leader); })) << Logs();
+    ASSERT_TRUE(WaitUntil([&] { return Ready(*leader); })) << Logs();
   }
+}
+
+TEST_F(KubernetesTest, APodThatIsStoppedHandsOver) {
+  std::chrono::steady_clock::duration worst{};
+  StopLeadingPods(&worst);
+}
+
+TEST_F(KubernetesTest, PerfAHandoverIsFasterThanLeaseExpiry) {
+  std::chrono::steady_clock::duration worst{};
+  ASSERT_NO_FATAL_FAILURE(StopLeadingPods(&worst));
+  EXPECT_LT(
+      worst,
+      milliseconds(std::stoi(EnvironmentOf("Deployment", pods_[0]).at("ASSENT_ETCD_LEASE_MS"))));
 }
 
 TEST_F(KubernetesTest, WithoutEtcdPodsAreNotReadyButAlive) {
@@ -350,12 +362,12 @@ TEST_F(KubernetesTest, WithoutEtcdPodsAreNotReadyButAlive) {
       test_support::HttpGet(pages, "/healthz", {tls.ca_file, tls.cert_file, tls.key_file}).ok());
   etcd_->Kill9(0);
   for (Pod& pod : pods_) {
-    EXPECT_TRUE(WaitUntil(kPatience, [&] { return !Ready(pod); })) << Logs();
-    EXPECT_TRUE(Alive(pod));
+    EXPECT_TRUE(WaitUntil([&] { return !Ready(pod); })) << Logs();
+    EXPECT_TRUE(WaitUntil([&] { return Alive(pod); }));
   }
   ASSERT_TRUE(etcd_->Start(0).ok());
   for (Pod& pod : pods_) {
-    EXPECT_TRUE(WaitUntil(kPatience, [&] { return Ready(pod); })) << Logs();
+    EXPECT_TRUE(WaitUntil([&] { return Ready(pod); })) << Logs();
     EXPECT_TRUE(pod.process->Running());
     pod.process->Signal(SIGSTOP);
     EXPECT_FALSE(Alive(pod));
@@ -387,19 +399,23 @@ TEST_F(KubernetesTest, ClientsAndAgentsFindTheLeaderByItsName) {
   auto branches = client::Agent::Connect(to_agent);
   ASSERT_TRUE(branches.ok());
   auto next_commit = [&] {
-    return WaitUntil(kPatience, [&] {
+    return WaitUntil([&] {
       auto begun = client->Begin();
       return begun.ok() && begun->Open(*branches, "orders_pg").ok() && begun->Commit().committed();
     });
   };
   EXPECT_TRUE(next_commit()) << Logs() << test_support::Tail(agent.log);
-  Finished ready = RunHere(agent.readiness, {{"PATH", "/usr/bin:/bin"}}, true);
+  Finished ready;
+  WaitUntil([&] {
+    ready = RunHere(agent.readiness, {{"PATH", "/usr/bin:/bin"}}, true);
+    return ready.status.ok();
+  });
   EXPECT_TRUE(ready.status.ok()) << ready.output;
-  EXPECT_EQ(leader->process->Terminate(kPatience).code, 0);
+  EXPECT_EQ(leader->process->Terminate(kHangTimeout).code, 0);
   EXPECT_TRUE(next_commit()) << Logs() << test_support::Tail(agent.log);
   // The pod that both were given stands by again: they hear there who leads.
   Start(*leader);
-  ASSERT_TRUE(WaitUntil(kPatience, [&] { return Ready(*leader); }));
+  ASSERT_TRUE(WaitUntil([&] { return Ready(*leader); }));
   EXPECT_THAT(PreStop(*standby).output, HasSubstr("was handed over"));
   EXPECT_TRUE(next_commit()) << Logs() << test_support::Tail(agent.log);
 }

@@ -4,12 +4,12 @@
 
 #include "tests/support/process.h"
 #include "tests/system/system_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
 using client::Outcome;
-using std::chrono::milliseconds;
 using std::chrono::seconds;
 using test_support::WaitUntil;
 
@@ -36,7 +36,7 @@ TEST_F(Lifecycle, RollbackLeavesNothing) {
   ASSERT_TRUE(transaction.ok());
   ASSERT_TRUE(InsertInPostgres(*transaction, "neither").ok());
   ASSERT_TRUE(InsertInMariadb(*transaction, "neither").ok());
-  auto result = transaction->Rollback();
+  auto result = transaction->Rollback(kHangTimeout);
   EXPECT_EQ(result.outcome, Outcome::kAborted) << result.ToString();
   EXPECT_EQ(result.abort.cause, client::AbortCause::kClientRollback);
   EXPECT_FALSE(InPostgres("neither"));
@@ -72,7 +72,7 @@ TEST_F(Lifecycle, AKeptStatementErrorDoesNotDoomTheBranch) {
 TEST_F(Lifecycle, AVanishedClientIsRolledBackAtItsDeadline) {
   client::BeginOptions begin;
   // The work and a second of waiting for its lock must fit in, also on a machine that stalls.
-  begin.timeout = milliseconds(7000);
+  begin.timeout = kStallTimeout;
   auto client = std::make_unique<client::Client>(Coordinators());
   auto transaction = client->Begin(begin);
   ASSERT_TRUE(transaction.ok());
@@ -85,16 +85,16 @@ TEST_F(Lifecycle, AVanishedClientIsRolledBackAtItsDeadline) {
   ASSERT_TRUE(House().mariadb().Execute("SET GLOBAL innodb_lock_wait_timeout = 1").ok());
   ASSERT_FALSE(House().mariadb().Execute("INSERT INTO kept VALUES ('vanished')").ok())
       << "the branch holds its locks until the deadline";
-  EXPECT_TRUE(WaitUntil(seconds(20), [] {
+  EXPECT_TRUE(WaitUntil([] {
     return House()
         .postgres()
         .Execute("SET lock_timeout = 100; INSERT INTO kept VALUES ('vanished')")
         .ok();
   })) << "PostgreSQL's branch still holds its locks";
-  EXPECT_TRUE(WaitUntil(seconds(10), [] {
+  EXPECT_TRUE(WaitUntil([] {
     return House().mariadb().Execute("INSERT INTO kept VALUES ('vanished')").ok();
   })) << "MariaDB's branch still holds its locks";
-  auto result = Coordinators().Resolve(gtrid, seconds(5));
+  auto result = Coordinators().Resolve(gtrid, kHangTimeout);
   EXPECT_EQ(result.outcome, Outcome::kAborted) << result.ToString();
 }
 
@@ -111,7 +111,7 @@ TEST_F(Lifecycle, ARepeatedCommitGivesTheSameAnswerAlsoAfterARestart) {
   House().coordinator().Terminate();
   ASSERT_TRUE(House().coordinator().Start().ok());
   EXPECT_EQ(transaction->Commit().outcome, Outcome::kCommitted) << "after a clean stop";
-  auto asked = Coordinators().Resolve(transaction->gtrid(), seconds(5));
+  auto asked = Coordinators().Resolve(transaction->gtrid(), kHangTimeout);
   EXPECT_EQ(asked.outcome, Outcome::kCommitted) << asked.ToString();
 }
 
@@ -139,8 +139,8 @@ TEST_F(Lifecycle, ADatabaseThatIsAwayGetsItsCommitWhenItIsBack) {
   ASSERT_EQ(transaction->Commit(decided).outcome, Outcome::kCommitted);
   House().mariadb().Kill9();
   ASSERT_TRUE(House().mariadb().Start().ok());
-  EXPECT_TRUE(WaitUntil(seconds(20), [] { return InMariadb("later") && InPostgres("later"); }));
-  auto left = House().WaitNothingPrepared(seconds(20));
+  EXPECT_TRUE(WaitUntil([] { return InMariadb("later") && InPostgres("later"); }));
+  auto left = House().WaitNothingPrepared(kHangTimeout);
   ASSERT_TRUE(left.ok());
   EXPECT_EQ(*left, 0);
 }

@@ -17,6 +17,7 @@
 #include "tests/support/process.h"
 #include "tests/support/scrape.h"
 #include "tests/support/temp_dir.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -30,20 +31,22 @@ using test_support::Process;
 using test_support::WaitUntil;
 
 // Long enough for its holder to outlast an election on a machine that stalls.
-constexpr seconds kLease{5};
+constexpr seconds kLease{15};
+constexpr seconds kShortLease{5};
 
 // Three nodes without databases.
 class NamedLocksTest : public testing::Test {
  protected:
-  static void SetUpTestSuite() {
+  static void SetUpTestSuite() { StartGroup(kLease); }
+  static void StartGroup(seconds lease) {
     dir_ = new test_support::TempDir;
     test_support::AssentdOptions options;
-    options.settings = {{"lock_lease_ms", std::to_string(kLease.count() * 1000)}};
+    options.settings = {{"lock_lease_ms", std::to_string(lease.count() * 1000)}};
     auto group = AssentdProcess::CreateGroup(*dir_, options, 3);
     ASSERT_TRUE(group.ok()) << group.status().ToString();
     group_ = *std::move(group);
     for (auto& node : group_) ASSERT_TRUE(node->Start().ok());
-    ASSERT_NE(WaitLeader(group_, seconds(20)), nullptr);
+    ASSERT_NE(WaitLeader(group_, kHangTimeout), nullptr);
   }
   static void TearDownTestSuite() {
     group_.clear();
@@ -66,7 +69,9 @@ class NamedLocksTest : public testing::Test {
     return term;
   }
   // Every leader that was elected after `term` has begun the lease anew.
-  static seconds LongestLeaseSince(int term) { return (1 + Term() - term) * (kLease + seconds(1)); }
+  static seconds LongestLeaseSince(int term) {
+    return (1 + Term() - term) * (kShortLease + seconds(1));
+  }
   // assentctl lock run NAME, with a program that runs until it is told to end. It runs already.
   std::unique_ptr<Process> RunWithLock(const std::string& name) {
     std::string endpoints;
@@ -77,7 +82,7 @@ class NamedLocksTest : public testing::Test {
         Process::Spawn({OwnBinDir() + "/assentctl", "--endpoint", endpoints, "lock", "run", name,
                         "--", "sh", "-c", "echo $$ > " + file + "; exec sleep 1000"});
     EXPECT_TRUE(child.ok());
-    EXPECT_TRUE(WaitUntil(seconds(10), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       std::ifstream told(file);
       return static_cast<bool>(told >> program_);
     }));
@@ -89,6 +94,14 @@ class NamedLocksTest : public testing::Test {
   static std::vector<std::unique_ptr<AssentdProcess>> group_;
 };
 
+// For tests that wait until a lease expires.
+class LockExpiryTest : public NamedLocksTest {
+ protected:
+  static void SetUpTestSuite() { StartGroup(kShortLease); }
+  void FreezeHolder(steady_clock::duration* took);
+  void KillHolder(steady_clock::duration* took);
+};
+
 test_support::TempDir* NamedLocksTest::dir_ = nullptr;
 std::vector<std::unique_ptr<AssentdProcess>> NamedLocksTest::group_;
 
@@ -98,10 +111,10 @@ TEST_F(NamedLocksTest, OutliveTheLeaderThatGaveThem) {
   auto lock = holder.Lock("report", {.label = "holder"});
   ASSERT_TRUE(lock.ok()) << lock.status().ToString();
   auto waits =
-      std::async(std::launch::async, [&] { return other.Lock("report", {.wait = seconds(30)}); });
-  AssentdProcess* leader = WaitLeader(group_, seconds(20));
+      std::async(std::launch::async, [&] { return other.Lock("report", {.wait = kHangTimeout}); });
+  AssentdProcess* leader = WaitLeader(group_, kHangTimeout);
   leader->Kill9();
-  ASSERT_NE(WaitLeader(group_, seconds(20), {}, leader), nullptr);
+  ASSERT_NE(WaitLeader(group_, kHangTimeout, {}, leader), nullptr);
   // Long enough for a lease that nobody has renewed.
   const auto refused = holder.Lock("report", {.wait = kLease + seconds(1)});
   EXPECT_EQ(refused.status().code(), Code::kAlreadyExists) << refused.status().ToString();
@@ -115,31 +128,51 @@ TEST_F(NamedLocksTest, OutliveTheLeaderThatGaveThem) {
   ASSERT_TRUE(leader->Start().ok());
 }
 
-TEST_F(NamedLocksTest, AFrozenHolderLosesItsLockAndIsToldWhenItComesBack) {
-  const int term = Term();
+void LockExpiryTest::FreezeHolder(steady_clock::duration* took) {
   const auto holder = RunWithLock("frozen");
   Client other = Connect();
   holder->Signal(SIGSTOP);
   const auto frozen = steady_clock::now();
-  auto lock = other.Lock("frozen", {.wait = seconds(30)});
+  auto lock = other.Lock("frozen", {.wait = kHangTimeout});
   ASSERT_TRUE(lock.ok()) << lock.status().ToString();
-  const auto took = steady_clock::now() - frozen;
-  EXPECT_LT(took, LongestLeaseSince(term));
+  *took = steady_clock::now() - frozen;
   holder->Signal(SIGCONT);
-  const auto ended = holder->Wait(seconds(10));
+  const auto ended = holder->Wait(kHangTimeout);
   ASSERT_TRUE(ended.has_value()) << "it holds nothing any more, and its program runs on";
   EXPECT_EQ(ended->code, 4);
   EXPECT_TRUE(lock->held());
 }
 
-TEST_F(NamedLocksTest, ADeadHolderLosesItsLockWithItsLease) {
+TEST_F(LockExpiryTest, AFrozenHolderLosesItsLockAndIsToldWhenItComesBack) {
+  steady_clock::duration took{};
+  FreezeHolder(&took);
+}
+
+TEST_F(LockExpiryTest, PerfAFrozenHolderLosesItsLockWithinOneLease) {
   const int term = Term();
+  steady_clock::duration took{};
+  FreezeHolder(&took);
+  EXPECT_LT(took, LongestLeaseSince(term));
+}
+
+void LockExpiryTest::KillHolder(steady_clock::duration* took) {
   const auto holder = RunWithLock("dead");
   Client other = Connect();
   holder->Kill9();
   const auto died = steady_clock::now();
-  EXPECT_TRUE(other.Lock("dead", {.wait = seconds(30)}).ok());
-  const auto took = steady_clock::now() - died;
+  EXPECT_TRUE(other.Lock("dead", {.wait = kHangTimeout}).ok());
+  *took = steady_clock::now() - died;
+}
+
+TEST_F(LockExpiryTest, ADeadHolderLosesItsLockWithItsLease) {
+  steady_clock::duration took{};
+  KillHolder(&took);
+}
+
+TEST_F(LockExpiryTest, PerfADeadHolderLosesItsLockWithinOneLease) {
+  const int term = Term();
+  steady_clock::duration took{};
+  KillHolder(&took);
   EXPECT_LT(took, LongestLeaseSince(term));
 }
 
@@ -147,13 +180,13 @@ TEST_F(NamedLocksTest, AProgramThatRunsWithALockDoesNotOutliveIt) {
   const auto is_over = [&] { return kill(program_, 0) != 0; };
   const auto stopped = RunWithLock("program");
   stopped->Signal(SIGTERM);
-  const auto ended = stopped->Wait(seconds(10));
+  const auto ended = stopped->Wait(kHangTimeout);
   ASSERT_TRUE(ended.has_value());
   EXPECT_EQ(ended->code, 128 + SIGTERM);
   EXPECT_TRUE(is_over());
   const auto killed = RunWithLock("other");
   killed->Kill9();
-  EXPECT_TRUE(WaitUntil(seconds(10), is_over));
+  EXPECT_TRUE(WaitUntil(is_over));
 }
 
 TEST_F(NamedLocksTest, ManyTakeTurnsWithoutEverMeeting) {
@@ -167,7 +200,7 @@ TEST_F(NamedLocksTest, ManyTakeTurnsWithoutEverMeeting) {
   for (int i = 0; i < kThreads; ++i) {
     threads.emplace_back([&, i] {
       for (int turn = 0; turn < kTurns; ++turn) {
-        auto lock = clients[static_cast<size_t>(i % 2)].Lock("turns", {.wait = seconds(60)});
+        auto lock = clients[static_cast<size_t>(i % 2)].Lock("turns", {.wait = kHangTimeout});
         ASSERT_TRUE(lock.ok()) << lock.status().ToString();
         EXPECT_EQ(inside.fetch_add(1), 0);
         EXPECT_GT(lock->token(), last.exchange(lock->token()));

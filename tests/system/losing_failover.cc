@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "client/assent.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 
-using std::chrono::seconds;
 using test_support::PostgresServer;
 using test_support::WaitUntil;
 
@@ -34,7 +34,8 @@ void LosingFailover::Start() {
   ASSERT_TRUE(standby.ok()) << standby.status().ToString();
   standby_ = *std::move(standby);
 
-  auto coordinator = test_support::AssentdProcess::Create(dir_, {.cluster = kCluster});
+  auto coordinator = test_support::AssentdProcess::Create(
+      dir_, {.cluster = kCluster, .settings = WithLongTimeouts()});
   ASSERT_TRUE(coordinator.ok()) << coordinator.status().ToString();
   coordinator_ = *std::move(coordinator);
   ASSERT_TRUE(coordinator_->Start().ok());
@@ -76,9 +77,8 @@ Result<std::string> LosingFailover::TryCommit(const std::string& id) const {
 
 std::string LosingFailover::Keep(const std::string& id) {
   std::string gtrid = Commit(id);
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
-    return primary_->Query("SELECT FROM kept WHERE id = '" + id + "'")->size() == 1;
-  }));
+  EXPECT_TRUE(WaitUntil(
+      [&] { return primary_->Query("SELECT FROM kept WHERE id = '" + id + "'")->size() == 1; }));
   return gtrid;
 }
 

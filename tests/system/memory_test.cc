@@ -13,7 +13,6 @@ namespace assent::system_tests {
 namespace {
 
 using client::Outcome;
-using std::chrono::seconds;
 
 constexpr size_t kCap = size_t{1} << 30;
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
@@ -48,7 +47,7 @@ class Memory : public SystemTest {
     // Whether one is done from now on, soon.
     bool GoOn() const {
       const int before = done_;
-      return test_support::WaitUntil(seconds(20), [&] { return done_ > before + 1; });
+      return test_support::WaitUntil([&] { return done_ > before + 1; });
     }
 
    private:
@@ -129,12 +128,12 @@ TEST_F(Memory, ManyLargeAnswersAtOnceHaveAnEnd) {
     std::vector<std::thread> clients;
     for (int i = 0; i < kClients; ++i) {
       clients.emplace_back([&] {
-        auto transaction = Coordinators().Begin();
+        auto transaction = Coordinators().Begin({.timeout = std::chrono::minutes(5)});
         ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
         auto branch = transaction->Open(place.agent, place.resource);
         ASSERT_TRUE(branch.ok()) << branch.status().ToString();
         ++opened;
-        EXPECT_TRUE(test_support::WaitUntil(seconds(40), [&] { return opened == kClients; }));
+        EXPECT_TRUE(test_support::WaitUntil([&] { return opened == kClients; }));
         auto rows = branch->Run({{place.large}, {place.large}, {place.large}});
         if (rows.ok()) {
           ++served;
@@ -142,7 +141,7 @@ TEST_F(Memory, ManyLargeAnswersAtOnceHaveAnEnd) {
           EXPECT_TRUE(rows.error().retryable()) << rows.status().ToString();
         }
         ++answered;  // The branch stays open until all have their answers.
-        (void)test_support::WaitUntil(seconds(40), [&] { return answered == kClients; });
+        (void)test_support::WaitUntil([&] { return answered == kClients; });
       });
     }
     for (std::thread& client : clients) client.join();

@@ -15,7 +15,6 @@
 namespace assent::system_tests {
 namespace {
 
-using std::chrono::seconds;
 using test_support::PrometheusServer;
 using test_support::WaitUntil;
 
@@ -85,9 +84,9 @@ TEST_F(MonitoringOnEtcdTest, PreparedBranchesFillTheirSlots) {
   ExpectAlert("AssentPreparedSlotsUsedUp");
   for (int i = 1; i < kPreparedMax; ++i) {
     // A branch that ends before its agent has asked about it leaves nothing to forget.
-    EXPECT_TRUE(WaitUntil(seconds(30), [&] { return Ctl({"show", gtrid(i)}).code == 3; }));
+    EXPECT_TRUE(WaitUntil([&] { return Ctl({"show", gtrid(i)}).code == 3; }));
     ASSERT_TRUE(House().postgres().Execute("ROLLBACK PREPARED " + gid(i)).ok());
-    EXPECT_TRUE(WaitUntil(seconds(30), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       return Ctl({"forget", gtrid(i)}).code == 0;
     })) << Ctl({"forget", gtrid(i)}).output;
   }
@@ -106,8 +105,7 @@ TEST_F(MonitoringOnEtcdTest, OpenFilesComeNearTheirLimit) {
     const rlimit near{static_cast<rlim_t>(static_cast<double>(open) / 0.85), before.rlim_max};
     return prlimit(leader->pid(), RLIMIT_NOFILE, &near, nullptr) == 0;
   };
-  EXPECT_TRUE(
-      WaitUntil(seconds(60), [&] { return !stay_near() || Fires("AssentOpenFilesUsedUp"); }));
+  EXPECT_TRUE(WaitUntil([&] { return !stay_near() || Fires("AssentOpenFilesUsedUp"); }));
   ExpectAlert("AssentOpenFilesUsedUp");
   ASSERT_EQ(prlimit(leader->pid(), RLIMIT_NOFILE, &before, nullptr), 0);
   ExpectSilence();

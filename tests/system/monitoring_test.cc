@@ -22,6 +22,7 @@
 #include "tests/system/alerts.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/losing_failover.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -107,7 +108,15 @@ TEST_F(MonitoringTest, ThePagesAreWhatTheDocumentationSays) {
               IsEmpty());
 }
 
-TEST_F(MonitoringTest, AHealthyGroupRaisesNoAlert) {
+TEST_F(MonitoringTest, NoAlertRemainsAfterLoad) {
+  StartLoad();
+  ASSERT_TRUE(WaitUntil([&] { return Load().progress().committed > 100; }));
+  EndLoad();
+  ExpectSilence();
+}
+
+// Requires a minimum commit rate, and latencies below the alert thresholds.
+TEST_F(MonitoringTest, PerfAHealthyGroupRaisesNoAlert) {
   StartLoad();
   // All of it lies within the load.
   const auto enough = [] {
@@ -279,7 +288,7 @@ TEST_F(MonitoringTest, SessionsAreUsedUp) {
       client::Agent::Connect(test_support::ToAgent(House(), House().postgres_agent())).value();
   std::vector<client::Transaction> open;
   for (int i = 0; i < 19; ++i) {
-    auto transaction = client.Begin();
+    auto transaction = client.Begin({.timeout = std::chrono::minutes(5)});
     ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
     client::OpenOptions options;
     options.statements = {{"SELECT 1", {}}};
@@ -288,7 +297,8 @@ TEST_F(MonitoringTest, SessionsAreUsedUp) {
     open.push_back(std::move(*transaction));
   }
   ExpectAlerts({"AssentSessionsUsedUp bank_pg"}, "resource");
-  for (client::Transaction& transaction : open) EXPECT_TRUE(transaction.Rollback().aborted());
+  for (client::Transaction& transaction : open)
+    EXPECT_TRUE(transaction.Rollback(kHangTimeout).aborted());
   ExpectSilence();
 }
 

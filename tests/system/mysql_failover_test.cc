@@ -8,13 +8,13 @@
 #include "tests/support/mysql_server.h"
 #include "tests/support/stop_point.h"
 #include "tests/system/system_fixture.h"
+#include "tests/system/timeouts.h"
 
 #if defined(ASSENT_FAILPOINTS)
 
 namespace assent::system_tests {
 namespace {
 
-using std::chrono::seconds;
 using test_support::MysqlServer;
 using test_support::StopPoint;
 using test_support::WaitUntil;
@@ -97,17 +97,17 @@ TEST_F(MysqlFailover, TheAgentGoesOnWhereNothingIsMissing) {
   ASSERT_TRUE(agent.Start(stop.Env()).ok());
   client::CommitResult result;
   std::thread service([&] { result = CommitBoth("decided"); });
-  const Status reached = stop.WaitReached(seconds(60));
+  const Status reached = stop.WaitReached(kHangTimeout);
   EXPECT_TRUE(reached.ok()) << reached.ToString();
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] { return ListedOnReplica() == 1; }));
+  EXPECT_TRUE(WaitUntil([&] { return ListedOnReplica() == 1; }));
   Promote();
   stop.Release();
   service.join();
   EXPECT_TRUE(result.committed()) << result.ToString();
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] { return OnReplica("decided"); }));
+  EXPECT_TRUE(WaitUntil([&] { return OnReplica("decided"); }));
   EXPECT_EQ(ListedOnReplica(), 0u);
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] { return agent.Logged("resource_taken_over"); }));
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] { return CommitBoth("after").committed(); }));
+  EXPECT_TRUE(WaitUntil([&] { return agent.Logged("resource_taken_over"); }));
+  EXPECT_TRUE(WaitUntil([&] { return CommitBoth("after").committed(); }));
   EXPECT_TRUE(OnReplica("after"));
 }
 
@@ -116,14 +116,14 @@ TEST_F(MysqlFailover, TheAgentStopsWhereABranchIsMissing) {
   test_support::AgentProcess& agent = House().mariadb_agent();
   agent.Kill9();
   ASSERT_TRUE(agent.Start(stop.Env()).ok());
-  ASSERT_TRUE(WaitUntil(seconds(60), [&] {
+  ASSERT_TRUE(WaitUntil([&] {
     auto rows = replica_->Query("SELECT COUNT(*) FROM kept");
     return rows.ok();
   }));
   Run(*replica_, "STOP REPLICA");
   client::CommitResult result;
   std::thread service([&] { result = CommitBoth("lost"); });
-  const Status reached = stop.WaitReached(seconds(60));
+  const Status reached = stop.WaitReached(kHangTimeout);
   EXPECT_TRUE(reached.ok()) << reached.ToString();
   Promote();
   stop.Release();
@@ -133,7 +133,7 @@ TEST_F(MysqlFailover, TheAgentStopsWhereABranchIsMissing) {
   auto transaction = Coordinators().Begin();
   ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
   std::string refusal;
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     refusal = InsertInMariadb(*transaction, "refused").status().message();
     return refusal.find("and so the prepared") != std::string::npos;
   })) << refusal;

@@ -7,12 +7,12 @@
 #include "tests/support/process.h"
 #include "tests/support/stop_point.h"
 #include "tests/system/system_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
 using client::Outcome;
-using std::chrono::seconds;
 using test_support::MysqlServer;
 using test_support::StopPoint;
 using test_support::WaitUntil;
@@ -55,7 +55,7 @@ class Mysql : public SystemTest, public testing::WithParamInterface<bool> {
     client::Client coordinators = Coordinators();
     client::CommitResult result;
     // An agent that was just restarted may not serve yet.
-    WaitUntil(seconds(30), [&] {
+    WaitUntil([&] {
       auto transaction = coordinators.Begin();
       if (!transaction.ok()) return false;
       if (!InsertInPostgres(*transaction, id).ok() || !InsertInMariadb(*transaction, id).ok()) {
@@ -63,7 +63,7 @@ class Mysql : public SystemTest, public testing::WithParamInterface<bool> {
         return false;
       }
       result = transaction->Commit();
-      if (result.unknown()) result = coordinators.Resolve(transaction->gtrid(), seconds(60));
+      if (result.unknown()) result = coordinators.Resolve(transaction->gtrid(), kHangTimeout);
       return true;
     });
     return result;
@@ -127,7 +127,7 @@ TEST_P(Mysql, TheServerDiesWithItsBranchPreparedAndDecided) {
   ASSERT_TRUE(House().mariadb_agent().Start(stop.Env()).ok());
   client::CommitResult result;
   std::thread client([&] { result = CommitBoth(Id("killed")); });
-  Status reached = stop.WaitReached(seconds(60));
+  Status reached = stop.WaitReached(kHangTimeout);
   EXPECT_TRUE(reached.ok()) << reached.ToString();
   EXPECT_EQ(Server().Query("XA RECOVER")->size(), 1u);
   Server().Kill9();
@@ -136,7 +136,7 @@ TEST_P(Mysql, TheServerDiesWithItsBranchPreparedAndDecided) {
   EXPECT_TRUE(started.ok()) << started.ToString();
   client.join();
   EXPECT_EQ(result.outcome, Outcome::kCommitted) << result.ToString();
-  auto left = House().WaitNothingPrepared(seconds(60));
+  auto left = House().WaitNothingPrepared(kHangTimeout);
   EXPECT_TRUE(left.ok() && *left == 0);
   EXPECT_TRUE(InPostgres(Id("killed")));
   EXPECT_TRUE(InMariadb(Id("killed")));
@@ -149,7 +149,7 @@ TEST_P(Mysql, TheServerDiesWithItsBranchPreparedAndIsToldToAbort) {
   ASSERT_TRUE(House().mariadb_agent().Start(stop.Env()).ok());
   client::CommitResult result;
   std::thread client([&] { result = CommitBoth(Id("unvoted")); });
-  Status reached = stop.WaitReached(seconds(60));
+  Status reached = stop.WaitReached(kHangTimeout);
   EXPECT_TRUE(reached.ok()) << reached.ToString();
   EXPECT_EQ(Server().Query("XA RECOVER")->size(), 1u);
   House().mariadb_agent().Kill9();
@@ -160,7 +160,7 @@ TEST_P(Mysql, TheServerDiesWithItsBranchPreparedAndIsToldToAbort) {
   EXPECT_TRUE(House().mariadb_agent().Start().ok());
   client.join();
   EXPECT_EQ(result.outcome, Outcome::kAborted) << result.ToString();
-  auto left = House().WaitNothingPrepared(seconds(60));
+  auto left = House().WaitNothingPrepared(kHangTimeout);
   EXPECT_TRUE(left.ok() && *left == 0);
   EXPECT_FALSE(InPostgres(Id("unvoted")));
   EXPECT_FALSE(InMariadb(Id("unvoted")));

@@ -13,6 +13,7 @@
 #include "tests/support/doc_page.h"
 #include "tests/support/process.h"
 #include "tests/support/temp_dir.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -229,7 +230,7 @@ class OperationsDocGroup : public testing::Test {
     ASSERT_TRUE(coordinators.ok()) << coordinators.status().ToString();
     auto transaction = coordinators->Begin();
     ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
-    EXPECT_TRUE(transaction->Rollback().aborted());
+    EXPECT_TRUE(transaction->Rollback(kHangTimeout).aborted());
   }
   std::string Members() {
     // A node that is silent for a moment counts as unreachable until it answers again.

@@ -14,6 +14,7 @@
 #include "tests/support/stop_point.h"
 #include "tests/system/ctl_fixture.h"
 #include "tests/system/lost_transaction.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -30,14 +31,14 @@ class Operators : public CtlTest {
   static std::string Lost(int number, const std::string& id) {
     auto gtrid = PrepareLost(House(), number, id);
     EXPECT_TRUE(gtrid.ok()) << gtrid.status().ToString();
-    EXPECT_TRUE(WaitUntil(seconds(60), [&] { return CtlJson("orphans")["orphans"].size() >= 2; }))
+    EXPECT_TRUE(WaitUntil([&] { return CtlJson("orphans")["orphans"].size() >= 2; }))
         << Ctl("orphans").output << Ctl("status").output;
     return gtrid.ok() ? *gtrid : "";
   }
   // A database that is slow to answer leaves things as they are.
   static void CtlUntilDone(const std::string& arguments, const std::string& typed = "") {
     Ran ran;
-    EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       ran = Ctl(arguments, typed);
       return ran.exit_code == 0;
     })) << ran.output;
@@ -80,7 +81,7 @@ TEST_F(Operators, WhatOnlyMariadbHoldsHasAnAgeToo) {
   const std::string all = "resolve --all --rollback --yes --reason test --older-than ";
   EXPECT_THAT(Ctl(all + "1h").output, HasSubstr("0 transactions"));
   EXPECT_EQ(PreparedNow(), 1);
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     Ctl(all + "1s");
     return PreparedNow() == 0;
   }));
@@ -94,18 +95,18 @@ TEST_F(Operators, AResolveDoesNotOvertakeRecovery) {
   auto transaction = Coordinators().Begin();
   ASSERT_TRUE(transaction.ok() && InsertInPostgres(*transaction, "raced").ok());
   ASSERT_TRUE(transaction->Commit({.ack = client::Acknowledgement::kDecided}).committed());
-  ASSERT_TRUE(dying.WaitReached(seconds(20)).ok());
+  ASSERT_TRUE(dying.WaitReached(kHangTimeout).ok());
   test_support::StopPoint recovering("agent.commit.before");
   House().postgres_agent().Kill9();
   ASSERT_TRUE(House().postgres_agent().Start(recovering.Env()).ok());
-  ASSERT_TRUE(recovering.WaitReached(seconds(20)).ok());
+  ASSERT_TRUE(recovering.WaitReached(kHangTimeout).ok());
 
   const std::string resolve = "resolve " + transaction->gtrid() + " --yes --reason test ";
   EXPECT_THAT(Ctl(resolve + "--rollback").output, HasSubstr("the transaction is committed"));
   EXPECT_THAT(Ctl(resolve + "--commit").output, HasSubstr("its agent does it without help"));
   EXPECT_EQ(PreparedNow(), 1);
   recovering.Release();
-  EXPECT_TRUE(WaitUntil(seconds(20), [] { return InPostgres("raced"); }));
+  EXPECT_TRUE(WaitUntil([] { return InPostgres("raced"); }));
 }
 #endif
 
@@ -115,8 +116,7 @@ TEST_F(Operators, AllThatIsLostEndsAtOnce) {
     const auto gtrid = PrepareLost(House(), static_cast<int>(100 + i), "lost " + std::to_string(i));
     ASSERT_TRUE(gtrid.ok()) << gtrid.status().ToString();
   }
-  EXPECT_TRUE(
-      WaitUntil(seconds(60), [] { return CtlJson("orphans")["orphans"].size() == 2 * kLost; }));
+  EXPECT_TRUE(WaitUntil([] { return CtlJson("orphans")["orphans"].size() == 2 * kLost; }));
   const Ran ran =
       Ctl("resolve --all --rollback --yes --reason 'the books say so'", "", seconds(120));
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
@@ -142,8 +142,7 @@ TEST_F(Operators, WhatAnotherBranchDidIsOverruledOnlyAloud) {
 
 TEST_F(Operators, AReloadLeavesItAtWork) {
   House().coordinator().Signal(SIGHUP);
-  EXPECT_TRUE(
-      WaitUntil(seconds(20), [] { return House().coordinator().Logged("options_read_again"); }));
+  EXPECT_TRUE(WaitUntil([] { return House().coordinator().Logged("options_read_again"); }));
   EXPECT_TRUE(Commits());
 }
 
@@ -179,7 +178,7 @@ TEST_F(Operators, AnAgentIsStoppedOnceItHasNothingLeft) {
   EXPECT_EQ(drained.exit_code, 0) << drained.output;
   House().postgres_agent().Kill9();
   ASSERT_TRUE(House().postgres_agent().Start().ok());
-  EXPECT_TRUE(WaitUntil(seconds(20), Commits)) << "it takes new work at once";
+  EXPECT_TRUE(WaitUntil(Commits)) << "it takes new work at once";
   const Ran alone = Ctl("drain node 1");
   EXPECT_EQ(alone.exit_code, 1);
   EXPECT_THAT(alone.output, HasSubstr("not safe"));
@@ -195,7 +194,7 @@ TEST_F(Operators, TheRecordIsWhole) {
   House().coordinator().Kill9();
   ASSERT_TRUE(House().coordinator().Start().ok());
   // It listens before it has applied its log, and until then shows only a part of the record.
-  ASSERT_TRUE(WaitUntil(seconds(20), Commits));
+  ASSERT_TRUE(WaitUntil(Commits));
   const Ran same = Ctl("audit verify --since " + link);
   EXPECT_EQ(same.exit_code, 0) << same.output;
   std::string other = link;
@@ -224,7 +223,7 @@ TEST(OperatorAtAUnixSocket, IsOnRecordAsTheUserThatTheKernelNames) {
   const auto ran =
       test_support::Run({"/usr/sbin/runuser", "-u", "nobody", "--", "/bin/sh", "-c",
                          ctl + " rollback " + transaction->gtrid() + " && " + ctl + " audit list"},
-                        {}, {}, dir.File("said"), seconds(30));
+                        {}, {}, dir.File("said"), kHangTimeout);
   ASSERT_TRUE(ran.ok()) << ran.status().ToString();
   EXPECT_THAT(ran->output, HasSubstr("user nobody"));
   EXPECT_TRUE(transaction->Commit().aborted());
@@ -244,7 +243,7 @@ class TwoOperators : public Operators {
         {"/bin/bash", "-c",
          "exec /usr/sbin/runuser -u nobody -- " + test_support::OwnBinDir() +
              "/assentctl --endpoint " + House().coordinator().endpoint() + " " + arguments},
-        {}, {}, House().dir() + "/nobody.log", seconds(30));
+        {}, {}, House().dir() + "/nobody.log", kHangTimeout);
     EXPECT_TRUE(ran.ok()) << ran.status().ToString();
     return ran.ok() ? Ran{ran->status.code, ran->output} : Ran{};
   }
@@ -255,13 +254,13 @@ TEST_F(TwoOperators, NothingIsEndedBeforeBothHaveAskedForIt) {
   Lost(1, "asked");
   const std::string all = "resolve --all --rollback --yes --reason 'the books say so'";
   Ran ran;
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     ran = Ctl(all);
     return ran.output.find("another operator has to give the same command") != ran.output.npos;
   })) << ran.output;
   EXPECT_EQ(ran.exit_code, 3);
   EXPECT_EQ(PreparedNow(), 2);
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     ran = ByNobody(all);
     return ran.exit_code == 0;
   })) << ran.output;

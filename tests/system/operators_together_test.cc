@@ -11,12 +11,12 @@
 #include "tests/support/stop_point.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/lost_transaction.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
 using nlohmann::json;
-using std::chrono::seconds;
 using test_support::WaitUntil;
 using testing::HasSubstr;
 
@@ -33,7 +33,7 @@ class OperatorsTogether : public GroupTest {
   static std::string Lost(int number) {
     auto gtrid = PrepareLost(House(), number, std::to_string(number));
     EXPECT_TRUE(gtrid.ok()) << gtrid.status().ToString();
-    EXPECT_TRUE(WaitUntil(seconds(60), [] {
+    EXPECT_TRUE(WaitUntil([] {
       const json told = json::parse(Ctl({"orphans", "--json"}).output, nullptr, false);
       return told.contains("orphans") && told["orphans"].size() == 2;
     })) << Ctl({"orphans"}).output;
@@ -45,7 +45,7 @@ class OperatorsTogether : public GroupTest {
   // Again and again, since databases may be slow, or nobody leads for a moment.
   static void ResolveUntilDone(const std::string& gtrid, const std::string& how) {
     CtlAnswer last;
-    EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       const Result<int> left = House().PreparedBranches();
       if (left.ok() && *left == 0) return true;
       last = Resolve(gtrid, how);
@@ -97,18 +97,18 @@ TEST_F(OperatorsTogether, ALeaderThatDiesBeforeItTellsTheAgentsLeavesNoHalves) {
   test_support::StopPoint stop("coord.commit.before_send");
   node->Kill9();
   ASSERT_TRUE(node->Start(stop.Env()).ok());
-  EXPECT_TRUE(WaitUntil(seconds(60), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     Ctl({"member", "transfer", std::to_string(node->node_id())});
     return Leader() == node;
   }));
   const std::string gtrid = Lost(6);
   auto asked = std::async(std::launch::async, [&] {
-    return WaitUntil(seconds(60), [&] {
+    return WaitUntil([&] {
       Resolve(gtrid, "--commit");
       return stop.IsReached();
     });
   });
-  const Status reached = stop.WaitReached(seconds(60));
+  const Status reached = stop.WaitReached(kHangTimeout);
   EXPECT_TRUE(reached.ok()) << reached.ToString();
   EXPECT_EQ(Kept(6), 0);
   node->Kill9();
@@ -134,7 +134,7 @@ TEST_F(OperatorsTogether, NobodyIsRemovedWhomTheMajorityNeeds) {
   ASSERT_NE(leader, nullptr);
   const std::vector<AssentdProcess*> others = Others(leader);
   others[0]->Kill9();
-  ASSERT_TRUE(WaitUntil(seconds(30), [&] {
+  ASSERT_TRUE(WaitUntil([&] {
     const json told = json::parse(Ctl({"member", "list", "--json"}).output, nullptr, false);
     // It alone, since a node that does not lead calls everybody unreachable.
     return told.contains("members") &&

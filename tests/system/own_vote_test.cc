@@ -19,7 +19,6 @@ namespace {
 
 using client::AppSession;
 using client::CommitResult;
-using std::chrono::seconds;
 using test_support::Scrape;
 using test_support::WaitUntil;
 
@@ -70,6 +69,11 @@ class Sessions {
 
 class OwnVoteTest : public SystemTest {
  protected:
+  // Agents must not take over a branch because the application was slow.
+  static void SetUpTestSuite() {
+    StartHouse({.coordinator_settings = {{"finish_grace_ms", "600000"}}});
+  }
+
   // How many branches agents were asked about.
   static double Asked() {
     auto scrape = Scrape::From(House().coordinator().http_endpoint());
@@ -93,7 +97,7 @@ class OwnVoteTest : public SystemTest {
     return transaction.Commit();
   }
   static void ExpectKept(const std::string& id) {
-    EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+    EXPECT_TRUE(WaitUntil([&] {
       return SystemTest::InPostgres(id) && SystemTest::InMariadb(id) && PreparedNow() == 0;
     })) << id;
   }
@@ -101,6 +105,12 @@ class OwnVoteTest : public SystemTest {
   Sessions sessions_{House()};
   const AppSession postgres_ = sessions_.postgres();
   const AppSession mariadb_ = sessions_.mariadb();
+};
+
+// For tests that wait until finish_grace_ms expires.
+class OwnVoteTakeoverTest : public OwnVoteTest {
+ protected:
+  static void SetUpTestSuite() { StartHouse({}); }
 };
 
 TEST_F(OwnVoteTest, OnlyItsFirstBranchIsLookedUp) {
@@ -126,7 +136,7 @@ TEST_F(OwnVoteTest, DecideTellsTheOutcomeBeforeTheSessionsCommit) {
   ExpectKept("decided");
 }
 
-TEST_F(OwnVoteTest, AgentsCommitWhatIsLeftForTooLongAfterDecide) {
+TEST_F(OwnVoteTakeoverTest, AgentsCommitWhatIsLeftForTooLongAfterDecide) {
   ASSERT_TRUE(Keep("before-delay").committed());
   client::Transaction transaction = Begin();
   Insert("delayed");
@@ -191,7 +201,7 @@ TEST_F(OwnVoteTest, ASessionOfAReadOnlyServerHasNoVote) {
 }
 
 // By what the session told when it voted.
-TEST_F(OwnVoteTest, ItsAgentsEndWhatItDoesNot) {
+TEST_F(OwnVoteTakeoverTest, ItsAgentsEndWhatItDoesNot) {
   ASSERT_TRUE(Keep("both").committed());
   const double before = Asked();
   sessions_.before = [](const std::string& sql) {
@@ -202,7 +212,7 @@ TEST_F(OwnVoteTest, ItsAgentsEndWhatItDoesNot) {
   ExpectKept("left");
 }
 
-TEST_F(OwnVoteTest, ABranchThatAPersonRolledBackIsNoticed) {
+TEST_F(OwnVoteTakeoverTest, ABranchThatAPersonRolledBackIsNoticed) {
   ASSERT_TRUE(Keep("first").committed());
   sessions_.before = [this](const std::string& sql) {
     constexpr std::string_view kCommit = "COMMIT PREPARED ";
@@ -213,8 +223,7 @@ TEST_F(OwnVoteTest, ABranchThatAPersonRolledBackIsNoticed) {
   client::Transaction transaction = Begin();
   Insert("mixed");
   EXPECT_TRUE(transaction.Commit().committed());
-  EXPECT_TRUE(WaitUntil(seconds(20),
-                        [&] { return Coordinators().OutcomeOf(transaction.gtrid()).heuristic; }));
+  EXPECT_TRUE(WaitUntil([&] { return Coordinators().OutcomeOf(transaction.gtrid()).heuristic; }));
 }
 
 }  // namespace

@@ -1,5 +1,7 @@
 #include "tests/system/partition_fixture.h"
 
+#include "tests/system/timeouts.h"
+
 namespace assent::system_tests {
 
 using std::chrono::seconds;
@@ -50,7 +52,7 @@ void PartitionTest::ExpectNothingStale(const RawNode& node, const std::string& w
       EXPECT_NE(of_lost.outcome, v1::OUTCOME_COMMITTED) << of_lost.ToString();
     }
   }
-  EXPECT_EQ(node.Begin(seconds(2)).reason, v1::REASON_NOT_LEADER);
+  EXPECT_EQ(node.Begin(kHangTimeout).reason, v1::REASON_NOT_LEADER);
 }
 
 }  // namespace assent::system_tests

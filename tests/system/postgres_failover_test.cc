@@ -7,11 +7,11 @@
 
 #include "tests/support/stop_point.h"
 #include "tests/system/losing_failover.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
-using std::chrono::seconds;
 using test_support::WaitUntil;
 using testing::HasSubstr;
 using testing::Not;
@@ -24,8 +24,8 @@ std::string UntilCtlSays(LosingFailover& house, const test_support::Argv& comman
                              house.coordinator().endpoint()};
   call.insert(call.end(), command.begin(), command.end());
   std::string said;
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] {
-    auto ran = test_support::Run(call, {}, {}, dir.File("said"), seconds(20));
+  EXPECT_TRUE(WaitUntil([&] {
+    auto ran = test_support::Run(call, {}, {}, dir.File("said"), kHangTimeout);
     said = ran.ok() ? ran->output : ran.status().ToString();
     return said.find(wanted) != std::string::npos;
   })) << said;
@@ -61,7 +61,7 @@ TEST(PostgresFailover, WhereNothingIsLostWorkGoesOnWithoutAPerson) {
   LosingFailover house;
   ASSERT_NO_FATAL_FAILURE(house.Start());
   ASSERT_NO_FATAL_FAILURE(house.TakeOver());
-  EXPECT_TRUE(WaitUntil(seconds(30), [&] { return house.TryCommit("after").ok(); }));
+  EXPECT_TRUE(WaitUntil([&] { return house.TryCommit("after").ok(); }));
   UntilCtlSays(house, {"doctor"}, "no problems");
   EXPECT_THAT(UntilCtlSays(house, {"status"}, "orders_pg"), Not(HasSubstr("lost")));
   EXPECT_THAT(house.agent().Log(), Not(HasSubstr("committed_branch_missing")));
@@ -78,7 +78,7 @@ TEST(PostgresFailover, AnOperatorIsToldOfABranchThatItHasMissed) {
   ASSERT_TRUE(house.agent().Start(stop.Env()).ok());
   ASSERT_NO_FATAL_FAILURE(house.CutOff());
   auto service = std::async(std::launch::async, [&] { return house.Commit("missed"); });
-  const Status reached = stop.WaitReached(seconds(20));
+  const Status reached = stop.WaitReached(kHangTimeout);
   EXPECT_TRUE(reached.ok()) << reached.ToString();
   ASSERT_NO_FATAL_FAILURE(house.TakeOver());
   stop.Release();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "tests/support/connect.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -13,7 +14,6 @@ using Time = std::chrono::steady_clock;
 using test_support::Deployment;
 
 constexpr milliseconds kBeginFor{10'000};
-constexpr milliseconds kCommitFor{30'000};
 
 constexpr const char* kTable = "CREATE TABLE IF NOT EXISTS probe (id VARCHAR(64) PRIMARY KEY)";
 
@@ -86,7 +86,7 @@ Result<Probe::Commit> Probe::CommitOne(milliseconds limit) {
     }
     commit.worked = Since(start);
     client::CommitOptions options;
-    options.retry_for = kCommitFor;
+    options.retry_for = kHangTimeout;
     const client::CommitResult result = transaction->Commit(options);
     if (result.outcome == Outcome::kCommitted) {
       commit.committed = Since(start);

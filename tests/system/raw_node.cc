@@ -4,6 +4,7 @@
 
 #include "base/rpc/credentials.h"
 #include "base/rpc/status.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 
@@ -15,7 +16,7 @@ RawNode::RawNode(const test_support::AssentdProcess& node, const test_support::T
           node.endpoint(),
           rpc::ChannelCredentials({tls.ca_file, tls.cert_file, tls.key_file}).value())),
       stub_(v1::TransactionService::NewStub(channel_)) {
-  channel_->WaitForConnected(system_clock::now() + std::chrono::seconds(5));
+  channel_->WaitForConnected(system_clock::now() + kHangTimeout);
 }
 
 std::string RawNode::Word::ToString() const {

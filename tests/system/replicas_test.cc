@@ -20,6 +20,7 @@
 #include "tests/support/mariadb_server.h"
 #include "tests/support/mysql_server.h"
 #include "tests/support/postgres_server.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -28,16 +29,12 @@ using std::chrono::milliseconds;
 using test_support::Mysqld;
 using test_support::PostgresServer;
 using test_support::TomlString;
+using test_support::WaitUntil;
 using testing::HasSubstr;
 
 constexpr char kCluster[] = "replicas";
 constexpr char kResource[] = "bank";
 constexpr milliseconds kLagMax{600};
-constexpr std::chrono::seconds kPatience{30};
-
-bool Eventually(const std::function<bool()>& condition) {
-  return test_support::WaitUntil(kPatience, condition);
-}
 
 std::string AddressAt(int port) { return "127.0.0.1:" + std::to_string(port); }
 
@@ -63,7 +60,7 @@ class ReplicasTest : public testing::Test {
     primary_port_ = resource.connect.port;
     port_sql_ = resource.kind == "postgresql" ? "current_setting('port')::int" : "@@port + 0";
     auto coordinator = test_support::AssentdProcess::Create(
-        dir_, {.cluster = kCluster, .settings = {{"three_phase", "true"}}});
+        dir_, {.cluster = kCluster, .settings = WithLongTimeouts({{"three_phase", "true"}})});
     ASSERT_TRUE(coordinator.ok()) << coordinator.status().ToString();
     coordinator_ = std::move(*coordinator);
     ASSERT_TRUE(coordinator_->Start().ok());
@@ -84,7 +81,7 @@ class ReplicasTest : public testing::Test {
 
     client_ = client::Client::Connect({.endpoints = {coordinator_->endpoint()}}).value();
     to_agent_ = client::Agent::Connect({.endpoint = agent_->endpoint()}).value();
-    ASSERT_TRUE(Eventually([this] { return Hold({}).port == primary_port_; })) << agent_->Log();
+    ASSERT_TRUE(WaitUntil([this] { return Hold({}).port == primary_port_; })) << agent_->Log();
   }
   void TearDown() override {
     if (HasFailure() && agent_ != nullptr) std::fputs(agent_->Log().c_str(), stderr);
@@ -110,7 +107,7 @@ class ReplicasTest : public testing::Test {
     return held.port;
   }
   bool GetsWork(int port) {
-    return Eventually([&] { return Read() == port; });
+    return WaitUntil([&] { return Read() == port; });
   }
   void Write() {
     Held held = Hold({});
@@ -123,12 +120,12 @@ class ReplicasTest : public testing::Test {
   std::string Ctl(test_support::Argv argv) {
     argv.insert(argv.begin(), test_support::OwnBinDir() + "/assentctl");
     auto ran = test_support::Run(argv, {{"ASSENT_ENDPOINT", coordinator_->endpoint()}}, {},
-                                 dir_.File("ctl.log"), kPatience);
+                                 dir_.File("ctl.log"), kHangTimeout);
     return ran.ok() ? ran->output : ran.status().ToString();
   }
   // Whether the last line about this replica comes to be such an event.
   bool IsLogged(int port, const std::string& event, const std::string& words = "") {
-    return Eventually([&] {
+    return WaitUntil([&] {
       std::string last;
       std::istringstream lines(agent_->Log());
       for (std::string line; std::getline(lines, line);) {
@@ -140,11 +137,11 @@ class ReplicasTest : public testing::Test {
 
   void ExpectReadsOnReplicaAndAllElseOnPrimary(int port) {
     EXPECT_TRUE(GetsWork(port));
-    EXPECT_TRUE(Eventually([&] { return Read(client::Protocol::kThreePhase) == port; }));
+    EXPECT_TRUE(WaitUntil([&] { return Read(client::Protocol::kThreePhase) == port; }));
     Write();
     EXPECT_EQ(Hold({.isolation = client::Isolation::kSerializable, .read_only = true}).port,
               primary_port_);
-    EXPECT_TRUE(Eventually([&] {
+    EXPECT_TRUE(WaitUntil([&] {
       Held held = Hold();
       if (held.port != port) return false;
       const auto streamed = held.branch->ExecuteStream(
@@ -157,8 +154,8 @@ class ReplicasTest : public testing::Test {
 
     const std::string ask = "SELECT " + port_sql_ + " AS port";
     const auto answer = [](int of) { return "bank," + std::to_string(of) + "\r\n"; };
-    EXPECT_TRUE(Eventually([&] { return Ctl({"ask", ask, "--csv"}).ends_with(answer(port)); }));
-    EXPECT_TRUE(Eventually([&] {
+    EXPECT_TRUE(WaitUntil([&] { return Ctl({"ask", ask, "--csv"}).ends_with(answer(port)); }));
+    EXPECT_TRUE(WaitUntil([&] {
       const std::string told = Ctl({"ask", ask, "--csv", "--consistent"});
       EXPECT_THAT(told, testing::Not(HasSubstr(answer(port))));
       return told.find(answer(primary_port_)) != told.npos;
@@ -189,11 +186,14 @@ class ReplicasTest : public testing::Test {
   int64_t rows_ = 0;  // Of t, since the last Write.
 };
 
-using PostgresReplicas = ReplicasTest;
+class PostgresReplicas : public ReplicasTest {
+ protected:
+  void RouteReads(std::chrono::steady_clock::duration* fresh_after);
+};
 using MariadbReplicas = ReplicasTest;
 using MysqlReplicas = ReplicasTest;
 
-TEST_F(PostgresReplicas, ReadsGoToTheFreshStandbyWithTheFewest) {
+void PostgresReplicas::RouteReads(std::chrono::steady_clock::duration* fresh_after) {
   const auto primary = PostgresServer::Create().value();
   Must(*primary, "CREATE TABLE t (n INT)");
   const auto one = primary->MakeStandby().value();
@@ -208,7 +208,7 @@ TEST_F(PostgresReplicas, ReadsGoToTheFreshStandbyWithTheFewest) {
   ExpectReadsOnReplicaAndAllElseOnPrimary(one->port());
 
   // While one holds a branch, each of the short ones goes to the other.
-  EXPECT_TRUE(Eventually([&] {
+  EXPECT_TRUE(WaitUntil([&] {
     const Held held = Hold();
     return held.port == one->port() && Read() == two->port() && Read() == two->port() &&
            Read() == two->port();
@@ -218,19 +218,19 @@ TEST_F(PostgresReplicas, ReadsGoToTheFreshStandbyWithTheFewest) {
     Held writer = Hold({});
     ASSERT_TRUE(writer.branch->Execute("INSERT INTO t SELECT generate_series(1, 2000)").ok());
     const std::string end = primary->Query("SELECT pg_current_wal_insert_lsn()")->at(0).at(0);
-    EXPECT_TRUE(Eventually([&] {
+    EXPECT_TRUE(WaitUntil([&] {
       // Within a page of it, since the last bytes may stay unflushed for a while.
       const auto near = one->Query("SELECT '" + end + "' - pg_last_wal_replay_lsn() < 16384");
       return near->at(0).at(0) == "t";
     }));
     std::this_thread::sleep_for(2 * kLagMax);
-    // By itself the server would flush the rest after up to 15 seconds.
-    EXPECT_TRUE(
-        test_support::WaitUntil(std::chrono::seconds(8), [&] { return Read() == one->port(); }));
+    const auto start = std::chrono::steady_clock::now();
+    EXPECT_TRUE(GetsWork(one->port()));
+    *fresh_after = std::chrono::steady_clock::now() - start;
   }
 
   Must(*one, "SELECT pg_wal_replay_pause()");
-  EXPECT_TRUE(Eventually(
+  EXPECT_TRUE(WaitUntil(
       [&] { return one->Query("SELECT pg_is_wal_replay_paused()")->at(0).at(0) == "t"; }));
   Write();  // A pause may begin with the next record only.
   ExpectNoWorkAfterAWrite(one->port());
@@ -247,6 +247,18 @@ TEST_F(PostgresReplicas, ReadsGoToTheFreshStandbyWithTheFewest) {
   ASSERT_TRUE(one->Promote().ok());
   EXPECT_TRUE(IsLogged(one->port(), "replica_unfit", "promoted"));
   EXPECT_EQ(Read(), primary->port());
+}
+
+TEST_F(PostgresReplicas, ReadsGoToTheFreshStandbyWithTheFewest) {
+  std::chrono::steady_clock::duration fresh_after{};
+  RouteReads(&fresh_after);
+}
+
+TEST_F(PostgresReplicas, PerfAnUnflushedRecordDoesNotKeepAStandbyStale) {
+  std::chrono::steady_clock::duration fresh_after{};
+  ASSERT_NO_FATAL_FAILURE(RouteReads(&fresh_after));
+  // By itself the server would flush the rest after up to 15 seconds.
+  EXPECT_LT(fresh_after, std::chrono::seconds(8));
 }
 
 // `follow` makes the second server a replica of the first.
@@ -294,7 +306,7 @@ void ReplicasTest::ExpectOfMysqlFamily(const std::string& kind, Mysqld& primary,
   Must(primary, "ALTER USER assent IDENTIFIED BY 'second'");
   keep_password("second");
   agent_->Signal(SIGHUP);
-  EXPECT_TRUE(Eventually([this] { return agent_->Logged("password_renewed"); }));
+  EXPECT_TRUE(WaitUntil([this] { return agent_->Logged("password_renewed"); }));
   ASSERT_TRUE(replica.Start().ok());
   EXPECT_TRUE(GetsWork(replica.port()));
 

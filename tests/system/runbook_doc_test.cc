@@ -16,6 +16,7 @@
 #include "tests/support/prometheus_server.h"
 #include "tests/system/group_fixture.h"
 #include "tests/system/lost_transaction.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -130,7 +131,7 @@ TEST_F(RunbookDocTest, ItsCommandsRun) {
           << answer->output;
       EXPECT_NE(answer->output, "") << command;
     }
-    EXPECT_TRUE(work->Rollback().aborted());
+    EXPECT_TRUE(work->Rollback(kHangTimeout).aborted());
   }
 }
 
@@ -216,9 +217,10 @@ TEST_F(RunbookDocTest, MariadbShowsWhoWaits) {
   client::OpenOptions options;
   options.statements = {{"UPDATE rows_of_many SET n = 3", {}}};
   ASSERT_TRUE(holds->Open(agent, Deployment::kMariadbResource, options).ok());
-  ExpectShown([&] { return mariadb.Execute("UPDATE rows_of_many SET n = 2"); },
-              [&] { return mariadb.Query(QueryFor("MariaDB")); },
-              [&] { return holds->Rollback().aborted() ? Ok() : Internal("not rolled back"); });
+  ExpectShown(
+      [&] { return mariadb.Execute("UPDATE rows_of_many SET n = 2"); },
+      [&] { return mariadb.Query(QueryFor("MariaDB")); },
+      [&] { return holds->Rollback(kHangTimeout).aborted() ? Ok() : Internal("not rolled back"); });
 }
 
 }  // namespace

@@ -9,7 +9,6 @@
 namespace assent::system_tests {
 namespace {
 
-using std::chrono::seconds;
 using test_support::AgentProcess;
 using test_support::WaitUntil;
 
@@ -30,7 +29,7 @@ class SeveralAgents : public CtlTest {
     ASSERT_TRUE(second.ok()) << second.status().ToString();
     second_ = *std::move(second);
     ASSERT_TRUE(second_->Start().ok());
-    ASSERT_TRUE(WaitUntil(seconds(20), [] { return second_->Logged("resource_ready"); }));
+    ASSERT_TRUE(WaitUntil([] { return second_->Logged("resource_ready"); }));
   }
   static void TearDownTestSuite() {
     second_.reset();
@@ -82,7 +81,7 @@ TEST_F(SeveralAgents, WhatADeadOneHasPreparedTheOtherEnds) {
   House().postgres_agent().Kill9();
   const client::CommitResult result = transaction->Commit();
   EXPECT_TRUE(result.committed());
-  EXPECT_TRUE(WaitUntil(seconds(20), [] { return InPostgres("left") && PreparedNow() == 0; }))
+  EXPECT_TRUE(WaitUntil([] { return InPostgres("left") && PreparedNow() == 0; }))
       << Ctl("in-doubt list").output;
   ASSERT_TRUE(House().postgres_agent().Start().ok());
 }
@@ -96,9 +95,8 @@ TEST_F(SeveralAgents, OneThatWasReachedDirectlyGetsNoWorkOnceItIsDead) {
     const auto scrape = test_support::Scrape::From(agent.http_endpoint());
     return scrape.ok() && scrape->Sum("assent_direct_connections") > 0;
   };
-  ASSERT_TRUE(WaitUntil(seconds(20), [&] {
-    return commits() && is_reached(House().postgres_agent()) && is_reached(*second_);
-  }));
+  ASSERT_TRUE(WaitUntil(
+      [&] { return commits() && is_reached(House().postgres_agent()) && is_reached(*second_); }));
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(commits());
   second_->Kill9();
   for (int i = 0; i < 4; ++i) EXPECT_TRUE(commits());

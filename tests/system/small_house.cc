@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "tests/system/timeouts.h"
+
 namespace assent::system_tests {
 namespace {
 
@@ -21,7 +23,7 @@ void Build(const test_support::TempDir& dir, const test_support::Toml& agent_set
   house->mariadb = std::move(*mariadb);
 
   auto coordinator = test_support::AssentdProcess::Create(
-      dir, {.cluster = kCluster, .settings = {}, .bin_dir = ""});
+      dir, {.cluster = kCluster, .settings = WithLongTimeouts(), .bin_dir = ""});
   ASSERT_TRUE(coordinator.ok()) << coordinator.status().ToString();
   house->coordinator = std::move(*coordinator);
   Status started = house->coordinator->Start();
@@ -41,7 +43,7 @@ void Build(const test_support::TempDir& dir, const test_support::Toml& agent_set
   ASSERT_TRUE(started.ok()) << started.ToString();
   // A Begin that names a resource is refused until the coordinator has heard of it.
   const auto serves = [&] { return house->agent->IsKnownToServe(options.resources.size()); };
-  ASSERT_TRUE(test_support::WaitUntil(std::chrono::seconds(30), serves)) << house->agent->Log();
+  ASSERT_TRUE(test_support::WaitUntil(serves)) << house->agent->Log();
 }
 
 void CreateAccounts(const SmallHouse& house) {

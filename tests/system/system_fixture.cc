@@ -4,6 +4,7 @@
 
 #include "tests/support/connect.h"
 #include "tests/support/memory_in_use.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -13,7 +14,9 @@ constexpr const char* kSchema = "CREATE TABLE kept (id VARCHAR(64) PRIMARY KEY)"
 std::unique_ptr<Deployment> SystemTest::house_;
 
 void SystemTest::StartHouse(const test_support::DeploymentOptions& options) {
-  auto house = Deployment::Start(options);
+  test_support::DeploymentOptions tolerant = options;
+  tolerant.coordinator_settings = WithLongTimeouts(options.coordinator_settings);
+  auto house = Deployment::Start(tolerant);
   ASSERT_TRUE(house.ok()) << house.status().ToString();
   house_ = std::move(*house);
   ASSERT_TRUE(house_->postgres().Execute(kSchema).ok());
@@ -25,15 +28,21 @@ void SystemTest::TearDownTestSuite() { house_.reset(); }
 void SystemTest::SetUp() { ASSERT_NE(house_, nullptr) << "the deployment did not start"; }
 
 client::Client SystemTest::Coordinators() {
-  return client::Client::Connect(test_support::ToCoordinator(*house_)).value();
+  client::ClientOptions options = test_support::ToCoordinator(*house_);
+  options.begin_retry_for = kHangTimeout;
+  return client::Client::Connect(options).value();
 }
 
 client::Agent SystemTest::PostgresAgent() {
-  return client::Agent::Connect(test_support::ToAgent(*house_, house_->postgres_agent())).value();
+  client::AgentOptions options = test_support::ToAgent(*house_, house_->postgres_agent());
+  options.retry_for = kStallTimeout;
+  return client::Agent::Connect(options).value();
 }
 
 client::Agent SystemTest::MariadbAgent() {
-  return client::Agent::Connect(test_support::ToAgent(*house_, house_->mariadb_agent())).value();
+  client::AgentOptions options = test_support::ToAgent(*house_, house_->mariadb_agent());
+  options.retry_for = kStallTimeout;
+  return client::Agent::Connect(options).value();
 }
 
 client::WorkResult<client::Branch> SystemTest::InsertInPostgres(client::Transaction& transaction,

@@ -9,17 +9,16 @@
 #include "tests/support/process.h"
 #include "tests/support/scrape.h"
 #include "tests/system/raw_node.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
 using client::Outcome;
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 using test_support::AssentdProcess;
 using test_support::Scrape;
 
-constexpr seconds kThawLimit{30};
 constexpr int kQuestions = 8;  // Of each kind.
 
 using Question = RawNode::Word (RawNode::*)(const std::string&, milliseconds) const;
@@ -49,7 +48,7 @@ Status CheckApplied(const Probe& probe, const std::string& gtrid, bool expected,
 Result<ThawedLeader> ThawedLeader::Ask(test_support::Deployment& house, Probe& probe,
                                        const std::function<void(AssentdProcess&)>& then) {
   ThawedLeader thawed;
-  AssentdProcess* old = thawed.node = WaitLeader(house, kThawLimit);
+  AssentdProcess* old = thawed.node = WaitLeader(house, kHangTimeout);
   if (old == nullptr) return Unavailable("nobody leads");
   const test_support::TlsPaths& tls = house.client_tls();
   RawNode asked(*old, tls);
@@ -63,7 +62,7 @@ Result<ThawedLeader> ThawedLeader::Ask(test_support::Deployment& house, Probe& p
   {
     Frost frost(*old);
     then(*old);
-    auto commit = probe.CommitOne(kThawLimit);
+    auto commit = probe.CommitOne(kHangTimeout);
     if (!commit.ok()) return commit.status();
     thawed.next_commit = commit->committed;
     won = commit->gtrid;
@@ -71,7 +70,7 @@ Result<ThawedLeader> ThawedLeader::Ask(test_support::Deployment& house, Probe& p
     if (told.outcome != Outcome::kAborted) return Internal(lost + ": " + told.ToString());
     auto ask = [&asked](Question question, const std::string& gtrid) {
       return std::async(std::launch::async, [&asked, question, gtrid] {
-        return (asked.*question)(gtrid, seconds(10));
+        return (asked.*question)(gtrid, kStallTimeout);
       });
     };
     for (int i = 0; i < kQuestions; ++i) {
@@ -91,7 +90,7 @@ Result<ThawedLeader> ThawedLeader::Ask(test_support::Deployment& house, Probe& p
     const RawNode::Word said = word.get();
     if (said.outcome == v1::OUTCOME_ABORTED) thawed.stale.push_back("won: " + said.ToString());
   }
-  const bool steps_down = test_support::WaitUntil(seconds(10), [&] {
+  const bool steps_down = test_support::WaitUntil([&] {
     auto page = Scrape::From(old->http_endpoint(), {tls.ca_file, tls.cert_file, tls.key_file});
     return page.ok() && page->Sum("assent_leader") == 0;
   });

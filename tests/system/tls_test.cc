@@ -10,6 +10,7 @@
 #include "tests/support/connect.h"
 #include "tests/support/scrape.h"
 #include "tests/system/system_fixture.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
@@ -94,7 +95,7 @@ class TlsTest : public SystemTest {
                   {ReadFile(shows.ca_file), ReadFile(shows.key_file), ReadFile(shows.cert_file)});
     auto stub = v1::AdminService::NewStub(grpc::CreateChannel(endpoint, credentials));
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + seconds(10));
+    context.set_deadline(std::chrono::system_clock::now() + kHangTimeout);
     v1::GetStatusReply reply;
     return stub->GetStatus(&context, {}, &reply);
   }
@@ -114,7 +115,7 @@ class TlsTest : public SystemTest {
       env["ASSENT_TLS_KEY_FILE"] = tls.key_file;
     }
     auto ran = test_support::Run(argv, env, {.inherit_environment = false}, dir_->File("ctl.log"),
-                                 seconds(30));
+                                 kHangTimeout);
     EXPECT_TRUE(ran.ok()) << ran.status().ToString();
     return ran.ok() ? *ran : test_support::Finished{};
   }
@@ -198,7 +199,7 @@ TEST_F(TlsTest, TheClientLibrarySaysWhatIsMissing) {
     if (!coordinators.ok()) return coordinators.status();
     Status answer;
     // On a busy machine the server may need longer than that to refuse the first time.
-    test_support::WaitUntil(seconds(20), [&] {
+    test_support::WaitUntil([&] {
       answer = coordinators->Begin().status();
       return answer.message().find("no answer in time") == std::string::npos;
     });
@@ -209,15 +210,18 @@ TEST_F(TlsTest, TheClientLibrarySaysWhatIsMissing) {
   EXPECT_THAT(begin(Foreign("client")).message(), HasSubstr("not of the authority"));
   EXPECT_THAT(begin(Ours("expired")).message(), HasSubstr("has expired"));
 
-  auto transaction = Coordinators().Begin();
-  ASSERT_TRUE(transaction.ok());
   client::AgentOptions options = test_support::ToAgent(House(), House().postgres_agent());
   options.tls = {};
   options.retry_for = milliseconds(300);
-  auto branch =
-      transaction->Open(client::Agent::Connect(options).value(), Deployment::kPostgresResource);
-  ASSERT_FALSE(branch.ok());
-  EXPECT_THAT(branch.status().message(), HasSubstr("wants TLS and a certificate"));
+  const client::Agent agent = client::Agent::Connect(options).value();
+  Status refusal;
+  test_support::WaitUntil([&] {
+    client::Transaction transaction = Coordinators().Begin().value();
+    const auto branch = transaction.Open(agent, Deployment::kPostgresResource);
+    refusal = branch.ok() ? Ok() : branch.status();
+    return refusal.ok() || refusal.message().find("wants TLS") != std::string::npos;
+  });
+  EXPECT_THAT(refusal.message(), HasSubstr("wants TLS and a certificate"));
 }
 
 TEST_F(TlsTest, AssentctlIsLetInWithACertificateAndElseSaysWhatIsMissing) {
@@ -248,10 +252,10 @@ TEST_F(TlsTest, AnAgentOfAnotherAuthorityOrWithoutTlsDoesNotGetALink) {
   for (auto* agent : {&foreign, &plain}) {
     ASSERT_TRUE(agent->ok()) << agent->status().ToString();
     ASSERT_TRUE((**agent)->Launch().ok());
-    EXPECT_TRUE(test_support::WaitUntil(seconds(15), [&] {
-      return (**agent)->Logged("link_lost");
+    EXPECT_TRUE(test_support::WaitUntil([&] {
+      return (**agent)->Logged("link_lost") &&
+             (**agent)->Log().find("a certificate of its authority") != std::string::npos;
     })) << (**agent)->Log();
-    EXPECT_THAT((**agent)->Log(), HasSubstr("a certificate of its authority"));
   }
   EXPECT_THAT(
       Ctl({"status"}, Ours("client")).output,
@@ -293,8 +297,7 @@ TEST_F(TlsTest, AUnixSocketSpeaksClearText) {
   ASSERT_TRUE(agent.ok()) << agent.status().ToString();
   Status started = (*agent)->Start();
   ASSERT_TRUE(started.ok()) << started.ToString();
-  ASSERT_TRUE(
-      test_support::WaitUntil(seconds(15), [&] { return (*agent)->Logged("resource_ready"); }));
+  ASSERT_TRUE(test_support::WaitUntil([&] { return (*agent)->Logged("resource_ready"); }));
   auto transaction = Coordinators().Begin();
   ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
   auto neighbour = client::Agent::Connect({.endpoint = "unix:" + dir_->File("s")});

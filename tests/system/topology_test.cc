@@ -4,12 +4,12 @@
 
 #include "client/assent.h"
 #include "tests/system/small_house.h"
+#include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
 using client::Outcome;
-using std::chrono::seconds;
 using test_support::TempDir;
 using test_support::TomlString;
 
@@ -51,7 +51,7 @@ TEST(Topology, OneAgentServesBothDatabasesOnAUnixSocket) {
   CreateAccounts(shape);
   auto transfer = [&](const std::string& amount) {
     auto finished = test_support::Run(BankTransfer(shape, socket, amount), {}, {},
-                                      dir.File("bank_transfer.log"), seconds(30));
+                                      dir.File("bank_transfer.log"), kHangTimeout);
     EXPECT_TRUE(finished.ok()) << finished.status().ToString();
     return finished.ok() ? finished->status.code : -1;
   };

@@ -11,6 +11,7 @@
 
 #include "tests/support/span_collector.h"
 #include "tests/system/system_fixture.h"
+#include "tests/system/timeouts.h"
 #include "txlog/transport/sockets.h"
 
 namespace assent::system_tests {
@@ -59,6 +60,7 @@ class TracingTest : public SystemTest {
   }
 
   static inline std::unique_ptr<SpanCollector> collector_;
+  void CommitWithoutCollector(std::chrono::steady_clock::duration* worst);
 };
 
 TEST_F(TracingTest, ACommitArrivesWithEveryStep) {
@@ -158,13 +160,13 @@ TEST_F(TracingTest, WhoDoesNotSampleGetsItsOwnSpanBackAndNoSpans) {
   auto unsampled = client.Begin({.traceparent = caller});
   ASSERT_TRUE(unsampled.ok()) << unsampled.status().ToString();
   EXPECT_EQ(unsampled->traceparent(), caller);
-  EXPECT_TRUE(unsampled->Rollback().aborted());
+  EXPECT_TRUE(unsampled->Rollback(kHangTimeout).aborted());
   // What breaks the rules is as good as none, whatever its bytes are.
   for (const std::string& bad :
        {caller + "-more", std::string("00-\n\xff"), std::string(5'000, '0')}) {
     auto transaction = client.Begin({.traceparent = bad});
     ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
-    EXPECT_TRUE(transaction->Rollback().aborted());
+    EXPECT_TRUE(transaction->Rollback(kHangTimeout).aborted());
     const json whole = SpansOf(transaction->gtrid())["transaction"];
     EXPECT_FALSE(whole.contains("parentSpanId")) << bad;
     EXPECT_NE(whole["traceId"], kTrace);
@@ -176,6 +178,7 @@ TEST_F(TracingTest, WhoDoesNotSampleGetsItsOwnSpanBackAndNoSpans) {
 
 TEST_F(TracingTest, TheHeaderGoesOverHttpToo) {
   httplib::Client http("http://" + House().coordinator().api_endpoint());
+  http.set_read_timeout(kHangTimeout.count());
   const std::string caller = "00-" + std::string(kTrace) + "-00f067aa0ba902b9-01";
   const auto begin = [&](const httplib::Headers& headers) {
     auto answer = http.Post("/v1/transactions", headers, "{}", "application/json");
@@ -194,7 +197,7 @@ TEST_F(TracingTest, TheHeaderGoesOverHttpToo) {
 }
 
 // Where nobody listens, or nobody answers, commits go on as ever.
-TEST_F(TracingTest, CommitsDoNotWaitForTheCollector) {
+void TracingTest::CommitWithoutCollector(std::chrono::steady_clock::duration* worst) {
   auto silent = txlog::Listen("test", "127.0.0.1:0");
   ASSERT_TRUE(silent.ok()) << silent.status().ToString();
   std::string gone;
@@ -213,12 +216,25 @@ TEST_F(TracingTest, CommitsDoNotWaitForTheCollector) {
       ASSERT_TRUE(InsertInPostgres(*transaction, url + std::to_string(i)).ok());
       const auto before = std::chrono::steady_clock::now();
       EXPECT_TRUE(transaction->Commit().committed());
-      // An answer of the collector is awaited for ten seconds.
-      EXPECT_LT(std::chrono::steady_clock::now() - before, std::chrono::seconds(5)) << url;
+      *worst = std::max(*worst, std::chrono::steady_clock::now() - before);
     }
   }
   coordinator.Terminate();
   ASSERT_TRUE(coordinator.Start().ok());
+}
+
+TEST_F(TracingTest, CommitsSucceedWithoutTheCollector) {
+  std::chrono::steady_clock::duration worst{};
+  CommitWithoutCollector(&worst);
+}
+
+// A separate suite, because the scenario needs a fresh cluster.
+using TracingTestTiming = TracingTest;
+TEST_F(TracingTestTiming, PerfCommitsDoNotWaitForTheCollector) {
+  std::chrono::steady_clock::duration worst{};
+  ASSERT_NO_FATAL_FAILURE(CommitWithoutCollector(&worst));
+  // An answer of the collector is awaited for ten seconds.
+  EXPECT_LT(worst, std::chrono::seconds(5));
 }
 
 TEST_F(TracingTest, ABadEndpointIsNamedAtTheStart) {

@@ -6,6 +6,7 @@
 
 #include "tests/support/stop_point.h"
 #include "tests/system/ctl_fixture.h"
+#include "tests/system/timeouts.h"
 
 #if defined(ASSENT_FAILPOINTS)
 
@@ -13,7 +14,6 @@ namespace assent::system_tests {
 namespace {
 
 using nlohmann::json;
-using std::chrono::seconds;
 using test_support::WaitUntil;
 using testing::HasSubstr;
 
@@ -44,12 +44,12 @@ TEST_F(Witness, ARollbackBehindTheAgentsBackIsCalledThat) {
   std::string gtrid;
   client::CommitResult result;
   std::thread service([&] { result = CommitBoth("by-hand", &gtrid); });
-  const Status reached = stop.WaitReached(seconds(20));
+  const Status reached = stop.WaitReached(kHangTimeout);
   EXPECT_TRUE(reached.ok()) << reached.ToString();
   // MariaDB lets nobody else end the branch while the agent's session lives. The journal has its
   // WILL by now, which would claim the branch for a commit of the agent's own.
   House().mariadb_agent().Kill9();
-  EXPECT_TRUE(WaitUntil(seconds(20), [] {
+  EXPECT_TRUE(WaitUntil([] {
     auto sessions = House().mariadb().Query(
         "SELECT id FROM information_schema.processlist WHERE id <> CONNECTION_ID()"
         " AND user = 'root'");
@@ -65,20 +65,20 @@ TEST_F(Witness, ARollbackBehindTheAgentsBackIsCalledThat) {
 
   EXPECT_TRUE(result.committed()) << "the decision stands: " << result.ToString();
   Ran shown;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     shown = Ctl("show " + gtrid);
     return shown.output.find("HEURISTIC_ROLLBACK") != std::string::npos;
   })) << shown.output;
   EXPECT_THAT(shown.output, HasSubstr("assent_witness is gone, so it was rolled back"));
   EXPECT_TRUE(InPostgres("by-hand"));
   EXPECT_FALSE(InMariadb("by-hand"));
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] { return Ctl("forget " + gtrid).exit_code == 0; }));
+  EXPECT_TRUE(WaitUntil([&] { return Ctl("forget " + gtrid).exit_code == 0; }));
 }
 
 TEST_F(Witness, AnOperatorHasTheTableMade) {
   // The agent itself makes a table that is gone as soon as it notices.
   Ran ran;
-  EXPECT_TRUE(WaitUntil(seconds(20), [&] {
+  EXPECT_TRUE(WaitUntil([&] {
     EXPECT_TRUE(House().mariadb().Execute("DROP TABLE IF EXISTS assent_witness").ok());
     ran = Ctl("resource init bank_my --reason 'before the first transaction'");
     return ran.output.find("was made now") != std::string::npos;
@@ -102,7 +102,7 @@ TEST_F(Witness, AnOperatorHasTheTableMade) {
 TEST_F(Witness, RowsGoWithTheirTransactionsAlsoWhereTheForgetWasLost) {
   std::string gtrid;
   ASSERT_TRUE(CommitBoth("all-well", &gtrid).committed());
-  EXPECT_TRUE(WaitUntil(seconds(20), [] { return !HasRows(); }));
+  EXPECT_TRUE(WaitUntil([] { return !HasRows(); }));
   // As a power cut would bring it back.
   const Status left =
       House().mariadb().Execute("INSERT INTO assent_witness VALUES ('assent:" + gtrid +
@@ -110,7 +110,7 @@ TEST_F(Witness, RowsGoWithTheirTransactionsAlsoWhereTheForgetWasLost) {
   ASSERT_TRUE(left.ok()) << left.ToString();
   House().mariadb_agent().Kill9();
   ASSERT_TRUE(House().mariadb_agent().Start().ok());
-  EXPECT_TRUE(WaitUntil(seconds(30), [] { return !HasRows(); }));
+  EXPECT_TRUE(WaitUntil([] { return !HasRows(); }));
   EXPECT_THAT(Ctl("show " + gtrid).output, Not(HasSubstr("HEURISTIC")));
 }
 
