@@ -1,6 +1,7 @@
 """examples/go/transfer.go, and the Go tests beside this file, which call its functions, on real
 databases. ASSENT_GO is the directory of both programs."""
 import os
+import re
 import subprocess
 import threading
 import unittest
@@ -10,6 +11,16 @@ from books import BooksTest
 from cluster import wait_until
 
 GO = os.environ["ASSENT_GO"]
+
+
+def count_go_test(line: str) -> None:
+    """Reports a result line of `go test -v` as tests/support/run-unittest reports its own tests."""
+    match = re.match(r"--- (PASS|FAIL|SKIP): (\S+)", line)
+    if match is None:
+        return
+    formats = {"PASS": "passed {}", "FAIL": "failed {}", "SKIP": "skipped {}: see the log"}
+    with open(os.environ.get("ASSENT_TEST_RESULTS", os.devnull), "a", encoding="utf-8") as file:
+        print(formats[match[1]].format(match[2]), file=file)
 
 
 class Go(BooksTest):
@@ -42,6 +53,7 @@ class Go(BooksTest):
                 self.committed.add(words[0])
             elif outcome != "ABORTED":
                 print(line, end="")
+                count_go_test(line)
 
     def wait_for_commits(self) -> None:
         wanted = len(self.committed) + 20
