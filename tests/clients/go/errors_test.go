@@ -15,7 +15,7 @@ func TestErrorHasCodeMessageAndDetails(t *testing.T) {
 	all, agents := cluster()
 	begin := func() (reply *assent.BeginReply, err error) {
 		err = all.ask(func(ctx context.Context, one assent.TransactionServiceClient) (_ bool, err error) {
-			reply, err = one.Begin(ctx, &assent.BeginRequest{ClientKey: "go", TimeoutMs: 60_000})
+			reply, err = one.Begin(ctx, &assent.BeginRequest{ClientKey: "go", TimeoutMs: 3_600_000})
 			return true, err
 		})
 		return reply, err

@@ -108,7 +108,7 @@ func findLeader(t *testing.T) stranger {
 func TestOnlyTheLeaderServes(t *testing.T) {
 	// Asked again where the lead moves between two answers.
 	serving := 0
-	for end := time.Now().Add(20 * time.Second); serving != 1 && time.Now().Before(end); {
+	for end := time.Now().Add(time.Minute); serving != 1 && time.Now().Before(end); {
 		findLeader(t)
 		serving = 0
 		for _, address := range strings.Split(os.Getenv("ASSENT_COORDINATORS"), ",") {

@@ -6,6 +6,11 @@ import {after, test} from 'node:test';
 import {setTimeout as pause} from 'node:timers/promises';
 import {Client} from '../../../clients/node/dist/index.mjs';
 import {coordinator, refusal} from './servers.mjs';
+import {HANG_TIMEOUT_MS as timeout} from './timeouts.mjs';
+
+// A ping that is answered late makes the client reconnect, which would change the number of Attend calls.
+const {setInterval} = globalThis;
+globalThis.setInterval = (callback) => setInterval(callback, 3_600_000);
 
 const opened = [];
 after(async () => { for (const one of opened) await one.close(); });
@@ -26,7 +31,7 @@ async function came(leader, count) {
   }
 }
 
-test('the client that begins attends until it says goodbye', {timeout: 30_000}, async () => {
+test('the client that begins attends until it says goodbye', {timeout}, async () => {
   const {client, leader} = await house();
   for (let times = 0; times < 2; ++times) await client.transaction(() => {});
   const [number] = await came(leader, 1);
@@ -38,7 +43,7 @@ test('the client that begins attends until it says goodbye', {timeout: 30_000}, 
   assert.equal(leader.asked('Attend').length, 1);
 });
 
-test('it comes again when its connection breaks', {timeout: 30_000}, async () => {
+test('it comes again when its connection breaks', {timeout}, async () => {
   const {client, leader} = await house();
   await client.transaction(() => {});
   const [number] = await came(leader, 1);
@@ -46,7 +51,7 @@ test('it comes again when its connection breaks', {timeout: 30_000}, async () =>
   assert.deepEqual(await came(leader, 2), [number, number]);
 });
 
-test('it comes again with the next transaction where the coordinator led no more', {timeout: 30_000}, async () => {
+test('it comes again with the next transaction where the coordinator led no more', {timeout}, async () => {
   const {client, leader} = await house(() => { throw refusal('UNAVAILABLE', 'it leads no more'); });
   await client.transaction(() => {});
   await came(leader, 1);
@@ -56,7 +61,7 @@ test('it comes again with the next transaction where the coordinator led no more
   }
 });
 
-test('it stays where its transactions are while it begins elsewhere', {timeout: 30_000}, async () => {
+test('it stays where its transactions are while it begins elsewhere', {timeout}, async () => {
   const leaders = [];
   // The first Begin is answered by one, the second by the other, the third by the first again.
   let turn = 0;
@@ -78,7 +83,7 @@ test('it stays where its transactions are while it begins elsewhere', {timeout: 
   assert.deepEqual(leaders.map((leader) => leader.asked('Attend').length), [1, 1]);
 });
 
-test('an old coordinator is asked once', {timeout: 30_000}, async () => {
+test('an old coordinator is asked once', {timeout}, async () => {
   const {client, leader} = await house(() => { throw refusal('UNIMPLEMENTED', 'no such call'); });
   await client.transaction(() => {});
   await came(leader, 1);
@@ -89,9 +94,12 @@ test('an old coordinator is asked once', {timeout: 30_000}, async () => {
   assert.deepEqual(leader.asked('ReportFinished'), []);
 });
 
-test('a process with nothing left to do ends, and leaves its transaction to others', {timeout: 30_000}, async () => {
-  const {leader} = await house();
+test('a process with nothing left to do ends, and leaves its transaction to others', {timeout}, async () => {
+  // The reply to ReportFinished keeps the process alive until its Attend call has arrived.
+  const leader = await coordinator({Attend: () => undefined, ReportFinished: () => came(leader, 1).then(() => ({}))});
+  opened.push(leader);
   const program = `import {Client} from '${new URL('../../../clients/node/dist/index.mjs', import.meta.url)}';
+    import '${new URL('timeouts.mjs', import.meta.url)}';
     await new Client({coordinators: '${leader.endpoint}'}).begin();`;
   const child = execFile(process.execPath, ['--input-type=module', '-e', program]);
   assert.deepEqual(await once(child, 'exit'), [0, null]);

@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdlib>
 #include <memory>
 #include <sstream>
@@ -19,30 +18,41 @@
 #include "tests/support/leader.h"
 #include "tests/support/process.h"
 #include "tests/support/temp_dir.h"
+#include "tests/support/wait.h"
 
 namespace assent {
 namespace {
 
-using std::chrono::seconds;
 using test_support::Argv;
 using test_support::Deployment;
 using test_support::Environment;
+using test_support::kHangTimeout;
 using test_support::Process;
 using test_support::ReadFile;
 using test_support::WaitUntil;
 using testing::HasSubstr;
 
-constexpr seconds kRunMax{60};
 constexpr int kAccounts = 4;
 constexpr int64_t kBalance = 1'000'000;
 
 std::unique_ptr<Deployment> house;
 
+// Keeps a stalled process from causing an election or an abort. A failover has to wait for the
+// election timeout, and a lost report for finish_grace_ms, so these two are shorter.
+test_support::Toml LongTimeouts() {
+  return {{"election_timeout_ms", "5000"},
+          {"finish_grace_ms", "15000"},
+          {"link_silence_max_ms", "60000"},
+          {"prepare_timeout_ms", "60000"},
+          {"apply_wait_ms", "60000"}};
+}
+
 class HouseOfNode final : public testing::Environment {
  public:
   void SetUp() override {
     if (std::getenv("ASSENT_NODE_PROJECT") == nullptr) return;
-    auto started = Deployment::Start({.coordinators = 3, .three_phase = true});
+    auto started = Deployment::Start(
+        {.coordinators = 3, .coordinator_settings = LongTimeouts(), .three_phase = true});
     ASSERT_TRUE(started.ok()) << started.status().ToString();
     for (const char* sql :
          {"CREATE TABLE accounts(id BIGINT PRIMARY KEY, balance BIGINT NOT NULL)",
@@ -110,7 +120,7 @@ class NodePackageTest : public testing::Test {
     EXPECT_TRUE(test_support::WriteFile(log, "").ok());
     auto program = Start(argv, env, log);
     if (program == nullptr) return "";
-    auto end = program->Wait(kRunMax);
+    auto end = program->Wait(kHangTimeout);
     EXPECT_TRUE(end && end->ok()) << ReadFile(log);
     return ReadFile(log);
   }
@@ -125,7 +135,7 @@ class NodePackageTest : public testing::Test {
 
   // What account 2 of MariaDB has, once nothing is in doubt.
   static int64_t Given() {
-    auto left = house->WaitNothingPrepared(kRunMax);
+    auto left = house->WaitNothingPrepared(kHangTimeout);
     EXPECT_TRUE(left.ok() && *left == 0);
     auto rows = house->mariadb().Query("SELECT balance FROM accounts WHERE id = 2");
     return rows.ok() ? std::stoll(rows->at(0).at(0)) : 0;
@@ -177,22 +187,22 @@ TEST_F(NodePackageTest, BooksAreRightThoughTheLeaderIsKilled) {
   };
   auto wait_for_more = [&](int64_t more) {
     const int64_t wanted = committed() + more;
-    return WaitUntil(kRunMax, [&] { return committed() >= wanted || !transfers->Running(); }) &&
+    return WaitUntil([&] { return committed() >= wanted || !transfers->Running(); }) &&
            transfers->Running();
   };
   ASSERT_TRUE(wait_for_more(50)) << ReadFile(log);
   for (int round = 0; round < 2; ++round) {
-    test_support::AssentdProcess* leader = test_support::WaitLeader(*house, kRunMax);
+    test_support::AssentdProcess* leader = test_support::WaitLeader(*house, kHangTimeout);
     ASSERT_NE(leader, nullptr);
     leader->Kill9();
     EXPECT_TRUE(wait_for_more(50)) << "nothing was committed after the leader had died";
     ASSERT_TRUE(leader->Start().ok());
   }
   transfers->Signal(SIGTERM);
-  auto end = transfers->Wait(kRunMax);
+  auto end = transfers->Wait(kHangTimeout);
   ASSERT_TRUE(end && end->ok()) << ReadFile(log);
 
-  auto left = house->WaitNothingPrepared(kRunMax);
+  auto left = house->WaitNothingPrepared(kHangTimeout);
   ASSERT_TRUE(left.ok()) << left.status().ToString();
   EXPECT_EQ(*left, 0);
   test_support::BankReport report;
@@ -212,23 +222,26 @@ TEST_F(NodePackageTest, BooksAreRightThoughTheLeaderIsKilled) {
   EXPECT_EQ(Run({"outcome.mjs", one->gtrid}, Places()), "COMMITTED\n");
 }
 
-// Others get them long before the deadline.
+// The transaction's timeout is an hour, so only the detection of the dead client frees the row.
 TEST_F(NodePackageTest, TheRowsOfAKilledProcessAreFree) {
   const std::string log = dir_.File("holds.log");
   auto holder = Start({"holds.mjs"}, Places(), log);
   ASSERT_NE(holder, nullptr);
-  ASSERT_TRUE(WaitUntil(kRunMax, [&] { return ReadFile(log).find("holds") != std::string::npos; }))
+  ASSERT_TRUE(WaitUntil([&] { return ReadFile(log).find("holds") != std::string::npos; }))
       << ReadFile(log);
   holder->Kill9();
-  const auto killed = std::chrono::steady_clock::now();
-  auto balance = house->postgres().Query("SELECT balance FROM accounts WHERE id = 1 FOR UPDATE");
-  ASSERT_TRUE(balance.ok()) << balance.status().ToString();
-  EXPECT_NE(balance->at(0).at(0), "0");
-  EXPECT_LT(std::chrono::steady_clock::now() - killed, seconds(10));
+  std::string balance;
+  ASSERT_TRUE(WaitUntil([&] {
+    auto rows =
+        house->postgres().Query("SELECT balance FROM accounts WHERE id = 1 FOR UPDATE NOWAIT");
+    if (rows.ok()) balance = rows->at(0).at(0);
+    return rows.ok();
+  })) << "the row is still locked";
+  EXPECT_NE(balance, "0");
 }
 
 TEST_F(NodePackageTest, SpeaksMutualTls) {
-  const auto secure = Deployment::Start({.tls = true});
+  const auto secure = Deployment::Start({.coordinator_settings = LongTimeouts(), .tls = true});
   ASSERT_TRUE(secure.ok()) << secure.status().ToString();
   Environment places = Places();
   places["COORDINATORS"] = (*secure)->coordinator().endpoint();
@@ -279,9 +292,8 @@ TEST_F(NodePackageTest, PassesATransactionOn) {
   auto service =
       Start({"page.mjs", Example("Passing a transaction on", "createServer")}, callee, log);
   ASSERT_NE(service, nullptr);
-  ASSERT_TRUE(WaitUntil(kRunMax, [&] {
-    return ReadFile(log).find("serving") != std::string::npos;
-  })) << ReadFile(log);
+  ASSERT_TRUE(WaitUntil([&] { return ReadFile(log).find("serving") != std::string::npos; }))
+      << ReadFile(log);
   Environment caller = Places();
   caller["STOCK_SERVICE"] = "http://127.0.0.1:" + port;
   EXPECT_THAT(RunExample({"page.mjs", Example("Passing a transaction on", "fetch")}, caller),

@@ -4,6 +4,7 @@ import {EventEmitter} from 'node:events';
 import {after, test} from 'node:test';
 import {AbortedError, Client, UnknownOutcomeError} from '../../../clients/node/dist/index.mjs';
 import {agent, coordinator, refusal} from './servers.mjs';
+import {HANG_TIMEOUT_MS} from './timeouts.mjs';
 
 const opened = [];
 after(async () => { for (const one of opened) await one.close(); });
@@ -108,7 +109,7 @@ test('by hand, a commit can be asked again and then ends the branches', async ()
 test('who joined prepares, and leaves the end to the agent', async () => {
   const {client, leader, worker} = await house();
   const connections = {pg: connection(), my: connection()};
-  await client.join('g1;remaining-ms=5000', () => 0, {connections});
+  await client.join(`g1;remaining-ms=${HANG_TIMEOUT_MS}`, () => 0, {connections});
   assert.deepEqual(connections.pg.ran, ['BEGIN', 'PREPARE']);
   assert.deepEqual(connections.my.ran, ['START', 'END', 'PREPARE', 'closed']);
   assert.deepEqual(worker.calls.map(([name, {appHeld}]) => [name, appHeld.finisher]),

@@ -5,6 +5,7 @@ import {Metadata} from '@grpc/grpc-js';
 import {AbortedError, AssentError, Client, StatementError, UnknownOutcomeError}
   from '../../../clients/node/dist/index.mjs';
 import {agent, bareRefusal, coordinator, refusal} from './servers.mjs';
+import {HANG_TIMEOUT_MS} from './timeouts.mjs';
 
 const opened = [];
 after(async () => { for (const one of opened) await one.close(); });
@@ -12,7 +13,8 @@ after(async () => { for (const one of opened) await one.close(); });
 async function house({nodes = [{}], agents = {}, ...options} = {}) {
   const leaders = await Promise.all(nodes.map((handlers) => coordinator(handlers)));
   const worker = await agent(agents);
-  const client = new Client({coordinators: leaders.map(({endpoint}) => endpoint), agents: worker.endpoint, ...options});
+  const client = new Client({coordinators: leaders.map(({endpoint}) => endpoint), agents: worker.endpoint,
+    beginForMs: HANG_TIMEOUT_MS, commitForMs: HANG_TIMEOUT_MS, executeForMs: HANG_TIMEOUT_MS, ...options});
   opened.push(client, worker, ...leaders);
   return {client, worker, leader: leaders[0], leaders};
 }
@@ -60,10 +62,15 @@ test('rolls back when the function throws, and throws the same error', async () 
   assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
 });
 
-test('leaves an agent that hangs soon after the deadline', {timeout: 15_000}, async () => {
-  const {client, leader} = await house({
-    nodes: [{Begin: () => ({gtrid: 'g1', remainingMs: 200})}], agents: {Open: () => new Promise(() => {})}});
+test('leaves an agent that hangs soon after the deadline', {timeout: HANG_TIMEOUT_MS}, async () => {
+  let callTimeoutMs = 0;  // As the agent receives it; a delay can only reduce it.
+  const Open = (request, call) => {
+    callTimeoutMs = call.getDeadline() - Date.now();
+    return new Promise(() => {});
+  };
+  const {client, leader} = await house({nodes: [{Begin: () => ({gtrid: 'g1', remainingMs: 200})}], agents: {Open}});
   await assert.rejects(client.transaction((tx) => tx.execute('pg', 'UPDATE a SET b = 1')), AbortedError);
+  assert(callTimeoutMs < 3000, `Open had a timeout of ${callTimeoutMs} ms`);
   assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
 });
 
@@ -174,7 +181,7 @@ test('an outcome that nobody knows is told as that, and can be asked for', async
   assert(error instanceof UnknownOutcomeError && !(error instanceof AbortedError));
   assert.match(error.message, /not known.*too late.*outcomeOf/);
   assert.equal((await client.outcomeOf(error.gtrid)).outcome, 'UNKNOWN');
-  const later = client.outcomeOf(error.gtrid, {waitMs: 5000});
+  const later = client.outcomeOf(error.gtrid, {waitMs: HANG_TIMEOUT_MS});
   outcome = 'OUTCOME_COMMITTED';
   assert.deepEqual(await later,
     {outcome: 'COMMITTED', applied: true, pending: [], heuristic: false, abort: undefined, why: undefined});

@@ -146,7 +146,8 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
         if not self.knows_attend:
             call.abort(grpc.StatusCode.UNIMPLEMENTED, "")
         ended = threading.Event()
-        call.add_callback(ended.set)
+        if not call.add_callback(ended.set):
+            return  # The call has already ended.
         yield api.AttendReply()
         ended.wait()
 

@@ -2,7 +2,7 @@
 import os
 import subprocess
 import sys
-import time
+import threading
 import unittest
 from queue import Empty
 
@@ -10,9 +10,10 @@ import assent
 import grpc
 from assent.v1 import common_pb2
 from fake import Agent, Coordinator, refuse
+from timeouts import HANG_TIMEOUT, PATIENCE
 
 LEAVES = """
-import sys, assent
+import sys, assent, timeouts
 client = assent.Client(sys.argv[1], agents=sys.argv[2])
 client.transaction().begin()
 """
@@ -26,12 +27,13 @@ class Attending(unittest.TestCase):
         self.addCleanup(self.agent.stop)
 
     def client(self) -> assent.Client:
-        client = assent.Client(self.coordinator.address, agents=self.agent.address)
+        client = assent.Client(self.coordinator.address, agents=self.agent.address,
+                               patience=PATIENCE)
         self.addCleanup(client.close)
         return client
 
     def came(self) -> int:
-        return self.coordinator.attending.get(timeout=30)
+        return self.coordinator.attending.get(timeout=HANG_TIMEOUT)
 
     def test_the_client_that_begins_attends_until_it_says_goodbye(self) -> None:
         with self.client() as client:
@@ -61,17 +63,21 @@ class Attending(unittest.TestCase):
                                               reason=common_pb2.REASON_NOT_LEADER,
                                               leader=other.address))
         client.transaction().begin()
-        self.assertEqual(other.attending.get(timeout=30), number)
+        self.assertEqual(other.attending.get(timeout=HANG_TIMEOUT), number)
         while not self.coordinator.attending.empty():
             self.came()
         self.assertEqual(self.came(), number)
 
     def test_an_old_coordinator_is_asked_once(self) -> None:
         self.coordinator.knows_attend = False
+        earlier = set(threading.enumerate())
         client = self.client()
         client.transaction().begin()
         self.came()
-        time.sleep(1.5)  # It would have come again.
+        for thread in set(threading.enumerate()) - earlier:
+            if thread.name == "assent-attend":
+                thread.join(HANG_TIMEOUT)
+                self.assertFalse(thread.is_alive())
         client.transaction().begin()
         self.assertRaises(Empty, self.coordinator.attending.get_nowait)
         client.close()

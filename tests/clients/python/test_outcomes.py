@@ -8,6 +8,7 @@ import sys
 import threading
 import time
 import unittest
+from dataclasses import replace
 from typing import Any, List
 
 import assent
@@ -16,6 +17,7 @@ import grpc
 from assent.v1 import branch_service_pb2 as work
 from assent.v1 import common_pb2
 from assent.v1 import transaction_service_pb2 as api
+from timeouts import HANG_TIMEOUT, PATIENCE
 
 SQL = "UPDATE account SET balance = balance + %s"
 
@@ -41,14 +43,14 @@ class WithServers(unittest.TestCase):
         self.client = self.connect(self.coordinator.address)
 
     def connect(self, coordinators: Any, **options: Any) -> assent.Client:
-        options = {"agents": self.agent.address, **options}
+        options = {"agents": self.agent.address, "patience": PATIENCE, **options}
         client = assent.Client(coordinators, **options)
         self.addCleanup(client.close)
         return client
 
     def give_up_after(self, **seconds: float) -> None:
         """Only for calls that are to fail, since on a busy machine the others need their time."""
-        self.client = self.connect(self.coordinator.address, patience=assent.Patience(**seconds))
+        self.client = self.connect(self.coordinator.address, patience=replace(PATIENCE, **seconds))
 
     def asked(self, *servers: Any) -> List[str]:
         """What ends transactions, in order."""
@@ -69,7 +71,7 @@ class Traces(WithServers):
             self.came.append(dict(call.invocation_metadata()).get("traceparent"))
             if self.came[-1] is not None:
                 call.send_initial_metadata((("traceparent", self.OWN),))
-            return api.BeginReply(gtrid=fake.GTRID, remaining_ms=1000)
+            return api.BeginReply(gtrid=fake.GTRID, remaining_ms=60_000)
 
         # The first is lost, and goes with the header once more.
         self.coordinator.then("Begin", AWAY, *[begin] * 3)
@@ -86,7 +88,7 @@ class Traces(WithServers):
     def test_without_threads_too(self) -> None:
         async def work() -> None:
             async with assent.AsyncClient(self.coordinator.address,
-                                          agents=self.agent.address) as client:
+                                          agents=self.agent.address, patience=PATIENCE) as client:
                 async with client.transaction(traceparent=self.CALLER) as tx:
                     self.assertEqual(tx.traceparent, self.OWN)
 
@@ -96,14 +98,14 @@ class Traces(WithServers):
 
 class Ends(WithServers):
     def test_commits(self) -> None:
-        with self.client.transaction(label="order", timeout=5) as tx:
+        with self.client.transaction(label="order", timeout=500) as tx:
             tx.execute("pg", SQL, 5)
             tx.execute("my", SQL, 5)
         assert tx.result is not None
         self.assertTrue(tx.result.committed and tx.result.applied)
         self.assertEqual(self.asked(), ["Commit"])
         begun = self.coordinator.requests("Begin")[0]
-        self.assertEqual((begun.label, begun.timeout_ms), ("order", 5000))
+        self.assertEqual((begun.label, begun.timeout_ms), ("order", 500_000))
 
     def test_exception_of_the_body_rolls_back_and_comes_out(self) -> None:
         with self.assertRaisesRegex(ZeroDivisionError, "mine"):
@@ -114,18 +116,20 @@ class Ends(WithServers):
         self.assertTrue(tx.result.aborted)
 
     def test_agent_that_hangs_is_left_soon_after_the_deadline(self) -> None:
+        call_timeouts: List[float] = []  # As the agent receives them; a delay only reduces them.
+
         def hang(_request: Any, call: grpc.ServicerContext) -> work.OpenReply:
+            call_timeouts.append(call.time_remaining())
             given_up = threading.Event()
-            call.add_callback(given_up.set)
-            given_up.wait()
+            if call.add_callback(given_up.set):
+                given_up.wait(HANG_TIMEOUT)
             return work.OpenReply()
 
         self.agent.then("Open", hang)
-        began = time.monotonic()
         with self.assertRaisesRegex(assent.Aborted, "Open .* Deadline Exceeded"):
             with self.client.transaction(timeout=0.2) as tx:
                 tx.execute("pg", SQL, 5)
-        self.assertLess(time.monotonic() - began, 15)
+        self.assertLess(max(call_timeouts, default=0), 3)
         self.assertEqual(self.asked(), ["Rollback"])
 
     def test_failed_statement_says_why(self) -> None:
@@ -211,7 +215,7 @@ class Doubt(WithServers):
                          {tx.gtrid})
 
     def test_unknown_is_never_called_aborted(self) -> None:
-        self.give_up_after(commit=2)
+        self.give_up_after(commit=0.3)
         self.coordinator.then("Commit", *[AWAY] * 100)
         with self.assertRaisesRegex(assent.OutcomeUnknown, "resolve\\('bank") as raised:
             with self.client.transaction() as tx:
@@ -312,9 +316,13 @@ class Leaders(WithServers):
 
     def test_does_not_wait_for_a_host_that_says_nothing(self) -> None:
         with socket.create_server(("127.0.0.1", 0)) as silent:
-            client = self.connect([f"127.0.0.1:{silent.getsockname()[1]}", self.other.address],
-                                  patience=assent.Patience(begin=4))
+            client = self.connect([f"127.0.0.1:{silent.getsockname()[1]}", self.other.address])
             client.transaction().begin()
+
+    def perf_leaves_a_silent_host_within_four_seconds(self) -> None:
+        began = time.monotonic()
+        self.test_does_not_wait_for_a_host_that_says_nothing()
+        self.assertLess(time.monotonic() - began, 4)
 
     def test_waits_while_nobody_leads(self) -> None:
         client = self.connect([self.coordinator.address, self.other.address])
@@ -375,7 +383,7 @@ class FindingAgents(WithServers):
     def test_asks_each_until_one_serves_the_resource(self) -> None:
         other = fake.Agent(["stock"])
         self.addCleanup(other.stop)
-        client = self.connect(self.coordinator.address, patience=assent.Patience(work=0.3),
+        client = self.connect(self.coordinator.address, patience=replace(PATIENCE, work=0.3),
                               agents=["127.0.0.1:1", self.agent.address, other.address])
         for _ in range(2):
             with client.transaction() as tx:
@@ -392,7 +400,7 @@ class FindingAgents(WithServers):
 
 class Repeating(WithServers):
     def test_work_is_done_again_while_that_may_help(self) -> None:
-        self.give_up_after(commit=2)
+        self.give_up_after(commit=0.3)
         presumed = commits_with(outcome=common_pb2.OUTCOME_ABORTED,
                                 abort=common_pb2.Abort(cause=common_pb2.ABORT_CAUSE_PRESUMED))
         self.coordinator.then("Commit", presumed, presumed)
@@ -410,7 +418,7 @@ class Repeating(WithServers):
 
 
 FORKS = """
-import os, sys, assent
+import os, sys, assent, timeouts
 client = assent.Client(sys.argv[1], agents=sys.argv[2])
 
 def work():
@@ -466,7 +474,7 @@ class Asyncio(WithServers):
     def test_same_rules(self) -> None:
         async def main() -> None:
             client = assent.AsyncClient(self.coordinator.address, agents=self.agent.address,
-                                        patience=assent.Patience(commit=2))
+                                        patience=replace(PATIENCE, commit=0.3))
             async with client:
                 async with client.transaction() as tx:
                     await asyncio.gather(tx.execute("pg", SQL, 1), tx.execute("my", SQL, 1))
@@ -479,7 +487,7 @@ class Asyncio(WithServers):
                 # Only what has begun is rolled back, so the time runs from then on.
                 begun = asyncio.Event()
                 working = asyncio.ensure_future(self.cancelled(client, begun))
-                await asyncio.wait_for(begun.wait(), 30)
+                await asyncio.wait_for(begun.wait(), HANG_TIMEOUT)
                 with self.assertRaises(asyncio.TimeoutError):
                     await asyncio.wait_for(working, 0.1)
                 self.assertEqual(self.asked()[-1], "Rollback")

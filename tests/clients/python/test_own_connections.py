@@ -8,6 +8,7 @@ import assent
 from assent.v1 import common_pb2
 from assent.v1 import transaction_service_pb2 as api
 from test_outcomes import AWAY, WithServers, commits_with
+from timeouts import HANG_TIMEOUT
 
 ABORTED = commits_with(outcome=common_pb2.OUTCOME_ABORTED)
 
@@ -87,7 +88,7 @@ class OwnConnections(WithServers):
         self.assertEqual(tx.result.pending, ())
 
     def test_committed_stays_committed_though_nobody_answers_any_more(self) -> None:
-        self.give_up_after(commit=2)
+        self.give_up_after(commit=0.3)
         pending = [api.PendingBranch(gid=self.gid("pg"), resource="pg", yours=True),
                    api.PendingBranch(gid="other", resource="stock", reason="agent away")]
         self.coordinator.then("Commit", commits_with(outcome=common_pb2.OUTCOME_COMMITTED,
@@ -168,10 +169,12 @@ class OwnConnections(WithServers):
 
     def test_joined_transaction_only_prepares(self) -> None:
         with self.client.transaction() as tx:
+            at_most = tx.remaining
             headers = [("User-Agent", "x"), *tx.headers().items()]
             with self.client.join(headers, connections={"my": self.my.session}) as joined:
                 self.assertEqual(joined.gtrid, tx.gtrid)
-                self.assertAlmostEqual(joined.remaining, tx.remaining, delta=1)
+                self.assertLessEqual(joined.remaining, at_most + 0.01)
+                self.assertGreaterEqual(joined.remaining, tx.remaining - 0.01)
                 joined.execute("pg", "SELECT 1")
             self.assertEqual(self.my.ran, ["begin my", "prepare my", "(closed)"])
             self.assertEqual(self.asked(), [])
@@ -204,9 +207,12 @@ class OwnConnections(WithServers):
             self.client.transaction(connections={"pg": session}).begin()
 
     def test_cancelled_while_it_prepares(self) -> None:
+        preparing = asyncio.Event()
+
         async def execute(sql: str) -> None:
             self.my.execute(sql)
             if sql == "prepare my":
+                preparing.set()
                 await asyncio.Event().wait()
 
         async def main() -> None:
@@ -214,8 +220,10 @@ class OwnConnections(WithServers):
             client = assent.AsyncClient(self.coordinator.address, agents=self.agent.address)
             async with client:
                 tx = await client.transaction(connections={"my": session}).begin()
+                committing = asyncio.ensure_future(tx.commit())
+                await asyncio.wait_for(preparing.wait(), HANG_TIMEOUT)
                 with self.assertRaises(asyncio.TimeoutError):
-                    await asyncio.wait_for(tx.commit(), 0.1)
+                    await asyncio.wait_for(committing, 0.1)
 
         asyncio.run(main())
         self.assertEqual(self.asked(), ["Rollback"])

@@ -1,5 +1,5 @@
 // Another process asks what became of a transaction: outcome.mjs GTRID.
-import {client} from './client.mjs';
+import {client, HANG_TIMEOUT_MS} from './client.mjs';
 
-console.log((await client.outcomeOf(process.argv[2], {waitMs: 30_000})).outcome);
+console.log((await client.outcomeOf(process.argv[2], {waitMs: HANG_TIMEOUT_MS})).outcome);
 process.exit();

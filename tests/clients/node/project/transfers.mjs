@@ -5,7 +5,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {AbortedError, UnknownOutcomeError} from 'assent';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
-import {client} from './client.mjs';
+import {client, HANG_TIMEOUT_MS} from './client.mjs';
 
 const WORKERS = 8;
 const connections = {
@@ -42,7 +42,9 @@ async function work(worker) {
       gtrid = tx.gtrid;
       await move(tx, own, id, 1 + number % 4, 1 + number % 9);
     }).then(() => 'COMMITTED', async (error) => {
-      if (error instanceof UnknownOutcomeError) return (await client.outcomeOf(gtrid, {waitMs: 30_000})).outcome;
+      if (error instanceof UnknownOutcomeError) {
+        return (await client.outcomeOf(gtrid, {waitMs: HANG_TIMEOUT_MS})).outcome;
+      }
       console.error(id, error.message);
       if (error instanceof AbortedError) return 'ABORTED';
       // Of Begin, or of a driver: it was rolled back.

@@ -6,9 +6,13 @@ import glob
 import json
 import os
 import re
+import select
+import shlex
 import signal
 import subprocess
+import tempfile
 import time
+from pathlib import Path
 from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple, TypeVar
 
 import psycopg2
@@ -17,10 +21,16 @@ import pymysql
 T = TypeVar("T")
 
 _START_MAX = 120.0
-_WAIT_MAX = 60.0
+HANG_TIMEOUT = 60.0  # Seconds. Detects a hang; asserts no latency.
+
+# Keeps a stalled process from causing an election or an abort. A failover has to wait for the
+# election timeout, and a lost report for finish_grace_ms, so these two are shorter.
+_LONG_TIMEOUTS = {"ASSENT_ELECTION_TIMEOUT_MS": "5000", "ASSENT_FINISH_GRACE_MS": "15000",
+                  "ASSENT_LINK_SILENCE_MAX_MS": "60000", "ASSENT_PREPARE_TIMEOUT_MS": "60000",
+                  "ASSENT_APPLY_WAIT_MS": "60000"}
 
 
-def wait_until(what: str, look: Callable[[], Optional[T]], seconds: float = _WAIT_MAX) -> T:
+def wait_until(what: str, look: Callable[[], Optional[T]], seconds: float = HANG_TIMEOUT) -> T:
     """Looks until there is something."""
     give_up_at = time.monotonic() + seconds
     while True:
@@ -32,16 +42,37 @@ def wait_until(what: str, look: Callable[[], Optional[T]], seconds: float = _WAI
         time.sleep(0.05)
 
 
+def _kill(pid: int) -> None:
+    """Returns when the process has exited, and so has released its ports and its data directory."""
+    process = os.pidfd_open(pid)
+    os.kill(pid, signal.SIGKILL)
+    exited, _, _ = select.select([process], [], [], HANG_TIMEOUT)
+    os.close(process)
+    assert exited, f"process {pid} did not exit"
+
+
+def _wrap_programs(programs: Path, wrappers: Path) -> None:
+    """assent-quickstart passes no settings to assentd, so a wrapper script sets them."""
+    settings = [f"{key}={value}" for key, value in _LONG_TIMEOUTS.items()]
+    command = shlex.join(["/usr/bin/env", *settings, str(programs / "assentd")])
+    (wrappers / "assentd").write_text(f'#!/bin/sh\nexec {command} "$@"\n', "utf-8")
+    (wrappers / "assentd").chmod(0o755)
+    for name in ("assent-agent", "assentctl"):
+        (wrappers / name).symlink_to(programs / name)
+
+
 class Cluster:
     def __init__(self) -> None:
         self._bin = os.environ["ASSENT_BIN"]
         self._restarted: List[subprocess.Popen[bytes]] = []
+        self._wrappers = tempfile.TemporaryDirectory()
+        _wrap_programs(Path(self._bin).resolve(), Path(self._wrappers.name))
         # Nothing of ours may reach the programs as an option.
         environment = {key: value for key, value in os.environ.items()
                        if not key.startswith("ASSENT_")}
         self._process = subprocess.Popen(
             [f"{self._bin}/assent-quickstart", "--seconds", "1", "--no-faults", "--keep",
-             "--protocol", "3pc", "--programs", self._bin],
+             "--protocol", "3pc", "--programs", self._wrappers.name],
             stdout=subprocess.PIPE, env=environment, text=True)
         said = self._read_until("quickstart: ")
         self.postgresql = self._find(r"(postgresql://\S+)", said)
@@ -103,14 +134,14 @@ class Cluster:
         """The command that starts it again."""
         # For a moment the others still name one that has died.
         pid, command = wait_until("a coordinator that runs is the leader", self._find_leader)
-        os.kill(pid, signal.SIGKILL)
+        _kill(pid)
         return command
 
     def kill_coordinators(self) -> List[List[str]]:
         """The commands that start them again."""
         running = list(self._coordinator_processes())
         for pid, _ in running:
-            os.kill(pid, signal.SIGKILL)
+            _kill(pid)
         return [command for _, command in running]
 
     def leader(self) -> Optional[str]:
@@ -143,7 +174,7 @@ class Cluster:
     def restart(self, command: List[str]) -> None:
         with open(command[-1].replace(".toml", ".log"), "ab") as log:
             process = subprocess.Popen(command, stdout=log, stderr=log, cwd="/",
-                                       env={"PATH": os.defpath})
+                                       env={"PATH": os.defpath, **_LONG_TIMEOUTS})
         self._restarted.append(process)
 
     def stop(self) -> None:
@@ -154,6 +185,7 @@ class Cluster:
         self._process.wait(_START_MAX)
         if self._process.stdout is not None:
             self._process.stdout.close()
+        self._wrappers.cleanup()
 
 
 @functools.lru_cache(maxsize=None)

@@ -9,7 +9,8 @@ from typing import Any, Callable, Dict, List
 
 import assent
 from books import ACCOUNTS, BooksTest
-from cluster import wait_until
+from cluster import HANG_TIMEOUT, wait_until
+from connect import async_client, blocking_client
 
 # What is written into each database beside the balance: one line for each transfer.
 NOTE = "INSERT INTO moved(id, amount) VALUES (%s, %s)"
@@ -54,7 +55,7 @@ class Bank(BooksTest):
     def setUp(self) -> None:
         self.told = Told()
         self.over = threading.Event()
-        self.client = assent.Client(self.cluster.coordinators, agents=self.cluster.agents)
+        self.client = blocking_client(self.cluster)
         self.addCleanup(self.client.close)
 
     # ---- Ways to move money ----------------------------------------------------------------------
@@ -94,7 +95,7 @@ class Bank(BooksTest):
 
             while not self.over.is_set() and my.open:
                 self.attempt("own connections", self.client.transaction(
-                    connections={"bank_pg": pg, "bank_my": my}, timeout=20), work)
+                    connections={"bank_pg": pg, "bank_my": my}, timeout=HANG_TIMEOUT), work)
             pg.close()
 
     def with_asyncio(self) -> None:
@@ -114,8 +115,7 @@ class Bank(BooksTest):
                 self.told.note("asyncio", tx.gtrid, error)
 
         async def main() -> None:
-            async with assent.AsyncClient(self.cluster.coordinators,
-                                          agents=self.cluster.agents) as client:
+            async with async_client(self.cluster) as client:
                 await asyncio.gather(move(client), move(client))
 
         asyncio.run(main())
@@ -144,11 +144,12 @@ class Bank(BooksTest):
         """Until more was committed in each of them."""
         before = Counter(self.told.ways)
 
-        def look() -> bool:
-            now = dict(self.told.ways)
-            return len(now) == len(self.ways()) and all(now[way] >= before[way] + 10 for way in now)
+        def progress() -> int:
+            return sum(min(count - before[way], 10) for way, count in dict(self.told.ways).items())
 
-        wait_until(f"ten commits more in each way than {before}", look)
+        # The timeout applies to each commit, so no rate is required.
+        for wanted in range(1, 10 * len(self.ways()) + 1):
+            wait_until(f"ten commits more in each way than {before}", lambda: progress() >= wanted)
 
     def compare_with_told(self) -> None:
         for gtrid, outcome in self.told.outcomes.items():

@@ -1,15 +1,17 @@
 """Every coordinator is gone when Commit is sent: nobody is told an outcome that is not known, and
 anybody can ask for it later."""
 import unittest
+from dataclasses import replace
 
 import assent
 from cluster import shared, wait_until
+from connect import PATIENCE
 
 
 class Doubt(unittest.TestCase):
     def test_outcome_is_learned_later(self) -> None:
         cluster = shared()
-        patience = assent.Patience(commit=0.5)
+        patience = replace(PATIENCE, commit=0.5)
         with assent.Client(cluster.coordinators, agents=cluster.agents,
                            patience=patience) as client:
             pg, my = cluster.connect_postgresql(), cluster.connect_mariadb()

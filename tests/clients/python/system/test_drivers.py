@@ -13,6 +13,7 @@ import psycopg2
 import pymysql
 import sqlalchemy
 from cluster import Cluster, shared
+from connect import async_client, blocking_client
 
 ADD = "INSERT INTO notes(text) VALUES ('by its driver')"
 
@@ -39,7 +40,7 @@ class Drivers(unittest.TestCase):
             connection.close()
 
     def setUp(self) -> None:
-        self.client = assent.Client(self.cluster.coordinators, agents=self.cluster.agents)
+        self.client = blocking_client(self.cluster)
         self.addCleanup(self.client.close)
 
     def count(self) -> Tuple[int, int]:
@@ -146,8 +147,7 @@ class Drivers(unittest.TestCase):
         my = await connect(host=place["host"], port=place["port"], user="root", db="bank")
         psycopg3 = await psycopg.AsyncConnection.connect(self.cluster.postgresql)
         asyncpg1 = await asyncpg.connect(self.cluster.postgresql)
-        async with assent.AsyncClient(self.cluster.coordinators,
-                                      agents=self.cluster.agents) as client:
+        async with async_client(self.cluster) as client:
             for pg in (psycopg3, asyncpg1):
                 connections = {"bank_pg": pg, "bank_my": my}
                 async with client.transaction(connections=connections):

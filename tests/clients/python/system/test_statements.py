@@ -9,6 +9,7 @@ from typing import Any, Dict, Tuple
 
 import assent
 from cluster import Cluster, shared
+from connect import blocking_client
 
 DAY = datetime.timedelta(days=1)
 MOMENT = datetime.datetime(2024, 2, 29, 13, 14, 15, 678_901)
@@ -39,7 +40,7 @@ class Statements(unittest.TestCase):
             connection.close()
 
     def setUp(self) -> None:
-        self.client = assent.Client(self.cluster.coordinators, agents=self.cluster.agents)
+        self.client = blocking_client(self.cluster)
         self.addCleanup(self.client.close)
 
     def test_values_come_back_as_they_went(self) -> None:

@@ -4,9 +4,13 @@ import socket
 import subprocess
 import tempfile
 import unittest
+from dataclasses import replace
 from pathlib import Path
+from unittest import mock
 
 import assent
+from cluster import HANG_TIMEOUT
+from connect import PATIENCE
 
 BIN = os.environ["ASSENT_BIN"]
 BARE = {"PATH": os.defpath}  # ASSENT_BIN would be taken for an option.
@@ -52,17 +56,19 @@ tls_key_file = "{self.directory}/ca/node1.key"
         # The coordinator stands in for an agent: it has no Open, but says so only over TLS.
         for agent_tls, said in ((self.tls, "UNIMPLEMENTED"), (None, "`agent_tls` for agents")):
             with assent.Client(self.address, agents=self.address, tls=self.tls, agent_tls=agent_tls,
-                               patience=assent.Patience(work=0.5)) as client:
+                               patience=replace(PATIENCE, work=0.5)) as client:
                 with self.assertRaisesRegex(assent.Aborted, said):
                     with client.transaction() as tx:
                         tx.execute("pg", "SELECT 1")
 
+    # The last attempt must report the failed handshake, not its own timeout.
+    @mock.patch("assent._core.coordinators._TRY_MIN", HANG_TIMEOUT)
     def test_with_and_without_certificate(self) -> None:
-        with assent.Client(self.address, tls=self.tls) as client:
+        with assent.Client(self.address, tls=self.tls, patience=PATIENCE) as client:
             with client.transaction() as tx:
                 pass
             self.assertTrue(tx.result and tx.result.committed)
-        patience = assent.Patience(begin=0.5)
+        patience = replace(PATIENCE, begin=0.5)
         with assent.Client(self.address, patience=patience) as client:
             with self.assertRaisesRegex(assent.Unavailable, "give `tls` for coordinators"):
                 client.transaction().begin()

@@ -1,24 +1,35 @@
-"""A process is killed while it holds a row: others get the row long before the deadline. It has
-worked for a second then: the coordinator sees it a moment after its first transaction began."""
+"""A process is killed while it locks a row. Its transaction's timeout is an hour, so only the
+detection of the dead client frees the row."""
 import subprocess
 import sys
 import time
 import unittest
 
-from cluster import shared
+from cluster import HANG_TIMEOUT, shared
 
 HOLDS = """
-import time, assent
-tx = assent.Client().transaction().begin()
+import time, assent, cluster, connect
+client = assent.Client(patience=connect.PATIENCE)
+tx = client.transaction(timeout=3600).begin()
 tx.execute("bank_pg", "UPDATE accounts SET balance = 0 WHERE id = 1", expect=1)
-tx.execute("bank_pg", "SELECT pg_sleep(1)")
+# The client renews its Attend call only after the coordinator has answered it.
+place, = client._shared.attendance._places.values()
+first = cluster.wait_until("Attend is called", lambda: place._call)
+cluster.wait_until("Attend is renewed", lambda: place._call is not first)
 print("holds", flush=True)
-time.sleep(60)
+time.sleep(3600)
 """
 
 
 class Vanished(unittest.TestCase):
     def test_the_rows_of_a_killed_process_are_free(self) -> None:
+        self.kill_and_wait_for_row()
+
+    def perf_the_rows_are_free_within_ten_seconds(self) -> None:
+        self.assertLess(self.kill_and_wait_for_row(), 10)
+
+    def kill_and_wait_for_row(self) -> float:
+        """Returns the seconds from the kill until the row was free."""
         cluster = shared()
         environment = {"PYTHONPATH": ":".join(sys.path), **cluster.environment()}
         with subprocess.Popen([sys.executable, "-c", HOLDS], env=environment,
@@ -29,10 +40,11 @@ class Vanished(unittest.TestCase):
         killed = time.monotonic()
         connection = cluster.connect_postgresql()
         with connection.cursor() as cursor:
+            cursor.execute(f"SET lock_timeout = '{HANG_TIMEOUT:g}s'")
             cursor.execute("SELECT balance FROM accounts WHERE id = 1 FOR UPDATE")
             self.assertNotEqual(cursor.fetchone(), (0,))
         connection.close()
-        self.assertLess(time.monotonic() - killed, 10)
+        return time.monotonic() - killed
 
 
 if __name__ == "__main__":
