@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "base/http/compression.h"
@@ -80,7 +81,17 @@ bool BoundedServer::process_and_close_socket(socket_t socket) {
     request.headers.emplace(kCallerHeader, connection.Peer());
     http::CompressByGzipOnly(request);
   };
-  return process_request(connection, /*close_connection=*/true, closed, adjust);
+  // cpp-httplib 0.18 takes the remote and local address as arguments. No handler reads them.
+  const auto process = [&](auto& server) {
+    constexpr bool kClose = true;
+    if constexpr (std::is_invocable_v<decltype(&BoundedServer::process_request), decltype(server),
+                                      Connection&, bool, bool&, decltype(adjust)>) {
+      return server.process_request(connection, kClose, closed, adjust);
+    } else {
+      return server.process_request(connection, "", 0, "", 0, kClose, closed, adjust);
+    }
+  };
+  return process(*this);
 }
 
 }  // namespace assent::http_api

@@ -22,13 +22,14 @@ class Schemas {
  public:
   // Of the message and of all that it holds, but for the fields that `without` names.
   Json Of(const Descriptor& message, const std::vector<const FieldDescriptor*>& without = {}) {
-    if (all_.contains(message.name())) return Reference(message.name());
-    all_[message.name()] = Json::object();  // Messages may hold their like.
+    const std::string name(message.name());
+    if (all_.contains(name)) return Reference(name);
+    all_[name] = Json::object();  // Messages may hold their like.
     Json properties = Json::object();
     for (int i = 0; i < message.field_count(); ++i) {
       const FieldDescriptor* field = message.field(i);
       if (std::find(without.begin(), without.end(), field) != without.end()) continue;
-      properties[field->name()] = OfField(*field);
+      properties[std::string(field->name())] = OfField(*field);
     }
     Json schema = {{"type", "object"}, {"properties", properties}};
     if (IsRow(message)) schema = OfField(*message.field(0));
@@ -36,8 +37,8 @@ class Schemas {
       schema = {{"description",
                  "null, true or false, a number, text, or binary data as {\"blob\": \"BASE64\"}"}};
     }
-    all_[message.name()] = std::move(schema);
-    return Reference(message.name());
+    all_[name] = std::move(schema);
+    return Reference(name);
   }
 
   Json OfField(const FieldDescriptor& field) {

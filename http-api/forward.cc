@@ -40,7 +40,8 @@ std::string Forward::Traceparent() const {
 void Forward::Send(const google::protobuf::MethodDescriptor& method,
                    const google::protobuf::Message& request) {
   stream_ = channel_->PrepareCall(
-      &context_, "/" + method.service()->full_name() + "/" + method.name(), &queue_);
+      &context_,
+      "/" + std::string(method.service()->full_name()) + "/" + std::string(method.name()), &queue_);
   if (stream_ == nullptr) return;
   stream_->StartCall(this);
   Wait();

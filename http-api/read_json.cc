@@ -17,7 +17,7 @@ using google::protobuf::Reflection;
 std::string Fields(const Descriptor& type) {
   std::string names;
   for (int i = 0; i < type.field_count(); ++i) {
-    names += (i == 0 ? "" : ", ") + type.field(i)->name();
+    names += (i == 0 ? "" : ", ") + std::string(type.field(i)->name());
   }
   return names.empty() ? "it has none" : "it has " + names;
 }
@@ -127,7 +127,7 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
     std::string where;
     for (size_t i = 0; i < depth; ++i) {
       const Place& at = places_[i];
-      where += (i == 0 ? "" : ".") + at.field->name();
+      where += (i == 0 ? "" : ".") + std::string(at.field->name());
       if (at.in_list) where += "[" + std::to_string(at.index) + "]";
     }
     return where.empty() ? "the body" : where;

@@ -157,8 +157,8 @@ Status SetField(const std::string& text, const FieldDescriptor& field, Message* 
   const Scalar scalar{flag ? Scalar::Kind::kBoolean : Scalar::Kind::kText, text};
   const bool known = !flag || text == "true" || text == "false";
   if (known && Set(scalar, field, message)) return Ok();
-  return InvalidArgument(field.name() + " is " + Shown({Scalar::Kind::kText, text}) + ": give " +
-                         Expected(field));
+  return InvalidArgument(std::string(field.name()) + " is " + Shown({Scalar::Kind::kText, text}) +
+                         ": give " + Expected(field));
 }
 
 }  // namespace assent::http_api

@@ -1,6 +1,8 @@
 #include "http-api/server.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -38,9 +40,13 @@ std::unique_ptr<Message> NewAnswer(const Call& call) {
   return std::unique_ptr<Message>(factory->GetPrototype(call.method->output_type())->New());
 }
 
+// 0 if the header is missing. The library's numeric accessors differ between versions.
+uint64_t ContentLength(const Request& request) {
+  return std::strtoull(request.get_header_value("Content-Length").c_str(), nullptr, 10);
+}
+
 bool HasBody(const Request& request) {
-  return request.has_header("Transfer-Encoding") ||
-         request.get_header_value<uint64_t>("Content-Length") > 0;
+  return request.has_header("Transfer-Encoding") || ContentLength(request) > 0;
 }
 
 // Without TLS only this machine gets here. A browser that comes by another name was sent by a page
@@ -151,18 +157,21 @@ class Server::Impl {
       return Answer(*problem, &response);
     }
     auto& match = std::get<Routes::Match>(found);
+    // Read before the body: cpp-httplib 0.14 and 0.18 add the trailers of a chunked body to the
+    // headers, which would let a client choose its own identity.
+    const std::string caller = request.get_header_value(BoundedServer::kCallerHeader);
+    // W3C Trace Context: of several, none can be believed.
+    std::string traceparent = request.get_header_value_count("traceparent") == 1
+                                  ? request.get_header_value("traceparent")
+                                  : "";
     if (auto problem = body == nullptr ? ReadQuery(request, match.request.get())
                                        : ReadBody(request, *body, match.request.get())) {
       return Answer(*problem, &response);
     }
     if (match.call->method->server_streaming()) return Stream(match, request, &response);
     const std::unique_ptr<Message> answer = NewAnswer(*match.call);
-    // W3C Trace Context: of several, none can be believed.
-    std::string traceparent = request.get_header_value_count("traceparent") == 1
-                                  ? request.get_header_value("traceparent")
-                                  : "";
     Forward call(options_.channel);
-    call.PassCaller(request.get_header_value(BoundedServer::kCallerHeader));
+    call.PassCaller(caller);
     call.PassTraceparent(traceparent);
     const grpc::Status status = call.Ask(*match.call->method, *match.request, answer.get());
     if (!status.ok()) return Refuse(ProblemOf(status), request, &response);
@@ -214,7 +223,7 @@ class Server::Impl {
     const Problem too_large = ProblemOf(
         413, InvalidArgument("the body is larger than " + std::to_string(options_.body_bytes_max) +
                              " bytes, the most that is taken: send less at a time"));
-    if (request.get_header_value<uint64_t>("Content-Length") > options_.body_bytes_max) {
+    if (ContentLength(request) > options_.body_bytes_max) {
       return too_large;
     }
     std::string text;

@@ -105,9 +105,9 @@ Json OfMessage(const Message& message) {
   for (int i = 0; i < type.field_count(); ++i) {
     const FieldDescriptor& field = *type.field(i);
     if (field.is_repeated()) {
-      object[field.name()] = OfList(message, field);
+      object[std::string(field.name())] = OfList(message, field);
     } else if (!field.has_presence() || message.GetReflection()->HasField(message, &field)) {
-      object[field.name()] = OfField(message, field, 0);
+      object[std::string(field.name())] = OfField(message, field, 0);
     }
   }
   return object;
@@ -136,7 +136,8 @@ std::string ShortName(const google::protobuf::EnumValueDescriptor& value) {
     prefix += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   }
   prefix += '_';
-  return value.name().starts_with(prefix) ? value.name().substr(prefix.size()) : value.name();
+  const std::string name(value.name());
+  return name.starts_with(prefix) ? name.substr(prefix.size()) : name;
 }
 
 std::string WriteJson(const Message& message) {

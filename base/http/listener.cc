@@ -57,6 +57,8 @@ void Listener::Run() {
   while (true) {
     server_->listen_after_bind();
     if (!WaitToListenAgain()) break;
+    // After a failed accept or bind, cpp-httplib 0.18 refuses to bind until stop() is called.
+    server_->stop();
     server_->bind_to_port(at_.host, std::stoi(at_.port));  // If that fails, so does listening.
   }
   MutexLock lock(mutex_);

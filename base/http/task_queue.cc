@@ -10,7 +10,7 @@ constexpr size_t kWaitingMax = 16;  // Accepted connections without a thread.
 
 }  // namespace
 
-void BoundedQueue::enqueue(std::function<void()> task) {
+BoundedQueue::EnqueueResult BoundedQueue::enqueue(std::function<void()> task) {
   bool needs_thread = false;
   {
     MutexLock lock(mutex_);
@@ -19,13 +19,13 @@ void BoundedQueue::enqueue(std::function<void()> task) {
     needs_thread = tasks_.size() > idle_ && threads_.size() < threads_max_;
     changed_.NotifyAll();
   }
-  if (!needs_thread) return;
   try {
-    threads_.emplace_back([this] { Run(); });
+    if (needs_thread) threads_.emplace_back([this] { Run(); });
   } catch (const std::system_error&) {
     // The system has no more threads now: those that are there do it, later.
     if (threads_.empty()) throw;
   }
+  return static_cast<EnqueueResult>(true);
 }
 
 void BoundedQueue::shutdown() {

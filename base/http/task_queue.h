@@ -8,6 +8,7 @@
 #include <deque>
 #include <functional>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/mutex.h"
@@ -18,9 +19,13 @@ namespace assent::http {
 // accepted connections may wait; those beyond stay in the kernel's queue.
 class BoundedQueue final : public httplib::TaskQueue {
  public:
+  // void up to cpp-httplib 0.14; bool in later versions, where false drops the connection.
+  using EnqueueResult = decltype(std::declval<httplib::TaskQueue&>().enqueue({}));
+
   explicit BoundedQueue(size_t threads_max) : threads_max_(threads_max) {}
 
-  void enqueue(std::function<void()> task) override EXCLUDES(mutex_);
+  // Blocks while the queue is full, and never rejects a task.
+  EnqueueResult enqueue(std::function<void()> task) override EXCLUDES(mutex_);
   // Does what waits, and ends.
   void shutdown() override EXCLUDES(mutex_);
 

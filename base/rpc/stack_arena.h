@@ -15,7 +15,8 @@ class StackArena {
   // Lives as long as the arena.
   template <typename Message>
   Message& Make() {
-    return *google::protobuf::Arena::CreateMessage<Message>(&arena_);
+    // Protobuf 35 has no Arena::CreateMessage, and in 3.21 Arena::Create puts fields on the heap.
+    return *Message::default_instance().New(&arena_);
   }
 
  private:

@@ -58,7 +58,19 @@ void ReadBody(const std::string& body, CollectorAnswer* answer) {
   answer->message = answer->message.substr(0, kMessageBytesMax);
 }
 
+// cpp-httplib 0.18 has a separate error for a certificate that names another host.
+template <typename HttpError>
+bool IsCertificateError(HttpError error) {
+  if constexpr (requires { HttpError::SSLServerHostnameVerification; }) {
+    if (error == HttpError::SSLServerHostnameVerification) return true;
+  }
+  return error == HttpError::SSLServerVerification;
+}
+
 std::string WhyNot(httplib::Error error) {
+  if (IsCertificateError(error)) {
+    return "its certificate is refused: see otlp_tls_ca_file, and the host in otlp_endpoint";
+  }
   switch (error) {
     case httplib::Error::Connection:
     case httplib::Error::ConnectionTimeout:
@@ -67,8 +79,6 @@ std::string WhyNot(httplib::Error error) {
       return "no answer came in time, or none of HTTP";
     case httplib::Error::SSLConnection:
       return "TLS can't be agreed on";
-    case httplib::Error::SSLServerVerification:
-      return "its certificate is refused: see otlp_tls_ca_file, and the host in otlp_endpoint";
     default:
       return httplib::to_string(error);
   }
