@@ -57,9 +57,11 @@ int Transfer(char** argv) {
 
   // From here on both connections stand in the transaction. Whatever throws below leaves this
   // scope: both sessions give their work up, and the transaction is rolled back.
-  pqxx::result taken = orders.exec_params(
-      "UPDATE accounts SET balance = balance - $1 WHERE id = $2 AND balance >= $1", argv[8],
-      argv[6]);
+  // quote() escapes a value in libpqxx 6 and 7; with 7.10 alone, use exec(sql, pqxx::params).
+  const std::string amount = orders.quote(std::string(argv[8]));
+  const std::string from = orders.quote(std::string(argv[6]));
+  pqxx::result taken = orders.exec("UPDATE accounts SET balance = balance - " + amount +
+                                   " WHERE id = " + from + " AND balance >= " + amount);
   std::unique_ptr<sql::PreparedStatement> give(
       mysql->prepareStatement("UPDATE accounts SET balance = balance + ? WHERE id = ?"));
   give->setString(1, argv[8]);

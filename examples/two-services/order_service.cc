@@ -45,8 +45,8 @@ int PlaceOrder(char** argv) {
 
   auto transaction = coordinator->Begin({.label = "order", .branches = {{argv[3], session}}});
   if (!transaction.ok()) return std::cerr << transaction.status().ToString() << "\n", 1;
-  orders.exec_params("INSERT INTO orders(item, quantity) VALUES ($1, $2)", wanted.item(),
-                     wanted.quantity());
+  orders.exec("INSERT INTO orders(item, quantity) VALUES (" + orders.quote(wanted.item()) + ", " +
+              orders.quote(wanted.quantity()) + ")");
   shop::TakeReply taken;
   // An error here may mean that the stock service did its work all the same: it is in the
   // transaction, and leaving rolls all of it back.
