@@ -9,9 +9,11 @@
 #include <cppconn/statement.h>
 
 #include <chrono>
+#include <ctime>
 #include <utility>
 
 #include "tests/support/paths.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
@@ -46,7 +48,7 @@ Result<std::string> Mysqld::Fetched(const std::string& name) {
   TempDir dir;
   auto found =
       test_support::Run({tests::SourceDir() + "/tests/support/fetch-server", name, "--cached"}, {},
-                        {}, dir.File("out"), seconds(30));
+                        {}, dir.File("out"), kHangTimeout);
   if (!found.ok()) return found.status();
   std::string output = found->output.substr(0, found->output.find_last_not_of('\n') + 1);
   if (!found->status.ok()) return NotFound(std::move(output));
@@ -76,7 +78,7 @@ Status Mysqld::StartFirst(const std::vector<std::string>& statements) {
 bool Mysqld::Running() { return process_ && process_->Running(); }
 
 bool Mysqld::WaitUntilDetached() const {
-  return WaitUntil(seconds(30), [this] {
+  return WaitUntil([this] {
     // INNODB_TRX is a copy, which is renewed only when nobody has read it for 0.1 s.
     if (!Execute("DO SLEEP(0.15)").ok()) return false;
     const auto held = Query(
@@ -113,7 +115,7 @@ Status Mysqld::Start() {
   SpawnOptions spawn = ToolOptions();
   spawn.stdout_file = spawn.stderr_file = log_file();
   // A server counts its start in seconds, and nobody could tell two within one apart.
-  WaitUntil(std::chrono::seconds(2), [&] { return std::time(nullptr) > started_by_; });
+  WaitUntil([&] { return std::time(nullptr) > started_by_; });
   auto process = Process::Spawn(argv, {}, spawn);
   if (!process.ok()) return process.status();
   process_ = std::move(*process);

@@ -15,6 +15,7 @@
 
 #include "base/random.h"
 #include "tests/support/blank_data.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
@@ -264,7 +265,8 @@ Result<Rows> PostgresServer::Run(const std::string& sql, const std::string& data
   try {
     // The socket, since its loopback may be another one than ours.
     pqxx::connection connection("host=" + socket_dir() + " port=" + std::to_string(port_) +
-                                " connect_timeout=5 user=" + kSuperuser + " dbname=" + database);
+                                " connect_timeout=" + std::to_string(kHangTimeout.count()) +
+                                " user=" + kSuperuser + " dbname=" + database);
     pqxx::nontransaction work(connection);
     pqxx::result result = work.exec(sql);
     Rows rows;
