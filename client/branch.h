@@ -17,6 +17,7 @@ namespace assent::client {
 namespace internal {
 class AgentSet;
 class BranchImpl;
+class Connector;
 }  // namespace internal
 
 // A connection to a participant agent, usually the sidecar of this service, or to several that
@@ -33,6 +34,7 @@ class Agent {
  private:
   friend class AppBranch;
   friend class Transaction;
+  friend class internal::Connector;
   explicit Agent(std::shared_ptr<internal::AgentSet> impl) : impl_(std::move(impl)) {}
   std::shared_ptr<internal::AgentSet> impl_;  // Shared by copies.
 };

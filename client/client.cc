@@ -3,6 +3,7 @@
 
 #include "base/rpc/traceparent.h"
 #include "client/assent.h"
+#include "client/internal/connector.h"
 #include "client/internal/convert.h"
 #include "client/internal/coordinators.h"
 #include "client/internal/transaction_impl.h"
@@ -51,7 +52,7 @@ Status AskToBegin(Coordinators& coordinators, v1::BeginRequest request, v1::Begi
   coordinators.reports().Take(request.mutable_finished());
   Failure failure = coordinators.Call<v1::BeginRequest, v1::BeginReply>(
       "Begin", &Coordinators::Stub::Begin, request, reply,
-      {std::chrono::steady_clock::now() + coordinators.options().begin_retry_for, MayBeginAgain},
+      {coordinators.clock().Now() + coordinators.options().begin_retry_for, MayBeginAgain},
       [](const v1::BeginReply&) { return true; }, traceparent->empty() ? nullptr : traceparent);
   if (failure.status.ok()) return Ok();
   coordinators.reports().PutBack(request.finished());
@@ -105,7 +106,7 @@ CommitResult Ask(Coordinators& coordinators, const std::string& gtrid, milliseco
   v1::GetReply reply;
   Failure failure = coordinators.Call<v1::GetRequest, v1::GetReply>(
       "Get", &Coordinators::Stub::Get, request, &reply,
-      {std::chrono::steady_clock::now() + wait, internal::MayAskAgain}, settled);
+      {coordinators.clock().Now() + wait, internal::MayAskAgain}, settled);
   CommitResult result;
   if (failure.status.ok()) result = internal::FromProto(reply.transaction());
   if (result.unknown()) {
@@ -120,7 +121,13 @@ CommitResult Ask(Coordinators& coordinators, const std::string& gtrid, milliseco
 }  // namespace
 
 Result<Client> Client::Connect(ClientOptions options) {
-  auto coordinators = Coordinators::Make(std::move(options));
+  return internal::Connector::ConnectClient(std::move(options),
+                                            std::make_shared<internal::RealClientClock>());
+}
+
+Result<Client> internal::Connector::ConnectClient(ClientOptions options,
+                                                  std::shared_ptr<ClientClock> clock) {
+  auto coordinators = Coordinators::Make(std::move(options), std::move(clock));
   if (!coordinators.ok()) return coordinators.status();
   return Client(*std::move(coordinators));
 }
@@ -131,7 +138,7 @@ Result<Transaction> Client::Begin(BeginOptions options) {
   std::string traceparent = rpc::SendableTraceparent(options.traceparent);
   // One that was begun ahead belongs to no span.
   std::string kind = traceparent.empty() ? internal::BegunAhead::KindOf(options) : "";
-  internal::BegunAhead::Asked asked = impl_->AskAhead(kind, std::chrono::steady_clock::now());
+  internal::BegunAhead::Asked asked = impl_->AskAhead(kind, impl_->clock().Now());
   v1::BeginReply reply;
   if (asked.begun) {
     reply = *std::move(asked.begun);
@@ -142,7 +149,7 @@ Result<Transaction> Client::Begin(BeginOptions options) {
   using Origin = internal::TransactionImpl::Origin;
   const bool committed = reply.outcome() == v1::OUTCOME_COMMITTED;
   auto impl = std::make_shared<internal::TransactionImpl>(
-      impl_, reply.gtrid(), std::chrono::steady_clock::now() + milliseconds(reply.remaining_ms()),
+      impl_, reply.gtrid(), impl_->clock().Now() + milliseconds(reply.remaining_ms()),
       committed ? Origin::kCommittedBefore : Origin::kBegun, std::move(traceparent));
   Transaction transaction(impl);  // If it is not handed out, it is rolled back.
   if (asked.again) impl->ExpectNext({options, std::move(kind)});
@@ -159,7 +166,7 @@ Result<Transaction> Client::Begin(BeginOptions options) {
 
 Transaction Client::Join(const TransactionContext& context) {
   return Transaction(std::make_shared<internal::TransactionImpl>(
-      impl_, context.gtrid(), std::chrono::steady_clock::now() + context.remaining(),
+      impl_, context.gtrid(), impl_->clock().Now() + context.remaining(),
       internal::TransactionImpl::Origin::kJoined));
 }
 

@@ -3,11 +3,18 @@
 #include <utility>
 
 #include "client/internal/branch_impl.h"
+#include "client/internal/connector.h"
 #include "client/internal/transaction_impl.h"
 
 namespace assent::client {
 
 Result<Agent> Agent::Connect(AgentOptions options) {
+  return internal::Connector::ConnectAgent(std::move(options),
+                                           std::make_shared<internal::RealClientClock>());
+}
+
+Result<Agent> internal::Connector::ConnectAgent(AgentOptions options,
+                                                const std::shared_ptr<ClientClock>& clock) {
   std::vector<std::string> endpoints = std::exchange(options.others, {});
   endpoints.insert(endpoints.begin(), options.endpoint);
   for (const std::string& endpoint : endpoints) {
@@ -19,7 +26,7 @@ Result<Agent> Agent::Connect(AgentOptions options) {
   std::vector<std::shared_ptr<internal::AgentImpl>> members;
   for (std::string& endpoint : endpoints) {
     options.endpoint = std::move(endpoint);
-    members.push_back(std::make_shared<internal::AgentImpl>(options, *credentials));
+    members.push_back(std::make_shared<internal::AgentImpl>(options, *credentials, clock));
   }
   return Agent(std::make_shared<internal::AgentSet>(std::move(members)));
 }
@@ -87,9 +94,7 @@ const std::string& Transaction::traceparent() const { return impl_->traceparent(
 
 bool Transaction::joined() const { return impl_->joined(); }
 
-std::chrono::milliseconds Transaction::remaining() const {
-  return internal::Left(impl_->deadline());
-}
+std::chrono::milliseconds Transaction::remaining() const { return impl_->deadline().Remaining(); }
 
 TransactionContext Transaction::context() const { return {gtrid(), remaining()}; }
 

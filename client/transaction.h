@@ -21,6 +21,7 @@
 namespace assent::client {
 
 namespace internal {
+class Connector;
 class Coordinators;
 class TransactionImpl;
 }  // namespace internal
@@ -189,6 +190,7 @@ class Client {
   CommitResult Resolve(const std::string& gtrid, std::chrono::milliseconds wait);
 
  private:
+  friend class internal::Connector;
   explicit Client(std::shared_ptr<internal::Coordinators> impl) : impl_(std::move(impl)) {}
   std::shared_ptr<internal::Coordinators> impl_;  // Shared by copies and by transactions.
 };

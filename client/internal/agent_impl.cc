@@ -1,13 +1,16 @@
 #include "client/internal/agent_impl.h"
 
 #include <algorithm>
-#include <thread>
+
+#include "base/rpc/pings.h"
 
 namespace assent::client::internal {
 
-AgentImpl::AgentImpl(AgentOptions options, Credentials credentials)
+AgentImpl::AgentImpl(AgentOptions options, Credentials credentials,
+                     std::shared_ptr<ClientClock> clock)
     : options_(std::move(options)),
       credentials_(std::move(credentials)),
+      clock_(std::move(clock)),
       route_(
           MakeRoute(options_.endpoint, options_.tls, credentials_, v1::DIRECT_PURPOSE_BRANCHES)) {}
 
@@ -21,11 +24,12 @@ std::shared_ptr<const AgentImpl::Grpc> AgentImpl::ByGrpc() {
   // Less than firewalls and load balancers give a connection that says nothing.
   constexpr std::chrono::seconds kRestMax{30};
   const bool direct = route_ != nullptr && route_->IsDialled();
-  const MonotonicTime now = std::chrono::steady_clock::now();
+  const MonotonicTime now = clock_->Now();
   MutexLock lock(mutex_);
   const bool rested = now - std::exchange(grpc_used_, now) > kRestMax;
   if (grpc_ == nullptr || (direct ? rested : went_directly_.exchange(false))) {
-    auto channel = MakeChannel(options_.endpoint, options_.tls, credentials_.grpc);
+    auto channel = MakeChannel(options_.endpoint, options_.tls, credentials_.grpc,
+                               clock_->RealTimeout(milliseconds(rpc::kPingAnswerMs)));
     grpc_ = std::make_shared<const Grpc>(Grpc{channel, v1::BranchService::NewStub(channel)});
   }
   return grpc_;
@@ -37,16 +41,17 @@ Status AgentImpl::CheckSize(const std::string& doing, size_t bytes) const {
                          std::to_string(kRequestBytesMax) + " are allowed; send it in parts");
 }
 
-bool AgentImpl::TryAgain(const Failure& failure, MonotonicTime deadline, Tries* tries) const {
+bool AgentImpl::TryAgain(const Failure& failure, Deadline deadline, Tries* tries) const {
   if (!failure.answered) tries->unclear = true;
   if (!IsPassing(failure)) return false;
-  auto now = std::chrono::steady_clock::now();
+  auto now = clock_->Now();
   if (!tries->give_up_at) {
-    tries->give_up_at = std::min(now + options_.retry_for, deadline + kDeadlineSlack);
+    tries->give_up_at =
+        now + std::min<Duration>(options_.retry_for, deadline.FromNow() + kDeadlineSlack);
   }
   milliseconds delay = tries->backoff.Next(failure.retry_delay);
   if (now + delay >= *tries->give_up_at) return false;
-  std::this_thread::sleep_for(delay);
+  clock_->Sleep(delay);
   return true;
 }
 

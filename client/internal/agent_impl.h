@@ -42,24 +42,29 @@ class AgentImpl {
     std::unique_ptr<Stub> stub;
   };
 
-  AgentImpl(AgentOptions options, Credentials credentials);
+  AgentImpl(AgentOptions options, Credentials credentials, std::shared_ptr<ClientClock> clock);
+
+  // The real time that one try may take.
+  milliseconds TryTimeout(Deadline deadline) const {
+    return clock_->RealTimeout(deadline.Remaining() + kDeadlineSlack);
+  }
 
   // Calls, and repeats the very same request while the answer is unclear or says to wait, for
   // options().retry_for since the first failure. `first`: what the first try answered, if it was
   // made already.
   template <typename Request, typename Reply>
   std::optional<FailedCall> Call(const std::string& doing, Method<Request, Reply> method,
-                                 const Request& request, Reply* reply, MonotonicTime deadline,
+                                 const Request& request, Reply* reply, Deadline deadline,
                                  const grpc::Status* first = nullptr);
 
   // One try.
   template <typename Request, typename Reply>
   grpc::Status Try(Method<Request, Reply> method, const Request& request, Reply* reply,
-                   MonotonicTime deadline) {
+                   Deadline deadline) {
     reply->Clear();
     if (auto call = SendDirectly(request)) return Await(*call, reply, deadline);
     grpc::ClientContext context;
-    context.set_deadline(GrpcDeadline(Left(deadline) + kDeadlineSlack));
+    context.set_deadline(GrpcDeadline(TryTimeout(deadline)));
     const std::shared_ptr<const Grpc> by = ByGrpc();
     const grpc::Status status = (by->stub.get()->*method)(&context, request, reply);
     if (status.ok()) Answered(*by, request);
@@ -74,9 +79,8 @@ class AgentImpl {
     if (calls == nullptr) return nullptr;
     return std::make_unique<direct::Calls::Call>(std::move(calls), *kDirectKind<Request>, request);
   }
-  static grpc::Status Await(direct::Calls::Call& call, direct::Message* reply,
-                            MonotonicTime deadline) {
-    return call.Await(reply, std::max(deadline, std::chrono::steady_clock::now()) + kDeadlineSlack);
+  grpc::Status Await(direct::Calls::Call& call, direct::Message* reply, Deadline deadline) const {
+    return call.Await(reply, std::chrono::steady_clock::now() + TryTimeout(deadline));
   }
   template <typename Request>
   void Answered(const Grpc& by, const Request&) {
@@ -86,7 +90,7 @@ class AgentImpl {
   // As Call, and what its failure means for the transaction.
   template <typename Request, typename Reply>
   std::optional<WorkFailure> Work(const std::string& doing, Method<Request, Reply> method,
-                                  const Request& request, Reply* reply, MonotonicTime deadline,
+                                  const Request& request, Reply* reply, Deadline deadline,
                                   const grpc::Status* first = nullptr) {
     auto failed = Call(doing, method, request, reply, deadline, first);
     if (!failed) return std::nullopt;
@@ -102,6 +106,7 @@ class AgentImpl {
   // gRPC's connection: it is made anew if it has rested for long, or the direct one has ended.
   std::shared_ptr<const Grpc> ByGrpc() EXCLUDES(mutex_);
   const AgentOptions& options() const { return options_; }
+  ClientClock& clock() const { return *clock_; }
 
  private:
   // What a try's failure asks for.
@@ -111,10 +116,11 @@ class AgentImpl {
     Backoff backoff;
   };
   // True: waited, try again.
-  bool TryAgain(const Failure& failure, MonotonicTime deadline, Tries* tries) const;
+  bool TryAgain(const Failure& failure, Deadline deadline, Tries* tries) const;
 
   const AgentOptions options_;
   const Credentials credentials_;
+  const std::shared_ptr<ClientClock> clock_;
   const std::unique_ptr<direct::Route> route_;  // May be null.
   std::atomic<bool> went_directly_ = false;
   Mutex mutex_;
@@ -124,8 +130,8 @@ class AgentImpl {
 
 template <typename Request, typename Reply>
 std::optional<FailedCall> AgentImpl::Call(const std::string& doing, Method<Request, Reply> method,
-                                          const Request& request, Reply* reply,
-                                          MonotonicTime deadline, const grpc::Status* first) {
+                                          const Request& request, Reply* reply, Deadline deadline,
+                                          const grpc::Status* first) {
   if (first == nullptr) {
     if (Status size = CheckSize(doing, request.ByteSizeLong()); !size.ok()) {
       return FailedCall{.last = {.status = std::move(size), .answered = true}};

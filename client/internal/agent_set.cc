@@ -43,10 +43,11 @@ std::shared_ptr<AgentImpl> AgentSet::Choose() {
   // A request must not be sent to an agent that is gone: nobody could tell whether it was heard.
   const std::vector<size_t> order = InOrder();
   for (const size_t at : order) {
-    if (IsConnected(*members_[at], kConnectWithin)) return members_[at];
+    if (IsConnected(*members_[at], clock().RealTimeout(kConnectWithin))) return members_[at];
     PassOver(*members_[at]);
   }
   // All are gone, or come back just now: the first that does.
+  // The loop waits only on sockets, so it runs on the real clock.
   const MonotonicTime until = std::chrono::steady_clock::now() + first().options().retry_for;
   while (std::chrono::steady_clock::now() < until) {
     for (const size_t at : order) {
@@ -66,7 +67,7 @@ std::vector<size_t> AgentSet::InOrder() {
     first = turn_++;
     passed_over_until = passed_over_until_;
   }
-  const MonotonicTime now = std::chrono::steady_clock::now();
+  const MonotonicTime now = clock().Now();
   std::vector<size_t> order(members_.size());
   for (size_t i = 0; i < order.size(); ++i) order[i] = i;
   std::ranges::sort(order, {}, [&](size_t at) {
@@ -81,7 +82,7 @@ void AgentSet::PassOver(const AgentImpl& agent) {
   MutexLock lock(mutex_);
   for (size_t i = 0; i < members_.size(); ++i) {
     if (members_[i].get() != &agent) continue;
-    passed_over_until_[i] = std::chrono::steady_clock::now() + kPassedOver;
+    passed_over_until_[i] = clock().Now() + kPassedOver;
   }
 }
 

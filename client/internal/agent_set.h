@@ -38,12 +38,13 @@ class AgentSet {
   template <typename Request, typename Reply>
   std::optional<WorkFailure> Work(const std::string& doing,
                                   AgentImpl::Method<Request, Reply> method, const Request& request,
-                                  Reply* reply, MonotonicTime deadline,
-                                  std::shared_ptr<AgentImpl>* by);
+                                  Reply* reply, Deadline deadline, std::shared_ptr<AgentImpl>* by);
 
   const AgentImpl& first() const { return *members_.front(); }
 
  private:
+  // All members share one clock.
+  ClientClock& clock() const { return first().clock(); }
   // Places of the members, the one that is to be preferred first.
   std::vector<size_t> InOrder() EXCLUDES(mutex_);
 
@@ -56,8 +57,8 @@ class AgentSet {
 template <typename Request, typename Reply>
 std::optional<WorkFailure> AgentSet::Work(const std::string& doing,
                                           AgentImpl::Method<Request, Reply> method,
-                                          const Request& request, Reply* reply,
-                                          MonotonicTime deadline, std::shared_ptr<AgentImpl>* by) {
+                                          const Request& request, Reply* reply, Deadline deadline,
+                                          std::shared_ptr<AgentImpl>* by) {
   *by = Choose();
   for (size_t others = members_.size() - 1; others > 0; --others) {
     const grpc::Status answer = (*by)->Try(method, request, reply, deadline);

@@ -84,7 +84,7 @@ std::optional<WorkFailure> BranchImpl::ReadStream(const v1::ExecuteRequest& requ
   }
   const std::shared_ptr<const AgentImpl::Grpc> by = agent_->ByGrpc();
   grpc::ClientContext context;
-  context.set_deadline(GrpcDeadline(Left(transaction_->deadline()) + AgentImpl::kDeadlineSlack));
+  context.set_deadline(GrpcDeadline(agent_->TryTimeout(transaction_->deadline())));
   auto reader = by->stub->ExecuteStream(&context, request);
   v1::ExecutePart part;
   bool begun = false;
@@ -133,13 +133,13 @@ struct OpenCall {
 
 // The first try of each goes out before any is awaited.
 void TryAll(const std::vector<std::unique_ptr<OpenCall>>& calls,
-            std::optional<grpc::CompletionQueue>& queue, MonotonicTime deadline) {
+            std::optional<grpc::CompletionQueue>& queue, Deadline deadline) {
   size_t by_grpc = 0;
   for (const auto& call : calls) {
     call->direct = call->agent->SendDirectly(call->request);
     if (call->direct != nullptr) continue;
     if (by_grpc++ == 0) queue.emplace();
-    call->context.emplace().set_deadline(GrpcDeadline(Left(deadline) + AgentImpl::kDeadlineSlack));
+    call->context.emplace().set_deadline(GrpcDeadline(call->agent->TryTimeout(deadline)));
     call->by = call->agent->ByGrpc();
     call->reader = call->by->stub->AsyncOpen(&*call->context, call->request, &*queue);
     call->reader->Finish(&call->reply, &call->status, call.get());
@@ -152,7 +152,7 @@ void TryAll(const std::vector<std::unique_ptr<OpenCall>>& calls,
   }
   for (const auto& call : calls) {
     if (call->direct != nullptr) {
-      call->status = AgentImpl::Await(*call->direct, &call->reply, deadline);
+      call->status = call->agent->Await(*call->direct, &call->reply, deadline);
     } else if (call->status.ok()) {
       call->agent->Answered(*call->by, call->request);
     }
@@ -164,7 +164,7 @@ void WriteOpen(TransactionImpl& transaction, const BranchToOpen& wanted, v1::Ope
   if (auto registered = transaction.TakeRegistered(wanted.resource)) {
     request->set_gid(std::move(registered->gid));
     request->set_agent_incarnation(registered->agent_incarnation);
-    request->set_remaining_ms(static_cast<uint32_t>(Left(transaction.deadline()).count()));
+    request->set_remaining_ms(static_cast<uint32_t>(transaction.deadline().Remaining().count()));
   } else {
     request->set_gtrid(transaction.gtrid());
     request->set_resource(wanted.resource);

@@ -29,8 +29,10 @@ grpc::Status StatusOf(const v1::ClientAnswer& answer) {
 
 }  // namespace
 
-CallStream::CallStream(Dial dial, uint64_t client, std::unique_ptr<direct::Route> route)
+CallStream::CallStream(Dial dial, milliseconds ping_timeout, uint64_t client,
+                       std::unique_ptr<direct::Route> route)
     : dial_(std::move(dial)),
+      ping_timeout_(ping_timeout),
       client_(client),
       route_(std::move(route)),
       channel_(dial_()),
@@ -207,7 +209,7 @@ bool CallStream::Poll(MonotonicTime until) {
   const auto next =
       queue_.AsyncNext(&tag, &ok,
                        wake == MonotonicTime::max() ? std::chrono::system_clock::time_point::max()
-                                                    : GrpcDeadline(Left(wake)));
+                                                    : GrpcDeadline(Left(SystemClock(), wake)));
   mutex_.Lock();
   polled_ = false;
   if (next == grpc::CompletionQueue::GOT_EVENT) {
@@ -279,7 +281,7 @@ void CallStream::Ended() {
 
 MonotonicTime CallStream::SilentUntil() const {
   if (!started_ || waiting_.empty()) return MonotonicTime::max();
-  return heard_ + milliseconds(rpc::kPingEveryMs + (asked_ ? rpc::kPingAnswerMs : 0));
+  return heard_ + milliseconds(rpc::kPingEveryMs) + (asked_ ? ping_timeout_ : milliseconds(0));
 }
 
 void CallStream::HandleSilence() {

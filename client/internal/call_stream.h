@@ -22,16 +22,16 @@
 
 namespace assent::client::internal {
 
-// Thread-safe.
+// Thread-safe. All times are on the real clock.
 class CallStream {
  public:
   using Dial = std::function<std::shared_ptr<grpc::Channel>()>;
 
   // `dial` makes a channel whose connection is no other channel's: one whose coordinator says
   // nothing any more is given up with it. `client`: who calls, as in v1::ClientCalls. `route` may
-  // be null.
-  explicit CallStream(Dial dial, uint64_t client = 0,
-                      std::unique_ptr<direct::Route> route = nullptr);
+  // be null. `ping_timeout`: the stream is closed if a ping is not answered in that time.
+  CallStream(Dial dial, std::chrono::milliseconds ping_timeout, uint64_t client = 0,
+             std::unique_ptr<direct::Route> route = nullptr);
   // No call may be under way.
   ~CallStream();
   CallStream(const CallStream&) = delete;
@@ -87,6 +87,7 @@ class CallStream {
   static void* Tag(Operation operation) { return reinterpret_cast<void*>(operation); }
 
   const Dial dial_;
+  const std::chrono::milliseconds ping_timeout_;
   const uint64_t client_;
   const std::unique_ptr<direct::Route> route_;
   std::atomic<bool> unknown_ = false;

@@ -6,6 +6,7 @@
 
 #include "base/ids.h"
 #include "base/rpc/dial.h"
+#include "base/rpc/pings.h"
 #include "client/internal/goodbye.h"
 
 namespace assent::client::internal {
@@ -31,7 +32,8 @@ constexpr milliseconds kTurn{250};
 
 }  // namespace
 
-Result<std::shared_ptr<Coordinators>> Coordinators::Make(ClientOptions options) {
+Result<std::shared_ptr<Coordinators>> Coordinators::Make(ClientOptions options,
+                                                         std::shared_ptr<ClientClock> clock) {
   if (options.endpoints.empty()) {
     return InvalidArgument("endpoints is empty: give at least one coordinator as host:port");
   }
@@ -49,13 +51,14 @@ Result<std::shared_ptr<Coordinators>> Coordinators::Make(ClientOptions options) 
   auto credentials = MakeCredentials(options.tls);
   if (!credentials.ok()) return credentials.status();
   std::shared_ptr<Coordinators> coordinators(
-      new Coordinators(std::move(options), *std::move(credentials)));
+      new Coordinators(std::move(options), *std::move(credentials), std::move(clock)));
   SayGoodbyeAtExit(coordinators);
   return coordinators;
 }
 
-Coordinators::Coordinators(ClientOptions options, Credentials credentials)
-    : options_(std::move(options)), credentials_(std::move(credentials)) {
+Coordinators::Coordinators(ClientOptions options, Credentials credentials,
+                           std::shared_ptr<ClientClock> clock)
+    : options_(std::move(options)), credentials_(std::move(credentials)), clock_(std::move(clock)) {
   MutexLock lock(mutex_);
   for (const std::string& endpoint : options_.endpoints) Find(endpoint);
   configured_ = nodes_.size();
@@ -84,7 +87,7 @@ size_t& Coordinators::PlaceOf(Group group) {
 
 void Coordinators::TakeTurn() {
   if (groups_ == 1) return;
-  const MonotonicTime now = std::chrono::steady_clock::now();
+  const MonotonicTime now = clock_->Now();
   MutexLock lock(mutex_);
   if (now < turn_ends_) return;
   turn_ends_ = now + kTurn;
@@ -118,7 +121,8 @@ void Coordinators::Learn(const v1::BeginReply& reply, const Node* node) {
   }
 }
 
-void Coordinators::KeepOpen(MonotonicTime give_up_at) {
+void Coordinators::KeepOpen() {
+  const MonotonicTime give_up_at = std::chrono::steady_clock::now() + kReopenMax;
   std::set<std::shared_ptr<const Node>> nodes;
   {
     MutexLock lock(mutex_);
@@ -157,7 +161,9 @@ size_t Coordinators::node_count() {
 }
 
 grpc::Status Coordinators::Dial(const Node& node) {
-  if (node_count() == 1 || node.stream->IsDialled(kDialPatience)) return grpc::Status::OK;
+  if (node_count() == 1 || node.stream->IsDialled(clock_->RealTimeout(kDialPatience))) {
+    return grpc::Status::OK;
+  }
   return {grpc::StatusCode::UNAVAILABLE,
           "no connection within " + std::to_string(kDialPatience.count()) + " ms"};
 }
@@ -169,13 +175,16 @@ size_t Coordinators::Find(const std::string& endpoint) {
   // A stream lives on while nobody reads it, and must not be ended for pings that nobody answers:
   // it asks by itself whether anybody is there.
   auto dial = [endpoint, tls = options_.tls, credentials = credentials_.grpc] {
-    return MakeChannel(endpoint, tls, credentials, /*pings=*/false);
+    return MakeChannel(endpoint, tls, credentials, /*ping_timeout=*/std::nullopt);
   };
   auto route =
       MakeRoute(endpoint, options_.tls, credentials_, v1::DIRECT_PURPOSE_TRANSACTIONS, client_);
-  auto node = std::make_shared<const Node>(Node{
-      endpoint, std::make_unique<CallStream>(std::move(dial), client_, std::move(route)),
-      v1::TransactionService::NewStub(MakeChannel(endpoint, options_.tls, credentials_.grpc))});
+  const milliseconds ping_timeout = clock_->RealTimeout(milliseconds(rpc::kPingAnswerMs));
+  auto node = std::make_shared<const Node>(
+      Node{endpoint,
+           std::make_unique<CallStream>(std::move(dial), ping_timeout, client_, std::move(route)),
+           v1::TransactionService::NewStub(
+               MakeChannel(endpoint, options_.tls, credentials_.grpc, ping_timeout))});
 
   if (nodes_.size() < kNodesMax) {
     nodes_.push_back(std::move(node));
@@ -201,7 +210,7 @@ Result<Duration> Coordinators::RenewLease() {
   v1::RenewLeaseRequest request;
   request.set_client(client_);
   v1::RenewLeaseReply reply;
-  const MonotonicTime sent = std::chrono::steady_clock::now();
+  const MonotonicTime sent = clock_->Now();
   const Failure failure = Call<v1::RenewLeaseRequest, v1::RenewLeaseReply>(
       "RenewLease", nullptr, request, &reply,
       {sent + options_.destructor_timeout,
@@ -217,10 +226,10 @@ Result<Duration> Coordinators::RenewLease() {
 bool Coordinators::SendReports(const FinishedReports::Gids& gids, bool last) {
   v1::ReportFinishedRequest request;
   *request.mutable_gids() = gids;
-  const MonotonicTime now = std::chrono::steady_clock::now();
+  const MonotonicTime now = clock_->Now();
   const bool open = HasOpenTransactions();
   if (open && last) request.set_leaving(client_);
-  if (open && !last) KeepOpen(now + kReopenMax);
+  if (open && !last) KeepOpen();
   for (std::string& gtrid : ahead_.TakeUnused(last ? now + BegunAhead::kKeptFor : now)) {
     *request.add_unused() = std::move(gtrid);
   }
@@ -233,8 +242,7 @@ bool Coordinators::SendReports(const FinishedReports::Gids& gids, bool last) {
     return failure.status.code() == Code::kUnavailable ||
            failure.status.code() == Code::kResourceExhausted;
   };
-  const Patience patience{std::chrono::steady_clock::now() + options_.destructor_timeout,
-                          may_repeat};
+  const Patience patience{clock_->Now() + options_.destructor_timeout, may_repeat};
   for (const auto& [group, part] : Divide(std::move(request))) {
     v1::ReportFinishedReply reply;
     // If it does not arrive, the agents find out.
@@ -249,7 +257,7 @@ bool Coordinators::MoveFrom(const Node* node, const Failure& failure, Group grou
   MutexLock lock(mutex_);
   size_t& place = PlaceOf(group);
   const bool busy = failure.status.code() == Code::kResourceExhausted;
-  if (groups_ > 1 && !busy) avoided_[node->endpoint] = std::chrono::steady_clock::now() + kAvoided;
+  if (groups_ > 1 && !busy) avoided_[node->endpoint] = clock_->Now() + kAvoided;
   // Another thread may have moved on meanwhile: then its choice is tried.
   if (nodes_[place].get() != node) return true;
   if (busy) return false;

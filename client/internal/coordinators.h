@@ -9,7 +9,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <type_traits>
 #include <vector>
 
@@ -89,13 +88,14 @@ class Coordinators {
 
   // How long, and after which failures, a call is repeated.
   struct Patience {
-    MonotonicTime give_up_at;
+    MonotonicTime give_up_at;  // On clock().
     bool (*may_repeat)(const Failure&);
     milliseconds answer_takes{0};  // Where the coordinator is asked to wait: beyond try_timeout.
   };
 
   // INVALID_ARGUMENT: see Client::Connect.
-  static Result<std::shared_ptr<Coordinators>> Make(ClientOptions options);
+  static Result<std::shared_ptr<Coordinators>> Make(ClientOptions options,
+                                                    std::shared_ptr<ClientClock> clock);
 
   // Calls until the answer is settled, or a failure may not be repeated, or patience ends; then
   // answers the last failure. A status that is OK means settled. At least one try is made.
@@ -125,7 +125,7 @@ class Coordinators {
   void NoteBegun();
   OpenTransactions& open() { return open_; }
   SessionThreads& session_threads() { return session_threads_; }
-  bool HasOpenTransactions() const { return open_.Any(std::chrono::steady_clock::now()); }
+  bool HasOpenTransactions() const { return open_.Any(clock_->Now()); }
   // For a named lock, among those of this client.
   uint64_t NextLock() { return ++last_lock_; }
   Lease& lease() { return lease_; }
@@ -136,6 +136,7 @@ class Coordinators {
   void SayGoodbye() { SendReports({}, /*last=*/true); }
 
   const ClientOptions& options() const { return options_; }
+  ClientClock& clock() const { return *clock_; }
   size_t node_count() EXCLUDES(mutex_);
 
  private:
@@ -146,7 +147,7 @@ class Coordinators {
     std::unique_ptr<Stub> stub;
   };
 
-  Coordinators(ClientOptions options, Credentials credentials);
+  Coordinators(ClientOptions options, Credentials credentials, std::shared_ptr<ClientClock> clock);
   template <typename Request, typename Reply>
   Failure Call(const char* verb, Method<Request, Reply> method, const Request& request,
                Reply* reply, const Patience& patience, bool (*settled)(const Reply&),
@@ -167,6 +168,7 @@ class Coordinators {
   void Learn(const Reply&, const Node*) {}
   // UNAVAILABLE: there are others to ask while this one is still being dialled.
   grpc::Status Dial(const Node& node) EXCLUDES(mutex_);
+  // `wait` is real time.
   template <typename Request, typename Reply>
   grpc::Status Ask(const Node& node, Method<Request, Reply> method, const Request& request,
                    Reply* reply, milliseconds wait, std::string* traceparent);
@@ -179,15 +181,16 @@ class Coordinators {
   // The report of each group.
   std::map<uint32_t, v1::ReportFinishedRequest> Divide(v1::ReportFinishedRequest report)
       EXCLUDES(mutex_);
-  void KeepOpen(MonotonicTime give_up_at) EXCLUDES(mutex_);
+  void KeepOpen() EXCLUDES(mutex_);
 
   const ClientOptions options_;
   const Credentials credentials_;
+  const std::shared_ptr<ClientClock> clock_;
   const uint64_t client_ = SystemRandom64() >> 11 | 1;  // Few enough digits for JSON.
   OpenTransactions open_;
   SessionThreads session_threads_;
   std::atomic<uint64_t> last_lock_ = 0;
-  Lease lease_;
+  Lease lease_{*clock_};
   Mutex mutex_;
   // Those of the options, then leaders that others named; of those, the oldest makes room.
   std::vector<std::shared_ptr<const Node>> nodes_ GUARDED_BY(mutex_);
@@ -202,8 +205,9 @@ class Coordinators {
   std::map<std::string, MonotonicTime> avoided_ GUARDED_BY(mutex_);
   BegunAhead ahead_;
   // Last, since its thread makes calls until it is destroyed.
-  FinishedReports reports_{
-      [this](const FinishedReports::Gids& gids, bool last) { return SendReports(gids, last); }};
+  FinishedReports reports_{*clock_, [this](const FinishedReports::Gids& gids, bool last) {
+                             return SendReports(gids, last);
+                           }};
 };
 
 template <typename Request, typename Reply>
@@ -247,11 +251,12 @@ Failure Coordinators::Call(const char* verb, Method<Request, Reply> method, cons
   for (;;) {
     const std::shared_ptr<const Node> node = Current(group);
     const milliseconds wait =
-        std::min(options_.try_timeout + patience.answer_takes, Left(patience.give_up_at));
+        std::min(options_.try_timeout + patience.answer_takes, Left(*clock_, patience.give_up_at));
     reply->Clear();
     grpc::Status answer = Dial(*node);
     if (answer.ok()) {
-      answer = Ask(*node, method, request, reply, std::max(wait, kTryMin), traceparent);
+      answer = Ask(*node, method, request, reply, clock_->RealTimeout(std::max(wait, kTryMin)),
+                   traceparent);
     }
     if (answer.ok()) Learn(*reply, node.get());
     if (answer.ok() && settled(*reply)) return {};
@@ -266,12 +271,12 @@ Failure Coordinators::Call(const char* verb, Method<Request, Reply> method, cons
       if (!patience.may_repeat(failure)) return failure;
       moved = MoveFrom(node.get(), failure, group);
     }
-    milliseconds left = Left(patience.give_up_at);
+    milliseconds left = Left(*clock_, patience.give_up_at);
     if (left == milliseconds(0) || failure.retry_delay > left) return failure;
     // Another node is asked at once; when all have been asked, time must pass.
     if (moved && ++hops < node_count()) continue;
     hops = 0;
-    std::this_thread::sleep_for(std::min(backoff.Next(failure.retry_delay), left));
+    clock_->Sleep(std::min(backoff.Next(failure.retry_delay), left));
   }
 }
 

@@ -38,12 +38,12 @@ void FinishedReports::PutBack(const Gids& finished) {
 
 void FinishedReports::SendLater() {
   MutexLock lock(mutex_);
-  if (!closed_) WakeBy(std::chrono::steady_clock::now() + kWaitMax);
+  if (!closed_) WakeBy(clock_.Now() + kWaitMax);
 }
 
 void FinishedReports::AddOne(std::string gid) {
   if (closed_ || waiting_.size() >= kWaitingMax) return;
-  if (waiting_.empty()) oldest_ = std::chrono::steady_clock::now();
+  if (waiting_.empty()) oldest_ = clock_.Now();
   waiting_.push_back(std::move(gid));
   WakeBy(oldest_ + kWaitMax);
 }
@@ -62,18 +62,18 @@ FinishedReports::Gids FinishedReports::TakeSome() {
   for (auto it = waiting_.begin(); it != end; ++it) *some.Add() = std::move(*it);
   waiting_.erase(waiting_.begin(), end);
   // What is left counts as fresh: when it came was not kept, and the next call may take it soon.
-  oldest_ = std::chrono::steady_clock::now();
+  oldest_ = clock_.Now();
   return some;
 }
 
 void FinishedReports::Run() {
   mutex_.Lock();
   while (!closed_) {
-    const MonotonicTime now = std::chrono::steady_clock::now();
+    const MonotonicTime now = clock_.Now();
     if (!due_) {
       changed_.Wait(mutex_);
     } else if (now < *due_) {
-      changed_.WaitUntil(mutex_, *due_);
+      changed_.WaitUntil(mutex_, std::chrono::steady_clock::now() + (*due_ - now));
     } else {
       const bool old = !waiting_.empty() && now >= oldest_ + kWaitMax;
       const Gids some = old ? TakeSome() : Gids();
@@ -82,7 +82,7 @@ void FinishedReports::Run() {
       const bool more = send_(some, /*last=*/false);
       mutex_.Lock();
       if (!waiting_.empty()) WakeBy(oldest_ + kWaitMax);
-      if (more) WakeBy(std::chrono::steady_clock::now() + kWaitMax);
+      if (more) WakeBy(clock_.Now() + kWaitMax);
     }
   }
   mutex_.Unlock();

@@ -34,8 +34,8 @@ class FinishedReports {
   using Send = std::function<bool(const Gids&, bool last)>;
 
   // `send` runs on a thread of this object, which starts with the first Add or SendLater, and in
-  // the destructor.
-  explicit FinishedReports(Send send) : send_(std::move(send)) {}
+  // the destructor. `clock` must outlive this object.
+  FinishedReports(const Clock& clock, Send send) : clock_(clock), send_(std::move(send)) {}
   // Sends what is left.
   ~FinishedReports();
   FinishedReports(const FinishedReports&) = delete;
@@ -55,6 +55,7 @@ class FinishedReports {
   Gids TakeSome() REQUIRES(mutex_);
   void Run() EXCLUDES(mutex_);
 
+  const Clock& clock_;
   const Send send_;
   Mutex mutex_;
   CondVar changed_;

@@ -37,7 +37,8 @@ void SayAll() {
   for (const std::weak_ptr<Coordinators>& one : all) {
     std::shared_ptr<Coordinators> coordinators = one.lock();
     if (!coordinators || !coordinators->HasOpenTransactions()) continue;
-    const milliseconds patience = coordinators->options().destructor_timeout;
+    const milliseconds patience =
+        coordinators->clock().RealTimeout(coordinators->options().destructor_timeout);
     // On a thread of its own: a signal handler may have called exit(), and interrupted who holds a
     // lock that is needed here.
     auto said = std::make_shared<std::promise<void>>();

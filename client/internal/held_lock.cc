@@ -23,8 +23,7 @@ Status GiveBack(Coordinators& coordinators, const v1::ReleaseLockRequest& reques
   return coordinators
       .Call<v1::ReleaseLockRequest, v1::ReleaseLockReply>(
           "ReleaseLock", nullptr, request, &reply,
-          {std::chrono::steady_clock::now() + coordinators.options().destructor_timeout, MayRepeat},
-          Any)
+          {coordinators.clock().Now() + coordinators.options().destructor_timeout, MayRepeat}, Any)
       .status;
 }
 
@@ -56,7 +55,7 @@ Result<v1::AcquireLockReply> AcquireLock(Coordinators& coordinators, const std::
   request.set_label(options.label);
   v1::AcquireLockReply reply;
   const MonotonicTime give_up_at =
-      std::chrono::steady_clock::now() + options.wait + coordinators.options().begin_retry_for;
+      coordinators.clock().Now() + options.wait + coordinators.options().begin_retry_for;
   const Failure failure = coordinators.Call<v1::AcquireLockRequest, v1::AcquireLockReply>(
       "AcquireLock", nullptr, request, &reply, {give_up_at, MayRepeat, options.wait}, Any);
   if (!failure.status.ok()) return failure.status;
@@ -72,7 +71,7 @@ Result<std::unique_ptr<HeldLock>> HeldLock::Take(std::shared_ptr<Coordinators> c
   release.set_name(name);
   release.mutable_owner()->set_client(coordinators->client());
   release.mutable_owner()->set_number(coordinators->NextLock());
-  MonotonicTime sent = std::chrono::steady_clock::now();
+  MonotonicTime sent = coordinators->clock().Now();
   auto acquired = AcquireLock(*coordinators, name, release.owner(), options);
   if (!acquired.ok()) {
     // It may have been granted to us all the same, by a leader whose answer was lost. Of what was
@@ -83,8 +82,8 @@ Result<std::unique_ptr<HeldLock>> HeldLock::Take(std::shared_ptr<Coordinators> c
   Duration lasts = milliseconds(acquired->lease_ms());
   // The lease began when the lock was granted. All that is known after a long wait is that this was
   // later than the call.
-  if (std::chrono::steady_clock::now() - sent > lasts / 4) {
-    sent = std::chrono::steady_clock::now();
+  if (coordinators->clock().Now() - sent > lasts / 4) {
+    sent = coordinators->clock().Now();
     const auto renewed = coordinators->RenewLease();
     if (!renewed.ok()) {
       (void)GiveBack(*coordinators, release);

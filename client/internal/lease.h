@@ -15,10 +15,13 @@ class Lease {
   // Locks are of the lease that lasted when they were granted. One that has ended never comes back.
   using Number = uint64_t;
 
+  // `clock` must outlive this object.
+  explicit Lease(const Clock& clock) : clock_(clock) {}
+
   // A call that was sent then has kept it. Answers which lease a lock belongs to that came with it.
   Number Kept(MonotonicTime sent, Duration lasts) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
-    Look(std::chrono::steady_clock::now());
+    Look(clock_.Now());
     lasts_ = lasts;
     if (sent + lasts > until_) until_ = sent + lasts;
     return number_;
@@ -31,7 +34,7 @@ class Lease {
   }
   bool Lasts(Number number) EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
-    Look(std::chrono::steady_clock::now());
+    Look(clock_.Now());
     return number == number_;
   }
 
@@ -61,6 +64,7 @@ class Lease {
     until_ = {};
   }
 
+  const Clock& clock_;
   Mutex mutex_;
   Number number_ GUARDED_BY(mutex_) = 1;
   MonotonicTime until_ GUARDED_BY(mutex_){};  // Unset: there is none.

@@ -77,14 +77,14 @@ Status CheckEndpoint(const std::string& endpoint, bool unix_allowed) {
 
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint, const TlsOptions& tls,
                                            std::shared_ptr<grpc::ChannelCredentials> credentials,
-                                           bool pings) {
+                                           std::optional<milliseconds> ping_timeout) {
   grpc::ChannelArguments arguments = rpc::DialArguments(endpoint);
   arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
   // A host that froze or was cut off says nothing, not even that its connection broke: while a call
   // waits, ask whether anybody is there. (How often others may ask is settled in base/rpc.)
-  if (pings) {
+  if (ping_timeout) {
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, rpc::kPingEveryMs);
-    arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, rpc::kPingAnswerMs);
+    arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, static_cast<int>(ping_timeout->count()));
   }
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
@@ -105,11 +105,6 @@ milliseconds Backoff::Next(milliseconds at_least) {
 
 std::chrono::system_clock::time_point GrpcDeadline(milliseconds from_now) {
   return std::chrono::system_clock::now() + from_now;
-}
-
-milliseconds Left(MonotonicTime until) {
-  auto left = std::chrono::ceil<milliseconds>(until - std::chrono::steady_clock::now());
-  return std::max(left, milliseconds(0));
 }
 
 }  // namespace assent::client::internal

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/direct/route.h"
 #include "base/status.h"
+#include "client/internal/client_clock.h"
 #include "client/options.h"
 
 namespace assent::client::internal {
@@ -53,11 +54,11 @@ std::unique_ptr<direct::Route> MakeRoute(const std::string& endpoint, const TlsO
 // INVALID_ARGUMENT unless "host:port" or, where allowed, "unix:/path".
 Status CheckEndpoint(const std::string& endpoint, bool unix_allowed);
 
-// The connection is the channel's own, and ends with it. `pings`: while a call waits, gRPC asks
-// whether anybody is there.
+// The connection is the channel's own, and ends with it. With `ping_timeout`, gRPC pings the
+// server while a call waits, and closes the connection if a ping is not answered in that time.
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint, const TlsOptions& tls,
                                            std::shared_ptr<grpc::ChannelCredentials> credentials,
-                                           bool pings = true);
+                                           std::optional<milliseconds> ping_timeout);
 
 // Delays between tries: doubling from 10 ms to `most`, with jitter so that many clients do not come
 // back in one wave, and never sooner than the server asked.
@@ -73,8 +74,5 @@ class Backoff {
 
 // gRPC measures deadlines on its own clock type.
 std::chrono::system_clock::time_point GrpcDeadline(milliseconds from_now);
-
-// Rounded up, never negative.
-milliseconds Left(MonotonicTime until);
 
 }  // namespace assent::client::internal

@@ -221,14 +221,14 @@ std::optional<CommitResult> TransactionImpl::PrepareToCommit(milliseconds retry_
 CommitResult TransactionImpl::Commit(const CommitOptions& options) {
   if (auto ended = EndDecided(options)) return *std::move(ended);
   if (auto ended = PrepareToCommit(options.retry_for)) return *std::move(ended);
-  const MonotonicTime give_up_at = std::chrono::steady_clock::now() + options.retry_for;
+  const MonotonicTime give_up_at = coordinators_->clock().Now() + options.retry_for;
   return Keep(EndOwn(SendCommit(options.ack, give_up_at), options.ack, give_up_at));
 }
 
 CommitResult TransactionImpl::Decide(milliseconds retry_for) {
   if (auto ended = PrepareToCommit(retry_for)) return *std::move(ended);
   CommitResult result =
-      SendCommit(Acknowledgement::kDecided, std::chrono::steady_clock::now() + retry_for);
+      SendCommit(Acknowledgement::kDecided, coordinators_->clock().Now() + retry_for);
   if (!result.committed()) return Keep(EndOwn(std::move(result), Acknowledgement::kDecided, {}));
   MutexLock lock(mutex_);
   decided_ = result;
@@ -242,7 +242,7 @@ std::optional<CommitResult> TransactionImpl::EndDecided(const CommitOptions& opt
     result.swap(decided_);
   }
   if (!result) return std::nullopt;
-  const MonotonicTime give_up_at = std::chrono::steady_clock::now() + options.retry_for;
+  const MonotonicTime give_up_at = coordinators_->clock().Now() + options.retry_for;
   // With a branch of ours to commit, EndOwn waits for the others.
   const bool any_ours = std::ranges::any_of(held(), [](const auto& branch) {
     return branch->finisher() == Finisher::kApp &&
@@ -331,7 +331,7 @@ CommitResult TransactionImpl::SendCommit(Acknowledgement ack, MonotonicTime give
   }
 
   coordinators_->reports().Take(request.mutable_finished());
-  const MonotonicTime sent = std::chrono::steady_clock::now();
+  const MonotonicTime sent = coordinators_->clock().Now();
   v1::CommitReply reply;
   Failure failure = coordinators_->Call<v1::CommitRequest, v1::CommitReply>(
       "Commit", &Coordinators::Stub::Commit, request, &reply, {give_up_at, MayAskAgain}, IsSettled);
@@ -356,7 +356,7 @@ CommitResult TransactionImpl::SendRollback(milliseconds retry_for) {
   v1::RollbackReply reply;
   Failure failure = coordinators_->Call<v1::RollbackRequest, v1::RollbackReply>(
       "Rollback", &Coordinators::Stub::Rollback, request, &reply,
-      {std::chrono::steady_clock::now() + retry_for, MayAskAgain}, IsSettled);
+      {coordinators_->clock().Now() + retry_for, MayAskAgain}, IsSettled);
   return failure.status.ok() ? FromProto(reply) : UnknownBecause(failure);
 }
 

@@ -55,7 +55,7 @@ class TransactionImpl {
 
   const std::string& gtrid() const { return gtrid_; }
   const std::string& traceparent() const { return traceparent_; }
-  MonotonicTime deadline() const { return deadline_; }
+  Deadline deadline() const { return {coordinators_->clock(), deadline_}; }
   bool already_committed() const { return origin_ == Origin::kCommittedBefore; }
   bool joined() const { return origin_ == Origin::kJoined; }
   SessionThreads& threads() const { return coordinators_->session_threads(); }

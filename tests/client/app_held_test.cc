@@ -1,7 +1,8 @@
 // Branches on sessions of the application: what is run there, when, and what is told of it.
-#include <thread>
+#include <algorithm>
 
 #include "base/mutant.h"
+#include "client/internal/finished_reports.h"
 #include "tests/client/fake_session.h"
 #include "tests/client/fixture.h"
 
@@ -26,12 +27,10 @@ class AppHeldTest : public ClientTest {
     EXPECT_TRUE(branch.ok()) << branch.status().ToString();
     return *std::move(branch);
   }
-  // The reports go out within kWaitMax, but the machine may be slow.
+  // Advances the clock until pending reports are due, and waits for them.
   bool Reported(size_t count) {
-    for (int i = 0; i < 1'000 && coordinator_.finished().size() < count; ++i) {
-      std::this_thread::sleep_for(milliseconds(10));
-    }
-    return coordinator_.finished().size() == count;
+    clock_->Advance(internal::FinishedReports::kWaitMax);
+    return test_support::WaitUntil([&] { return coordinator_.finished().size() == count; });
   }
 
   FakeSession pg_{71};
@@ -198,7 +197,6 @@ TEST_F(AppHeldTest, UnclearPrepareIsEndedOnlyAfterTheOutcome) {
 
 #if defined(ASSENT_FAILPOINTS)
 TEST_F(AppHeldTest, UnclearPrepareThatIsEndedEarlyWouldBeNoticed) {
-  BeImpatient();
   ScopedMutant mutant(Mutant::kAppEndsUnheard);
   my_.Fail("XA PREPARE");
   coordinator_.script.Always("Rollback", Step::kRefuse);

@@ -63,11 +63,19 @@ TEST_F(BegunAheadTest, WhatComesAgainAndAgainCostsNoCallOfBegin) {
   EXPECT_THAT(coordinator_.script.calls(),
               ElementsAre("Begin ", "Commit g-1", "Begin ", "Commit g-2", "Commit g-3",
                           "Commit g-4", "Commit g-5"));
-  const MonotonicTime give_up_at = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  while (coordinator_.unused().empty() && std::chrono::steady_clock::now() < give_up_at) {
-    std::this_thread::sleep_for(milliseconds(5));
-  }
+  clock_->Advance(BegunAhead::kKeptFor);
+  EXPECT_TRUE(test_support::WaitUntil([&] { return !coordinator_.unused().empty(); }));
   EXPECT_THAT(coordinator_.unused(), ElementsAre("g-6"));
+}
+
+TEST_F(BegunAheadTest, BeginDoesNotUseAnExpiredTransaction) {
+  coordinator_.begins_ahead = true;
+  for (int i = 0; i < 2; ++i) EXPECT_TRUE(Begin().Commit().committed());
+  clock_->Advance(BegunAhead::kKeptFor - milliseconds(1));
+  EXPECT_TRUE(Begin().Commit().committed());
+  EXPECT_EQ(coordinator_.script.Count("Begin"), 2u);
+  clock_->Advance(BegunAhead::kKeptFor);
+  EXPECT_EQ(Begin().gtrid(), "g-5") << "g-4 has expired";
 }
 
 TEST_F(BegunAheadTest, IsGivenBackWhenTheClientGoes) {
@@ -93,8 +101,9 @@ TEST_F(BegunAheadTest, GivesBackAtOnceWhatItsCoordinatorMayNotServe) {
 TEST(FinishedReportsTest, EndsWhileMoreIsDue) {
   std::atomic<bool> sends{false};
   std::atomic<bool> ends{false};
+  const SystemClock clock;
   auto reports = std::make_unique<internal::FinishedReports>(
-      [&](const internal::FinishedReports::Gids&, bool last) {
+      clock, [&](const internal::FinishedReports::Gids&, bool last) {
         sends = true;
         while (!last && !ends) std::this_thread::yield();
         // The destructor has begun by now, or is about to.
@@ -110,16 +119,14 @@ TEST(FinishedReportsTest, EndsWhileMoreIsDue) {
 TEST(FinishedReportsTest, IsAskedAgainThoughItWasBusy) {
   std::atomic<int> calls = 0;
   internal::FinishedReports* self = nullptr;
-  internal::FinishedReports reports([&](const internal::FinishedReports::Gids&, bool last) {
+  const SystemClock clock;
+  internal::FinishedReports reports(clock, [&](const internal::FinishedReports::Gids&, bool last) {
     if (!last && ++calls == 1) self->SendLater();
     return false;
   });
   self = &reports;
   reports.SendLater();
-  const MonotonicTime give_up_at = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  while (calls < 2 && std::chrono::steady_clock::now() < give_up_at) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
+  EXPECT_TRUE(test_support::WaitUntil([&] { return calls >= 2; }));
   EXPECT_EQ(calls, 2);
 }
 

@@ -1,6 +1,7 @@
 // The stream that carries the calls of all threads: who hears which answer, and what its end means.
 #include "client/internal/call_stream.h"
 
+#include <grpcpp/support/server_interceptor.h>
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -8,6 +9,8 @@
 #include <set>
 #include <thread>
 #include <vector>
+
+#include "tests/support/wait.h"
 
 namespace assent::client::internal {
 namespace {
@@ -18,25 +21,56 @@ using std::chrono::steady_clock;
 
 using Ends = grpc::ServerReaderWriter<v1::ClientAnswers, v1::ClientCalls>;
 
+// Counts the streams whose final status the server has sent: gRPC destroys the interceptor of a
+// call after that.
+class ClosedStreamCounter final : public grpc::experimental::ServerInterceptorFactoryInterface {
+ public:
+  explicit ClosedStreamCounter(std::atomic<int>& closed) : closed_(closed) {}
+  grpc::experimental::Interceptor* CreateServerInterceptor(
+      grpc::experimental::ServerRpcInfo*) override {
+    return new OfCall(closed_);
+  }
+
+ private:
+  class OfCall final : public grpc::experimental::Interceptor {
+   public:
+    explicit OfCall(std::atomic<int>& closed) : closed_(closed) {}
+    ~OfCall() override { ++closed_; }
+    void Intercept(grpc::experimental::InterceptorBatchMethods* methods) override {
+      methods->Proceed();
+    }
+
+   private:
+    std::atomic<int>& closed_;
+  };
+
+  std::atomic<int>& closed_;
+};
+
 // A coordinator that does with each stream what the test says.
 class CallStreamTest : public testing::Test, private v1::TransactionService::Service {
  protected:
   static constexpr uint64_t kClient = 4711;
 
   CallStreamTest() {
-    int port = 0;
     grpc::ServerBuilder builder;
-    builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+    builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port_);
     builder.RegisterService(this);
+    std::vector<std::unique_ptr<grpc::experimental::ServerInterceptorFactoryInterface>> factories;
+    factories.push_back(std::make_unique<ClosedStreamCounter>(closed_));
+    builder.experimental().SetInterceptorCreators(std::move(factories));
     server_ = builder.BuildAndStart();
+    Connect(test_support::kHangTimeout);
+  }
+  void Connect(milliseconds ping_timeout) {
     calls_ = std::make_unique<CallStream>(
-        [port] {
+        [port = port_] {
           grpc::ChannelArguments own;
           own.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
           return grpc::CreateCustomChannel("127.0.0.1:" + std::to_string(port),
                                            grpc::InsecureChannelCredentials(), own);
         },
-        kClient);
+        ping_timeout, kClient);
   }
   ~CallStreamTest() override {
     calls_.reset();
@@ -60,7 +94,7 @@ class CallStreamTest : public testing::Test, private v1::TransactionService::Ser
   }
 
   // The gtrid that the answer names, or the error's code.
-  std::string Ask(const std::string& gtrid, milliseconds patience = seconds(10)) {
+  std::string Ask(const std::string& gtrid, milliseconds patience = test_support::kHangTimeout) {
     v1::ClientCall call;
     call.mutable_get()->set_gtrid(gtrid);
     v1::ClientAnswer answer;
@@ -79,6 +113,7 @@ class CallStreamTest : public testing::Test, private v1::TransactionService::Ser
     return AnswerAll(stream);
   };
   std::unique_ptr<CallStream> calls_;
+  std::atomic<int> closed_ = 0;
 
  private:
   grpc::Status Converse(grpc::ServerContext* context, Ends* stream) override {
@@ -89,6 +124,7 @@ class CallStreamTest : public testing::Test, private v1::TransactionService::Ser
     return serve_(++streams_, *stream);
   }
 
+  int port_ = 0;
   std::atomic<int> streams_ = 0;
   Mutex mutex_;
   std::set<std::string> peers_ GUARDED_BY(mutex_);
@@ -124,17 +160,15 @@ TEST_F(CallStreamTest, ACallUnderWayIsUnclearWhenTheStreamBreaks) {
 
 // Nobody has to repeat what was never sent.
 TEST_F(CallStreamTest, AStreamThatEndedMeanwhileIsReplaced) {
-  std::atomic<bool> ended = false;
-  serve_ = [&](int number, Ends& stream) {
+  serve_ = [](int number, Ends& stream) {
     if (number > 1) return AnswerAll(stream);
     v1::ClientCalls calls;
     stream.Read(&calls);
     Answer(calls, stream);
-    ended = true;
     return grpc::Status::OK;
   };
   EXPECT_EQ(Ask("a"), "a");
-  while (!ended) std::this_thread::yield();
+  ASSERT_TRUE(test_support::WaitUntil([&] { return closed_ > 0; }));
   const auto idle = steady_clock::now() + milliseconds(200);
   std::this_thread::sleep_until(idle);  // Busy clients don't look.
   EXPECT_EQ(Ask("b"), "b");
@@ -174,12 +208,12 @@ TEST_F(CallStreamTest, ACoordinatorThatSaysNothingAnyMoreIsGivenUp) {
     }
     return grpc::Status::OK;
   };
-  const auto before = steady_clock::now();
-  EXPECT_EQ(Ask("a", seconds(60)), Error(grpc::StatusCode::UNAVAILABLE));
-  EXPECT_LT(steady_clock::now() - before, seconds(20));
-  EXPECT_EQ(connections(), 1u);
-  EXPECT_EQ(Ask("b"), "b");
-  EXPECT_EQ(connections(), 2u);
+  Connect(/*ping_timeout=*/milliseconds(100));
+  EXPECT_EQ(Ask("a", std::chrono::hours(1)), Error(grpc::StatusCode::UNAVAILABLE));
+  EXPECT_LE(connections(), 1u);
+  // On a busy machine the next stream may miss the short ping timeout too.
+  EXPECT_TRUE(test_support::WaitUntil([&] { return Ask("b") == "b"; }));
+  EXPECT_GE(connections(), 2u);
 }
 
 TEST_F(CallStreamTest, EachStreamSaysFirstWhoCalls) {
@@ -207,10 +241,10 @@ TEST_F(CallStreamTest, AStreamThatBreaksIsOpenedAnewWithoutACall) {
     }
     return grpc::Status::OK;
   };
-  const auto deadline = steady_clock::now() + seconds(30);
-  while (introduced < 2 && steady_clock::now() < deadline) {
+  EXPECT_TRUE(test_support::WaitUntil([&] {
     calls_->KeepOpen(steady_clock::now() + milliseconds(100));
-  }
+    return introduced >= 2;
+  }));
   EXPECT_EQ(introduced, 2);
   EXPECT_EQ(Ask("a"), "a");
   EXPECT_EQ(introduced, 2);

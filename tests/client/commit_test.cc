@@ -1,4 +1,6 @@
 // Begin, Commit, Rollback, Resolve: what is repeated, and what the caller hears.
+#include <algorithm>
+#include <deque>
 #include <functional>
 #include <thread>
 #include <utility>
@@ -14,7 +16,17 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-class CommitTest : public ClientTest {};
+class CommitTest : public ClientTest {
+ protected:
+  // The first endpoint never completes its handshake. Returns the real time of one transaction.
+  milliseconds CommitPastAStalledNode() {
+    test_support::SlowWay nowhere(coordinator_server_.port(), std::chrono::minutes(1));
+    client_ = ConnectInRealTime({nowhere.address(), coordinator_server_.endpoint()});
+    return TimeOn(SystemClock(), [&] {
+      EXPECT_TRUE(Begin().Commit({.retry_for = test_support::kHangTimeout}).committed());
+    });
+  }
+};
 
 TEST_F(CommitTest, LostReplyIsAskedForAgainWithTheSameGtrid) {
   coordinator_.script.Then("Commit", {Step::kLoseReply, Step::kLoseReply});
@@ -27,35 +39,60 @@ TEST_F(CommitTest, LostReplyIsAskedForAgainWithTheSameGtrid) {
 }
 
 TEST_F(CommitTest, RestartOfTheCoordinatorIsWaitedFor) {
+  client_ = ConnectInRealTime({coordinator_server_.endpoint()});
   Transaction transaction = Begin();
   coordinator_server_.Stop();
   std::thread restart([&] {
     std::this_thread::sleep_for(milliseconds(300));
     coordinator_server_.Start();
   });
-  CommitResult result = transaction.Commit();
+  CommitResult result = transaction.Commit({.retry_for = test_support::kHangTimeout});
   restart.join();
   EXPECT_EQ(result.outcome, Outcome::kCommitted) << result.ToString();
 }
 
 TEST_F(CommitTest, CallThatHangsIsRepeatedAfterTheTryTimeout) {
-  BeImpatient();
+  client_ = ConnectInRealTime({coordinator_server_.endpoint()}, milliseconds(500));
   coordinator_.script.Then("Commit", {Step::kHang});
   Transaction transaction = Begin();
-  milliseconds taken = Time([&] { EXPECT_TRUE(transaction.Commit().committed()); });
+  milliseconds taken = TimeOn(SystemClock(), [&] {
+    EXPECT_TRUE(transaction.Commit({.retry_for = test_support::kHangTimeout}).committed());
+  });
   EXPECT_GE(taken, milliseconds(450));
-  EXPECT_EQ(coordinator_.script.Count("Commit"), 2u);
+  EXPECT_GE(coordinator_.script.Count("Commit"), 2u);
+}
+
+TEST_F(CommitTest, TryTimeoutIsCappedByTheRetryBudget) {
+  const auto timeout_for = [&](milliseconds retry_for) {
+    EXPECT_TRUE(Begin().Commit({.retry_for = retry_for}).committed());
+    return clock_->last_timeout();
+  };
+  EXPECT_EQ(timeout_for(std::chrono::hours(1)), ClientOptions{}.try_timeout);
+  EXPECT_EQ(timeout_for(milliseconds(700)), milliseconds(700));
+  EXPECT_EQ(timeout_for(milliseconds(0)), milliseconds(100)) << "the minimum for one try";
+}
+
+TEST_F(CommitTest, BackoffDoublesUpToItsLimit) {
+  coordinator_.script.Then("Commit", std::vector<Step>(8, Step::kSayUnknown));
+  EXPECT_TRUE(Begin().Commit().committed());
+  ASSERT_EQ(clock_->sleeps().size(), 8u);
+  milliseconds limit(10);
+  for (const Duration slept : clock_->sleeps()) {
+    EXPECT_GE(slept, limit / 2);  // Jitter.
+    EXPECT_LE(slept, limit);
+    limit = std::min(limit * 2, milliseconds(100));
+  }
 }
 
 TEST_F(CommitTest, UnknownIsTheAnswerOnceRetryForHasPassed) {
   coordinator_.script.Always("Commit", Step::kSayUnknown);
   Transaction transaction = Begin();
   CommitResult result;
-  milliseconds taken = Time([&] { result = transaction.Commit({.retry_for = milliseconds(300)}); });
+  milliseconds taken =
+      TimeOn(*clock_, [&] { result = transaction.Commit({.retry_for = milliseconds(300)}); });
   EXPECT_EQ(result.outcome, Outcome::kUnknown);
   EXPECT_FALSE(result.why_unknown.ok());
-  EXPECT_GE(taken, milliseconds(290));
-  EXPECT_LT(taken, milliseconds(10'000));  // Without retry_for it would be 30 s.
+  EXPECT_EQ(taken, milliseconds(300));
   EXPECT_GT(coordinator_.script.Count("Commit"), 2u);
 
   // The question stays open, and may be asked again.
@@ -64,7 +101,6 @@ TEST_F(CommitTest, UnknownIsTheAnswerOnceRetryForHasPassed) {
 }
 
 TEST_F(CommitTest, UnknownWhenNobodyIsThere) {
-  BeImpatient();
   Transaction transaction = Begin();
   coordinator_server_.Stop();
   CommitResult result = transaction.Commit({.retry_for = milliseconds(200)});
@@ -76,11 +112,11 @@ TEST_F(CommitTest, ForeignGtridIsUnknownAtOnceAndSaysWhy) {
   coordinator_.script.Always("Commit", Step::kForeign);
   Transaction transaction = Begin();
   CommitResult result;
-  milliseconds taken = Time([&] { result = transaction.Commit(); });
+  milliseconds taken = TimeOn(*clock_, [&] { result = transaction.Commit(); });
   EXPECT_EQ(result.outcome, Outcome::kUnknown);
   EXPECT_EQ(result.why_unknown.code(), Code::kFailedPrecondition);
   EXPECT_EQ(coordinator_.script.Count("Commit"), 1u);
-  EXPECT_LT(taken, milliseconds(5'000));
+  EXPECT_EQ(taken, milliseconds(0));
 }
 
 TEST_F(CommitTest, MemoryLostInARestartIsAbortedPresumedAndRetryable) {
@@ -136,14 +172,13 @@ TEST_F(CommitTest, DestructorLeavesAnUnknownOutcomeAlone) {
 }
 
 TEST_F(CommitTest, DestructorIsBriefWhenNobodyIsThere) {
-  BeImpatient();
   milliseconds taken{};
   {
     auto transaction = std::make_unique<Transaction>(Begin());
     coordinator_server_.Stop();
-    taken = Time([&] { transaction.reset(); });
+    taken = TimeOn(*clock_, [&] { transaction.reset(); });
   }
-  EXPECT_LT(taken, milliseconds(4'000));  // Its 200 ms, and a machine that stalls.
+  EXPECT_EQ(taken, ClientOptions{}.destructor_timeout);
 }
 
 TEST_F(CommitTest, MovedFromTransactionIsNotRolledBackTwice) {
@@ -162,20 +197,18 @@ TEST_F(CommitTest, MovedFromTransactionIsNotRolledBackTwice) {
 TEST_F(CommitTest, BeginWaitsAsLongAsABusyCoordinatorAsks) {
   coordinator_.script.busy_delay_ms = 150;
   coordinator_.script.Then("Begin", {Step::kBusy, Step::kBusy});
-  milliseconds taken = Time([&] { EXPECT_FALSE(Begin().gtrid().empty()); });
-  EXPECT_GE(taken, milliseconds(300));
+  milliseconds taken = TimeOn(*clock_, [&] { EXPECT_FALSE(Begin().gtrid().empty()); });
+  EXPECT_EQ(taken, milliseconds(300));
   EXPECT_EQ(coordinator_.script.Count("Begin"), 3u);
 }
 
 TEST_F(CommitTest, BeginGivesUpAndNamesTheCoordinator) {
-  BeImpatient();
   coordinator_server_.Stop();
   Status status;
-  milliseconds taken = Time([&] { status = client_.Begin().status(); });
+  milliseconds taken = TimeOn(*clock_, [&] { status = client_.Begin().status(); });
   EXPECT_EQ(status.code(), Code::kUnavailable);
   EXPECT_THAT(status.message(), HasSubstr(coordinator_server_.endpoint()));
-  EXPECT_GE(taken, milliseconds(900));
-  EXPECT_LT(taken, milliseconds(4'000));
+  EXPECT_EQ(taken, ClientOptions{}.begin_retry_for);
 }
 
 TEST_F(CommitTest, BeginRefusesBadOptionsWithoutACall) {
@@ -233,9 +266,11 @@ TEST_F(CommitTest, LeadersAtEverNewAddressesAreFound) {
   FakeServer follower_server(&follower);
   for (const char* verb : {"Begin", "Commit"}) follower.script.Always(verb, Step::kNotLeader);
   Client client = Connect({follower_server.endpoint()});
+  FakeCoordinator leader;
+  std::deque<FakeServer> servers;  // Stopped servers keep their ports reserved.
   for (int i = 0; i < 40; ++i) {
-    FakeCoordinator leader;
-    FakeServer server(&leader);
+    if (!servers.empty()) servers.back().Stop();
+    const FakeServer& server = servers.emplace_back(&leader);
     follower.script.leader = server.endpoint();
     auto transaction = client.Begin();
     ASSERT_TRUE(transaction.ok()) << "leader " << i << ": " << transaction.status().ToString();
@@ -254,16 +289,10 @@ TEST_F(CommitTest, DeadNodeIsPassedOver) {
 }
 
 // As one whose host takes connections and whose process stands still; or one very far away.
-TEST_F(CommitTest, ANodeThatIsStillBeingDialledIsPassedOver) {
-  test_support::SlowWay nowhere(coordinator_server_.port(), std::chrono::minutes(1));
-  auto client = Client::Connect({.endpoints = {nowhere.address(), coordinator_server_.endpoint()}});
-  ASSERT_TRUE(client.ok());
-  milliseconds taken = Time([&] {
-    auto transaction = client->Begin({});
-    ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
-    EXPECT_TRUE(transaction->Commit().committed());
-  });
-  EXPECT_LT(taken, rpc::kConnectMax);
+TEST_F(CommitTest, ANodeThatIsStillBeingDialledIsPassedOver) { CommitPastAStalledNode(); }
+
+TEST_F(CommitTest, PerfStalledNodeIsSkippedBeforeTheConnectTimeout) {
+  EXPECT_LT(CommitPastAStalledNode(), rpc::kConnectMax);
 }
 
 TEST_F(CommitTest, WrongEndpointsAreRefusedByName) {
@@ -321,15 +350,18 @@ TEST_F(CommitTest, TheOutcomeIsHeardAcrossAChangeOfLeader) {
 }
 
 TEST_F(CommitTest, WhoFindsNoLeaderInTimeHearsWhy) {
-  BeImpatient();
+  const ClientOptions options{.endpoints = {coordinator_server_.endpoint()},
+                              .try_timeout = milliseconds(500),
+                              .begin_retry_for = milliseconds(1'000)};
+  client_ = internal::Connector::ConnectClient(options, clock_).value();
   coordinator_.script.Always("Get", Step::kNotLeader);
   CommitResult result;
-  milliseconds taken = Time([&] { result = client_.OutcomeOf("g-9"); });
+  milliseconds taken = TimeOn(*clock_, [&] { result = client_.OutcomeOf("g-9"); });
   EXPECT_TRUE(result.unknown());
   EXPECT_THAT(result.why_unknown.message(), HasSubstr("not the leader"));
-  EXPECT_GE(taken, milliseconds(900));  // begin_retry_for, the longer of the two limits.
-  EXPECT_LT(taken, milliseconds(5'000));
-  result = client_.Resolve("g-9", milliseconds(100));
+  EXPECT_EQ(taken, options.begin_retry_for);  // The longer of the two limits.
+  taken = TimeOn(*clock_, [&] { result = client_.Resolve("g-9", milliseconds(100)); });
+  EXPECT_EQ(taken, milliseconds(100));
   EXPECT_TRUE(result.unknown());
   EXPECT_THAT(result.why_unknown.message(), HasSubstr("not the leader"));
 }

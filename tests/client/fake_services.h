@@ -4,6 +4,9 @@
 #pragma once
 
 #include <grpcpp/grpcpp.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <deque>
@@ -16,6 +19,7 @@
 #include "assent/v1/common.pb.h"
 #include "base/check.h"
 #include "base/mutex.h"
+#include "base/rpc/pings.h"
 #include "base/rpc/status.h"
 
 namespace assent::client {
@@ -120,12 +124,21 @@ inline grpc::Status Lost() { return {grpc::StatusCode::UNAVAILABLE, "Socket clos
 // is what a client sees of a restart.
 class FakeServer {
  public:
-  explicit FakeServer(grpc::Service* service) : service_(service) { Start(); }
-  ~FakeServer() { Stop(); }
+  explicit FakeServer(grpc::Service* service) : service_(service) {
+    ReservePort();
+    Start();
+  }
+  ~FakeServer() {
+    Stop();
+    close(reservation_);
+  }
 
   void Start() {
     grpc::ServerBuilder builder;
     builder.AddListeningPort(endpoint(), grpc::InsecureServerCredentials(), &port_);
+    // By default gRPC closes a connection whose client pings during a slow call.
+    builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS,
+                               rpc::kPingAllowedMs);
     builder.RegisterService(service_);
     server_ = builder.BuildAndStart();
     ASSENT_CHECK(server_ != nullptr && port_ != 0);
@@ -138,7 +151,22 @@ class FakeServer {
   std::string endpoint() const { return "127.0.0.1:" + std::to_string(port_); }
 
  private:
+  // A bound socket that does not listen: while the server is stopped, connections are refused and
+  // no other test program is given the port. gRPC binds with SO_REUSEPORT too.
+  void ReservePort() {
+    const int on = 1;
+    ASSENT_CHECK(setsockopt(reservation_, SOL_SOCKET, SO_REUSEPORT, &on, sizeof(on)) == 0);
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof(address);
+    ASSENT_CHECK(bind(reservation_, reinterpret_cast<sockaddr*>(&address), size) == 0);
+    ASSENT_CHECK(getsockname(reservation_, reinterpret_cast<sockaddr*>(&address), &size) == 0);
+    port_ = ntohs(address.sin_port);
+  }
+
   grpc::Service* const service_;
+  const int reservation_ = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   int port_ = 0;
   std::unique_ptr<grpc::Server> server_;
 };

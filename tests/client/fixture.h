@@ -1,18 +1,22 @@
-// One fake coordinator, one fake agent, and a client of both.
+// One fake coordinator, one fake agent, and a client of both that runs in manual time.
 #pragma once
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "client/assent.h"
+#include "client/internal/connector.h"
 #include "tests/client/fake_agent.h"
 #include "tests/client/fake_coordinator.h"
 #include "tests/client/fake_services.h"
+#include "tests/client/manual_clock.h"
+#include "tests/support/wait.h"
 
 namespace assent::client {
 
@@ -20,29 +24,20 @@ class ClientTest : public testing::Test {
  protected:
   using milliseconds = std::chrono::milliseconds;
 
-  static Client Connect(std::vector<std::string> endpoints) {
-    ClientOptions options;
-    options.endpoints = std::move(endpoints);
-    options.destructor_timeout = milliseconds(5'000);
-    return ConnectWith(options);
+  Client Connect(std::vector<std::string> endpoints) {
+    return internal::Connector::ConnectClient({.endpoints = std::move(endpoints)}, clock_).value();
   }
-  static Client ConnectWith(const ClientOptions& options) {
-    auto client = Client::Connect(options);
-    EXPECT_TRUE(client.ok()) << client.status().ToString();
-    return *client;
-  }
-  // Only for tests of giving up, since on a busy machine a call that succeeds may take longer.
-  void BeImpatient() {
-    ClientOptions options;
-    options.endpoints = {coordinator_server_.endpoint()};
-    options.try_timeout = milliseconds(500);
-    options.begin_retry_for = milliseconds(1'000);
-    options.destructor_timeout = milliseconds(200);
-    client_ = ConnectWith(options);
+  // For tests that wait for gRPC to reconnect or time out, which takes real time.
+  static Client ConnectInRealTime(std::vector<std::string> endpoints,
+                                  milliseconds try_timeout = test_support::kHangTimeout) {
+    return Client::Connect({.endpoints = std::move(endpoints),
+                            .try_timeout = try_timeout,
+                            .begin_retry_for = test_support::kHangTimeout})
+        .value();
   }
 
-  static Agent ConnectAgent(const std::string& endpoint) {
-    auto agent = Agent::Connect({.endpoint = endpoint, .retry_for = milliseconds(400)});
+  Agent ConnectAgent(AgentOptions options) {
+    auto agent = internal::Connector::ConnectAgent(std::move(options), clock_);
     EXPECT_TRUE(agent.ok()) << agent.status().ToString();
     return *agent;
   }
@@ -59,20 +54,22 @@ class ClientTest : public testing::Test {
     return *std::move(branch);
   }
 
-  // How long `work` takes.
+  // How long `work` takes on `clock`.
   template <typename Work>
-  static milliseconds Time(Work work) {
-    auto start = std::chrono::steady_clock::now();
+  static milliseconds TimeOn(const Clock& clock, Work work) {
+    const MonotonicTime start = clock.Now();
     work();
-    return std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - start);
+    return std::chrono::duration_cast<milliseconds>(clock.Now() - start);
   }
 
+  const std::shared_ptr<ManualClientClock> clock_ = std::make_shared<ManualClientClock>();
   FakeCoordinator coordinator_;
   FakeAgent fake_agent_;
   FakeServer coordinator_server_{&coordinator_};
   FakeServer agent_server_{&fake_agent_};
   Client client_ = Connect({coordinator_server_.endpoint()});
-  Agent agent_ = ConnectAgent(agent_server_.endpoint());
+  Agent agent_ =
+      ConnectAgent({.endpoint = agent_server_.endpoint(), .retry_for = milliseconds(400)});
 };
 
 }  // namespace assent::client

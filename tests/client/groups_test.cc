@@ -8,6 +8,8 @@ namespace {
 
 class GroupsTest : public ClientTest {
  protected:
+  static constexpr milliseconds kTurn{250};
+
   GroupsTest() {
     Lead(coordinator_, "0000");
     Lead(other_, "0001");
@@ -27,18 +29,15 @@ class GroupsTest : public ClientTest {
 };
 
 TEST_F(GroupsTest, NodesBeginInTurnsAndEachEndsWhatItBegan) {
-  std::vector<Transaction> live;  // The first of each turn.
-  size_t begun = 0;
-  for (const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-       live.size() < 4 && std::chrono::steady_clock::now() < until; ++begun) {
-    auto transaction = both_.Begin({.label = std::to_string(begun)});
-    ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
-    if (live.empty() || IsOf(other_, live.back().gtrid()) != IsOf(other_, transaction->gtrid())) {
-      live.push_back(*std::move(transaction));
-    }
+  std::vector<Transaction> live;    // The first of each turn.
+  EXPECT_TRUE(both_.Begin().ok());  // The reply tells the client that there are two groups.
+  for (const FakeCoordinator* node : {&other_, &coordinator_, &other_, &coordinator_}) {
+    live.push_back(both_.Begin().value());
+    EXPECT_TRUE(IsOf(*node, live.back().gtrid()));
+    clock_->Advance(kTurn - milliseconds(1));
+    EXPECT_TRUE(IsOf(*node, both_.Begin()->gtrid()));
+    clock_->Advance(milliseconds(1));
   }
-  ASSERT_EQ(live.size(), 4u);
-  EXPECT_GT(begun, live.size()) << "a turn is longer than one transaction";
   for (Transaction& transaction : live) EXPECT_TRUE(transaction.Commit().committed());
   for (FakeCoordinator* node : {&coordinator_, &other_}) {
     EXPECT_EQ(node->script.Count("Commit"), 2u);
@@ -52,11 +51,20 @@ TEST_F(GroupsTest, AClientThatOnlyBeginsAheadHearsOfNewOnes) {
   for (int i = 0; i < 5; ++i) EXPECT_TRUE(both_.Begin()->Commit().committed());
   EXPECT_EQ(other_.script.Count("Begin"), 0u);
   coordinator_.groups = 2;
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (other_.script.Count("Commit") == 0 && std::chrono::steady_clock::now() < until) {
-    EXPECT_TRUE(both_.Begin()->Commit().committed());
+  // The first Commit reports the groups; the second transaction was already begun ahead.
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(both_.Begin()->Commit().committed());
+  EXPECT_EQ(other_.script.Count("Commit"), 1u);
+}
+
+TEST_F(GroupsTest, FailedNodeIsAvoidedForOneSecond) {
+  EXPECT_TRUE(both_.Begin().ok());
+  other_.script.Then("Begin", {Step::kRefuse});
+  for (int turn = 0; turn < 4; ++turn) {
+    EXPECT_TRUE(IsOf(coordinator_, both_.Begin()->gtrid()));
+    EXPECT_EQ(other_.script.Count("Begin"), 1u);
+    clock_->Advance(kTurn);
   }
-  EXPECT_GT(other_.script.Count("Commit"), 0u);
+  EXPECT_TRUE(IsOf(other_, both_.Begin()->gtrid()));
 }
 
 TEST_F(GroupsTest, ALeaderThatIsLostTakesNoOtherGroupAlong) {
@@ -66,16 +74,17 @@ TEST_F(GroupsTest, ALeaderThatIsLostTakesNoOtherGroupAlong) {
   const bool of_other = IsOf(other_, transaction->gtrid());
   (of_other ? coordinator_server_ : other_server_).Stop();
   FakeCoordinator& left = of_other ? other_ : coordinator_;
-  const milliseconds taken = Time([&] {
+  const milliseconds taken = TimeOn(*clock_, [&] {
     EXPECT_TRUE(transaction->Commit().committed());
     for (int i = 0; i < 4; ++i) {
+      clock_->Advance(kTurn);
       auto next = both_.Begin({.label = std::to_string(i)});
       ASSERT_TRUE(next.ok()) << next.status().ToString();
       EXPECT_TRUE(IsOf(left, next->gtrid()));
       EXPECT_TRUE(next->Commit().committed());
     }
   });
-  EXPECT_LT(taken, milliseconds(2'000));
+  EXPECT_EQ(taken, 4 * kTurn) << "no backoff";
 }
 
 // By a process that has begun none, and so was never told of groups.

@@ -62,6 +62,17 @@ TEST_F(JoinTest, WorkOfBothIsOneTransaction) {
   EXPECT_TRUE(root.Commit().committed());
 }
 
+TEST_F(JoinTest, JoinedTransactionHasTheSameDeadline) {
+  const Transaction root = Begin({.timeout = milliseconds(900)});
+  clock_->Advance(milliseconds(200));
+  const Transaction joined = Join(root);
+  clock_->Advance(milliseconds(300));
+  EXPECT_EQ(root.remaining(), milliseconds(400));
+  EXPECT_EQ(joined.remaining(), milliseconds(400));
+  clock_->Advance(milliseconds(401));
+  EXPECT_EQ(joined.remaining(), milliseconds(0));
+}
+
 TEST_F(JoinTest, OnlyWhoBeganItEndsIt) {
   Transaction root = Begin();
   Transaction joined = Join(root);

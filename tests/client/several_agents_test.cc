@@ -9,11 +9,9 @@ namespace {
 class SeveralAgentsTest : public ClientTest {
  protected:
   Agent Both() {
-    auto agent = Agent::Connect({.endpoint = agent_server_.endpoint(),
-                                 .retry_for = milliseconds(5'000),
-                                 .others = {other_server_.endpoint()}});
-    EXPECT_TRUE(agent.ok()) << agent.status().ToString();
-    return *agent;
+    return ConnectAgent({.endpoint = agent_server_.endpoint(),
+                         .retry_for = test_support::kHangTimeout,
+                         .others = {other_server_.endpoint()}});
   }
   // Kept, as by an application at work.
   void OpenSome(const Agent& agent, int count) {
@@ -65,10 +63,18 @@ TEST_F(SeveralAgentsTest, OneThatTakesNoBranchesLeavesThemToTheOther) {
   const Agent both = Both();
   other_.script.Always("Open", Step::kBusy);
   other_.script.Always("Enlist", Step::kBusy);
-  // To wait for it would take the 5 s of retry_for.
-  EXPECT_LT(Time([&] { OpenSome(both, 4); }), milliseconds(3'000)) << "without waiting for it";
+  OpenSome(both, 4);
+  EXPECT_TRUE(clock_->sleeps().empty()) << "without waiting for it";
   EXPECT_EQ(fake_agent_.opened(), 4u);
   EXPECT_EQ(other_.script.Count("Open"), 1u) << "and it is left alone for a while";
+
+  other_.script.Always("Open", Step::kServe);
+  clock_->Advance(milliseconds(1'999));
+  OpenSome(both, 1);
+  EXPECT_EQ(other_.opened(), 0u);
+  clock_->Advance(milliseconds(1));
+  OpenSome(both, 1);
+  EXPECT_EQ(other_.opened(), 1u);
 }
 
 TEST_F(SeveralAgentsTest, ABranchStaysWithItsAgent) {

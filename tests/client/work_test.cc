@@ -165,13 +165,14 @@ TEST_F(WorkTest, UnclearOpenIsNeverCommitted) {
 }
 
 TEST_F(WorkTest, AbortedIsNotSaidWithoutTheCoordinator) {
+  client_ = ConnectInRealTime({coordinator_server_.endpoint()});
   Transaction transaction = Begin();
   Branch branch = Open(transaction);
   ASSERT_FALSE(branch.Execute("fail 2").ok());
   coordinator_server_.Stop();
   EXPECT_TRUE(transaction.Commit({.retry_for = milliseconds(150)}).unknown());
   coordinator_server_.Start();
-  EXPECT_TRUE(transaction.Commit().aborted());
+  EXPECT_TRUE(transaction.Commit({.retry_for = test_support::kHangTimeout}).aborted());
 }
 
 TEST_F(WorkTest, FailedStatementCarriesItsCauseUpToCommit) {
@@ -272,16 +273,43 @@ TEST_F(WorkTest, BusyAgentIsWaitedFor) {
   Transaction transaction = Begin();
   fake_agent_.script.busy_delay_ms = 50;
   fake_agent_.script.Then("Open", {Step::kBusy, Step::kBusy});
-  milliseconds taken = Time([&] { Open(transaction); });
-  EXPECT_GE(taken, milliseconds(100));
+  milliseconds taken = TimeOn(*clock_, [&] { Open(transaction); });
+  EXPECT_EQ(taken, milliseconds(100));
+}
+
+TEST_F(WorkTest, RetriesStopWithinTheRetryBudget) {
+  agent_ = ConnectAgent({.endpoint = agent_server_.endpoint(), .retry_for = milliseconds(3'500)});
+  fake_agent_.script.busy_delay_ms = 1'000;
+  fake_agent_.script.Always("Open", Step::kBusy);
+  EXPECT_EQ(Begin().Open(agent_, "orders_pg").status().code(), Code::kResourceExhausted);
+  EXPECT_EQ(clock_->sleeps(), std::vector<Duration>(3, milliseconds(1'000)));
+}
+
+TEST_F(WorkTest, RetriesStopAtTheDeadlineWhenTheAgentHasItsOwnClock) {
+  const auto own = std::make_shared<ManualClientClock>();
+  own->Advance(std::chrono::hours(24));
+  const AgentOptions options{.endpoint = agent_server_.endpoint(),
+                             .retry_for = std::chrono::minutes(1)};
+  agent_ = internal::Connector::ConnectAgent(options, own).value();
+  fake_agent_.script.busy_delay_ms = 1'000;
+  fake_agent_.script.Always("Open", Step::kBusy);
+  EXPECT_FALSE(Begin({.timeout = milliseconds(2'500)}).Open(agent_, "orders_pg").ok());
+  // The agent gets 2 s beyond the deadline.
+  EXPECT_EQ(own->sleeps(), std::vector<Duration>(4, milliseconds(1'000)));
 }
 
 TEST_F(WorkTest, HangingAgentCostsAtMostTheDeadline) {
   Transaction transaction = Begin({.timeout = milliseconds(300)});
   Branch branch = Open(transaction);
+  ASSERT_TRUE(branch.Execute("one").ok());
+  EXPECT_EQ(clock_->last_timeout(), milliseconds(2'300));  // The deadline and 2 s of slack.
+
+  clock_->Advance(milliseconds(2'300));
   fake_agent_.script.Always("Execute", Step::kHang);
-  milliseconds taken = Time([&] { EXPECT_TRUE(branch.Execute("one").error().doomed); });
-  EXPECT_LT(taken, milliseconds(4'000));
+  clock_->SetRealTimeout(milliseconds(50));
+  EXPECT_TRUE(branch.Execute("two").error().doomed);
+  EXPECT_TRUE(clock_->sleeps().empty()) << "no retry after the deadline";
+  clock_->SetRealTimeout(test_support::kHangTimeout);
 }
 
 TEST_F(WorkTest, NoWorkAfterCommit) {
