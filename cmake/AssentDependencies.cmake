@@ -1,4 +1,4 @@
-# Everything that is not ours comes from a Debian 12 package; tests/packages.txt lists them.
+# Everything that is not ours comes from a package of the distribution; tests/packages.txt lists them.
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(OpenSSL REQUIRED)
@@ -12,6 +12,19 @@ pkg_check_modules(LIBPQXX REQUIRED IMPORTED_TARGET libpqxx)
 pkg_check_modules(LIBMARIADB REQUIRED IMPORTED_TARGET libmariadb)
 pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 
+# The headers of libpqxx 7.8 (Ubuntu 24.04) add a std::source_location to every exception in C++20.
+# A library that was compiled as C++17 lacks those constructors, so the feature is hidden from them.
+if(LIBPQXX_VERSION MATCHES "^7\\.8\\.")
+  try_compile(pqxx_has_source_location
+    SOURCE_FROM_CONTENT pqxx.cc "#include <pqxx/except>\nint main() { throw pqxx::failure(\"\"); }\n"
+    LINK_LIBRARIES PkgConfig::LIBPQXX NO_CACHE)
+  if(NOT pqxx_has_source_location)
+    file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/pqxx_abi.h
+      CONTENT "#include <source_location>\n#include <version>\n#undef __cpp_lib_source_location\n")
+    target_compile_options(PkgConfig::LIBPQXX INTERFACE -include${PROJECT_BINARY_DIR}/pqxx_abi.h)
+  endif()
+endif()
+
 # Only examples and tests drive MySQL and MariaDB through Connector/C++, as applications do. Its
 # version 1.1 ships neither a CMake config nor a pkg-config file.
 find_path(MYSQLCPPCONN_INCLUDE_DIR mysql_connection.h REQUIRED)
@@ -23,7 +36,15 @@ if(NOT TARGET mysqlcppconn)
 endif()
 
 if(ASSENT_GRPC)
-  find_package(Protobuf REQUIRED)
+  # Protobuf 22 and later depend on Abseil, which only their own CMake config declares. Debian's
+  # 3.21 has no config.
+  find_package(Protobuf CONFIG QUIET)
+  if(NOT Protobuf_FOUND)
+    find_package(Protobuf REQUIRED)
+  endif()
   find_package(gRPC CONFIG REQUIRED)
+  if(gRPC_VERSION VERSION_GREATER_EQUAL 1.65)  # For base/rpc/log_format.cc.
+    target_link_libraries(gRPC::grpc++ INTERFACE absl::log_initialize absl::log_sink_registry)
+  endif()
   get_target_property(ASSENT_GRPC_CPP_PLUGIN gRPC::grpc_cpp_plugin LOCATION)
 endif()

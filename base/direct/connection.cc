@@ -45,7 +45,7 @@ void Connection::Add(Kind kind, uint64_t id, const Message* payload, std::shared
   MutexLock lock(mutex_);
   if (closed()) return;
   char* place = AppendFrame(kind, id, bytes, &gathered_.text);
-  if (bytes > 0) payload->SerializeWithCachedSizesToArray(reinterpret_cast<uint8_t*>(place));
+  if (bytes > 0) (void)payload->SerializeWithCachedSizesToArray(reinterpret_cast<uint8_t*>(place));
   if (held != nullptr) gathered_.held.push_back(std::move(held));
   waiting_bytes_.fetch_add(kHeaderBytes + bytes, std::memory_order_relaxed);
 }

@@ -4,6 +4,7 @@
 #include <grpc/grpc_security.h>
 
 #include <deque>
+#include <type_traits>
 #include <utility>
 
 namespace assent::rpc {
@@ -17,9 +18,18 @@ tls::RenewedFiles* KeptForGood(const TlsFiles& files) {
   return &all->emplace_back(files, Side::kServer);
 }
 
+// grpc::ServerCredentials is abstract in gRPC 1.51. In later versions it wraps C credentials, which
+// a subclass that overrides AddPortToServer does not need.
+template <typename Base, bool = std::is_abstract_v<Base>>
+struct CredentialsBase : Base {};
+template <typename Base>
+struct CredentialsBase<Base, false> : Base {
+  CredentialsBase() : Base(nullptr) {}
+};
+
 // gRPC asks at each handshake, and keeps the last certificate where there is no news. It offers
 // that in C alone.
-class RenewedServerCredentials final : public grpc::ServerCredentials {
+class RenewedServerCredentials final : public CredentialsBase<grpc::ServerCredentials> {
  public:
   explicit RenewedServerCredentials(TlsFiles files) : files_(std::move(files)) {}
 
