@@ -84,7 +84,8 @@ class Attending(unittest.TestCase):
         self.assertEqual(self.coordinator.requests("ReportFinished"), [])
 
     def test_a_process_that_ends_leaves_its_transaction_to_others(self) -> None:
-        subprocess.run([sys.executable, "-c", LEAVES, self.coordinator.address, self.agent.address],
+        subprocess.run([sys.executable, "-Bc", LEAVES, self.coordinator.address,
+                        self.agent.address],
                        env={"PYTHONPATH": os.pathsep.join(sys.path)}, check=True, timeout=60)
         leaving = [report.leaving for report in self.coordinator.requests("ReportFinished")]
         # It may end before it has attended.

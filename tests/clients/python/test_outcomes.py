@@ -436,7 +436,7 @@ os._exit(0)
 
 class Forks(WithServers):
     def test_each_process_connects_by_itself(self) -> None:
-        subprocess.run([sys.executable, "-c", FORKS, self.coordinator.address, self.agent.address],
+        subprocess.run([sys.executable, "-Bc", FORKS, self.coordinator.address, self.agent.address],
                        env={"PYTHONPATH": os.pathsep.join(sys.path)}, check=True, timeout=60)
         self.assertEqual(self.asked(), ["Commit"] * 3)
 

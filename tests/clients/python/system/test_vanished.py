@@ -32,7 +32,7 @@ class Vanished(unittest.TestCase):
         """Returns the seconds from the kill until the row was free."""
         cluster = shared()
         environment = {"PYTHONPATH": ":".join(sys.path), **cluster.environment()}
-        with subprocess.Popen([sys.executable, "-c", HOLDS], env=environment,
+        with subprocess.Popen([sys.executable, "-Bc", HOLDS], env=environment,
                               stdout=subprocess.PIPE, text=True) as process:
             assert process.stdout is not None
             self.assertEqual(process.stdout.readline(), "holds\n")
