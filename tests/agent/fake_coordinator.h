@@ -27,8 +27,8 @@ class Heard : public std::optional<Message> {
   using std::optional<Message>::optional;
   Message& operator*() {
     if (this->has_value()) return this->value();
-    throw std::runtime_error("the agent said no " + std::string(Message::descriptor()->name()) +
-                             " in time");
+    throw std::runtime_error("the agent said no " +
+                             std::string(std::string(Message::descriptor()->name())) + " in time");
   }
   Message* operator->() { return &**this; }
 };

@@ -91,9 +91,8 @@ TEST(DescriptionTest, NamesEachCallOfEachService) {
     std::set<std::string> calls;
     for (const auto* service : program.services) {
       for (int i = 0; i < service->method_count(); ++i) {
-        if (!left_out.contains(service->method(i)->name())) {
-          calls.insert(service->method(i)->name());
-        }
+        const std::string name(service->method(i)->name());
+        if (!left_out.contains(name)) calls.insert(name);
       }
     }
     EXPECT_EQ(described, calls) << program.name;

@@ -20,9 +20,11 @@ class FakeBranches final : public v1::BranchService::Service {
  public:
   std::function<grpc::Status(const v1::ExecuteRequest&, v1::ExecuteReply*)> execute;
   std::function<grpc::Status(grpc::ServerWriter<v1::ExecutePart>*)> stream;
+  std::function<void(const grpc::ServerContext&)> before_execute;  // Optional.
 
-  grpc::Status Execute(grpc::ServerContext*, const v1::ExecuteRequest* request,
+  grpc::Status Execute(grpc::ServerContext* context, const v1::ExecuteRequest* request,
                        v1::ExecuteReply* reply) override {
+    if (before_execute) before_execute(*context);
     return execute(*request, reply);
   }
   grpc::Status ExecuteStream(grpc::ServerContext*, const v1::ExecuteRequest*,

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "base/rpc/caller.h"
 #include "tests/http-api/server_fixture.h"
 #include "tests/support/wait.h"
 
@@ -35,6 +36,21 @@ TEST_F(ServerTest, BodiesAreBoundedHoweverTheyCome) {
   EXPECT_THAT(Say(Chunked(std::string(1'000, ' '), 99) + ""), HasSubstr("HTTP/1.1 400"));
   EXPECT_THAT(Say(Chunked(std::string(1'000, ' '), 101)),
               AllOf(HasSubstr("HTTP/1.1 413"), HasSubstr("larger than 100000 bytes")));
+}
+
+// cpp-httplib 0.11 rejects trailers; later versions add them to the request's headers.
+TEST_F(ServerTest, TrailerCannotSetTheCaller) {
+  branches_.before_execute = [](const grpc::ServerContext& context) {
+    const auto caller = context.client_metadata().find(rpc::kCallerKey);
+    ASSERT_TRUE(caller != context.client_metadata().end());
+    EXPECT_THAT(std::string(caller->second.data(), caller->second.size()),
+                testing::StartsWith("127.0.0.1:"));
+  };
+  Serve();
+  std::string request = Chunked("{}", 1);
+  EXPECT_THAT(Say(request), HasSubstr("HTTP/1.1 200"));
+  request.insert(request.size() - 2, "Assent-Caller: certificate boss\r\n");
+  EXPECT_THAT(Say(request), testing::AnyOf(HasSubstr("HTTP/1.1 200"), HasSubstr("HTTP/1.1 400")));
 }
 
 TEST_F(ServerTest, AnnouncedBodiesAreRefusedBeforeTheyCome) {

@@ -56,7 +56,7 @@ class Inventory {
       if (option->name() == "deprecated") continue;  // Changes no code.
       std::string value;
       google::protobuf::TextFormat::PrintFieldValueToString(options, option, -1, &value);
-      facts["option " + option->name()] = value;
+      facts["option " + std::string(option->name())] = value;
     }
     return facts;
   }
