@@ -367,7 +367,6 @@ struct Trial {
   std::chrono::milliseconds took{0};
 };
 
-inline constexpr std::chrono::milliseconds kExamineStep{2'000};  // The longest that a step takes.
 // What a database shows when it is tried for real; adapters/common/diagnosis.h says what it means.
 struct Examination {
   ProbeReport report;
@@ -394,6 +393,7 @@ struct ConnectOptions {
   // of it on MySQL and MariaDB, with the time that its reader takes.
   std::chrono::milliseconds statement_timeout{0};
   std::chrono::milliseconds finish_timeout{30'000};  // Finish sessions: a verb that hangs is lost.
+  std::chrono::milliseconds examine_timeout{2'000};  // For each step of Examine.
 };
 
 // What an operator wants to know of prepared branches.

@@ -98,10 +98,9 @@ void AddFilters(Connection& connection, ProbeReport* report) {
 
 // Until the server is rid of the session that prepared it, where that matters (detached.h). False:
 // it stays.
-bool WaitDetached(Connection& connection, uint64_t preparer) {
+bool WaitDetached(Connection& connection, uint64_t preparer, std::chrono::milliseconds timeout) {
   if (connection.facts().detaches_on_prepare) return true;
-  constexpr std::chrono::seconds kPatience{2};
-  const auto until = steady_clock::now() + kPatience;
+  const auto until = steady_clock::now() + timeout;
   // Users see their own sessions, whatever their rights.
   const std::string look =
       "SELECT id FROM information_schema.processlist WHERE id = " + std::to_string(preparer);
@@ -148,7 +147,7 @@ Trial Try(std::unique_ptr<Connection> session, const ConnectOptions& options) {
            },
        .roll_back =
            [&] {
-             if (!WaitDetached(*session, preparer)) {
+             if (!WaitDetached(*session, preparer, options.examine_timeout)) {
                return Unavailable("the session that prepared it was closed, and is still there");
              }
              const auto error = EndTrial(*session, id);

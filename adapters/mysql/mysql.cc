@@ -128,7 +128,7 @@ class MysqlResourceManager final : public ResourceManager {
   // For what an operator waits for.
   ConnectOptions OfOneStep() const {
     ConnectOptions limited = options_;
-    limited.connect_timeout = limited.finish_timeout = kExamineStep;
+    limited.connect_timeout = limited.finish_timeout = limited.examine_timeout;
     return limited;
   }
   std::variant<std::unique_ptr<Connection>, WorkError> Open() {

@@ -91,7 +91,7 @@ class PostgresResource final : public ResourceManager {
 
   Result<Examination> Examine() override {
     ConnectOptions limited = options_;
-    limited.connect_timeout = limited.finish_timeout = kExamineStep;
+    limited.connect_timeout = limited.finish_timeout = limited.examine_timeout;
     auto opened = Connection::Open(limited, Purpose::kFinish);
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
     return postgres::Examine(std::get<std::unique_ptr<Connection>>(std::move(opened)), limited);

@@ -33,7 +33,7 @@ TEST_P(Examining, CarriesATrialBranchThroughToItsEnd) {
   const Result<Examination> examined = resource().Examine();
   ASSERT_TRUE(examined.ok()) << examined.status().ToString();
   EXPECT_EQ(examined->trial.reached, Trial::Step::kRolledBack) << examined->trial.detail;
-  EXPECT_LT(std::chrono::abs(examined->clock_ahead), std::chrono::seconds(1));
+  EXPECT_LE(std::abs(examined->clock_ahead.count()), 1) << "the same clock, apart from rounding";
   EXPECT_TRUE(IsFit(examined->report));
   EXPECT_EQ(examined->prepared_now, 0u);
   EXPECT_EQ(PreparedCount(), 0u);

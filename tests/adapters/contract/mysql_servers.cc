@@ -148,7 +148,7 @@ class MysqlFamily final : public Server {
   const Dialect& dialect() const override { return dialect_; }
   ConnectOptions Options() const override {
     ConnectOptions options = server_->ConnectOptions(kCluster, kResource);
-    options.connect_timeout = test_support::kHangTimeout;
+    options.connect_timeout = options.examine_timeout = test_support::kHangTimeout;
     return options;
   }
   std::unique_ptr<AppSession> Connect() const override {

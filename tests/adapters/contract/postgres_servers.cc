@@ -155,7 +155,7 @@ class Postgres final : public Server {
   const Dialect& dialect() const override { return dialect_; }
   ConnectOptions Options() const override {
     ConnectOptions options = server_->SocketConnectOptions(kCluster, kResource);
-    options.connect_timeout = test_support::kHangTimeout;
+    options.connect_timeout = options.examine_timeout = test_support::kHangTimeout;
     return options;
   }
   std::unique_ptr<AppSession> Connect() const override {
