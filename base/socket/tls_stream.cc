@@ -39,10 +39,14 @@ const BIO_METHOD* QuietSocket() {
     const BIO_METHOD* usual = BIO_s_socket();
     BIO_METHOD* made = BIO_meth_new(BIO_TYPE_SOCKET, "socket without SIGPIPE");
     ASSENT_CHECK(made != nullptr);
+    // OpenSSL 3.5 deprecates these getters.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
     BIO_meth_set_create(made, BIO_meth_get_create(usual));
     BIO_meth_set_destroy(made, BIO_meth_get_destroy(usual));
     BIO_meth_set_ctrl(made, BIO_meth_get_ctrl(usual));
     BIO_meth_set_read(made, BIO_meth_get_read(usual));
+#pragma GCC diagnostic pop
     BIO_meth_set_write(made, &SendQuietly);
     return made;
   }();

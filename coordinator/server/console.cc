@@ -67,7 +67,8 @@ class AskedNode {
       : channel_(std::move(channel)) {}
 
   grpc::Status AskAdmin(const std::string& method, google::protobuf::Message* reply) const {
-    const auto& described = Described("assent.v1.AdminService." + method);
+    const std::string name = "assent.v1.AdminService." + method;
+    const auto& described = Described(name);
     const std::unique_ptr<google::protobuf::Message> request(
         google::protobuf::MessageFactory::generated_factory()
             ->GetPrototype(described.input_type())
