@@ -1,6 +1,9 @@
 // The row by which MariaDB and MySQL tell how a branch has ended (ConnectOptions::witness).
 #include <gmock/gmock.h>
 
+#include <algorithm>
+#include <chrono>
+
 #include "tests/adapters/mysql_app_session.h"
 #include "tests/adapters/mysql_fixture.h"
 
@@ -53,6 +56,8 @@ class MysqlWitness : public MysqlTest {
     }
     MysqlTest::TearDown();
   }
+  // `took`: the longest round of calls while the row was locked.
+  void FinishWithLockedRow(std::chrono::steady_clock::duration* took);
 
   std::unique_ptr<ResourceManager> witnessed_;
 };
@@ -80,7 +85,7 @@ TEST_P(MysqlWitness, TellsWhatAPersonDidWhateverTheJournalSays) {
   EXPECT_EQ(N(), "1");
 }
 
-TEST_P(MysqlWitness, ALockedRowMeansThatTheBranchLives) {
+void MysqlWitness::FinishWithLockedRow(std::chrono::steady_clock::duration* took) {
   const Prepared branch{.gid = FreshGid(), .evidence = ServerEvidence() + " witness=row"};
   const std::string insert =
       "INSERT INTO assent_witness (gid) VALUES ('" + ToString(branch.gid) + "')";
@@ -88,6 +93,7 @@ TEST_P(MysqlWitness, ALockedRowMeansThatTheBranchLives) {
   for (const bool commits : {false, true}) {
     AppSession holder(server().socket(), "bank");
     ASSERT_TRUE(holder.Run("BEGIN") && holder.Run(insert));
+    const auto begun = std::chrono::steady_clock::now();
     // Waiting for the lock (50 s) would exceed finish_timeout (30 s) and lose the session.
     for (const FinishAnswer& answer :
          {Commit(*finish, branch.gid, branch.evidence, JournalWord::kNothing),
@@ -97,11 +103,23 @@ TEST_P(MysqlWitness, ALockedRowMeansThatTheBranchLives) {
       EXPECT_FALSE(answer.session_lost);
     }
     EXPECT_EQ(FoundOf(branch), Found::kUnknown);
+    *took = std::max(*took, std::chrono::steady_clock::now() - begun);
     ASSERT_TRUE(holder.Run(commits ? "COMMIT" : "ROLLBACK"));
     const FinishAnswer answer = Commit(*finish, branch.gid, branch.evidence, JournalWord::kNothing);
     EXPECT_EQ(answer.finish, commits ? Finish::kDone : Finish::kHeuristicRollback)
         << Describe(answer);
   }
+}
+
+TEST_P(MysqlWitness, ALockedRowMeansThatTheBranchLives) {
+  std::chrono::steady_clock::duration took{};
+  FinishWithLockedRow(&took);
+}
+
+TEST_P(MysqlWitness, PerfNothingWaitsForALockedRow) {
+  std::chrono::steady_clock::duration took{};
+  ASSERT_NO_FATAL_FAILURE(FinishWithLockedRow(&took));
+  EXPECT_LT(took, std::chrono::seconds(20));
 }
 
 TEST_P(MysqlWitness, AMissingRowProvesNothingWhereNoneWasWritten) {

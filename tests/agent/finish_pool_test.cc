@@ -154,12 +154,14 @@ TEST(FinishPool, OneSessionEndsWhatWasLeftBehindWhileNewOnesCome) {
   ASSERT_TRUE(until(2));
   const std::vector<uint64_t> begun = order.ended();
   // MakeWay holds for a second. After a longer stall, every session may work on the backlog.
-  if (std::chrono::steady_clock::now() - start < std::chrono::seconds(1)) {
-    EXPECT_EQ(begun.size(), 2u) << "another session ends what was left behind";
-    EXPECT_EQ(begun.back(), kNew);
-  }
+  const bool stalled = std::chrono::steady_clock::now() - start >= std::chrono::seconds(1);
   order.LetGo();
   ASSERT_TRUE(until(kLeft + 1));
+  if (stalled && (begun.size() != 2 || begun.back() != kNew)) {
+    GTEST_SKIP() << "the test stalled until MakeWay expired";
+  }
+  EXPECT_EQ(begun.size(), 2u) << "another session ends what was left behind";
+  EXPECT_EQ(begun.back(), kNew);
 }
 
 TEST(FinishPool, TryingAgainIsNoNewWork) {

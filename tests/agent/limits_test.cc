@@ -219,9 +219,8 @@ TEST_F(LimitsTest, AClientThatHoldsAllSessionsLeavesTheNextToAnother) {
   ASSERT_EQ(coordinator_->NextVote()->vote(), v1::BranchVote::YES);
   const grpc::Status refused = TryOpen(&reply);
   if (refused.ok()) {
-    // Correct only if the reservation expired while the test was stalled.
-    EXPECT_GE(std::chrono::steady_clock::now() - asked, SessionShares::kAsksAgain);
-    return;
+    ASSERT_GE(std::chrono::steady_clock::now() - asked, SessionShares::kAsksAgain);
+    GTEST_SKIP() << "the test stalled until the session reservation expired";
   }
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
   EXPECT_THAT(refused.error_message(), HasSubstr("kept for clients that have fewer"));

@@ -187,7 +187,7 @@ TEST_F(LockWatchTest, TwoThatLookAtOneServerDontBlindEachOther) {
       asked = now_;
     }
   }
-  EXPECT_LT(longest, std::chrono::seconds(5));
+  EXPECT_LT(longest, std::chrono::seconds(5));  // Simulated time.
   EXPECT_FALSE(agents[0].watch.blind() || agents[1].watch.blind());
 }
 

@@ -104,17 +104,16 @@ TEST_F(GrpcTest, AMalformedRegisterIsAnsweredAndTheLinkLives) {
 TEST_F(GrpcTest, ASecondAgentOfOneIdIsRefusedWhileTheFirstIsAlive) {
   Bootstrap();
   Start();
+  WireAgent speechless(channel_, {});
+  EXPECT_EQ(speechless.End().error_code(), grpc::INVALID_ARGUMENT);
   const auto since = std::chrono::steady_clock::now();
   auto first = Connect("a", 1);
   WireAgent second(channel_, HelloOf("a", 2));
   if (second.Welcomed()) {
-    // Correct only if the test stalled for so long that the first agent counts as dead.
-    EXPECT_GE(std::chrono::steady_clock::now() - since, Limits().link_takeover);
-  } else {
-    EXPECT_EQ(second.End().error_code(), grpc::ALREADY_EXISTS);
+    ASSERT_GE(std::chrono::steady_clock::now() - since, Limits().link_takeover);
+    GTEST_SKIP() << "the test stalled for link_takeover, so the first agent counts as dead";
   }
-  WireAgent speechless(channel_, {});
-  EXPECT_EQ(speechless.End().error_code(), grpc::INVALID_ARGUMENT);
+  EXPECT_EQ(second.End().error_code(), grpc::ALREADY_EXISTS);
 }
 
 TEST_F(GrpcTest, HeartbeatsFlow) {

@@ -20,6 +20,7 @@
 #include "ctl/ctl.h"
 #include "tests/ctl/hang_timeout.h"
 #include "tests/support/paths.h"
+#include "tests/support/process.h"
 #include "tests/support/slow_way.h"
 
 namespace assent::ctl {
@@ -201,12 +202,12 @@ class CtlTest : public testing::Test {
  protected:
   CtlTest() {
     grpc::ServerBuilder builder;
-    int port = 0;
-    builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+    // A reserved port, because tests dial it after the server has stopped.
+    endpoint_ = "127.0.0.1:" + std::to_string(test_support::PickFreePort());
+    builder.AddListeningPort(endpoint_, grpc::InsecureServerCredentials());
     builder.RegisterService(&transactions_);
     builder.RegisterService(&admin_);
     server_ = builder.BuildAndStart();
-    endpoint_ = "127.0.0.1:" + std::to_string(port);
     // By the environment, as a shell would.
     setenv("ASSENT_ENDPOINT", endpoint_.c_str(), 1);
   }

@@ -16,6 +16,7 @@
 #include "base/rpc/status.h"
 #include "ctl/ctl.h"
 #include "tests/ctl/hang_timeout.h"
+#include "tests/support/process.h"
 
 namespace assent::ctl {
 namespace {
@@ -28,11 +29,11 @@ class FakeMember final : public v1::AdminService::Service {
  public:
   explicit FakeMember(uint64_t id) : id_(id) {
     grpc::ServerBuilder builder;
-    int port = 0;
-    builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+    // A reserved port, because tests dial it after the server has stopped.
+    address = "127.0.0.1:" + std::to_string(test_support::PickFreePort());
+    builder.AddListeningPort(address, grpc::InsecureServerCredentials());
     builder.RegisterService(this);
     server_ = builder.BuildAndStart();
-    address = "127.0.0.1:" + std::to_string(port);
   }
 
   std::string address;
@@ -201,13 +202,22 @@ TEST_F(MemberCommand, TransferIfLeadingAsksNobodyElse) {
 
 TEST_F(MemberCommand, TransferIfLeadingHearsOfAFrozenNodeFromTheLeader) {
   follower_.frozen = true;
-  // Waiting for the frozen node would hang the test.
   const Ran ran = CtlOn(follower_.address + "," + leader_.address,
                         {"member", "transfer", "--if-leading", "--timeout-ms", "600000"});
   follower_.frozen = false;
   EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
   EXPECT_THAT(ran.out, HasSubstr("it does not lead"));
   EXPECT_THAT(leader_.asked, testing::IsEmpty());
+}
+
+TEST_F(MemberCommand, PerfTransferIfLeadingDoesNotWaitForAFrozenNode) {
+  follower_.frozen = true;
+  const auto start = std::chrono::steady_clock::now();
+  const Ran ran = CtlOn(follower_.address + "," + leader_.address,
+                        {"member", "transfer", "--if-leading", "--timeout-ms", "20000"});
+  EXPECT_LT(std::chrono::steady_clock::now() - start, std::chrono::seconds(10));
+  follower_.frozen = false;
+  EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
 }
 
 TEST_F(MemberCommand, ARefusalIsPassedOn) {

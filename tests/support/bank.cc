@@ -12,8 +12,6 @@ using client::Outcome;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// One wait for an answer; afterwards the client asks again with the same gtrid.
-constexpr milliseconds kAskFor{3'000};
 constexpr milliseconds kPauseBetweenQuestions{20};
 constexpr milliseconds kPauseAfterRefusal{50};
 
@@ -182,9 +180,9 @@ bool Bank::WorkOn(client::Transaction* transaction, size_t database, const Trans
 
 void Bank::Finish(client::Transaction* transaction, bool commit, Transfer* transfer) {
   auto ask = [&] {
-    if (!commit) return transaction->Rollback(kAskFor);
+    if (!commit) return transaction->Rollback(options_.ask_for);
     client::CommitOptions options;
-    options.retry_for = kAskFor;
+    options.retry_for = options_.ask_for;
     return transaction->Commit(options);
   };
   client::CommitResult result = ask();

@@ -54,6 +54,8 @@ struct BankOptions {
   std::chrono::milliseconds transaction_timeout{10'000};
   client::Protocol protocol = client::Protocol::kTwoPhase;
   std::chrono::milliseconds lock_timeout{2'000};
+  // How long one Commit or Rollback retries before it returns UNKNOWN and the worker asks again.
+  std::chrono::milliseconds ask_for{3'000};
 };
 
 // Counts of the moment, for a progress line.

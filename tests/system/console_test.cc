@@ -56,7 +56,7 @@ class ConsoleTest : public GroupTest {
     ASSERT_TRUE(Page().Resize(1280, 900).ok());
     ASSERT_TRUE(Page().SetDark(false).ok());
   }
-  void ExpectSeenInTime() {
+  void PerfExpectSeenInTime() {
     ASSERT_FALSE(seen_after_.empty());
     std::sort(seen_after_.begin(), seen_after_.end());
     EXPECT_LE(seen_after_[seen_after_.size() / 2], kSeenWithin);
@@ -215,7 +215,7 @@ TEST_F(ConsoleTiming, PerfAKilledLeaderIsSeenSoonAndSoIsTheNext) {
   for (int round = 0; round < kRounds; ++round) {
     ASSERT_NO_FATAL_FAILURE(KillLeader());
   }
-  ExpectSeenInTime();
+  PerfExpectSeenInTime();
 }
 
 void ConsoleTest::StopFollower() {
@@ -233,7 +233,7 @@ TEST_F(ConsoleTiming, PerfAStoppedCoordinatorIsSeenOnItsOwnPage) {
   for (int round = 0; round < kRounds; ++round) {
     ASSERT_NO_FATAL_FAILURE(StopFollower());
   }
-  ExpectSeenInTime();
+  PerfExpectSeenInTime();
 }
 
 TEST_F(ConsoleTest, EscapeClosesATransactionThoughTheCoordinatorHangs) {
@@ -267,7 +267,7 @@ TEST_F(ConsoleTiming, PerfAStoppedAgentIsSeenSoon) {
   for (int round = 0; round < kRounds; ++round) {
     ASSERT_NO_FATAL_FAILURE(StopAgent());
   }
-  ExpectSeenInTime();
+  PerfExpectSeenInTime();
 }
 
 void ConsoleTest::HoldBranchInDoubt() {
@@ -295,7 +295,7 @@ TEST_F(ConsoleTiming, PerfABranchInDoubtIsSeenSoon) {
   for (int round = 0; round < kRounds; ++round) {
     ASSERT_NO_FATAL_FAILURE(HoldBranchInDoubt());
   }
-  ExpectSeenInTime();
+  PerfExpectSeenInTime();
 }
 
 }  // namespace

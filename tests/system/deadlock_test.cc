@@ -13,6 +13,7 @@
 #include <chrono>
 #include <functional>
 #include <future>
+#include <limits>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -48,7 +49,7 @@ constexpr int kRounds = 3;
 class DeadlockTest : public testing::Test {
  protected:
   void SetUp() override { Build({}); }
-  void ExpectResolvedInTime() {
+  void PerfExpectResolvedInTime() {
     for (auto& [kind, times] : took_) {
       std::sort(times.begin(), times.end());
       EXPECT_LT(times[times.size() / 2], seconds(1)) << kind;
@@ -130,7 +131,7 @@ TEST_F(DeadlockTest, OneOfTwoIsRolledBack) { DeadlockTwoTransactions(); }
 
 TEST_F(DeadlockTest, PerfOneOfTwoIsRolledBackWithinASecond) {
   DeadlockTwoTransactions();
-  ExpectResolvedInTime();
+  PerfExpectResolvedInTime();
 }
 
 // Its locks stay, and no session of it waits.
@@ -158,7 +159,7 @@ TEST_F(DeadlockTest, ABranchThatIsPreparedAlreadyIsPartOfIt) { DeadlockWithPrepa
 
 TEST_F(DeadlockTest, PerfAPreparedBranchIsRolledBackWithinASecond) {
   DeadlockWithPreparedBranches();
-  ExpectResolvedInTime();
+  PerfExpectResolvedInTime();
 }
 
 TEST_F(DeadlockTest, WhoOnlyWaitsForLongIsLeftAlone) {
@@ -249,12 +250,13 @@ TEST_F(DeadlockTest, SessionsOfApplicationsGoOnToo) { DeadlockApplicationSession
 
 TEST_F(DeadlockTest, PerfApplicationSessionsContinueWithinASecond) {
   DeadlockApplicationSessions();
-  ExpectResolvedInTime();
+  PerfExpectResolvedInTime();
 }
 
 // Transfers that commit within the time, each over a row of either database in either order. Who
-// waits does so until the deadline.
-int Transfers(const client::Client& client, const client::Agent& agent, seconds time) {
+// waits does so until the deadline. The workers stop early after `goal` commits.
+int Transfers(const client::Client& client, const client::Agent& agent, seconds time,
+              int goal = std::numeric_limits<int>::max()) {
   constexpr int kWorkers = 32;
   constexpr int kRows = 8;
   std::atomic<int> committed = 0;
@@ -264,7 +266,7 @@ int Transfers(const client::Client& client, const client::Agent& agent, seconds 
     workers.emplace_back([&, worker] {
       std::mt19937 random(static_cast<uint32_t>(worker));
       client::Client coordinator = client;
-      while (steady_clock::now() < end) {
+      while (committed < goal && steady_clock::now() < end) {
         auto transaction = coordinator.Begin({.timeout = seconds(10)});
         if (!transaction.ok()) continue;
         const bool pg_first = random() % 2 == 0;
@@ -283,13 +285,30 @@ int Transfers(const client::Client& client, const client::Agent& agent, seconds 
   return committed;
 }
 
+constexpr char kSixMoreAccounts[] =
+    "INSERT INTO account VALUES (3, 0), (4, 0), (5, 0), (6, 0), (7, 0), (8, 0)";
+
+TEST_F(DeadlockTest, ManyWorkersInRandomOrderCommitAtomically) {
+  constexpr int kGoal = 50;
+  ASSERT_TRUE(house_.postgres->Execute(kSixMoreAccounts).ok());
+  ASSERT_TRUE(house_.mariadb->Execute(kSixMoreAccounts).ok());
+  const int committed = Transfers(*client_, *agent_, 5 * kHangTimeout, kGoal);
+  EXPECT_GE(committed, kGoal);
+  // Each commit takes 1 from the 200 in each database. An UNKNOWN outcome may be a commit too.
+  const std::string sql = "SELECT 200 - SUM(balance) FROM account";
+  EXPECT_TRUE(test_support::WaitUntil([&] {
+    auto in_pg = house_.postgres->Query(sql);
+    auto in_my = house_.mariadb->Query(sql);
+    return in_pg.ok() && in_my.ok() && *in_pg == *in_my &&
+           std::stoi(in_pg->at(0).at(0)) >= committed;
+  })) << "the databases disagree, or a commit is missing";
+}
+
 TEST_F(DeadlockTest, PerfManyWorkersInRandomOrderDoFiveTimesTheWork) {
   constexpr seconds kTime{15};
-  const std::string more =
-      "INSERT INTO account VALUES (3, 0), (4, 0), (5, 0), (6, 0), (7, 0), (8, 0)";
   auto run = [&] {
-    EXPECT_TRUE(house_.postgres->Execute(more).ok());
-    EXPECT_TRUE(house_.mariadb->Execute(more).ok());
+    EXPECT_TRUE(house_.postgres->Execute(kSixMoreAccounts).ok());
+    EXPECT_TRUE(house_.mariadb->Execute(kSixMoreAccounts).ok());
     return Transfers(*client_, *agent_, kTime);
   };
   const int found = run();

@@ -49,7 +49,7 @@ class EtcdEngine : public GroupTest {
   }
   void KillLeaders(Failovers* failovers);
   void FreezeLeader(milliseconds* took);
-  void StopLeaders(std::vector<milliseconds>* pauses, uint64_t* unsure);
+  void StopLeaders(std::vector<milliseconds>* pauses, seconds ask_for);
 };
 
 // Latency is measured with the shortest lease.
@@ -103,8 +103,8 @@ TEST_F(EtcdEngineTiming, PerfAFrozenLeaderIsReplacedSoon) {
   EXPECT_LE(took, kLease + seconds(8));
 }
 
-void EtcdEngine::StopLeaders(std::vector<milliseconds>* pauses, uint64_t* unsure) {
-  StartLoad();
+void EtcdEngine::StopLeaders(std::vector<milliseconds>* pauses, seconds ask_for) {
+  StartLoad({.concurrency = 4, .ask_for = ask_for});
   for (int round = 0; round < 5; ++round) {
     // The other process must be there to take over, with both agents.
     EXPECT_TRUE(WaitUntil([] {
@@ -130,21 +130,18 @@ void EtcdEngine::StopLeaders(std::vector<milliseconds>* pauses, uint64_t* unsure
     EXPECT_TRUE(leader->Logged("transfer_done")) << leader->Log();
     ASSERT_TRUE(leader->Start().ok());
   }
-  *unsure = Load().progress().unsure;
+  EXPECT_EQ(Load().progress().unsure, 0u) << "a commit returned UNKNOWN";
   EndLoad();
 }
 
 TEST_F(EtcdEngine, ALeaderThatIsToldToStopHandsOver) {
   std::vector<milliseconds> pauses;
-  uint64_t unsure = 0;
-  StopLeaders(&pauses, &unsure);
+  StopLeaders(&pauses, kHangTimeout);
 }
 
 TEST_F(EtcdEngineTiming, PerfAHandoverPausesCommitsBriefly) {
   std::vector<milliseconds> pauses;
-  uint64_t unsure = 0;
-  ASSERT_NO_FATAL_FAILURE(StopLeaders(&pauses, &unsure));
-  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
+  ASSERT_NO_FATAL_FAILURE(StopLeaders(&pauses, seconds(3)));
   std::sort(pauses.begin(), pauses.end());
   EXPECT_LE(pauses[pauses.size() / 2], milliseconds(300));
   // One of them may meet a stall of the machine that is as long as a lease.

@@ -47,7 +47,7 @@ class EtcdPartition : public PartitionTest, public testing::WithParamInterface<D
     }
   }
   static void Heal() { ASSERT_TRUE(Network().Heal().ok()); }
-  void CutOffStandby(uint64_t* unsure);
+  void CutOffStandby(seconds ask_for);
 };
 
 TEST_P(EtcdPartition, AnotherLeadsAndTheOneThatIsCutOffAnswersNothingStale) {
@@ -80,8 +80,8 @@ TEST_P(EtcdPartition, AnotherLeadsAndTheOneThatIsCutOffAnswersNothingStale) {
   EndLoad();
 }
 
-void EtcdPartition::CutOffStandby(uint64_t* unsure) {
-  StartLoad();
+void EtcdPartition::CutOffStandby(seconds ask_for) {
+  StartLoad({.concurrency = 4, .ask_for = ask_for});
   AssentdProcess* leader = Leader();
   ASSERT_NE(leader, nullptr);
   const double term = MetricOf(*leader, "assent_term");
@@ -95,19 +95,14 @@ void EtcdPartition::CutOffStandby(uint64_t* unsure) {
   Heal();
   EXPECT_TRUE(SaysThatItLeads(*leader));
   EXPECT_EQ(MetricOf(*leader, "assent_term"), term);
-  *unsure = Load().progress().unsure;
+  EXPECT_EQ(Load().progress().unsure, 0u) << "a commit returned UNKNOWN";
   EndLoad();
 }
 
-TEST_P(EtcdPartition, AStandbyThatIsCutOffDisturbsNobody) {
-  uint64_t unsure{};
-  CutOffStandby(&unsure);
-}
+TEST_P(EtcdPartition, AStandbyThatIsCutOffDisturbsNobody) { CutOffStandby(kHangTimeout); }
 
 TEST_P(EtcdPartition, PerfNoCommitTimesOutWhileAStandbyIsCutOff) {
-  uint64_t unsure{};
-  ASSERT_NO_FATAL_FAILURE(CutOffStandby(&unsure));
-  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
+  ASSERT_NO_FATAL_FAILURE(CutOffStandby(seconds(3)));
 }
 
 // These tests can fail: one that goes on by itself is found out.

@@ -37,8 +37,8 @@ class GroupFailover : public GroupTest {
   }
   void KillLeaders(Failovers* failovers);
   void FreezeLeaders(std::chrono::milliseconds* worst);
-  void StopLeaders(std::chrono::milliseconds* worst, uint64_t* unsure);
-  void RestartEachNode(uint64_t* unsure);
+  void StopLeaders(std::chrono::milliseconds* worst, seconds ask_for);
+  void RestartEachNode(seconds ask_for);
 };
 
 // Latency bounds apply to the default timeouts.
@@ -99,9 +99,9 @@ TEST_F(GroupFailoverTiming, PerfAFrozenLeaderIsReplacedSoon) {
 
 // ---- Told to stop -------------------------------------------------------------------------------
 
-void GroupFailover::StopLeaders(std::chrono::milliseconds* worst, uint64_t* unsure) {
+void GroupFailover::StopLeaders(std::chrono::milliseconds* worst, seconds ask_for) {
   ExpectWhole();
-  StartLoad();
+  StartLoad({.concurrency = 4, .ask_for = ask_for});
   for (int round = 0; round < 3; ++round) {
     ASSERT_TRUE(TheProbe().CommitOne(kHangTimeout).ok());
     AssentdProcess* leader = Leader();
@@ -116,26 +116,23 @@ void GroupFailover::StopLeaders(std::chrono::milliseconds* worst, uint64_t* unsu
     ASSERT_TRUE(leader->Start().ok());
     ExpectWhole();
   }
-  *unsure = Load().progress().unsure;
+  EXPECT_EQ(Load().progress().unsure, 0u) << "a commit returned UNKNOWN";
   EndLoad();
 }
 
 TEST_F(GroupFailover, ALeaderThatIsToldToStopHandsOver) {
   std::chrono::milliseconds worst{};
-  uint64_t unsure = 0;
-  StopLeaders(&worst, &unsure);
+  StopLeaders(&worst, kHangTimeout);
 }
 
 TEST_F(GroupFailoverTiming, PerfAHandoverPausesCommitsBriefly) {
   std::chrono::milliseconds worst{};
-  uint64_t unsure = 0;
-  StopLeaders(&worst, &unsure);
+  StopLeaders(&worst, seconds(3));
   EXPECT_LE(worst, seconds(3));
-  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
 }
 
-void GroupFailover::RestartEachNode(uint64_t* unsure) {
-  StartLoad();
+void GroupFailover::RestartEachNode(seconds ask_for) {
+  StartLoad({.concurrency = 4, .ask_for = ask_for});
   for (const auto& node : House().coordinators()) {
     const uint64_t goal = Load().progress().committed + 20;
     EXPECT_TRUE(node->Terminate().ok());
@@ -143,19 +140,14 @@ void GroupFailover::RestartEachNode(uint64_t* unsure) {
     ASSERT_TRUE(node->Start().ok());
     ExpectWhole();
   }
-  *unsure = Load().progress().unsure;
+  EXPECT_EQ(Load().progress().unsure, 0u) << "a commit returned UNKNOWN";
   EndLoad();
 }
 
-TEST_F(GroupFailover, ARollingRestartLosesNothing) {
-  uint64_t unsure{};
-  RestartEachNode(&unsure);
-}
+TEST_F(GroupFailover, ARollingRestartLosesNothing) { RestartEachNode(kHangTimeout); }
 
 TEST_F(GroupFailoverTiming, PerfNoCommitTimesOutInARollingRestart) {
-  uint64_t unsure{};
-  ASSERT_NO_FATAL_FAILURE(RestartEachNode(&unsure));
-  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
+  ASSERT_NO_FATAL_FAILURE(RestartEachNode(seconds(3)));
 }
 
 // ---- Idle ---------------------------------------------------------------------------------------

@@ -44,12 +44,12 @@ class GroupPartition : public PartitionTest {
     Status whole = WaitWhole(House(), kHangTimeout);
     ASSERT_TRUE(whole.ok()) << whole.ToString();
   }
-  static void ExpectStepsDown(const AssentdProcess& node) {
-    EXPECT_TRUE(WaitUntil([&] { return MetricOf(node, "assent_leader") == 0; }))
+  static void ExpectStepsDown(const AssentdProcess& node, seconds timeout = kHangTimeout) {
+    EXPECT_TRUE(WaitUntil(timeout, [&] { return MetricOf(node, "assent_leader") == 0; }))
         << node.name() << " still says that it leads";
   }
-  void CutOffLeader(std::chrono::milliseconds* took);
-  void CutOffFollower(uint64_t* unsure);
+  void CutOffLeader(std::chrono::milliseconds* took, seconds step_down_timeout);
+  void CutOffFollower(seconds ask_for);
 };
 
 // Latency bounds apply to the default timeouts.
@@ -58,7 +58,7 @@ class GroupPartitionTiming : public GroupPartition {
   static void SetUpTestSuite() { StartWith({}); }
 };
 
-void GroupPartition::CutOffLeader(std::chrono::milliseconds* took) {
+void GroupPartition::CutOffLeader(std::chrono::milliseconds* took, seconds step_down_timeout) {
   StartLoad();
   AssentdProcess* old = Leader();
   ASSERT_NE(old, nullptr);
@@ -72,7 +72,7 @@ void GroupPartition::CutOffLeader(std::chrono::milliseconds* took) {
   *took = commit->committed;
   EXPECT_EQ(TheProbe().coordinators().OutcomeOf(open->gtrid()).outcome, Outcome::kAborted);
 
-  ExpectStepsDown(*old);
+  ExpectStepsDown(*old, step_down_timeout);
   ExpectNothingStale(minority, commit->gtrid, open->gtrid());
 
   AssentdProcess* leader = Leader(old);
@@ -87,17 +87,17 @@ void GroupPartition::CutOffLeader(std::chrono::milliseconds* took) {
 
 TEST_F(GroupPartition, TheMajorityGoesOnAndTheMinorityAnswersNothingStale) {
   std::chrono::milliseconds took{};
-  CutOffLeader(&took);
+  CutOffLeader(&took, kHangTimeout);
 }
 
 TEST_F(GroupPartitionTiming, PerfTheMajorityCommitsWithinFiveSeconds) {
   std::chrono::milliseconds took{};
-  ASSERT_NO_FATAL_FAILURE(CutOffLeader(&took));
+  ASSERT_NO_FATAL_FAILURE(CutOffLeader(&took, seconds(5)));
   EXPECT_LE(took, seconds(5));
 }
 
-void GroupPartition::CutOffFollower(uint64_t* unsure) {
-  StartLoad();
+void GroupPartition::CutOffFollower(seconds ask_for) {
+  StartLoad({.concurrency = 4, .ask_for = ask_for});
   AssentdProcess* leader = Leader();
   ASSERT_NE(leader, nullptr);
   const double term = MetricOf(*leader, "assent_term");
@@ -109,19 +109,16 @@ void GroupPartition::CutOffFollower(uint64_t* unsure) {
   ExpectHealed();
   EXPECT_EQ(MetricOf(*leader, "assent_leader"), 1);
   EXPECT_EQ(MetricOf(*leader, "assent_term"), term);
-  *unsure = Load().progress().unsure;
+  EXPECT_EQ(Load().progress().unsure, 0u) << "a commit returned UNKNOWN";
   EndLoad();
 }
 
 TEST_F(GroupPartition, AFollowerThatWasCutOffDisturbsNobodyWhenItIsBack) {
-  uint64_t unsure{};
-  CutOffFollower(&unsure);
+  CutOffFollower(kHangTimeout);
 }
 
 TEST_F(GroupPartitionTiming, PerfNoCommitTimesOutWhileAFollowerIsCutOff) {
-  uint64_t unsure{};
-  ASSERT_NO_FATAL_FAILURE(CutOffFollower(&unsure));
-  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
+  ASSERT_NO_FATAL_FAILURE(CutOffFollower(seconds(3)));
 }
 
 // Its heartbeats still arrive, and so nobody would replace it if it led on.

@@ -34,7 +34,7 @@ class GroupsFromTheStart : public Groups {
          .tls = TlsUnderTest()});
   }
   void KillOneLeader(std::set<uint32_t>* delayed);
-  void RestartEachNode(uint64_t* unsure);
+  void RestartEachNode(seconds ask_for);
 };
 
 TEST_F(GroupsFromTheStart, LeadersAreSpreadAndEveryGroupWorks) {
@@ -98,8 +98,8 @@ TEST_F(GroupsFromTheStart, PerfAKilledLeaderStopsNoOtherGroup) {
 }
 
 // Branches that a lost leader has decided are ended by the next one of their group.
-void GroupsFromTheStart::RestartEachNode(uint64_t* unsure) {
-  StartLoad();
+void GroupsFromTheStart::RestartEachNode(seconds ask_for) {
+  StartLoad({.concurrency = 4, .ask_for = ask_for});
   for (const auto& node : House().coordinators()) {
     const uint64_t goal = Load().progress().committed + 20;
     EXPECT_TRUE(node->Terminate().ok());
@@ -108,19 +108,14 @@ void GroupsFromTheStart::RestartEachNode(uint64_t* unsure) {
     Status whole = WaitWhole(House(), kHangTimeout);
     ASSERT_TRUE(whole.ok()) << whole.ToString();
   }
-  *unsure = Load().progress().unsure;
+  EXPECT_EQ(Load().progress().unsure, 0u) << "a commit returned UNKNOWN";
   EndLoad();
 }
 
-TEST_F(GroupsFromTheStart, ARollingRestartLosesNothing) {
-  uint64_t unsure{};
-  RestartEachNode(&unsure);
-}
+TEST_F(GroupsFromTheStart, ARollingRestartLosesNothing) { RestartEachNode(kHangTimeout); }
 
 TEST_F(GroupsFromTheStart, PerfNoCommitTimesOutInARollingRestart) {
-  uint64_t unsure{};
-  ASSERT_NO_FATAL_FAILURE(RestartEachNode(&unsure));
-  EXPECT_EQ(unsure, 0u) << "a commit timed out with UNKNOWN";
+  ASSERT_NO_FATAL_FAILURE(RestartEachNode(seconds(3)));
 }
 
 TEST_F(GroupsFromTheStart, AKeyCommitsOnceWhicheverNodeIsAsked) {

@@ -4,6 +4,9 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/server_builder.h>
 #include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <chrono>
 #include <memory>
@@ -23,10 +26,25 @@ using std::chrono::seconds;
 class DialTest : public testing::Test {
  protected:
   DialTest() {
+    listeners_[0].address = "127.0.0.1:" + std::to_string(ReservePort());
     grpc::ServerBuilder builder;
     auto server = StartServer(builder, listeners_);
     EXPECT_TRUE(server.ok()) << server.status().ToString();
     if (server.ok()) server_ = std::move(*server);
+  }
+  ~DialTest() override { close(reservation_); }
+
+  // A bound socket that does not listen keeps the port from other programs after the server stops.
+  int ReservePort() const {
+    const int yes = 1;
+    EXPECT_EQ(setsockopt(reservation_, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes), 0);
+    sockaddr_in bound{};
+    bound.sin_family = AF_INET;
+    bound.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t size = sizeof bound;
+    EXPECT_EQ(::bind(reservation_, reinterpret_cast<sockaddr*>(&bound), size), 0);
+    EXPECT_EQ(getsockname(reservation_, reinterpret_cast<sockaddr*>(&bound), &size), 0);
+    return ntohs(bound.sin_port);
   }
   int port() const { return listeners_[0].port; }
   std::string address() const { return "127.0.0.1:" + std::to_string(port()); }
@@ -54,6 +72,7 @@ class DialTest : public testing::Test {
     return status;
   }
 
+  const int reservation_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   std::vector<Listener> listeners_ = {{.option = "listen",
                                        .address = "127.0.0.1:0",
                                        .credentials = grpc::InsecureServerCredentials()}};

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <memory>
 #include <sstream>
@@ -141,6 +142,8 @@ class NodePackageTest : public testing::Test {
     return rows.ok() ? std::stoll(rows->at(0).at(0)) : 0;
   }
 
+  void KillRowHolder(std::chrono::steady_clock::duration* took);
+
   std::string project_;
   test_support::TempDir dir_;
 };
@@ -223,13 +226,14 @@ TEST_F(NodePackageTest, BooksAreRightThoughTheLeaderIsKilled) {
 }
 
 // The transaction's timeout is an hour, so only the detection of the dead client frees the row.
-TEST_F(NodePackageTest, TheRowsOfAKilledProcessAreFree) {
+void NodePackageTest::KillRowHolder(std::chrono::steady_clock::duration* took) {
   const std::string log = dir_.File("holds.log");
   auto holder = Start({"holds.mjs"}, Places(), log);
   ASSERT_NE(holder, nullptr);
   ASSERT_TRUE(WaitUntil([&] { return ReadFile(log).find("holds") != std::string::npos; }))
       << ReadFile(log);
   holder->Kill9();
+  const auto killed = std::chrono::steady_clock::now();
   std::string balance;
   ASSERT_TRUE(WaitUntil([&] {
     auto rows =
@@ -237,7 +241,19 @@ TEST_F(NodePackageTest, TheRowsOfAKilledProcessAreFree) {
     if (rows.ok()) balance = rows->at(0).at(0);
     return rows.ok();
   })) << "the row is still locked";
+  *took = std::chrono::steady_clock::now() - killed;
   EXPECT_NE(balance, "0");
+}
+
+TEST_F(NodePackageTest, TheRowsOfAKilledProcessAreFree) {
+  std::chrono::steady_clock::duration took{};
+  KillRowHolder(&took);
+}
+
+TEST_F(NodePackageTest, PerfTheRowsOfAKilledProcessAreFreeWithinTenSeconds) {
+  std::chrono::steady_clock::duration took{};
+  ASSERT_NO_FATAL_FAILURE(KillRowHolder(&took));
+  EXPECT_LT(took, std::chrono::seconds(10));
 }
 
 TEST_F(NodePackageTest, SpeaksMutualTls) {

@@ -1,5 +1,7 @@
 // Coordinators and agents for unit tests: gRPC servers in this process that answer as a test says. They
 // speak protobuf by its own library, and so check the package's codec on the way.
+import {once} from 'node:events';
+import net from 'node:net';
 import {fileURLToPath} from 'node:url';
 import grpc from '@grpc/grpc-js';
 import loader from '@grpc/proto-loader';
@@ -62,6 +64,16 @@ export async function serve(handlers) {
     cut: () => server.drain(`127.0.0.1:${port}`, 0),
     close: () => server.forceShutdown(),
   };
+}
+
+/** An endpoint that refuses connections. Its port is the local end of a connection, so no other program can take it.
+ * @returns {Promise<{endpoint: string, close: () => void}>} */
+export async function unreachable() {
+  const server = net.createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const holder = net.connect({host: '127.0.0.1', port: server.address().port, localAddress: '127.0.0.1'});
+  await once(holder, 'connect');
+  return {endpoint: `127.0.0.1:${holder.localPort}`, close: () => { holder.destroy(); server.close(); }};
 }
 
 /** What a coordinator answers if all goes well; a test replaces what it is about. */

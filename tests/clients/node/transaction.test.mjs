@@ -4,7 +4,7 @@ import {after, test} from 'node:test';
 import {Metadata} from '@grpc/grpc-js';
 import {AbortedError, AssentError, Client, StatementError, UnknownOutcomeError}
   from '../../../clients/node/dist/index.mjs';
-import {agent, bareRefusal, coordinator, refusal} from './servers.mjs';
+import {agent, bareRefusal, coordinator, refusal, unreachable} from './servers.mjs';
 import {HANG_TIMEOUT_MS} from './timeouts.mjs';
 
 const opened = [];
@@ -201,8 +201,8 @@ test('a refused statement stays the reason, whatever came of it at the coordinat
 
 test('an agent that was never reached has done nothing: the transaction lives on', async () => {
   const {leader, worker} = await house();
-  const gone = await agent();
-  await gone.close();
+  const gone = await unreachable();
+  opened.push(gone);
   const agents = {pg: worker.endpoint, my: gone.endpoint};
   const other = new Client({coordinators: leader.endpoint, agents, executeForMs: 50});
   opened.push(other);

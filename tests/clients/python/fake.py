@@ -1,5 +1,7 @@
 """Coordinators and agents of this process's own, which answer as a test tells them to."""
+import socket
 import threading
+import weakref
 from collections import defaultdict, deque
 from concurrent.futures import ThreadPoolExecutor
 from queue import Queue
@@ -58,7 +60,13 @@ class _Server:
         self.asked: List[Tuple[str, Any]] = []
         self.answers: Dict[str, Deque[Answer]] = defaultdict(deque)
         self._server = grpc.server(ThreadPoolExecutor(8))
-        self.address = f"127.0.0.1:{self._server.add_insecure_port('127.0.0.1:0')}"
+        # A bound socket that does not listen keeps the port from other programs after stop().
+        reservation = socket.socket()
+        weakref.finalize(self, reservation.close)
+        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reservation.bind(("127.0.0.1", 0))
+        self.address = f"127.0.0.1:{reservation.getsockname()[1]}"
+        self._server.add_insecure_port(self.address)
         self._register(self._server)
         self._server.start()
 

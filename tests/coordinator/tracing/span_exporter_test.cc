@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "tests/coordinator/tracing/ended_transactions.h"
+#include "tests/support/process.h"
 #include "tests/support/span_collector.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/wait.h"
@@ -58,15 +59,18 @@ class SpanExporterTest : public testing::Test {
     for (int i = 0; i < count; ++i) exporter.Take(CommittedOfThree());
     return steady_clock::now() - before;
   }
+  void ExpectFlushed(const SpanCollector& collector, steady_clock::duration stop) {
+    if (stop >= kFlushTimeout && metrics_.dropped.value() > 0) {
+      GTEST_SKIP() << "the test stalled until the flush timed out, which drops spans";
+    }
+    EXPECT_EQ(collector.spans().size(), 50 * kSpans);
+    EXPECT_EQ(metrics_.sent.value(), 50 * kSpans);
+  }
   Times FlushOnStop() {
     const SpanCollector collector;
     auto exporter = To(collector.url());
     const Times times{.take = TakeMany(*exporter, 50), .stop = Stop(exporter)};
-    // Spans may be dropped only once the flush has timed out.
-    if (times.stop < kFlushTimeout) {
-      EXPECT_EQ(collector.spans().size(), 50 * kSpans);
-      EXPECT_EQ(metrics_.sent.value(), 50 * kSpans);
-    }
+    ExpectFlushed(collector, times.stop);
     EXPECT_EQ(metrics_.sent.value() + metrics_.dropped.value(), 50 * kSpans);
     return times;
   }
@@ -80,8 +84,7 @@ class SpanExporterTest : public testing::Test {
     return {.take = take, .stop = stop};
   }
   Times ExportToStoppedCollector() {
-    const std::string url = SpanCollector().url();
-    return Overflow(url);
+    return Overflow("http://127.0.0.1:" + std::to_string(test_support::PickFreePort()));
   }
   Times ExportToSilentCollector() {
     answer_within_ = 200ms;
@@ -187,12 +190,14 @@ TEST_F(SpanExporterTest, OverTlsOnlyToWhomTheAuthorityKnows) {
     testing::internal::CaptureStderr();
     exporter = To(collector.url(), stranger);
     exporter->Take(CommittedOfThree());
-    const bool flushed = Stop(exporter) < kFlushTimeout;
-    const std::string logged = testing::internal::GetCapturedStderr();
-    // A handshake that outlasts the flush timeout is abandoned without a message.
-    if (flushed) {
-      EXPECT_THAT(logged, testing::HasSubstr("certificate is refused"));
-    }
+    // Stopping abandons the handshake, so wait for the message first. Captured stderr is a file.
+    test_support::WaitUntil([] {
+      return test_support::ReadFile("/proc/self/fd/2").find("certificate is refused") !=
+             std::string::npos;
+    });
+    exporter.reset();
+    EXPECT_THAT(testing::internal::GetCapturedStderr(),
+                testing::HasSubstr("certificate is refused"));
   }
   EXPECT_EQ(collector.requests(), 1u);
 }

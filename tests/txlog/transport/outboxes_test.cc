@@ -100,10 +100,10 @@ TEST(BackoffTest, DoublesUpToItsBoundAndBeginsAnew) {
   for (int step : {20, 40, 80, 100, 100}) {
     const Duration wait = backoff.Next();
     EXPECT_GE(wait, milliseconds(step) / 2);
-    EXPECT_LE(wait, milliseconds(step));
+    EXPECT_LE(wait, milliseconds(step));  // Simulated time.
   }
   backoff.Reset();
-  EXPECT_LE(backoff.Next(), milliseconds(20));
+  EXPECT_LE(backoff.Next(), milliseconds(20));  // Simulated time.
   EXPECT_GE(backoff.Longest(), milliseconds(50));
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <thread>
 
+#include "tests/support/process.h"
 #include "tests/support/wait.h"
 #include "tests/txlog/transport/test_certificates.h"
 #include "tests/txlog/transport/test_node.h"
@@ -25,6 +26,12 @@ class TransportTest : public ::testing::TestWithParam<bool> {
     if (!GetParam()) return options;
     if (!certificates_) certificates_.emplace();
     options.tls = certificates_->Node("IP:127.0.0.1,DNS:localhost");
+    return options;
+  }
+  // For a node that stops: no other test program can take its port while peers redial it.
+  TransportOptions OptionsWithReservedPort(MemberId member) {
+    TransportOptions options = Options(member);
+    options.listen = "127.0.0.1:" + std::to_string(test_support::PickFreePort());
     return options;
   }
   // Each knows the other, and is up at the other.
@@ -151,11 +158,10 @@ TEST_P(TransportTest, ALargeMessageArrivesWholeAndALargerOneIsNotSent) {
 
 TEST_P(TransportTest, ANodeThatComesBackIsConnectedAgain) {
   TestNode a(Options(1));
-  TransportOptions options = Options(2);
+  TransportOptions options = OptionsWithReservedPort(2);
   auto b = std::make_unique<TestNode>(options);
   Join(a, *b);
   const uint64_t first_life = a.owner().incarnation_of(2);
-  options.listen = b->AsPeer().address;
   b.reset();
   ASSERT_TRUE(a.owner().WaitDown(2));
   EXPECT_EQ(a->Send(2, Message("lost")), SendResult::kDown);
@@ -239,7 +245,7 @@ TEST_P(TransportTest, WhatWaitsForASlowPeerIsBoundedAndNothingQueuedIsLost) {
 
 TEST_P(TransportTest, WhatABrokenConnectionHeldIsCountedAsDropped) {
   TestNode a(Options(1));
-  auto b = std::make_unique<TestNode>(Options(2));
+  auto b = std::make_unique<TestNode>(OptionsWithReservedPort(2));
   Join(a, *b);
   b->owner().SetRoom(0);
   uint64_t sent = 0;
