@@ -6,6 +6,7 @@
 #include <regex>
 #include <set>
 #include <string>
+#include <tuple>
 
 #include "tests/support/assent_processes.h"
 #include "tests/support/paths.h"
@@ -19,8 +20,11 @@ using test_support::ReadFile;
 using test_support::TempDir;
 using testing::HasSubstr;
 
-std::string Offer(const std::string& name) {
-  return ReadFile(assent::tests::TestDataDir() + "/released/af61e5c/offers/" + name);
+using ReleaseAndProgram = std::tuple<std::string, std::string>;
+const auto kReleases = testing::Values("af61e5c", "f5977cc");
+
+std::string Offer(const std::string& release, const std::string& name) {
+  return ReadFile(assent::tests::TestDataDir() + "/released/" + release + "/offers/" + name);
 }
 
 Finished Ask(const std::string& program, const std::vector<std::string>& arguments) {
@@ -28,17 +32,17 @@ Finished Ask(const std::string& program, const std::vector<std::string>& argumen
   argv.insert(argv.end(), arguments.begin(), arguments.end());
   TempDir dir;
   auto ran = test_support::Run(argv, {}, {.inherit_environment = false}, dir.File("out"),
-                               std::chrono::seconds(20));
+                               test_support::kHangTimeout);
   EXPECT_TRUE(ran.ok() && !ran->output.empty()) << ran.status().ToString();
   return ran.ok() ? *ran : Finished{};
 }
 
-class Programs : public testing::TestWithParam<const char*> {};
+class Programs : public testing::TestWithParam<ReleaseAndProgram> {};
 
 TEST_P(Programs, KnowEachFlagAndVariable) {
-  const std::string program = GetParam();
+  const auto& [release, program] = GetParam();
   const std::string now = Ask(program, {"--help"}).output;
-  const std::string then = Offer(program + ".help");
+  const std::string then = Offer(release, program + ".help");
   const std::regex name("--[a-z][a-z-]+|ASSENT_[A-Z_]+");
   const std::set<std::string> known(std::sregex_token_iterator(now.begin(), now.end(), name), {});
   size_t names = 0;
@@ -48,14 +52,16 @@ TEST_P(Programs, KnowEachFlagAndVariable) {
   EXPECT_GT(names, 8u);
 }
 
-INSTANTIATE_TEST_SUITE_P(All, Programs, testing::Values("assentd", "assent-agent", "assentctl"));
+INSTANTIATE_TEST_SUITE_P(All, Programs,
+                         testing::Combine(kReleases,
+                                          testing::Values("assentd", "assent-agent", "assentctl")));
 
-class Settings : public testing::TestWithParam<const char*> {};
+class Settings : public testing::TestWithParam<ReleaseAndProgram> {};
 
 // Each key of the sample in force, at the value that stands there.
 TEST_P(Settings, AreTaken) {
-  const std::string program = GetParam();
-  const std::string sample = Offer(program + ".toml");
+  const auto& [release, program] = GetParam();
+  const std::string sample = Offer(release, program + ".toml");
   TempDir dir;
   const std::string file = dir.File("all.toml");
   const std::regex commented("(^|\n)#([a-z\\[])");
@@ -68,7 +74,8 @@ TEST_P(Settings, AreTaken) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(All, Settings, testing::Values("assentd", "assent-agent"));
+INSTANTIATE_TEST_SUITE_P(All, Settings,
+                         testing::Combine(kReleases, testing::Values("assentd", "assent-agent")));
 
 }  // namespace
 }  // namespace assent::released

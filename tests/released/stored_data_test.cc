@@ -1,4 +1,4 @@
-// What the released program has stored opens: data directories of one node and of three, the
+// The stored data of each release opens: data directories of one node and of three, the
 // agents' journals, a group in etcd, backups. Each knows 35 transactions: committed, rolled back,
 // and committed with a database that was away.
 #include <gmock/gmock.h>
@@ -22,7 +22,7 @@ namespace assent::released {
 namespace {
 
 using nlohmann::json;
-using std::chrono::seconds;
+using test_support::kHangTimeout;
 using test_support::ReadFile;
 using test_support::TempDir;
 using testing::UnorderedElementsAreArray;
@@ -35,22 +35,36 @@ class OldNode final : public test_support::ServerProcess {
   Status Configure(const std::string& text) const { return WriteConfig(text); }
 };
 
-class StoredData : public testing::Test {
- protected:
-  static void SetUpTestSuite() {
+// The samples name fixed ports. A network namespace belongs to a thread, so it is entered before
+// any test starts the thread that spawns processes.
+class PrivateNetwork : public testing::Environment {
+  void SetUp() override {
     Status s = EnterPrivateNetwork();
     if (!s.ok()) std::printf("on the machine's own ports: %s\n", s.message().c_str());
   }
+};
+[[maybe_unused]] auto* const kPrivateNetwork =
+    testing::AddGlobalTestEnvironment(new PrivateNetwork);
 
+struct Release {
+  std::string commit;
+  bool has_locks_and_audit;
+  std::vector<std::string> groups;
+};
+
+void PrintTo(const Release& release, std::ostream* out) { *out << release.commit; }
+
+class StoredData : public testing::TestWithParam<Release> {
+ protected:
   static std::string Sample(const std::string& name) {
-    return assent::tests::TestDataDir() + "/released/af61e5c/" + name;
+    return assent::tests::TestDataDir() + "/released/" + GetParam().commit + "/" + name;
   }
   static json Told(const std::string& name) { return json::parse(ReadFile(Sample(name))); }
 
   void Unpack(const std::string& group) {
     Status s =
         test_support::RunToEnd({"tar", "xJf", Sample(group + "/data.tar.xz"), "-C", dir_.path()},
-                               {}, {}, "/dev/null", seconds(60));
+                               {}, {}, "/dev/null", kHangTimeout);
     ASSERT_TRUE(s.ok()) << s.ToString();
   }
   // "DIR/assentd1.data" in the settings is what the archive has as assentd1/data.
@@ -79,8 +93,8 @@ class StoredData : public testing::Test {
     const json told = Told(group + "/outcomes.json")["transactions"];
     EXPECT_EQ(told.size(), 35u);
     for (const auto& [gtrid, transaction] : told.items()) {
-      const client::CommitResult now = client->Resolve(gtrid, seconds(20));
-      EXPECT_EQ("OUTCOME_" + std::string(client::OutcomeName(now.outcome)),
+      const client::CommitResult now = client->Resolve(gtrid, kHangTimeout);
+      ASSERT_EQ("OUTCOME_" + std::string(client::OutcomeName(now.outcome)),
                 transaction["outcome"].get<std::string>())
           << gtrid;
     }
@@ -93,15 +107,32 @@ class StoredData : public testing::Test {
     auto fresh = client->Begin();
     ASSERT_TRUE(fresh.ok()) << fresh.status().ToString();
     EXPECT_TRUE(fresh->Rollback().aborted());
+    if (GetParam().has_locks_and_audit) ExpectLocksAndAudit(group, *client, endpoints.front());
+  }
+
+  // Fencing tokens continue above the stored one, and the audit entries are unchanged.
+  void ExpectLocksAndAudit(const std::string& group, client::Client& client,
+                           const std::string& endpoint) {
+    auto lock = client.Lock("after-upgrade", {.wait = kHangTimeout});
+    ASSERT_TRUE(lock.ok()) << lock.status().ToString();
+    EXPECT_GT(lock->token(), Told(group + "/last-lock-token").get<uint64_t>());
+    EXPECT_EQ(Ctl(endpoint, {"audit", "list"})["acts"], Told(group + "/audit-list.json")["acts"]);
+  }
+
+  json Ctl(const std::string& endpoint, test_support::Argv command) {
+    command.insert(command.begin(), {test_support::OwnBinDir() + "/assentctl", "--endpoint",
+                                     endpoint, "--json", "--timeout-ms=60000"});
+    const TempDir output;
+    auto ran = test_support::Run(command, {}, {.inherit_environment = false}, output.File("json"),
+                                 kHangTimeout);
+    if (ran.ok() && ran->status.ok()) return json::parse(ran->output);
+    ADD_FAILURE() << (ran.ok() ? ran->output : ran.status().ToString());
+    return {{"transactions", json::array()}};
   }
 
   // The unfinished ones and their branches, as `assentctl list --json` shows them.
   void ExpectListed(const std::string& group, const std::string& endpoint) {
-    auto listed = test_support::Run(
-        {test_support::OwnBinDir() + "/assentctl", "--endpoint", endpoint, "--json", "list"}, {},
-        {.inherit_environment = false}, dir_.File("list"), seconds(20));
-    ASSERT_TRUE(listed.ok() && listed->status.ok()) << (listed.ok() ? listed->output : "");
-    EXPECT_THAT(Branches(json::parse(listed->output)),
+    EXPECT_THAT(Branches(Ctl(endpoint, {"list"})),
                 UnorderedElementsAreArray(Branches(Told(group + "/list.json"))));
   }
   static std::vector<std::string> Branches(const json& list) {
@@ -138,21 +169,23 @@ class StoredData : public testing::Test {
     EXPECT_EQ(words, 5u);
   }
 
+  void ExpectOneNodeOpens(const std::string& group) {
+    Unpack(group);
+    StartNode("assentd", SettingsOf("assentd"));
+    WaitReady();
+    const std::string endpoint = Told(group + "/member-list.json")["members"][0]["address"];
+    ExpectListed(group, endpoint);
+    ExpectOutcomes(group, {endpoint});
+    ExpectJournals(group);
+  }
+
   TempDir dir_;
   std::vector<std::unique_ptr<OldNode>> nodes_;
 };
 
-TEST_F(StoredData, OfOneNodeOpens) {
-  Unpack("one");
-  StartNode("assentd", SettingsOf("assentd"));
-  WaitReady();
-  const std::string endpoint = Told("one/member-list.json")["members"][0]["address"];
-  ExpectListed("one", endpoint);
-  ExpectOutcomes("one", {endpoint});
-  ExpectJournals("one");
-}
+TEST_P(StoredData, OfOneNodeOpens) { ExpectOneNodeOpens("one"); }
 
-TEST_F(StoredData, OfThreeNodesOpens) {
+TEST_P(StoredData, OfThreeNodesOpens) {
   Unpack("three");
   std::vector<std::string> endpoints;
   const json members = Told("three/member-list.json")["members"];
@@ -166,13 +199,13 @@ TEST_F(StoredData, OfThreeNodesOpens) {
   ExpectJournals("three");
 }
 
-TEST_F(StoredData, InEtcdOpens) {
+TEST_P(StoredData, InEtcdOpens) {
   if (const std::string why = test_support::NoEtcd(); !why.empty()) GTEST_SKIP() << why;
   Unpack("etcd");
   const std::string snapshot = dir_.File("etcd.snapshot");
   Status s = test_support::RunToEnd(
       {"sh", "-c", "xzcat '" + Sample("etcd/etcd.snapshot.xz") + "' > '" + snapshot + "'"}, {}, {},
-      "/dev/null", seconds(20));
+      "/dev/null", kHangTimeout);
   ASSERT_TRUE(s.ok()) << s.ToString();
   auto etcd = test_support::EtcdServers::Create();
   ASSERT_TRUE(etcd.ok()) << etcd.status().ToString();
@@ -194,8 +227,8 @@ TEST_F(StoredData, InEtcdOpens) {
 }
 
 // A backup of each, restored as a new group.
-TEST_F(StoredData, OfABackupIsRestored) {
-  for (const std::string group : {"one", "three", "etcd"}) {
+TEST_P(StoredData, OfABackupIsRestored) {
+  for (const std::string& group : GetParam().groups) {
     SCOPED_TRACE(group);
     nodes_.clear();
     const std::string endpoint = "127.0.0.1:" + std::to_string(test_support::PickFreePort());
@@ -215,10 +248,21 @@ TEST_F(StoredData, OfABackupIsRestored) {
     const json told = Told(group + "/outcomes.json")["transactions"];
     for (const auto& [gtrid, transaction] : told.items()) {
       if (transaction["outcome"] != "OUTCOME_COMMITTED") continue;
-      EXPECT_TRUE(client->Resolve(gtrid, seconds(20)).committed()) << gtrid;
+      ASSERT_TRUE(client->Resolve(gtrid, kHangTimeout).committed()) << gtrid;
     }
   }
 }
+
+class StoredThreePhaseData : public StoredData {};
+
+TEST_P(StoredThreePhaseData, Opens) { ExpectOneNodeOpens("three-phase"); }
+
+const Release kFirst{"af61e5c", false, {"one", "three", "etcd"}};
+const Release kSecond{"f5977cc", true, {"one", "three", "etcd", "three-phase"}};
+INSTANTIATE_TEST_SUITE_P(Released, StoredData, testing::Values(kFirst, kSecond),
+                         testing::PrintToStringParamName());
+INSTANTIATE_TEST_SUITE_P(Released, StoredThreePhaseData, testing::Values(kSecond),
+                         testing::PrintToStringParamName());
 
 }  // namespace
 }  // namespace assent::released

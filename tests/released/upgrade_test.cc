@@ -14,7 +14,6 @@
 namespace assent::released {
 namespace {
 
-using std::chrono::seconds;
 using test_support::Bank;
 using test_support::Deployment;
 using test_support::ServerProcess;
@@ -77,7 +76,7 @@ TEST_F(UpgradeTest, TransfersGoOnWithTwoPhaseCommit) {
   ASSERT_TRUE(bank.Start().ok());
   const auto goes_on = [&] {
     const uint64_t before = bank.progress().committed;
-    return WaitUntil(seconds(30), [&] { return bank.progress().committed >= before + 100; });
+    return WaitUntil([&] { return bank.progress().committed >= before + 100; });
   };
   EXPECT_TRUE(goes_on());
   for (ServerProcess* program : Programs()) {
@@ -90,8 +89,8 @@ TEST_F(UpgradeTest, TransfersGoOnWithTwoPhaseCommit) {
     EXPECT_EQ(transaction.status().code(), Code::kFailedPrecondition)
         << transaction.status().ToString();
   }
-  bank.Stop(seconds(30));
-  const test_support::BankReport report = bank.Check(seconds(30));
+  bank.Stop(test_support::kHangTimeout);
+  const test_support::BankReport report = bank.Check(test_support::kHangTimeout);
   EXPECT_THAT(report.problems, testing::IsEmpty());
   EXPECT_EQ(report.unknown, 0u);
 
@@ -105,7 +104,7 @@ TEST_F(UpgradeTest, TransfersGoOnWithTwoPhaseCommit) {
     ASSERT_TRUE(Upgrade(*program).ok());
   }
   Result<client::Transaction> transaction = Unavailable("not begun");
-  WaitUntil(seconds(30), [&] { return (transaction = BeginThreePhase()).ok(); });
+  WaitUntil([&] { return (transaction = BeginThreePhase()).ok(); });
   ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
   EXPECT_TRUE(transaction->Rollback().aborted());
 }
