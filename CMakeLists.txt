@@ -1,6 +1,5 @@
 # Assent: a distributed transaction coordinator. One target per room; rooms are listed in
-# docs/architecture.md. `cmake --preset dev && cmake --build --preset dev && ctest --preset dev`
-# is all one must know.
+# docs/architecture.md. CONTRIBUTING.md explains how to build and test.
 cmake_minimum_required(VERSION 3.25)
 project(assent VERSION 0.1.0 LANGUAGES CXX)
 
@@ -22,6 +21,8 @@ option(ASSENT_FAILPOINTS "Compile in the named stop points and seeded bugs (test
 option(ASSENT_GRPC "Build the rooms that need gRPC; off under ThreadSanitizer" ON)
 option(ASSENT_JOIN "Compile many sources as one: for builds from nothing" OFF)
 option(ASSENT_PRECOMPILE "Read the headers of other projects once for all sources (clang only)" OFF)
+option(ASSENT_UNOPTIMIZED_IO "Compile servers, clients and adapters at -O0, for a faster build" OFF)
+option(ASSENT_WERROR "Treat compiler warnings as errors; tests/run sets it" OFF)
 option(ASSENT_FUZZ "Build the libFuzzer targets (clang only)" OFF)
 
 find_program(ASSENT_CCACHE ccache)
@@ -49,6 +50,7 @@ add_link_options(LINKER:--as-needed)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(AssentDependencies)
 include(AssentWarnings)
+include(AssentTargets)
 include(AssentTest)
 include(AssentJoin)
 include(AssentPrecompile)
@@ -69,8 +71,10 @@ if(ASSENT_GRPC)
     endif()
   endforeach()
 endif()
+if(ASSENT_UNOPTIMIZED_IO)
+  assent_leave_io_unoptimized()
+endif()
 add_subdirectory(tests)
-assent_add_programs_target()
 if(ASSENT_GRPC)
   include(AssentInstall)
 endif()

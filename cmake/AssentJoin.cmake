@@ -48,8 +48,8 @@ function(add_joined_unit name files)
   set(text)
   foreach(file IN LISTS files)
     if(file MATCHES "(^|/)([a-z_]+)\\.pb\\.cc$")
-      # protoc gives two static tables the same names in each file.
-      foreach(table IN ITEMS schemas file_default_instances)
+      # protoc gives its static tables the same names in each file.
+      foreach(table IN ITEMS schemas file_default_instances file_message_globals _static_init2_)
         string(APPEND text "#undef ${table}\n#define ${table} ${table}_of_${CMAKE_MATCH_2}\n")
       endforeach()
     endif()

@@ -1,8 +1,9 @@
-# Warnings are errors in our own code; generated and packaged code is left alone.
+# Warnings for our own code; generated and packaged code is left alone. They are errors only with
+# ASSENT_WERROR: a new warning of a newer compiler or library must not fail a user's build.
 add_library(assent_warnings INTERFACE)
 add_library(assent::warnings ALIAS assent_warnings)
 target_compile_options(assent_warnings INTERFACE -Wall -Wextra -Wshadow -Wnon-virtual-dtor
-                       -Woverloaded-virtual -Wimplicit-fallthrough -Werror)
+                       -Woverloaded-virtual -Wimplicit-fallthrough $<$<BOOL:${ASSENT_WERROR}>:-Werror>)
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_compile_options(assent_warnings INTERFACE -Wthread-safety -Wno-missing-field-initializers
                          -Wno-missing-designated-field-initializers)

@@ -1,5 +1,4 @@
-# tests mirror the rooms. Labels: unit (under a minute in all), db (real databases), mysql
-# (what db does, on MySQL), chaos (kills).
+# tests mirror the rooms. cmake/AssentTest.cmake explains the labels.
 set(ASSENT_TEST_FLAGS "" CACHE STRING "Compiler flags for tests and their support, after all others")
 add_subdirectory(simulation)
 

@@ -2,7 +2,10 @@
 # else of this tree. Installed, and what other projects get by FetchContent and add_subdirectory.
 find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
-find_package(Protobuf REQUIRED)
+find_package(Protobuf CONFIG QUIET)  # Only its own config declares that protobuf 22 and later need Abseil.
+if(NOT Protobuf_FOUND)
+  find_package(Protobuf REQUIRED)
+endif()
 find_package(gRPC CONFIG REQUIRED)
 find_package(absl REQUIRED)
 

@@ -82,6 +82,7 @@ TEST(KindsTest, NoProgramNamesADatabase) {
       std::string line;
       for (size_t number = 1; std::getline(file, line); ++number) {
         if (line.find_first_not_of(' ') == line.find("//")) continue;
+        if (line.find('"') == std::string::npos) continue;
         EXPECT_FALSE(std::regex_search(line, literal))
             << entry.path().string() << ':' << number << ": " << line;
       }

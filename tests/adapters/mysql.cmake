@@ -9,8 +9,8 @@ add_library(assent_mysql_family_tests OBJECT
   mysql_watch_test.cc mysql_witness_test.cc)
 target_link_libraries(assent_mysql_family_tests
   PUBLIC assent::mysql assent::test_support GTest::gmock mysqlcppconn PRIVATE assent::warnings)
-assent_test(NAME mariadb_adapter_test LABEL db memory TIMEOUT 600 COST 120
+assent_test(NAME mariadb_adapter_test LABEL db memory COST 120
   LIBS assent_mysql_family_tests assent::mariadb_under_test assent::test_doc_page
   SOURCES mariadb_ahead_test.cc mariadb_only_test.cc mariadb_replica_test.cc)
-assent_test(NAME mysql_adapter_test LABEL mysql TIMEOUT 600
+assent_test(NAME mysql_adapter_test LABEL mysql
   LIBS assent_mysql_family_tests assent::mysql_under_test SOURCES mysql_only_test.cc)

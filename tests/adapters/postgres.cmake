@@ -1,6 +1,6 @@
 assent_test(NAME postgres_unit_test LABEL unit ONE_THREAD LIBS assent::postgres
   SOURCES postgres_unit_test.cc postgres_waiters_test.cc)
-assent_test(NAME postgres_adapter_test LABEL db memory COST 110 TIMEOUT 600
+assent_test(NAME postgres_adapter_test LABEL db memory COST 110
   LIBS assent::postgres assent::test_support PkgConfig::LIBPQXX
   SOURCES postgres_ahead_test.cc postgres_app_held_test.cc postgres_capacity_test.cc
           postgres_finish_test.cc postgres_fixture.cc postgres_inspect_test.cc

@@ -33,12 +33,6 @@ target_link_libraries(assent_wire_bench
   PRIVATE assent_bench_lib assent::test_wire_agent assent::options assent::warnings)
 add_dependencies(assent_wire_bench assentd)
 
-# What messages between nodes cost.
-add_executable(assent_peers_bench peers_main.cc)
-set_target_properties(assent_peers_bench PROPERTIES OUTPUT_NAME assent-peers-bench)
-target_link_libraries(assent_peers_bench
-  PRIVATE assent_bench_histogram assent_test_peers assent::warnings)
-
 # How fast the replicated log is, beside the disk and etcd. tests/bench/log runs it.
 add_library(assent_bench_proto STATIC log_bench.proto)
 target_link_libraries(assent_bench_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
@@ -59,11 +53,11 @@ add_executable(assent_log_bench log_main.cc)
 set_target_properties(assent_log_bench PROPERTIES OUTPUT_NAME assent-log-bench)
 target_link_libraries(assent_log_bench PRIVATE assent_log_bench_lib assent::options assent::warnings)
 
-assent_test(NAME bench_report_test LABEL unit LIBS assent_bench_lib nlohmann_json::nlohmann_json
+assent_test(NAME bench_report_test LABEL unit NOT_DEFAULT LIBS assent_bench_lib nlohmann_json::nlohmann_json
   SOURCES bare_log_test.cc histogram_test.cc paired_ratio_test.cc plot_test.cc report_test.cc)
 assent_test(NAME bench_transfer_test LABEL db LIBS assent_bench_lib SOURCES transfer_test.cc
   PROGRAMS assentd assent_agent assentctl)
-assent_test(NAME bench_distance_test LABEL unit LIBS assent_bench_lib SOURCES distance_test.cc)
-assent_test(NAME log_bench_test LABEL unit LIBS assent_log_bench_lib nlohmann_json::nlohmann_json
+assent_test(NAME bench_distance_test LABEL unit NOT_DEFAULT LIBS assent_bench_lib SOURCES distance_test.cc)
+assent_test(NAME log_bench_test LABEL unit NOT_DEFAULT LIBS assent_log_bench_lib nlohmann_json::nlohmann_json
   SOURCES log_bench_test.cc log_report_test.cc soak_judge_test.cc
   PROGRAMS assent_log_bench)

@@ -9,19 +9,19 @@ if(ASSENT_GRPC AND ASSENT_FAILPOINTS)
     if(ARGC GREATER 4)
       set(engine ${ARGV4})
     endif()
-    assent_test(NAME ${NAME} LABEL ${LABEL} TIMEOUT 1800 COST 200
+    assent_test(NAME ${NAME} LABEL ${LABEL} COST 200
       LIBS assent_walk assent::${SERVER}_under_test assent::on_${engine}
       PROGRAMS assentd assent_agent ARGS --gtest_filter=${STRETCHES})
   endfunction()
 
+  walk(chaos_sample_two_phase default mariadb SampleTwoPhase/*)
+  walk(chaos_sample_three_phase default mariadb SampleThreePhase/*)
   # Everyday: half of the stretches plain, the others with TLS. Two of each kind of walk, each with
   # its part of the steps, so that it can use both cores.
   walk(chaos_walk_coordinator chaos mariadb Coordinator/*:CoordinatorTls/*)
   walk(chaos_walk_agents chaos mariadb Agents/*:AgentsTls/*)
-  assent_test(NAME chaos_leaderless LABEL chaos TIMEOUT 600 SOURCES leaderless_test.cc
+  assent_test(NAME chaos_leaderless LABEL chaos SOURCES leaderless_test.cc
     LIBS assent::test_bank PROGRAMS assentd assent_agent)
-  # It measures a time: nothing beside it.
-  set_tests_properties(chaos_leaderless PROPERTIES RUN_SERIAL TRUE)
   # Three-phase commits, all of the walk on both engines.
   foreach(killed coordinator postgres_agent mariadb_agent postgres mariadb)
     walk(chaos_walk_three_phase_${killed} chaos mariadb ThreePhase/*__kill_${killed})

@@ -7,7 +7,9 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <string_view>
 
+#include "base/check.h"
 #include "tests/chaos/steps.h"
 #include "tests/support/engine_under_test.h"
 #include "tests/support/servers_under_test.h"
@@ -64,17 +66,44 @@ std::vector<Stretch> Stretches(Place place, Half half, bool tls) {
   return stretches;
 }
 
-std::vector<Stretch> ThreePhaseStretches() {
+std::vector<Step> ThreePhaseSteps() {
   std::vector<Step> steps = Steps();
   steps.insert(steps.end(), VoterSteps().begin(), VoterSteps().end());
+  for (Step& step : steps) step.ends = Ends::kEither;
+  return steps;
+}
+
+std::vector<Stretch> ThreePhaseStretches() {
   std::vector<Stretch> stretches;
-  for (Step& step : steps) {
-    step.ends = Ends::kEither;
+  for (const Step& step : ThreePhaseSteps()) {
     for (Part at : StoppedAt(step.place)) {
       for (Part killed : kAll) stretches.push_back({step, at, killed, false, true});
     }
   }
   return stretches;
+}
+
+// For the default tier: each kind of process is killed, and the coordinator and an agent on both
+// sides of the decision.
+std::vector<Stretch> Sample(bool three_phase) {
+  const std::vector<Step> steps = three_phase ? ThreePhaseSteps() : Steps();
+  std::vector<Stretch> sample;
+  const auto add = [&](std::string_view name, Part stopped, Part killed) {
+    const auto step = std::ranges::find_if(steps, [&](const Step& s) { return s.name == name; });
+    ASSENT_CHECK(step != steps.end());
+    sample.push_back({*step, stopped, killed, false, three_phase});
+  };
+  add("agent.prepare.after", Part::kPostgresAgent, Part::kPostgresAgent);
+  add("coord.vote.received", Part::kCoordinator, Part::kCoordinator);
+  add("coord.fsync.after", Part::kCoordinator, Part::kCoordinator);
+  add("agent.commit.before", Part::kPostgresAgent, Part::kPostgres);
+  add("agent.commit.before", Part::kMariadbAgent, Part::kMariadb);
+  add("agent.commit.after", Part::kMariadbAgent, Part::kMariadbAgent);
+  if (three_phase) {
+    add("coord.accept.after_send", Part::kCoordinator, Part::kCoordinator);
+    add("agent.accept.before_send", Part::kMariadbAgent, Part::kMariadbAgent);
+  }
+  return sample;
 }
 
 class WalkTest : public testing::TestWithParam<Stretch> {
@@ -142,6 +171,8 @@ INSTANTIATE_TEST_SUITE_P(Agents, WalkTest,
 INSTANTIATE_TEST_SUITE_P(AgentsTls, WalkTest,
                          testing::ValuesIn(Stretches(Place::kAgent, Half::kSecond, true)), NameOf);
 INSTANTIATE_TEST_SUITE_P(ThreePhase, WalkTest, testing::ValuesIn(ThreePhaseStretches()), NameOf);
+INSTANTIATE_TEST_SUITE_P(SampleTwoPhase, WalkTest, testing::ValuesIn(Sample(false)), NameOf);
+INSTANTIATE_TEST_SUITE_P(SampleThreePhase, WalkTest, testing::ValuesIn(Sample(true)), NameOf);
 // And the rest.
 INSTANTIATE_TEST_SUITE_P(CoordinatorRest, WalkTest,
                          testing::ValuesIn(Stretches(Place::kCoordinator, Half::kSecond, false)),

@@ -7,7 +7,7 @@ assent_test(NAME coordinator_driver_test LABEL unit LIBS assent::coordinator_dri
           server_timing_test.cc server_tracing_test.cc)
 
 if(TARGET assent::coordinator_server)
-  assent_test(NAME coordinator_server_test LABEL unit memory LIBS assent::coordinator_server
+  assent_test(NAME coordinator_server_test LABEL unit memory COST 90 LIBS assent::coordinator_server
     SOURCES server_attend_test.cc server_codec_test.cc server_grpc_app_held_test.cc server_grpc_backup_test.cc server_grpc_stream_test.cc server_grpc_test.cc
             server_options_test.cc server_remembered_test.cc server_restore_test.cc)
 

@@ -1,16 +1,16 @@
 # The house rules: who includes whom, how long files may be, what may stand in them.
 assent_test(NAME house_test LABEL unit OF_FILES LIBS assent::base SOURCES rooms_test.cc tree_test.cc)
 # Its first run fetches Prometheus.
-assent_test(NAME prometheus_test LABEL unit ONE_THREAD TIMEOUT 600 LIBS assent::test_prometheus
+assent_test(NAME prometheus_test LABEL unit NOT_DEFAULT ONE_THREAD LIBS assent::test_prometheus
   SOURCES prometheus_test.cc)
 # Its first run fetches what Kubernetes publishes.
-assent_test(NAME kubernetes_manifests_test LABEL unit OF_FILES TIMEOUT 300
+assent_test(NAME kubernetes_manifests_test LABEL unit NOT_DEFAULT OF_FILES
   LIBS assent::test_manifests SOURCES kubernetes_test.cc)
 
 if(TARGET assentd AND TARGET assent-agent AND TARGET assentctl)
   assent_test(NAME release_binaries_test LABEL unit LIBS assent::base
     SOURCES release_binaries_test.cc PROGRAMS assentd assent_agent assentctl)
-  assent_test(NAME containerfile_test LABEL unit unsanitized LIBS assent::test_support
+  assent_test(NAME containerfile_test LABEL unit unsanitized NOT_DEFAULT LIBS assent::test_support
     SOURCES containerfile_test.cc PROGRAMS assentd assent_agent assentctl)
   assent_test(NAME sample_config_test LABEL unit LIBS assent::base SOURCES sample_config_test.cc
     PROGRAMS assentd assent_agent assentctl)

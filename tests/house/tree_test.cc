@@ -69,6 +69,7 @@ std::string Complaint(const File& file) {
   std::string line;
   for (size_t number = 1; std::getline(text, line); ++number) {
     if (line.size() > 10000) continue;  // Data; and std::regex recurses.
+    if (line.find('/') == std::string::npos) continue;
     if (std::regex_search(line, of_one_machine)) {
       return "line " + std::to_string(number) + " holds a path of one machine: " + line;
     }

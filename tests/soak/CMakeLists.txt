@@ -14,6 +14,6 @@ target_link_libraries(assent_outcomes PRIVATE assent_test_outcomes assent::optio
 add_dependencies(assent_outcomes assentd)
 
 if(ASSENT_FAILPOINTS)
-  assent_chaos_test(NAME outcomes_test TIMEOUT 300 LIBS assent_test_outcomes
+  assent_chaos_test(NAME outcomes_test LIBS assent_test_outcomes
     SOURCES outcomes_test.cc PROGRAMS assentd)
 endif()

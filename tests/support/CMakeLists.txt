@@ -69,9 +69,9 @@ target_link_libraries(assent_test_doc_page PUBLIC assent::test_support
                       PRIVATE assent_test_paths GTest::gtest assent::warnings)
 assent_test(NAME doc_page_test LABEL unit ONE_THREAD LIBS assent::test_doc_page SOURCES doc_page_test.cc)
 
-assent_test(NAME test_support_test LABEL db TIMEOUT 240 LIBS assent::mariadb_under_test mysqlcppconn
+assent_test(NAME test_support_test LABEL db LIBS assent::mariadb_under_test mysqlcppconn
   SOURCES assent_processes_test.cc mysqld_test.cc postgres_server_test.cc process_test.cc stop_point_test.cc)
-assent_test(NAME mysql_server_test LABEL mysql TIMEOUT 600 LIBS assent::mysql_under_test mysqlcppconn
+assent_test(NAME mysql_server_test LABEL mysql LIBS assent::mysql_under_test mysqlcppconn
   SOURCES mysqld_test.cc)
 assent_test(NAME bank_books_test LABEL unit ONE_THREAD LIBS assent::test_support SOURCES bank_books_test.cc)
 
@@ -101,6 +101,6 @@ if(TARGET assent::client)
     add_dependencies(assent_partition_demo assentd assent_agent)
   endif()
 
-  assent_chaos_test(NAME bank_test TIMEOUT 360 LIBS assent::test_bank SOURCES bank_test.cc
+  assent_chaos_test(NAME bank_test LIBS assent::test_bank SOURCES bank_test.cc
     PROGRAMS assentd assent_agent)
 endif()

@@ -13,9 +13,7 @@ namespace assent::test_support {
 namespace {
 
 using std::chrono::milliseconds;
-using std::chrono::seconds;
 
-constexpr seconds kProgramStopTimeout{20};
 
 std::string Program(const std::string& bin_dir, const std::string& name) {
   return (bin_dir.empty() ? OwnBinDir() : bin_dir) + "/" + name;
@@ -115,7 +113,7 @@ void ServerProcess::Kill9() {
 }
 
 ExitStatus ServerProcess::Terminate() {
-  return process_ ? process_->Terminate(kProgramStopTimeout) : ExitStatus{};
+  return process_ ? process_->Terminate() : ExitStatus{};
 }
 
 void ServerProcess::Signal(int signal) {

@@ -36,7 +36,7 @@ class ServerProcess {
   Status Start(const Environment& env = {});
   // The two halves of Start.
   Status Launch(const Environment& env = {});
-  Status WaitReady(std::chrono::milliseconds timeout = std::chrono::seconds(30));
+  Status WaitReady(std::chrono::milliseconds timeout = kHangTimeout);
   // Runs the program to its end with these arguments instead of its usual ones.
   Result<Finished> RunWith(const std::vector<std::string>& arguments, const Environment& env = {});
 

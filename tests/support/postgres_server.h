@@ -59,7 +59,7 @@ class PostgresServer {
   Status Promote();
   // Waits until this standby has replayed all that `primary` has written up to now.
   Status WaitCaughtUp(const PostgresServer& primary,
-                      std::chrono::milliseconds timeout = std::chrono::seconds(20)) const;
+                      std::chrono::milliseconds timeout = kHangTimeout) const;
 
   // For an adapter: superuser on kDatabase, over TCP (or the unix socket).
   adapters::ConnectOptions ConnectOptions(const std::string& cluster,

@@ -66,7 +66,7 @@ class Process {
   // SIGKILL, then waits until it is gone and reaped.
   void Kill9();
   // SIGTERM, and SIGKILL if it has not ended within `timeout`.
-  ExitStatus Terminate(std::chrono::milliseconds timeout = std::chrono::seconds(10));
+  ExitStatus Terminate(std::chrono::milliseconds timeout = kHangTimeout);
   // Nothing if it has not ended within `timeout`. Asked again after the end: the same answer.
   std::optional<ExitStatus> Wait(std::chrono::milliseconds timeout);
 

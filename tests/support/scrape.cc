@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "tests/support/paths.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 namespace {
@@ -65,8 +66,8 @@ Result<HttpAnswer> HttpGet(const std::string& endpoint, const std::string& path,
   httplib::Client client =
       https ? httplib::Client(url, tls.cert_file, tls.key_file) : httplib::Client(url);
   if (https) client.set_ca_cert_path(tls.ca_file.c_str());
-  client.set_connection_timeout(10);
-  client.set_read_timeout(10);
+  client.set_connection_timeout(kHangTimeout);
+  client.set_read_timeout(kHangTimeout);
   const httplib::Result answer = client.Get(path);
   if (!answer) return Unavailable(url + path + ": " + httplib::to_string(answer.error()));
   return HttpAnswer{.status = answer->status,

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tests/support/certificates.h"
+#include "tests/support/wait.h"
 
 namespace assent::test_support {
 
@@ -35,7 +36,7 @@ class SpanCollector {
   nlohmann::json resource() const;
   // Whether `condition` became true in time. It is asked after each request.
   bool WaitFor(const std::function<bool()>& condition,
-               std::chrono::milliseconds timeout = std::chrono::seconds(30)) const;
+               std::chrono::milliseconds timeout = kHangTimeout) const;
 
  private:
   struct State;

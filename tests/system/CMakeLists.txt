@@ -5,7 +5,7 @@ if(ASSENT_GRPC)
   target_link_libraries(assent_system_fixture
     PUBLIC assent::test_support assent::client GTest::gmock PRIVATE assent_test_paths assent::warnings)
 
-  assent_test(NAME system_test LABEL db memory TIMEOUT 600 COST 150
+  assent_test(NAME system_test LABEL db memory COST 150
     SOURCES bad_input_test.cc cost_test.cc direct_connections_test.cc error_details_test.cc heuristic_test.cc
             lifecycle_test.cc memory_test.cc operations_doc_test.cc own_vote_test.cc stream_test.cc
             small_house.cc tls_test.cc
@@ -14,53 +14,51 @@ if(ASSENT_GRPC)
                   assent::link_metrics assent::proto assent::rpc PkgConfig::LIBPQXX mysqlcppconn
     PROGRAMS ${programs} bank_transfer)
 
-  assent_test(NAME in_doubt_test LABEL db TIMEOUT 300 SOURCES in_doubt_test.cc
+  assent_test(NAME in_doubt_test LABEL db SOURCES in_doubt_test.cc
     LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  # It measures times: nothing beside it.
-  assent_test(NAME deadlock_test LABEL db TIMEOUT 300 SOURCES deadlock_test.cc small_house.cc
+  assent_test(NAME deadlock_test LABEL db SOURCES deadlock_test.cc small_house.cc
     LIBS assent::test_support assent::client PkgConfig::LIBPQXX mysqlcppconn PROGRAMS ${programs})
-  set_tests_properties(deadlock_test PROPERTIES RUN_SERIAL TRUE)
 
-  assent_test(NAME witness_test LABEL db TIMEOUT 300 SOURCES witness_test.cc
+  assent_test(NAME witness_test LABEL db SOURCES witness_test.cc
     LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME by_hand_test LABEL db TIMEOUT 300 SOURCES by_hand_test.cc
+  assent_test(NAME by_hand_test LABEL db SOURCES by_hand_test.cc
     LIBS assent_system_fixture assent::mariadb_under_test assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
-  assent_test(NAME mysql_by_hand_test LABEL mysql TIMEOUT 300 SOURCES $<TARGET_OBJECTS:by_hand_test>
+  assent_test(NAME mysql_by_hand_test LABEL mysql SOURCES $<TARGET_OBJECTS:by_hand_test>
     LIBS assent_system_fixture assent::mysql_under_test assent::client PROGRAMS ${programs})
 
-  assent_test(NAME operators_test LABEL db TIMEOUT 300 SOURCES lost_transaction.cc operators_test.cc
+  assent_test(NAME operators_test LABEL db SOURCES lost_transaction.cc operators_test.cc
     LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME several_agents_test LABEL db TIMEOUT 300 SOURCES several_agents_test.cc
+  assent_test(NAME several_agents_test LABEL db SOURCES several_agents_test.cc
     LIBS assent_system_fixture assent::test_scrape assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME backup_point_test LABEL db TIMEOUT 300 SOURCES backup_point_test.cc
+  assent_test(NAME backup_point_test LABEL db SOURCES backup_point_test.cc
     LIBS assent_system_fixture assent::test_bank assent::test_doc_page assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME ask_test LABEL db TIMEOUT 300 SOURCES ask_test.cc
+  assent_test(NAME ask_test LABEL db SOURCES ask_test.cc
     LIBS assent_system_fixture assent::test_bank assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME replicas_test LABEL db TIMEOUT 300 SOURCES replicas_test.cc
+  assent_test(NAME replicas_test LABEL db SOURCES replicas_test.cc
     LIBS assent::test_support assent::client PROGRAMS ${programs} ARGS --gtest_filter=-Mysql*)
-  assent_test(NAME mysql_replicas_test LABEL mysql TIMEOUT 300 SOURCES $<TARGET_OBJECTS:replicas_test>
+  assent_test(NAME mysql_replicas_test LABEL mysql SOURCES $<TARGET_OBJECTS:replicas_test>
     LIBS assent::test_support assent::client PROGRAMS ${programs} ARGS --gtest_filter=Mysql*)
 
-  assent_test(NAME doctor_test LABEL db TIMEOUT 300 SOURCES doctor_test.cc
+  assent_test(NAME doctor_test LABEL db SOURCES doctor_test.cc
     LIBS assent_system_fixture assent::adapters_common assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   # What others collect of it.
-  assent_test(NAME telemetry_test LABEL db TIMEOUT 300
+  assent_test(NAME telemetry_test LABEL db
     SOURCES json_log_test.cc tracing_test.cc
     LIBS assent_system_fixture assent::test_span_collector assent::test_doc_page assent::client assent::transport PkgConfig::HTTPLIB
     PROGRAMS ${programs})
 
-  assent_test(NAME security_doc_test LABEL db TIMEOUT 300 SOURCES security_doc_test.cc
+  assent_test(NAME security_doc_test LABEL db SOURCES security_doc_test.cc
     LIBS assent::test_support assent::test_doc_page assent::client PROGRAMS ${programs})
 
   # Calls over HTTP.
-  assent_test(NAME http_calls_test LABEL db TIMEOUT 300 SOURCES http_doc_test.cc http_group_test.cc http_locks_test.cc
+  assent_test(NAME http_calls_test LABEL db SOURCES http_doc_test.cc http_group_test.cc http_locks_test.cc
     LIBS assent::test_support assent::test_doc_page assent::client nlohmann_json::nlohmann_json
     PROGRAMS ${programs})
 
@@ -70,35 +68,33 @@ if(ASSENT_GRPC)
   target_link_libraries(assent_test_group
     PUBLIC assent::test_bank assent::test_scrape assent::client assent::proto
     PRIVATE assent::ctl assent::rpc GTest::gtest assent::warnings)
-  assent_chaos_test(NAME group_test TIMEOUT 600
+  assent_chaos_test(NAME group_test COST 400
     SOURCES backup_fixture.cc engine_move_test.cc frozen_node_test.cc group_backup_load_test.cc group_backup_test.cc
             group_failover_test.cc
             group_members_test.cc group_partition_test.cc group_refusals_test.cc lost_transaction.cc
     LIBS assent_test_group assent::rpc assent::test_doc_page nlohmann_json::nlohmann_json
     PROGRAMS ${programs})
-  assent_test(NAME operators_together_test LABEL db TIMEOUT 300 SOURCES lost_transaction.cc operators_together_test.cc
+  assent_test(NAME operators_together_test LABEL db SOURCES lost_transaction.cc operators_together_test.cc
     LIBS assent_test_group nlohmann_json::nlohmann_json PROGRAMS ${programs})
-  assent_chaos_test(NAME groups_test TIMEOUT 600 SOURCES backup_fixture.cc groups_test.cc
+  assent_chaos_test(NAME groups_test SOURCES backup_fixture.cc groups_test.cc
     LIBS assent_test_group assent::coordinator_core assent::test_doc_page nlohmann_json::nlohmann_json
     PROGRAMS ${programs})
-  assent_test(NAME groups_together_test LABEL chaos TIMEOUT 600 SOURCES groups_together_test.cc
+  assent_test(NAME groups_together_test LABEL chaos SOURCES groups_together_test.cc
     LIBS assent_test_group assent::coordinator_core nlohmann_json::nlohmann_json PROGRAMS ${programs})
-  assent_test(NAME etcd_engine_test LABEL chaos TIMEOUT 600 COST 250
+  assent_test(NAME etcd_engine_test LABEL chaos COST 250
     SOURCES etcd_engine_test.cc etcd_health_test.cc etcd_partition_test.cc etcd_user_test.cc
     LIBS assent_test_group nlohmann_json::nlohmann_json PROGRAMS ${programs})
-  assent_test(NAME console_test LABEL chaos TIMEOUT 300 SOURCES console_test.cc
+  assent_test(NAME console_test LABEL chaos SOURCES console_test.cc
     LIBS assent_test_group assent::test_browser PROGRAMS ${programs})
-  assent_test(NAME locks_test LABEL chaos TIMEOUT 300 SOURCES locks_test.cc
+  assent_test(NAME locks_test LABEL chaos SOURCES locks_test.cc
     LIBS assent::test_scrape assent::test_support assent::client PROGRAMS ${programs})
-  # They measure times: nothing beside them.
-  set_tests_properties(console_test locks_test group_test group_test_tls PROPERTIES RUN_SERIAL TRUE)
 
   # Under a real Prometheus.
   add_library(assent_slow_disk SHARED ${PROJECT_SOURCE_DIR}/tests/support/slow_disk.cc)
   set_target_properties(assent_slow_disk PROPERTIES
     LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   target_link_libraries(assent_slow_disk PRIVATE ${CMAKE_DL_LIBS} assent::warnings)
-  assent_test(NAME monitoring_test LABEL chaos TIMEOUT 900 COST 200
+  assent_test(NAME monitoring_test LABEL chaos COST 200
     SOURCES alerts.cc losing_failover.cc lost_transaction.cc monitoring_limits_test.cc monitoring_test.cc runbook_doc_test.cc
     LIBS assent_test_group assent::test_prometheus assent::test_doc_page nlohmann_json::nlohmann_json PkgConfig::HTTPLIB
     PROGRAMS ${programs} assent_slow_disk)
@@ -109,20 +105,20 @@ if(ASSENT_GRPC)
     PRIVATE assent_test_group assent::options assent::warnings)
   add_dependencies(assent_failover ${programs})
 
-  assent_test(NAME kubernetes_test LABEL db TIMEOUT 300
+  assent_test(NAME kubernetes_test LABEL db
     SOURCES kubernetes_test.cc
     LIBS assent::test_manifests assent::test_scrape assent::test_doc_page assent::client
     PROGRAMS ${programs})
 
   # docs/databases.md, with either beside PostgreSQL.
-  assent_test(NAME databases_doc_test LABEL db TIMEOUT 300 SOURCES databases_doc_test.cc
+  assent_test(NAME databases_doc_test LABEL db SOURCES databases_doc_test.cc
     LIBS assent::mariadb_under_test assent::test_doc_page assent::client PROGRAMS ${programs} app_held)
-  assent_test(NAME databases_doc_mysql_test LABEL mysql TIMEOUT 300 SOURCES databases_doc_test.cc
+  assent_test(NAME databases_doc_mysql_test LABEL mysql SOURCES databases_doc_test.cc
     LIBS assent::mysql_under_test assent::test_doc_page assent::client PROGRAMS ${programs} app_held)
 
-  assent_test(NAME postgres_failover_test LABEL db TIMEOUT 300 SOURCES losing_failover.cc postgres_failover_test.cc
+  assent_test(NAME postgres_failover_test LABEL db SOURCES losing_failover.cc postgres_failover_test.cc
     LIBS assent::test_support assent::client PROGRAMS ${programs})
-  assent_test(NAME mysql_system_test LABEL mysql TIMEOUT 600
+  assent_test(NAME mysql_system_test LABEL mysql
     SOURCES mysql_failover_test.cc mysql_test.cc ../adapters/mysql_relay.cc
     LIBS assent_system_fixture assent::test_support assent::client
     PROGRAMS ${programs})

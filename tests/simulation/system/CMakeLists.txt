@@ -17,10 +17,10 @@ add_compile_options(${ASSENT_TEST_FLAGS})
 assent_test(NAME system_story_test LABEL unit unsanitized ONE_THREAD LIBS assent::system_simulation
   SOURCES system_story_test.cc)
 if(ASSENT_FAILPOINTS)
-  assent_test(NAME system_mutants_test LABEL sim TIMEOUT 600 LIBS assent::system_simulation
+  assent_test(NAME system_mutants_test LABEL sim LIBS assent::system_simulation
     SOURCES system_mutants_test.cc)
 endif()
 if(ASSENT_GRPC)
-  assent_test(NAME system_codec_test LABEL sim TIMEOUT 600 LIBS assent::system_simulation
+  assent_test(NAME system_codec_test LABEL sim LIBS assent::system_simulation
     assent::coordinator_server SOURCES system_codec_test.cc)
 endif()

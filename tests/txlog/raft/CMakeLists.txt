@@ -2,4 +2,4 @@ set(sources config_test.cc limits_test.cc log_view_test.cc simulation_test.cc tr
 if(ASSENT_SEEDS_DIVISOR EQUAL 1)
   list(APPEND sources mutants_test.cc)
 endif()
-assent_test(NAME txlog_raft_test LABEL unit unsanitized ONE_THREAD LIBS assent::simulation SOURCES ${sources})
+assent_test(NAME txlog_raft_test LABEL unit unsanitized COST 70 ONE_THREAD LIBS assent::simulation SOURCES ${sources})
