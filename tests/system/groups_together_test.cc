@@ -151,8 +151,15 @@ void GroupsTogether<Engine>::DeadlockAcrossGroups(
       EXPECT_TRUE(this->AgeWasUnknown(older)) << older.gtrid() << " went, but is the older";
     }
     EXPECT_TRUE((younger_stays ? younger : older).Commit().committed());
-    const client::CommitResult aborted = (younger_stays ? older : younger).Commit();
-    EXPECT_EQ(aborted.abort.cause, client::AbortCause::kDeadlock) << aborted.ToString();
+    client::Transaction& victim = younger_stays ? older : younger;
+    const client::CommitResult aborted = victim.Commit();
+    EXPECT_TRUE(aborted.aborted()) << aborted.ToString();
+    if (aborted.abort.cause != client::AbortCause::kDeadlock) {
+      // Aborts are not logged. If leadership was rebalanced since, only the branch knows the cause.
+      const Gtrid id = ParseGtrid(victim.gtrid()).value();
+      EXPECT_GT(ParseGtrid(this->BeginIn(id.group).gtrid())->epoch, id.epoch) << aborted.ToString();
+      EXPECT_EQ(aborted.abort.branch_cause, client::BranchCause::kDeadlock) << aborted.ToString();
+    }
   }
 }
 

@@ -20,7 +20,7 @@ void KillClientThatHoldsRows(steady_clock::duration* freed_after) {
   TempDir dir;
   SmallHouse house;
   Build(dir, {{"lock_timeout_ms", "3600000"}}, &house);
-  if (HasFatalFailure()) return;
+  if (testing::Test::HasFatalFailure()) return;
   CreateAccounts(house);
   auto client = client::Client::Connect({.endpoints = {house.coordinator->endpoint()}});
   auto agent = client::Agent::Connect({.endpoint = house.agent->endpoint()});
