@@ -14,7 +14,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-
 std::string Program(const std::string& bin_dir, const std::string& name) {
   return (bin_dir.empty() ? OwnBinDir() : bin_dir) + "/" + name;
 }
@@ -112,9 +111,7 @@ void ServerProcess::Kill9() {
   if (process_) process_->Kill9();
 }
 
-ExitStatus ServerProcess::Terminate() {
-  return process_ ? process_->Terminate() : ExitStatus{};
-}
+ExitStatus ServerProcess::Terminate() { return process_ ? process_->Terminate() : ExitStatus{}; }
 
 void ServerProcess::Signal(int signal) {
   if (process_) process_->Signal(signal);
