@@ -18,7 +18,7 @@ bool IsTestVariable(std::string_view name) {
   if (name == "ASSENT_STOP_AT" || name == "ASSENT_STOP_FILE" || name == "ASSENT_MUTANT")
     return true;
 #endif
-  return name == "ASSENT_REWRITE" || name.starts_with("ASSENT_TEST_");
+  return name == "ASSENT_REWRITE" || name == "ASSENT_CACHE" || name.starts_with("ASSENT_TEST_");
 }
 
 // The name as it would stand in the file: ASSENT_DATA_DIR is data_dir.

@@ -190,7 +190,7 @@ TEST_F(OptionsTest, AnUnreadableOrMalformedFileIsNamed) {
 
 TEST_F(OptionsTest, TestVariablesAndNamedPasswordVariablesAreNoMistakes) {
   std::string file = File("[[resource]]\nname = 'a'\npassword_env = 'ASSENT_PG_PASSWORD'\n");
-  std::vector<std::string> environment = {"ASSENT_REWRITE=1", "ASSENT_TEST_X=1",
+  std::vector<std::string> environment = {"ASSENT_REWRITE=1", "ASSENT_TEST_X=1", "ASSENT_CACHE=c",
                                           "ASSENT_PG_PASSWORD=p"};
   EXPECT_THAT(set_.Parse({"--data-dir=d", "--config", file}, environment).problems, IsEmpty());
   // Where they have no effect, they are a mistake.
