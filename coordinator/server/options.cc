@@ -307,6 +307,7 @@ std::vector<std::string> ValidateOptions(const Options& o) {
 
 Limits LimitsOf(const Options& o) {
   Limits limits;
+  limits.link_takeover = o.link_takeover;
   limits.three_phase = o.three_phase;
   limits.audit = o.audit;
   limits.locks = o.locks;

@@ -58,6 +58,7 @@ struct Options {
   std::chrono::milliseconds resend_interval{2'000};
   std::chrono::milliseconds resend_interval_max{30'000};
   std::chrono::milliseconds link_silence_max{3'000};
+  std::chrono::milliseconds link_takeover = Limits().link_takeover;  // Only tests change it.
   std::chrono::milliseconds election_timeout{400};
   std::chrono::milliseconds transfer_drain{5'000};
   std::chrono::milliseconds tick_interval{60'000};

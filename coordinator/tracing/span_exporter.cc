@@ -15,7 +15,6 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kFarewell{1};
 constexpr std::chrono::milliseconds kRetryMin{500};
 
 // Of the HTTP status codes: "Retryable Response Codes" of the specification.
@@ -64,7 +63,7 @@ SpanExporter::~SpanExporter() {
     MutexLock lock(mutex_);
     stopping_ = true;
     changed_.NotifyAll();
-    const MonotonicTime until = steady_clock::now() + kFarewell;
+    const MonotonicTime until = steady_clock::now() + options_.flush_timeout;
     while (!ended_ && changed_.WaitUntil(mutex_, until)) {
     }
   }

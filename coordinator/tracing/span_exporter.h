@@ -35,6 +35,7 @@ struct SpanExporterOptions {
   std::chrono::milliseconds gather{1'000};  // How long a span waits for others at most.
   std::chrono::milliseconds answer_within{10'000};
   std::chrono::milliseconds retry_max{30'000};
+  std::chrono::milliseconds flush_timeout{1'000};
 };
 
 class SpanExporter {
@@ -43,7 +44,7 @@ class SpanExporter {
   // ParseCollectorUrl.
   static Result<std::unique_ptr<SpanExporter>> Start(SpanExporterOptions options,
                                                      SpanMetrics& metrics);
-  // Sends what waits to a collector that answers, for a second at most.
+  // Sends what waits to a collector that answers, for flush_timeout at most.
   ~SpanExporter();
   SpanExporter(const SpanExporter&) = delete;
   SpanExporter& operator=(const SpanExporter&) = delete;

@@ -21,7 +21,7 @@ SessionShares::Answer SessionShares::Ask(const std::string& resource, const Gtri
     return Answer::kTake;
   }
   if (!holds) {  // Nobody waits for it.
-    pool.clients[client].waits_until = now + kAsksAgain;
+    pool.clients[client].waits_until = now + reservation_;
     return Answer::kBusy;
   }
   auto own = pool.holders.find(gtrid);
@@ -29,10 +29,10 @@ SessionShares::Answer SessionShares::Ask(const std::string& resource, const Gtri
   std::set<std::string> seen;
   if (!Moves(resource, gtrid, now, &seen)) {
     waits_.erase(gtrid);
-    pool.kept_until = now + kAsksAgain;
+    pool.kept_until = now + reservation_;
     return Answer::kInVain;
   }
-  waits_[gtrid] = {.resource = resource, .until = now + kAsksAgain};
+  waits_[gtrid] = {.resource = resource, .until = now + reservation_};
   return Answer::kBusy;
 }
 

@@ -28,8 +28,10 @@ class SessionShares {
     kInVain,   // All are held by transactions that wait for more, as this one does.
   };
 
-  // `most`: the sessions of each resource.
-  explicit SessionShares(size_t most) : most_(most) {}
+  // `most`: the sessions of each resource. `reservation`: how long a refused caller keeps its
+  // claim.
+  explicit SessionShares(size_t most, Duration reservation = kAsksAgain)
+      : most_(most), reservation_(reservation) {}
 
   // `client`: who asks. A transaction's sessions of a resource count as those of the first.
   Answer Ask(const std::string& resource, const Gtrid& gtrid, const std::string& client,
@@ -71,6 +73,7 @@ class SessionShares {
              std::set<std::string>* seen) const;
 
   const size_t most_;
+  const Duration reservation_;
   std::map<std::string, Pool> pools_;
   std::map<Gtrid, Wait> waits_;    // Of those that hold sessions.
   std::map<Gtrid, size_t> holds_;  // Sessions of all resources.

@@ -36,7 +36,7 @@ Driver::Driver(const Options& options, Journal& journal, const Clock& clock,
       metrics_(NamesOf(options.resources), options.sessions_max),
       coordinators_(options.coordinators, clock.Now()),
       allegiance_(journal.agent_incarnation(), options.repin),
-      shares_(options.sessions_max),
+      shares_(options.sessions_max, options.session_reservation),
       seats_(journal, *this) {
   journal_.OnForced(
       [&inbox](Journal::ForcedNews news) { inbox.PostAndWake(JournalForced{std::move(news)}); });

@@ -9,9 +9,7 @@
 namespace assent::agent {
 namespace {
 
-// While new branches come at least so often, old ones are ended by one session, so many in an
-// exchange.
-constexpr std::chrono::seconds kNewsExpected{1};
+// The batch size for the backlog while new branches arrive.
 constexpr size_t kBesideNew = 2;
 // What has kept a whole exchange of old ones from ending most likely keeps the next one, too.
 // Only for the first moments of every few seconds, so that those that stay stuck hold up no others.
@@ -26,8 +24,9 @@ bool Behind(const std::variant<FinishInPool, ReachDatabase>& action) {
 
 }  // namespace
 
-FinishPool::FinishPool(adapters::ResourceManager& manager, EventInbox& driver, size_t sessions)
-    : manager_(manager), driver_(driver) {
+FinishPool::FinishPool(adapters::ResourceManager& manager, EventInbox& driver, size_t sessions,
+                       Duration yield_for)
+    : manager_(manager), driver_(driver), yield_for_(yield_for) {
   for (size_t i = 0; i < sessions; ++i) threads_.emplace_back([this] { Run(); });
 }
 
@@ -91,7 +90,7 @@ void FinishPool::Post(Task task) {
 }
 
 MonotonicTime FinishPool::BehindFrom(MonotonicTime now) const {
-  const MonotonicTime quiet = last_new_ + kNewsExpected;
+  const MonotonicTime quiet = last_new_ + yield_for_;
   return now < quiet && ending_behind_ > 0 ? quiet : std::max(behind_.top().due, in_vain_until_);
 }
 
@@ -131,7 +130,7 @@ std::vector<FinishPool::Task> FinishPool::TakeDue(const Session& session) {
   const MonotonicTime now = std::chrono::steady_clock::now();
   // Others shall have something to do, too, and what is new is not to wait for long.
   size_t share = 1 + (queue->size() - 1) / threads_.size();
-  if (queue == &behind_ && now - last_new_ < kNewsExpected) share = std::min(share, kBesideNew);
+  if (queue == &behind_ && now - last_new_ < yield_for_) share = std::min(share, kBesideNew);
   const size_t most = session == nullptr ? 1 : std::min(session->TakesAtOnce(), share);
   do {
     taken.push_back(queue->top());

@@ -21,7 +21,9 @@ namespace assent::agent {
 
 class FinishPool {
  public:
-  FinishPool(adapters::ResourceManager& manager, EventInbox& driver, size_t sessions);
+  // For `yield_for` after each MakeWay, only one session works on the backlog.
+  FinishPool(adapters::ResourceManager& manager, EventInbox& driver, size_t sessions,
+             Duration yield_for = std::chrono::seconds(1));
   ~FinishPool();  // Lets verbs that run end, drops the rest: the coordinator repeats decisions.
 
   // Carries the action out, after the back-off that its attempt asks for; a FinishDone follows.
@@ -77,6 +79,7 @@ class FinishPool {
 
   adapters::ResourceManager& manager_;
   EventInbox& driver_;
+  const Duration yield_for_;
   Mutex mutex_;
   CondVar changed_;
   Queue new_ GUARDED_BY(mutex_);

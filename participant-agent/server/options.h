@@ -10,6 +10,7 @@
 #include "base/options.h"
 #include "base/status.h"
 #include "base/tls/files.h"
+#include "participant-agent/core/session_shares.h"
 
 namespace assent::agent {
 
@@ -45,6 +46,7 @@ struct Options {
   tls::TlsFiles tls;
   std::string tls_server_name;  // Empty: the host that is dialled.
   uint32_t sessions_max = 64;
+  Duration session_reservation = SessionShares::kAsksAgain;  // Only tests change it.
   uint32_t finish_sessions = 4;
   std::chrono::milliseconds recovery_scan_interval{1'000};
   std::chrono::milliseconds inquiry_age{2'000};

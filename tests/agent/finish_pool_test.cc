@@ -137,8 +137,7 @@ TEST(FinishPool, OneSessionEndsWhatWasLeftBehindWhileNewOnesCome) {
   Order order;
   OneDatabase database(order);
   EventInbox driver{kInboxMax};
-  FinishPool pool(database, driver, 4);
-  const auto start = std::chrono::steady_clock::now();
+  FinishPool pool(database, driver, 4, std::chrono::hours(1));
   pool.MakeWay();
   for (uint64_t i = 0; i < kLeft; ++i) {
     pool.Post(Numbered(i), FinishInPool{.decision = Decision::kCommit, .behind = i});
@@ -153,13 +152,8 @@ TEST(FinishPool, OneSessionEndsWhatWasLeftBehindWhileNewOnesCome) {
   pool.Post(Numbered(kNew), FinishInPool{.decision = Decision::kCommit});
   ASSERT_TRUE(until(2));
   const std::vector<uint64_t> begun = order.ended();
-  // MakeWay holds for a second. After a longer stall, every session may work on the backlog.
-  const bool stalled = std::chrono::steady_clock::now() - start >= std::chrono::seconds(1);
   order.LetGo();
   ASSERT_TRUE(until(kLeft + 1));
-  if (stalled && (begun.size() != 2 || begun.back() != kNew)) {
-    GTEST_SKIP() << "the test stalled until MakeWay expired";
-  }
   EXPECT_EQ(begun.size(), 2u) << "another session ends what was left behind";
   EXPECT_EQ(begun.back(), kNew);
 }

@@ -6,7 +6,6 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "participant-agent/core/session_shares.h"
 #include "tests/agent/agent_fixture.h"
 #include "tests/support/process.h"
 #include "tests/support/wait.h"
@@ -197,6 +196,7 @@ TEST_F(LimitsTest, AllSessionsInUseIsSaidWithADelay) {
 }
 
 TEST_F(LimitsTest, AClientThatHoldsAllSessionsLeavesTheNextToAnother) {
+  options_.session_reservation = std::chrono::hours(1);
   options_.sessions_max = 3;  // One is the fixture's.
   const uint16_t port = test_support::PickFreePort();
   options_.api_listen = "127.0.0.1:" + std::to_string(port);
@@ -210,7 +210,6 @@ TEST_F(LimitsTest, AClientThatHoldsAllSessionsLeavesTheNextToAnother) {
   other.set_read_timeout(test_support::kHangTimeout);
   const std::string body = R"({"gtrid": ")" + ToString(coordinator_->NextGtrid()) +
                            R"(", "resource": "orders_pg", "open_id": "1"})";
-  const auto asked = std::chrono::steady_clock::now();
   const auto full = other.Post("/v1/branches", body, "application/json");
   ASSERT_TRUE(full) << httplib::to_string(full.error());
   EXPECT_EQ(full->status, 429) << full->body;
@@ -218,10 +217,6 @@ TEST_F(LimitsTest, AClientThatHoldsAllSessionsLeavesTheNextToAnother) {
   coordinator_->Prepare(first.gid());
   ASSERT_EQ(coordinator_->NextVote()->vote(), v1::BranchVote::YES);
   const grpc::Status refused = TryOpen(&reply);
-  if (refused.ok()) {
-    ASSERT_GE(std::chrono::steady_clock::now() - asked, SessionShares::kAsksAgain);
-    GTEST_SKIP() << "the test stalled until the session reservation expired";
-  }
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
   EXPECT_THAT(refused.error_message(), HasSubstr("kept for clients that have fewer"));
   const auto opened = other.Post("/v1/branches", body, "application/json");

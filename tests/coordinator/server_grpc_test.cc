@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "coordinator/server/limits.h"
 #include "coordinator/server/proto_convert.h"
 #include "tests/support/wait.h"
 
@@ -102,17 +101,14 @@ TEST_F(GrpcTest, AMalformedRegisterIsAnsweredAndTheLinkLives) {
 }
 
 TEST_F(GrpcTest, ASecondAgentOfOneIdIsRefusedWhileTheFirstIsAlive) {
+  options_.link_takeover = std::chrono::hours(1);
   Bootstrap();
   Start();
   WireAgent speechless(channel_, {});
   EXPECT_EQ(speechless.End().error_code(), grpc::INVALID_ARGUMENT);
-  const auto since = std::chrono::steady_clock::now();
   auto first = Connect("a", 1);
   WireAgent second(channel_, HelloOf("a", 2));
-  if (second.Welcomed()) {
-    ASSERT_GE(std::chrono::steady_clock::now() - since, Limits().link_takeover);
-    GTEST_SKIP() << "the test stalled for link_takeover, so the first agent counts as dead";
-  }
+  ASSERT_FALSE(second.Welcomed());
   EXPECT_EQ(second.End().error_code(), grpc::ALREADY_EXISTS);
 }
 

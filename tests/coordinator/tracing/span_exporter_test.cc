@@ -31,7 +31,8 @@ class SpanExporterTest : public testing::Test {
                                         .batch_max = 200,
                                         .gather = 10ms,
                                         .answer_within = answer_within_,
-                                        .retry_max = 20ms},
+                                        .retry_max = 20ms,
+                                        .flush_timeout = flush_timeout_},
                                        metrics_);
     EXPECT_TRUE(started.ok()) << started.status().ToString();
     return started.ok() ? *std::move(started) : nullptr;
@@ -59,18 +60,16 @@ class SpanExporterTest : public testing::Test {
     for (int i = 0; i < count; ++i) exporter.Take(CommittedOfThree());
     return steady_clock::now() - before;
   }
-  void ExpectFlushed(const SpanCollector& collector, steady_clock::duration stop) {
-    if (stop >= kFlushTimeout && metrics_.dropped.value() > 0) {
-      GTEST_SKIP() << "the test stalled until the flush timed out, which drops spans";
-    }
+  void ExpectFlushed(const SpanCollector& collector) {
     EXPECT_EQ(collector.spans().size(), 50 * kSpans);
     EXPECT_EQ(metrics_.sent.value(), 50 * kSpans);
   }
   Times FlushOnStop() {
+    flush_timeout_ = test_support::kHangTimeout;
     const SpanCollector collector;
     auto exporter = To(collector.url());
     const Times times{.take = TakeMany(*exporter, 50), .stop = Stop(exporter)};
-    ExpectFlushed(collector, times.stop);
+    ExpectFlushed(collector);
     EXPECT_EQ(metrics_.sent.value() + metrics_.dropped.value(), 50 * kSpans);
     return times;
   }
@@ -96,6 +95,7 @@ class SpanExporterTest : public testing::Test {
   }
 
   SpanMetrics metrics_;
+  std::chrono::milliseconds flush_timeout_ = kFlushTimeout;
   // Long, since what is answered too late is sent again, and then counted twice.
   std::chrono::milliseconds answer_within_ = test_support::kHangTimeout;
 };
