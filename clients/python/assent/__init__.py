@@ -6,22 +6,28 @@
         tx.execute("stock_my", "UPDATE account SET balance = balance + %s WHERE id = %s", 50, 2)
 """
 from ._core.channels import Tls
-from ._core.drivers import Session
+from ._core.handle import current, headers
+from ._core.scope import detached
 from ._core.shared import Patience
 from ._core.parameters import Json
 from ._core.results import Row, Rows
+from ._drivers.session import Session
 from .aio import AsyncClient, AsyncTransaction
 from .client import Client, Transaction
 from .context import HEADER
-from .errors import (Aborted, AlreadyCommitted, Error, InvalidArgument, KeyInUse, OutcomeUnknown,
-                     StatementError, Unavailable)
+from .errors import (Aborted, AlreadyCommitted, AlreadyJoined, AtomicityViolated, Error,
+                     IncompleteAnswer, InvalidArgument, KeyInUse, KeyMismatch, LockLost,
+                     LockNotAvailable, OutcomeUnknown, StatementError, Unavailable)
+from .locks import AsyncLock, Lock
 from .outcome import Abort, AbortCause, BranchCause, Outcome, Pending, Result
 
 __all__ = [
-    "HEADER", "Abort", "AbortCause", "Aborted", "AlreadyCommitted", "AsyncClient",
-    "AsyncTransaction", "BranchCause", "Client", "Error", "InvalidArgument", "Json", "KeyInUse",
-    "Outcome", "OutcomeUnknown", "Patience", "Pending", "Result", "Row", "Rows", "Session",
-    "StatementError", "Tls", "Transaction", "Unavailable",
+    "HEADER", "Abort", "AbortCause", "Aborted", "AlreadyCommitted", "AlreadyJoined", "AsyncClient",
+    "AsyncLock", "AsyncTransaction", "AtomicityViolated", "BranchCause", "Client", "Error",
+    "IncompleteAnswer", "InvalidArgument", "Json", "KeyInUse", "KeyMismatch", "Lock", "LockLost",
+    "LockNotAvailable", "Outcome", "OutcomeUnknown", "Patience", "Pending", "Result", "Row", "Rows",
+    "Session", "StatementError", "Tls", "Transaction", "Unavailable", "current", "detached",
+    "headers",
 ]
 
 # As people write them, and tracebacks should.

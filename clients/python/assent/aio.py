@@ -1,12 +1,17 @@
 """The client for asyncio. Everything means what it means in client.py."""
+from functools import partial
 from types import TracebackType
-from typing import (Any, AsyncIterator, Awaitable, Callable, Dict, Iterable, Mapping, Optional,
+from typing import (Any, AsyncIterator, Awaitable, Callable, Iterable, List, Mapping, Optional,
                     Sequence, Type, TypeVar, Union)
 
 from . import context
 from ._core.agent_branch import Statement
 from ._core.agents import Addresses
+from ._core.ask import ask
 from ._core.channels import Tls
+from ._core.handle import Batch, Handle, batch_statements, operation
+from ._core.join import JoinCore
+from ._core.locks import LockOptions
 from ._core.shared import Shared, Patience
 from ._core.io import AsyncIo
 from ._core.options import BeginOptions, SessionOptions
@@ -14,78 +19,79 @@ from ._core.placeholders import collect
 from ._core.repeat import repeat
 from ._core.results import Row, Rows
 from ._core.transaction import TransactionCore
+from .locks import AsyncLock
 from .outcome import Result
 
 T = TypeVar("T")
 
 
-class AsyncTransaction:
+class AsyncTransaction(Handle):
     """As Transaction. Its resources may be worked in by several tasks at once."""
 
-    def __init__(self, core: TransactionCore) -> None:
-        self._core = core
-
     async def begin(self) -> "AsyncTransaction":
-        await self._core.begin()
+        await self._core.begin(self, in_block=False)
         return self
 
     async def __aenter__(self) -> "AsyncTransaction":
-        return await self.begin()
+        await self._core.begin(self, in_block=True)
+        return self
 
     async def __aexit__(self, _type: Optional[Type[BaseException]], error: Optional[BaseException],
                         _traceback: Optional[TracebackType]) -> None:
         await self._core.leave(error)
 
-    @property
-    def gtrid(self) -> str:
-        return self._core.gtrid
-
-    @property
-    def traceparent(self) -> str:
-        """As Transaction.traceparent."""
-        return self._core.traceparent
-
-    @property
-    def remaining(self) -> float:
-        return self._core.remaining
-
-    @property
-    def result(self) -> Optional[Result]:
-        return self._core.result
-
+    @operation
     async def execute(self, resource: str, sql: str, *parameters: Any,
                       expect: Optional[int] = None, last: bool = False) -> Rows:
-        statement = Statement(sql, collect(parameters))
-        return (await self._core.run(resource, [statement], last, expect))[0]
+        statement = Statement(sql, collect(parameters), expect=expect)
+        return (await self._core.agent_work.run(resource, [statement], last))[0]
 
+    @operation
     async def try_execute(self, resource: str, sql: str, *parameters: Any) -> Rows:
         statement = Statement(sql, collect(parameters), keep_on_error=True)
-        return (await self._core.run(resource, [statement]))[0]
+        return (await self._core.agent_work.run(resource, [statement]))[0]
 
+    @operation
     async def execute_many(self, resource: str, sql: str, rows: Iterable[Any], *,
                            expect: Optional[int] = None) -> int:
-        statements = [Statement(sql, parameters) for parameters in rows]
-        results = await self._core.run(resource, statements, expect=expect)
+        statements = [Statement(sql, parameters, expect=expect) for parameters in rows]
+        results = await self._core.agent_work.run(resource, statements)
         return sum(one.rowcount for one in results)
 
+    @operation
+    async def execute_batch(self, resource: str, statements: Batch, *,
+                            last: bool = False) -> List[Rows]:
+        return await self._core.agent_work.run(resource, batch_statements(statements), last)
+
     async def stream(self, resource: str, sql: str, *parameters: Any) -> AsyncIterator[Row]:
-        stream = await self._core.stream(resource, Statement(sql, collect(parameters)))
+        with self._core.working():
+            branch = self._core.agent_work.branch(resource)
+            stream = await branch.stream(Statement(sql, collect(parameters)))
         while True:
-            rows = await self._core.read(stream)
+            with self._core.working():
+                rows = await stream.next()
             if rows is None:
                 return
             for row in rows:
                 yield row
 
+    @operation
     async def open(self, resource: str, *, isolation: Optional[str] = None,
                    read_only: bool = False, lock_timeout: float = 0) -> None:
-        await self._core.open(resource, SessionOptions(isolation, read_only, lock_timeout))
+        options = SessionOptions(isolation, read_only, lock_timeout)
+        await self._core.agent_work.open(resource, options)
 
+    @operation
     async def enlist(self, resource: str, connection: Any, *, role: str = "") -> None:
         await self._core.enlist(resource, connection, role)
 
-    def headers(self) -> Dict[str, str]:
-        return {context.HEADER: context.write(self.gtrid, self.remaining)}
+    @operation
+    async def lock(self, name: str, *, wait: float = 0, shared: bool = False,
+                   label: str = "") -> int:
+        return await self._lock(LockOptions(name, wait, shared, label))
+
+    async def finish(self) -> None:
+        await self._join("finish").leave(None)
 
     async def commit(self) -> Result:
         return await self._core.commit()
@@ -119,19 +125,30 @@ class AsyncClient:
                                wait_applied, traceparent)
         return AsyncTransaction(TransactionCore(self._shared, options))
 
-    def join(self, carrier: context.Carrier, *,
-             connections: Optional[Mapping[str, Any]] = None) -> AsyncTransaction:
-        options = BeginOptions(connections=connections or {})
-        return AsyncTransaction(TransactionCore(self._shared, options, context.parse(carrier)))
+    def join(self, carrier: context.Carrier, *, connections: Optional[Mapping[str, Any]] = None,
+             key: Optional[str] = None, fingerprint: str = "", label: str = "") -> AsyncTransaction:
+        core = JoinCore(self._shared, carrier, connections, key, fingerprint, label)
+        return AsyncTransaction(core)
+
+    async def run_joined(self, carrier: context.Carrier,
+                         work: Callable[[AsyncTransaction], Awaitable[T]], **options: Any) -> T:
+        tx = self.join(carrier, **options)
+        answer: T = await tx._join("run_joined").run(tx, work)
+        return answer
 
     async def run(self, work: Callable[[AsyncTransaction], Awaitable[T]], *,
                   retry_for: float = 30, **options: Any) -> T:
-        def make() -> "tuple[TransactionCore, AsyncTransaction]":
-            transaction = self.transaction(**options)
-            return transaction._core, transaction
-
+        make = partial(self.transaction, **options)
         answer: T = await repeat(self._shared.io, make, work, retry_for)
         return answer
+
+    def lock(self, name: str, *, wait: float = 0, shared: bool = False,
+             label: str = "") -> AsyncLock:
+        return AsyncLock(self._shared, LockOptions(name, wait, shared, label))
+
+    async def ask(self, sql: str, *, resources: Sequence[str] = (), reduce: str = "union",
+                  consistent: bool = False, timeout: float = 10) -> Rows:
+        return await ask(self._shared, sql, resources, reduce, consistent, timeout)
 
     async def outcome(self, gtrid: str) -> Result:
         return await self._shared.outcome(gtrid)

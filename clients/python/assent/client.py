@@ -1,12 +1,17 @@
 """The blocking client. Share one Client among all threads; a Transaction is one piece of work."""
+from functools import partial
 from types import TracebackType
-from typing import (Any, Callable, Dict, Iterable, Iterator, Mapping, Optional, Sequence, Type,
+from typing import (Any, Callable, Iterable, Iterator, List, Mapping, Optional, Sequence, Type,
                     TypeVar, Union)
 
 from . import context
 from ._core.agent_branch import RowStream, Statement
 from ._core.agents import Addresses
+from ._core.ask import ask
 from ._core.channels import Tls
+from ._core.handle import Batch, Handle, batch_statements, operation
+from ._core.join import JoinCore
+from ._core.locks import LockOptions
 from ._core.shared import Shared, Patience
 from ._core.io import BlockingIo, finish
 from ._core.options import BeginOptions, SessionOptions
@@ -14,12 +19,13 @@ from ._core.placeholders import collect
 from ._core.repeat import repeat
 from ._core.results import Row, Rows
 from ._core.transaction import TransactionCore
+from .locks import Lock
 from .outcome import Result
 
 T = TypeVar("T")
 
 
-class Transaction:
+class Transaction(Handle):
     """Use it in a with statement: it commits at the end, or rolls back if the body raises.
 
         with client.transaction(label="order") as tx:
@@ -29,42 +35,19 @@ class Transaction:
     can only roll back. Its resources may be worked in by several threads at once.
     """
 
-    def __init__(self, core: TransactionCore) -> None:
-        self._core = core
-
     def begin(self) -> "Transaction":
-        finish(self._core.begin())
+        finish(self._core.begin(self, in_block=False))
         return self
 
     def __enter__(self) -> "Transaction":
-        return self.begin()
+        finish(self._core.begin(self, in_block=True))
+        return self
 
     def __exit__(self, _type: Optional[Type[BaseException]], error: Optional[BaseException],
                  _traceback: Optional[TracebackType]) -> None:
         finish(self._core.leave(error))
 
-    @property
-    def gtrid(self) -> str:
-        """Its name everywhere. Store it before the end if another process may have to ask for the
-        outcome (Client.resolve)."""
-        return self._core.gtrid
-
-    @property
-    def traceparent(self) -> str:
-        """The header of W3C Trace Context to hang the spans of its work below. Empty: it was begun
-        without one."""
-        return self._core.traceparent
-
-    @property
-    def remaining(self) -> float:
-        """Seconds until its deadline."""
-        return self._core.remaining
-
-    @property
-    def result(self) -> Optional[Result]:
-        """After the end: what became of it."""
-        return self._core.result
-
+    @operation
     def execute(self, resource: str, sql: str, *parameters: Any, expect: Optional[int] = None,
                 last: bool = False) -> Rows:
         """Runs one statement in a database. %s stands for a parameter in all of them. Parameters
@@ -73,35 +56,48 @@ class Transaction:
         expect: how many rows it must change or return; otherwise the transaction is aborted.
         last: this is the last work in that database, which is prepared at once. Saves a round trip
         at the end."""
-        statement = Statement(sql, collect(parameters))
-        return finish(self._core.run(resource, [statement], last, expect))[0]
+        statement = Statement(sql, collect(parameters), expect=expect)
+        return finish(self._core.agent_work.run(resource, [statement], last))[0]
 
+    @operation
     def try_execute(self, resource: str, sql: str, *parameters: Any) -> Rows:
         """As execute, for a statement that may fail: StatementError then says why, only this
         statement is undone, and the transaction goes on."""
         statement = Statement(sql, collect(parameters), keep_on_error=True)
-        return finish(self._core.run(resource, [statement]))[0]
+        return finish(self._core.agent_work.run(resource, [statement]))[0]
 
+    @operation
     def execute_many(self, resource: str, sql: str, rows: Iterable[Any], *,
                      expect: Optional[int] = None) -> int:
         """Runs a statement once for each list (or dict) of parameters, many in one round trip.
         Answers how many rows were changed in all; `expect` is for each."""
-        statements = [Statement(sql, parameters) for parameters in rows]
+        statements = [Statement(sql, parameters, expect=expect) for parameters in rows]
         return sum(one.rowcount for one in
-                   finish(self._core.run(resource, statements, expect=expect)))
+                   finish(self._core.agent_work.run(resource, statements)))
 
+    @operation
+    def execute_batch(self, resource: str, statements: Batch, *,
+                      last: bool = False) -> List[Rows]:
+        """Runs several statements in one round trip. Each is `sql`, `(sql, parameters)` or
+        `(sql, parameters, expect)`."""
+        return finish(self._core.agent_work.run(resource, batch_statements(statements), last))
+
+    @operation
     def stream(self, resource: str, sql: str, *parameters: Any) -> Iterator[Row]:
         """The rows of a result of any size, as the database gives them. Those that are not read
         are dropped before the next statement there."""
-        return self._read(finish(self._core.stream(resource, Statement(sql, collect(parameters)))))
+        branch = self._core.agent_work.branch(resource)
+        return self._read(finish(branch.stream(Statement(sql, collect(parameters)))))
 
     def _read(self, stream: RowStream) -> Iterator[Row]:
         while True:
-            rows = finish(self._core.read(stream))
+            with self._core.working():
+                rows = finish(stream.next())
             if rows is None:
                 return
             yield from rows
 
+    @operation
     def open(self, resource: str, *, isolation: Optional[str] = None, read_only: bool = False,
              lock_timeout: float = 0) -> None:
         """Before the first statement in a database, where it shall work otherwise than by default.
@@ -109,16 +105,25 @@ class Transaction:
         isolation: "read committed", "repeatable read" or "serializable".
         read_only: enforced by the database; costs neither prepare nor commit.
         lock_timeout: seconds that a statement waits for a lock."""
-        finish(self._core.open(resource, SessionOptions(isolation, read_only, lock_timeout)))
+        options = SessionOptions(isolation, read_only, lock_timeout)
+        finish(self._core.agent_work.open(resource, options))
 
+    @operation
     def enlist(self, resource: str, connection: Any, *, role: str = "") -> None:
         """Takes in a connection of your own that was not given to Client.transaction. Needs the
         agent of that resource. role: of PostgreSQL, if the connection's is not the agent's."""
         finish(self._core.enlist(resource, connection, role))
 
-    def headers(self) -> Dict[str, str]:
-        """For a call of another service that shall work in this transaction (Client.join)."""
-        return {context.HEADER: context.write(self.gtrid, self.remaining)}
+    @operation
+    def lock(self, name: str, *, wait: float = 0, shared: bool = False,
+             label: str = "") -> int:
+        """Takes a named lock until the transaction has ended in every database, and returns its
+        fencing token. wait: seconds until LockNotAvailable aborts the transaction."""
+        return finish(self._lock(LockOptions(name, wait, shared, label)))
+
+    def finish(self) -> None:
+        """Ends a join that was started with begin(), as the end of a with statement does."""
+        finish(self._join("finish").leave(None))
 
     def commit(self) -> Result:
         """Commits in all databases or in none. Raises Aborted, or OutcomeUnknown if the outcome
@@ -174,24 +179,44 @@ class Client:
                                wait_applied, traceparent)
         return Transaction(TransactionCore(self._shared, options))
 
-    def join(self, carrier: context.Carrier, *,
-             connections: Optional[Mapping[str, Any]] = None) -> Transaction:
-        """The caller's transaction, from the headers or gRPC metadata of its call. The work counts
-        when the caller commits; if the body raises, nobody can commit any more."""
-        options = BeginOptions(connections=connections or {})
-        return Transaction(TransactionCore(self._shared, options, context.parse(carrier)))
+    def join(self, carrier: context.Carrier, *, connections: Optional[Mapping[str, Any]] = None,
+             key: Optional[str] = None, fingerprint: str = "", label: str = "") -> Transaction:
+        """The caller's transaction, from the headers or gRPC metadata of its call. The caller can
+        commit only if the body has finished without an exception.
+
+        key: an idempotency key. If a join with it has finished, entering raises AlreadyJoined.
+        fingerprint: a digest of the request. The same key with another one raises KeyMismatch.
+        label: names the join in the cause of an abort. Default: the program's name."""
+        core = JoinCore(self._shared, carrier, connections, key, fingerprint, label)
+        return Transaction(core)
+
+    def run_joined(self, carrier: context.Carrier,
+                   work: Callable[[Transaction], T], **options: Any) -> T:
+        """Calls work(tx) in a join; `options` as of `join`. If a join with this key has finished,
+        returns its result instead, which was stored as JSON."""
+        tx = self.join(carrier, **options)
+        answer: T = finish(tx._join("run_joined").run(tx, work))
+        return answer
 
     def run(self, work: Callable[[Transaction], T], *, retry_for: float = 30,
             **options: Any) -> T:
         """Calls work(tx) in a transaction and commits it; all of it again, after a pause, while the
         transaction is aborted by what passes, such as a deadlock. An unknown outcome is raised, and
         nothing is repeated. `options` as of `transaction`."""
-        def make() -> "tuple[TransactionCore, Transaction]":
-            transaction = self.transaction(**options)
-            return transaction._core, transaction
-
+        make = partial(self.transaction, **options)
         answer: T = finish(repeat(self._shared.io, make, work, retry_for))
         return answer
+
+    def lock(self, name: str, *, wait: float = 0, shared: bool = False,
+             label: str = "") -> Lock:
+        """A named lock that is independent of transactions. Its with statement acquires it."""
+        return Lock(self._shared, LockOptions(name, wait, shared, label))
+
+    def ask(self, sql: str, *, resources: Sequence[str] = (), reduce: str = "union",
+            consistent: bool = False, timeout: float = 10) -> Rows:
+        """Runs a read-only query on several databases (default: all) and combines the rows, as
+        `assentctl ask` does. Raises IncompleteAnswer if a database did not answer."""
+        return finish(ask(self._shared, sql, resources, reduce, consistent, timeout))
 
     def outcome(self, gtrid: str) -> Result:
         """What became of a transaction, from any process. UNKNOWN while it is alive."""

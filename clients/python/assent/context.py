@@ -38,9 +38,9 @@ def parse(carrier: Carrier) -> Tuple[str, float]:
 
 
 def _find(carrier: Union[Mapping[str, Any], Iterable[Tuple[str, Any]]]) -> str:
-    pairs = carrier.items() if isinstance(carrier, Mapping) else carrier
+    pairs = carrier.items() if hasattr(carrier, "items") else carrier
     for key, value in pairs:
-        if key.lower() == HEADER:
+        if key.lower() in (HEADER, HEADER.encode()):
             return value.decode("ascii", "replace") if isinstance(value, bytes) else str(value)
     raise InvalidArgument(f"no '{HEADER}' among the headers: call this service in a transaction, "
                           "with Transaction.headers()")

@@ -1,6 +1,6 @@
 """What this package raises. Two questions matter after a transaction, and each has its class:
 Aborted says that nothing was kept, OutcomeUnknown that nobody knows yet."""
-from typing import Optional
+from typing import Any, Mapping, Optional
 
 from .outcome import Abort, AbortCause, BranchCause
 
@@ -65,7 +65,7 @@ class AlreadyCommitted(Error):
 
 class KeyInUse(Error):
     """A transaction with this client key is alive. It ends at its deadline at the latest; ask for
-    its `gtrid` with Client.resolve."""
+    its `gtrid` with Client.resolve. Of a join: another join with this key is still running."""
 
     retryable = True
 
@@ -79,3 +79,40 @@ class StatementError(Error):
         self.branch_cause = abort.branch_cause
         self.database_code = abort.database_code
         self.sqlstate = abort.sqlstate
+
+
+class AtomicityViolated(Error):
+    """An enlisted connection ended its transaction by itself, and this was detected too late. Its
+    database may have kept data that the others rolled back. Do not retry."""
+
+
+class AlreadyJoined(Error):
+    """A join with this key has already finished in the transaction, so the body was not run."""
+
+    def __init__(self, message: str, *, gtrid: str = "", result: Any = None,
+                 result_dropped: bool = False) -> None:
+        super().__init__(message, gtrid=gtrid)
+        self.result = result
+        # The result was too large to store.
+        self.result_dropped = result_dropped
+
+
+class KeyMismatch(InvalidArgument):
+    """The key of a join was already used with another fingerprint."""
+
+
+class LockNotAvailable(Aborted):
+    """Others held a named lock for the whole wait."""
+
+
+class LockLost(Error):
+    """The lease of a named lock expired while the lock was in use."""
+
+
+class IncompleteAnswer(Error):
+    """A database did not answer Client.ask."""
+
+    def __init__(self, message: str, *, missing: Optional[Mapping[str, str]] = None) -> None:
+        super().__init__(message)
+        # The reason, by resource.
+        self.missing = dict(missing or {})

@@ -36,6 +36,10 @@ class AbortCause(enum.Enum):
     CLIENT_GONE = 10
     # It and others waited for each other, in several databases.
     DEADLOCK = 11
+    # A called service had not finished its join at Commit.
+    JOIN_UNFINISHED = 12
+    # One of its branches waited for a lock that another of its branches holds.
+    SELF_DEADLOCK = 13
 
 
 class BranchCause(enum.Enum):
@@ -67,7 +71,7 @@ class BranchCause(enum.Enum):
 _PASSING_ABORTS = frozenset({
     AbortCause.DEADLINE_PASSED, AbortCause.PREPARE_TIMEOUT, AbortCause.AGENT_UNREACHABLE,
     AbortCause.BRANCH_LOST, AbortCause.PRESUMED, AbortCause.LOG_REFUSED,
-    AbortCause.CLIENT_GONE, AbortCause.DEADLOCK})
+    AbortCause.CLIENT_GONE, AbortCause.DEADLOCK, AbortCause.JOIN_UNFINISHED})
 _PASSING_REFUSALS = frozenset({
     BranchCause.DEADLOCK, BranchCause.SERIALIZATION, BranchCause.LOCK_TIMEOUT,
     BranchCause.PREPARED_LIMIT, BranchCause.CONNECTION_LOST, BranchCause.UNAVAILABLE,

@@ -14,7 +14,7 @@ _channel_options = channels._options
 
 
 def _with_long_keepalive(*arguments: Any) -> Any:
-    return [(key, 1000 * HANG_TIMEOUT if key == "grpc.keepalive_timeout_ms" else value)
+    return [(key, 1000 * HANG_TIMEOUT if key.endswith("_timeout_ms") else value)
             for key, value in _channel_options(*arguments)]
 
 

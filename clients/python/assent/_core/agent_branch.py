@@ -31,6 +31,7 @@ class Statement:
     sql: str
     parameters: Any = ()
     keep_on_error: bool = False
+    expect: Optional[int] = None  # How many rows it must change or return.
 
     def to_wire(self, postgresql: bool) -> wire.Statement:
         sql, bound = to_native(self.sql, self.parameters, postgresql)

@@ -49,6 +49,12 @@ class Attendance:
             place = self._find(address)
         place.attend(address)
 
+    def attend_and_wait(self, address: str, timeout: float) -> None:
+        """Returns when the coordinator has seen this client, or after the timeout."""
+        place = self._find(address)
+        place.attend(address)
+        place.answered.wait(timeout)
+
     def _find(self, address: str) -> "_Place":
         dropped = []
         with self._lock:
@@ -81,6 +87,7 @@ class _Place:
         self._calling = threading.Lock()  # Held by our thread while it is inside of gRPC.
         self._thread: Optional[threading.Thread] = None
         self._call: Any = None
+        self.answered = threading.Event()
         self._ending = threading.Event()
 
     def attend(self, address: str) -> None:
@@ -135,6 +142,8 @@ class _Place:
                     if not ending.is_set() and read(error, "Attend").answered:
                         self.address = ""  # It leads no more. The next one begins elsewhere.
                         break
+                finally:
+                    self.answered.set()
                 if before is not None:
                     before.cancel()
                 before = call

@@ -87,6 +87,8 @@ def _options(target: str, tls: Optional[Tls], connect_max: float) -> ChannelOpti
         # A host that was cut off says nothing: while a call waits, ask whether anybody is there.
         ("grpc.keepalive_time_ms", 1_000),
         ("grpc.keepalive_timeout_ms", 1_500),
+        # Newer versions of gRPC apply this timeout to keepalive pings.
+        ("grpc.http2.ping_timeout_ms", 1_500),
         ("grpc.http2.max_pings_without_data", 0),
     ]
     if not _goes_by_proxy(target):

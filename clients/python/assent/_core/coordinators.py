@@ -1,19 +1,18 @@
-"""The coordinators of one group: finds the one that leads, and repeats what may be repeated."""
-import threading
-from typing import Any, Callable, Dict, List, Optional, Sequence
+"""Calls the coordinators: finds the leader, and retries what may be retried."""
+from contextlib import suppress
+from typing import Any, Callable, Dict, Optional, Sequence, Set
 
 import grpc
 from grpc import StatusCode
 
 from ..errors import InvalidArgument
-from ..v1 import transaction_service_pb2_grpc
+from ..v1 import admin_service_pb2_grpc, lock_service_pb2_grpc, transaction_service_pb2_grpc
 from .backoff import Backoff, left
-from .channels import Server, Tls, check_address, is_address
+from .channels import Server, Tls, check_address
 from .failure import CallFailed, Failure, read
-from .io import Io, OneThreadIo
+from .io import Io, OneThreadIo, finish
+from .routes import NODES_MAX, Routes, group_of
 
-# Leaders that others named must not make the list grow without end.
-_NODES_MAX = 16
 # Seconds that dialling a node may take: its host may be down, and there are others to ask.
 _CONNECT_MAX_OF_SEVERAL = 2.0
 _CONNECT_MAX = 5.0
@@ -32,120 +31,112 @@ def may_ask_again(failure: Failure) -> bool:
     return failure.code not in _REQUEST_IS_WRONG
 
 
+def is_transient(failure: Failure) -> bool:
+    return failure.code in (StatusCode.UNAVAILABLE, StatusCode.RESOURCE_EXHAUSTED,
+                            StatusCode.DEADLINE_EXCEEDED, StatusCode.CANCELLED)
+
+
+class _Stub:
+    """The methods of a coordinator's services, on one channel."""
+
+    def __init__(self, channel: Any) -> None:
+        self.Ask = admin_service_pb2_grpc.AdminServiceStub(channel).Ask
+        vars(self).update(vars(lock_service_pb2_grpc.LockServiceStub(channel)))
+        vars(self).update(vars(transaction_service_pb2_grpc.TransactionServiceStub(channel)))
+
+
 class Coordinators:
     def __init__(self, io: Io, addresses: Sequence[str], tls: Optional[Tls],
                  try_timeout: float) -> None:
-        if not 0 < len(addresses) <= _NODES_MAX:
+        if not 0 < len(addresses) <= NODES_MAX:
             raise InvalidArgument(f"coordinators has {len(addresses)} addresses: give 1 to "
-                                  f"{_NODES_MAX}, of the nodes of one group")
+                                  f"{NODES_MAX}, of the nodes of one group")
         self._io = io
         self._tls = tls
         self._credentials = None if tls is None else tls.credentials()
         self._try_timeout = try_timeout
         self._connect_max = _CONNECT_MAX_OF_SEVERAL if len(addresses) > 1 else _CONNECT_MAX
-        self._lock = threading.Lock()  # Never held while waiting.
-        self._nodes: List[Server] = [self._node(check_address("coordinators", address))
-                                     for address in addresses]
-        self._configured = len(self._nodes)
-        self._replaced = 0
-        self._current = 0
+        self._routes = Routes([check_address("coordinators", address) for address in addresses])
+        self._nodes: Dict[str, Server] = {}
 
     def _node(self, address: str) -> Server:
-        return Server(self._io, address, self._tls, self._credentials,
-                      transaction_service_pb2_grpc.TransactionServiceStub,
-                      self._connect_max)
+        node = self._nodes.get(address)
+        if node is not None:
+            return node
+        for dropped in set(self._nodes).difference(self._routes.addresses):
+            self._nodes.pop(dropped, None)
+        return self._nodes.setdefault(address, Server(
+            self._io, address, self._tls, self._credentials, _Stub, self._connect_max))
 
     async def call(self, verb: str, request: Any, give_up_at: float,
                    may_repeat: Callable[[Failure], bool],
                    settled: Callable[[Any], bool] = lambda reply: True,
-                   headers: Optional[Dict[str, str]] = None) -> Any:
+                   headers: Optional[Dict[str, str]] = None, server_wait: float = 0) -> Any:
         """Calls until the answer is settled; raises the last failure as CallFailed when it may not
         be repeated, or time is up. At least one try is made.
 
-        headers: go with the call, and are replaced by those of the answer."""
+        headers: go with the call, and are replaced by those of the answer.
+        server_wait: seconds for which the request lets the server wait."""
+        group = None if verb == "Begin" else group_of(getattr(request, "gtrid", ""))
+        address = self._routes.first(group)
         backoff = Backoff(_PAUSE_MAX)
-        hops = 0
+        tried: Set[str] = set()
         while True:
-            node = self._nodes[self._current]
-            doing = f"{verb} at coordinator {node.address}"
-            moved = False
+            tried.add(address)
+            doing = f"{verb} at coordinator {address}"
+            timeout = max(min(self._try_timeout, left(give_up_at)), _TRY_MIN) + server_wait
             try:
-                reply = await self._try(node, verb, request, doing, left(give_up_at), headers)
+                reply = await self._try(address, verb, request, timeout, headers)
+                self._routes.answered(group, address)
+                if group is None:
+                    self._routes.answered(group_of(reply.gtrid), address, reply.groups)
                 if settled(reply):
                     return reply
                 failure = Failure(StatusCode.UNAVAILABLE, f"{doing}: the outcome is not known yet")
-            except CallFailed as failed:
-                failure = failed.failure
+            except grpc.RpcError as error:
+                failure = read(error, doing)
                 if not may_repeat(failure):
-                    raise
-                moved = self._move_from(node, failure)
+                    raise CallFailed(failure, address) from error
+                if failure.code is not StatusCode.RESOURCE_EXHAUSTED:  # Else the leader is busy.
+                    address = self._routes.failed(address, failure, tried)
             remaining = left(give_up_at)
             if remaining == 0 or failure.retry_delay > remaining:
                 raise CallFailed(failure)
             # Another node is asked at once; when all have been asked, time must pass.
-            hops += 1
-            if moved and hops < len(self._nodes):
-                continue
-            hops = 0
-            await self._io.sleep(min(backoff.next(failure.retry_delay), remaining))
+            if address in tried:
+                tried.clear()
+                await self._io.sleep(min(backoff.next(failure.retry_delay), remaining))
 
-    async def _try(self, node: Server, verb: str, request: Any, doing: str,
-                   remaining: float, headers: Optional[Dict[str, str]]) -> Any:
-        timeout = max(min(self._try_timeout, remaining), _TRY_MIN)
-        method = getattr(node.stub, verb)
-        try:
-            if not headers:
-                return await self._io.call(method, request, timeout)
-            reply, told = await self._io.call_with(method, request, timeout, list(headers.items()))
-            headers.clear()
-            headers.update(told)
-            return reply
-        except grpc.RpcError as error:
-            raise CallFailed(read(error, doing)) from error
+    async def _try(self, address: str, verb: str, request: Any, timeout: float,
+                   headers: Optional[Dict[str, str]]) -> Any:
+        method = getattr(self._node(address).stub, verb)
+        if not headers:
+            return await self._io.call(method, request, timeout)
+        reply, told = await self._io.call_with(method, request, timeout, list(headers.items()))
+        headers.clear()
+        headers.update(told)
+        return reply
 
-    def _move_from(self, node: Server, failure: Failure) -> bool:
-        """Chooses another node after a failure of this one. False: there is no other to try."""
-        with self._lock:
-            if self._nodes[self._current] is not node:
-                return True  # Another thread has moved on meanwhile: its choice is tried.
-            if failure.code is StatusCode.RESOURCE_EXHAUSTED:
-                return False  # The leader is just busy.
-            # One that names itself has not heard yet who came after it.
-            if is_address(failure.leader) and failure.leader != node.address:
-                self._current = self._find(failure.leader)
-            else:
-                self._current = (self._current + 1) % len(self._nodes)
-            return self._nodes[self._current] is not node
-
-    def _find(self, address: str) -> int:
-        for index, node in enumerate(self._nodes):
-            if node.address == address:
-                return index
-        if len(self._nodes) < _NODES_MAX:
-            self._nodes.append(self._node(address))
-            return len(self._nodes) - 1
-        if self._configured == _NODES_MAX:
-            return (self._current + 1) % _NODES_MAX
-        # The oldest of those that others named makes room.
-        place = self._configured + self._replaced % (_NODES_MAX - self._configured)
-        self._replaced += 1
-        self._nodes[place] = self._node(address)
-        return place
-
-    @property
-    def current(self) -> str:
-        """The address of the one that is asked."""
-        return self._nodes[self._current].address
+    def leader_of(self, gtrid: str) -> str:
+        """The address that last answered for the transaction's group."""
+        return self._routes.first(group_of(gtrid))
 
     def dial(self, address: str) -> Server:
         """For the calls of one thread alone."""
         return Server(OneThreadIo(), address, self._tls, self._credentials,
                       transaction_service_pb2_grpc.TransactionServiceStub, self._connect_max)
 
-    def tell(self, verb: str, request: Any, timeout: float) -> None:
+    def tell(self, gtrid: str, verb: str, request: Any, timeout: float) -> None:
         """Says something that may be lost."""
-        self._io.tell(getattr(self._nodes[self._current].stub, verb), request, timeout)
+        self._io.tell(getattr(self._node(self.leader_of(gtrid)).stub, verb), request, timeout)
+
+    def tell_now(self, verb: str, request: Any, timeout: float) -> None:
+        """One blocking attempt, for a caller that can't await."""
+        server = self.dial(self.leader_of(request.gtrid))
+        with suppress(grpc.RpcError):
+            getattr(server.stub, verb)(request, timeout=timeout)
+        finish(server.close())
 
     async def close(self) -> None:
-        for node in list(self._nodes):
+        for node in list(self._nodes.values()):
             await node.close()

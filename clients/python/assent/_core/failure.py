@@ -55,9 +55,10 @@ class Failure:
 class CallFailed(Exception):
     """Inside the package alone."""
 
-    def __init__(self, failure: Failure) -> None:
+    def __init__(self, failure: Failure, address: str = "") -> None:
         super().__init__(failure.message)
         self.failure = failure
+        self.address = address
 
 
 def _parsed(message: _Parsed, data: bytes) -> _Parsed:

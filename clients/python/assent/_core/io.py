@@ -19,6 +19,8 @@ T = TypeVar("T")
 ChannelOptions = Sequence[Tuple[str, Any]]
 Metadata = Sequence[Tuple[str, Any]]
 
+BACKGROUND_THREAD = "assent-background"
+
 
 class Io(Protocol):
     def place(self) -> object:
@@ -54,6 +56,15 @@ class Io(Protocol):
 
     async def outside(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """Calls a function of a driver or of the user."""
+
+    async def shielded(self, step: Coroutine[Any, Any, T]) -> T:
+        """Runs the step to its end. A cancellation is raised afterwards."""
+
+    async def start_scheduled(self) -> None:
+        """Lets tasks that have been created take their first step."""
+
+    def spawn(self, step: Coroutine[Any, Any, None], daemon: bool) -> None:
+        """Runs the step in the background. `daemon`: its thread does not delay the exit."""
 
 
 def finish(coroutine: Coroutine[Any, Any, T]) -> T:
@@ -169,6 +180,15 @@ class BlockingIo:
                                   "AsyncClient")
         return result
 
+    async def shielded(self, step: Coroutine[Any, Any, T]) -> T:
+        return await step
+
+    async def start_scheduled(self) -> None:
+        """Threads start when they are created."""
+
+    def spawn(self, step: Coroutine[Any, Any, None], daemon: bool) -> None:
+        threading.Thread(target=finish, args=(step,), name=BACKGROUND_THREAD, daemon=daemon).start()
+
 
 class OneThreadIo(BlockingIo):
     """gRPC starts no thread for its streams either: none is left when the caller's has ended. And a
@@ -197,6 +217,7 @@ class _AsyncParts:
 
 class AsyncIo:
     def __init__(self) -> None:
+        self._tasks = _Calls()
         self._calls = _Calls()
 
     def place(self) -> object:
@@ -235,10 +256,33 @@ class AsyncIo:
         return asyncio.Lock()
 
     async def together(self, steps: List[Coroutine[Any, Any, T]]) -> List[T]:
-        return list(await asyncio.gather(*steps))
+        # With return_exceptions, a cancellation waits for all the steps.
+        ends: List[Any] = await asyncio.gather(*steps, return_exceptions=True)
+        for end in ends:
+            if isinstance(end, BaseException):
+                raise end
+        return ends
 
     async def outside(self, function: Callable[..., Any], *arguments: Any) -> Any:
         if inspect.iscoroutinefunction(function):
             return await function(*arguments)
         result = await asyncio.to_thread(function, *arguments)
         return await result if inspect.isawaitable(result) else result
+
+    async def shielded(self, step: Coroutine[Any, Any, T]) -> T:
+        task = asyncio.ensure_future(step)
+        cancelled = None
+        while not task.done():
+            try:
+                await asyncio.wait([task])
+            except asyncio.CancelledError as error:
+                cancelled = error
+        if cancelled is not None:
+            raise cancelled from task.exception()
+        return task.result()
+
+    async def start_scheduled(self) -> None:
+        await asyncio.sleep(0)
+
+    def spawn(self, step: Coroutine[Any, Any, None], daemon: bool) -> None:
+        self._tasks.keep(asyncio.ensure_future(step))

@@ -13,6 +13,25 @@ ISOLATIONS = {
 }
 
 
+def check_text(name: str, value: object, bytes_max: int) -> None:
+    if not isinstance(value, str):
+        raise InvalidArgument(f"{name} is {value!r}: give a string")
+    size = len(value.encode())
+    if size > bytes_max:
+        raise InvalidArgument(f"{name} has {size} bytes: at most {bytes_max} are allowed")
+
+
+def check_names(name: str, value: object) -> None:
+    if isinstance(value, str) and value:
+        raise InvalidArgument(f"{name} is the string {value!r}: give a list, such as [{value!r}]")
+
+
+def truncated(text: str, bytes_max: int) -> str:
+    """Printable text for a label or a message."""
+    printable = "".join(char if char.isprintable() else " " for char in text[:bytes_max])
+    return printable.encode()[:bytes_max].decode(errors="ignore")
+
+
 @dataclass(frozen=True)
 class SessionOptions:
     """How the database works in a branch."""
@@ -45,10 +64,12 @@ class BeginOptions:
         if not 0 <= self.timeout <= 3600:
             raise InvalidArgument(f"timeout is {self.timeout!r}: give seconds, at most 3600, or 0 "
                                   "for the coordinator's default")
-        for name in ("label", "client_key"):
-            size = len(getattr(self, name).encode())
-            if size > 128:
-                raise InvalidArgument(f"{name} has {size} bytes: at most 128 are allowed")
+        check_text("label", self.label, 128)
+        check_text("client_key", self.client_key, 128)
+        check_names("resources", self.resources)
+        if not hasattr(self.connections, "items"):
+            raise InvalidArgument(f"connections is a {type(self.connections).__name__}: give a "
+                                  "dict from resource names to connections")
         if self.protocol not in ("2pc", "3pc"):
             raise InvalidArgument(f"protocol is {self.protocol!r}: give '2pc' or '3pc'")
         if self.protocol == "3pc" and self.connections:

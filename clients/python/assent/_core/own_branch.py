@@ -2,15 +2,25 @@
 application are kept here: what may be prepared is never ended before the outcome is known."""
 import enum
 import logging
+import time
+from contextlib import suppress
 from typing import Any, List, Optional, Sequence
 
+from .._drivers.base import IN_TRANSACTION, Driver
+from .._drivers.hooks import exempt
 from ..errors import Aborted, InvalidArgument
-from ..outcome import Abort, AbortCause
+from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import common_pb2
-from .drivers import Connection, connection_of
+from . import postgresql_marker
+from .backoff import left
+from .database_errors import classify, from_driver
+from .guard import Guard
 from .io import Io
 
 log = logging.getLogger("assent")
+
+# Seconds that a rollback waits for a running statement before it gives the connection up.
+_STATEMENT_WAIT = 1.0
 
 
 class State(enum.Enum):
@@ -24,64 +34,118 @@ class State(enum.Enum):
 class OwnBranch:
     """Used by one thread at a time, as its connection is."""
 
-    def __init__(self, io: Io, resource: str, given: Any, finisher: common_pb2.Finisher) -> None:
+    def __init__(self, io: Io, resource: str, driver: Driver,
+                 finisher: common_pb2.Finisher) -> None:
         self.resource = resource
+        self.driver = driver
+        self.guard = Guard(resource, driver)
         self.gid = ""
         self.held = common_pb2.AppHeld(finisher=finisher)
         self.state = State.NEW
+        self.discarded = False  # The connection was closed instead of being given back.
+        self.escaped = False  # The application ended the transaction on it.
         self._io = io
-        try:
-            self._connection: Connection = connection_of(given)
-        except InvalidArgument as error:
-            raise InvalidArgument(f"{resource}: {error}") from error
+        self._starting = io.lock()  # Another task may abandon the branch while it starts.
         self._statements = common_pb2.BranchStatements()
         self._ties_prepared = True  # To the session; all but PostgreSQL may.
+        self._marked = False
 
     async def take(self) -> None:
-        try:
-            self.held.connection_id = str(await self._connection.take(self._io))
-        except InvalidArgument as error:
-            raise InvalidArgument(f"{self.resource}: {error}") from error
-        self.state = State.TAKEN
+        async with self._starting:
+            self.guard.attach()
+            try:
+                self.held.connection_id = str(await self.driver.take(self._io))
+            except BaseException as error:
+                self.guard.detach()
+                if not isinstance(error, InvalidArgument):
+                    self.guard.record(error)
+                lost = classify(error)[0] is BranchCause.CONNECTION_LOST
+                self.discarded = lost or self.driver.closed()
+                raise
+            self.state = State.TAKEN
 
-    async def begin(self, gid: str, kind: str, statements: common_pb2.BranchStatements) -> None:
-        """The driver's own error if it fails."""
-        self.gid, self._statements = gid, statements
-        self._ties_prepared = kind != "postgresql"
-        for sql in statements.begin:
-            await self._connection.run(self._io, sql)
-            self.state = State.WORKING
+    async def begin(self, gtrid: str, branch: Any) -> None:
+        """`branch`: a RegisteredBranch or an EnlistReply."""
+        self.gid, self._statements = branch.gid, branch.statements
+        self._ties_prepared = branch.kind != "postgresql"
+        statements = list(self._statements.begin)
+        self._marked = statements == ["BEGIN"]
+        if self._marked:
+            statements = postgresql_marker.begin(self.driver.modes, self.driver.commit_guard)
+        try:
+            await self._io.shielded(self._start(statements))
+        except InvalidArgument:
+            raise
+        except Exception as error:
+            cause, code = classify(error)
+            lost = cause is BranchCause.CONNECTION_LOST or self.driver.closed()
+            if lost:
+                await self._close()
+            why = f"{IN_TRANSACTION} ({error})" if code in ("1400", "XAE09") else error
+            raise Aborted(f"{self.resource}: its connection could not begin a branch: {why}",
+                          gtrid=gtrid, abort=Abort(AbortCause.BRANCH_LOST, self.resource),
+                          retryable=lost) from error
+
+    async def _start(self, statements: List[str]) -> None:
+        async with self._starting:
+            for sql in self._combined(statements) if self.state is State.TAKEN else ():
+                await self.driver.run(self._io, sql)
+                self.state = State.WORKING
+            self.guard.started = True
+
+    def _combined(self, statements: List[str]) -> List[str]:
+        return ["; ".join(statements)] if self.driver.multi_statement else statements
 
     async def prepare(self) -> Optional[Aborted]:
         """Why the transaction can't be committed, if so."""
         if self.state is not State.WORKING:
             return None
-        why = self._connection.why_not_prepare()
-        if why:
-            return self._aborted(why)
-        *first, last = self._statements.prepare
+        checks = postgresql_marker.before_prepare(self.driver.commit_guard) if self._marked else []
+        *first, last = self._combined([*checks, *self._statements.prepare])
         try:
+            await self.driver.before_prepare(self._io)
             for sql in first:
-                await self._connection.run(self._io, sql)
+                await self.driver.run(self._io, sql)
             self.state = State.PREPARED
-            await self._connection.run(self._io, last)
+            await self.driver.run(self._io, last)
         except Exception as error:
+            self.escaped = postgresql_marker.was_ended(error)
             if self.state is State.PREPARED and not self._ties_prepared:
                 # Frees the session of a failed transaction, and leaves alone what is prepared.
                 await self._try(self._statements.abandon)
-            return self._aborted(f"PREPARE failed on its connection: {error}")
+            return from_driver(self.resource, "PREPARE failed on its connection", error,
+                               self.driver.closed())
         return None
-
-    def _aborted(self, why: str) -> Aborted:
-        abort = Abort(AbortCause.BRANCH_VOTED_NO, self.resource, message=why)
-        return Aborted(f"{self.resource}: {why}", abort=abort)
 
     async def abandon(self) -> None:
         """Gives the work up, unless it may be prepared."""
-        if self.state is State.TAKEN:
-            await self._give_back(None)
-        elif self.state is State.WORKING:
-            await self._give_back(await self._try(self._statements.abandon))
+        async with self._starting:
+            self.guard.orphan_threads()
+            if self.state is State.TAKEN:
+                await self._give_back(None)
+            elif self.state is State.WORKING and await self._stop_statements():
+                if self._marked and not self.escaped:
+                    checked = await self._try([postgresql_marker.CHECK])
+                    self.escaped = postgresql_marker.was_ended(checked)
+                failed = await self._try(self._statements.abandon)
+                await (self._close() if failed else self._give_back(None))
+
+    async def _stop_statements(self) -> bool:
+        """False if a statement keeps running. Closing the connection then rolls the work back."""
+        if self.guard.running:
+            with suppress(Exception):
+                await self._io.outside(self.driver.cancel)
+        give_up_at = time.monotonic() + _STATEMENT_WAIT
+        while self.guard.running and left(give_up_at):
+            await self._io.sleep(0.005)
+        if not self.guard.running:
+            return True
+        if self.driver.interruptible:
+            await self._close()
+        else:
+            self.state, self.discarded = State.OVER, True
+            self.guard.discard_when_idle()
+        return False
 
     async def commit(self) -> bool:
         """After COMMITTED. False: the agent does it."""
@@ -107,11 +171,13 @@ class OwnBranch:
             await (self._close() if self._ties_prepared else self._give_back(None))
 
     async def _try(self, statements: Sequence[str]) -> Optional[Exception]:
-        """Runs all of them, whatever the others answer."""
+        """Runs all of them, and returns the error of the last. (XA END fails in a deadlock victim,
+        and XA ROLLBACK then succeeds.)"""
         failed: Optional[Exception] = None
         for sql in statements:
             try:
-                await self._connection.run(self._io, sql)
+                await self.driver.run(self._io, sql)
+                failed = None
             except Exception as error:
                 failed = error
         return failed
@@ -123,18 +189,27 @@ class OwnBranch:
             await self._close()  # Some rest of the branch may be on it.
             return
         try:
-            await self._connection.give_back(self._io)
-        except Exception as failed:  # It is broken, as the user will see.
+            with exempt(self.driver.connection):
+                await self.driver.give_back(self._io)
+        except Exception as failed:
             log.info("%s: its connection could not be given back: %s", self.resource, failed)
+            await self._close()
+        finally:
+            self.guard.detach()
 
     async def _close(self) -> None:
+        self.state, self.discarded = State.OVER, True
         try:
-            await self._connection.close(self._io)
+            with exempt(self.driver.connection):
+                await self.driver.close(self._io)
         except Exception as failed:
             log.info("%s: its connection could not be closed: %s", self.resource, failed)
+        finally:
+            self.guard.detach()
 
 
-async def prepare_all(io: Io, branches: Sequence[OwnBranch]) -> Optional[Aborted]:
-    """At the same time. The first failure."""
-    failures: List[Optional[Aborted]] = await io.together([one.prepare() for one in branches])
-    return next((failure for failure in failures if failure is not None), None)
+async def prepare_all(io: Io, branches: Sequence[OwnBranch]) -> None:
+    """At the same time. Raises the first failure."""
+    for failure in await io.together([one.prepare() for one in branches]):
+        if failure is not None:
+            raise failure

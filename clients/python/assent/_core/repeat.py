@@ -1,37 +1,42 @@
 """Does a piece of work again, as a new transaction, while that is worth while."""
 import time
-from typing import Any, Callable, Tuple
+from typing import Any, Callable, Optional
 
-from ..errors import Error
+from ..errors import Error, InvalidArgument
 from .backoff import Backoff
+from .database_errors import CONFLICTS, classify, is_database_error, unwrapped
+from .handle import Handle
 from .io import Io
-from .transaction import TransactionCore
-
-# What drivers tell of a deadlock's victim, a failed serialization and a lock that came too late:
-# SQLSTATE on PostgreSQL, error numbers on MariaDB and MySQL.
-_PASSING_STATES = frozenset({"40001", "40P01", "55P03"})
-_PASSING_NUMBERS = frozenset({1205, 1213})
+from .unit import Unit
 
 
-def is_passing(error: BaseException) -> bool:
-    if isinstance(error, Error):
+def _is_transient(error: BaseException, unit: Unit) -> bool:
+    members = getattr(error, "exceptions", None)  # Of an ExceptionGroup.
+    if isinstance(members, tuple):
+        return all(_is_transient(member, unit) for member in members)
+    if isinstance(error, Error) and not isinstance(error, InvalidArgument):
         return error.retryable
-    state = getattr(error, "sqlstate", None) or getattr(error, "pgcode", None)
-    number = getattr(error, "errno", None) or (error.args[0] if error.args else None)
-    known_driver = type(error).__module__.partition(".")[0] != "builtins"
-    return known_driver and (state in _PASSING_STATES or
-                             isinstance(number, int) and number in _PASSING_NUMBERS)
+    # The error may only follow from the first failure, as a refused rollback() does. A lost
+    # connection counts only if it was enlisted: another one may have committed something.
+    failure = unit.database_failure()
+    if failure is not None and failure.retryable and (
+            is_database_error(error) or isinstance(error, InvalidArgument) or
+            failure.__cause__ in unwrapped(error)):
+        return True
+    return classify(error)[0] in CONFLICTS
 
 
-async def repeat(io: Io, make: Callable[[], Tuple[TransactionCore, Any]],
-                 work: Callable[[Any], Any], retry_for: float) -> Any:
-    """`make`: a new transaction, and what `work` is given for it."""
+async def repeat(io: Io, make: Callable[[], Handle], work: Callable[[Any], Any],
+                 retry_for: float) -> Any:
+    """`make` returns a new transaction."""
     give_up_at = time.monotonic() + retry_for
     backoff = Backoff(most=1)
+    previous: Optional[Exception] = None
     while True:
-        core, public = make()
+        public = make()
+        core = public._core
         try:
-            await core.begin()
+            await core.begin(public, in_block=True)
             try:
                 answer = await io.outside(work, public)
             except BaseException as error:
@@ -40,7 +45,12 @@ async def repeat(io: Io, make: Callable[[], Tuple[TransactionCore, Any]],
             await core.leave(None)
             return answer
         except Exception as error:
+            unusable = is_database_error(error) or isinstance(error, InvalidArgument)
+            if previous is not None and unusable and not core.gtrid:
+                raise previous  # The connections that were passed in did not survive it.
             delay = backoff.next()
-            if not is_passing(error) or time.monotonic() + delay >= give_up_at:
+            if (core.may_have_committed or not _is_transient(error, core) or
+                    time.monotonic() + delay >= give_up_at):
                 raise
+            previous = error
         await io.sleep(delay)

@@ -50,6 +50,8 @@ class Shared:
         if isinstance(coordinators, str):
             coordinators = coordinators.split(",")
         self.io = io
+        self.closed = False
+        self.warned_of_untracked_joins = False
         self.patience = patience
         self.coordinators = Coordinators(io, coordinators, tls, patience.one_try)
         self.agents = Agents(io, agents, agent_tls, patience.work)
@@ -66,6 +68,10 @@ class Shared:
     async def resolve(self, gtrid: str, wait: float) -> Result:
         return await self._ask(gtrid, wait, lambda reply: replies.is_settled(reply.transaction))
 
+    async def wait_applied(self, gtrid: str) -> None:
+        await self._ask(gtrid, self.patience.commit,
+                        lambda reply: not replies.from_get(reply).pending)
+
     async def _ask(self, gtrid: str, wait: float, settled: Callable[[Any], bool]) -> Result:
         try:
             reply = await self.coordinators.call("Get", api.GetRequest(gtrid=gtrid),
@@ -77,6 +83,7 @@ class Shared:
         return replies.from_get(reply)
 
     async def close(self) -> None:
+        self.closed = True
         await self.io.told()
         await self.io.outside(self._leave)
         await self.coordinators.close()

@@ -124,28 +124,32 @@ class CallError(_message.Message):
     def __init__(self, code: _Optional[int] = ..., message: _Optional[str] = ..., detail: _Optional[_Union[_common_pb2.ErrorDetail, _Mapping]] = ...) -> None: ...
 
 class ClientAnswer(_message.Message):
-    __slots__ = ["acquire_lock", "begin", "commit", "error", "get", "id", "release_lock", "renew_lease", "report_finished", "rollback"]
+    __slots__ = ["acquire_lock", "begin", "commit", "error", "finish_join", "get", "id", "release_lock", "renew_lease", "report_finished", "rollback", "start_join"]
     ACQUIRE_LOCK_FIELD_NUMBER: _ClassVar[int]
     BEGIN_FIELD_NUMBER: _ClassVar[int]
     COMMIT_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
+    FINISH_JOIN_FIELD_NUMBER: _ClassVar[int]
     GET_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     RELEASE_LOCK_FIELD_NUMBER: _ClassVar[int]
     RENEW_LEASE_FIELD_NUMBER: _ClassVar[int]
     REPORT_FINISHED_FIELD_NUMBER: _ClassVar[int]
     ROLLBACK_FIELD_NUMBER: _ClassVar[int]
+    START_JOIN_FIELD_NUMBER: _ClassVar[int]
     acquire_lock: _common_pb2.AcquireLockReply
     begin: BeginReply
     commit: CommitReply
     error: CallError
+    finish_join: FinishJoinReply
     get: GetReply
     id: int
     release_lock: _common_pb2.ReleaseLockReply
     renew_lease: _common_pb2.RenewLeaseReply
     report_finished: ReportFinishedReply
     rollback: RollbackReply
-    def __init__(self, id: _Optional[int] = ..., begin: _Optional[_Union[BeginReply, _Mapping]] = ..., commit: _Optional[_Union[CommitReply, _Mapping]] = ..., rollback: _Optional[_Union[RollbackReply, _Mapping]] = ..., get: _Optional[_Union[GetReply, _Mapping]] = ..., report_finished: _Optional[_Union[ReportFinishedReply, _Mapping]] = ..., error: _Optional[_Union[CallError, _Mapping]] = ..., acquire_lock: _Optional[_Union[_common_pb2.AcquireLockReply, _Mapping]] = ..., release_lock: _Optional[_Union[_common_pb2.ReleaseLockReply, _Mapping]] = ..., renew_lease: _Optional[_Union[_common_pb2.RenewLeaseReply, _Mapping]] = ...) -> None: ...
+    start_join: StartJoinReply
+    def __init__(self, id: _Optional[int] = ..., begin: _Optional[_Union[BeginReply, _Mapping]] = ..., commit: _Optional[_Union[CommitReply, _Mapping]] = ..., rollback: _Optional[_Union[RollbackReply, _Mapping]] = ..., get: _Optional[_Union[GetReply, _Mapping]] = ..., report_finished: _Optional[_Union[ReportFinishedReply, _Mapping]] = ..., error: _Optional[_Union[CallError, _Mapping]] = ..., acquire_lock: _Optional[_Union[_common_pb2.AcquireLockReply, _Mapping]] = ..., release_lock: _Optional[_Union[_common_pb2.ReleaseLockReply, _Mapping]] = ..., renew_lease: _Optional[_Union[_common_pb2.RenewLeaseReply, _Mapping]] = ..., start_join: _Optional[_Union[StartJoinReply, _Mapping]] = ..., finish_join: _Optional[_Union[FinishJoinReply, _Mapping]] = ...) -> None: ...
 
 class ClientAnswers(_message.Message):
     __slots__ = ["answers"]
@@ -154,26 +158,30 @@ class ClientAnswers(_message.Message):
     def __init__(self, answers: _Optional[_Iterable[_Union[ClientAnswer, _Mapping]]] = ...) -> None: ...
 
 class ClientCall(_message.Message):
-    __slots__ = ["acquire_lock", "begin", "commit", "get", "id", "release_lock", "renew_lease", "report_finished", "rollback"]
+    __slots__ = ["acquire_lock", "begin", "commit", "finish_join", "get", "id", "release_lock", "renew_lease", "report_finished", "rollback", "start_join"]
     ACQUIRE_LOCK_FIELD_NUMBER: _ClassVar[int]
     BEGIN_FIELD_NUMBER: _ClassVar[int]
     COMMIT_FIELD_NUMBER: _ClassVar[int]
+    FINISH_JOIN_FIELD_NUMBER: _ClassVar[int]
     GET_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     RELEASE_LOCK_FIELD_NUMBER: _ClassVar[int]
     RENEW_LEASE_FIELD_NUMBER: _ClassVar[int]
     REPORT_FINISHED_FIELD_NUMBER: _ClassVar[int]
     ROLLBACK_FIELD_NUMBER: _ClassVar[int]
+    START_JOIN_FIELD_NUMBER: _ClassVar[int]
     acquire_lock: _common_pb2.AcquireLockRequest
     begin: BeginRequest
     commit: CommitRequest
+    finish_join: FinishJoinRequest
     get: GetRequest
     id: int
     release_lock: _common_pb2.ReleaseLockRequest
     renew_lease: _common_pb2.RenewLeaseRequest
     report_finished: ReportFinishedRequest
     rollback: RollbackRequest
-    def __init__(self, id: _Optional[int] = ..., begin: _Optional[_Union[BeginRequest, _Mapping]] = ..., commit: _Optional[_Union[CommitRequest, _Mapping]] = ..., rollback: _Optional[_Union[RollbackRequest, _Mapping]] = ..., get: _Optional[_Union[GetRequest, _Mapping]] = ..., report_finished: _Optional[_Union[ReportFinishedRequest, _Mapping]] = ..., acquire_lock: _Optional[_Union[_common_pb2.AcquireLockRequest, _Mapping]] = ..., release_lock: _Optional[_Union[_common_pb2.ReleaseLockRequest, _Mapping]] = ..., renew_lease: _Optional[_Union[_common_pb2.RenewLeaseRequest, _Mapping]] = ...) -> None: ...
+    start_join: StartJoinRequest
+    def __init__(self, id: _Optional[int] = ..., begin: _Optional[_Union[BeginRequest, _Mapping]] = ..., commit: _Optional[_Union[CommitRequest, _Mapping]] = ..., rollback: _Optional[_Union[RollbackRequest, _Mapping]] = ..., get: _Optional[_Union[GetRequest, _Mapping]] = ..., report_finished: _Optional[_Union[ReportFinishedRequest, _Mapping]] = ..., acquire_lock: _Optional[_Union[_common_pb2.AcquireLockRequest, _Mapping]] = ..., release_lock: _Optional[_Union[_common_pb2.ReleaseLockRequest, _Mapping]] = ..., renew_lease: _Optional[_Union[_common_pb2.RenewLeaseRequest, _Mapping]] = ..., start_join: _Optional[_Union[StartJoinRequest, _Mapping]] = ..., finish_join: _Optional[_Union[FinishJoinRequest, _Mapping]] = ...) -> None: ...
 
 class ClientCalls(_message.Message):
     __slots__ = ["calls", "client"]
@@ -213,6 +221,28 @@ class CommitRequest(_message.Message):
     tickets: _containers.RepeatedCompositeFieldContainer[_common_pb2.Ticket]
     def __init__(self, gtrid: _Optional[str] = ..., acknowledgement: _Optional[_Union[Acknowledgement, str]] = ..., tickets: _Optional[_Iterable[_Union[_common_pb2.Ticket, _Mapping]]] = ..., finished: _Optional[_Iterable[str]] = ..., next: _Optional[_Union[BeginRequest, _Mapping]] = ...) -> None: ...
 
+class FinishJoinReply(_message.Message):
+    __slots__ = ["abort", "outcome"]
+    ABORT_FIELD_NUMBER: _ClassVar[int]
+    OUTCOME_FIELD_NUMBER: _ClassVar[int]
+    abort: _common_pb2.Abort
+    outcome: _common_pb2.Outcome
+    def __init__(self, outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., abort: _Optional[_Union[_common_pb2.Abort, _Mapping]] = ...) -> None: ...
+
+class FinishJoinRequest(_message.Message):
+    __slots__ = ["failure", "gtrid", "join_id", "result", "result_dropped"]
+    FAILURE_FIELD_NUMBER: _ClassVar[int]
+    GTRID_FIELD_NUMBER: _ClassVar[int]
+    JOIN_ID_FIELD_NUMBER: _ClassVar[int]
+    RESULT_DROPPED_FIELD_NUMBER: _ClassVar[int]
+    RESULT_FIELD_NUMBER: _ClassVar[int]
+    failure: JoinFailure
+    gtrid: str
+    join_id: str
+    result: bytes
+    result_dropped: bool
+    def __init__(self, gtrid: _Optional[str] = ..., join_id: _Optional[str] = ..., result: _Optional[bytes] = ..., result_dropped: bool = ..., failure: _Optional[_Union[JoinFailure, _Mapping]] = ...) -> None: ...
+
 class GetReply(_message.Message):
     __slots__ = ["transaction"]
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
@@ -224,6 +254,18 @@ class GetRequest(_message.Message):
     GTRID_FIELD_NUMBER: _ClassVar[int]
     gtrid: str
     def __init__(self, gtrid: _Optional[str] = ...) -> None: ...
+
+class JoinFailure(_message.Message):
+    __slots__ = ["branch_cause", "database_code", "message", "resource"]
+    BRANCH_CAUSE_FIELD_NUMBER: _ClassVar[int]
+    DATABASE_CODE_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    RESOURCE_FIELD_NUMBER: _ClassVar[int]
+    branch_cause: _common_pb2.BranchCause
+    database_code: str
+    message: str
+    resource: str
+    def __init__(self, message: _Optional[str] = ..., branch_cause: _Optional[_Union[_common_pb2.BranchCause, str]] = ..., database_code: _Optional[str] = ..., resource: _Optional[str] = ...) -> None: ...
 
 class ListPastReply(_message.Message):
     __slots__ = ["aborted", "groups", "slowest"]
@@ -328,6 +370,34 @@ class RollbackRequest(_message.Message):
     GTRID_FIELD_NUMBER: _ClassVar[int]
     gtrid: str
     def __init__(self, gtrid: _Optional[str] = ...) -> None: ...
+
+class StartJoinReply(_message.Message):
+    __slots__ = ["already_finished", "remaining_ms", "result", "result_dropped"]
+    ALREADY_FINISHED_FIELD_NUMBER: _ClassVar[int]
+    REMAINING_MS_FIELD_NUMBER: _ClassVar[int]
+    RESULT_DROPPED_FIELD_NUMBER: _ClassVar[int]
+    RESULT_FIELD_NUMBER: _ClassVar[int]
+    already_finished: bool
+    remaining_ms: int
+    result: bytes
+    result_dropped: bool
+    def __init__(self, already_finished: bool = ..., result: _Optional[bytes] = ..., result_dropped: bool = ..., remaining_ms: _Optional[int] = ...) -> None: ...
+
+class StartJoinRequest(_message.Message):
+    __slots__ = ["fingerprint", "gtrid", "join_id", "key", "label", "open_ended_client"]
+    FINGERPRINT_FIELD_NUMBER: _ClassVar[int]
+    GTRID_FIELD_NUMBER: _ClassVar[int]
+    JOIN_ID_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
+    LABEL_FIELD_NUMBER: _ClassVar[int]
+    OPEN_ENDED_CLIENT_FIELD_NUMBER: _ClassVar[int]
+    fingerprint: str
+    gtrid: str
+    join_id: str
+    key: str
+    label: str
+    open_ended_client: int
+    def __init__(self, gtrid: _Optional[str] = ..., join_id: _Optional[str] = ..., key: _Optional[str] = ..., fingerprint: _Optional[str] = ..., label: _Optional[str] = ..., open_ended_client: _Optional[int] = ...) -> None: ...
 
 class Timing(_message.Message):
     __slots__ = ["apply_us", "decide_us", "ended_ms", "moments", "prepare_us", "work_us"]

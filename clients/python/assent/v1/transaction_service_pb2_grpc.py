@@ -30,6 +30,16 @@ class TransactionServiceStub(object):
                 request_serializer=assent_dot_v1_dot_transaction__service__pb2.RollbackRequest.SerializeToString,
                 response_deserializer=assent_dot_v1_dot_transaction__service__pb2.RollbackReply.FromString,
                 )
+        self.StartJoin = channel.unary_unary(
+                '/assent.v1.TransactionService/StartJoin',
+                request_serializer=assent_dot_v1_dot_transaction__service__pb2.StartJoinRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_transaction__service__pb2.StartJoinReply.FromString,
+                )
+        self.FinishJoin = channel.unary_unary(
+                '/assent.v1.TransactionService/FinishJoin',
+                request_serializer=assent_dot_v1_dot_transaction__service__pb2.FinishJoinRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_transaction__service__pb2.FinishJoinReply.FromString,
+                )
         self.Get = channel.unary_unary(
                 '/assent.v1.TransactionService/Get',
                 request_serializer=assent_dot_v1_dot_transaction__service__pb2.GetRequest.SerializeToString,
@@ -85,6 +95,27 @@ class TransactionServiceServicer(object):
     def Rollback(self, request, context):
         """Rolls it back. Idempotent. COMMITTED if Commit had decided before; UNKNOWN if a decision is
         under way (repeat).
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def StartJoin(self, request, context):
+        """Starts a join: a unit of work that a called service does in its caller's transaction. The
+        transaction commits only if every started join has finished. Do no work before this call has
+        succeeded. Idempotent for one join_id. Besides the errors above:
+        FAILED_PRECONDITION  NOT_ACTIVE: the transaction accepts no more work.
+        ALREADY_EXISTS       KEY_IN_USE: an unfinished join has this key. Retry after retry_delay_ms.
+        INVALID_ARGUMENT     the key was used with another fingerprint; LIMIT: too many joins.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def FinishJoin(self, request, context):
+        """Finishes a join, after its last statement has returned and its app-held branches are prepared,
+        and before the service answers its caller. Idempotent. Besides the errors above:
+        NOT_FOUND            the transaction is active and has no such join.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -160,6 +191,16 @@ def add_TransactionServiceServicer_to_server(servicer, server) -> None:
                     servicer.Rollback,
                     request_deserializer=assent_dot_v1_dot_transaction__service__pb2.RollbackRequest.FromString,
                     response_serializer=assent_dot_v1_dot_transaction__service__pb2.RollbackReply.SerializeToString,
+            ),
+            'StartJoin': grpc.unary_unary_rpc_method_handler(
+                    servicer.StartJoin,
+                    request_deserializer=assent_dot_v1_dot_transaction__service__pb2.StartJoinRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_transaction__service__pb2.StartJoinReply.SerializeToString,
+            ),
+            'FinishJoin': grpc.unary_unary_rpc_method_handler(
+                    servicer.FinishJoin,
+                    request_deserializer=assent_dot_v1_dot_transaction__service__pb2.FinishJoinRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_transaction__service__pb2.FinishJoinReply.SerializeToString,
             ),
             'Get': grpc.unary_unary_rpc_method_handler(
                     servicer.Get,
@@ -249,6 +290,40 @@ class TransactionService(object):
         return grpc.experimental.unary_unary(request, target, '/assent.v1.TransactionService/Rollback',
             assent_dot_v1_dot_transaction__service__pb2.RollbackRequest.SerializeToString,
             assent_dot_v1_dot_transaction__service__pb2.RollbackReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def StartJoin(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.TransactionService/StartJoin',
+            assent_dot_v1_dot_transaction__service__pb2.StartJoinRequest.SerializeToString,
+            assent_dot_v1_dot_transaction__service__pb2.StartJoinReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def FinishJoin(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.TransactionService/FinishJoin',
+            assent_dot_v1_dot_transaction__service__pb2.FinishJoinRequest.SerializeToString,
+            assent_dot_v1_dot_transaction__service__pb2.FinishJoinReply.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -1,0 +1,60 @@
+"""The statements that a unit runs through agents."""
+import uuid
+from typing import TYPE_CHECKING, Dict, List, Optional, Sequence
+
+from ..errors import Aborted, InvalidArgument
+from ..outcome import Abort, AbortCause
+from ..v1 import common_pb2
+from ..v1 import transaction_service_pb2 as api
+from .agent_branch import AgentBranch, Place, Statement
+from .options import SessionOptions
+from .results import Rows
+
+if TYPE_CHECKING:
+    from .unit import Unit
+
+
+class AgentWork:
+    def __init__(self, unit: "Unit") -> None:
+        self.registered: Dict[str, api.RegisteredBranch] = {}  # By Begin.
+        self._unit = unit
+        self._branches: Dict[str, AgentBranch] = {}
+
+    @property
+    def tickets(self) -> List[common_pb2.Ticket]:
+        return [branch.ticket for branch in self._branches.values() if branch.ticket is not None]
+
+    async def run(self, resource: str, statements: Sequence[Statement],
+                  last: bool = False) -> List[Rows]:
+        results = await self.branch(resource).run(statements, last)
+        for statement, rows in zip(statements, results):
+            if statement.expect is not None and rows.rowcount != statement.expect:
+                message = (f"{resource}: the statement changed or returned {rows.rowcount} rows, "
+                           f"not {statement.expect}")
+                raise Aborted(message, gtrid=self._unit.gtrid,
+                              abort=Abort(AbortCause.CLIENT_ROLLBACK, resource, message=message))
+        return results
+
+    async def open(self, resource: str, options: SessionOptions) -> None:
+        options.check()
+        if resource in self._branches:
+            raise InvalidArgument(f"{resource} is at work in this transaction already: open it "
+                                  "before its first statement", gtrid=self._unit.gtrid)
+        await self.branch(resource, options).open()
+
+    async def settle(self) -> None:
+        for branch in list(self._branches.values()):
+            await branch.settle()
+
+    def branch(self, resource: str, options: SessionOptions = SessionOptions()) -> AgentBranch:
+        known = self._branches.get(resource)
+        if known is not None:
+            return known
+        unit, shared = self._unit, self._unit.shared
+        if any(own.resource == resource for own in unit.own):
+            raise InvalidArgument(f"{resource} works on a connection of your own in this "
+                                  "transaction: execute the statement there", gtrid=unit.gtrid)
+        place = Place(unit.gtrid, unit.deadline, resource, shared.agents, shared.kinds)
+        branch = AgentBranch(shared.io, place, uuid.uuid4().hex, options,
+                             self.registered.get(resource))
+        return self._branches.setdefault(resource, branch)  # Another thread may have been faster.

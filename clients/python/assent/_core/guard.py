@@ -1,0 +1,188 @@
+"""Decides which calls may run on an enlisted connection, and records what prevents the commit."""
+import inspect
+import threading
+import weakref
+from contextlib import contextmanager
+from types import FrameType
+from typing import TYPE_CHECKING, Any, Dict, Iterator, List, Optional, Set
+
+from ..errors import Aborted, Error, InvalidArgument
+from ..outcome import BranchCause
+from . import scope
+from .database_errors import branch_failure, from_driver
+from .screening import Command, Verb, commands
+
+if TYPE_CHECKING:
+    from .._drivers.base import Driver
+
+_lock = threading.RLock()  # Never held during I/O.
+_active: Dict[int, "Guard"] = {}  # By id() of the driver's connection, which the guard keeps alive.
+# By thread: the jobs that were using a connection when its transaction failed.
+_orphans: "weakref.WeakKeyDictionary[threading.Thread, Dict[int, FrameType]]" = (
+    weakref.WeakKeyDictionary())
+
+
+def guard_of(connection: Any) -> Optional["Guard"]:
+    return _active.get(id(connection))
+
+
+def refuse_late_work(connection: Any) -> None:
+    """Raises if the caller belongs to a transaction that has finished with this connection."""
+    for unit in scope.units():
+        for own in unit.own:
+            if own.driver.connection is connection and not own.driver.recycled():
+                if own.guard.sealed:
+                    raise late_work(own.resource)
+                return
+    jobs = _orphans.get(threading.current_thread()) if _orphans else None
+    if jobs and id(connection) in jobs:
+        if jobs[id(connection)] is _job():
+            raise late_work("connection")
+        del jobs[id(connection)]
+
+
+def late_work(resource: str) -> InvalidArgument:
+    return InvalidArgument(f"{resource}: this call belongs to a transaction that has ended. Wait "
+                           "for all tasks and threads before the end of the block, or start "
+                           "independent tasks inside `with assent.detached():`")
+
+
+def _job() -> Optional[FrameType]:
+    """The outermost call of application code in this thread. Threads inherit no context, so only
+    this frame distinguishes one job of a thread pool from the next."""
+    job, frame = None, inspect.currentframe()
+    while frame is not None:
+        module = frame.f_globals.get("__name__", "")
+        if module.partition(".")[0] not in ("threading", "concurrent", "multiprocessing", "anyio"):
+            job = frame
+        frame = frame.f_back
+    return job
+
+
+class Guard:
+    """Lasts for one branch. The methods of the driver report to it (see _drivers/hooks.py)."""
+
+    def __init__(self, resource: str, driver: "Driver") -> None:
+        self.resource = resource
+        self.driver = driver
+        self.started = False
+        self.sealed = False
+        self.running = 0
+        self.unawaited: Set[object] = set()
+        self.failure: Optional[Aborted] = None  # The first one that has not been undone.
+        self.last_failure: Optional[Aborted] = None  # Even if it has been undone.
+        self._fatal = False
+        self._savepoints: Set[str] = set()  # Those that were set before `failure`.
+        self._depth = 0  # Of nested BEGINs.
+        self._discarded = False
+        self._owner = threading.current_thread()
+        self._jobs: Dict[threading.Thread, FrameType] = {}
+
+    def attach(self) -> None:
+        if _active.setdefault(id(self.driver.connection), self) is not self:
+            raise InvalidArgument("the connection is already enlisted in a transaction: use a "
+                                  "separate connection for each transaction and resource")
+
+    def detach(self) -> None:
+        self._jobs.clear()
+        if guard_of(self.driver.connection) is self:
+            del _active[id(self.driver.connection)]
+
+    def seal(self) -> Optional[Aborted]:
+        """Refuses all further calls. Returns why the work can't be committed, if it can't."""
+        with _lock:
+            self.sealed = True
+        if self.failure is None and (self.running or self.unawaited):
+            return branch_failure(self.resource, "a call on its connection was still running or "
+                                  "was never awaited", BranchCause.STATEMENT_RUNNING)
+        if self.failure is None and self._depth:
+            return branch_failure(self.resource, "a nested BEGIN on its connection has no COMMIT "
+                                  "or ROLLBACK", BranchCause.MISUSE)
+        return self.failure
+
+    def orphan_threads(self) -> None:
+        """After a failure, the threads that worked for the body may not use the connection."""
+        for thread, job in list(self._jobs.items()):
+            if thread.is_alive() and thread is not threading.current_thread():
+                _orphans.setdefault(thread, {})[id(self.driver.connection)] = job
+
+    def discard_when_idle(self) -> None:
+        """Closing a connection during a call would crash the drivers that are written in C."""
+        with _lock:
+            self._discarded = True
+            if self.running:
+                return
+        self.detach()
+        self.driver.terminate()
+
+    def refuse(self, what: str, remedy: str = "remove the call, or use a savepoint") -> Error:
+        """Prevents the commit, and returns the error to raise."""
+        self._fatal = True
+        message = f"{what} is not allowed on a connection in an Assent transaction: {remedy}"
+        if self.failure is None:
+            self.failure = branch_failure(self.resource, message, BranchCause.MISUSE)
+        return InvalidArgument(f"{self.resource}: {message}")
+
+    def record(self, error: BaseException) -> None:
+        if self.failure is None:
+            self.failure = self.last_failure = from_driver(
+                self.resource, "a statement on its connection failed", error, self.driver.closed())
+
+    @contextmanager
+    def call(self, sql: str, rewritable: bool) -> Iterator[Optional[str]]:
+        """Surrounds one call of the driver. Yields the SQL to run instead of `sql`, if any."""
+        self._admit()
+        try:
+            found = commands(sql, self.driver.dialect())
+            replacement = self._translate(found, rewritable)
+            yield replacement
+            self._track(commands(replacement, self.driver.dialect()) if replacement else found)
+        except BaseException as error:
+            self.record(error)
+            raise
+        finally:
+            with _lock:
+                self.running -= 1
+            if self._discarded:
+                self.discard_when_idle()
+
+    def _admit(self) -> None:
+        thread = threading.current_thread()
+        if thread is not self._owner and not scope.units() and (job := _job()):
+            self._jobs[thread] = job
+        with _lock:
+            if self.sealed:
+                raise late_work(self.resource)
+            if not self.started:
+                raise self.refuse("a call before the branch has begun", "wait for enlist() first")
+            if self.failure and self.failure.branch_cause is BranchCause.CONNECTION_LOST:
+                raise self.failure.__cause__ or self.failure  # The driver might reconnect.
+            self.running += 1
+
+    def _translate(self, found: List[Command], rewritable: bool) -> Optional[str]:
+        for verb, argument in found:
+            if verb is Verb.FORBIDDEN:
+                raise self.refuse(argument)
+            if verb not in (Verb.BEGIN, Verb.COMMIT, Verb.ROLLBACK):
+                continue
+            if len(found) > 1 or not rewritable or verb is not Verb.BEGIN and not self._depth:
+                raise self.refuse(verb.name)
+            if verb is Verb.BEGIN:
+                if argument not in ("", "READ WRITE", self.driver.modes):
+                    raise self.refuse(f"BEGIN {argument}", "set the mode on the connection before "
+                                      "it is enlisted")
+                self._depth += 1
+                return f"SAVEPOINT assent_nested_{self._depth}"
+            self._depth -= 1
+            action = "RELEASE" if verb is Verb.COMMIT else "ROLLBACK TO"
+            return f"{action} SAVEPOINT assent_nested_{self._depth + 1}"
+        return None
+
+    def _track(self, succeeded: List[Command]) -> None:
+        for verb, name in succeeded:
+            if verb is Verb.SAVEPOINT and self.failure is None:
+                self._savepoints.add(name)
+            elif verb is Verb.SAVEPOINT:
+                self._savepoints.discard(name)
+            elif verb is Verb.ROLLBACK_TO and name in self._savepoints and not self._fatal:
+                self.failure = None

@@ -1,0 +1,88 @@
+"""What a branch needs from a connection, whatever its driver."""
+from abc import ABC, abstractmethod
+from typing import Any, Optional
+
+from .._core import screening
+from .._core.io import Io
+from ..errors import InvalidArgument
+from .hooks import exempt
+
+IN_TRANSACTION = "the connection stands in a transaction: commit it or roll it back first"
+
+
+def begin_modes(isolation: Optional[str], read_only: Optional[bool],
+                deferrable: Optional[bool]) -> str:
+    """The arguments of PostgreSQL's BEGIN. None keeps the session's default."""
+    modes = [f"ISOLATION LEVEL {isolation.replace('_', ' ').upper()}"] if isolation else []
+    if read_only is not None:
+        modes.append("READ ONLY" if read_only else "READ WRITE")
+    if deferrable is not None:
+        modes.append("DEFERRABLE" if deferrable else "NOT DEFERRABLE")
+    return " ".join(modes)
+
+
+class Driver(ABC):
+    """Adapts one connection for one branch."""
+
+    asynchronous = False
+    multi_statement = False  # execute() accepts several statements in one string.
+    interruptible = False  # terminate() is safe while a call is running.
+    commit_guard = False  # The database itself has to refuse COMMIT.
+
+    def __init__(self, connection: Any) -> None:
+        self.connection = connection
+        self.modes = ""  # See begin_modes().
+
+    @abstractmethod
+    async def take(self, io: Io) -> int:
+        """Readies the connection for a branch, and returns its ID on the server."""
+
+    @abstractmethod
+    def execute(self, sql: str) -> Any:
+        """Runs a statement. A coroutine function if the driver is asynchronous."""
+
+    @abstractmethod
+    def terminate(self) -> None:
+        """Closes the connection without resetting the session."""
+
+    async def run(self, io: Io, sql: str) -> Any:
+        with exempt(self.connection):
+            call = io.outside(self.execute, sql)
+            # A cancelled call would continue in its thread, concurrently with the rollback.
+            return await (call if self.asynchronous else io.shielded(call))
+
+    async def close(self, io: Io) -> None:
+        self.terminate()
+
+    async def give_back(self, io: Io) -> None:
+        """Reverses take(). Raises if the connection is not clean."""
+
+    def cancel(self) -> None:
+        """Asks the server to cancel the running statement, if the driver can."""
+
+    def before_statement(self, cursor: Any) -> None:
+        """Called before each statement of the application."""
+
+    async def before_prepare(self, io: Io) -> None:
+        """Raises if the driver knows that the work can't be kept."""
+
+    def closed(self) -> bool:
+        return False
+
+    def recycled(self) -> bool:
+        """Whether a pool has revoked the handle that was enlisted."""
+        return False
+
+    def dialect(self) -> screening.Dialect:
+        return screening.POSTGRESQL
+
+    def text(self, query: Any) -> str:
+        if isinstance(query, (bytes, bytearray)):
+            return query.decode("latin-1")
+        return str(query.as_string(self.connection) if hasattr(query, "as_string") else query)
+
+    def require_idle(self, idle: bool) -> None:
+        if self.closed():
+            raise InvalidArgument("the connection is closed: open a new one")
+        if not idle:
+            raise InvalidArgument(IN_TRANSACTION)

@@ -1,0 +1,207 @@
+"""psycopg2, psycopg 3 and asyncpg."""
+import functools
+import sys
+from abc import abstractmethod
+from operator import attrgetter
+from typing import Any, List
+
+from .._core import screening
+from .._core.guard import Guard
+from .._core.io import Io
+from ..errors import InvalidArgument
+from .base import Driver, begin_modes
+from .hooks import Arguments, Hooks, Keywords, control
+
+_IDLE = 0  # PQTRANS_IDLE
+_PSYCOPG2_LEVELS = {1: "read committed", 2: "repeatable read", 3: "serializable",
+                    4: "read uncommitted"}
+
+
+def _dialect(standard_conforming_strings: str) -> screening.Dialect:
+    return (screening.POSTGRESQL_BACKSLASHES if standard_conforming_strings == "off" else
+            screening.POSTGRESQL)
+
+
+class _Libpq(Driver):
+    """The driver is in autocommit mode during the branch, so that it sends no BEGIN itself."""
+
+    multi_statement = True
+
+    @abstractmethod
+    def _configured_modes(self) -> str: ...
+
+    async def _set_autocommit(self, io: Io, value: bool) -> None:
+        self.connection.autocommit = value
+
+    async def take(self, io: Io) -> int:
+        self.require_idle(self.connection.info.transaction_status == _IDLE)
+        self.modes = self._configured_modes()
+        self._autocommit = self.connection.autocommit
+        await self._set_autocommit(io, True)
+        return int(self.connection.info.backend_pid)
+
+    async def give_back(self, io: Io) -> None:
+        self.require_idle(self.connection.info.transaction_status == _IDLE)
+        await self._set_autocommit(io, self._autocommit)
+
+    def cancel(self) -> None:
+        self.connection.cancel()
+
+    def closed(self) -> bool:
+        return bool(self.connection.closed)
+
+    def dialect(self) -> screening.Dialect:
+        return _dialect("" if self.closed() else
+                        self.connection.info.parameter_status("standard_conforming_strings"))
+
+
+class Psycopg2(_Libpq):
+    def __init__(self, connection: Any) -> None:
+        super().__init__(connection)
+        self._named_cursors: List[Any] = []
+        _hook_psycopg2()
+
+    def _configured_modes(self) -> str:
+        return begin_modes(_PSYCOPG2_LEVELS.get(self.connection.isolation_level),
+                           self.connection.readonly, self.connection.deferrable)
+
+    def execute(self, sql: str) -> None:
+        with self.connection.cursor() as cursor:
+            cursor.execute(sql)
+
+    def before_statement(self, cursor: Any) -> None:
+        # Autocommit mode allows only cursors WITH HOLD, which must be closed before PREPARE.
+        if cursor.name:
+            cursor.withhold = True
+            self._named_cursors.append(cursor)
+
+    async def before_prepare(self, io: Io) -> None:
+        if self._configured_modes() != self.modes:
+            raise InvalidArgument(f"its mode was changed to '{self._configured_modes()}' during "
+                                  "the transaction: set it before the connection is enlisted")
+        for cursor in self._named_cursors:
+            await io.outside(cursor.close)
+
+    async def give_back(self, io: Io) -> None:
+        # Inside `with connection:` the driver believes that it has a transaction of its own.
+        # Otherwise this sends nothing.
+        self.connection.rollback()
+        await super().give_back(io)
+
+    def terminate(self) -> None:
+        self.connection.close()
+
+
+class Psycopg(_Libpq):
+    def __init__(self, connection: Any) -> None:
+        super().__init__(connection)
+        _hook_psycopg()
+
+    def _configured_modes(self) -> str:
+        level = self.connection.isolation_level
+        return begin_modes(level and level.name, self.connection.read_only,
+                           self.connection.deferrable)
+
+    def execute(self, sql: str) -> Any:
+        self.connection.execute(sql, prepare=False)
+
+    def text(self, query: Any) -> str:
+        if hasattr(query, "interpolations"):  # A template string.
+            return str(sys.modules["psycopg.sql"].as_string(query, self.connection))
+        return super().text(query)
+
+    def terminate(self) -> None:
+        self.connection.pgconn.finish()
+
+
+class AsyncPsycopg(Psycopg):
+    asynchronous = True
+
+    async def _set_autocommit(self, io: Io, value: bool) -> None:
+        await io.outside(self.connection.set_autocommit, value)
+
+    async def execute(self, sql: str) -> None:
+        await self.connection.execute(sql, prepare=False)
+
+
+class Asyncpg(Driver):
+    asynchronous = multi_statement = interruptible = True
+
+    def __init__(self, connection: Any) -> None:
+        super().__init__(getattr(connection, "_con", connection))  # A pool hands out proxies.
+        if self.connection is None:
+            raise InvalidArgument("the connection has been released to its pool: acquire one")
+        self._releases = self.connection._pool_release_ctr
+        _hook_asyncpg()
+
+    async def take(self, io: Io) -> int:
+        self.require_idle(not self.closed() and not self.connection.is_in_transaction())
+        # With an outer transaction on record, transaction() uses savepoints and cursors work.
+        self.connection._top_xact = self.connection.transaction()
+        return int(self.connection.get_server_pid())
+
+    async def execute(self, sql: str) -> None:
+        await self.connection.execute(sql)
+
+    async def give_back(self, io: Io) -> None:
+        self.connection._top_xact = None
+        self.require_idle(not self.connection.is_in_transaction())
+
+    def terminate(self) -> None:
+        self.connection.terminate()
+
+    def closed(self) -> bool:
+        return bool(self.connection.is_closed())
+
+    def recycled(self) -> bool:
+        return bool(self.connection._pool_release_ctr != self._releases)
+
+    def dialect(self) -> screening.Dialect:
+        settings = None if self.closed() else self.connection.get_settings()
+        return _dialect(getattr(settings, "standard_conforming_strings", ""))
+
+
+@functools.cache
+def _hook_psycopg2() -> None:
+    def enter(guard: Guard, _original: Any, connection: Any, *_: Any) -> Any:
+        control(guard, "BEGIN")
+        return connection
+
+    (Hooks("psycopg2.extensions.connection").control("commit rollback").custom("__enter__", enter)
+     .control("__exit__", lambda failed, *_: "ROLLBACK" if failed else "COMMIT")
+     .forbidden("reset tpc_begin"))
+    (Hooks("psycopg2.extensions.cursor", attrgetter("connection"))
+     .statements("execute", rewritable=True).statements("executemany copy_expert")
+     .operations("callproc copy_from copy_to"))
+
+
+@functools.cache
+def _hook_psycopg() -> None:
+    for prefix in ("psycopg.", "psycopg.Async"):
+        # transaction() sends its savepoints through _exec_command.
+        (Hooks(prefix + "Connection").control("commit rollback").forbidden("tpc_begin")
+         .statements("execute", rewritable=True).statements("_exec_command"))
+        (Hooks(prefix + "Cursor", attrgetter("connection"))
+         .statements("execute", rewritable=True).statements("executemany stream copy"))
+        Hooks(prefix + "ServerCursor", attrgetter("connection")).statements("execute")
+
+
+@functools.cache
+def _hook_asyncpg() -> None:
+    async def start(guard: Guard, original: Any, nested: Any, _args: Arguments,
+                    _kwargs: Keywords) -> None:
+        try:
+            await original(nested)
+        except Exception as error:
+            guard.record(error)
+            raise
+        if nested._readonly:  # asyncpg ignores this for a savepoint. It ends with the savepoint.
+            await guard.driver.execute("SET TRANSACTION READ ONLY")
+
+    owner = attrgetter("_connection")
+    (Hooks("asyncpg.Connection").statements("execute fetch fetchrow fetchval", rewritable=True)
+     .statements("executemany fetchmany prepare cursor copy_from_query")
+     .operations("copy_from_table copy_to_table copy_records_to_table").forbidden("reset"))
+    Hooks("asyncpg.prepared_stmt.PreparedStatement", owner).operations(
+        "fetch fetchrow fetchval fetchmany executemany cursor", attrgetter("_query"))
+    Hooks("asyncpg.transaction.Transaction", owner).custom("start", start)

@@ -1,0 +1,197 @@
+"""Shares one enlisted connection among the SQLAlchemy Connections of a transaction. Separate
+connections would not see each other's changes, and would wait for each other's locks."""
+import asyncio
+import itertools
+import threading
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, Dict, Optional
+
+from sqlalchemy import util
+
+from .._core import screening
+from .._core.guard import guard_of, late_work
+from .._core.io import AsyncIo, finish
+from .._drivers import driver_of
+from .._drivers.base import Driver, begin_modes
+
+if TYPE_CHECKING:
+    from .._core.unit import Unit
+
+_await = getattr(util, "await_", None) or util.await_only
+_savepoint_numbers = itertools.count()
+
+
+class Checkout:
+    """A pooled connection that the unit holds until it ends."""
+
+    def __init__(self, unit: "Unit", resource: str, engine: Any, pooled: Any) -> None:
+        self.unit = unit
+        self.resource = resource
+        self.engine = engine
+        self.pooled = pooled
+        self.raw = pooled.driver_connection
+        self.enlisted = False
+        self.invalid = False
+        self.characteristics: Dict[str, Any] = {}  # Such as isolation_level.
+        self.statements = 0
+        self.writes = 0
+        self._lock: Any = asyncio.Lock() if engine.dialect.is_async else threading.Lock()
+        self._adapter_state: Dict[str, Any] = {}
+
+    def driver(self) -> Driver:
+        driver = driver_of(self.raw)
+        if self.engine.dialect.driver == "asyncpg":  # SQLAlchemy's adapter keeps the modes.
+            adapter = self.pooled.dbapi_connection
+            level = self._adapter_state["isolation_level"] = adapter.isolation_level
+            driver.modes = begin_modes(None if level == "autocommit" else level,
+                                       adapter.readonly or None, adapter.deferrable or None)
+            adapter.isolation_level = "autocommit"
+        return driver
+
+    def enlist(self) -> None:
+        """Called before each statement, when the application has chosen its isolation level."""
+        if self.unit.sealed:
+            raise late_work(self.resource)
+        if self.enlisted:
+            return
+        if not self.engine.dialect.is_async:
+            with self._lock:
+                self._enlist_from_thread()
+        elif isinstance(self.unit.shared.io, AsyncIo):
+            _await(self._enlist_from_task())
+        else:
+            raise self.unit.refuse(f"{self.resource}: an AsyncEngine needs assent.AsyncClient")
+
+    async def _enlist_once(self) -> None:
+        if not self.enlisted:
+            with self.unit.working():
+                await self.unit.enlist(self.resource, self.driver())
+            self.enlisted = True
+
+    async def _enlist_from_task(self) -> None:
+        async with self._lock:
+            await self._enlist_once()
+
+    def _enlist_from_thread(self) -> None:
+        owner = self.unit.owner
+        if not (isinstance(self.unit.shared.io, AsyncIo) and isinstance(owner, asyncio.Task)):
+            finish(self._enlist_once())
+        elif asyncio._get_running_loop() is owner.get_loop():
+            raise self.unit.refuse(f"{self.resource}: a blocking Engine was used in the event "
+                                   "loop: use an AsyncEngine, or asyncio.to_thread")
+        else:
+            asyncio.run_coroutine_threadsafe(self._enlist_once(), owner.get_loop()).result()
+
+    def execute(self, sql: str) -> None:
+        cursor = self.pooled.cursor()
+        try:
+            cursor.execute(sql)
+        finally:
+            cursor.close()
+
+    def restore(self) -> bool:
+        """Returns whether the connection can be used again."""
+        for name, value in self._adapter_state.items():
+            setattr(self.pooled.dbapi_connection, name, value)
+        return not (self.invalid or self.unit.discarded(self.raw))
+
+    def release(self) -> None:
+        if self.restore():
+            self.pooled.close()
+        else:
+            self.pooled.invalidate()
+
+
+class Lease:
+    """Stands in for the pooled connection in one Connection. commit() accepts the work so far into
+    the global transaction. rollback() returns to the last commit(), or else prevents the global
+    commit."""
+
+    def __init__(self, checkout: Checkout, savepoints: bool) -> None:
+        self.checkout = checkout
+        self.observed = False  # A Connection reports each statement to before_statement().
+        self.uncommitted = False
+        self._use_savepoints = savepoints
+        self._savepoint: Optional[str] = None
+        self._statements = 0  # Equals the checkout's count unless other leases have run some.
+        self._own_writes = 0
+        self._nested: Dict[str, int] = {}  # The writes of other leases, at each begin_nested().
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.checkout.pooled, name)
+
+    def cursor(self, *args: Any, **kwargs: Any) -> Any:
+        self.checkout.enlist()
+        if not self.observed:
+            self._set_savepoint()
+            self._count(write=True)
+        return self.checkout.pooled.cursor(*args, **kwargs)
+
+    def before_statement(self, sql: str) -> None:
+        if sql.lstrip()[:4].upper() != "SET ":  # SET TRANSACTION fails after a savepoint.
+            self._set_savepoint()
+        self._count(screening.may_write(sql, self.checkout.engine.dialect.name == "postgresql"))
+        command, _, name = sql.rpartition(" ")
+        foreign_writes = self.checkout.writes - self._own_writes
+        if command == "SAVEPOINT":
+            self._nested[name] = foreign_writes
+        elif command == "ROLLBACK TO SAVEPOINT" and self._nested.get(name, 0) != foreign_writes:
+            self._fail("the rollback of begin_nested() would undo the work of another session")
+
+    def _set_savepoint(self) -> None:
+        if self._use_savepoints and self._savepoint is None:
+            self._savepoint = f"assent_{next(_savepoint_numbers)}"
+            self._statements = self.checkout.statements
+            self._count(write=False)
+            self.checkout.execute(f"SAVEPOINT {self._savepoint}")
+
+    def _count(self, write: bool) -> None:
+        self._statements += 1
+        self.checkout.statements += 1
+        self._own_writes += write
+        self.checkout.writes += write
+        self.uncommitted |= write
+
+    def _end_savepoint(self, *commands: str) -> bool:
+        """False if there is no savepoint that covers only this lease's statements."""
+        savepoint, self._savepoint = self._savepoint, None
+        if savepoint is None or self._statements != self.checkout.statements:
+            return False
+        for command in commands if not self.checkout.unit.sealed else ():
+            self.checkout.execute(f"{command} SAVEPOINT {savepoint}")
+        return True
+
+    def commit(self) -> None:
+        self.uncommitted = False
+        self._end_savepoint("RELEASE")
+
+    def rollback(self) -> None:
+        uncommitted, self.uncommitted = self.uncommitted, False
+        # The guard records a failure. Raising it would hide the error that caused the rollback.
+        with suppress(Exception):
+            if not self._end_savepoint("ROLLBACK TO", "RELEASE") and uncommitted:
+                self._fail("rollback() can't undo only this session's changes: use begin_nested()")
+
+    def close(self) -> None:
+        if self.uncommitted:
+            self._fail("a session or connection was closed with uncommitted changes: call commit() "
+                       "or rollback() first, or close it after the transaction")
+
+    def _close_special(self, transaction_reset: bool = False) -> None:
+        self.close()
+
+    def invalidate(self, *_args: Any, **_kwargs: Any) -> None:
+        self.checkout.invalid = True
+        self._fail("its connection was invalidated")
+
+    def _fail(self, why: str) -> None:
+        checkout = self.checkout
+        guard = guard_of(checkout.raw)
+        if guard is not None and guard.failure is not None:
+            checkout.unit.fail(guard.failure)
+        checkout.unit.refuse(f"{checkout.resource}: {why}")
+
+
+def lease_of(connection: Any) -> Optional[Lease]:
+    pooled = connection._dbapi_connection
+    return pooled if isinstance(pooled, Lease) else None

@@ -1,0 +1,104 @@
+"""ASGI middleware that joins the caller's transaction."""
+import asyncio
+import hashlib
+import tempfile
+from typing import IO, Any, Awaitable, Callable, List, MutableMapping, Optional
+
+from ._core.scope import detached
+from ._frameworks import http
+from .aio import AsyncClient
+from .context import HEADER
+from .errors import InvalidArgument
+
+__all__ = ["Middleware"]
+
+Message = MutableMapping[str, Any]
+Receive = Callable[[], Awaitable[Message]]
+Send = Callable[[Message], Awaitable[None]]
+_CHUNK_BYTES = 1 << 20
+
+
+class Middleware:
+    """Runs each request that has an assent-transaction header in a join, which the application
+    finds with assent.current(). `fails(status)` decides which responses abort the transaction."""
+
+    def __init__(self, app: Callable[..., Awaitable[None]], client: AsyncClient, *,
+                 fails: Callable[[int], bool] = http.is_error) -> None:
+        if not isinstance(client, AsyncClient):
+            raise InvalidArgument(f"client is {client!r}: ASGI needs an assent.AsyncClient")
+        self._app = app
+        self._client = client
+        self._fails = fails
+
+    async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
+        transaction = _header(scope, HEADER) if scope["type"] == "http" else None
+        with detached():  # A server may pass on the context of an earlier request.
+            if transaction is None:
+                await self._app(scope, receive, send)
+                return
+            with tempfile.SpooledTemporaryFile(_CHUNK_BYTES) as body:
+                digest = await _spool(receive, body)
+                if digest is None:
+                    return
+                request = http.Request(
+                    transaction, _header(scope, "idempotency-key") or "", scope["method"],
+                    scope["path"], scope.get("query_string", b"").decode("latin-1"), digest)
+                response = await http.serve(self._client.join, request, self._fails,
+                                            lambda _: _Exchange(body).run(self._app, scope))
+        headers = [(name.encode("latin-1"), value.encode("latin-1"))
+                   for name, value in response.headers]
+        await send({"type": "http.response.start", "status": response.status, "headers": headers})
+        await send({"type": "http.response.body", "body": response.body})
+
+
+def _header(scope: Message, wanted: str) -> Optional[str]:
+    values = [value for name, value in scope["headers"] if name.lower() == wanted.encode()]
+    return b",".join(values).decode("latin-1") if values else None
+
+
+async def _spool(receive: Receive, body: IO[bytes]) -> Optional[bytes]:
+    """Copies the request body. Returns its digest, or None if the client has disconnected."""
+    digest = hashlib.sha256()
+    while (message := await receive())["type"] == "http.request":
+        digest.update(message.get("body", b""))
+        body.write(message.get("body", b""))
+        if not message.get("more_body"):
+            body.seek(0)
+            return digest.digest()
+    return None
+
+
+class _Exchange:
+    """Buffers one response. It hides a disconnect of the client, on which frameworks stop a handler
+    without raising an exception."""
+
+    def __init__(self, body: IO[bytes]) -> None:
+        self._body = body
+        self._more_body = True
+        self._sent: List[Message] = []
+        self._complete = asyncio.Event()
+
+    async def run(self, app: Callable[..., Awaitable[None]], scope: Message) -> http.Response:
+        extensions = {name: value for name, value in (scope.get("extensions") or {}).items()
+                      if not name.startswith("http.response.")}
+        await app({**scope, "extensions": extensions}, self._receive, self._send)
+        if not self._complete.is_set():
+            raise RuntimeError("the application returned without completing its response")
+        start, *parts = self._sent
+        headers = [(name.decode("latin-1"), value.decode("latin-1"))
+                   for name, value in start.get("headers", ())]
+        return http.Response(start["status"], headers,
+                             b"".join(part.get("body", b"") for part in parts))
+
+    async def _receive(self) -> Message:
+        if not self._more_body:
+            await self._complete.wait()
+            return {"type": "http.disconnect"}
+        chunk = self._body.read(_CHUNK_BYTES)
+        self._more_body = len(chunk) == _CHUNK_BYTES
+        return {"type": "http.request", "body": chunk, "more_body": self._more_body}
+
+    async def _send(self, message: Message) -> None:
+        self._sent.append(message)
+        if message["type"] == "http.response.body" and not message.get("more_body"):
+            self._complete.set()

@@ -1,0 +1,14 @@
+"""Django integration: one transaction over the databases that have an ASSENT_RESOURCE.
+
+    DATABASES["default"]["ASSENT_RESOURCE"] = "orders"
+    DATABASES["stock"]["ASSENT_RESOURCE"] = "stock"
+    MIDDLEWARE += ["assent.django.Middleware"]
+
+    with assent.django.atomic():
+        ...
+"""
+from ._config import client
+from ._middleware import Middleware
+from ._transactions import atomic, join, run
+
+__all__ = ["Middleware", "atomic", "client", "join", "run"]

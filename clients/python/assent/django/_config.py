@@ -1,0 +1,49 @@
+"""Reads the settings ASSENT and DATABASES[alias]["ASSENT_RESOURCE"]."""
+import functools
+import inspect
+from typing import Any, Dict, Optional, Sequence, Union
+
+from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
+from django.db import connections
+
+from ..client import Client
+from ..errors import InvalidArgument
+
+RESOURCE = "ASSENT_RESOURCE"
+Aliases = Optional[Union[str, Sequence[str]]]
+
+
+@functools.cache
+def client() -> Client:
+    """The client of this process. The setting ASSENT holds the arguments of assent.Client."""
+    options = {name.lower(): value for name, value in getattr(settings, "ASSENT", {}).items()}
+    known = inspect.signature(Client).parameters
+    for name in options.keys() - known.keys():
+        raise ImproperlyConfigured(f"ASSENT has the unknown key {name.upper()!r}: use "
+                                   f"{', '.join(known).upper()}")
+    return Client(**options)
+
+
+def resources() -> Dict[str, str]:
+    """By alias."""
+    found = {alias: database[RESOURCE] for alias, database in settings.DATABASES.items()
+             if database.get(RESOURCE)}
+    if not found:
+        raise ImproperlyConfigured(f"no entry of DATABASES has {RESOURCE}: set it to the "
+                                   "database's name in the configuration of its agent")
+    if len(set(found.values())) < len(found):
+        raise ImproperlyConfigured(f"two entries of DATABASES have the same {RESOURCE} ({found}): "
+                                   "keep it only on the one that is written to")
+    return found
+
+
+def databases(using: Aliases) -> Dict[str, Any]:
+    """This thread's connections, by resource."""
+    known = resources()
+    aliases = list(known) if using is None else [using] if isinstance(using, str) else using
+    for alias in aliases:
+        if alias not in known:
+            raise InvalidArgument(f"using names {alias!r}, which has no {RESOURCE}: choose from "
+                                  f"{', '.join(known)}")
+    return {known[alias]: connections[alias] for alias in aliases}

@@ -1,0 +1,91 @@
+"""WSGI middleware that joins the caller's transaction."""
+import hashlib
+import tempfile
+from http.client import responses
+from typing import IO, Any, Callable, Dict, Iterable, List
+
+from ._core.io import finish
+from ._frameworks import http
+from .client import Client
+from .errors import InvalidArgument
+
+__all__ = ["Middleware"]
+
+Environ = Dict[str, Any]
+_CHUNK_BYTES = 1 << 20
+
+
+class Middleware:
+    """Runs each request that has an assent-transaction header in a join, which the application
+    finds with assent.current(). `fails(status)` decides which responses abort the transaction."""
+
+    def __init__(self, app: Callable[..., Iterable[bytes]], client: Client, *,
+                 fails: Callable[[int], bool] = http.is_error) -> None:
+        if not isinstance(client, Client):
+            raise InvalidArgument(f"client is {client!r}: WSGI needs an assent.Client")
+        self._app = app
+        self._client = client
+        self._fails = fails
+
+    def __call__(self, environ: Environ, start_response: Callable[..., Any]) -> Iterable[bytes]:
+        if "HTTP_ASSENT_TRANSACTION" not in environ:
+            return self._app(environ, start_response)
+        with tempfile.SpooledTemporaryFile(_CHUNK_BYTES) as body:
+            response = self._serve(environ, body)
+        status = f"{response.status} {responses.get(response.status, 'Unknown')}"
+        start_response(response.original or status, response.headers)
+        return [response.body]
+
+    def _serve(self, environ: Environ, body: IO[bytes]) -> http.Response:
+        try:
+            digest = _spool(environ, body)
+        except InvalidArgument as error:
+            return http.error_response(error)
+        request = http.Request(
+            environ["HTTP_ASSENT_TRANSACTION"], environ.get("HTTP_IDEMPOTENCY_KEY", ""),
+            environ["REQUEST_METHOD"],
+            environ.get("SCRIPT_NAME", "") + environ.get("PATH_INFO", ""),
+            environ.get("QUERY_STRING", ""), digest)
+        return finish(http.serve(self._client.join, request, self._fails,
+                                 lambda _: self._run({**environ, "wsgi.input": body})))
+
+    async def _run(self, environ: Environ) -> http.Response:
+        started: List[Any] = []
+        chunks: List[bytes] = []
+
+        def start_response(status: str, headers: Any, exc_info: Any = None) -> Any:
+            started[:] = status, list(headers)
+            chunks.clear()  # An error page replaces what was produced so far.
+            return chunks.append
+
+        result = self._app(environ, start_response)
+        try:
+            for chunk in result:
+                chunks.append(chunk)
+        finally:
+            if hasattr(result, "close"):
+                result.close()
+        if not started:
+            raise RuntimeError("the application returned without calling start_response")
+        status, headers = started
+        return http.Response(int(status[:3]), headers, b"".join(chunks), status)
+
+
+def _spool(environ: Environ, body: IO[bytes]) -> bytes:
+    """Copies the whole request body, so that no handler acts on a part. Returns its digest."""
+    declared = environ.get("CONTENT_LENGTH") or ""
+    if declared and not (declared.isascii() and declared.isdigit()):
+        raise InvalidArgument(f"Content-Length is {declared!r}: give a number of bytes")
+    length = int(declared or 0)
+    unbounded = not declared and environ.get("wsgi.input_terminated")
+    digest = hashlib.sha256()
+    while wanted := _CHUNK_BYTES if unbounded else min(_CHUNK_BYTES, length - body.tell()):
+        chunk = environ["wsgi.input"].read(wanted)
+        if not chunk:
+            break
+        digest.update(chunk)
+        body.write(chunk)
+    if body.tell() < length:
+        raise InvalidArgument(f"the request body ended after {body.tell()} of {length} bytes")
+    body.seek(0)
+    return digest.digest()
