@@ -20,6 +20,7 @@ export interface Work {
     /** A failure undoes this statement alone, and the transaction lives on. */
     readonly keepOnError?: boolean | undefined;
 }
+export declare function checkIsolation(isolation: Isolation | undefined): void;
 export declare class AgentBranch {
     #private;
     readonly resource: string;
@@ -29,13 +30,11 @@ export declare class AgentBranch {
     readonly nextOpenId: () => string;
     readonly agent: Agent;
     constructor(resource: string, options: BranchOptions, fate: Fate, links: Links, nextOpenId: () => string);
-    /** Resolves when nothing is under way. */
-    idle(): Promise<void>;
     /** Opens it, unless it is. */
     open(): Promise<void>;
-    /** Runs one statement; the first one travels with Open. `last`: it is the last work here, and the
+    /** Runs statements in one call; the first call is Open. `last`: it is the last work here, and the
      * agent prepares at once. */
-    run(work: Work, last: boolean): Promise<StatementResult>;
+    run(works: readonly Work[], last: boolean): Promise<StatementResult[]>;
     /** The rows as the database gives them, with their columns. Whoever stops early lets the rest be read
      * and dropped. It is not repeated: after a lost answer the transaction can only roll back. */
     stream(work: Work): AsyncGenerator<Part, void, void>;

@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.AgentBranch = void 0;
+exports.checkIsolation = checkIsolation;
 // Work in one database on a session that its agent holds. Calls run one after another, in the order in
 // which they were made.
 const agents_js_1 = require("./agents.js");
@@ -8,15 +9,22 @@ const channel_js_1 = require("./channel.js");
 const coordinators_js_1 = require("./coordinators.js");
 const errors_js_1 = require("./errors.js");
 const failure_js_1 = require("./failure.js");
+const options_js_1 = require("./options.js");
 const parameters_js_1 = require("./parameters.js");
 const time_js_1 = require("./time.js");
 const messages_js_1 = require("./wire/messages.js");
 const work_failure_js_1 = require("./work-failure.js");
 const ISOLATIONS = ['READ_COMMITTED', 'REPEATABLE_READ', 'SERIALIZABLE'];
-function check({ isolation, lockTimeoutMs = 0 }) {
+const OPTIONS = { isolation: 'string', readOnly: 'boolean', lockTimeoutMs: 'any' };
+function checkIsolation(isolation) {
     if (isolation && !ISOLATIONS.includes(isolation)) {
         throw (0, errors_js_1.invalid)(`isolation is ${JSON.stringify(isolation)}: write one of ${ISOLATIONS.join(', ')}`);
     }
+}
+function check(options) {
+    (0, options_js_1.checkOptions)('open', options, OPTIONS);
+    const { isolation, lockTimeoutMs = 0 } = options;
+    checkIsolation(isolation);
     if (!(lockTimeoutMs >= 0 && lockTimeoutMs < 2 ** 32)) {
         throw (0, errors_js_1.invalid)(`lockTimeoutMs is ${lockTimeoutMs}: give milliseconds, such as 2000`);
     }
@@ -41,11 +49,6 @@ class AgentBranch {
         check(options);
         this.agent = links.agents.of(resource);
     }
-    /** Resolves when nothing is under way. */
-    async idle() {
-        for (let last; last !== this.#last;)
-            await (last = this.#last);
-    }
     /** Opens it, unless it is. */
     open() {
         return this.#inTurn(async () => {
@@ -53,25 +56,27 @@ class AgentBranch {
                 await this.#open([], false);
         });
     }
-    /** Runs one statement; the first one travels with Open. `last`: it is the last work here, and the
+    /** Runs statements in one call; the first call is Open. `last`: it is the last work here, and the
      * agent prepares at once. */
-    run(work, last) {
+    run(works, last) {
         return this.#inTurn(async () => {
-            const statement = await this.#write(work);
+            const statements = [];
+            for (const work of works)
+                statements.push(await this.#write(work));
             const { results, verdict } = await (this.#gid === undefined ?
-                this.#open([statement], last) : this.#execute([statement], last));
-            const [result] = results;
-            if (!result) {
+                this.#open(statements, last) : this.#execute(statements, last));
+            for (const { error } of results)
+                if (error)
+                    throw this.#fail((0, work_failure_js_1.readRefusal)(error, this.#place));
+            if (results.length < statements.length) {
                 throw this.#fail({ dooms: 'BRANCH_LOST', error: new errors_js_1.AssentError('INTERNAL', `${this.resource}: the agent answered no result for a statement; please report this`, this.#place) });
             }
-            if (result.error)
-                throw this.#fail((0, work_failure_js_1.readRefusal)(result.error, this.#place));
             this.#prepared = last;
             if (verdict?.refusal)
                 throw this.#fail((0, work_failure_js_1.readRefusal)(verdict.refusal, this.#place));
             if (verdict?.ticket)
                 this.fate.tickets.set(verdict.ticket.gid, verdict.ticket);
-            return result;
+            return results;
         });
     }
     /** The rows as the database gives them, with their columns. Whoever stops early lets the rest be read
@@ -169,7 +174,7 @@ class AgentBranch {
             isolation, readOnly, lockTimeoutMs, statements, prepare,
         });
         this.#gid = reply.gid;
-        this.#seq = statements.length; // Open with statements counts as the first call.
+        this.#seq = Math.min(statements.length, 1); // Open with statements counts as the first call.
         return reply;
     }
     async #execute(statements, prepare) {

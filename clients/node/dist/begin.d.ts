@@ -8,7 +8,8 @@ export interface BeginOptions<Own extends Connections = Connections> {
     clientKey?: string;
     /** Within which commit must be called; after it everything is rolled back. Default 60 s, at most 1 h. */
     timeoutMs?: number;
-    /** Ends the work, and rolls back. Once commit was sent, it only ends the waiting: UnknownOutcomeError. */
+    /** Ends the work, and rolls back. Once commit was sent, it only ends the waiting, with
+     * UnknownOutcomeError; the commit continues in the background. */
     signal?: AbortSignal;
     /** `3pc`: a majority of the agents decides, also when every coordinator is gone. It takes no connections of
      * one's own. Default: 2pc. */

@@ -1,9 +1,11 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
+exports.BEGIN_OPTIONS = void 0;
 exports.begin = begin;
 // How a transaction begins, and the connections of one's own with it.
 const grpc_js_1 = require("@grpc/grpc-js");
 const connections_js_1 = require("./connections.js");
+const coordinators_js_1 = require("./coordinators.js");
 const errors_js_1 = require("./errors.js");
 const failure_js_1 = require("./failure.js");
 const fate_js_1 = require("./fate.js");
@@ -12,6 +14,11 @@ const own_branch_js_1 = require("./own-branch.js");
 const time_js_1 = require("./time.js");
 const transaction_js_1 = require("./transaction.js");
 const messages_js_1 = require("./wire/messages.js");
+/** @internal */
+exports.BEGIN_OPTIONS = {
+    label: 'string', clientKey: 'string', timeoutMs: 'any', signal: 'object', protocol: 'string', connections: 'object',
+    traceparent: 'any',
+};
 const NAME_BYTES_MAX = 128;
 const TIMEOUT_MAX_MS = 3_600_000;
 const TRACEPARENT = 'traceparent';
@@ -31,13 +38,13 @@ function check({ label, clientKey, timeoutMs = 0, protocol = '2pc', connections 
         throw (0, errors_js_1.invalid)("protocol '3pc' takes no connections of one's own: work with tx.execute, or choose '2pc'");
     }
 }
-async function takeAll(connections) {
+async function takeAll(connections, signal) {
     const taken = new Map();
     try {
         // One after the other and in a fixed order: transactions that hold one connection and wait for the other
         // would otherwise wait for each other.
         for (const resource of Object.keys(connections).sort()) {
-            taken.set(resource, await connections_js_1.Held.take(resource, connections[resource]));
+            taken.set(resource, await connections_js_1.Held.take(resource, connections[resource], Infinity, signal));
         }
         return taken;
     }
@@ -55,13 +62,15 @@ async function call(links, options, held, headers) {
     const { coordinators, reports, attendance } = links;
     const giveUp = new time_js_1.Deadline(links.beginForMs);
     for (;;) {
-        const finished = reports.take();
+        // With several groups it is not known which of them receives the call.
+        const finished = coordinators.severalGroups ? [] : reports.take();
         const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Begin, {
             client: attendance.client, label, clientKey, timeoutMs: timeoutMs && Math.ceil(timeoutMs), finished,
             protocol: protocol === '3pc' ? 'THREE_PHASE' : 'UNSPECIFIED',
             branches: [...held].map(([resource, one]) => ({ resource, appHeld: (0, own_branch_js_1.describe)(one, 'APP') })),
-        }, { giveUp, mayRepeat: failure_js_1.mayBeginAgain, signal, headers });
+        }, { giveUp, mayRepeat: failure_js_1.mayBeginAgain, signal, headers, group: coordinators_js_1.ANY_GROUP });
         if (reply) {
+            coordinators.noteBegun(reply, endpoint);
             attendance.attend(endpoint);
             return reply;
         }
@@ -90,7 +99,7 @@ async function begin(links, options) {
     check(options);
     const { connections = {}, signal, protocol } = options;
     signal?.throwIfAborted();
-    const held = await takeAll(connections);
+    const held = await takeAll(connections, signal);
     const trace = traceOf(options);
     let reply;
     try {
@@ -106,7 +115,7 @@ async function begin(links, options) {
     fate.traceparent = trace?.get(TRACEPARENT) ?? '';
     const own = new own_branch_js_1.OwnBranches();
     const transaction = new transaction_js_1.Transaction(fate, links, own);
-    const registered = [...held].map(([resource, one], index) => new own_branch_js_1.OwnBranch(fate.gtrid, resource, reply.branches[index] ?? { gid: '', kind: '' }, one, 'APP'));
+    const registered = [...held].map(([resource, one], index) => new own_branch_js_1.OwnBranch(fate, resource, reply.branches[index] ?? { gid: '', kind: '' }, one, 'APP', one.pool?.attachments.get(links)?.options));
     if (committed) {
         for (const one of held.values())
             one.release();
@@ -119,6 +128,8 @@ async function begin(links, options) {
         protocol === '3pc' && reply.protocol !== 'THREE_PHASE' ?
             "protocol is '3pc', which the coordinator that leads is too old for: upgrade it, or begin with '2pc'" : undefined;
     const failure = problem ? { error: (0, errors_js_1.invalid)(problem) } : await own.begin();
+    for (const branch of registered)
+        transaction.enlistments.add(branch);
     if (!failure)
         return transaction;
     const error = await transaction.giveUp(failure.error);

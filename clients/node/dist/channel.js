@@ -6,6 +6,7 @@ exports.checkEndpoint = checkEndpoint;
 // A connection to one server, with a promise for each call.
 const grpc_js_1 = require("@grpc/grpc-js");
 const errors_js_1 = require("./errors.js");
+const options_js_1 = require("./options.js");
 const time_js_1 = require("./time.js");
 const MESSAGE_BYTES_MAX = 16 << 20; // Results are at most 4 MiB, plus their wrapping.
 const OPTIONS = {
@@ -25,6 +26,7 @@ const isPem = (value) => Buffer.from(value).includes('-----BEGIN ');
 function makeCredentials(tls) {
     if (!tls)
         return grpc_js_1.credentials.createInsecure();
+    (0, options_js_1.checkOptions)('tls', tls, { ca: 'any', cert: 'any', key: 'any', servername: 'string' });
     const pem = (name) => {
         const value = tls[name];
         if (value === undefined && name !== 'ca')

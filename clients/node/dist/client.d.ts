@@ -1,10 +1,16 @@
 import { type AgentAddresses } from './agents.js';
+import { type AskOptions, type AskResult } from './ask.js';
 import { type BeginOptions } from './begin.js';
 import { type TlsOptions } from './channel.js';
 import type { DateForm } from './dates.js';
-import type { CommitOptions } from './ending.js';
+import { type CommitOptions } from './ending.js';
+import { type EnlistOptions } from './enlistments.js';
+import { type Middleware, type MiddlewareOptions } from './integrations/middleware.js';
+import { type JoinOptions } from './join.js';
+import { NamedLock, type LockOptions } from './locks.js';
 import { type Outcome } from './outcome.js';
-import { Transaction, type Connections, type NoConnections } from './transaction.js';
+import type { AnyRow } from './rows.js';
+import type { Connections, NoConnections, Transaction } from './transaction.js';
 export interface ClientOptions {
     /** The nodes of one group, `host:port`; the one that leads is found. Default: 127.0.0.1:7400. */
     coordinators?: string | readonly string[];
@@ -47,14 +53,23 @@ export declare class Client {
     }, work: Work<Own, T>): Promise<T | undefined>;
     transaction<T, Own extends Connections = NoConnections>(options: TransactionOptions<Own>, work: Work<Own, T>): Promise<T>;
     /** For those who commit by hand: `commit`, or `rollback`, and at last `close`. */
-    begin<Own extends Connections = NoConnections>(options?: BeginOptions<Own>): Promise<Transaction<Own>>;
+    begin<Own extends Connections = NoConnections>(options?: BeginOptions<Own>, ...extra: never[]): Promise<Transaction<Own>>;
     /** Works in the transaction of a caller: `context` is the header `assent-transaction` that came with the call.
      * Answer the caller when this has resolved; only then may it commit. If `work` throws, the whole transaction is
      * rolled back. */
-    join<T, Own extends Connections = NoConnections>(context: string | undefined, work: Work<Own, T>, { connections, signal }?: Pick<BeginOptions<Own>, 'connections' | 'signal'>): Promise<T>;
+    join<T, Own extends Connections = NoConnections>(context: string | undefined, work: Work<Own, T>, options?: JoinOptions<Own>, ...extra: never[]): Promise<T>;
+    /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
+     * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
+    attach<Source extends object>(resource: string, source: Source, options?: EnlistOptions): Source;
+    /** Express-style middleware: a request with the header `assent-transaction` is handled as a join. */
+    middleware(options?: MiddlewareOptions): Middleware;
+    /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
+    lock(name: string, options?: LockOptions, ...extra: never[]): Promise<NamedLock>;
+    /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */
+    ask<Row = AnyRow>(sql: string, options?: AskOptions): Promise<AskResult<Row>>;
     /** What became of a transaction; from whichever process. It only asks: a transaction whose commit was never heard
      * is rolled back at its deadline, and then this answers ABORTED. */
-    outcomeOf(gtrid: string, { waitMs, signal }?: OutcomeOptions): Promise<Outcome>;
+    outcomeOf(gtrid: string, options?: OutcomeOptions): Promise<Outcome>;
     /** Ends the connections to coordinators and agents. Call it when all transactions are over. */
     close(): Promise<void>;
 }

@@ -3,28 +3,39 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.Client = void 0;
 // The client: one for each process, shared by all transactions.
 const agents_js_1 = require("./agents.js");
+const ask_js_1 = require("./ask.js");
 const attendance_js_1 = require("./attendance.js");
 const begin_js_1 = require("./begin.js");
 const channel_js_1 = require("./channel.js");
-const context_js_1 = require("./context.js");
 const coordinators_js_1 = require("./coordinators.js");
 const driver_errors_js_1 = require("./driver-errors.js");
+const ending_js_1 = require("./ending.js");
+const enlistments_js_1 = require("./enlistments.js");
 const errors_js_1 = require("./errors.js");
-const fate_js_1 = require("./fate.js");
+const middleware_js_1 = require("./integrations/middleware.js");
+const sources_js_1 = require("./integrations/sources.js");
+const join_js_1 = require("./join.js");
 const links_js_1 = require("./links.js");
+const locks_js_1 = require("./locks.js");
+const options_js_1 = require("./options.js");
 const outcome_js_1 = require("./outcome.js");
-const own_branch_js_1 = require("./own-branch.js");
 const reports_js_1 = require("./reports.js");
 const time_js_1 = require("./time.js");
-const transaction_js_1 = require("./transaction.js");
 const messages_js_1 = require("./wire/messages.js");
 // The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
 const TRY_TIMEOUT_MS = 20_000;
 const REPORT_FOR_MS = 1000;
+const CLOSE_WAIT_MS = 2000;
+const CLIENT_OPTIONS = {
+    coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
+    executeForMs: 'any',
+};
+const TRANSACTION_OPTIONS = { ...begin_js_1.BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string' };
 const abortPasses = (error) => error instanceof errors_js_1.AbortedError && error.retryable;
 class Client {
     #links;
     constructor(options = {}) {
+        (0, options_js_1.checkOptions)('Client', options, CLIENT_OPTIONS);
         const { coordinators: nodes = '127.0.0.1:7400', agents = '127.0.0.1:7410', tls, dates = 'local' } = options;
         if (!['local', 'utc', 'text'].includes(dates)) {
             throw (0, errors_js_1.invalid)(`dates is ${JSON.stringify(dates)}: write 'local', 'utc' or 'text'`);
@@ -42,19 +53,28 @@ class Client {
             agents: new agents_js_1.Agents(agents, secure, tls, ms('executeForMs', 5000)),
             kinds: new links_js_1.Kinds(coordinators),
             reports: new reports_js_1.Reports(async (gids) => {
-                await coordinators.call(messages_js_1.ReportFinished, { gids }, { giveUp: new time_js_1.Deadline(REPORT_FOR_MS) });
+                const group = (0, coordinators_js_1.groupOf)(gids[0] ?? '');
+                await coordinators.call(messages_js_1.ReportFinished, { gids }, { giveUp: new time_js_1.Deadline(REPORT_FOR_MS), group });
             }),
-            attendance: new attendance_js_1.Attendance(tls, (leaving) => coordinators.call(messages_js_1.ReportFinished, { leaving }, { giveUp: new time_js_1.Deadline(REPORT_FOR_MS) })),
+            attendance: new attendance_js_1.Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) => coordinators.call(messages_js_1.ReportFinished, { leaving }, { giveUp: new time_js_1.Deadline(REPORT_FOR_MS), group })))),
+            locks: new Set(),
+            commits: new Set(),
             dates,
             beginForMs: ms('beginForMs', 10_000),
             commitForMs: ms('commitForMs', 30_000),
         };
     }
-    async transaction(first, second) {
+    async transaction(first, second, ...extra) {
+        (0, options_js_1.checkNoMore)('client.transaction(options, work)', typeof first === 'function' ? [second, ...extra] : extra);
         const options = typeof first === 'function' ? {} : first;
         const work = typeof first === 'function' ? first : second;
         if (typeof work !== 'function') {
             throw (0, errors_js_1.invalid)('transaction: give a function that does the work: async (tx) => { ... }');
+        }
+        (0, options_js_1.checkOptions)('transaction', options, TRANSACTION_OPTIONS);
+        (0, ending_js_1.checkAcknowledge)(options);
+        if (!((options.attempts ?? 1) >= 0)) {
+            throw (0, errors_js_1.invalid)(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
         }
         const backoff = new time_js_1.Backoff();
         for (let left = options.attempts ?? 1;; --left) {
@@ -72,57 +92,76 @@ class Client {
     async #run(options, work) {
         let tx;
         try {
-            tx = await this.begin(options);
+            tx = await (0, begin_js_1.begin)(this.#links, options);
             if (tx.alreadyCommitted)
                 return { result: undefined };
             let result;
             try {
-                result = await work(tx);
+                result = await tx.runFunction(work);
             }
             catch (thrown) {
                 const error = await tx.giveUp(thrown);
                 // A function that has committed by hand must not run again.
-                return { error, passes: !tx.commitSent && (abortPasses(error) || (0, driver_errors_js_1.driverErrorPasses)(error)) };
+                if (tx.commitSent || error instanceof errors_js_1.AtomicityViolatedError)
+                    return { error, passes: false };
+                return { error, passes: abortPasses(error) || (0, driver_errors_js_1.driverErrorPasses)(error) || tx.causedByTransient(error) };
             }
-            await tx.commit(options);
+            await tx.commit({ acknowledge: options.acknowledge });
             return { result };
         }
         catch (error) {
             // Without a transaction it was a pool that had no connection to lend.
-            return { error, passes: abortPasses(error) || (!tx && (0, driver_errors_js_1.driverErrorPasses)(error)) };
+            return { error, passes: abortPasses(error) || (!tx && (0, driver_errors_js_1.causesOf)(error).some(driver_errors_js_1.driverErrorPasses)) };
         }
         finally {
             await tx?.close();
         }
     }
     /** For those who commit by hand: `commit`, or `rollback`, and at last `close`. */
-    begin(options = {}) {
+    async begin(options = {}, ...extra) {
+        (0, options_js_1.checkNoMore)('client.begin(options), or client.transaction(options, work)', extra);
+        (0, options_js_1.checkOptions)('begin', options, begin_js_1.BEGIN_OPTIONS);
         return (0, begin_js_1.begin)(this.#links, options);
     }
     /** Works in the transaction of a caller: `context` is the header `assent-transaction` that came with the call.
      * Answer the caller when this has resolved; only then may it commit. If `work` throws, the whole transaction is
      * rolled back. */
-    async join(context, work, { connections, signal } = {}) {
-        const { gtrid, remainingMs } = (0, context_js_1.readContext)(context);
-        const fate = new fate_js_1.Fate(gtrid, new time_js_1.Deadline(remainingMs), 'joined', signal);
-        const tx = new transaction_js_1.Transaction(fate, this.#links, new own_branch_js_1.OwnBranches());
-        try {
-            for (const [resource, source] of Object.entries(connections ?? {}))
-                await tx.enlist(resource, source);
-            const result = await work(tx);
-            await tx.leave();
-            return result;
+    async join(context, work, options = {}, ...extra) {
+        (0, options_js_1.checkNoMore)('client.join(context, work, options)', extra);
+        return (0, join_js_1.join)(this.#links, context, work, options);
+    }
+    /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
+     * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
+    attach(resource, source, options = {}) {
+        (0, enlistments_js_1.checkEnlistOptions)('attach', options);
+        const pool = (0, sources_js_1.poolOf)(source);
+        if (!pool || typeof resource !== 'string') {
+            throw (0, errors_js_1.invalid)('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
+                'pool), TypeORM or Sequelize; a single connection belongs in the option connections');
         }
-        catch (error) {
-            throw await tx.giveUp(error);
-        }
-        finally {
-            await tx.close();
-        }
+        this.#links.agents.of(resource); // Throws if the resource has no agent.
+        const attached = pool.attachments.get(this.#links)?.resource ?? resource;
+        if (attached !== resource)
+            throw (0, errors_js_1.invalid)(`this pool is attached as ${attached}: use another one for ${resource}`);
+        pool.attachments.set(this.#links, { resource, options });
+        return source;
+    }
+    /** Express-style middleware: a request with the header `assent-transaction` is handled as a join. */
+    middleware(options = {}) { return (0, middleware_js_1.middleware)(this.#links, options); }
+    /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
+    async lock(name, options = {}, ...extra) {
+        (0, options_js_1.checkNoMore)('const lock = await client.lock(name, options)', extra);
+        return locks_js_1.NamedLock.acquire(this.#links, name, options);
+    }
+    /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */
+    ask(sql, options = {}) {
+        return (0, ask_js_1.ask)(this.#links, sql, options);
     }
     /** What became of a transaction; from whichever process. It only asks: a transaction whose commit was never heard
      * is rolled back at its deadline, and then this answers ABORTED. */
-    async outcomeOf(gtrid, { waitMs = 0, signal } = {}) {
+    async outcomeOf(gtrid, options = {}) {
+        (0, options_js_1.checkOptions)('outcomeOf', options, { waitMs: 'any', signal: 'object' });
+        const { waitMs = 0, signal } = options;
         const { coordinators, beginForMs } = this.#links;
         try {
             const { reply, failure } = await coordinators.call(messages_js_1.Get, { gtrid }, {
@@ -141,7 +180,8 @@ class Client {
     }
     /** Ends the connections to coordinators and agents. Call it when all transactions are over. */
     async close() {
-        const { agents, attendance, coordinators, reports } = this.#links;
+        const { agents, attendance, commits, coordinators, locks, reports } = this.#links;
+        await (0, time_js_1.finishesWithin)(Promise.allSettled([...commits, ...[...locks].map((lock) => lock.release())]), CLOSE_WAIT_MS);
         await reports.close();
         await attendance.leave();
         agents.close();

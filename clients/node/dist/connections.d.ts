@@ -1,3 +1,7 @@
+import { AssentError } from './errors.js';
+import type { Driver } from './guard/driver.js';
+import type { Guard } from './guard/guard.js';
+import type { SharedPool } from './integrations/shared-pool.js';
 /** A connection of another driver than pg and mysql2. */
 export interface OwnConnection {
     /** What `SELECT pg_backend_pid()` answers there, or `SELECT CONNECTION_ID() + 0`. */
@@ -7,9 +11,10 @@ export interface OwnConnection {
     /** Ends the connection at once. */
     close(): unknown;
 }
-/** A connection or a pool of pg or mysql2, or an OwnConnection. */
+/** A connection or a pool of pg or mysql2, an instance of Knex, Drizzle, TypeORM or Sequelize, or an
+ * OwnConnection. */
 export type Connectable = object;
-/** What a pool lends; a connection is itself. */
+/** What a pool lends; a connection or a framework instance is itself. */
 export type Lent<Source> = Source extends {
     totalCount: number;
     connect(callback: (error: unknown, client: infer Client, done: unknown) => void): void;
@@ -18,21 +23,25 @@ export type Lent<Source> = Source extends {
 } ? Connection : Source extends {
     getConnection(callback: (error: unknown, connection: infer Connection) => void): void;
 } ? Connection : Source;
+export declare const alreadyInTransaction: (resource: string) => AssentError;
 /** A connection for the time of one transaction. */
 export declare class Held {
     #private;
-    /** For the application's own work. */
-    readonly lent: object;
-    readonly run: (sql: string) => Promise<unknown>;
-    readonly close: () => unknown;
-    readonly giveBack: () => void;
+    readonly source: Connectable;
+    readonly driver: Driver;
+    readonly pool: SharedPool | undefined;
+    private lease;
     id: string;
     private constructor();
     /** At least so long ago it was named. */
     get ageMs(): number;
-    static take(resource: string, source: Connectable): Promise<Held>;
-    /** It is free of the transaction. */
-    release(): void;
+    static take(resource: string, source: Connectable, waitMs: number, signal?: AbortSignal): Promise<Held>;
+    /** Returns what the application works with. */
+    lend(guard: Guard): object;
+    /** The branch has begun: calls that are made directly on the connection go to its guard. */
+    admit(guard: Guard): void;
     /** It may still stand in the transaction, so nobody must get it. */
-    drop(): void;
+    close(): void;
+    /** Returns the connection to its pool or its owner. Never throws. */
+    release(): void;
 }

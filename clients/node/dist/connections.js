@@ -1,107 +1,156 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.Held = void 0;
+exports.Held = exports.alreadyInTransaction = void 0;
 const errors_js_1 = require("./errors.js");
-const can = (object, ...methods) => methods.every((method) => typeof object[method] === 'function');
+const borrower_js_1 = require("./guard/borrower.js");
+const drivers_js_1 = require("./guard/drivers.js");
+const handle_js_1 = require("./guard/handle.js");
+const patch_js_1 = require("./guard/patch.js");
+const sources_js_1 = require("./integrations/sources.js");
+const scope_js_1 = require("./scope.js");
+const time_js_1 = require("./time.js");
+const warnings_js_1 = require("./warnings.js");
 /** One for each connection: what the server calls it, and since when we know. */
 const known = new WeakMap();
+const alreadyInTransaction = (resource) => (0, errors_js_1.invalid)(`the connection for ${resource} is already in a transaction: end that one first, or pass a pool`);
+exports.alreadyInTransaction = alreadyInTransaction;
+async function leaseFrom(pool, resource, waitMs, signal) {
+    const lease = (0, scope_js_1.outside)(pool.lease);
+    if (await (0, time_js_1.finishesWithin)(lease, waitMs, signal))
+        return lease;
+    (0, scope_js_1.outside)(async () => (await lease).release(false)).catch(patch_js_1.ignore);
+    signal?.throwIfAborted();
+    throw new errors_js_1.AssentError('LIMIT', `the pool for ${resource} had no free connection within ${waitMs} ms: enlarge it, ` +
+        'or list the pools in the option connections, which checks out in a fixed order', { resource, retryable: true });
+}
 /** A connection for the time of one transaction. */
 class Held {
-    lent;
-    run;
-    close;
-    giveBack;
+    source;
+    driver;
+    pool;
+    lease;
     id = '';
     #since = 0;
-    #onError = () => undefined;
-    constructor(
-    /** For the application's own work. */
-    lent, run, close, giveBack) {
-        this.lent = lent;
-        this.run = run;
-        this.close = close;
-        this.giveBack = giveBack;
+    #guard;
+    #closed = false;
+    #restoreRelease = patch_js_1.ignore;
+    #hasNewUser = () => false;
+    // Without a listener, a connection that is lost while it is idle would end the process.
+    #onError = (error) => { this.#guard?.connectionLost(error); };
+    #usedEarly;
+    #refuseEarly = (0, borrower_js_1.refusing)(() => this.#usedEarly = (0, errors_js_1.invalid)('a statement arrived while its connection was being enlisted: await the enlisting call'));
+    constructor(source, driver, pool, lease) {
+        this.source = source;
+        this.driver = driver;
+        this.pool = pool;
+        this.lease = lease;
+        borrower_js_1.enlisted.set(driver.connection, this.#refuseEarly);
+        this.#emitter?.on('error', this.#onError);
+        // Each concurrent borrower may add a listener.
+        if (pool && (0, patch_js_1.can)(driver.connection, 'setMaxListeners'))
+            this.#emitter?.setMaxListeners(0);
+        if (!pool)
+            this.#deferRelease();
     }
     /** At least so long ago it was named. */
     get ageMs() { return Math.min(Math.floor(performance.now() - this.#since), 2 ** 32 - 1); }
-    static async take(resource, source) {
-        const held = await Held.#from(resource, source);
+    static async take(resource, source, waitMs, signal) {
+        const pool = (0, sources_js_1.poolOf)(source);
+        const lease = pool && await leaseFrom(pool, resource, waitMs, signal);
+        const connection = Object(lease?.connection ?? source);
+        if ((0, handle_js_1.borrowerOf)((0, drivers_js_1.unwrap)(connection)) || borrower_js_1.enlisted.has((0, drivers_js_1.unwrap)(connection)))
+            throw (0, exports.alreadyInTransaction)(resource);
+        const driver = (0, drivers_js_1.driverOf)(connection);
+        if (!driver) {
+            await lease?.release(false);
+            throw (0, errors_js_1.invalid)(`the connection for ${resource} is neither of pg nor of mysql2: ` +
+                'give one of theirs, a pool, a framework instance that uses them, or {connectionId, run, close}');
+        }
+        const held = new Held(source, driver, pool, lease);
         try {
+            if (await driver.inTransaction?.())
+                throw (0, exports.alreadyInTransaction)(resource);
             await held.#name();
         }
         catch (error) {
-            held.giveBack();
+            if (pool)
+                held.close();
+            held.release();
             throw error;
         }
-        // A connection that is lost while it is idle would end the process: the next statement on it fails,
-        // and that is soon enough.
-        held.#emitter?.on('error', held.#onError);
         return held;
     }
-    /** It is free of the transaction. */
-    release() {
-        this.#emitter?.off('error', this.#onError);
-        this.giveBack();
+    /** Returns what the application works with. */
+    lend(guard) {
+        const { source, driver: { connection } } = this;
+        this.#guard = guard;
+        if (!('totalCount' in source) && !(0, patch_js_1.can)(source, 'getConnection'))
+            return source;
+        const handle = (0, handle_js_1.makeHandle)(connection, guard.main);
+        return (0, patch_js_1.can)(source, 'promise') ? handle : handle.promise?.() ?? handle;
+    }
+    /** The branch has begun: calls that are made directly on the connection go to its guard. */
+    admit(guard) {
+        if (this.#usedEarly)
+            guard.fate.doom('CLIENT_ROLLBACK', this.#usedEarly);
+        const newUser = (0, borrower_js_1.refusing)(() => (0, errors_js_1.invalid)('this connection was returned to its pool during transaction ' +
+            `${guard.fate.gtrid}: call done() after that transaction`));
+        borrower_js_1.enlisted.set(this.driver.connection, { submit: (operation) => { (this.#hasNewUser() ? newUser : guard.main).submit(operation); } });
     }
     /** It may still stand in the transaction, so nobody must get it. */
-    drop() {
-        void Promise.resolve(this.close()).catch(() => undefined);
-        // From now on nobody else listens, and its end may be told as an error.
-        this.giveBack();
+    close() {
+        if (!this.#closed)
+            (0, scope_js_1.outside)(() => this.driver.close()).catch(patch_js_1.ignore);
+        this.#closed = true;
     }
-    static async #from(resource, given) {
-        const neither = () => (0, errors_js_1.invalid)(`the connection for ${resource} is neither of pg nor of mysql2: ` +
-            'give one of theirs, a pool, or {connectionId, run, close}');
-        if (typeof given !== 'object' || given === null)
-            throw neither();
-        // What it is, its methods tell.
-        const source = given;
-        if ('connectionId' in source && can(source, 'run', 'close')) {
-            const held = new Held(source, (sql) => source.run(sql), () => source.close(), () => undefined);
-            held.id = String(source.connectionId);
-            return held;
-        }
-        if (can(source, 'getConnection')) {
-            const callbacks = can(source, 'promise');
-            const one = await (callbacks ? source.promise() : source).getConnection();
-            return new Held(callbacks ? one.connection : one, (sql) => one.query(sql), () => { one.destroy(); }, () => { one.release(); });
-        }
-        if ('totalCount' in source && can(source, 'connect')) {
-            const one = await source.connect();
-            let broken = false;
-            return new Held(one, (sql) => one.query(sql), () => { broken = true; }, () => { one.release(broken); });
-        }
-        if ('threadId' in source && can(source, 'query', 'destroy')) {
-            const one = can(source, 'promise') ? source.promise() : source;
-            return new Held(source, (sql) => one.query(sql), () => { one.destroy(); }, () => undefined);
-        }
-        if (can(source, 'query', 'end')) {
-            const one = source;
-            return new Held(source, (sql) => one.query(sql), () => source.end(), () => undefined);
-        }
-        throw neither();
+    /** Returns the connection to its pool or its owner. Never throws. */
+    release() {
+        borrower_js_1.enlisted.delete(this.driver.connection);
+        this.#restoreRelease();
+        // The end of a closed connection may still be reported as an error.
+        if (!this.#closed)
+            this.#emitter?.off('error', this.#onError);
+        (0, scope_js_1.outside)(() => this.lease?.release(this.#closed)).catch((error) => {
+            (0, warnings_js_1.warn)('a connection could not be returned to its pool', error);
+        });
+    }
+    /** The application has checked the connection out itself: its release() takes effect after the transaction. */
+    #deferRelease() {
+        const connection = this.driver.connection;
+        const { release } = connection;
+        if (!release || this.driver.family === 'custom')
+            return;
+        const deferred = connection.release = (destroy) => {
+            this.lease = { connection, release: (closed) => release.call(connection, closed || destroy) };
+        };
+        // pg's pool also hands out a `done` callback, which cannot be deferred. It sets a new method for the next user.
+        this.#hasNewUser = () => connection.release !== deferred;
+        this.#restoreRelease = () => { if (!this.#hasNewUser())
+            connection.release = release; };
     }
     async #name() {
-        // mysql2 wraps a pool's connection anew each time.
-        const key = this.lent.connection ?? this.lent;
-        let found = known.get(key);
+        const { connection } = this.driver;
+        let found = known.get(connection);
         if (!found) {
             const since = performance.now();
-            found = { id: this.id || await this.#askId(), since };
-            known.set(key, found);
+            found = { id: await this.#askId(), since };
+            known.set(connection, found);
         }
         this.id = found.id;
         this.#since = found.since;
     }
     async #askId() {
+        const { driver } = this;
+        if (driver.family === 'custom')
+            return String(driver.connection.connectionId);
         // A bare CONNECTION_ID() is answered by some proxies with a number of their own.
-        const postgres = !('threadId' in this.lent);
-        const answer = await this.run(postgres ? 'SELECT pg_backend_pid() AS id' : 'SELECT CONNECTION_ID() + 0 AS id');
-        const [row] = postgres ? answer.rows : answer[0];
-        return String(Object.values(row)[0]);
+        let value = await driver.run(driver.family === 'pg' ? 'SELECT pg_backend_pid() AS id' : 'SELECT CONNECTION_ID() + 0 AS id');
+        while (typeof value === 'object' && value && !Buffer.isBuffer(value))
+            value = Object.values(value)[0];
+        return String(value);
     }
     get #emitter() {
-        return can(this.lent, 'on', 'off') ? this.lent : undefined;
+        return (0, patch_js_1.can)(this.driver.connection, 'on', 'off') ? this.driver.connection : undefined;
     }
 }
 exports.Held = Held;

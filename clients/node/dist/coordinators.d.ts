@@ -1,14 +1,22 @@
 import { type ChannelCredentials, type ServiceError } from '@grpc/grpc-js';
 import { type TlsOptions } from './channel.js';
 import { type Failure } from './failure.js';
-import { type Deadline } from './time.js';
+import { Deadline } from './time.js';
 import type { Draft, Method } from './wire/codec.js';
+/** For Begin, which the leader of any group can serve. */
+export declare const ANY_GROUP = "any";
+/** The group of a gtrid or a gid. */
+export declare const groupOf: (id: string) => string;
 export interface Patience<Reply> {
     readonly giveUp: Deadline;
     readonly mayRepeat?: (failure: Failure) => boolean;
     /** Otherwise the answer is asked for again. */
     readonly settled?: (reply: Reply) => boolean;
     readonly signal?: AbortSignal | undefined;
+    /** Default: the group of the request's gtrid, or the first. */
+    readonly group?: string;
+    /** How long the server may wait before it replies. */
+    readonly waitMs?: number;
     /** As CallOptions.headers. */
     readonly headers?: Map<string, string> | undefined;
 }
@@ -26,10 +34,17 @@ export declare class Coordinators {
     readonly secure: ChannelCredentials;
     readonly tls: TlsOptions | undefined;
     readonly tryTimeoutMs: number;
+    severalGroups: boolean;
     constructor(endpoints: readonly string[], secure: ChannelCredentials, tls: TlsOptions | undefined, tryTimeoutMs: number);
     /** Calls until the answer is settled, a failure may not be repeated, or patience ends; then answers
      * the last failure. At least one try is made. Rejects with Interrupted alone. */
-    call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, { giveUp, mayRepeat, settled, signal, headers }: Patience<Reply>): Promise<Answer<Reply>>;
+    call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, patience: Patience<Reply>): Promise<Answer<Reply>>;
+    noteBegun({ gtrid, groups }: {
+        gtrid: string;
+        groups: number;
+    }, endpoint: string): void;
+    /** The groups that this client has called. */
+    get groups(): string[];
     close(): void;
 }
 export declare const isServiceError: (error: unknown) => error is ServiceError;

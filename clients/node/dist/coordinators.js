@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.isServiceError = exports.Coordinators = void 0;
+exports.isServiceError = exports.Coordinators = exports.groupOf = exports.ANY_GROUP = void 0;
 // The nodes of a group of coordinators: finds the one that leads, and repeats calls that may be
 // repeated.
 const grpc_js_1 = require("@grpc/grpc-js");
@@ -17,6 +17,17 @@ const DIAL_PATIENCE_MS = 1000;
 const TRY_MIN_MS = 100;
 // A group without a leader has one within a second, and many wait for it.
 const PAUSE_MAX_MS = 100;
+// For so long, a node that could not be reached is tried only after the others.
+const AVOID_MS = 10_000;
+// Gtrids come in request headers, so the number of their groups must be bounded.
+const GROUPS_MAX = 1024;
+/** Keeps the named locks, and is the only group of most clusters. */
+const FIRST_GROUP = '0000';
+/** For Begin, which the leader of any group can serve. */
+exports.ANY_GROUP = 'any';
+/** The group of a gtrid or a gid. */
+const groupOf = (id) => id.split('.')[2] ?? FIRST_GROUP;
+exports.groupOf = groupOf;
 class Coordinators {
     secure;
     tls;
@@ -25,7 +36,11 @@ class Coordinators {
     #nodes = [];
     #configured;
     #oldestNamed = 0;
-    #current = 0;
+    /** By group: the node that last served it. */
+    #leaders = new Map();
+    #avoided = new WeakMap();
+    #turn = 0;
+    severalGroups = false;
     constructor(endpoints, secure, tls, tryTimeoutMs) {
         this.secure = secure;
         this.tls = tls;
@@ -41,19 +56,25 @@ class Coordinators {
     }
     /** Calls until the answer is settled, a failure may not be repeated, or patience ends; then answers
      * the last failure. At least one try is made. Rejects with Interrupted alone. */
-    async call(method, request, { giveUp, mayRepeat = failure_js_1.mayAskAgain, settled = () => true, signal, headers }) {
+    async call(method, request, patience) {
+        const { giveUp, mayRepeat = failure_js_1.mayAskAgain, settled = () => true, signal, headers, waitMs = 0 } = patience;
+        const group = patience.group ?? (0, exports.groupOf)(request.gtrid ?? '');
         const bytes = (0, channel_js_1.encode)(method, request);
         const backoff = new time_js_1.Backoff(PAUSE_MAX_MS);
-        for (let hops = 0;;) {
-            const node = this.#nodes[this.#current];
-            const timeoutMs = Math.max(Math.min(this.tryTimeoutMs, giveUp.left), TRY_MIN_MS);
+        const tried = new Set();
+        for (let node = this.#first(group);;) {
+            if (!this.#nodes.includes(node))
+                node = this.#nodes[0];
+            const timeoutMs = Math.max(Math.min(this.tryTimeoutMs + waitMs, giveUp.left), TRY_MIN_MS);
             const doing = `${method.name} at coordinator ${node.endpoint}`;
             let failure;
-            let moved = false;
+            tried.add(node);
             try {
                 if (this.#nodes.length > 1 && !await node.dialled(DIAL_PATIENCE_MS))
                     throw NOT_DIALLED;
                 const reply = await node.call(method, bytes, { timeoutMs, signal, headers });
+                this.#avoided.delete(node);
+                this.#remember(group, node);
                 if (settled(reply))
                     return { reply, endpoint: node.endpoint };
                 failure = (0, failure_js_1.toFailure)(NOT_SETTLED, doing);
@@ -64,44 +85,65 @@ class Coordinators {
                 failure = (0, failure_js_1.toFailure)(error, doing);
                 if (!mayRepeat(failure))
                     return { failure };
-                moved = this.#moveFrom(node, failure);
+                // With RESOURCE_EXHAUSTED the leader is just busy.
+                if (failure.code !== grpc_js_1.status.RESOURCE_EXHAUSTED)
+                    node = this.#next(node, failure, tried);
+                this.#remember(group, node);
             }
             if (giveUp.left === 0 || failure.retryDelayMs > giveUp.left)
                 return { failure };
             // Another node is asked at once; when all have been asked, time must pass.
-            if (moved && ++hops < this.#nodes.length)
+            if (!tried.has(node) && tried.size < NODES_MAX)
                 continue;
-            hops = 0;
+            tried.clear();
             await (0, time_js_1.sleep)(Math.min(backoff.next(failure.retryDelayMs), giveUp.left), signal);
         }
     }
+    noteBegun({ gtrid, groups }, endpoint) {
+        this.severalGroups = groups > 1;
+        const node = this.#find(endpoint);
+        if (node)
+            this.#remember((0, exports.groupOf)(gtrid), node);
+    }
+    /** The groups that this client has called. */
+    get groups() { return [...this.#leaders.keys()]; }
     close() { for (const node of this.#nodes)
         node.close(); }
-    /** Chooses another node after a failure; false if there is no other to try. */
-    #moveFrom(node, failure) {
-        // Another call may have moved on meanwhile: then its choice is tried.
-        if (this.#nodes[this.#current] !== node)
-            return true;
-        if (failure.code === grpc_js_1.status.RESOURCE_EXHAUSTED)
-            return false; // The leader is just busy.
-        // One that names itself has not heard yet who came after it.
-        const named = failure.leader !== node.endpoint && /^[^\s/]+:\d+$/.test(failure.leader);
-        this.#current = named ? this.#find(failure.leader) : (this.#current + 1) % this.#nodes.length;
-        return this.#nodes[this.#current] !== node;
+    #remember(group, node) {
+        if (group === exports.ANY_GROUP && this.severalGroups)
+            return;
+        if (this.#leaders.size > GROUPS_MAX)
+            this.#leaders.clear();
+        this.#leaders.set(group === exports.ANY_GROUP ? FIRST_GROUP : group, node);
     }
+    /** With several groups, transactions begin at all nodes in turn, so that every leader has work. */
+    #first(group) {
+        const spread = group === exports.ANY_GROUP && this.severalGroups ? this.#nodes.filter((one) => this.#reachable(one)) : [];
+        if (spread.length > 0)
+            return spread[this.#turn++ % spread.length];
+        return this.#leaders.get(group) ?? this.#leaders.get(FIRST_GROUP) ?? this.#nodes[0];
+    }
+    /** Prefers the leader that the node named, but tries every node once per round: behind NAT, the leader is
+     * reachable only at its configured address. */
+    #next(node, failure, tried) {
+        if (failure.reason === 'UNSPECIFIED')
+            this.#avoided.set(node, new time_js_1.Deadline(AVOID_MS));
+        const named = /^[^\s/]+:\d+$/.test(failure.leader) ? this.#find(failure.leader) : undefined;
+        const after = this.#nodes.indexOf(node) + 1;
+        const order = [...named ? [named] : [], ...this.#nodes.slice(after), ...this.#nodes.slice(0, after)];
+        const untried = order.filter((one) => !tried.has(one));
+        const candidates = untried.length > 0 ? untried : order;
+        return candidates.find((one) => this.#reachable(one)) ?? candidates[0] ?? node;
+    }
+    #reachable(node) { return !this.#avoided.get(node)?.left; }
     #find(endpoint) {
-        const known = this.#nodes.findIndex((node) => node.endpoint === endpoint);
-        if (known >= 0)
+        const known = this.#nodes.find((node) => node.endpoint === endpoint);
+        if (known || this.#configured === NODES_MAX)
             return known;
-        const node = new channel_js_1.Channel(endpoint, this.secure, this.tls);
-        if (this.#nodes.length < NODES_MAX)
-            return this.#nodes.push(node) - 1;
-        if (this.#configured === NODES_MAX)
-            return (this.#current + 1) % NODES_MAX;
-        const place = this.#configured + this.#oldestNamed++ % (NODES_MAX - this.#configured);
+        const place = this.#nodes.length < NODES_MAX ? this.#nodes.length :
+            this.#configured + this.#oldestNamed++ % (NODES_MAX - this.#configured);
         this.#nodes[place]?.close();
-        this.#nodes[place] = node;
-        return place;
+        return this.#nodes[place] = new channel_js_1.Channel(endpoint, this.secure, this.tls);
     }
 }
 exports.Coordinators = Coordinators;

@@ -1,4 +1,9 @@
+import { AssentError } from './errors.js';
+import type { Place } from './work-failure.js';
 /** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
 export declare function codeOf(error: unknown): string;
+/** The error and those that it wraps: Drizzle uses `cause`, TypeORM `driverError`, and Sequelize `original`. */
+export declare function causesOf(error: unknown): unknown[];
 /** The same work, begun anew, may well succeed. */
 export declare const driverErrorPasses: (error: unknown) => boolean;
+export declare const driverFailure: (what: string, cause: unknown, place: Place) => AssentError;

@@ -1,8 +1,11 @@
 "use strict";
-// What errors of pg and mysql2 say.
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.driverErrorPasses = void 0;
+exports.driverFailure = exports.driverErrorPasses = void 0;
 exports.codeOf = codeOf;
+exports.causesOf = causesOf;
+// What errors of pg and mysql2 say.
+const errors_js_1 = require("./errors.js");
+const fate_js_1 = require("./fate.js");
 /** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
 function codeOf(error) {
     const { code, errno, sqlState } = (error ?? {});
@@ -12,10 +15,35 @@ function codeOf(error) {
 }
 const LOST = new Set(['ECONNRESET', 'ECONNREFUSED', 'EPIPE', 'ETIMEDOUT', 'PROTOCOL_CONNECTION_LOST']);
 // Deadlock and serialization failure, lost connections, servers that stop or start; lock time-outs.
-const PASSING = /^(?:\d+\/)?(?:40|08|57P)|^55P03$|^1205\//;
+const PASSING = /^(?:\d+\/)?(?:40|08|57P)|^55P03$|^(?:1020|1205|1927)\//;
 // Of connections that a driver has found broken, it has no code.
 const BROKEN = /^Connection terminated|is not queryable$|connection is in closed state$/;
+/** The error and those that it wraps: Drizzle uses `cause`, TypeORM `driverError`, and Sequelize `original`. */
+function causesOf(error) {
+    const chain = [];
+    for (let next = error; next && !chain.includes(next);) {
+        chain.push(next);
+        const { cause, driverError, original } = next;
+        next = driverError ?? original ?? cause;
+    }
+    return chain;
+}
 /** The same work, begun anew, may well succeed. */
 const driverErrorPasses = (error) => PASSING.test(codeOf(error)) || LOST.has(String(error?.code)) ||
     (error instanceof Error && BROKEN.test(error.message));
 exports.driverErrorPasses = driverErrorPasses;
+function branchCauseOf(error) {
+    const code = codeOf(error);
+    if (!(0, exports.driverErrorPasses)(error))
+        return 'STATEMENT_FAILED';
+    if (/^40P01|^1213\//.test(code))
+        return 'DEADLOCK';
+    if (/^55P03|^1205\//.test(code))
+        return 'LOCK_TIMEOUT';
+    return /^(\d+\/)?40...$|^1020\//.test(code) ? 'SERIALIZATION' : 'CONNECTION_LOST';
+}
+const driverFailure = (what, cause, place) => new errors_js_1.AssentError('STATEMENT_FAILED', `${place.resource}: ${what} failed on your connection: ${(0, fate_js_1.messageOf)(cause)}`, {
+    ...place, branchCause: branchCauseOf(cause), databaseCode: codeOf(cause), retryable: (0, exports.driverErrorPasses)(cause),
+    cause
+});
+exports.driverFailure = driverFailure;

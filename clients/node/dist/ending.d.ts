@@ -1,4 +1,5 @@
-import type { Fate } from './fate.js';
+import { type Fate } from './fate.js';
+import type { JoinCalls, JoinResult } from './join-calls.js';
 import type { Links } from './links.js';
 import { type Outcome } from './outcome.js';
 import type { OwnBranches } from './own-branch.js';
@@ -7,19 +8,24 @@ export interface CommitOptions {
      * `decided`, and then the databases follow on their own. Default: applied. */
     acknowledge?: 'applied' | 'decided';
 }
+export declare function checkAcknowledge({ acknowledge }: CommitOptions): void;
 export declare class Ending {
     #private;
     readonly fate: Fate;
     readonly links: Links;
     readonly own: OwnBranches;
-    constructor(fate: Fate, links: Links, own: OwnBranches);
+    readonly join?: JoinCalls | undefined;
+    /** `join` is set if the coordinator tracks this join. */
+    constructor(fate: Fate, links: Links, own: OwnBranches, join?: JoinCalls | undefined);
     /** Calls that come while one is under way share its answer. */
     commit(options: CommitOptions): Promise<Outcome>;
     /** Rolls back, whoever calls. */
     rollback(): Promise<Outcome>;
     rollbackByCaller(): Promise<void>;
     giveUp(error: unknown): Promise<unknown>;
+    /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
+    causedByTransient(error: unknown): boolean;
     /** The last step of a joined transaction: what it did may be committed by who began it. */
-    leave(): Promise<void>;
+    leave(result: JoinResult): Promise<void>;
     close(): Promise<void>;
 }

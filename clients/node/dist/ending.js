@@ -1,27 +1,50 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Ending = void 0;
+exports.checkAcknowledge = checkAcknowledge;
 // How a transaction ends: the rules by which Commit or Rollback is sent, and what the caller is told.
+const coordinators_js_1 = require("./coordinators.js");
+const driver_errors_js_1 = require("./driver-errors.js");
 const errors_js_1 = require("./errors.js");
+const fate_js_1 = require("./fate.js");
+const patch_js_1 = require("./guard/patch.js");
 const outcome_js_1 = require("./outcome.js");
 const time_js_1 = require("./time.js");
+const warnings_js_1 = require("./warnings.js");
 const messages_js_1 = require("./wire/messages.js");
+function checkAcknowledge({ acknowledge }) {
+    if (acknowledge && !['applied', 'decided'].includes(acknowledge)) {
+        throw (0, errors_js_1.invalid)(`acknowledge is ${JSON.stringify(acknowledge)}: write 'applied' or 'decided'`);
+    }
+}
 const ROLLBACK_FOR_MS = 5000;
 const isSettled = ({ outcome }) => (0, outcome_js_1.wordOf)(outcome) !== 'UNKNOWN';
 class Ending {
     fate;
     links;
     own;
+    join;
     #committing;
-    constructor(fate, links, own) {
+    /** `join` is set if the coordinator tracks this join. */
+    constructor(fate, links, own, join) {
         this.fate = fate;
         this.links = links;
         this.own = own;
+        this.join = join;
     }
     /** Calls that come while one is under way share its answer. */
     async commit(options) {
-        this.#committing ??= this.#commit(options).finally(() => { this.#committing = undefined; });
-        return this.#tell(await this.#committing);
+        const { fate, links } = this;
+        const committing = this.#committing ??= this.#commit(options).finally(() => {
+            this.#committing = undefined;
+            links.commits.delete(committing);
+        });
+        // The signal ends only the wait. The commit continues, because its branches hold locks.
+        if (!fate.signal.aborted && !await (0, time_js_1.finishesWithin)(committing, Infinity, fate.signal) && fate.commitSent) {
+            links.commits.add(committing);
+            throw this.#unknown('the caller stopped waiting');
+        }
+        return this.#tell(await committing);
     }
     /** Rolls back, whoever calls. */
     async rollback() {
@@ -36,6 +59,8 @@ class Ending {
         this.#checkOwner();
         fate.stop(new errors_js_1.AssentError('NOT_ACTIVE', 'rollback was called', { gtrid: fate.gtrid }));
         const { outcome, why } = fate.final ?? await this.rollback();
+        if (this.#violation)
+            throw this.#violation;
         if (outcome === 'ABORTED' || !fate.commitSent && outcome !== 'COMMITTED')
             return;
         if (outcome !== 'COMMITTED')
@@ -46,23 +71,54 @@ class Ending {
         const { fate } = this;
         // By hand, in the function: what that told stands.
         if (fate.ended)
-            return error;
+            return this.#violation ?? error;
+        const failure = this.own.failureBehind(error, fate.origin === 'joined');
+        if (failure)
+            fate.doom('BRANCH_VOTED_NO', failure);
         fate.doom('CLIENT_ROLLBACK', error);
+        fate.ended = true;
         fate.stop(error);
         const { abort } = await this.rollback();
+        // The driver reports only a cancelled statement; the coordinator knows why it was cancelled.
+        const cancelled = abort?.reason === 'SELF_DEADLOCK' ||
+            (failure !== undefined && !failure.retryable && abort?.branchCause === 'DEADLOCK');
         const ours = error instanceof errors_js_1.AssentError && error.gtrid === fate.gtrid;
-        return ours ? fate.abortedError(abort) : error;
+        return this.#violation ?? (ours || cancelled ? fate.abortedError(abort) : error);
+    }
+    /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
+    causedByTransient(error) {
+        const { doomed, final } = this.fate;
+        if (error instanceof errors_js_1.AbortedError)
+            return false;
+        const abort = final?.abort;
+        if (abort && abort.branchCause !== 'UNSPECIFIED' && (0, outcome_js_1.abortPasses)(abort))
+            return true; // In a joined service.
+        const first = doomed?.error;
+        return first instanceof errors_js_1.AssentError && this.fate.abortedError(abort).retryable &&
+            (0, driver_errors_js_1.causesOf)(error).some((cause) => cause === first || cause === first.cause);
     }
     /** The last step of a joined transaction: what it did may be committed by who began it. */
-    async leave() {
-        const { fate, own } = this;
-        const failure = fate.doomed ? undefined : await own.prepare();
-        if (failure)
-            fate.doom('BRANCH_VOTED_NO', failure.error);
-        fate.ended = true;
-        if (!fate.doomed)
+    async leave(result) {
+        const { fate, own, join } = this;
+        await this.#prepare();
+        if (fate.doomed) {
+            const { abort } = await this.rollback();
+            throw this.#violation ?? fate.abortedError(abort);
+        }
+        if (!join)
             return;
-        const { abort } = await this.rollback();
+        const { reply, failure } = await join.finish(result);
+        if (reply && reply.outcome !== 'ABORTED' && reply.outcome !== 'EXPIRED')
+            return;
+        // An unconfirmed FinishJoin may have arrived, so only a confirmed rollback proves that the work does not count.
+        const { outcome, abort } = reply ? (0, outcome_js_1.readReply)(reply) : await this.#sendRollback(ROLLBACK_FOR_MS);
+        if (outcome === 'COMMITTED')
+            return;
+        if (outcome !== 'ABORTED')
+            throw this.#unknown(`the join may count, as a whole: ${failure?.message ?? outcome}`);
+        if (failure)
+            fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('UNAVAILABLE', failure.message, { retryable: true }));
+        await own.finish(outcome);
         throw fate.abortedError(abort);
     }
     async close() {
@@ -70,30 +126,42 @@ class Ending {
         if (!fate.ended && fate.origin === 'begun') {
             fate.stop(new errors_js_1.AssentError('NOT_ACTIVE', 'the transaction was closed', { gtrid: fate.gtrid }));
             await this.rollback();
+            if (this.#violation)
+                (0, warnings_js_1.warn)(this.#violation.message);
         }
-        this.own.leave();
+        if (this.#committing)
+            void this.#committing.catch(patch_js_1.ignore).then(() => { this.own.leave(); });
+        else
+            this.own.leave();
         fate.forgetSignal();
     }
     async #commit({ acknowledge = 'applied' }) {
-        const { fate, own, links } = this;
+        const { fate, links } = this;
         if (fate.final)
             return fate.final;
         if (fate.origin === 'committed-before')
             return { ...outcome_js_1.UNKNOWN, outcome: 'COMMITTED' };
         this.#checkOwner();
-        if (!fate.commitSent && fate.signal.aborted)
-            fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
-        fate.ended = true;
-        if (!fate.rollsBack && !fate.doomed) {
-            const failure = await own.prepare();
-            if (failure)
-                fate.doom('BRANCH_VOTED_NO', failure.error);
-        }
+        if (!fate.commitSent)
+            await this.#prepare();
         fate.rollsBack ||= fate.doomed !== undefined;
         const outcome = fate.rollsBack ? await this.#rollBack(links.commitForMs) :
             await this.#endOwn(acknowledge, new time_js_1.Deadline(links.commitForMs));
         this.#keep(outcome);
         return outcome;
+    }
+    async #prepare() {
+        const { fate, own } = this;
+        fate.ended = true;
+        const failure = fate.rollsBack || fate.doomed || fate.signal.aborted ? undefined : await own.prepare();
+        if (failure)
+            fate.doom('BRANCH_VOTED_NO', failure.error);
+        if (fate.signal.aborted)
+            fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
+    }
+    get #violation() {
+        const { gtrid, escapedIn, doomed } = this.fate;
+        return escapedIn === undefined ? undefined : new errors_js_1.AtomicityViolatedError(gtrid, escapedIn, doomed?.error);
     }
     /** Once it is known, the connections are free. */
     #keep(outcome) {
@@ -103,12 +171,22 @@ class Ending {
         this.own.leave();
     }
     async #rollBack(forMs) {
-        const { fate, links, own } = this;
-        await own.abandon();
-        const { reply, failure } = await links.coordinators.call(messages_js_1.Rollback, { gtrid: fate.gtrid }, { giveUp: new time_js_1.Deadline(forMs), settled: isSettled });
-        const outcome = reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message);
-        await own.finish(outcome.outcome);
+        await this.own.abandon();
+        const outcome = await this.#sendRollback(forMs, this.join);
+        await this.own.finish(outcome.outcome);
         return outcome;
+    }
+    /** Never rejects, not even if the client was closed. */
+    async #sendRollback(forMs, join) {
+        const { fate, links } = this;
+        try {
+            const { reply, failure } = await (join?.fail(this.#violation ?? fate.doomed?.error, forMs) ??
+                links.coordinators.call(messages_js_1.Rollback, { gtrid: fate.gtrid }, { giveUp: new time_js_1.Deadline(forMs), settled: isSettled }));
+            return reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message);
+        }
+        catch (error) {
+            return (0, outcome_js_1.unknownBecause)((0, fate_js_1.messageOf)(error));
+        }
     }
     /** Commits, and ends the branches on our own connections. */
     async #endOwn(acknowledge, giveUp) {
@@ -131,27 +209,26 @@ class Ending {
     }
     async #send(acknowledge, giveUp) {
         const { fate, links: { coordinators, reports } } = this;
-        const finished = reports.take();
+        const finished = reports.take((0, coordinators_js_1.groupOf)(fate.gtrid));
         fate.commitSent = true;
         try {
             const { reply, failure } = await coordinators.call(messages_js_1.Commit, {
                 gtrid: fate.gtrid, acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
                 tickets: [...fate.tickets.values()], finished,
-            }, { giveUp, settled: isSettled, signal: fate.signal });
+            }, { giveUp, settled: isSettled });
             if (reply)
                 return (0, outcome_js_1.readReply)(reply);
             reports.add(finished);
             return (0, outcome_js_1.unknownBecause)(failure.message);
         }
         catch (error) {
-            if (!(error instanceof time_js_1.Interrupted))
-                throw error;
-            reports.add(finished);
-            return (0, outcome_js_1.unknownBecause)('the caller stopped waiting');
+            return (0, outcome_js_1.unknownBecause)((0, fate_js_1.messageOf)(error)); // The client was closed.
         }
     }
     #tell(outcome) {
         const { fate } = this;
+        if (this.#violation)
+            throw this.#violation;
         if (outcome.outcome === 'COMMITTED')
             return outcome;
         if (outcome.outcome === 'ABORTED' || !fate.commitSent) {

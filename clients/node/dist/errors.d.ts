@@ -11,6 +11,22 @@ export type ErrorCode =
  | 'UNKNOWN_RESOURCE'
 /** A live transaction has this client key: `gtrid` names it. */
  | 'KEY_IN_USE'
+/** A join's key was used with another fingerprint. */
+ | 'KEY_MISMATCH'
+/** A join with this key has finished, but its result was not stored. */
+ | 'ALREADY_JOINED'
+/** The coordinator is too old for this call. */
+ | 'UNSUPPORTED'
+/** Another owner holds the named lock. */
+ | 'LOCK_HELD'
+/** The named lock was released, or its lease has expired. */
+ | 'LOCK_LOST'
+/** A database did not answer `ask`. */
+ | 'INCOMPLETE'
+/** A statement changed or returned another number of rows than `expect`. */
+ | 'UNEXPECTED_ROW_COUNT'
+/** Part of the work may have been committed outside the transaction. */
+ | 'ATOMICITY_VIOLATED'
 /** A database refused a statement. */
  | 'STATEMENT_FAILED'
 /** The transaction takes no more work. */
@@ -66,5 +82,11 @@ export declare class UnknownOutcomeError extends AssentError {
     readonly name: string;
     readonly gtrid: string;
     constructor(message: string, gtrid: string, cause?: unknown);
+}
+/** A local COMMIT or ROLLBACK bypassed the guard. The transaction was not committed, but `resource` may have kept
+ * data. Check that database; do not retry. */
+export declare class AtomicityViolatedError extends AssentError {
+    readonly name: string;
+    constructor(gtrid: string, resource: string, cause?: unknown);
 }
 export declare const invalid: (message: string) => AssentError;

@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.invalid = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
+exports.invalid = exports.AtomicityViolatedError = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
 /** The base of all errors of this package. */
 class AssentError extends Error {
     name = 'AssentError';
@@ -54,5 +54,15 @@ class UnknownOutcomeError extends AssentError {
     }
 }
 exports.UnknownOutcomeError = UnknownOutcomeError;
+/** A local COMMIT or ROLLBACK bypassed the guard. The transaction was not committed, but `resource` may have kept
+ * data. Check that database; do not retry. */
+class AtomicityViolatedError extends AssentError {
+    name = 'AtomicityViolatedError';
+    constructor(gtrid, resource, cause) {
+        super('ATOMICITY_VIOLATED', `transaction ${gtrid} was not committed, but data may have been kept in ${resource}: ` +
+            'a local COMMIT or ROLLBACK ended its branch. Check that database before you retry', { gtrid, resource, cause });
+    }
+}
+exports.AtomicityViolatedError = AtomicityViolatedError;
 const invalid = (message) => new AssentError('INVALID_ARGUMENT', message);
 exports.invalid = invalid;

@@ -1,4 +1,5 @@
 import { status, type ServiceError } from '@grpc/grpc-js';
+import { AssentError } from './errors.js';
 import { type Reason } from './wire/messages.js';
 export interface Failure {
     readonly code: status;
@@ -21,3 +22,5 @@ export declare const mayBeginAgain: ({ code }: Failure) => boolean;
 /** Commit, Rollback and Get: anything unforeseen leaves the outcome in doubt, so ask again, unless the
  * request itself is at fault. */
 export declare const mayAskAgain: ({ code }: Failure) => boolean;
+/** The error for a failed call to a coordinator. */
+export declare function toError(failure: Failure, gtrid?: string): AssentError;

@@ -3,8 +3,10 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.mayAskAgain = exports.mayBeginAgain = void 0;
 exports.toFailure = toFailure;
 exports.isPassing = isPassing;
+exports.toError = toError;
 // Why a call failed, read from gRPC's error, and whether it is worth another try.
 const grpc_js_1 = require("@grpc/grpc-js");
+const errors_js_1 = require("./errors.js");
 const messages_js_1 = require("./wire/messages.js");
 const DETAIL_TYPE = 'type.googleapis.com/assent.v1.ErrorDetail';
 // Codes that gRPC's own libraries never make up.
@@ -104,3 +106,12 @@ const REQUEST_IS_WRONG = new Set([
  * request itself is at fault. */
 const mayAskAgain = ({ code }) => !REQUEST_IS_WRONG.has(code);
 exports.mayAskAgain = mayAskAgain;
+/** The error for a failed call to a coordinator. */
+function toError(failure, gtrid) {
+    const { code, reason, message } = failure;
+    const retryable = (0, exports.mayAskAgain)(failure) && code !== grpc_js_1.status.NOT_FOUND;
+    if (reason === 'NOT_ACTIVE' || reason === 'LIMIT' || reason === 'LOCK_LOST' || reason === 'UNKNOWN_RESOURCE') {
+        return new errors_js_1.AssentError(reason, message, { gtrid, retryable });
+    }
+    return new errors_js_1.AssentError(code === grpc_js_1.status.UNIMPLEMENTED ? 'UNSUPPORTED' : retryable ? 'UNAVAILABLE' : 'INVALID_ARGUMENT', message, { gtrid, retryable });
+}

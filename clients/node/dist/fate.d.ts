@@ -20,6 +20,8 @@ export declare class Fate {
     rollsBack: boolean;
     /** Commit was sent: from then on the outcome is the coordinators' to tell. */
     commitSent: boolean;
+    /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
+    escapedIn: string | undefined;
     /** Once it is known. */
     final: Outcome | undefined;
     /** The header of W3C Trace Context that the coordinator answered. */

@@ -22,6 +22,8 @@ class Fate {
     rollsBack = false;
     /** Commit was sent: from then on the outcome is the coordinators' to tell. */
     commitSent = false;
+    /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
+    escapedIn;
     /** Once it is known. */
     final;
     /** The header of W3C Trace Context that the coordinator answered. */
@@ -36,6 +38,7 @@ class Fate {
         this.deadline = deadline;
         this.origin = origin;
         this.#signal = signal;
+        (0, node_events_1.setMaxListeners)(0, this.#stop.signal);
         if (!signal)
             return;
         // Many transactions may share it, as one that is given when the process ends.

@@ -26,6 +26,7 @@ function abortPasses({ reason, branchCause }) {
         case 'LOG_REFUSED':
         case 'CLIENT_GONE':
         case 'DEADLOCK':
+        case 'JOIN_UNFINISHED':
             return true;
         // Also told of a branch that a refused statement has ended.
         case 'BRANCH_LOST':
@@ -35,6 +36,7 @@ function abortPasses({ reason, branchCause }) {
         case 'UNSPECIFIED':
         case 'CLIENT_ROLLBACK':
         case 'KEY_CONFLICT':
+        case 'SELF_DEADLOCK':
             return false;
     }
 }

@@ -1,4 +1,8 @@
-import type { Held } from './connections.js';
+import { type Held } from './connections.js';
+import type { AssentError } from './errors.js';
+import type { Fate } from './fate.js';
+import { Guard } from './guard/guard.js';
+import { type Modes } from './guard/sql.js';
 import type { OutcomeWord } from './outcome.js';
 import type { AppHeld, BranchStatements, Finisher } from './wire/messages.js';
 import type { WorkFailure } from './work-failure.js';
@@ -11,14 +15,20 @@ export interface Registered {
 export declare const describe: (held: Held, finisher: Finisher) => AppHeld;
 export declare class OwnBranch {
     #private;
-    readonly gtrid: string;
+    readonly fate: Fate;
     readonly resource: string;
     readonly branch: Registered;
     readonly held: Held;
     readonly finisher: Finisher;
+    readonly modes: Modes;
     state: State;
     failure: WorkFailure | undefined;
-    constructor(gtrid: string, resource: string, branch: Registered, held: Held, finisher: Finisher);
+    isolation: string | undefined;
+    readonly postgres: boolean;
+    readonly guard: Guard;
+    constructor(fate: Fate, resource: string, branch: Registered, held: Held, finisher: Finisher, modes?: Modes);
+    run(sql: string): Promise<unknown>;
+    setIsolation(level: string): Promise<void>;
     begin(): Promise<void>;
     prepare(): Promise<void>;
     abandon(): Promise<void>;
@@ -31,9 +41,8 @@ export declare class OwnBranch {
 export declare class OwnBranches {
     #private;
     add(branch: OwnBranch): void;
-    get(resource: string): OwnBranch | undefined;
-    /** The connections, by resource. */
-    get lent(): Record<string, object>;
+    /** The failed statement that explains why the function threw. */
+    failureBehind(thrown: unknown, joined: boolean): AssentError | undefined;
     begin(): Promise<WorkFailure | undefined>;
     prepare(): Promise<WorkFailure | undefined>;
     abandon(): Promise<void>;

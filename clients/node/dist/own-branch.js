@@ -1,66 +1,153 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.OwnBranches = exports.OwnBranch = exports.describe = void 0;
+// Branches that live on connections of the application's own. The rules that bind an application
+// (docs/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
+// outcome is known.
+const connections_js_1 = require("./connections.js");
 const driver_errors_js_1 = require("./driver-errors.js");
-const errors_js_1 = require("./errors.js");
-const fate_js_1 = require("./fate.js");
+const guard_js_1 = require("./guard/guard.js");
+const postgres_marks_js_1 = require("./guard/postgres-marks.js");
+const sql_js_1 = require("./guard/sql.js");
 const describe = (held, finisher) => ({ connectionId: held.id, finisher, ageMs: held.ageMs, mark: '', tells: false });
 exports.describe = describe;
 class OwnBranch {
-    gtrid;
+    fate;
     resource;
     branch;
     held;
     finisher;
+    modes;
     state = 'working';
     failure;
+    isolation;
+    postgres;
+    guard;
     #sql;
+    #marks;
     #spoiled = false;
-    constructor(gtrid, resource, branch, held, finisher) {
-        this.gtrid = gtrid;
+    #stopping;
+    /** The steps that begin, prepare and abandon the branch never overlap. */
+    #lastStep = Promise.resolve();
+    #onSignal = () => { if (!this.fate.ended)
+        void this.#stopWork(); };
+    constructor(fate, resource, branch, held, finisher, modes = {}) {
+        this.fate = fate;
         this.resource = resource;
         this.branch = branch;
         this.held = held;
         this.finisher = finisher;
+        this.modes = modes;
         this.#sql = branch.statements ??
             { begin: [], prepare: [], abandon: [], commit: '', rollback: '', mark: '', prepareTells: false };
+        this.postgres = branch.kind === 'postgresql';
+        // Unlike XA PREPARE, this statement does not check which transaction it prepares.
+        if (this.#sql.prepare.at(-1)?.startsWith('PREPARE TRANSACTION'))
+            this.#marks = new postgres_marks_js_1.PostgresMarks();
+        this.isolation = (0, sql_js_1.isolationIn)(modes.isolation ?? held.pool?.isolation ?? '');
+        this.guard = new guard_js_1.Guard(resource, fate, this);
+        fate.signal.addEventListener('abort', this.#onSignal);
     }
-    async begin() {
+    run(sql) { return this.held.driver.run(sql); }
+    async setIsolation(level) {
+        this.isolation = level;
+        // An XA transaction cannot change its level. This one is empty, so it is started again.
+        await this.#runAll(this.postgres ? [`SET TRANSACTION ISOLATION LEVEL ${level}`] :
+            [...this.#sql.abandon, ...this.#beginStatements()]);
+    }
+    begin() { return this.#step(() => this.#begin()); }
+    prepare() { return this.#step(() => this.#prepare()); }
+    abandon() { return this.#step(() => this.#abandon()); }
+    #step(step) {
+        return this.#lastStep = this.#lastStep.then(() => this.state === 'working' ? step() : undefined);
+    }
+    #beginStatements() {
+        const modes = [this.isolation && `ISOLATION LEVEL ${this.isolation}`, this.modes.readOnly && 'READ ONLY']
+            .filter(Boolean).join(', ');
+        const set = modes ? [`SET TRANSACTION ${modes}`] : [];
+        return this.postgres ? [...this.#sql.begin, ...set, ...this.#marks?.set ?? []] : [...set, ...this.#sql.begin];
+    }
+    async #begin() {
+        let busy = false;
         try {
-            for (const sql of this.#sql.begin)
-                await this.held.run(sql);
+            if (this.#marks && this.held.driver.family === 'custom')
+                busy = await (0, postgres_marks_js_1.isInTransaction)((sql) => this.run(sql));
+            if (busy)
+                throw (0, connections_js_1.alreadyInTransaction)(this.resource);
+            await this.#runAll(this.#beginStatements());
+            this.held.admit(this.guard);
         }
         catch (error) {
+            this.state = 'over';
+            this.#stuck = this.held.pool !== undefined;
+            if (busy || /^(1399|1400|1568)\/|^25P02/.test((0, driver_errors_js_1.codeOf)(error))) {
+                this.failure = { error: (0, connections_js_1.alreadyInTransaction)(this.resource) };
+                return;
+            }
             this.#fail('begin', error);
             await this.#runRegardless(this.#sql.abandon);
-            this.state = 'over';
         }
     }
-    async prepare() {
-        const { prepare, abandon, rollback } = this.#sql;
+    async #prepare() {
+        const { abandon, rollback } = this.#sql;
+        const prepare = this.#combine([...this.#marks ? [this.#marks.checkSame] : [], ...this.#sql.prepare]);
         let sent = false;
         try {
             for (const [index, sql] of prepare.entries()) {
                 // The last statement is the one that prepares. Once it was sent, the agent may see the branch
                 // prepared and vote yes: then only the outcome may end it.
                 sent = index === prepare.length - 1;
-                await this.held.run(sql);
+                await this.run(sql);
             }
             this.state = 'prepared';
         }
         catch (error) {
             this.#fail('PREPARE', error);
+            this.#noteEscape(error);
             this.state = sent ? 'unclear' : 'over';
             // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
             if (!sent || !abandon.includes(rollback))
                 await this.#giveUp();
+            if (!sent || (0, driver_errors_js_1.codeOf)(error) === '25P02')
+                await this.#check(this.#marks?.checkUndone);
         }
     }
-    async abandon() {
-        if (this.state !== 'working')
-            return;
+    async #abandon() {
         this.state = 'over';
+        if (!await this.#stopWork())
+            return;
+        if (!this.guard.failure)
+            await this.#check(this.#marks?.checkSame);
         await this.#giveUp();
+        await this.#check(this.#marks?.checkUndone);
+    }
+    /** False: the connection had to be closed, because a statement kept running. */
+    #stopWork() {
+        return this.#stopping ??= this.guard.stop().then((idle) => {
+            if (idle)
+                return true;
+            this.held.driver.cancel?.();
+            this.held.close();
+            return false;
+        });
+    }
+    async #check(sql) {
+        if (sql)
+            await this.run(sql).catch((error) => { this.#noteEscape(error); });
+    }
+    #noteEscape(error) {
+        // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
+        const xaLost = this.held.driver.family === 'custom' && /XAER_RMFAIL.*NON-EXISTING/.test(String(error));
+        if (xaLost || (0, postgres_marks_js_1.isMarkFailure)(error))
+            this.fate.escapedIn ??= this.resource;
+    }
+    /** pg sends several statements in one round trip. */
+    #combine(statements) {
+        return this.held.driver.family === 'pg' ? [statements.join('; ')] : statements;
+    }
+    async #runAll(statements) {
+        for (const sql of this.#combine(statements))
+            await this.run(sql);
     }
     /** Ends it as the outcome says. True: it was committed here. */
     async finish(outcome) {
@@ -83,29 +170,27 @@ class OwnBranch {
         // A prepared branch of PostgreSQL is tied to no connection.
         const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.state !== 'over');
         if (tied || this.#stuck)
-            this.held.drop();
-        else
-            this.held.release();
+            this.held.close();
+        this.held.release();
     }
     // Its work could not be given up.
     #stuck = false;
-    async #giveUp() { this.#stuck = !await this.#runRegardless(this.#sql.abandon); }
+    async #giveUp() {
+        const { abandon } = this.#sql;
+        for (const sql of abandon.slice(0, -1))
+            await this.#check(sql);
+        this.#stuck = !await this.#runRegardless(abandon.slice(-1));
+    }
     /** Whether the last of them succeeded. The agent ends what we could not. */
     async #runRegardless(statements) {
         let done = true;
         for (const sql of statements)
-            done = await this.held.run(sql).then(() => true, () => false);
+            done = await this.run(sql).then(() => true, () => false);
         return done;
     }
     #fail(verb, cause) {
-        this.failure = {
-            dooms: 'BRANCH_VOTED_NO',
-            error: new errors_js_1.AssentError('STATEMENT_FAILED', `${this.resource}: ${verb} failed on your connection: ` +
-                (0, fate_js_1.messageOf)(cause), {
-                gtrid: this.gtrid, resource: this.resource, databaseCode: (0, driver_errors_js_1.codeOf)(cause), retryable: (0, driver_errors_js_1.driverErrorPasses)(cause),
-                cause
-            }),
-        };
+        const place = { gtrid: this.fate.gtrid, resource: this.resource };
+        this.failure = { dooms: 'BRANCH_VOTED_NO', error: (0, driver_errors_js_1.driverFailure)(verb, cause, place) };
     }
 }
 exports.OwnBranch = OwnBranch;
@@ -113,14 +198,16 @@ exports.OwnBranch = OwnBranch;
 class OwnBranches {
     #all = [];
     add(branch) { this.#all.push(branch); }
-    get(resource) { return this.#all.find((branch) => branch.resource === resource); }
-    /** The connections, by resource. */
-    get lent() {
-        return Object.fromEntries(this.#all.map(({ resource, held }) => [resource, held.lent]));
+    /** The failed statement that explains why the function threw. */
+    failureBehind(thrown, joined) {
+        const guards = this.#all.map(({ guard }) => guard);
+        // In a join, the web framework may have replaced the error with a response.
+        return guards.find(({ failure }) => failure)?.failure ?? guards.map((guard) => guard.lastFailure)
+            .find((failure) => failure && ((0, driver_errors_js_1.causesOf)(thrown).includes(failure.cause) || (joined && failure.retryable)));
     }
     begin() { return this.#each((branch) => branch.begin()); }
     async prepare() {
-        return this.#firstFailure() ?? await this.#each((branch) => branch.state === 'working' ? branch.prepare() : Promise.resolve());
+        return this.#firstFailure() ?? await this.#each((branch) => branch.prepare());
     }
     async abandon() { await this.#each((branch) => branch.abandon()); }
     /** The gids that were committed here, to be reported; and whether others are left to their agents. */

@@ -4,6 +4,7 @@ exports.Reports = void 0;
 // The news that this process has committed branches on its own connections: it rides in the next call
 // that goes to the coordinators anyway, or goes out alone when none comes. A lost report costs no more
 // than the coordinator's finish_grace: the agent then looks, and finds the branch committed.
+const coordinators_js_1 = require("./coordinators.js");
 const ALONE_AFTER_MS = 250; // Well before finish_grace (2 s) has passed.
 const PER_CALL_MAX = 256;
 const WAITING_MAX = 16_384; // Beyond it new ones are dropped.
@@ -20,14 +21,21 @@ class Reports {
             return;
         this.#timer = setTimeout(() => {
             this.#timer = undefined;
-            void this.flush();
+            this.flush().catch(() => undefined); // The client was closed.
         }, ALONE_AFTER_MS);
         // A process that has nothing else to do may end.
         this.#timer.unref();
     }
-    /** Takes the oldest for a request that is about to go out. If it fails, `add` them again: reporting
+    /** Takes the oldest of one group for a request that is about to go out. If it fails, `add` them again: reporting
      * twice is harmless. */
-    take() { return this.#waiting.splice(0, PER_CALL_MAX); }
+    take(group = (0, coordinators_js_1.groupOf)(this.#waiting[0] ?? '')) {
+        const taken = [];
+        const rest = [];
+        for (const gid of this.#waiting)
+            ((0, coordinators_js_1.groupOf)(gid) === group && taken.length < PER_CALL_MAX ? taken : rest).push(gid);
+        this.#waiting = rest;
+        return taken;
+    }
     async flush() {
         for (let some = this.take(); some.length > 0; some = this.take())
             await this.send(some);

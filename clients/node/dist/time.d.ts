@@ -20,3 +20,6 @@ export declare class Backoff {
     constructor(most?: number);
     next(atLeast?: number): number;
 }
+export declare function rethrowInterrupted(error: unknown): never;
+/** Whether `work` settles before the time is up or the signal is aborted. Never rejects. */
+export declare function finishesWithin(work: Promise<unknown>, ms: number, signal?: AbortSignal): Promise<boolean>;

@@ -2,6 +2,8 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Backoff = exports.Interrupted = exports.Deadline = void 0;
 exports.sleep = sleep;
+exports.rethrowInterrupted = rethrowInterrupted;
+exports.finishesWithin = finishesWithin;
 // Times are counted from now on the monotonic clock; wall time plays no part.
 const promises_1 = require("node:timers/promises");
 class Deadline {
@@ -45,3 +47,21 @@ class Backoff {
     }
 }
 exports.Backoff = Backoff;
+function rethrowInterrupted(error) { throw error instanceof Interrupted ? error.reason : error; }
+/** Whether `work` settles before the time is up or the signal is aborted. Never rejects. */
+function finishesWithin(work, ms, signal) {
+    return new Promise((resolve) => {
+        const end = (finished) => {
+            clearTimeout(timer);
+            signal?.removeEventListener('abort', giveUp);
+            resolve(finished);
+        };
+        const giveUp = () => { end(false); };
+        const timer = ms === Infinity ? undefined : setTimeout(giveUp, ms);
+        work.then(() => { end(true); }, () => { end(true); });
+        if (signal?.aborted)
+            giveUp();
+        else
+            signal?.addEventListener('abort', giveUp);
+    });
+}

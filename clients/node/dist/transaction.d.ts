@@ -1,7 +1,9 @@
 import { type BranchOptions } from './agent-branch.js';
-import { type Connectable, type Lent } from './connections.js';
+import type { Connectable, Lent } from './connections.js';
 import { TRANSACTION_HEADER } from './context.js';
 import { type CommitOptions } from './ending.js';
+import { type EnlistOptions } from './enlistments.js';
+import { type LockOptions } from './locks.js';
 import type { Outcome } from './outcome.js';
 import type { Parameter } from './parameters.js';
 import { type AnyRow, type Result } from './rows.js';
@@ -13,11 +15,12 @@ export interface ExecuteOptions {
     keepOnError?: boolean;
     /** It is the last work in this database: its agent prepares at once, which saves a round at commit. */
     last?: boolean;
+    /** The number of rows that the statement must change or return. Any other number prevents the commit. */
+    expect?: number;
 }
-export interface EnlistOptions {
-    /** PostgreSQL: the role that the connection works as, if it is not the agent's own. The agent checks
-     * that it may finish for that role. */
-    role?: string;
+export interface BatchStatement extends Pick<ExecuteOptions, 'expect'> {
+    sql: string;
+    parameters?: readonly Parameter[];
 }
 /** One piece of work in several databases. */
 export declare class Transaction<Own extends Connections = Connections> {
@@ -43,13 +46,22 @@ export declare class Transaction<Own extends Connections = Connections> {
     };
     /** Runs one statement in a database, with its own placeholders: $1, $2 on PostgreSQL, ? on MariaDB and
      * MySQL. If it fails, the transaction can only roll back. */
-    execute<Row = AnyRow>(resource: string, sql: string, parameters?: readonly Parameter[], { keepOnError, last }?: ExecuteOptions): Promise<Result<Row>>;
+    execute<Row = AnyRow>(resource: string, sql: string, parameters?: readonly Parameter[], options?: ExecuteOptions, ...extra: never[]): Promise<Result<Row>>;
+    /** Runs several statements in one round trip, in order, and stops at the first that fails. */
+    executeBatch<Row = AnyRow>(resource: string, statements: readonly BatchStatement[], options?: Pick<ExecuteOptions, 'last'>): Promise<Result<Row>[]>;
     /** As execute, for a result of any size: `for await (const row of tx.stream(...))`. */
-    stream<Row = AnyRow>(resource: string, sql: string, parameters?: readonly Parameter[]): AsyncGenerator<Row, void, void>;
+    stream<Row = AnyRow>(resource: string, sql: string, parameters?: readonly Parameter[], ...extra: never[]): AsyncGenerator<Row, void, void>;
     /** Says how to work in a database, before the first statement there. */
     open(resource: string, options: BranchOptions): Promise<void>;
     /** Takes one more connection of your own into the transaction, or one that a pool lends, and answers it. */
-    enlist<Source extends Connectable>(resource: string, source: Source, { role }?: EnlistOptions): Promise<Lent<Source>>;
+    enlist<Source extends Connectable>(resource: string, source: Source, options?: EnlistOptions): Promise<Lent<Source>>;
+    /** Takes a named lock until the transaction has ended in every database, and returns its fencing token. */
+    lock(name: string, options?: LockOptions): Promise<bigint>;
+    /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */
+    afterCommit(hook: () => unknown): void;
+    /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
+     * transaction can only roll back. */
+    run<T>(work: (tx: this) => T | PromiseLike<T>): Promise<T>;
     /** Makes sure that it will not be committed, whatever is called later. */
     rollbackOnly(why: string): Promise<void>;
     /** Every database keeps the change, or none does. Repeats with the same gtrid across lost answers,

@@ -3,15 +3,21 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.Transaction = void 0;
 // A global transaction, from Begin to its outcome.
 const node_crypto_1 = require("node:crypto");
+const promises_1 = require("node:timers/promises");
 const agent_branch_js_1 = require("./agent-branch.js");
-const connections_js_1 = require("./connections.js");
+const commit_hooks_js_1 = require("./commit-hooks.js");
 const context_js_1 = require("./context.js");
 const errors_js_1 = require("./errors.js");
 const ending_js_1 = require("./ending.js");
-const own_branch_js_1 = require("./own-branch.js");
+const enlistments_js_1 = require("./enlistments.js");
+const locks_js_1 = require("./locks.js");
+const operations_js_1 = require("./operations.js");
+const options_js_1 = require("./options.js");
 const rows_js_1 = require("./rows.js");
-const time_js_1 = require("./time.js");
-const messages_js_1 = require("./wire/messages.js");
+const scope_js_1 = require("./scope.js");
+const EXECUTE_OPTIONS = { keepOnError: 'boolean', last: 'boolean', expect: 'number' };
+const STATEMENT_FIELDS = { sql: 'string', parameters: 'any', expect: 'number' };
+const nextTick = () => new Promise((resolve) => { process.nextTick(resolve); });
 /** One piece of work in several databases. */
 class Transaction {
     #branches = new Map();
@@ -20,13 +26,19 @@ class Transaction {
     #ending;
     #fate;
     #links;
-    #own;
+    #operations;
+    #hooks;
+    #runningFunctions = 0;
     /** @internal */
-    constructor(fate, links, own) {
+    enlistments;
+    /** @internal */
+    constructor(fate, links, own, join) {
         this.#fate = fate;
         this.#links = links;
-        this.#own = own;
-        this.#ending = new ending_js_1.Ending(fate, links, own);
+        this.#ending = new ending_js_1.Ending(fate, links, own, join);
+        this.#operations = new operations_js_1.Operations(fate);
+        this.#hooks = new commit_hooks_js_1.CommitHooks(fate, links);
+        this.enlistments = new enlistments_js_1.Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource));
     }
     /** Names the transaction. Store it with your business record before you commit, if another process
      * must be able to ask for the outcome. */
@@ -43,66 +55,79 @@ class Transaction {
     get headers() { return { [context_js_1.TRANSACTION_HEADER]: this.context }; }
     /** Your own connections, by resource; those that pools lent among them. */
     get connections() {
-        return this.#own.lent;
+        return { ...this.enlistments.connections };
     }
     /** Runs one statement in a database, with its own placeholders: $1, $2 on PostgreSQL, ? on MariaDB and
      * MySQL. If it fails, the transaction can only roll back. */
-    async execute(resource, sql, parameters = [], { keepOnError, last = false } = {}) {
-        const result = await this.#branch(resource).run({ sql, parameters, keepOnError }, last);
-        return (0, rows_js_1.readResult)(result, this.#links.dates);
+    execute(resource, sql, parameters = [], options = {}, ...extra) {
+        return this.#operations.run(`a statement on ${resource}`, async () => {
+            (0, options_js_1.checkNoMore)('tx.execute(resource, sql, [parameters], options)', extra);
+            (0, options_js_1.checkOptions)('execute', options, EXECUTE_OPTIONS);
+            const [result] = await this.#execute(resource, [{ sql, parameters, expect: options.expect }], options);
+            return result;
+        });
+    }
+    /** Runs several statements in one round trip, in order, and stops at the first that fails. */
+    executeBatch(resource, statements, options = {}) {
+        return this.#operations.run(`a batch on ${resource}`, async () => {
+            (0, options_js_1.checkOptions)('executeBatch', options, { last: 'boolean' });
+            if (!(statements instanceof Array))
+                throw (0, errors_js_1.invalid)('executeBatch: pass an array of {sql, parameters, expect}');
+            for (const statement of statements)
+                (0, options_js_1.checkOptions)('a statement of executeBatch', statement, STATEMENT_FIELDS);
+            return statements.length === 0 ? [] : this.#execute(resource, statements, options);
+        });
     }
     /** As execute, for a result of any size: `for await (const row of tx.stream(...))`. */
-    async *stream(resource, sql, parameters = []) {
-        let columns, read;
-        for await (const part of this.#branch(resource).stream({ sql, parameters })) {
-            if (part.columns !== columns || !read)
-                read = (0, rows_js_1.rowReader)(columns = part.columns, this.#links.dates);
-            for (const row of part.rows)
-                yield read(row);
-        }
+    stream(resource, sql, parameters = [], ...extra) {
+        return this.#operations.stream(`a stream on ${resource}`, this.#rows(resource, sql, parameters, extra));
     }
     /** Says how to work in a database, before the first statement there. */
-    async open(resource, options) {
-        if (this.#branches.has(resource)) {
-            throw (0, errors_js_1.invalid)(`open of ${resource}: the transaction works there already; call open before the first statement`);
-        }
-        try {
+    open(resource, options) {
+        return this.#operations.run(`opening ${resource}`, async () => {
+            if (this.#branches.has(resource)) {
+                throw (0, errors_js_1.invalid)(`open of ${resource}: the transaction works there already; call open before the first statement`);
+            }
             await this.#branch(resource, options).open();
-        }
-        catch (error) {
-            this.#branches.delete(resource); // Nothing was done, or it can only roll back.
-            throw error;
-        }
+        });
     }
     /** Takes one more connection of your own into the transaction, or one that a pool lends, and answers it. */
-    async enlist(resource, source, { role } = {}) {
-        const [fate, links] = [this.#fate, this.#links];
-        fate.checkTakesWork();
-        this.#checkFree(resource);
-        const agent = links.agents.of(resource);
-        const held = await connections_js_1.Held.take(resource, source);
-        // Who joined a transaction does not hear its outcome.
-        const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
-        const { reply, failed } = await agent.work(messages_js_1.Enlist, {
-            gtrid: fate.gtrid, resource, openId: this.#nextOpenId(), appHeld: (0, own_branch_js_1.describe)(held, finisher), role,
-        }, resource, fate).catch((error) => {
-            held.release();
-            throw error;
+    enlist(resource, source, options = {}) {
+        return this.#operations.run(`enlisting ${resource}`, async () => {
+            await this.enlistments.enlist(resource, source, options);
+            return this.enlistments.connections[resource];
         });
-        if (!reply) {
-            held.release();
-            if (failed.dooms)
-                fate.doom(failed.dooms, failed.error);
-            throw failed.error;
+    }
+    /** Takes a named lock until the transaction has ended in every database, and returns its fencing token. */
+    lock(name, options = {}) {
+        return this.#operations.run('a request for a named lock', async () => {
+            this.#fate.checkTakesWork();
+            return (0, locks_js_1.acquire)(this.#links, name, { gtrid: this.gtrid }, options, this.#fate.signal);
+        });
+    }
+    /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */
+    afterCommit(hook) {
+        if (typeof hook !== 'function')
+            throw (0, errors_js_1.invalid)(`afterCommit: the hook is of type ${typeof hook}; pass a function`);
+        this.#fate.checkTakesWork();
+        this.#hooks.add(hook);
+    }
+    /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
+     * transaction can only roll back. */
+    run(work) {
+        return this.#operations.run('tx.run', () => this.runFunction(work));
+    }
+    /** @internal */
+    async runFunction(work) {
+        ++this.#runningFunctions;
+        try {
+            // A query builder runs when it is awaited, which must happen inside the scope.
+            return await (0, scope_js_1.inScope)(this, this.enlistments, async () => await work(this));
         }
-        const branch = new own_branch_js_1.OwnBranch(fate.gtrid, resource, reply, held, finisher);
-        this.#own.add(branch);
-        await branch.begin();
-        if (branch.failure) {
-            fate.doom('BRANCH_VOTED_NO', branch.failure.error);
-            throw branch.failure.error;
+        finally {
+            --this.#runningFunctions;
+            this.enlistments.suspended = false;
         }
-        return held.lent;
     }
     /** Makes sure that it will not be committed, whatever is called later. */
     async rollbackOnly(why) {
@@ -115,9 +140,18 @@ class Transaction {
      * restarts and changes of leader. Throws AbortedError, or UnknownOutcomeError: then call it again, or
      * ask with `client.outcomeOf`. */
     async commit(options = {}) {
-        // Work that nobody awaited belongs to the transaction, too.
-        await this.#idle();
-        return this.#ending.commit(options);
+        (0, options_js_1.checkOptions)('commit', options, { acknowledge: 'string' });
+        (0, ending_js_1.checkAcknowledge)(options);
+        if (this.#fate.origin !== 'joined')
+            await this.#endWork();
+        const outcome = await this.#ending.commit(options).catch((error) => {
+            if (error instanceof errors_js_1.UnknownOutcomeError)
+                this.#hooks.runWhenCommitted();
+            throw error;
+        });
+        this.enlistments.suspended = this.#runningFunctions > 0;
+        await this.#hooks.run();
+        return outcome;
     }
     /** Ends what is under way and rolls back. */
     async rollback() {
@@ -130,29 +164,64 @@ class Transaction {
     get commitSent() { return this.#fate.commitSent; }
     /** @internal The function of the transaction threw: rolls back, and answers what to throw. */
     giveUp(error) { return this.#ending.giveUp(error); }
+    /** @internal */
+    causedByTransient(error) { return this.#ending.causedByTransient(error); }
     /** @internal The last step of a joined transaction. */
-    async leave() {
-        await this.#idle();
-        await this.#ending.leave();
+    async leave(result) {
+        await this.#endWork();
+        await this.#ending.leave(result).catch((error) => {
+            if (error instanceof errors_js_1.UnknownOutcomeError)
+                this.#hooks.runWhenCommitted();
+            throw error;
+        });
+        this.#hooks.runWhenCommitted();
     }
-    async #idle() {
-        const idle = Promise.all([...this.#branches.values()].map((branch) => branch.idle()));
-        // A stream that was begun and is never read on holds its branch: not for longer than the deadline.
-        const timer = new AbortController();
-        await Promise.race([idle, (0, time_js_1.sleep)(this.remainingMs, timer.signal).catch(() => undefined)]);
-        timer.abort();
+    /** Stops accepting work, and prevents the commit if any has failed or is unfinished. */
+    async #endWork() {
+        if (this.#fate.ended)
+            return;
+        const { guards } = this.enlistments;
+        await this.#operations.drain();
+        for (const guard of guards)
+            await guard.drainStream();
+        // A framework call that was not awaited reaches its connection only after some microtasks or ticks. The first
+        // check precedes any I/O, so that a running statement cannot finish unnoticed.
+        for (const turn of [nextTick, promises_1.setImmediate]) {
+            await turn();
+            if (this.#fate.signal.aborted)
+                this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
+            for (const guard of guards)
+                guard.checkComplete();
+            this.#operations.checkComplete();
+        }
+        this.#fate.ended = true;
+    }
+    async #execute(resource, statements, { keepOnError, last = false }) {
+        const results = await this.#branch(resource).run(statements.map(({ sql, parameters = [] }) => ({ sql, parameters, keepOnError })), last);
+        return results.map((result, index) => {
+            const count = result.columns.length > 0 ? result.rows.length : Number(result.rowsAffected);
+            const expected = statements[index]?.expect ?? count;
+            if (count === expected)
+                return (0, rows_js_1.readResult)(result, this.#links.dates);
+            throw new errors_js_1.AssentError('UNEXPECTED_ROW_COUNT', `${resource}: statement ${index + 1} changed or returned ` +
+                `${count} rows, expected ${expected}`, { gtrid: this.gtrid, resource });
+        });
+    }
+    async *#rows(resource, sql, parameters, extra) {
+        (0, options_js_1.checkNoMore)('tx.stream(resource, sql, [parameters])', extra);
+        let columns, read;
+        for await (const part of this.#branch(resource).stream({ sql, parameters })) {
+            if (part.columns !== columns || !read)
+                read = (0, rows_js_1.rowReader)(columns = part.columns, this.#links.dates);
+            for (const row of part.rows)
+                yield read(row);
+        }
     }
     #nextOpenId() { return `${this.#openId}.${++this.#opens}`; }
-    #checkFree(resource) {
-        if (!this.#own.get(resource) && !this.#branches.has(resource))
-            return;
-        throw (0, errors_js_1.invalid)(`${resource} is worked in already: two branches in one database don't see each other's ` +
-            'changes, and may wait for each other');
-    }
     #branch(resource, options = {}) {
         let branch = this.#branches.get(resource);
         if (!branch) {
-            if (this.#own.get(resource)) {
+            if (this.enlistments.has(resource)) {
                 throw (0, errors_js_1.invalid)(`${resource} is worked in on your own connection: use tx.connections.${resource}`);
             }
             branch = new agent_branch_js_1.AgentBranch(resource, options, this.#fate, this.#links, () => this.#nextOpenId());

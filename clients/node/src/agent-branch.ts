@@ -7,6 +7,7 @@ import {AssentError, invalid} from './errors.js';
 import {toFailure} from './failure.js';
 import type {Fate} from './fate.js';
 import type {Links} from './links.js';
+import {checkOptions, type OptionTypes} from './options.js';
 import {needKind, toValues} from './parameters.js';
 import {Interrupted} from './time.js';
 import type {Draft, Method} from './wire/codec.js';
@@ -35,10 +36,18 @@ export interface Work {
   readonly keepOnError?: boolean | undefined;
 }
 
-function check({isolation, lockTimeoutMs = 0}: BranchOptions): void {
+const OPTIONS: OptionTypes<BranchOptions> = {isolation: 'string', readOnly: 'boolean', lockTimeoutMs: 'any'};
+
+export function checkIsolation(isolation: Isolation | undefined): void {
   if (isolation && !ISOLATIONS.includes(isolation)) {
     throw invalid(`isolation is ${JSON.stringify(isolation)}: write one of ${ISOLATIONS.join(', ')}`);
   }
+}
+
+function check(options: BranchOptions): void {
+  checkOptions('open', options, OPTIONS);
+  const {isolation, lockTimeoutMs = 0} = options;
+  checkIsolation(isolation);
   if (!(lockTimeoutMs >= 0 && lockTimeoutMs < 2 ** 32)) {
     throw invalid(`lockTimeoutMs is ${lockTimeoutMs}: give milliseconds, such as 2000`);
   }
@@ -58,11 +67,6 @@ export class AgentBranch {
     this.agent = links.agents.of(resource);
   }
 
-  /** Resolves when nothing is under way. */
-  async idle(): Promise<void> {
-    for (let last; last !== this.#last;) await (last = this.#last);
-  }
-
   /** Opens it, unless it is. */
   open(): Promise<void> {
     return this.#inTurn(async () => {
@@ -70,23 +74,23 @@ export class AgentBranch {
     });
   }
 
-  /** Runs one statement; the first one travels with Open. `last`: it is the last work here, and the
+  /** Runs statements in one call; the first call is Open. `last`: it is the last work here, and the
    * agent prepares at once. */
-  run(work: Work, last: boolean): Promise<StatementResult> {
+  run(works: readonly Work[], last: boolean): Promise<StatementResult[]> {
     return this.#inTurn(async () => {
-      const statement = await this.#write(work);
+      const statements = [];
+      for (const work of works) statements.push(await this.#write(work));
       const {results, verdict} = await (this.#gid === undefined ?
-        this.#open([statement], last) : this.#execute([statement], last));
-      const [result] = results;
-      if (!result) {
+        this.#open(statements, last) : this.#execute(statements, last));
+      for (const {error} of results) if (error) throw this.#fail(readRefusal(error, this.#place));
+      if (results.length < statements.length) {
         throw this.#fail({dooms: 'BRANCH_LOST', error: new AssentError('INTERNAL',
           `${this.resource}: the agent answered no result for a statement; please report this`, this.#place)});
       }
-      if (result.error) throw this.#fail(readRefusal(result.error, this.#place));
       this.#prepared = last;
       if (verdict?.refusal) throw this.#fail(readRefusal(verdict.refusal, this.#place));
       if (verdict?.ticket) this.fate.tickets.set(verdict.ticket.gid, verdict.ticket);
-      return result;
+      return results;
     });
   }
 
@@ -173,7 +177,7 @@ export class AgentBranch {
       isolation, readOnly, lockTimeoutMs, statements, prepare,
     });
     this.#gid = reply.gid;
-    this.#seq = statements.length;  // Open with statements counts as the first call.
+    this.#seq = Math.min(statements.length, 1);  // Open with statements counts as the first call.
     return reply;
   }
 

@@ -1,10 +1,12 @@
 // How a transaction begins, and the connections of one's own with it.
 import {status} from '@grpc/grpc-js';
 import {Held} from './connections.js';
+import {ANY_GROUP} from './coordinators.js';
 import {AssentError, invalid, type ErrorCode} from './errors.js';
 import {mayBeginAgain, type Failure} from './failure.js';
 import {Fate} from './fate.js';
 import type {Links} from './links.js';
+import type {OptionTypes} from './options.js';
 import {wordOf} from './outcome.js';
 import {describe, OwnBranch, OwnBranches} from './own-branch.js';
 import {Deadline, Interrupted} from './time.js';
@@ -19,7 +21,8 @@ export interface BeginOptions<Own extends Connections = Connections> {
   clientKey?: string;
   /** Within which commit must be called; after it everything is rolled back. Default 60 s, at most 1 h. */
   timeoutMs?: number;
-  /** Ends the work, and rolls back. Once commit was sent, it only ends the waiting: UnknownOutcomeError. */
+  /** Ends the work, and rolls back. Once commit was sent, it only ends the waiting, with
+   * UnknownOutcomeError; the commit continues in the background. */
   signal?: AbortSignal;
   /** `3pc`: a majority of the agents decides, also when every coordinator is gone. It takes no connections of
    * one's own. Default: 2pc. */
@@ -29,6 +32,12 @@ export interface BeginOptions<Own extends Connections = Connections> {
   /** The header of W3C Trace Context that names your span, to which the transaction belongs. */
   traceparent?: string;
 }
+
+/** @internal */
+export const BEGIN_OPTIONS: OptionTypes<BeginOptions> = {
+  label: 'string', clientKey: 'string', timeoutMs: 'any', signal: 'object', protocol: 'string', connections: 'object',
+  traceparent: 'any',
+};
 
 const NAME_BYTES_MAX = 128;
 const TIMEOUT_MAX_MS = 3_600_000;
@@ -50,13 +59,13 @@ function check({label, clientKey, timeoutMs = 0, protocol = '2pc', connections =
   }
 }
 
-async function takeAll(connections: Connections): Promise<Map<string, Held>> {
+async function takeAll(connections: Connections, signal: AbortSignal | undefined): Promise<Map<string, Held>> {
   const taken = new Map<string, Held>();
   try {
     // One after the other and in a fixed order: transactions that hold one connection and wait for the other
     // would otherwise wait for each other.
     for (const resource of Object.keys(connections).sort()) {
-      taken.set(resource, await Held.take(resource, connections[resource] as object));
+      taken.set(resource, await Held.take(resource, connections[resource] as object, Infinity, signal));
     }
     return taken;
   } catch (error) {
@@ -76,13 +85,15 @@ async function call(links: Links, options: BeginOptions, held: ReadonlyMap<strin
   const {coordinators, reports, attendance} = links;
   const giveUp = new Deadline(links.beginForMs);
   for (;;) {
-    const finished = reports.take();
+    // With several groups it is not known which of them receives the call.
+    const finished = coordinators.severalGroups ? [] : reports.take();
     const {reply, endpoint, failure} = await coordinators.call(Begin, {
       client: attendance.client, label, clientKey, timeoutMs: timeoutMs && Math.ceil(timeoutMs), finished,
       protocol: protocol === '3pc' ? 'THREE_PHASE' : 'UNSPECIFIED',
       branches: [...held].map(([resource, one]) => ({resource, appHeld: describe(one, 'APP')})),
-    }, {giveUp, mayRepeat: mayBeginAgain, signal, headers});
+    }, {giveUp, mayRepeat: mayBeginAgain, signal, headers, group: ANY_GROUP});
     if (reply) {
+      coordinators.noteBegun(reply, endpoint);
       attendance.attend(endpoint);
       return reply;
     }
@@ -112,7 +123,7 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
   check(options);
   const {connections = {}, signal, protocol} = options;
   signal?.throwIfAborted();
-  const held = await takeAll(connections);
+  const held = await takeAll(connections, signal);
   const trace = traceOf(options);
   let reply: BeginReply;
   try {
@@ -127,7 +138,8 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
   const own = new OwnBranches();
   const transaction = new Transaction<Own>(fate, links, own);
   const registered = [...held].map(([resource, one], index) =>
-    new OwnBranch(fate.gtrid, resource, reply.branches[index] ?? {gid: '', kind: ''}, one, 'APP'));
+    new OwnBranch(fate, resource, reply.branches[index] ?? {gid: '', kind: ''}, one, 'APP',
+      one.pool?.attachments.get(links)?.options));
   if (committed) {
     for (const one of held.values()) one.release();
     return transaction;
@@ -138,6 +150,7 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
     protocol === '3pc' && reply.protocol !== 'THREE_PHASE' ?
       "protocol is '3pc', which the coordinator that leads is too old for: upgrade it, or begin with '2pc'" : undefined;
   const failure = problem ? {error: invalid(problem)} : await own.begin();
+  for (const branch of registered) transaction.enlistments.add(branch);
   if (!failure) return transaction;
   const error = await transaction.giveUp(failure.error);
   await transaction.close();

@@ -2,6 +2,7 @@
 import {Client, connectivityState, credentials, Metadata, type ChannelCredentials, type ServiceError}
   from '@grpc/grpc-js';
 import {invalid} from './errors.js';
+import {checkOptions} from './options.js';
 import {Interrupted} from './time.js';
 import type {Draft, Method} from './wire/codec.js';
 
@@ -42,6 +43,7 @@ const isPem = (value: string | Uint8Array): boolean => Buffer.from(value).includ
 /** How servers are spoken to. Without `tls` in clear text. */
 export function makeCredentials(tls: TlsOptions | undefined): ChannelCredentials {
   if (!tls) return credentials.createInsecure();
+  checkOptions('tls', tls, {ca: 'any', cert: 'any', key: 'any', servername: 'string'});
   const pem = (name: 'ca' | 'cert' | 'key'): Buffer | null => {
     const value = tls[name];
     if (value === undefined && name !== 'ca') return null;

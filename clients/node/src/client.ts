@@ -1,21 +1,26 @@
 // The client: one for each process, shared by all transactions.
 import {Agents, type AgentAddresses} from './agents.js';
+import {ask, type AskOptions, type AskResult} from './ask.js';
 import {Attendance} from './attendance.js';
-import {begin, type BeginOptions} from './begin.js';
+import {begin, BEGIN_OPTIONS, type BeginOptions} from './begin.js';
 import {makeCredentials, type TlsOptions} from './channel.js';
-import {readContext} from './context.js';
-import {Coordinators} from './coordinators.js';
+import {Coordinators, groupOf} from './coordinators.js';
 import type {DateForm} from './dates.js';
-import {driverErrorPasses} from './driver-errors.js';
-import type {CommitOptions} from './ending.js';
-import {AbortedError, invalid} from './errors.js';
-import {Fate} from './fate.js';
+import {causesOf, driverErrorPasses} from './driver-errors.js';
+import {checkAcknowledge, type CommitOptions} from './ending.js';
+import {checkEnlistOptions, type EnlistOptions} from './enlistments.js';
+import {AbortedError, AtomicityViolatedError, invalid} from './errors.js';
+import {middleware, type Middleware, type MiddlewareOptions} from './integrations/middleware.js';
+import {poolOf} from './integrations/sources.js';
+import {join, type JoinOptions} from './join.js';
 import {Kinds, type Links} from './links.js';
+import {NamedLock, type LockOptions} from './locks.js';
+import {checkNoMore, checkOptions, type OptionTypes} from './options.js';
 import {readTransaction, UNKNOWN, unknownBecause, wordOf, type Outcome} from './outcome.js';
-import {OwnBranches} from './own-branch.js';
 import {Reports} from './reports.js';
-import {Backoff, Deadline, Interrupted, sleep} from './time.js';
-import {Transaction, type Connections, type NoConnections} from './transaction.js';
+import type {AnyRow} from './rows.js';
+import {Backoff, Deadline, finishesWithin, Interrupted, sleep} from './time.js';
+import type {Connections, NoConnections, Transaction} from './transaction.js';
 import {Get, ReportFinished} from './wire/messages.js';
 
 export interface ClientOptions {
@@ -51,6 +56,13 @@ export interface OutcomeOptions {
 // The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
 const TRY_TIMEOUT_MS = 20_000;
 const REPORT_FOR_MS = 1000;
+const CLOSE_WAIT_MS = 2000;
+
+const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
+  coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
+  executeForMs: 'any',
+};
+const TRANSACTION_OPTIONS: OptionTypes<TransactionOptions> = {...BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string'};
 
 /** What came of one attempt. `passes`: nothing was kept, and another one may well succeed. */
 type Run<T> = {readonly result: T | undefined} | {readonly error: unknown; readonly passes: boolean};
@@ -63,6 +75,7 @@ export class Client {
   readonly #links: Links;
 
   constructor(options: ClientOptions = {}) {
+    checkOptions('Client', options, CLIENT_OPTIONS);
     const {coordinators: nodes = '127.0.0.1:7400', agents = '127.0.0.1:7410', tls, dates = 'local'} = options;
     if (!['local', 'utc', 'text'].includes(dates)) {
       throw invalid(`dates is ${JSON.stringify(dates)}: write 'local', 'utc' or 'text'`);
@@ -79,10 +92,13 @@ export class Client {
       agents: new Agents(agents, secure, tls, ms('executeForMs', 5000)),
       kinds: new Kinds(coordinators),
       reports: new Reports(async (gids) => {
-        await coordinators.call(ReportFinished, {gids}, {giveUp: new Deadline(REPORT_FOR_MS)});
+        const group = groupOf(gids[0] ?? '');
+        await coordinators.call(ReportFinished, {gids}, {giveUp: new Deadline(REPORT_FOR_MS), group});
       }),
-      attendance: new Attendance(tls, (leaving) =>
-        coordinators.call(ReportFinished, {leaving}, {giveUp: new Deadline(REPORT_FOR_MS)})),
+      attendance: new Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) =>
+        coordinators.call(ReportFinished, {leaving}, {giveUp: new Deadline(REPORT_FOR_MS), group})))),
+      locks: new Set(),
+      commits: new Set(),
       dates,
       beginForMs: ms('beginForMs', 10_000),
       commitForMs: ms('commitForMs', 30_000),
@@ -99,12 +115,18 @@ export class Client {
     options: TransactionOptions<Own> & {clientKey: string}, work: Work<Own, T>): Promise<T | undefined>;
   transaction<T, Own extends Connections = NoConnections>(
     options: TransactionOptions<Own>, work: Work<Own, T>): Promise<T>;
-  async transaction<T, Own extends Connections>(first: TransactionOptions<Own> | Work<Own, T>, second?: Work<Own, T>):
-    Promise<T | undefined> {
+  async transaction<T, Own extends Connections>(first: TransactionOptions<Own> | Work<Own, T>, second?: Work<Own, T>,
+    ...extra: unknown[]): Promise<T | undefined> {
+    checkNoMore('client.transaction(options, work)', typeof first === 'function' ? [second, ...extra] : extra);
     const options = typeof first === 'function' ? {} : first;
     const work = typeof first === 'function' ? first : second;
     if (typeof work !== 'function') {
       throw invalid('transaction: give a function that does the work: async (tx) => { ... }');
+    }
+    checkOptions('transaction', options, TRANSACTION_OPTIONS);
+    checkAcknowledge(options);
+    if (!((options.attempts ?? 1) >= 0)) {
+      throw invalid(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
     }
     const backoff = new Backoff();
     for (let left = options.attempts ?? 1; ; --left) {
@@ -121,28 +143,32 @@ export class Client {
   async #run<T, Own extends Connections>(options: TransactionOptions<Own>, work: Work<Own, T>): Promise<Run<T>> {
     let tx: Transaction<Own> | undefined;
     try {
-      tx = await this.begin(options);
+      tx = await begin(this.#links, options);
       if (tx.alreadyCommitted) return {result: undefined};
       let result: T;
       try {
-        result = await work(tx);
+        result = await tx.runFunction(work);
       } catch (thrown) {
         const error = await tx.giveUp(thrown);
         // A function that has committed by hand must not run again.
-        return {error, passes: !tx.commitSent && (abortPasses(error) || driverErrorPasses(error))};
+        if (tx.commitSent || error instanceof AtomicityViolatedError) return {error, passes: false};
+        return {error, passes: abortPasses(error) || driverErrorPasses(error) || tx.causedByTransient(error)};
       }
-      await tx.commit(options);
+      await tx.commit({acknowledge: options.acknowledge});
       return {result};
     } catch (error) {
       // Without a transaction it was a pool that had no connection to lend.
-      return {error, passes: abortPasses(error) || (!tx && driverErrorPasses(error))};
+      return {error, passes: abortPasses(error) || (!tx && causesOf(error).some(driverErrorPasses))};
     } finally {
       await tx?.close();
     }
   }
 
   /** For those who commit by hand: `commit`, or `rollback`, and at last `close`. */
-  begin<Own extends Connections = NoConnections>(options: BeginOptions<Own> = {}): Promise<Transaction<Own>> {
+  async begin<Own extends Connections = NoConnections>(options: BeginOptions<Own> = {}, ...extra: never[]):
+    Promise<Transaction<Own>> {
+    checkNoMore('client.begin(options), or client.transaction(options, work)', extra);
+    checkOptions('begin', options, BEGIN_OPTIONS);
     return begin(this.#links, options);
   }
 
@@ -150,25 +176,46 @@ export class Client {
    * Answer the caller when this has resolved; only then may it commit. If `work` throws, the whole transaction is
    * rolled back. */
   async join<T, Own extends Connections = NoConnections>(context: string | undefined, work: Work<Own, T>,
-    {connections, signal}: Pick<BeginOptions<Own>, 'connections' | 'signal'> = {}): Promise<T> {
-    const {gtrid, remainingMs} = readContext(context);
-    const fate = new Fate(gtrid, new Deadline(remainingMs), 'joined', signal);
-    const tx = new Transaction<Own>(fate, this.#links, new OwnBranches());
-    try {
-      for (const [resource, source] of Object.entries(connections ?? {})) await tx.enlist(resource, source);
-      const result = await work(tx);
-      await tx.leave();
-      return result;
-    } catch (error) {
-      throw await tx.giveUp(error);
-    } finally {
-      await tx.close();
+    options: JoinOptions<Own> = {}, ...extra: never[]): Promise<T> {
+    checkNoMore('client.join(context, work, options)', extra);
+    return join(this.#links, context, work, options);
+  }
+
+  /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
+   * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
+  attach<Source extends object>(resource: string, source: Source, options: EnlistOptions = {}): Source {
+    checkEnlistOptions('attach', options);
+    const pool = poolOf(source);
+    if (!pool || typeof resource !== 'string') {
+      throw invalid('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
+        'pool), TypeORM or Sequelize; a single connection belongs in the option connections');
     }
+    this.#links.agents.of(resource);  // Throws if the resource has no agent.
+    const attached = pool.attachments.get(this.#links)?.resource ?? resource;
+    if (attached !== resource) throw invalid(`this pool is attached as ${attached}: use another one for ${resource}`);
+    pool.attachments.set(this.#links, {resource, options});
+    return source;
+  }
+
+  /** Express-style middleware: a request with the header `assent-transaction` is handled as a join. */
+  middleware(options: MiddlewareOptions = {}): Middleware { return middleware(this.#links, options); }
+
+  /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
+  async lock(name: string, options: LockOptions = {}, ...extra: never[]): Promise<NamedLock> {
+    checkNoMore('const lock = await client.lock(name, options)', extra);
+    return NamedLock.acquire(this.#links, name, options);
+  }
+
+  /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */
+  ask<Row = AnyRow>(sql: string, options: AskOptions = {}): Promise<AskResult<Row>> {
+    return ask(this.#links, sql, options);
   }
 
   /** What became of a transaction; from whichever process. It only asks: a transaction whose commit was never heard
    * is rolled back at its deadline, and then this answers ABORTED. */
-  async outcomeOf(gtrid: string, {waitMs = 0, signal}: OutcomeOptions = {}): Promise<Outcome> {
+  async outcomeOf(gtrid: string, options: OutcomeOptions = {}): Promise<Outcome> {
+    checkOptions('outcomeOf', options, {waitMs: 'any', signal: 'object'});
+    const {waitMs = 0, signal} = options;
     const {coordinators, beginForMs} = this.#links;
     try {
       const {reply, failure} = await coordinators.call(Get, {gtrid}, {
@@ -186,7 +233,8 @@ export class Client {
 
   /** Ends the connections to coordinators and agents. Call it when all transactions are over. */
   async close(): Promise<void> {
-    const {agents, attendance, coordinators, reports} = this.#links;
+    const {agents, attendance, commits, coordinators, locks, reports} = this.#links;
+    await finishesWithin(Promise.allSettled([...commits, ...[...locks].map((lock) => lock.release())]), CLOSE_WAIT_MS);
     await reports.close();
     await attendance.leave();
     agents.close();

@@ -1,7 +1,18 @@
 // Connections of the application's own: of pg, of mysql2, and of any driver that can run a text. Pools
 // lend one for as long as a transaction lasts.
 import type {EventEmitter} from 'node:events';
-import {invalid} from './errors.js';
+import {AssentError, invalid} from './errors.js';
+import {enlisted, refusing} from './guard/borrower.js';
+import type {Driver} from './guard/driver.js';
+import {driverOf, unwrap} from './guard/drivers.js';
+import type {Guard} from './guard/guard.js';
+import {borrowerOf, makeHandle} from './guard/handle.js';
+import {can, ignore} from './guard/patch.js';
+import type {Lease, SharedPool} from './integrations/shared-pool.js';
+import {poolOf} from './integrations/sources.js';
+import {outside} from './scope.js';
+import {finishesWithin} from './time.js';
+import {warn} from './warnings.js';
 
 /** A connection of another driver than pg and mysql2. */
 export interface OwnConnection {
@@ -13,10 +24,11 @@ export interface OwnConnection {
   close(): unknown;
 }
 
-/** A connection or a pool of pg or mysql2, or an OwnConnection. */
+/** A connection or a pool of pg or mysql2, an instance of Knex, Drizzle, TypeORM or Sequelize, or an
+ * OwnConnection. */
 export type Connectable = object;
 
-/** What a pool lends; a connection is itself. */
+/** What a pool lends; a connection or a framework instance is itself. */
 export type Lent<Source> =
   Source extends {
     totalCount: number;
@@ -26,119 +38,141 @@ export type Lent<Source> =
   Source extends {getConnection(callback: (error: unknown, connection: infer Connection) => void): void} ? Connection :
   Source;
 
-type Rows = readonly unknown[];
-interface Pg { query(sql: string): Promise<{rows: Rows}> }
-interface PgPool { connect(): Promise<Pg & {release(destroy?: boolean): void}> }
-interface Mysql { query(sql: string): Promise<[rows: Rows]>; destroy(): void }
-interface MysqlPooled extends Mysql { release(): void; connection: object }
-interface MysqlPool { getConnection(): Promise<MysqlPooled> }
-
-const can = (object: unknown, ...methods: string[]): boolean =>
-  methods.every((method) => typeof (object as Record<string, unknown>)[method] === 'function');
-
 /** One for each connection: what the server calls it, and since when we know. */
 const known = new WeakMap<object, {readonly id: string; readonly since: number}>();
+
+export const alreadyInTransaction = (resource: string): AssentError =>
+  invalid(`the connection for ${resource} is already in a transaction: end that one first, or pass a pool`);
+
+async function leaseFrom(pool: SharedPool, resource: string, waitMs: number, signal?: AbortSignal): Promise<Lease> {
+  const lease = outside(pool.lease);
+  if (await finishesWithin(lease, waitMs, signal)) return lease;
+  outside(async () => (await lease).release(false)).catch(ignore);
+  signal?.throwIfAborted();
+  throw new AssentError('LIMIT', `the pool for ${resource} had no free connection within ${waitMs} ms: enlarge it, ` +
+    'or list the pools in the option connections, which checks out in a fixed order', {resource, retryable: true});
+}
 
 /** A connection for the time of one transaction. */
 export class Held {
   id = '';
   #since = 0;
-  readonly #onError = (): void => undefined;
+  #guard: Guard | undefined;
+  #closed = false;
+  #restoreRelease = ignore;
+  #hasNewUser = (): boolean => false;
+  // Without a listener, a connection that is lost while it is idle would end the process.
+  readonly #onError = (error: unknown): void => { this.#guard?.connectionLost(error); };
+  #usedEarly: AssentError | undefined;
+  readonly #refuseEarly = refusing(() =>
+    this.#usedEarly = invalid('a statement arrived while its connection was being enlisted: await the enlisting call'));
 
-  private constructor(
-    /** For the application's own work. */
-    readonly lent: object,
-    readonly run: (sql: string) => Promise<unknown>,
-    readonly close: () => unknown,
-    readonly giveBack: () => void) {}
+  private constructor(readonly source: Connectable, readonly driver: Driver, readonly pool: SharedPool | undefined,
+    private lease: Lease | undefined) {
+    enlisted.set(driver.connection, this.#refuseEarly);
+    this.#emitter?.on('error', this.#onError);
+    // Each concurrent borrower may add a listener.
+    if (pool && can(driver.connection, 'setMaxListeners')) this.#emitter?.setMaxListeners(0);
+    if (!pool) this.#deferRelease();
+  }
 
   /** At least so long ago it was named. */
   get ageMs(): number { return Math.min(Math.floor(performance.now() - this.#since), 2 ** 32 - 1); }
 
-  static async take(resource: string, source: Connectable): Promise<Held> {
-    const held = await Held.#from(resource, source);
+  static async take(resource: string, source: Connectable, waitMs: number, signal?: AbortSignal): Promise<Held> {
+    const pool = poolOf(source);
+    const lease = pool && await leaseFrom(pool, resource, waitMs, signal);
+    const connection = Object(lease?.connection ?? source) as object;
+    if (borrowerOf(unwrap(connection)) || enlisted.has(unwrap(connection))) throw alreadyInTransaction(resource);
+    const driver = driverOf(connection);
+    if (!driver) {
+      await lease?.release(false);
+      throw invalid(`the connection for ${resource} is neither of pg nor of mysql2: ` +
+        'give one of theirs, a pool, a framework instance that uses them, or {connectionId, run, close}');
+    }
+    const held = new Held(source, driver, pool, lease);
     try {
+      if (await driver.inTransaction?.()) throw alreadyInTransaction(resource);
       await held.#name();
     } catch (error) {
-      held.giveBack();
+      if (pool) held.close();
+      held.release();
       throw error;
     }
-    // A connection that is lost while it is idle would end the process: the next statement on it fails,
-    // and that is soon enough.
-    held.#emitter?.on('error', held.#onError);
     return held;
   }
 
-  /** It is free of the transaction. */
-  release(): void {
-    this.#emitter?.off('error', this.#onError);
-    this.giveBack();
+  /** Returns what the application works with. */
+  lend(guard: Guard): object {
+    const {source, driver: {connection}} = this;
+    this.#guard = guard;
+    if (!('totalCount' in source) && !can(source, 'getConnection')) return source;
+    const handle = makeHandle(connection, guard.main) as {promise?(): object};
+    return can(source, 'promise') ? handle : handle.promise?.() ?? handle;
+  }
+
+  /** The branch has begun: calls that are made directly on the connection go to its guard. */
+  admit(guard: Guard): void {
+    if (this.#usedEarly) guard.fate.doom('CLIENT_ROLLBACK', this.#usedEarly);
+    const newUser = refusing(() => invalid('this connection was returned to its pool during transaction ' +
+      `${guard.fate.gtrid}: call done() after that transaction`));
+    enlisted.set(this.driver.connection,
+      {submit: (operation) => { (this.#hasNewUser() ? newUser : guard.main).submit(operation); }});
   }
 
   /** It may still stand in the transaction, so nobody must get it. */
-  drop(): void {
-    void Promise.resolve(this.close()).catch(() => undefined);
-    // From now on nobody else listens, and its end may be told as an error.
-    this.giveBack();
+  close(): void {
+    if (!this.#closed) outside(() => this.driver.close()).catch(ignore);
+    this.#closed = true;
   }
 
-  static async #from(resource: string, given: Connectable): Promise<Held> {
-    const neither = (): Error => invalid(`the connection for ${resource} is neither of pg nor of mysql2: ` +
-      'give one of theirs, a pool, or {connectionId, run, close}');
-    if (typeof given !== 'object' || (given as unknown) === null) throw neither();
-    // What it is, its methods tell.
-    const source = given as Pg & PgPool & Mysql & MysqlPool & OwnConnection &
-      {promise(): Mysql & MysqlPool; end(): Promise<void>};
-    if ('connectionId' in source && can(source, 'run', 'close')) {
-      const held = new Held(source, (sql) => source.run(sql), () => source.close(), () => undefined);
-      held.id = String(source.connectionId);
-      return held;
-    }
-    if (can(source, 'getConnection')) {
-      const callbacks = can(source, 'promise');
-      const one = await (callbacks ? source.promise() : source).getConnection();
-      return new Held(callbacks ? one.connection : one, (sql) => one.query(sql), () => { one.destroy(); },
-        () => { one.release(); });
-    }
-    if ('totalCount' in source && can(source, 'connect')) {
-      const one = await source.connect();
-      let broken = false;
-      return new Held(one, (sql) => one.query(sql), () => { broken = true; }, () => { one.release(broken); });
-    }
-    if ('threadId' in source && can(source, 'query', 'destroy')) {
-      const one: Mysql = can(source, 'promise') ? source.promise() : source;
-      return new Held(source, (sql) => one.query(sql), () => { one.destroy(); }, () => undefined);
-    }
-    if (can(source, 'query', 'end')) {
-      const one: Pg = source;
-      return new Held(source, (sql) => one.query(sql), () => source.end(), () => undefined);
-    }
-    throw neither();
+  /** Returns the connection to its pool or its owner. Never throws. */
+  release(): void {
+    enlisted.delete(this.driver.connection);
+    this.#restoreRelease();
+    // The end of a closed connection may still be reported as an error.
+    if (!this.#closed) this.#emitter?.off('error', this.#onError);
+    outside(() => this.lease?.release(this.#closed)).catch((error: unknown) => {
+      warn('a connection could not be returned to its pool', error);
+    });
+  }
+
+  /** The application has checked the connection out itself: its release() takes effect after the transaction. */
+  #deferRelease(): void {
+    const connection = this.driver.connection as {release?: (destroy: unknown) => unknown};
+    const {release} = connection;
+    if (!release || this.driver.family === 'custom') return;
+    const deferred = connection.release = (destroy) => {
+      this.lease = {connection, release: (closed) => release.call(connection, closed || destroy)};
+    };
+    // pg's pool also hands out a `done` callback, which cannot be deferred. It sets a new method for the next user.
+    this.#hasNewUser = () => connection.release !== deferred;
+    this.#restoreRelease = () => { if (!this.#hasNewUser()) connection.release = release; };
   }
 
   async #name(): Promise<void> {
-    // mysql2 wraps a pool's connection anew each time.
-    const key = (this.lent as {connection?: object}).connection ?? this.lent;
-    let found = known.get(key);
+    const {connection} = this.driver;
+    let found = known.get(connection);
     if (!found) {
       const since = performance.now();
-      found = {id: this.id || await this.#askId(), since};
-      known.set(key, found);
+      found = {id: await this.#askId(), since};
+      known.set(connection, found);
     }
     this.id = found.id;
     this.#since = found.since;
   }
 
   async #askId(): Promise<string> {
+    const {driver} = this;
+    if (driver.family === 'custom') return String((driver.connection as OwnConnection).connectionId);
     // A bare CONNECTION_ID() is answered by some proxies with a number of their own.
-    const postgres = !('threadId' in this.lent);
-    const answer = await this.run(
-      postgres ? 'SELECT pg_backend_pid() AS id' : 'SELECT CONNECTION_ID() + 0 AS id');
-    const [row] = postgres ? (answer as {rows: Rows}).rows : (answer as [Rows])[0];
-    return String(Object.values(row as object)[0]);
+    let value = await driver.run(
+      driver.family === 'pg' ? 'SELECT pg_backend_pid() AS id' : 'SELECT CONNECTION_ID() + 0 AS id');
+    while (typeof value === 'object' && value && !Buffer.isBuffer(value)) value = Object.values(value)[0];
+    return String(value);
   }
 
   get #emitter(): EventEmitter | undefined {
-    return can(this.lent, 'on', 'off') ? this.lent as EventEmitter : undefined;
+    return can(this.driver.connection, 'on', 'off') ? this.driver.connection as EventEmitter : undefined;
   }
 }

@@ -4,7 +4,7 @@ import {Metadata, status, type ChannelCredentials, type ServiceError} from '@grp
 import {Channel, checkEndpoint, encode, type TlsOptions} from './channel.js';
 import {invalid} from './errors.js';
 import {mayAskAgain, toFailure, type Failure} from './failure.js';
-import {Backoff, sleep, type Deadline} from './time.js';
+import {Backoff, Deadline, sleep} from './time.js';
 import type {Draft, Method} from './wire/codec.js';
 
 // Wrong hints, or coordinators that come and go at ever new addresses, must not make the list grow
@@ -16,6 +16,18 @@ const DIAL_PATIENCE_MS = 1000;
 const TRY_MIN_MS = 100;
 // A group without a leader has one within a second, and many wait for it.
 const PAUSE_MAX_MS = 100;
+// For so long, a node that could not be reached is tried only after the others.
+const AVOID_MS = 10_000;
+// Gtrids come in request headers, so the number of their groups must be bounded.
+const GROUPS_MAX = 1024;
+
+/** Keeps the named locks, and is the only group of most clusters. */
+const FIRST_GROUP = '0000';
+/** For Begin, which the leader of any group can serve. */
+export const ANY_GROUP = 'any';
+
+/** The group of a gtrid or a gid. */
+export const groupOf = (id: string): string => id.split('.')[2] ?? FIRST_GROUP;
 
 export interface Patience<Reply> {
   readonly giveUp: Deadline;
@@ -23,6 +35,10 @@ export interface Patience<Reply> {
   /** Otherwise the answer is asked for again. */
   readonly settled?: (reply: Reply) => boolean;
   readonly signal?: AbortSignal | undefined;
+  /** Default: the group of the request's gtrid, or the first. */
+  readonly group?: string;
+  /** How long the server may wait before it replies. */
+  readonly waitMs?: number;
   /** As CallOptions.headers. */
   readonly headers?: Map<string, string> | undefined;
 }
@@ -36,7 +52,11 @@ export class Coordinators {
   readonly #nodes: Channel[] = [];
   readonly #configured: number;
   #oldestNamed = 0;
-  #current = 0;
+  /** By group: the node that last served it. */
+  readonly #leaders = new Map<string, Channel>();
+  readonly #avoided = new WeakMap<Channel, Deadline>();
+  #turn = 0;
+  severalGroups = false;
 
   constructor(endpoints: readonly string[], readonly secure: ChannelCredentials,
     readonly tls: TlsOptions | undefined, readonly tryTimeoutMs: number) {
@@ -53,58 +73,86 @@ export class Coordinators {
   /** Calls until the answer is settled, a failure may not be repeated, or patience ends; then answers
    * the last failure. At least one try is made. Rejects with Interrupted alone. */
   async call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>,
-    {giveUp, mayRepeat = mayAskAgain, settled = () => true, signal, headers}: Patience<Reply>):
-    Promise<Answer<Reply>> {
+    patience: Patience<Reply>): Promise<Answer<Reply>> {
+    const {giveUp, mayRepeat = mayAskAgain, settled = () => true, signal, headers, waitMs = 0} = patience;
+    const group = patience.group ?? groupOf((request as {gtrid?: string}).gtrid ?? '');
     const bytes = encode(method, request);
     const backoff = new Backoff(PAUSE_MAX_MS);
-    for (let hops = 0; ;) {
-      const node = this.#nodes[this.#current] as Channel;
-      const timeoutMs = Math.max(Math.min(this.tryTimeoutMs, giveUp.left), TRY_MIN_MS);
+    const tried = new Set<Channel>();
+    for (let node = this.#first(group); ;) {
+      if (!this.#nodes.includes(node)) node = this.#nodes[0] as Channel;
+      const timeoutMs = Math.max(Math.min(this.tryTimeoutMs + waitMs, giveUp.left), TRY_MIN_MS);
       const doing = `${method.name} at coordinator ${node.endpoint}`;
       let failure: Failure;
-      let moved = false;
+      tried.add(node);
       try {
         if (this.#nodes.length > 1 && !await node.dialled(DIAL_PATIENCE_MS)) throw NOT_DIALLED;
         const reply = await node.call(method, bytes, {timeoutMs, signal, headers});
+        this.#avoided.delete(node);
+        this.#remember(group, node);
         if (settled(reply)) return {reply, endpoint: node.endpoint};
         failure = toFailure(NOT_SETTLED, doing);
       } catch (error) {
         if (!isServiceError(error)) throw error;
         failure = toFailure(error, doing);
         if (!mayRepeat(failure)) return {failure};
-        moved = this.#moveFrom(node, failure);
+        // With RESOURCE_EXHAUSTED the leader is just busy.
+        if (failure.code !== status.RESOURCE_EXHAUSTED) node = this.#next(node, failure, tried);
+        this.#remember(group, node);
       }
       if (giveUp.left === 0 || failure.retryDelayMs > giveUp.left) return {failure};
       // Another node is asked at once; when all have been asked, time must pass.
-      if (moved && ++hops < this.#nodes.length) continue;
-      hops = 0;
+      if (!tried.has(node) && tried.size < NODES_MAX) continue;
+      tried.clear();
       await sleep(Math.min(backoff.next(failure.retryDelayMs), giveUp.left), signal);
     }
   }
 
-  close(): void { for (const node of this.#nodes) node.close(); }
-
-  /** Chooses another node after a failure; false if there is no other to try. */
-  #moveFrom(node: Channel, failure: Failure): boolean {
-    // Another call may have moved on meanwhile: then its choice is tried.
-    if (this.#nodes[this.#current] !== node) return true;
-    if (failure.code === status.RESOURCE_EXHAUSTED) return false;  // The leader is just busy.
-    // One that names itself has not heard yet who came after it.
-    const named = failure.leader !== node.endpoint && /^[^\s/]+:\d+$/.test(failure.leader);
-    this.#current = named ? this.#find(failure.leader) : (this.#current + 1) % this.#nodes.length;
-    return this.#nodes[this.#current] !== node;
+  noteBegun({gtrid, groups}: {gtrid: string; groups: number}, endpoint: string): void {
+    this.severalGroups = groups > 1;
+    const node = this.#find(endpoint);
+    if (node) this.#remember(groupOf(gtrid), node);
   }
 
-  #find(endpoint: string): number {
-    const known = this.#nodes.findIndex((node) => node.endpoint === endpoint);
-    if (known >= 0) return known;
-    const node = new Channel(endpoint, this.secure, this.tls);
-    if (this.#nodes.length < NODES_MAX) return this.#nodes.push(node) - 1;
-    if (this.#configured === NODES_MAX) return (this.#current + 1) % NODES_MAX;
-    const place = this.#configured + this.#oldestNamed++ % (NODES_MAX - this.#configured);
+  /** The groups that this client has called. */
+  get groups(): string[] { return [...this.#leaders.keys()]; }
+
+  close(): void { for (const node of this.#nodes) node.close(); }
+
+  #remember(group: string, node: Channel): void {
+    if (group === ANY_GROUP && this.severalGroups) return;
+    if (this.#leaders.size > GROUPS_MAX) this.#leaders.clear();
+    this.#leaders.set(group === ANY_GROUP ? FIRST_GROUP : group, node);
+  }
+
+  /** With several groups, transactions begin at all nodes in turn, so that every leader has work. */
+  #first(group: string): Channel {
+    const spread = group === ANY_GROUP && this.severalGroups ? this.#nodes.filter((one) => this.#reachable(one)) : [];
+    if (spread.length > 0) return spread[this.#turn++ % spread.length] as Channel;
+    return this.#leaders.get(group) ?? this.#leaders.get(FIRST_GROUP) ?? this.#nodes[0] as Channel;
+  }
+
+  /** Prefers the leader that the node named, but tries every node once per round: behind NAT, the leader is
+   * reachable only at its configured address. */
+  #next(node: Channel, failure: Failure, tried: ReadonlySet<Channel>): Channel {
+    if (failure.reason === 'UNSPECIFIED') this.#avoided.set(node, new Deadline(AVOID_MS));
+    const named = /^[^\s/]+:\d+$/.test(failure.leader) ? this.#find(failure.leader) : undefined;
+    const after = this.#nodes.indexOf(node) + 1;
+    const order = [...named ? [named] : [], ...this.#nodes.slice(after), ...this.#nodes.slice(0, after)];
+    const untried = order.filter((one) => !tried.has(one));
+    const candidates = untried.length > 0 ? untried : order;
+    return candidates.find((one) => this.#reachable(one)) ?? candidates[0] ?? node;
+  }
+
+  #reachable(node: Channel): boolean { return !this.#avoided.get(node)?.left; }
+
+  #find(endpoint: string): Channel | undefined {
+    const known = this.#nodes.find((node) => node.endpoint === endpoint);
+    if (known || this.#configured === NODES_MAX) return known;
+    const place = this.#nodes.length < NODES_MAX ? this.#nodes.length :
+      this.#configured + this.#oldestNamed++ % (NODES_MAX - this.#configured);
     this.#nodes[place]?.close();
-    this.#nodes[place] = node;
-    return place;
+    return this.#nodes[place] = new Channel(endpoint, this.secure, this.tls);
   }
 }
 

@@ -1,4 +1,8 @@
 // What errors of pg and mysql2 say.
+import {AssentError} from './errors.js';
+import {messageOf} from './fate.js';
+import type {BranchCause} from './wire/messages.js';
+import type {Place} from './work-failure.js';
 
 /** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
 export function codeOf(error: unknown): string {
@@ -9,11 +13,35 @@ export function codeOf(error: unknown): string {
 
 const LOST = new Set(['ECONNRESET', 'ECONNREFUSED', 'EPIPE', 'ETIMEDOUT', 'PROTOCOL_CONNECTION_LOST']);
 // Deadlock and serialization failure, lost connections, servers that stop or start; lock time-outs.
-const PASSING = /^(?:\d+\/)?(?:40|08|57P)|^55P03$|^1205\//;
+const PASSING = /^(?:\d+\/)?(?:40|08|57P)|^55P03$|^(?:1020|1205|1927)\//;
 // Of connections that a driver has found broken, it has no code.
 const BROKEN = /^Connection terminated|is not queryable$|connection is in closed state$/;
+
+/** The error and those that it wraps: Drizzle uses `cause`, TypeORM `driverError`, and Sequelize `original`. */
+export function causesOf(error: unknown): unknown[] {
+  const chain: unknown[] = [];
+  for (let next = error; next && !chain.includes(next);) {
+    chain.push(next);
+    const {cause, driverError, original} = next as Record<string, unknown>;
+    next = driverError ?? original ?? cause;
+  }
+  return chain;
+}
 
 /** The same work, begun anew, may well succeed. */
 export const driverErrorPasses = (error: unknown): boolean =>
   PASSING.test(codeOf(error)) || LOST.has(String((error as {code?: unknown} | undefined)?.code)) ||
   (error instanceof Error && BROKEN.test(error.message));
+
+function branchCauseOf(error: unknown): BranchCause {
+  const code = codeOf(error);
+  if (!driverErrorPasses(error)) return 'STATEMENT_FAILED';
+  if (/^40P01|^1213\//.test(code)) return 'DEADLOCK';
+  if (/^55P03|^1205\//.test(code)) return 'LOCK_TIMEOUT';
+  return /^(\d+\/)?40...$|^1020\//.test(code) ? 'SERIALIZATION' : 'CONNECTION_LOST';
+}
+
+export const driverFailure = (what: string, cause: unknown, place: Place): AssentError =>
+  new AssentError('STATEMENT_FAILED', `${place.resource}: ${what} failed on your connection: ${messageOf(cause)}`, {
+    ...place, branchCause: branchCauseOf(cause), databaseCode: codeOf(cause), retryable: driverErrorPasses(cause),
+    cause});

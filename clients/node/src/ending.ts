@@ -1,16 +1,27 @@
 // How a transaction ends: the rules by which Commit or Rollback is sent, and what the caller is told.
-import {AssentError, UnknownOutcomeError} from './errors.js';
-import type {Fate} from './fate.js';
+import {groupOf} from './coordinators.js';
+import {causesOf} from './driver-errors.js';
+import {AbortedError, AssentError, AtomicityViolatedError, invalid, UnknownOutcomeError} from './errors.js';
+import {messageOf, type Fate} from './fate.js';
+import {ignore} from './guard/patch.js';
+import type {JoinCalls, JoinResult} from './join-calls.js';
 import type {Links} from './links.js';
-import {readReply, UNKNOWN, unknownBecause, wordOf, type Outcome} from './outcome.js';
+import {abortPasses, readReply, UNKNOWN, unknownBecause, wordOf, type Outcome} from './outcome.js';
 import type {OwnBranches} from './own-branch.js';
-import {Deadline, Interrupted} from './time.js';
+import {Deadline, finishesWithin} from './time.js';
+import {warn} from './warnings.js';
 import {Commit, Rollback, type Outcome as OutcomeName} from './wire/messages.js';
 
 export interface CommitOptions {
   /** When commit answers: once every database has `applied` it (it waits 5 s for that at most), or once it is
    * `decided`, and then the databases follow on their own. Default: applied. */
   acknowledge?: 'applied' | 'decided';
+}
+
+export function checkAcknowledge({acknowledge}: CommitOptions): void {
+  if (acknowledge && !['applied', 'decided'].includes(acknowledge)) {
+    throw invalid(`acknowledge is ${JSON.stringify(acknowledge)}: write 'applied' or 'decided'`);
+  }
 }
 
 const ROLLBACK_FOR_MS = 5000;
@@ -20,12 +31,22 @@ const isSettled = ({outcome}: {outcome: OutcomeName}): boolean => wordOf(outcome
 export class Ending {
   #committing: Promise<Outcome> | undefined;
 
-  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches) {}
+  /** `join` is set if the coordinator tracks this join. */
+  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly join?: JoinCalls) {}
 
   /** Calls that come while one is under way share its answer. */
   async commit(options: CommitOptions): Promise<Outcome> {
-    this.#committing ??= this.#commit(options).finally(() => { this.#committing = undefined; });
-    return this.#tell(await this.#committing);
+    const {fate, links} = this;
+    const committing: Promise<Outcome> = this.#committing ??= this.#commit(options).finally(() => {
+      this.#committing = undefined;
+      links.commits.delete(committing);
+    });
+    // The signal ends only the wait. The commit continues, because its branches hold locks.
+    if (!fate.signal.aborted && !await finishesWithin(committing, Infinity, fate.signal) && fate.commitSent) {
+      links.commits.add(committing);
+      throw this.#unknown('the caller stopped waiting');
+    }
+    return this.#tell(await committing);
   }
 
   /** Rolls back, whoever calls. */
@@ -42,6 +63,7 @@ export class Ending {
     this.#checkOwner();
     fate.stop(new AssentError('NOT_ACTIVE', 'rollback was called', {gtrid: fate.gtrid}));
     const {outcome, why} = fate.final ?? await this.rollback();
+    if (this.#violation) throw this.#violation;
     if (outcome === 'ABORTED' || !fate.commitSent && outcome !== 'COMMITTED') return;
     if (outcome !== 'COMMITTED') throw this.#unknown(why);
     throw new AssentError('NOT_ACTIVE', `transaction ${fate.gtrid} can't be rolled back: it was committed before`,
@@ -51,22 +73,48 @@ export class Ending {
   async giveUp(error: unknown): Promise<unknown> {
     const {fate} = this;
     // By hand, in the function: what that told stands.
-    if (fate.ended) return error;
+    if (fate.ended) return this.#violation ?? error;
+    const failure = this.own.failureBehind(error, fate.origin === 'joined');
+    if (failure) fate.doom('BRANCH_VOTED_NO', failure);
     fate.doom('CLIENT_ROLLBACK', error);
+    fate.ended = true;
     fate.stop(error);
     const {abort} = await this.rollback();
+    // The driver reports only a cancelled statement; the coordinator knows why it was cancelled.
+    const cancelled = abort?.reason === 'SELF_DEADLOCK' ||
+      (failure !== undefined && !failure.retryable && abort?.branchCause === 'DEADLOCK');
     const ours = error instanceof AssentError && error.gtrid === fate.gtrid;
-    return ours ? fate.abortedError(abort) : error;
+    return this.#violation ?? (ours || cancelled ? fate.abortedError(abort) : error);
+  }
+
+  /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
+  causedByTransient(error: unknown): boolean {
+    const {doomed, final} = this.fate;
+    if (error instanceof AbortedError) return false;
+    const abort = final?.abort;
+    if (abort && abort.branchCause !== 'UNSPECIFIED' && abortPasses(abort)) return true;  // In a joined service.
+    const first = doomed?.error;
+    return first instanceof AssentError && this.fate.abortedError(abort).retryable &&
+      causesOf(error).some((cause) => cause === first || cause === first.cause);
   }
 
   /** The last step of a joined transaction: what it did may be committed by who began it. */
-  async leave(): Promise<void> {
-    const {fate, own} = this;
-    const failure = fate.doomed ? undefined : await own.prepare();
-    if (failure) fate.doom('BRANCH_VOTED_NO', failure.error);
-    fate.ended = true;
-    if (!fate.doomed) return;
-    const {abort} = await this.rollback();
+  async leave(result: JoinResult): Promise<void> {
+    const {fate, own, join} = this;
+    await this.#prepare();
+    if (fate.doomed) {
+      const {abort} = await this.rollback();
+      throw this.#violation ?? fate.abortedError(abort);
+    }
+    if (!join) return;
+    const {reply, failure} = await join.finish(result);
+    if (reply && reply.outcome !== 'ABORTED' && reply.outcome !== 'EXPIRED') return;
+    // An unconfirmed FinishJoin may have arrived, so only a confirmed rollback proves that the work does not count.
+    const {outcome, abort} = reply ? readReply(reply) : await this.#sendRollback(ROLLBACK_FOR_MS);
+    if (outcome === 'COMMITTED') return;
+    if (outcome !== 'ABORTED') throw this.#unknown(`the join may count, as a whole: ${failure?.message ?? outcome}`);
+    if (failure) fate.doom('CLIENT_ROLLBACK', new AssentError('UNAVAILABLE', failure.message, {retryable: true}));
+    await own.finish(outcome);
     throw fate.abortedError(abort);
   }
 
@@ -75,27 +123,37 @@ export class Ending {
     if (!fate.ended && fate.origin === 'begun') {
       fate.stop(new AssentError('NOT_ACTIVE', 'the transaction was closed', {gtrid: fate.gtrid}));
       await this.rollback();
+      if (this.#violation) warn(this.#violation.message);
     }
-    this.own.leave();
+    if (this.#committing) void this.#committing.catch(ignore).then(() => { this.own.leave(); });
+    else this.own.leave();
     fate.forgetSignal();
   }
 
   async #commit({acknowledge = 'applied'}: CommitOptions): Promise<Outcome> {
-    const {fate, own, links} = this;
+    const {fate, links} = this;
     if (fate.final) return fate.final;
     if (fate.origin === 'committed-before') return {...UNKNOWN, outcome: 'COMMITTED'};
     this.#checkOwner();
-    if (!fate.commitSent && fate.signal.aborted) fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
-    fate.ended = true;
-    if (!fate.rollsBack && !fate.doomed) {
-      const failure = await own.prepare();
-      if (failure) fate.doom('BRANCH_VOTED_NO', failure.error);
-    }
+    if (!fate.commitSent) await this.#prepare();
     fate.rollsBack ||= fate.doomed !== undefined;
     const outcome = fate.rollsBack ? await this.#rollBack(links.commitForMs) :
       await this.#endOwn(acknowledge, new Deadline(links.commitForMs));
     this.#keep(outcome);
     return outcome;
+  }
+
+  async #prepare(): Promise<void> {
+    const {fate, own} = this;
+    fate.ended = true;
+    const failure = fate.rollsBack || fate.doomed || fate.signal.aborted ? undefined : await own.prepare();
+    if (failure) fate.doom('BRANCH_VOTED_NO', failure.error);
+    if (fate.signal.aborted) fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
+  }
+
+  get #violation(): AssentError | undefined {
+    const {gtrid, escapedIn, doomed} = this.fate;
+    return escapedIn === undefined ? undefined : new AtomicityViolatedError(gtrid, escapedIn, doomed?.error);
   }
 
   /** Once it is known, the connections are free. */
@@ -106,13 +164,22 @@ export class Ending {
   }
 
   async #rollBack(forMs: number): Promise<Outcome> {
-    const {fate, links, own} = this;
-    await own.abandon();
-    const {reply, failure} = await links.coordinators.call(
-      Rollback, {gtrid: fate.gtrid}, {giveUp: new Deadline(forMs), settled: isSettled});
-    const outcome = reply ? readReply(reply) : unknownBecause(failure.message);
-    await own.finish(outcome.outcome);
+    await this.own.abandon();
+    const outcome = await this.#sendRollback(forMs, this.join);
+    await this.own.finish(outcome.outcome);
     return outcome;
+  }
+
+  /** Never rejects, not even if the client was closed. */
+  async #sendRollback(forMs: number, join?: JoinCalls): Promise<Outcome> {
+    const {fate, links} = this;
+    try {
+      const {reply, failure} = await (join?.fail(this.#violation ?? fate.doomed?.error, forMs) ??
+        links.coordinators.call(Rollback, {gtrid: fate.gtrid}, {giveUp: new Deadline(forMs), settled: isSettled}));
+      return reply ? readReply(reply) : unknownBecause(failure.message);
+    } catch (error) {
+      return unknownBecause(messageOf(error));
+    }
   }
 
   /** Commits, and ends the branches on our own connections. */
@@ -135,25 +202,24 @@ export class Ending {
 
   async #send(acknowledge: CommitOptions['acknowledge'], giveUp: Deadline): Promise<Outcome> {
     const {fate, links: {coordinators, reports}} = this;
-    const finished = reports.take();
+    const finished = reports.take(groupOf(fate.gtrid));
     fate.commitSent = true;
     try {
       const {reply, failure} = await coordinators.call(Commit, {
         gtrid: fate.gtrid, acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
         tickets: [...fate.tickets.values()], finished,
-      }, {giveUp, settled: isSettled, signal: fate.signal});
+      }, {giveUp, settled: isSettled});
       if (reply) return readReply(reply);
       reports.add(finished);
       return unknownBecause(failure.message);
     } catch (error) {
-      if (!(error instanceof Interrupted)) throw error;
-      reports.add(finished);
-      return unknownBecause('the caller stopped waiting');
+      return unknownBecause(messageOf(error));  // The client was closed.
     }
   }
 
   #tell(outcome: Outcome): Outcome {
     const {fate} = this;
+    if (this.#violation) throw this.#violation;
     if (outcome.outcome === 'COMMITTED') return outcome;
     if (outcome.outcome === 'ABORTED' || !fate.commitSent) {
       // The caller's own signal, given before Commit was sent: as fetch and others tell it.

@@ -1,5 +1,6 @@
 // Why a call failed, read from gRPC's error, and whether it is worth another try.
 import {status, type ServiceError} from '@grpc/grpc-js';
+import {AssentError} from './errors.js';
 import {ErrorDetail, StatusDetails, type Reason} from './wire/messages.js';
 
 export interface Failure {
@@ -116,3 +117,14 @@ const REQUEST_IS_WRONG = new Set([
 /** Commit, Rollback and Get: anything unforeseen leaves the outcome in doubt, so ask again, unless the
  * request itself is at fault. */
 export const mayAskAgain = ({code}: Failure): boolean => !REQUEST_IS_WRONG.has(code);
+
+/** The error for a failed call to a coordinator. */
+export function toError(failure: Failure, gtrid?: string): AssentError {
+  const {code, reason, message} = failure;
+  const retryable = mayAskAgain(failure) && code !== status.NOT_FOUND;
+  if (reason === 'NOT_ACTIVE' || reason === 'LIMIT' || reason === 'LOCK_LOST' || reason === 'UNKNOWN_RESOURCE') {
+    return new AssentError(reason, message, {gtrid, retryable});
+  }
+  return new AssentError(code === status.UNIMPLEMENTED ? 'UNSUPPORTED' : retryable ? 'UNAVAILABLE' : 'INVALID_ARGUMENT',
+    message, {gtrid, retryable});
+}

@@ -32,6 +32,8 @@ export class Fate {
   rollsBack = false;
   /** Commit was sent: from then on the outcome is the coordinators' to tell. */
   commitSent = false;
+  /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
+  escapedIn: string | undefined;
   /** Once it is known. */
   final: Outcome | undefined;
   /** The header of W3C Trace Context that the coordinator answered. */
@@ -45,6 +47,7 @@ export class Fate {
   constructor(readonly gtrid: string, readonly deadline: Deadline, readonly origin: Origin,
     signal: AbortSignal | undefined) {
     this.#signal = signal;
+    setMaxListeners(0, this.#stop.signal);
     if (!signal) return;
     // Many transactions may share it, as one that is given when the process ends.
     setMaxListeners(0, signal);

@@ -1,8 +1,15 @@
 // What `import ... from 'assent'` gives.
 export {Client, type ClientOptions, type OutcomeOptions, type TransactionOptions} from './client.js';
-export type {Transaction, Connections, EnlistOptions, ExecuteOptions} from './transaction.js';
-export {AbortedError, AssentError, StatementError, UnknownOutcomeError, type ErrorCode} from './errors.js';
+export type {Transaction, Connections, BatchStatement, ExecuteOptions} from './transaction.js';
+export {AbortedError, AssentError, AtomicityViolatedError, StatementError, UnknownOutcomeError, type ErrorCode}
+  from './errors.js';
 export {decimal, type Decimal} from './decimal.js';
+export {currentTransaction, outside} from './scope.js';
+export type {AskOptions, AskResult} from './ask.js';
+export type {EnlistOptions} from './enlistments.js';
+export type {Middleware, MiddlewareOptions} from './integrations/middleware.js';
+export type {JoinOptions} from './join.js';
+export type {LockOptions, NamedLock} from './locks.js';
 export type {AgentAddresses} from './agents.js';
 export type {BranchOptions, Isolation} from './agent-branch.js';
 export type {BeginOptions} from './begin.js';

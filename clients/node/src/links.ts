@@ -14,6 +14,10 @@ export interface Links {
   readonly kinds: Kinds;
   readonly reports: Reports;
   readonly attendance: Attendance;
+  /** The named locks that this client has not released. */
+  readonly locks: Set<{release(): Promise<void>}>;
+  /** Commits that continue after their callers were cancelled. */
+  readonly commits: Set<Promise<unknown>>;
   readonly dates: DateForm;
   readonly beginForMs: number;
   readonly commitForMs: number;

@@ -62,6 +62,7 @@ export function abortPasses({reason, branchCause}: Pick<Abort, 'reason' | 'branc
     case 'LOG_REFUSED':
     case 'CLIENT_GONE':
     case 'DEADLOCK':
+    case 'JOIN_UNFINISHED':
       return true;
     // Also told of a branch that a refused statement has ended.
     case 'BRANCH_LOST':
@@ -71,6 +72,7 @@ export function abortPasses({reason, branchCause}: Pick<Abort, 'reason' | 'branc
     case 'UNSPECIFIED':
     case 'CLIENT_ROLLBACK':
     case 'KEY_CONFLICT':
+    case 'SELF_DEADLOCK':
       return false;
   }
 }

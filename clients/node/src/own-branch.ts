@@ -1,10 +1,13 @@
 // Branches that live on connections of the application's own. The rules that bind an application
 // (docs/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
 // outcome is known.
-import type {Held} from './connections.js';
-import {codeOf, driverErrorPasses} from './driver-errors.js';
-import {AssentError} from './errors.js';
-import {messageOf} from './fate.js';
+import {alreadyInTransaction, type Held} from './connections.js';
+import {causesOf, codeOf, driverFailure} from './driver-errors.js';
+import type {AssentError} from './errors.js';
+import type {Fate} from './fate.js';
+import {Guard} from './guard/guard.js';
+import {isInTransaction, isMarkFailure, PostgresMarks} from './guard/postgres-marks.js';
+import {isolationIn, type Modes} from './guard/sql.js';
 import type {OutcomeWord} from './outcome.js';
 import type {AppHeld, BranchStatements, Finisher} from './wire/messages.js';
 import type {WorkFailure} from './work-failure.js';
@@ -27,48 +30,129 @@ export const describe = (held: Held, finisher: Finisher): AppHeld =>
 export class OwnBranch {
   state: State = 'working';
   failure: WorkFailure | undefined;
+  isolation: string | undefined;
+  readonly postgres: boolean;
+  readonly guard: Guard;
   readonly #sql: BranchStatements;
+  readonly #marks: PostgresMarks | undefined;
   #spoiled = false;
+  #stopping: Promise<boolean> | undefined;
+  /** The steps that begin, prepare and abandon the branch never overlap. */
+  #lastStep = Promise.resolve();
+  readonly #onSignal = (): void => { if (!this.fate.ended) void this.#stopWork(); };
 
-  constructor(readonly gtrid: string, readonly resource: string, readonly branch: Registered, readonly held: Held,
-    readonly finisher: Finisher) {
+  constructor(readonly fate: Fate, readonly resource: string, readonly branch: Registered, readonly held: Held,
+    readonly finisher: Finisher, readonly modes: Modes = {}) {
     this.#sql = branch.statements ??
       {begin: [], prepare: [], abandon: [], commit: '', rollback: '', mark: '', prepareTells: false};
+    this.postgres = branch.kind === 'postgresql';
+    // Unlike XA PREPARE, this statement does not check which transaction it prepares.
+    if (this.#sql.prepare.at(-1)?.startsWith('PREPARE TRANSACTION')) this.#marks = new PostgresMarks();
+    this.isolation = isolationIn(modes.isolation ?? held.pool?.isolation ?? '');
+    this.guard = new Guard(resource, fate, this);
+    fate.signal.addEventListener('abort', this.#onSignal);
   }
 
-  async begin(): Promise<void> {
+  run(sql: string): Promise<unknown> { return this.held.driver.run(sql); }
+
+  async setIsolation(level: string): Promise<void> {
+    this.isolation = level;
+    // An XA transaction cannot change its level. This one is empty, so it is started again.
+    await this.#runAll(this.postgres ? [`SET TRANSACTION ISOLATION LEVEL ${level}`] :
+      [...this.#sql.abandon, ...this.#beginStatements()]);
+  }
+
+  begin(): Promise<void> { return this.#step(() => this.#begin()); }
+  prepare(): Promise<void> { return this.#step(() => this.#prepare()); }
+  abandon(): Promise<void> { return this.#step(() => this.#abandon()); }
+
+  #step(step: () => Promise<void>): Promise<void> {
+    return this.#lastStep = this.#lastStep.then(() => this.state === 'working' ? step() : undefined);
+  }
+
+  #beginStatements(): string[] {
+    const modes = [this.isolation && `ISOLATION LEVEL ${this.isolation}`, this.modes.readOnly && 'READ ONLY']
+      .filter(Boolean).join(', ');
+    const set = modes ? [`SET TRANSACTION ${modes}`] : [];
+    return this.postgres ? [...this.#sql.begin, ...set, ...this.#marks?.set ?? []] : [...set, ...this.#sql.begin];
+  }
+
+  async #begin(): Promise<void> {
+    let busy = false;
     try {
-      for (const sql of this.#sql.begin) await this.held.run(sql);
+      if (this.#marks && this.held.driver.family === 'custom') busy = await isInTransaction((sql) => this.run(sql));
+      if (busy) throw alreadyInTransaction(this.resource);
+      await this.#runAll(this.#beginStatements());
+      this.held.admit(this.guard);
     } catch (error) {
+      this.state = 'over';
+      this.#stuck = this.held.pool !== undefined;
+      if (busy || /^(1399|1400|1568)\/|^25P02/.test(codeOf(error))) {
+        this.failure = {error: alreadyInTransaction(this.resource)};
+        return;
+      }
       this.#fail('begin', error);
       await this.#runRegardless(this.#sql.abandon);
-      this.state = 'over';
     }
   }
 
-  async prepare(): Promise<void> {
-    const {prepare, abandon, rollback} = this.#sql;
+  async #prepare(): Promise<void> {
+    const {abandon, rollback} = this.#sql;
+    const prepare = this.#combine([...this.#marks ? [this.#marks.checkSame] : [], ...this.#sql.prepare]);
     let sent = false;
     try {
       for (const [index, sql] of prepare.entries()) {
         // The last statement is the one that prepares. Once it was sent, the agent may see the branch
         // prepared and vote yes: then only the outcome may end it.
         sent = index === prepare.length - 1;
-        await this.held.run(sql);
+        await this.run(sql);
       }
       this.state = 'prepared';
     } catch (error) {
       this.#fail('PREPARE', error);
+      this.#noteEscape(error);
       this.state = sent ? 'unclear' : 'over';
       // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
       if (!sent || !abandon.includes(rollback)) await this.#giveUp();
+      if (!sent || codeOf(error) === '25P02') await this.#check(this.#marks?.checkUndone);
     }
   }
 
-  async abandon(): Promise<void> {
-    if (this.state !== 'working') return;
+  async #abandon(): Promise<void> {
     this.state = 'over';
+    if (!await this.#stopWork()) return;
+    if (!this.guard.failure) await this.#check(this.#marks?.checkSame);
     await this.#giveUp();
+    await this.#check(this.#marks?.checkUndone);
+  }
+
+  /** False: the connection had to be closed, because a statement kept running. */
+  #stopWork(): Promise<boolean> {
+    return this.#stopping ??= this.guard.stop().then((idle) => {
+      if (idle) return true;
+      this.held.driver.cancel?.();
+      this.held.close();
+      return false;
+    });
+  }
+
+  async #check(sql: string | undefined): Promise<void> {
+    if (sql) await this.run(sql).catch((error: unknown) => { this.#noteEscape(error); });
+  }
+
+  #noteEscape(error: unknown): void {
+    // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
+    const xaLost = this.held.driver.family === 'custom' && /XAER_RMFAIL.*NON-EXISTING/.test(String(error));
+    if (xaLost || isMarkFailure(error)) this.fate.escapedIn ??= this.resource;
+  }
+
+  /** pg sends several statements in one round trip. */
+  #combine(statements: readonly string[]): readonly string[] {
+    return this.held.driver.family === 'pg' ? [statements.join('; ')] : statements;
+  }
+
+  async #runAll(statements: readonly string[]): Promise<void> {
+    for (const sql of this.#combine(statements)) await this.run(sql);
   }
 
   /** Ends it as the outcome says. True: it was committed here. */
@@ -90,30 +174,29 @@ export class OwnBranch {
   leave(): void {
     // A prepared branch of PostgreSQL is tied to no connection.
     const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.state !== 'over');
-    if (tied || this.#stuck) this.held.drop();
-    else this.held.release();
+    if (tied || this.#stuck) this.held.close();
+    this.held.release();
   }
 
   // Its work could not be given up.
   #stuck = false;
 
-  async #giveUp(): Promise<void> { this.#stuck = !await this.#runRegardless(this.#sql.abandon); }
+  async #giveUp(): Promise<void> {
+    const {abandon} = this.#sql;
+    for (const sql of abandon.slice(0, -1)) await this.#check(sql);
+    this.#stuck = !await this.#runRegardless(abandon.slice(-1));
+  }
 
   /** Whether the last of them succeeded. The agent ends what we could not. */
   async #runRegardless(statements: readonly string[]): Promise<boolean> {
     let done = true;
-    for (const sql of statements) done = await this.held.run(sql).then(() => true, () => false);
+    for (const sql of statements) done = await this.run(sql).then(() => true, () => false);
     return done;
   }
 
   #fail(verb: string, cause: unknown): void {
-    this.failure = {
-      dooms: 'BRANCH_VOTED_NO',
-      error: new AssentError('STATEMENT_FAILED', `${this.resource}: ${verb} failed on your connection: ` +
-        messageOf(cause), {
-        gtrid: this.gtrid, resource: this.resource, databaseCode: codeOf(cause), retryable: driverErrorPasses(cause),
-        cause}),
-    };
+    const place = {gtrid: this.fate.gtrid, resource: this.resource};
+    this.failure = {dooms: 'BRANCH_VOTED_NO', error: driverFailure(verb, cause, place)};
   }
 }
 
@@ -122,17 +205,18 @@ export class OwnBranches {
   #all: OwnBranch[] = [];
 
   add(branch: OwnBranch): void { this.#all.push(branch); }
-  get(resource: string): OwnBranch | undefined { return this.#all.find((branch) => branch.resource === resource); }
 
-  /** The connections, by resource. */
-  get lent(): Record<string, object> {
-    return Object.fromEntries(this.#all.map(({resource, held}) => [resource, held.lent]));
+  /** The failed statement that explains why the function threw. */
+  failureBehind(thrown: unknown, joined: boolean): AssentError | undefined {
+    const guards = this.#all.map(({guard}) => guard);
+    // In a join, the web framework may have replaced the error with a response.
+    return guards.find(({failure}) => failure)?.failure ?? guards.map((guard) => guard.lastFailure)
+      .find((failure) => failure && (causesOf(thrown).includes(failure.cause) || (joined && failure.retryable)));
   }
 
   begin(): Promise<WorkFailure | undefined> { return this.#each((branch) => branch.begin()); }
   async prepare(): Promise<WorkFailure | undefined> {
-    return this.#firstFailure() ?? await this.#each(
-      (branch) => branch.state === 'working' ? branch.prepare() : Promise.resolve());
+    return this.#firstFailure() ?? await this.#each((branch) => branch.prepare());
   }
   async abandon(): Promise<void> { await this.#each((branch) => branch.abandon()); }
 

@@ -34,3 +34,21 @@ export class Backoff {
     return Math.max(delay, atLeast);
   }
 }
+
+export function rethrowInterrupted(error: unknown): never { throw error instanceof Interrupted ? error.reason : error; }
+
+/** Whether `work` settles before the time is up or the signal is aborted. Never rejects. */
+export function finishesWithin(work: Promise<unknown>, ms: number, signal?: AbortSignal): Promise<boolean> {
+  return new Promise((resolve) => {
+    const end = (finished: boolean): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', giveUp);
+      resolve(finished);
+    };
+    const giveUp = (): void => { end(false); };
+    const timer = ms === Infinity ? undefined : setTimeout(giveUp, ms);
+    work.then(() => { end(true); }, () => { end(true); });
+    if (signal?.aborted) giveUp();
+    else signal?.addEventListener('abort', giveUp);
+  });
+}

@@ -1,18 +1,24 @@
 // A global transaction, from Begin to its outcome.
 import {randomUUID} from 'node:crypto';
+import {setImmediate as nextTurn} from 'node:timers/promises';
 import {AgentBranch, type BranchOptions} from './agent-branch.js';
-import {Held, type Connectable, type Lent} from './connections.js';
+import {CommitHooks} from './commit-hooks.js';
+import type {Connectable, Lent} from './connections.js';
 import {TRANSACTION_HEADER, writeContext} from './context.js';
-import {AssentError, invalid} from './errors.js';
-import {Ending, type CommitOptions} from './ending.js';
+import {AssentError, invalid, UnknownOutcomeError} from './errors.js';
+import {checkAcknowledge, Ending, type CommitOptions} from './ending.js';
+import {Enlistments, type EnlistOptions} from './enlistments.js';
 import type {Fate} from './fate.js';
+import type {JoinCalls, JoinResult} from './join-calls.js';
 import type {Links} from './links.js';
+import {acquire, type LockOptions} from './locks.js';
+import {Operations} from './operations.js';
+import {checkNoMore, checkOptions, type OptionTypes} from './options.js';
 import type {Outcome} from './outcome.js';
-import {describe, OwnBranch, type OwnBranches} from './own-branch.js';
+import type {OwnBranches} from './own-branch.js';
 import type {Parameter} from './parameters.js';
 import {readResult, rowReader, type AnyRow, type Result} from './rows.js';
-import {sleep} from './time.js';
-import {Enlist} from './wire/messages.js';
+import {inScope} from './scope.js';
 
 export type Connections = Readonly<Record<string, Connectable>>;
 export type NoConnections = Readonly<Record<string, never>>;
@@ -23,13 +29,19 @@ export interface ExecuteOptions {
   keepOnError?: boolean;
   /** It is the last work in this database: its agent prepares at once, which saves a round at commit. */
   last?: boolean;
+  /** The number of rows that the statement must change or return. Any other number prevents the commit. */
+  expect?: number;
 }
 
-export interface EnlistOptions {
-  /** PostgreSQL: the role that the connection works as, if it is not the agent's own. The agent checks
-   * that it may finish for that role. */
-  role?: string;
+export interface BatchStatement extends Pick<ExecuteOptions, 'expect'> {
+  sql: string;
+  parameters?: readonly Parameter[];
 }
+
+const EXECUTE_OPTIONS: OptionTypes<ExecuteOptions> = {keepOnError: 'boolean', last: 'boolean', expect: 'number'};
+const STATEMENT_FIELDS: OptionTypes<BatchStatement> = {sql: 'string', parameters: 'any', expect: 'number'};
+
+const nextTick = (): Promise<void> => new Promise((resolve) => { process.nextTick(resolve); });
 
 /** One piece of work in several databases. */
 export class Transaction<Own extends Connections = Connections> {
@@ -40,14 +52,20 @@ export class Transaction<Own extends Connections = Connections> {
 
   readonly #fate: Fate;
   readonly #links: Links;
-  readonly #own: OwnBranches;
+  readonly #operations: Operations;
+  readonly #hooks: CommitHooks;
+  #runningFunctions = 0;
+  /** @internal */
+  readonly enlistments: Enlistments;
 
   /** @internal */
-  constructor(fate: Fate, links: Links, own: OwnBranches) {
+  constructor(fate: Fate, links: Links, own: OwnBranches, join?: JoinCalls) {
     this.#fate = fate;
     this.#links = links;
-    this.#own = own;
-    this.#ending = new Ending(fate, links, own);
+    this.#ending = new Ending(fate, links, own, join);
+    this.#operations = new Operations(fate);
+    this.#hooks = new CommitHooks(fate, links);
+    this.enlistments = new Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource));
   }
 
   /** Names the transaction. Store it with your business record before you commit, if another process
@@ -70,69 +88,88 @@ export class Transaction<Own extends Connections = Connections> {
 
   /** Your own connections, by resource; those that pools lent among them. */
   get connections(): {readonly [Resource in keyof Own]: Lent<Own[Resource]>} {
-    return this.#own.lent as never;
+    return {...this.enlistments.connections} as never;
   }
 
   /** Runs one statement in a database, with its own placeholders: $1, $2 on PostgreSQL, ? on MariaDB and
    * MySQL. If it fails, the transaction can only roll back. */
-  async execute<Row = AnyRow>(resource: string, sql: string, parameters: readonly Parameter[] = [],
-    {keepOnError, last = false}: ExecuteOptions = {}): Promise<Result<Row>> {
-    const result = await this.#branch(resource).run({sql, parameters, keepOnError}, last);
-    return readResult(result, this.#links.dates);
+  execute<Row = AnyRow>(resource: string, sql: string, parameters: readonly Parameter[] = [],
+    options: ExecuteOptions = {}, ...extra: never[]): Promise<Result<Row>> {
+    return this.#operations.run(`a statement on ${resource}`, async () => {
+      checkNoMore('tx.execute(resource, sql, [parameters], options)', extra);
+      checkOptions('execute', options, EXECUTE_OPTIONS);
+      const [result] = await this.#execute<Row>(resource, [{sql, parameters, expect: options.expect}], options);
+      return result as Result<Row>;
+    });
+  }
+
+  /** Runs several statements in one round trip, in order, and stops at the first that fails. */
+  executeBatch<Row = AnyRow>(resource: string, statements: readonly BatchStatement[],
+    options: Pick<ExecuteOptions, 'last'> = {}): Promise<Result<Row>[]> {
+    return this.#operations.run(`a batch on ${resource}`, async () => {
+      checkOptions('executeBatch', options, {last: 'boolean'});
+      if (!(statements instanceof Array)) throw invalid('executeBatch: pass an array of {sql, parameters, expect}');
+      for (const statement of statements) checkOptions('a statement of executeBatch', statement, STATEMENT_FIELDS);
+      return statements.length === 0 ? [] : this.#execute<Row>(resource, statements, options);
+    });
   }
 
   /** As execute, for a result of any size: `for await (const row of tx.stream(...))`. */
-  async* stream<Row = AnyRow>(resource: string, sql: string, parameters: readonly Parameter[] = []):
+  stream<Row = AnyRow>(resource: string, sql: string, parameters: readonly Parameter[] = [], ...extra: never[]):
     AsyncGenerator<Row, void, void> {
-    let columns, read;
-    for await (const part of this.#branch(resource).stream({sql, parameters})) {
-      if (part.columns !== columns || !read) read = rowReader(columns = part.columns, this.#links.dates);
-      for (const row of part.rows) yield read(row) as Row;
-    }
+    return this.#operations.stream(`a stream on ${resource}`, this.#rows<Row>(resource, sql, parameters, extra));
   }
 
   /** Says how to work in a database, before the first statement there. */
-  async open(resource: string, options: BranchOptions): Promise<void> {
-    if (this.#branches.has(resource)) {
-      throw invalid(`open of ${resource}: the transaction works there already; call open before the first statement`);
-    }
-    try {
+  open(resource: string, options: BranchOptions): Promise<void> {
+    return this.#operations.run(`opening ${resource}`, async () => {
+      if (this.#branches.has(resource)) {
+        throw invalid(`open of ${resource}: the transaction works there already; call open before the first statement`);
+      }
       await this.#branch(resource, options).open();
-    } catch (error) {
-      this.#branches.delete(resource);  // Nothing was done, or it can only roll back.
-      throw error;
-    }
+    });
   }
 
   /** Takes one more connection of your own into the transaction, or one that a pool lends, and answers it. */
-  async enlist<Source extends Connectable>(resource: string, source: Source, {role}: EnlistOptions = {}):
+  enlist<Source extends Connectable>(resource: string, source: Source, options: EnlistOptions = {}):
     Promise<Lent<Source>> {
-    const [fate, links] = [this.#fate, this.#links];
-    fate.checkTakesWork();
-    this.#checkFree(resource);
-    const agent = links.agents.of(resource);
-    const held = await Held.take(resource, source);
-    // Who joined a transaction does not hear its outcome.
-    const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
-    const {reply, failed} = await agent.work(Enlist, {
-      gtrid: fate.gtrid, resource, openId: this.#nextOpenId(), appHeld: describe(held, finisher), role,
-    }, resource, fate).catch((error: unknown) => {
-      held.release();
-      throw error;
+    return this.#operations.run(`enlisting ${resource}`, async () => {
+      await this.enlistments.enlist(resource, source, options);
+      return this.enlistments.connections[resource] as Lent<Source>;
     });
-    if (!reply) {
-      held.release();
-      if (failed.dooms) fate.doom(failed.dooms, failed.error);
-      throw failed.error;
+  }
+
+  /** Takes a named lock until the transaction has ended in every database, and returns its fencing token. */
+  lock(name: string, options: LockOptions = {}): Promise<bigint> {
+    return this.#operations.run('a request for a named lock', async () => {
+      this.#fate.checkTakesWork();
+      return acquire(this.#links, name, {gtrid: this.gtrid}, options, this.#fate.signal);
+    });
+  }
+
+  /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */
+  afterCommit(hook: () => unknown): void {
+    if (typeof hook !== 'function') throw invalid(`afterCommit: the hook is of type ${typeof hook}; pass a function`);
+    this.#fate.checkTakesWork();
+    this.#hooks.add(hook);
+  }
+
+  /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
+   * transaction can only roll back. */
+  run<T>(work: (tx: this) => T | PromiseLike<T>): Promise<T> {
+    return this.#operations.run('tx.run', () => this.runFunction(work));
+  }
+
+  /** @internal */
+  async runFunction<T>(work: (tx: this) => T | PromiseLike<T>): Promise<T> {
+    ++this.#runningFunctions;
+    try {
+      // A query builder runs when it is awaited, which must happen inside the scope.
+      return await inScope(this, this.enlistments, async () => await work(this));
+    } finally {
+      --this.#runningFunctions;
+      this.enlistments.suspended = false;
     }
-    const branch = new OwnBranch(fate.gtrid, resource, reply, held, finisher);
-    this.#own.add(branch);
-    await branch.begin();
-    if (branch.failure) {
-      fate.doom('BRANCH_VOTED_NO', branch.failure.error);
-      throw branch.failure.error;
-    }
-    return held.lent as Lent<Source>;
   }
 
   /** Makes sure that it will not be committed, whatever is called later. */
@@ -146,9 +183,16 @@ export class Transaction<Own extends Connections = Connections> {
    * restarts and changes of leader. Throws AbortedError, or UnknownOutcomeError: then call it again, or
    * ask with `client.outcomeOf`. */
   async commit(options: CommitOptions = {}): Promise<Outcome> {
-    // Work that nobody awaited belongs to the transaction, too.
-    await this.#idle();
-    return this.#ending.commit(options);
+    checkOptions('commit', options, {acknowledge: 'string'});
+    checkAcknowledge(options);
+    if (this.#fate.origin !== 'joined') await this.#endWork();
+    const outcome = await this.#ending.commit(options).catch((error: unknown) => {
+      if (error instanceof UnknownOutcomeError) this.#hooks.runWhenCommitted();
+      throw error;
+    });
+    this.enlistments.suspended = this.#runningFunctions > 0;
+    await this.#hooks.run();
+    return outcome;
   }
 
   /** Ends what is under way and rolls back. */
@@ -166,32 +210,65 @@ export class Transaction<Own extends Connections = Connections> {
   /** @internal The function of the transaction threw: rolls back, and answers what to throw. */
   giveUp(error: unknown): Promise<unknown> { return this.#ending.giveUp(error); }
 
+  /** @internal */
+  causedByTransient(error: unknown): boolean { return this.#ending.causedByTransient(error); }
+
   /** @internal The last step of a joined transaction. */
-  async leave(): Promise<void> {
-    await this.#idle();
-    await this.#ending.leave();
+  async leave(result: JoinResult): Promise<void> {
+    await this.#endWork();
+    await this.#ending.leave(result).catch((error: unknown) => {
+      if (error instanceof UnknownOutcomeError) this.#hooks.runWhenCommitted();
+      throw error;
+    });
+    this.#hooks.runWhenCommitted();
   }
 
-  async #idle(): Promise<void> {
-    const idle = Promise.all([...this.#branches.values()].map((branch) => branch.idle()));
-    // A stream that was begun and is never read on holds its branch: not for longer than the deadline.
-    const timer = new AbortController();
-    await Promise.race([idle, sleep(this.remainingMs, timer.signal).catch(() => undefined)]);
-    timer.abort();
+  /** Stops accepting work, and prevents the commit if any has failed or is unfinished. */
+  async #endWork(): Promise<void> {
+    if (this.#fate.ended) return;
+    const {guards} = this.enlistments;
+    await this.#operations.drain();
+    for (const guard of guards) await guard.drainStream();
+    // A framework call that was not awaited reaches its connection only after some microtasks or ticks. The first
+    // check precedes any I/O, so that a running statement cannot finish unnoticed.
+    for (const turn of [nextTick, nextTurn]) {
+      await turn();
+      if (this.#fate.signal.aborted) this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
+      for (const guard of guards) guard.checkComplete();
+      this.#operations.checkComplete();
+    }
+    this.#fate.ended = true;
+  }
+
+  async #execute<Row>(resource: string, statements: readonly BatchStatement[],
+    {keepOnError, last = false}: ExecuteOptions): Promise<Result<Row>[]> {
+    const results = await this.#branch(resource).run(
+      statements.map(({sql, parameters = []}) => ({sql, parameters, keepOnError})), last);
+    return results.map((result, index) => {
+      const count = result.columns.length > 0 ? result.rows.length : Number(result.rowsAffected);
+      const expected = statements[index]?.expect ?? count;
+      if (count === expected) return readResult(result, this.#links.dates);
+      throw new AssentError('UNEXPECTED_ROW_COUNT', `${resource}: statement ${index + 1} changed or returned ` +
+        `${count} rows, expected ${expected}`, {gtrid: this.gtrid, resource});
+    });
+  }
+
+  async* #rows<Row>(resource: string, sql: string, parameters: readonly Parameter[], extra: readonly unknown[]):
+    AsyncGenerator<Row, void, void> {
+    checkNoMore('tx.stream(resource, sql, [parameters])', extra);
+    let columns, read;
+    for await (const part of this.#branch(resource).stream({sql, parameters})) {
+      if (part.columns !== columns || !read) read = rowReader(columns = part.columns, this.#links.dates);
+      for (const row of part.rows) yield read(row) as Row;
+    }
   }
 
   #nextOpenId(): string { return `${this.#openId}.${++this.#opens}`; }
 
-  #checkFree(resource: string): void {
-    if (!this.#own.get(resource) && !this.#branches.has(resource)) return;
-    throw invalid(`${resource} is worked in already: two branches in one database don't see each other's ` +
-      'changes, and may wait for each other');
-  }
-
   #branch(resource: string, options: BranchOptions = {}): AgentBranch {
     let branch = this.#branches.get(resource);
     if (!branch) {
-      if (this.#own.get(resource)) {
+      if (this.enlistments.has(resource)) {
         throw invalid(`${resource} is worked in on your own connection: use tx.connections.${resource}`);
       }
       branch = new AgentBranch(resource, options, this.#fate, this.#links, () => this.#nextOpenId());

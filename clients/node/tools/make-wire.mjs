@@ -5,13 +5,14 @@ import {fileURLToPath} from 'node:url';
 import protobuf from 'protobufjs';
 
 const CALLS = {
-  TransactionService: ['Begin', 'Commit', 'Rollback', 'Get', 'ReportFinished', 'Attend'],
+  TransactionService: ['Begin', 'Commit', 'Rollback', 'Get', 'ReportFinished', 'Attend', 'StartJoin', 'FinishJoin'],
   BranchService: ['Open', 'Execute', 'ExecuteStream', 'Enlist'],
-  AdminService: ['GetStatus'],
+  AdminService: ['GetStatus', 'Ask'],
+  LockService: ['AcquireLock', 'ReleaseLock', 'RenewLease'],
 };
 // Not named by any call: they travel with errors.
 const DETAILS = ['StatusDetails', 'ErrorDetail'];
-const FILES = ['transaction_service', 'branch_service', 'admin_service', 'status_details'];
+const FILES = ['transaction_service', 'branch_service', 'admin_service', 'lock_service', 'status_details'];
 
 const protos = new URL('../../../proto/', import.meta.url);
 const root = new protobuf.Root();

@@ -49,7 +49,6 @@ test('commits on the connections themselves, and reports it with the next call',
   const connections = {pg: connection(), my: connection()};
   await client.transaction({connections}, async (tx) => {
     await tx.connections.pg.run('work');
-    await assert.rejects(tx.execute('pg', 'SELECT 1'), /your own connection: use tx.connections.pg/);
   });
   assert.deepEqual(connections.pg.ran, ['BEGIN', 'work', 'PREPARE', 'COMMIT PREPARED']);
   assert.deepEqual(connections.my.ran, ['START', 'END', 'PREPARE', 'COMMIT']);
@@ -58,6 +57,8 @@ test('commits on the connections themselves, and reports it with the next call',
     [['my', '4711', 'FINISHER_APP'], ['pg', '4711', 'FINISHER_APP']]);
   await client.transaction(() => 0);
   assert.deepEqual([...leader.calls[2][1].finished].sort(), ['g1-my', 'g1-pg']);
+  await assert.rejects(client.transaction({connections}, (tx) => tx.execute('pg', 'SELECT 1').catch(() => 0)),
+    {name: 'AbortedError', message: /your own connection: use tx.connections.pg/});
 });
 
 test('gives the work up when the function throws', async () => {
@@ -114,7 +115,7 @@ test('who joined prepares, and leaves the end to the agent', async () => {
   assert.deepEqual(connections.my.ran, ['START', 'END', 'PREPARE', 'closed']);
   assert.deepEqual(worker.calls.map(([name, {appHeld}]) => [name, appHeld.finisher]),
     [['Enlist', 'FINISHER_AGENT'], ['Enlist', 'FINISHER_AGENT']]);
-  assert.deepEqual(leader.names(), []);
+  assert.deepEqual(leader.names(), ['StartJoin', 'FinishJoin']);
 });
 
 // As mysql2's and pg's pools look from outside.

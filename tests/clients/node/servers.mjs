@@ -7,10 +7,11 @@ import grpc from '@grpc/grpc-js';
 import loader from '@grpc/proto-loader';
 
 const definition = loader.loadSync(
-  ['transaction_service', 'branch_service', 'admin_service', 'status_details'].map((name) => `assent/v1/${name}.proto`),
+  ['transaction_service', 'branch_service', 'admin_service', 'lock_service', 'status_details']
+    .map((name) => `assent/v1/${name}.proto`),
   {includeDirs: [fileURLToPath(new URL('../../../proto', import.meta.url))], longs: String, enums: String,
     defaults: true, oneofs: true});
-const SERVICES = ['TransactionService', 'BranchService', 'AdminService'];
+const SERVICES = ['TransactionService', 'BranchService', 'AdminService', 'LockService'];
 
 /** An error as servers send it: with an ErrorDetail, if `detail` is given. */
 export function refusal(code, message, detail) {
@@ -83,6 +84,9 @@ export const coordinator = (handlers = {}) => serve({
   Rollback: () => ({outcome: 'OUTCOME_ABORTED', abort: {cause: 'ABORT_CAUSE_CLIENT_ROLLBACK'}}),
   GetStatus: () => ({resources: [{name: 'pg', kind: 'postgresql'}, {name: 'my', kind: 'mariadb'}]}),
   ReportFinished: () => ({}),
+  StartJoin: () => ({remainingMs: 60_000}),
+  FinishJoin: ({failure}) => failure ?
+    {outcome: 'OUTCOME_ABORTED', abort: {cause: 'ABORT_CAUSE_CLIENT_ROLLBACK'}} : {outcome: 'OUTCOME_UNKNOWN'},
   ...handlers,
 });
 

@@ -199,18 +199,17 @@ test('a refused statement stays the reason, whatever came of it at the coordinat
     message: 'transaction g1 was rolled back: pg: STATEMENT_FAILED 23505: duplicate key'});
 });
 
-test('an agent that was never reached has done nothing: the transaction lives on', async () => {
+test('a statement whose agent was never reached prevents the commit', async () => {
   const {leader, worker} = await house();
   const gone = await unreachable();
   opened.push(gone);
   const agents = {pg: worker.endpoint, my: gone.endpoint};
   const other = new Client({coordinators: leader.endpoint, agents, executeForMs: 50});
   opened.push(other);
-  await other.transaction(async (tx) => {
+  await assert.rejects(other.transaction(async (tx) => {
     await assert.rejects(tx.execute('my', 'UPDATE a SET b = 1'), {code: 'UNAVAILABLE', message: /ECONNREFUSED/});
-    await tx.execute('pg', 'UPDATE a SET b = 1');
-  });
-  assert.deepEqual(leader.names(), ['Begin', 'Commit']);
+  }), {name: 'AbortedError', retryable: true});
+  assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
 });
 
 test('where no coordinator hears the rollback, nothing is kept all the same, since Commit was never sent', async () => {
@@ -317,9 +316,9 @@ test('a joined transaction is left to who began it, or rolled back at once', asy
   });
   assert.match(context, /^g1;remaining-ms=\d+$/);
   assert.equal(worker.calls[0][1].gtrid, 'g1');
-  assert.deepEqual(leader.names(), ['Begin', 'Commit']);
+  assert.deepEqual(leader.names(), ['Begin', 'StartJoin', 'FinishJoin', 'Commit']);
   await assert.rejects(client.join(context, () => { throw new Error('no stock'); }), /no stock/);
-  assert.equal(leader.names().at(-1), 'Rollback');
+  assert.equal(leader.asked('FinishJoin').at(-1).failure.message, 'no stock');
 });
 
 test('errors name the value and the remedy', async () => {

@@ -101,7 +101,7 @@ export interface PendingBranch {
     laterEvidence: string;
 }
 export declare const PendingBranch: Message<PendingBranch>;
-export declare const AbortCauseNames: readonly ["UNSPECIFIED", "CLIENT_ROLLBACK", "DEADLINE_PASSED", "PREPARE_TIMEOUT", "AGENT_UNREACHABLE", "BRANCH_VOTED_NO", "BRANCH_LOST", "PRESUMED", "LOG_REFUSED", "KEY_CONFLICT", "CLIENT_GONE", "DEADLOCK"];
+export declare const AbortCauseNames: readonly ["UNSPECIFIED", "CLIENT_ROLLBACK", "DEADLINE_PASSED", "PREPARE_TIMEOUT", "AGENT_UNREACHABLE", "BRANCH_VOTED_NO", "BRANCH_LOST", "PRESUMED", "LOG_REFUSED", "KEY_CONFLICT", "CLIENT_GONE", "DEADLOCK", "JOIN_UNFINISHED", "SELF_DEADLOCK"];
 export type AbortCause = (typeof AbortCauseNames)[number];
 export declare const BranchCauseNames: readonly ["UNSPECIFIED", "STATEMENT_FAILED", "DEADLOCK", "SERIALIZATION", "LOCK_TIMEOUT", "TRANSACTION_FAILED", "READ_ONLY_VIOLATION", "NOT_PREPARABLE", "PREPARED_LIMIT", "DUPLICATE_GID", "PERMISSION", "CONNECTION_LOST", "UNAVAILABLE", "NOT_PRIMARY", "CONFIGURATION", "MISUSE", "STATEMENT_RUNNING", "UNKNOWN_BRANCH", "NOT_PREPARED", "WRONG_DATABASE"];
 export type BranchCause = (typeof BranchCauseNames)[number];
@@ -208,6 +208,44 @@ export interface AttendReply {
 }
 export declare const AttendReply: Message<AttendReply>;
 export declare const Attend: Method<AttendRequest, AttendReply>;
+export interface StartJoinRequest {
+    gtrid: string;
+    joinId: string;
+    key: string;
+    fingerprint: string;
+    label: string;
+    openEndedClient: Integer64;
+}
+export declare const StartJoinRequest: Message<StartJoinRequest>;
+export interface StartJoinReply {
+    alreadyFinished: boolean;
+    result: Buffer;
+    resultDropped: boolean;
+    remainingMs: number;
+}
+export declare const StartJoinReply: Message<StartJoinReply>;
+export declare const StartJoin: Method<StartJoinRequest, StartJoinReply>;
+export interface JoinFailure {
+    message: string;
+    branchCause: BranchCause;
+    databaseCode: string;
+    resource: string;
+}
+export declare const JoinFailure: Message<JoinFailure>;
+export interface FinishJoinRequest {
+    gtrid: string;
+    joinId: string;
+    result: Buffer;
+    resultDropped: boolean;
+    failure?: JoinFailure;
+}
+export declare const FinishJoinRequest: Message<FinishJoinRequest>;
+export interface FinishJoinReply {
+    outcome: Outcome;
+    abort?: Abort;
+}
+export declare const FinishJoinReply: Message<FinishJoinReply>;
+export declare const FinishJoin: Method<FinishJoinRequest, FinishJoinReply>;
 export declare const IsolationLevelNames: readonly ["UNSPECIFIED", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"];
 export type IsolationLevel = (typeof IsolationLevelNames)[number];
 export interface Value {
@@ -401,3 +439,72 @@ export interface GetStatusReply {
 }
 export declare const GetStatusReply: Message<GetStatusReply>;
 export declare const GetStatus: Method<GetStatusRequest, GetStatusReply>;
+export interface AskRequest {
+    sql: string;
+    resources: string[];
+    reduce: string;
+    limitMs: number;
+    consistent: boolean;
+}
+export declare const AskRequest: Message<AskRequest>;
+export interface UnaskedResource {
+    resource: string;
+    agentId: string;
+    reason: string;
+}
+export declare const UnaskedResource: Message<UnaskedResource>;
+export interface AskReply {
+    columns: Column[];
+    rows: Row[];
+    resources: string[];
+    unasked: UnaskedResource[];
+    heldMs: Integer64;
+}
+export declare const AskReply: Message<AskReply>;
+export declare const Ask: Method<AskRequest, AskReply>;
+export interface LockOwner {
+    client: Integer64;
+    number: Integer64;
+    gtrid: string;
+}
+export declare const LockOwner: Message<LockOwner>;
+export interface AcquireLockRequest {
+    name: string;
+    owner?: LockOwner;
+    shared: boolean;
+    waitMs: number;
+    label: string;
+}
+export declare const AcquireLockRequest: Message<AcquireLockRequest>;
+export interface LockHolder {
+    owner?: LockOwner;
+    token: Integer64;
+    shared: boolean;
+    label: string;
+}
+export declare const LockHolder: Message<LockHolder>;
+export interface AcquireLockReply {
+    token: Integer64;
+    leaseMs: number;
+    holders: LockHolder[];
+}
+export declare const AcquireLockReply: Message<AcquireLockReply>;
+export declare const AcquireLock: Method<AcquireLockRequest, AcquireLockReply>;
+export interface ReleaseLockRequest {
+    name: string;
+    owner?: LockOwner;
+}
+export declare const ReleaseLockRequest: Message<ReleaseLockRequest>;
+export interface ReleaseLockReply {
+}
+export declare const ReleaseLockReply: Message<ReleaseLockReply>;
+export declare const ReleaseLock: Method<ReleaseLockRequest, ReleaseLockReply>;
+export interface RenewLeaseRequest {
+    client: Integer64;
+}
+export declare const RenewLeaseRequest: Message<RenewLeaseRequest>;
+export interface RenewLeaseReply {
+    leaseMs: number;
+}
+export declare const RenewLeaseReply: Message<RenewLeaseReply>;
+export declare const RenewLease: Method<RenewLeaseRequest, RenewLeaseReply>;

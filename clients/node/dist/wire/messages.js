@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.StatementResult = exports.StatementError = exports.Row = exports.Column = exports.OpenRequest = exports.Statement = exports.Value = exports.IsolationLevelNames = exports.Attend = exports.AttendReply = exports.AttendRequest = exports.ReportFinished = exports.ReportFinishedReply = exports.ReportFinishedRequest = exports.Get = exports.GetReply = exports.Transaction = exports.Timing = exports.Moment = exports.MomentKindNames = exports.Branch = exports.BranchStateNames = exports.StateNames = exports.GetRequest = exports.Rollback = exports.RollbackReply = exports.RollbackRequest = exports.Commit = exports.CommitReply = exports.Abort = exports.BranchCauseNames = exports.AbortCauseNames = exports.PendingBranch = exports.CommitRequest = exports.Ticket = exports.AcknowledgementNames = exports.Begin = exports.BeginReply = exports.RegisteredBranch = exports.BranchStatements = exports.OutcomeNames = exports.BeginRequest = exports.ProtocolNames = exports.BranchRequest = exports.AppHeld = exports.FinisherNames = exports.ErrorDetail = exports.ReasonNames = exports.StatusDetails = exports.StatusDetailsAny = void 0;
-exports.GetStatus = exports.GetStatusReply = exports.Check = exports.CheckLevelNames = exports.LogStatus = exports.LogServer = exports.ResourceStatus = exports.AgentTrouble = exports.AgentStatus = exports.GetStatusRequest = exports.Enlist = exports.EnlistReply = exports.EnlistRequest = exports.ExecuteStream = exports.ExecutePart = exports.Execute = exports.ExecuteReply = exports.ExecuteRequest = exports.Open = exports.OpenReply = exports.BranchVerdict = exports.BranchRefusal = void 0;
+exports.IsolationLevelNames = exports.FinishJoin = exports.FinishJoinReply = exports.FinishJoinRequest = exports.JoinFailure = exports.StartJoin = exports.StartJoinReply = exports.StartJoinRequest = exports.Attend = exports.AttendReply = exports.AttendRequest = exports.ReportFinished = exports.ReportFinishedReply = exports.ReportFinishedRequest = exports.Get = exports.GetReply = exports.Transaction = exports.Timing = exports.Moment = exports.MomentKindNames = exports.Branch = exports.BranchStateNames = exports.StateNames = exports.GetRequest = exports.Rollback = exports.RollbackReply = exports.RollbackRequest = exports.Commit = exports.CommitReply = exports.Abort = exports.BranchCauseNames = exports.AbortCauseNames = exports.PendingBranch = exports.CommitRequest = exports.Ticket = exports.AcknowledgementNames = exports.Begin = exports.BeginReply = exports.RegisteredBranch = exports.BranchStatements = exports.OutcomeNames = exports.BeginRequest = exports.ProtocolNames = exports.BranchRequest = exports.AppHeld = exports.FinisherNames = exports.ErrorDetail = exports.ReasonNames = exports.StatusDetails = exports.StatusDetailsAny = void 0;
+exports.RenewLease = exports.RenewLeaseReply = exports.RenewLeaseRequest = exports.ReleaseLock = exports.ReleaseLockReply = exports.ReleaseLockRequest = exports.AcquireLock = exports.AcquireLockReply = exports.LockHolder = exports.AcquireLockRequest = exports.LockOwner = exports.Ask = exports.AskReply = exports.UnaskedResource = exports.AskRequest = exports.GetStatus = exports.GetStatusReply = exports.Check = exports.CheckLevelNames = exports.LogStatus = exports.LogServer = exports.ResourceStatus = exports.AgentTrouble = exports.AgentStatus = exports.GetStatusRequest = exports.Enlist = exports.EnlistReply = exports.EnlistRequest = exports.ExecuteStream = exports.ExecutePart = exports.Execute = exports.ExecuteReply = exports.ExecuteRequest = exports.Open = exports.OpenReply = exports.BranchVerdict = exports.BranchRefusal = exports.StatementResult = exports.StatementError = exports.Row = exports.Column = exports.OpenRequest = exports.Statement = exports.Value = void 0;
 // Made from proto/assent/v1 by tools/make-wire.mjs: change that instead.
 const codec_js_1 = require("./codec.js");
 exports.StatusDetailsAny = new codec_js_1.Message('StatusDetailsAny', [
@@ -134,6 +134,8 @@ exports.AbortCauseNames = [
     'KEY_CONFLICT',
     'CLIENT_GONE',
     'DEADLOCK',
+    'JOIN_UNFINISHED',
+    'SELF_DEADLOCK',
 ];
 exports.BranchCauseNames = [
     'UNSPECIFIED',
@@ -282,6 +284,43 @@ exports.AttendRequest = new codec_js_1.Message('AttendRequest', [
 exports.AttendReply = new codec_js_1.Message('AttendReply', []);
 exports.Attend = {
     path: '/assent.v1.TransactionService/Attend', name: 'Attend', request: exports.AttendRequest, reply: exports.AttendReply,
+};
+exports.StartJoinRequest = new codec_js_1.Message('StartJoinRequest', [
+    [1, 'gtrid', 'string', 'single'],
+    [2, 'joinId', 'string', 'single'],
+    [3, 'key', 'string', 'single'],
+    [4, 'fingerprint', 'string', 'single'],
+    [5, 'label', 'string', 'single'],
+    [6, 'openEndedClient', 'uint64', 'single'],
+]);
+exports.StartJoinReply = new codec_js_1.Message('StartJoinReply', [
+    [1, 'alreadyFinished', 'bool', 'single'],
+    [2, 'result', 'bytes', 'single'],
+    [3, 'resultDropped', 'bool', 'single'],
+    [4, 'remainingMs', 'uint32', 'single'],
+]);
+exports.StartJoin = {
+    path: '/assent.v1.TransactionService/StartJoin', name: 'StartJoin', request: exports.StartJoinRequest, reply: exports.StartJoinReply,
+};
+exports.JoinFailure = new codec_js_1.Message('JoinFailure', [
+    [1, 'message', 'string', 'single'],
+    [2, 'branchCause', exports.BranchCauseNames, 'single'],
+    [3, 'databaseCode', 'string', 'single'],
+    [4, 'resource', 'string', 'single'],
+]);
+exports.FinishJoinRequest = new codec_js_1.Message('FinishJoinRequest', [
+    [1, 'gtrid', 'string', 'single'],
+    [2, 'joinId', 'string', 'single'],
+    [3, 'result', 'bytes', 'single'],
+    [4, 'resultDropped', 'bool', 'single'],
+    [5, 'failure', exports.JoinFailure, 'optional'],
+]);
+exports.FinishJoinReply = new codec_js_1.Message('FinishJoinReply', [
+    [1, 'outcome', exports.OutcomeNames, 'single'],
+    [2, 'abort', exports.Abort, 'optional'],
+]);
+exports.FinishJoin = {
+    path: '/assent.v1.TransactionService/FinishJoin', name: 'FinishJoin', request: exports.FinishJoinRequest, reply: exports.FinishJoinReply,
 };
 exports.IsolationLevelNames = [
     'UNSPECIFIED',
@@ -469,4 +508,69 @@ exports.GetStatusReply = new codec_js_1.Message('GetStatusReply', [
 ]);
 exports.GetStatus = {
     path: '/assent.v1.AdminService/GetStatus', name: 'GetStatus', request: exports.GetStatusRequest, reply: exports.GetStatusReply,
+};
+exports.AskRequest = new codec_js_1.Message('AskRequest', [
+    [1, 'sql', 'string', 'single'],
+    [2, 'resources', 'string', 'repeated'],
+    [3, 'reduce', 'string', 'single'],
+    [4, 'limitMs', 'uint32', 'single'],
+    [5, 'consistent', 'bool', 'single'],
+]);
+exports.UnaskedResource = new codec_js_1.Message('UnaskedResource', [
+    [1, 'resource', 'string', 'single'],
+    [2, 'agentId', 'string', 'single'],
+    [3, 'reason', 'string', 'single'],
+]);
+exports.AskReply = new codec_js_1.Message('AskReply', [
+    [1, 'columns', exports.Column, 'repeated'],
+    [2, 'rows', exports.Row, 'repeated'],
+    [3, 'resources', 'string', 'repeated'],
+    [4, 'unasked', exports.UnaskedResource, 'repeated'],
+    [5, 'heldMs', 'uint64', 'single'],
+]);
+exports.Ask = {
+    path: '/assent.v1.AdminService/Ask', name: 'Ask', request: exports.AskRequest, reply: exports.AskReply,
+};
+exports.LockOwner = new codec_js_1.Message('LockOwner', [
+    [1, 'client', 'uint64', 'single'],
+    [2, 'number', 'uint64', 'single'],
+    [3, 'gtrid', 'string', 'single'],
+]);
+exports.AcquireLockRequest = new codec_js_1.Message('AcquireLockRequest', [
+    [1, 'name', 'string', 'single'],
+    [2, 'owner', exports.LockOwner, 'optional'],
+    [3, 'shared', 'bool', 'single'],
+    [4, 'waitMs', 'uint32', 'single'],
+    [5, 'label', 'string', 'single'],
+]);
+exports.LockHolder = new codec_js_1.Message('LockHolder', [
+    [1, 'owner', exports.LockOwner, 'optional'],
+    [2, 'token', 'uint64', 'single'],
+    [3, 'shared', 'bool', 'single'],
+    [4, 'label', 'string', 'single'],
+]);
+exports.AcquireLockReply = new codec_js_1.Message('AcquireLockReply', [
+    [1, 'token', 'uint64', 'single'],
+    [2, 'leaseMs', 'uint32', 'single'],
+    [3, 'holders', exports.LockHolder, 'repeated'],
+]);
+exports.AcquireLock = {
+    path: '/assent.v1.LockService/AcquireLock', name: 'AcquireLock', request: exports.AcquireLockRequest, reply: exports.AcquireLockReply,
+};
+exports.ReleaseLockRequest = new codec_js_1.Message('ReleaseLockRequest', [
+    [1, 'name', 'string', 'single'],
+    [2, 'owner', exports.LockOwner, 'optional'],
+]);
+exports.ReleaseLockReply = new codec_js_1.Message('ReleaseLockReply', []);
+exports.ReleaseLock = {
+    path: '/assent.v1.LockService/ReleaseLock', name: 'ReleaseLock', request: exports.ReleaseLockRequest, reply: exports.ReleaseLockReply,
+};
+exports.RenewLeaseRequest = new codec_js_1.Message('RenewLeaseRequest', [
+    [1, 'client', 'uint64', 'single'],
+]);
+exports.RenewLeaseReply = new codec_js_1.Message('RenewLeaseReply', [
+    [1, 'leaseMs', 'uint32', 'single'],
+]);
+exports.RenewLease = {
+    path: '/assent.v1.LockService/RenewLease', name: 'RenewLease', request: exports.RenewLeaseRequest, reply: exports.RenewLeaseReply,
 };

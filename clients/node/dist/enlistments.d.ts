@@ -1,0 +1,42 @@
+import { type Isolation } from './agent-branch.js';
+import { type Connectable } from './connections.js';
+import type { Fate } from './fate.js';
+import { type Recipient } from './guard/borrower.js';
+import type { Guard } from './guard/guard.js';
+import type { SharedPool } from './integrations/shared-pool.js';
+import type { Links } from './links.js';
+import type { Operations } from './operations.js';
+import { OwnBranch, type OwnBranches } from './own-branch.js';
+export interface EnlistOptions {
+    /** PostgreSQL: the role that the connection works as, if it is not the agent's own. The agent checks
+     * that it may finish for that role. */
+    role?: string;
+    /** Default: the level of the framework or the session. */
+    isolation?: Isolation;
+    /** Enforced by the database. Default: the mode of the session. */
+    readOnly?: boolean;
+}
+export declare function checkEnlistOptions(call: string, options: EnlistOptions): void;
+export declare class Enlistments {
+    #private;
+    readonly fate: Fate;
+    readonly links: Links;
+    readonly own: OwnBranches;
+    readonly operations: Operations;
+    readonly usesAgent: (resource: string) => boolean;
+    readonly guards: Guard[];
+    /** By connection: receives the calls that the transaction's function makes directly on it. */
+    readonly recipients: Map<object, Recipient>;
+    readonly pools: Map<SharedPool, Promise<OwnBranch>>;
+    /** What `tx.connections` returns. */
+    readonly connections: Record<string, object>;
+    /** The transaction's function has called commit itself and is still running: its connections work as usual. */
+    suspended: boolean;
+    constructor(fate: Fate, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean);
+    has(resource: string): boolean;
+    /** Offers a branch that has begun to the application. */
+    add(branch: OwnBranch): void;
+    /** Enlists an attached pool at its first use. */
+    branchOf(pool: SharedPool): Promise<OwnBranch>;
+    enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch>;
+}

@@ -1,0 +1,126 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Enlistments = void 0;
+exports.checkEnlistOptions = checkEnlistOptions;
+// The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
+const node_crypto_1 = require("node:crypto");
+const agent_branch_js_1 = require("./agent-branch.js");
+const connections_js_1 = require("./connections.js");
+const driver_errors_js_1 = require("./driver-errors.js");
+const errors_js_1 = require("./errors.js");
+const borrower_js_1 = require("./guard/borrower.js");
+const drivers_js_1 = require("./guard/drivers.js");
+const sources_js_1 = require("./integrations/sources.js");
+const options_js_1 = require("./options.js");
+const own_branch_js_1 = require("./own-branch.js");
+const time_js_1 = require("./time.js");
+const messages_js_1 = require("./wire/messages.js");
+const OPTIONS = { role: 'string', isolation: 'string', readOnly: 'boolean' };
+function checkEnlistOptions(call, options) {
+    (0, options_js_1.checkOptions)(call, options, OPTIONS);
+    (0, agent_branch_js_1.checkIsolation)(options.isolation);
+}
+class Enlistments {
+    fate;
+    links;
+    own;
+    operations;
+    usesAgent;
+    guards = [];
+    /** By connection: receives the calls that the transaction's function makes directly on it. */
+    recipients = new Map();
+    pools = new Map();
+    /** What `tx.connections` returns. */
+    connections = {};
+    /** The transaction's function has called commit itself and is still running: its connections work as usual. */
+    suspended = false;
+    #resources = new Set();
+    constructor(fate, links, own, operations, usesAgent) {
+        this.fate = fate;
+        this.links = links;
+        this.own = own;
+        this.operations = operations;
+        this.usesAgent = usesAgent;
+    }
+    has(resource) { return this.#resources.has(resource); }
+    /** Offers a branch that has begun to the application. */
+    add(branch) {
+        const { held, guard, resource } = branch;
+        this.#resources.add(resource);
+        this.connections[resource] = held.lend(guard);
+        this.guards.push(guard);
+        this.recipients.set(held.driver.connection, guard.main);
+        if (held.pool && !this.pools.has(held.pool))
+            this.pools.set(held.pool, Promise.resolve(branch));
+    }
+    /** Enlists an attached pool at its first use. */
+    branchOf(pool) {
+        const { resource = '', options = {} } = pool.attachments.get(this.links) ?? {};
+        return this.pools.get(pool) ?? this.#start(resource, pool, pool, options);
+    }
+    enlist(resource, source, options) {
+        const pool = (0, sources_js_1.poolOf)(source);
+        const connection = pool ? undefined : (0, drivers_js_1.driverOf)(Object(source))?.connection;
+        // If enlisting fails, the function's statements must not be auto-committed.
+        if (connection && !this.recipients.has(connection))
+            this.recipients.set(connection, this.#notEnlisted(resource));
+        checkEnlistOptions('enlist', options);
+        return this.#start(resource, source, pool, { ...pool?.attachments.get(this.links)?.options, ...options });
+    }
+    #notEnlisted(resource) {
+        return (0, borrower_js_1.refusing)(() => {
+            const error = (0, errors_js_1.invalid)(`the connection for ${resource} is not enlisted: await tx.enlist, and let its error out`);
+            if (!this.fate.ended)
+                this.fate.doom('CLIENT_ROLLBACK', error);
+            return error;
+        });
+    }
+    #start(resource, source, pool, options) {
+        const branch = this.operations.run(`enlisting ${resource}`, () => this.#enlist(resource, source, options));
+        if (pool && !this.pools.has(pool))
+            this.pools.set(pool, branch);
+        return branch;
+    }
+    async #enlist(resource, source, options) {
+        const { fate, links } = this;
+        fate.checkTakesWork();
+        if (this.has(resource) || this.usesAgent(resource)) {
+            throw (0, errors_js_1.invalid)(`${resource} is worked in already: two branches in one database don't see each other's ` +
+                'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
+        }
+        this.#resources.add(resource);
+        const agent = links.agents.of(resource);
+        const held = await connections_js_1.Held.take(resource, source, fate.deadline.left, fate.signal).catch((error) => {
+            const lost = (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.driverErrorPasses);
+            if (lost)
+                fate.doom('BRANCH_VOTED_NO', (0, driver_errors_js_1.driverFailure)('connecting', lost, { gtrid: fate.gtrid, resource }));
+            throw error;
+        });
+        // A joined service does not receive the outcome.
+        const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
+        let branch;
+        try {
+            const { reply, failed } = await agent.work(messages_js_1.Enlist, {
+                gtrid: fate.gtrid, resource, openId: (0, node_crypto_1.randomUUID)(), appHeld: (0, own_branch_js_1.describe)(held, finisher), role: options.role,
+            }, resource, fate);
+            if (failed?.dooms)
+                fate.doom(failed.dooms, failed.error);
+            if (failed)
+                throw failed.error;
+            fate.checkTakesWork();
+            branch = new own_branch_js_1.OwnBranch(fate, resource, reply, held, finisher, options);
+        }
+        catch (error) {
+            held.release();
+            throw error instanceof time_js_1.Interrupted ? error.reason : error;
+        }
+        this.own.add(branch);
+        await branch.begin();
+        this.add(branch);
+        if (!branch.failure)
+            return branch;
+        fate.doom('BRANCH_VOTED_NO', branch.failure.error);
+        throw branch.failure.error;
+    }
+}
+exports.Enlistments = Enlistments;

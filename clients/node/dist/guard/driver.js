@@ -1,0 +1,3 @@
+"use strict";
+// What the guard needs from a database driver.
+Object.defineProperty(exports, "__esModule", { value: true });

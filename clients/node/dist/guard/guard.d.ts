@@ -1,0 +1,26 @@
+import { AssentError } from '../errors.js';
+import { type Fate } from '../fate.js';
+import type { LocalCall } from '../scope.js';
+import type { Borrower } from './borrower.js';
+import { type BranchSession } from './local-transactions.js';
+export declare class Guard {
+    #private;
+    readonly resource: string;
+    readonly fate: Fate;
+    readonly session: BranchSession;
+    /** For `tx.connections`, and for calls that are made directly on the connection. */
+    readonly main: Borrower;
+    /** A failed statement that no rollback to a savepoint has undone. */
+    failure: AssentError | undefined;
+    /** The last failure, even if it was undone: the application may still throw it. */
+    lastFailure: AssentError | undefined;
+    constructor(resource: string, fate: Fate, session: BranchSession);
+    borrow(localCalls: readonly LocalCall[]): Borrower;
+    /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
+    drainStream(): Promise<void>;
+    /** Called before the commit: prevents it unless all work has succeeded. */
+    checkComplete(): void;
+    /** Refuses all further work. False: a statement is still running, and the connection must be closed. */
+    stop(): Promise<boolean>;
+    connectionLost(error: unknown): void;
+}

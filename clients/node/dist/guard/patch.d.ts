@@ -1,0 +1,13 @@
+export type Method = (...args: unknown[]) => unknown;
+export type Callback = (error: unknown, ...results: unknown[]) => void;
+export declare const ignore: () => void;
+export declare const can: (object: unknown, ...methods: string[]) => boolean;
+/** Replaces a method of this one object. `original` is bound to the receiver of the call. */
+export declare function patch(object: object, name: string, replacement: (original: Method, args: unknown[]) => unknown): void;
+/** Calls back outside the promise chain, so that an exception of the callback is uncaught, as with the driver. */
+export declare function callBack(results: Promise<unknown[]>, callback: Callback, ...onError: unknown[]): void;
+export declare function deferred<T>(): {
+    promise: Promise<T>;
+    resolve: (value: T) => void;
+    reject: (error: unknown) => void;
+};

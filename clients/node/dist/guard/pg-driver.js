@@ -1,0 +1,112 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.pgDriver = pgDriver;
+// Intercepts a client of pg: promises, callbacks, named statements, and submittables such as cursors and streams.
+const node_async_hooks_1 = require("node:async_hooks");
+const node_net_1 = require("node:net");
+const driver_errors_js_1 = require("../driver-errors.js");
+const borrower_js_1 = require("./borrower.js");
+const patch_js_1 = require("./patch.js");
+const CANCEL_REQUEST = 80877102;
+const CANCEL_TIMEOUT_MS = 5000;
+function submittable(client, query, sql, send) {
+    const context = new node_async_hooks_1.AsyncResource('assent.query');
+    let finished = patch_js_1.ignore;
+    for (const name of ['handleError', 'handleReadyForQuery', 'handleDataRow', 'handlePortalSuspended',
+        'handleCommandComplete']) {
+        (0, patch_js_1.patch)(query, name, (original, args) => {
+            if (name === 'handleError')
+                finished(args[0]);
+            if (name === 'handleReadyForQuery')
+                finished();
+            return context.runInAsyncScope(original, undefined, ...args);
+        });
+    }
+    return {
+        sql, streams: true,
+        start: (done) => {
+            finished = done;
+            send(query);
+        },
+        succeed: () => { query.handleReadyForQuery(client.connection); },
+        fail: (error) => { query.handleError(error, client.connection); },
+    };
+}
+function submit(client, recipient, send, [config, ...rest]) {
+    const query = (typeof config === 'string' ? { text: config } : config ?? {});
+    const text = query.text ?? query.cursor?.text ?? client.connection?.parsedStatements?.[query.name ?? ''];
+    const sql = typeof text === 'string' ? text : '';
+    const callback = rest.find((argument) => typeof argument === 'function') ?? query.callback;
+    if ((0, patch_js_1.can)(query, 'submit')) {
+        query.callback ??= callback;
+        recipient.submit(submittable(client, query, sql, send));
+        return query;
+    }
+    const { promise, resolve, reject } = (0, patch_js_1.deferred)();
+    let reply = callback ? node_async_hooks_1.AsyncResource.bind(callback) :
+        (error, result) => { if (error)
+            reject(error);
+        else
+            resolve(result); };
+    const replyOnce = (error, result) => {
+        const first = reply;
+        reply = patch_js_1.ignore;
+        first(error, result);
+    };
+    recipient.submit({
+        sql,
+        start: (done) => {
+            const own = query.callback;
+            send(config, typeof rest[0] === 'function' ? undefined : rest[0], (error, result) => {
+                done(error);
+                replyOnce(error, result);
+            });
+            // pg may store the callback in the application's object, which can be used again.
+            if (query.callback !== own)
+                query.callback = own;
+        },
+        succeed: () => { replyOnce(null, { command: /\w+/.exec(sql)?.[0].toUpperCase(), rowCount: null, rows: [] }); },
+        fail: replyOnce,
+    });
+    return callback ? undefined : promise.catch((error) => {
+        // As pg does: the stack should lead to the application, not to the socket.
+        if (error instanceof Error)
+            Error.captureStackTrace(error);
+        throw error;
+    });
+}
+// A backend that waits for a lock does not notice that its socket was closed, and would keep its other locks.
+function cancel({ host, port, processID, secretKey, connection }) {
+    if (typeof processID !== 'number' || typeof secretKey !== 'number')
+        return;
+    const request = Buffer.alloc(16);
+    [request.length, CANCEL_REQUEST, processID, secretKey].forEach((value, i) => request.writeInt32BE(value, 4 * i));
+    const socket = host.startsWith('/') ? (0, node_net_1.connect)(`${host}/.s.PGSQL.${port}`) :
+        (0, node_net_1.connect)(port, connection?.stream?.remoteAddress ?? host);
+    socket.on('error', patch_js_1.ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
+}
+function pgDriver(client) {
+    (0, patch_js_1.patch)(client, 'query', (original, args) => {
+        const recipient = (0, borrower_js_1.recipientFor)(client);
+        return (0, borrower_js_1.callAs)(undefined, () => recipient ? submit(client, recipient, original, args) : original(...args));
+    });
+    const run = async (sql) => (await (0, borrower_js_1.callAs)('unguarded', () => client.query(sql))).rows;
+    return {
+        connection: client, family: 'pg', run,
+        close: () => client.end?.(),
+        cancel: () => { cancel(client); },
+        inTransaction: async () => {
+            const status = client.readyForQuery && client.getTransactionStatus?.();
+            if (status)
+                return status !== 'I';
+            try {
+                return Boolean((await run('SELECT 1 AS busy WHERE now() <> statement_timestamp()'))?.[0]?.busy);
+            }
+            catch (error) {
+                if ((0, driver_errors_js_1.codeOf)(error) === '25P02')
+                    return true;
+                throw error;
+            }
+        },
+    };
+}

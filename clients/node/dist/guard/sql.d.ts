@@ -1,0 +1,11 @@
+export type StatementKind = 'begin' | 'commit' | 'rollback' | 'rollback-to' | 'set-transaction' | 'set-default' | 'forbidden' | 'setting' | 'read' | 'select' | 'write' | 'protocol';
+export declare function classify(sql: string, postgres: boolean): StatementKind;
+/** Weakest first. */
+export declare const ISOLATION_LEVELS: string[];
+/** The strongest isolation level that the text names, in any spelling. */
+export declare function isolationIn(text: string): string | undefined;
+export interface Modes {
+    readonly isolation?: string | undefined;
+    readonly readOnly?: boolean | undefined;
+}
+export declare function modesIn(sql: string, postgres: boolean): Modes;

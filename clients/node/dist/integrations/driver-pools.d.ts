@@ -1,0 +1,15 @@
+import { type Method } from '../guard/patch.js';
+import { SharedPool } from './shared-pool.js';
+interface Pooled {
+    release: (closed?: boolean) => unknown;
+}
+/** Makes a pool's method that takes a connection back accept handles. */
+export declare function routeRelease(pool: object, method: string, action?: 'release' | 'destroy'): void;
+export declare function sharePgPool(pool: {
+    connect(): Promise<Pooled>;
+}): SharedPool;
+/** `callbacks`: getConnection takes a callback instead of returning a promise. */
+export declare function shareMysqlPool(pool: {
+    getConnection: Method;
+}, callbacks: boolean): SharedPool;
+export {};

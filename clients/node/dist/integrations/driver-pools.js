@@ -1,0 +1,55 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.routeRelease = routeRelease;
+exports.sharePgPool = sharePgPool;
+exports.shareMysqlPool = shareMysqlPool;
+// Pools of the drivers, which Kysely and Drizzle use too. Their query methods check out through the patched method.
+const node_async_hooks_1 = require("node:async_hooks");
+const node_util_1 = require("node:util");
+const handle_js_1 = require("../guard/handle.js");
+const patch_js_1 = require("../guard/patch.js");
+const scope_js_1 = require("../scope.js");
+const shared_pool_js_1 = require("./shared-pool.js");
+function route(pool, method, shared) {
+    (0, patch_js_1.patch)(pool, method, (original, args) => {
+        const callback = args[0];
+        if (!callback)
+            return shared.checkOut(original);
+        const borrowed = shared.borrow();
+        if (borrowed) {
+            (0, patch_js_1.callBack)(borrowed.then((handle) => [handle, handle.release]), callback, undefined, patch_js_1.ignore);
+            return undefined;
+        }
+        // Unbound, a waiting checkout would be served in the scope of whoever releases a connection.
+        const served = node_async_hooks_1.AsyncResource.bind((error, connection, ...rest) => {
+            callback(error, connection && shared.watch(connection), ...rest);
+        });
+        return (0, scope_js_1.unscoped)(() => original(served));
+    });
+    return shared;
+}
+/** Makes a pool's method that takes a connection back accept handles. */
+function routeRelease(pool, method, action = 'release') {
+    (0, patch_js_1.patch)(pool, method, (original, args) => {
+        const borrower = (0, handle_js_1.borrowerOf)(args[0]);
+        if (!borrower)
+            return (0, scope_js_1.unscoped)(() => original(...args));
+        borrower[action]();
+        return Promise.resolve();
+    });
+}
+function sharePgPool(pool) {
+    return route(pool, 'connect', new shared_pool_js_1.SharedPool(async () => {
+        const connection = await pool.connect();
+        return { connection, release: (closed) => connection.release(closed) };
+    }));
+}
+/** `callbacks`: getConnection takes a callback instead of returning a promise. */
+function shareMysqlPool(pool, callbacks) {
+    const get = pool.getConnection.bind(pool);
+    routeRelease(pool, 'releaseConnection');
+    return route(pool, 'getConnection', new shared_pool_js_1.SharedPool(async () => {
+        const connection = await (callbacks ? (0, node_util_1.promisify)(get)() : get());
+        return { connection, release: () => connection.release() };
+    }));
+}

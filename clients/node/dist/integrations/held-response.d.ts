@@ -1,0 +1,16 @@
+import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
+export interface StoredResponse {
+    readonly status: number;
+    readonly headers: OutgoingHttpHeaders;
+    readonly body: Uint8Array;
+}
+export declare class HeldResponse {
+    #private;
+    readonly response: ServerResponse;
+    constructor(response: ServerResponse);
+    /** Resolves when the handler has called end(). */
+    get ended(): Promise<unknown>;
+    get content(): StoredResponse;
+    /** Sends this response in place of whatever the handler has written. */
+    send({ status, headers, body }: StoredResponse): void;
+}

@@ -1,0 +1,23 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.shareKnex = shareKnex;
+// Knex keeps a pool of its own, behind its client's acquireConnection and releaseConnection.
+const patch_js_1 = require("../guard/patch.js");
+const scope_js_1 = require("../scope.js");
+const driver_pools_js_1 = require("./driver-pools.js");
+const shared_pool_js_1 = require("./shared-pool.js");
+function shareKnex(client) {
+    const shared = new shared_pool_js_1.SharedPool(async () => {
+        const connection = await client.acquireConnection();
+        return { connection, release: (closed) => {
+                // Knex logs this mark as a warning. It recognizes a closed connection of mysql2 without it.
+                if (closed && !('threadId' in connection))
+                    connection.__knex__disposed = 'closed by Assent';
+                return client.releaseConnection(connection);
+            } };
+    });
+    (0, patch_js_1.patch)(client, 'acquireConnection', (original) => shared.checkOut(original));
+    (0, driver_pools_js_1.routeRelease)(client, 'releaseConnection');
+    (0, patch_js_1.patch)(client, 'transaction', (original, args) => (0, scope_js_1.inLocalCall)(() => original(...args)));
+    return shared;
+}

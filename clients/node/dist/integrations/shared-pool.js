@@ -1,0 +1,55 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.SharedPool = exports.transactionOf = void 0;
+const errors_js_1 = require("../errors.js");
+const borrower_js_1 = require("../guard/borrower.js");
+const drivers_js_1 = require("../guard/drivers.js");
+const handle_js_1 = require("../guard/handle.js");
+const scope_js_1 = require("../scope.js");
+const transactions = new WeakMap();
+/** The transaction in which a pool lent this connection, if any. */
+const transactionOf = (connection) => transactions.get(connection);
+exports.transactionOf = transactionOf;
+class SharedPool {
+    lease;
+    isolation;
+    /** Set by `client.attach`, for each client: its transactions enlist the pool at first use. */
+    attachments = new Map();
+    /** `lease` checks out a real connection. `isolation` is the default that the framework is configured with. */
+    constructor(lease, isolation) {
+        this.lease = lease;
+        this.isolation = isolation;
+    }
+    /** Returns a handle inside a transaction, and undefined outside. */
+    borrow() {
+        const scope = this.#scope();
+        return scope?.enlistments.branchOf(this).then(({ held, guard }) => {
+            const handle = (0, handle_js_1.makeHandle)(held.driver.connection, guard.borrow(scope.localCalls));
+            transactions.set(handle, scope.tx);
+            return handle;
+        });
+    }
+    /** As `borrow`, but uses the pool's own method outside a transaction. */
+    async checkOut(original) {
+        return this.borrow() ?? this.watch(await (0, scope_js_1.unscoped)(original));
+    }
+    /** Makes a connection that is lent outside a transaction refuse statements from inside one. */
+    watch(connection) {
+        const driver = this.attachments.size > 0 ? (0, drivers_js_1.driverOf)(connection) : undefined;
+        if (driver)
+            borrower_js_1.lentOutside.set(driver.connection, this.#refuseInside);
+        return connection;
+    }
+    #refuseInside = () => {
+        const fate = this.#scope()?.enlistments.fate;
+        return fate && (0, borrower_js_1.refusing)(() => {
+            const error = (0, errors_js_1.invalid)(`this connection was checked out outside transaction ${fate.gtrid} and is not part of ` +
+                "it: check it out in the transaction's function, or wrap the call in outside()");
+            if (!fate.ended)
+                fate.doom('CLIENT_ROLLBACK', error);
+            return error;
+        });
+    };
+    #scope() { return (0, scope_js_1.findScope)((one) => one.pools.has(this) || this.attachments.has(one.links)); }
+}
+exports.SharedPool = SharedPool;

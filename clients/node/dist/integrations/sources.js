@@ -1,0 +1,51 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.poolOf = poolOf;
+// Recognizes pools and framework instances by their methods, so that this package imports none of them.
+const errors_js_1 = require("../errors.js");
+const patch_js_1 = require("../guard/patch.js");
+const scope_js_1 = require("../scope.js");
+const driver_pools_js_1 = require("./driver-pools.js");
+const knex_js_1 = require("./knex.js");
+const sequelize_js_1 = require("./sequelize.js");
+const shared_pool_js_1 = require("./shared-pool.js");
+const typeorm_js_1 = require("./typeorm.js");
+const pools = new WeakMap();
+function share(source) {
+    const { client, driver, pool, $client, transacting } = source;
+    if ((0, patch_js_1.can)(client, 'acquireConnection'))
+        return poolOf(client);
+    if ((0, patch_js_1.can)(source, 'acquireConnection', 'queryBuilder')) {
+        if (transacting)
+            throw (0, errors_js_1.invalid)('this Knex object is already in a transaction: pass the Knex instance');
+        return (0, knex_js_1.shareKnex)(source);
+    }
+    if ((0, patch_js_1.can)(source, 'getQueryInterface'))
+        return (0, sequelize_js_1.shareSequelize)(source);
+    if ((0, patch_js_1.can)(driver, 'obtainMasterConnection'))
+        return (0, typeorm_js_1.shareTypeorm)(source);
+    if ((0, patch_js_1.can)(source, 'selectFrom'))
+        throw (0, errors_js_1.invalid)('Kysely does not expose its pool: pass the pool that its dialect uses');
+    if ($client) { // Drizzle.
+        (0, patch_js_1.patch)(source, 'transaction', (original, args) => (0, scope_js_1.inLocalCall)(() => original(...args)));
+        return poolOf($client);
+    }
+    if ((0, patch_js_1.can)(pool, 'getConnection', 'promise'))
+        return poolOf(pool); // mysql2/promise.
+    if ((0, patch_js_1.can)(source, 'getConnection', 'activeConnections')) {
+        throw (0, errors_js_1.invalid)('query() on a pool of the package mariadb cannot be guarded: pass a pool of mysql2');
+    }
+    if ((0, patch_js_1.can)(source, 'getConnection'))
+        return (0, driver_pools_js_1.shareMysqlPool)(source, (0, patch_js_1.can)(source, 'promise'));
+    return 'totalCount' in source && (0, patch_js_1.can)(source, 'connect') ? (0, driver_pools_js_1.sharePgPool)(source) : undefined;
+}
+/** Undefined if `source` is neither a pool nor a framework instance. */
+function poolOf(source) {
+    if ((typeof source !== 'object' && typeof source !== 'function') || source === null)
+        return undefined;
+    if (source instanceof shared_pool_js_1.SharedPool)
+        return source;
+    if (!pools.has(source))
+        pools.set(source, share(source));
+    return pools.get(source);
+}

@@ -1,0 +1,34 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.checkOptions = checkOptions;
+exports.checkNoMore = checkNoMore;
+exports.checkMs = checkMs;
+// Refuses unknown options: a misspelled idempotency key that is ignored would let the work run twice.
+const node_util_1 = require("node:util");
+const errors_js_1 = require("./errors.js");
+function checkOptions(call, options, types) {
+    const valid = Object.keys(types).join(', ');
+    if (typeof options !== 'object' || options === null || Array.isArray(options) || options instanceof AbortSignal) {
+        throw (0, errors_js_1.invalid)(`${call}: the options are ${(0, node_util_1.inspect)(options, { depth: -1 })}; pass an object with any of ${valid}`);
+    }
+    for (const [name, value] of Object.entries(options)) {
+        if (value === undefined)
+            continue;
+        const type = Object.hasOwn(types, name) ? types[name] : undefined;
+        if (!type)
+            throw (0, errors_js_1.invalid)(`${call}: unknown option ${JSON.stringify(name)}; the options are ${valid}`);
+        if (value !== null && type !== 'any' && typeof value !== type) {
+            throw (0, errors_js_1.invalid)(`${call}: ${name} is ${(0, node_util_1.inspect)(value, { depth: -1 })}; pass a value of type ${type}`);
+        }
+    }
+}
+/** Refuses arguments after the last one, which are usually misplaced options. */
+function checkNoMore(usage, extra) {
+    if (extra.some((argument) => argument !== undefined))
+        throw (0, errors_js_1.invalid)(`misplaced argument: write ${usage}`);
+}
+function checkMs(name, value, max) {
+    if (!(Number.isInteger(value) && value >= 0 && value <= max)) {
+        throw (0, errors_js_1.invalid)(`${name} is ${value}: pass whole milliseconds, at most ${max}`);
+    }
+}

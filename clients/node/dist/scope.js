@@ -1,0 +1,30 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.currentTransaction = exports.outside = exports.unscoped = exports.inScope = void 0;
+exports.inLocalCall = inLocalCall;
+exports.findScope = findScope;
+// Tracks the transaction that the running code belongs to, across promises, timers and callbacks.
+const node_async_hooks_1 = require("node:async_hooks");
+const storage = new node_async_hooks_1.AsyncLocalStorage();
+const inScope = (tx, enlistments, work) => storage.run({ tx, enlistments, parent: storage.getStore(), localCalls: [] }, work);
+exports.inScope = inScope;
+function inLocalCall(work) {
+    const scope = storage.getStore();
+    return scope ? storage.run({ ...scope, localCalls: [...scope.localCalls, {}] }, work) : work();
+}
+/** The innermost enclosing scope that matches. */
+function findScope(matches) {
+    let scope = storage.getStore();
+    while (scope && (scope.enlistments.suspended || !matches(scope.enlistments)))
+        scope = scope.parent;
+    return scope;
+}
+/** A socket keeps the scope in which it was opened, so pools must always be called through this function. */
+const unscoped = (work) => storage.run(undefined, work);
+exports.unscoped = unscoped;
+/** Runs `work` outside the current transaction: its statements use other connections and commit independently. */
+const outside = (work) => (0, exports.unscoped)(async () => await work());
+exports.outside = outside;
+/** The transaction or join whose function is running, if any. */
+const currentTransaction = () => storage.getStore()?.tx;
+exports.currentTransaction = currentTransaction;

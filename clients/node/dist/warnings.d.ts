@@ -1,0 +1,1 @@
+export declare function warn(message: string, error?: unknown): void;

@@ -1,0 +1,129 @@
+// The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
+import {randomUUID} from 'node:crypto';
+import {checkIsolation, type Isolation} from './agent-branch.js';
+import {Held, type Connectable} from './connections.js';
+import {causesOf, driverErrorPasses, driverFailure} from './driver-errors.js';
+import {invalid} from './errors.js';
+import type {Fate} from './fate.js';
+import {refusing, type Recipient} from './guard/borrower.js';
+import {driverOf} from './guard/drivers.js';
+import type {Guard} from './guard/guard.js';
+import type {SharedPool} from './integrations/shared-pool.js';
+import {poolOf} from './integrations/sources.js';
+import type {Links} from './links.js';
+import type {Operations} from './operations.js';
+import {checkOptions, type OptionTypes} from './options.js';
+import {describe, OwnBranch, type OwnBranches} from './own-branch.js';
+import {Interrupted} from './time.js';
+import {Enlist} from './wire/messages.js';
+
+export interface EnlistOptions {
+  /** PostgreSQL: the role that the connection works as, if it is not the agent's own. The agent checks
+   * that it may finish for that role. */
+  role?: string;
+  /** Default: the level of the framework or the session. */
+  isolation?: Isolation;
+  /** Enforced by the database. Default: the mode of the session. */
+  readOnly?: boolean;
+}
+
+const OPTIONS: OptionTypes<EnlistOptions> = {role: 'string', isolation: 'string', readOnly: 'boolean'};
+
+export function checkEnlistOptions(call: string, options: EnlistOptions): void {
+  checkOptions(call, options, OPTIONS);
+  checkIsolation(options.isolation);
+}
+
+export class Enlistments {
+  readonly guards: Guard[] = [];
+  /** By connection: receives the calls that the transaction's function makes directly on it. */
+  readonly recipients = new Map<object, Recipient>();
+  readonly pools = new Map<SharedPool, Promise<OwnBranch>>();
+  /** What `tx.connections` returns. */
+  readonly connections: Record<string, object> = {};
+  /** The transaction's function has called commit itself and is still running: its connections work as usual. */
+  suspended = false;
+  readonly #resources = new Set<string>();
+
+  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly operations: Operations,
+    readonly usesAgent: (resource: string) => boolean) {}
+
+  has(resource: string): boolean { return this.#resources.has(resource); }
+
+  /** Offers a branch that has begun to the application. */
+  add(branch: OwnBranch): void {
+    const {held, guard, resource} = branch;
+    this.#resources.add(resource);
+    this.connections[resource] = held.lend(guard);
+    this.guards.push(guard);
+    this.recipients.set(held.driver.connection, guard.main);
+    if (held.pool && !this.pools.has(held.pool)) this.pools.set(held.pool, Promise.resolve(branch));
+  }
+
+  /** Enlists an attached pool at its first use. */
+  branchOf(pool: SharedPool): Promise<OwnBranch> {
+    const {resource = '', options = {}} = pool.attachments.get(this.links) ?? {};
+    return this.pools.get(pool) ?? this.#start(resource, pool, pool, options);
+  }
+
+  enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch> {
+    const pool = poolOf(source);
+    const connection = pool ? undefined : driverOf(Object(source) as object)?.connection;
+    // If enlisting fails, the function's statements must not be auto-committed.
+    if (connection && !this.recipients.has(connection)) this.recipients.set(connection, this.#notEnlisted(resource));
+    checkEnlistOptions('enlist', options);
+    return this.#start(resource, source, pool, {...pool?.attachments.get(this.links)?.options, ...options});
+  }
+
+  #notEnlisted(resource: string): Recipient {
+    return refusing(() => {
+      const error = invalid(`the connection for ${resource} is not enlisted: await tx.enlist, and let its error out`);
+      if (!this.fate.ended) this.fate.doom('CLIENT_ROLLBACK', error);
+      return error;
+    });
+  }
+
+  #start(resource: string, source: Connectable, pool: SharedPool | undefined, options: EnlistOptions):
+    Promise<OwnBranch> {
+    const branch = this.operations.run(`enlisting ${resource}`, () => this.#enlist(resource, source, options));
+    if (pool && !this.pools.has(pool)) this.pools.set(pool, branch);
+    return branch;
+  }
+
+  async #enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch> {
+    const {fate, links} = this;
+    fate.checkTakesWork();
+    if (this.has(resource) || this.usesAgent(resource)) {
+      throw invalid(`${resource} is worked in already: two branches in one database don't see each other's ` +
+        'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
+    }
+    this.#resources.add(resource);
+    const agent = links.agents.of(resource);
+    const held = await Held.take(resource, source, fate.deadline.left, fate.signal).catch((error: unknown) => {
+      const lost = causesOf(error).find(driverErrorPasses);
+      if (lost) fate.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, {gtrid: fate.gtrid, resource}));
+      throw error;
+    });
+    // A joined service does not receive the outcome.
+    const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
+    let branch: OwnBranch;
+    try {
+      const {reply, failed} = await agent.work(Enlist, {
+        gtrid: fate.gtrid, resource, openId: randomUUID(), appHeld: describe(held, finisher), role: options.role,
+      }, resource, fate);
+      if (failed?.dooms) fate.doom(failed.dooms, failed.error);
+      if (failed) throw failed.error;
+      fate.checkTakesWork();
+      branch = new OwnBranch(fate, resource, reply, held, finisher, options);
+    } catch (error) {
+      held.release();
+      throw error instanceof Interrupted ? error.reason : error;
+    }
+    this.own.add(branch);
+    await branch.begin();
+    this.add(branch);
+    if (!branch.failure) return branch;
+    fate.doom('BRANCH_VOTED_NO', branch.failure.error);
+    throw branch.failure.error;
+  }
+}

@@ -1,0 +1,15 @@
+// What the guard needs from a database driver.
+
+/** One connection. Creating its Driver intercepts the connection's methods for the rest of its life. */
+export interface Driver {
+  readonly connection: object;
+  readonly family: 'pg' | 'mysql' | 'custom';
+  /** Runs a statement past the guard, and returns its rows. */
+  run(sql: string): Promise<unknown>;
+  /** Closes the connection at once. */
+  close(): unknown;
+  /** Asks the server to cancel the running statement. */
+  cancel?(): void;
+  /** Unset where the server itself refuses to begin a branch inside a transaction. */
+  inTransaction?(): Promise<boolean>;
+}

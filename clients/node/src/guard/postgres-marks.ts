@@ -1,0 +1,37 @@
+// Statements that detect, inside PostgreSQL, a COMMIT or ROLLBACK that bypassed the guard. SET takes no snapshot, so
+// the application can still start with SET TRANSACTION or LOCK TABLE. The checks report by failing, because an
+// OwnConnection need not return rows.
+import {randomUUID} from 'node:crypto';
+import {inspect} from 'node:util';
+import {causesOf} from '../driver-errors.js';
+import {messageOf} from '../fate.js';
+
+const SIGNAL = 'assent: unexpected transaction state';
+
+const failIf = (setting: string, comparison: string): string =>
+  `SELECT CAST(CASE WHEN coalesce(current_setting('assent.${setting}', true), '') ${comparison} ` +
+  `THEN '${SIGNAL}' ELSE '0' END AS integer)`;
+
+export const isMarkFailure = (error: unknown): boolean =>
+  causesOf(error).some((cause) => messageOf(cause).includes(SIGNAL));
+
+export class PostgresMarks {
+  readonly #mark = `'${randomUUID()}'`;
+  /** After BEGIN. */
+  readonly set = [`SET LOCAL assent.branch = ${this.#mark}`, `SET assent.committed = ${this.#mark}`];
+  /** Before PREPARE or ROLLBACK. */
+  readonly checkSame = failIf('branch', `<> ${this.#mark}`);
+  /** After ROLLBACK: a session setting survives only if its transaction was committed. */
+  readonly checkUndone = failIf('committed', `= ${this.#mark}`);
+}
+
+/** For an OwnConnection. It leaves a transaction that it finds usable. */
+export async function isInTransaction(run: (sql: string) => Promise<unknown>): Promise<boolean> {
+  // A local setting outlives its statement only inside a transaction.
+  await run("SELECT set_config('assent.probe', 'busy', true)");
+  const rows = inspect(await run("SELECT 'assent:' || coalesce(nullif(current_setting('assent.probe', true), ''), " +
+    "'idle')"));
+  const [, state] = /assent:(busy|idle)/.exec(rows) ?? [];
+  // Without rows only a failure can tell, at the cost of a line in the server's log.
+  return state ? state === 'busy' : run('SAVEPOINT assent_probe').then(() => true, () => false);
+}

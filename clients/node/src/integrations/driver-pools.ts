@@ -1,0 +1,54 @@
+// Pools of the drivers, which Kysely and Drizzle use too. Their query methods check out through the patched method.
+import {AsyncResource} from 'node:async_hooks';
+import {promisify} from 'node:util';
+import {borrowerOf} from '../guard/handle.js';
+import {callBack, ignore, patch, type Callback, type Method} from '../guard/patch.js';
+import {unscoped} from '../scope.js';
+import {SharedPool} from './shared-pool.js';
+
+interface Pooled { release: (closed?: boolean) => unknown }
+
+function route(pool: object, method: string, shared: SharedPool): SharedPool {
+  patch(pool, method, (original, args) => {
+    const callback = args[0] as Callback | undefined;
+    if (!callback) return shared.checkOut(original);
+    const borrowed = shared.borrow();
+    if (borrowed) {
+      callBack(borrowed.then((handle) => [handle, (handle as Pooled).release]), callback, undefined, ignore);
+      return undefined;
+    }
+    // Unbound, a waiting checkout would be served in the scope of whoever releases a connection.
+    const served = AsyncResource.bind((error: unknown, connection?: object, ...rest: unknown[]) => {
+      callback(error, connection && shared.watch(connection), ...rest);
+    });
+    return unscoped(() => original(served));
+  });
+  return shared;
+}
+
+/** Makes a pool's method that takes a connection back accept handles. */
+export function routeRelease(pool: object, method: string, action: 'release' | 'destroy' = 'release'): void {
+  patch(pool, method, (original, args) => {
+    const borrower = borrowerOf(args[0]);
+    if (!borrower) return unscoped(() => original(...args));
+    borrower[action]();
+    return Promise.resolve();
+  });
+}
+
+export function sharePgPool(pool: {connect(): Promise<Pooled>}): SharedPool {
+  return route(pool, 'connect', new SharedPool(async () => {
+    const connection = await pool.connect();
+    return {connection, release: (closed) => connection.release(closed)};
+  }));
+}
+
+/** `callbacks`: getConnection takes a callback instead of returning a promise. */
+export function shareMysqlPool(pool: {getConnection: Method}, callbacks: boolean): SharedPool {
+  const get = pool.getConnection.bind(pool);
+  routeRelease(pool, 'releaseConnection');
+  return route(pool, 'getConnection', new SharedPool(async () => {
+    const connection = await (callbacks ? promisify(get)() : get()) as Pooled;
+    return {connection, release: () => connection.release()};
+  }));
+}

@@ -1,0 +1,25 @@
+// Knex keeps a pool of its own, behind its client's acquireConnection and releaseConnection.
+import {patch} from '../guard/patch.js';
+import {inLocalCall} from '../scope.js';
+import {routeRelease} from './driver-pools.js';
+import {SharedPool} from './shared-pool.js';
+
+export interface KnexClient {
+  acquireConnection(): Promise<{__knex__disposed?: unknown}>;
+  releaseConnection(connection: object): unknown;
+}
+
+export function shareKnex(client: KnexClient): SharedPool {
+  const shared = new SharedPool(async () => {
+    const connection = await client.acquireConnection();
+    return {connection, release: (closed) => {
+      // Knex logs this mark as a warning. It recognizes a closed connection of mysql2 without it.
+      if (closed && !('threadId' in connection)) connection.__knex__disposed = 'closed by Assent';
+      return client.releaseConnection(connection);
+    }};
+  });
+  patch(client, 'acquireConnection', (original) => shared.checkOut(original));
+  routeRelease(client, 'releaseConnection');
+  patch(client, 'transaction', (original, args) => inLocalCall(() => original(...args)));
+  return shared;
+}

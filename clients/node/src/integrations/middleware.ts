@@ -1,0 +1,100 @@
+// Express-style middleware that runs a request as a join of its caller's transaction.
+import {AsyncResource} from 'node:async_hooks';
+import type {IncomingMessage, ServerResponse} from 'node:http';
+import {setImmediate as nextTurn} from 'node:timers/promises';
+import {TRANSACTION_HEADER} from '../context.js';
+import {AssentError, type ErrorCode} from '../errors.js';
+import {patch} from '../guard/patch.js';
+import {join} from '../join.js';
+import type {Links} from '../links.js';
+import {checkOptions, type OptionTypes} from '../options.js';
+import {unscoped} from '../scope.js';
+import {finishesWithin} from '../time.js';
+import type {Connections, Transaction} from '../transaction.js';
+import {warn} from '../warnings.js';
+import {fingerprintOf} from './fingerprint.js';
+import {HeldResponse, type StoredResponse} from './held-response.js';
+
+export interface MiddlewareOptions {
+  /** Whether a status below 500 fails the join, and so aborts the transaction. Default: 400 and above. */
+  failsOn?: (status: number) => boolean;
+  /** Pools to enlist in every join. Those of `client.attach` need not be listed. */
+  connections?: Connections;
+}
+
+export type Middleware = (request: IncomingMessage, response: ServerResponse, next: () => unknown) => void;
+
+const OPTIONS: OptionTypes<MiddlewareOptions> = {failsOn: 'function', connections: 'object'};
+const STATUS: Partial<Record<ErrorCode, number>> = {
+  INVALID_ARGUMENT: 400, NOT_ACTIVE: 409, ABORTED: 409, KEY_IN_USE: 409, ALREADY_JOINED: 410, KEY_MISMATCH: 422,
+  UNSUPPORTED: 501, UNAVAILABLE: 503, LIMIT: 503, UNKNOWN_OUTCOME: 503,
+};
+
+class FailingResponse extends Error {
+  constructor(readonly content: StoredResponse) { super(`the handler responded with status ${content.status}`); }
+}
+
+function responseFor(error: unknown): StoredResponse {
+  if (error instanceof FailingResponse) return error.content;
+  if (!(error instanceof AssentError)) warn('a joined request failed', error);
+  const {code, message} = error instanceof AssentError ? error : new AssentError('INTERNAL', 'the handler failed');
+  return {
+    status: STATUS[code] ?? 500, headers: {'content-type': 'application/json'},
+    body: Buffer.from(JSON.stringify({code, message})),
+  };
+}
+
+async function runHandler(tx: Transaction, request: IncomingMessage, held: HeldResponse, next: () => unknown):
+  Promise<StoredResponse> {
+  // Events come from the socket, so their listeners would run outside the transaction.
+  const context = new AsyncResource('assent.request');
+  patch(request, 'emit', (original, args) => context.runInAsyncScope(original, undefined, ...args));
+  const handled = Promise.all([next(), held.ended]);
+  if (!await finishesWithin(handled, tx.remainingMs)) {
+    throw new AssentError('NOT_ACTIVE', "the handler did not respond before the transaction's deadline");
+  }
+  await handled;
+  // Express takes up to two turns of the event loop to report an exception that follows the response.
+  await nextTurn();
+  await nextTurn();
+  return held.content;
+}
+
+export function middleware(links: Links, options: MiddlewareOptions): Middleware {
+  checkOptions('middleware', options, OPTIONS);
+  const {connections, failsOn = (status: number) => status >= 400} = options;
+  const serve = async (request: IncomingMessage & {originalUrl?: string}, held: HeldResponse, next: () => unknown):
+    Promise<StoredResponse> => {
+    const target = `${request.method ?? ''} ${request.originalUrl ?? request.url ?? ''}`;
+    const key = request.headers['idempotency-key']?.toString();
+    const fingerprint = key && await fingerprintOf(request, target);
+    const label = target.replace(/\?.*/s, '').replace(/[^ -~]/g, '?').slice(0, 128);
+    return join(links, request.headers[TRANSACTION_HEADER], async (tx) => {
+      const content = await runHandler(tx, request, held, next);
+      if (content.status >= 500 || failsOn(content.status)) throw new FailingResponse(content);
+      if (!key && held.response.destroyed) {
+        throw new AssentError('NOT_ACTIVE', 'the caller disconnected, and a retry would repeat the work: send an ' +
+          'Idempotency-Key header');
+      }
+      return content;
+    }, {connections, key, fingerprint, label});
+  };
+  return (request, response, next) => {
+    if (joined.has(request)) {
+      next();
+    } else if (request.headers[TRANSACTION_HEADER] === undefined) {
+      unscoped(next);
+    } else {
+      joined.add(request);
+      const held = new HeldResponse(response);
+      unscoped(() => serve(request, held, next)).catch(responseFor).then((content) => { held.send(content); })
+        .catch((error: unknown) => {
+          warn('the response of a joined request could not be sent', error);
+          response.destroy();
+        });
+    }
+  };
+}
+
+// A request can pass the middleware twice, for example in the application and in a router.
+const joined = new WeakSet<IncomingMessage>();

@@ -1,0 +1,63 @@
+// The pool wrapper on which all integrations are built. Inside a transaction, every checkout gets a handle of the one
+// enlisted connection; outside, the pool works as usual.
+import type {EnlistOptions} from '../enlistments.js';
+import {invalid} from '../errors.js';
+import {lentOutside, refusing, type Recipient} from '../guard/borrower.js';
+import {driverOf} from '../guard/drivers.js';
+import {makeHandle} from '../guard/handle.js';
+import type {Links} from '../links.js';
+import {findScope, unscoped, type Scope} from '../scope.js';
+import type {Transaction} from '../transaction.js';
+
+export interface Lease {
+  readonly connection: object;
+  /** `closed`: the pool must not lend the connection again. */
+  release(closed: boolean): unknown;
+}
+
+const transactions = new WeakMap<object, Transaction>();
+
+/** The transaction in which a pool lent this connection, if any. */
+export const transactionOf = (connection: unknown): Transaction | undefined => transactions.get(connection as object);
+
+export class SharedPool {
+  /** Set by `client.attach`, for each client: its transactions enlist the pool at first use. */
+  readonly attachments = new Map<Links, {readonly resource: string; readonly options: EnlistOptions}>();
+
+  /** `lease` checks out a real connection. `isolation` is the default that the framework is configured with. */
+  constructor(readonly lease: () => Promise<Lease>, readonly isolation?: string) {}
+
+  /** Returns a handle inside a transaction, and undefined outside. */
+  borrow(): Promise<object> | undefined {
+    const scope = this.#scope();
+    return scope?.enlistments.branchOf(this).then(({held, guard}) => {
+      const handle = makeHandle(held.driver.connection, guard.borrow(scope.localCalls));
+      transactions.set(handle, scope.tx);
+      return handle;
+    });
+  }
+
+  /** As `borrow`, but uses the pool's own method outside a transaction. */
+  async checkOut(original: () => unknown): Promise<object> {
+    return this.borrow() ?? this.watch(await unscoped(original) as object);
+  }
+
+  /** Makes a connection that is lent outside a transaction refuse statements from inside one. */
+  watch(connection: object): object {
+    const driver = this.attachments.size > 0 ? driverOf(connection) : undefined;
+    if (driver) lentOutside.set(driver.connection, this.#refuseInside);
+    return connection;
+  }
+
+  readonly #refuseInside = (): Recipient | undefined => {
+    const fate = this.#scope()?.enlistments.fate;
+    return fate && refusing(() => {
+      const error = invalid(`this connection was checked out outside transaction ${fate.gtrid} and is not part of ` +
+        "it: check it out in the transaction's function, or wrap the call in outside()");
+      if (!fate.ended) fate.doom('CLIENT_ROLLBACK', error);
+      return error;
+    });
+  };
+
+  #scope(): Scope | undefined { return findScope((one) => one.pools.has(this) || this.attachments.has(one.links)); }
+}

@@ -1,0 +1,41 @@
+// Recognizes pools and framework instances by their methods, so that this package imports none of them.
+import {invalid} from '../errors.js';
+import {can, patch} from '../guard/patch.js';
+import {inLocalCall} from '../scope.js';
+import {shareMysqlPool, sharePgPool} from './driver-pools.js';
+import {shareKnex} from './knex.js';
+import {shareSequelize} from './sequelize.js';
+import {SharedPool} from './shared-pool.js';
+import {shareTypeorm} from './typeorm.js';
+
+const pools = new WeakMap<object, SharedPool | undefined>();
+
+function share(source: object): SharedPool | undefined {
+  const {client, driver, pool, $client, transacting} = source as Record<string, object | undefined>;
+  if (can(client, 'acquireConnection')) return poolOf(client);
+  if (can(source, 'acquireConnection', 'queryBuilder')) {
+    if (transacting) throw invalid('this Knex object is already in a transaction: pass the Knex instance');
+    return shareKnex(source as never);
+  }
+  if (can(source, 'getQueryInterface')) return shareSequelize(source as never);
+  if (can(driver, 'obtainMasterConnection')) return shareTypeorm(source as never);
+  if (can(source, 'selectFrom')) throw invalid('Kysely does not expose its pool: pass the pool that its dialect uses');
+  if ($client) {  // Drizzle.
+    patch(source, 'transaction', (original, args) => inLocalCall(() => original(...args)));
+    return poolOf($client);
+  }
+  if (can(pool, 'getConnection', 'promise')) return poolOf(pool);  // mysql2/promise.
+  if (can(source, 'getConnection', 'activeConnections')) {
+    throw invalid('query() on a pool of the package mariadb cannot be guarded: pass a pool of mysql2');
+  }
+  if (can(source, 'getConnection')) return shareMysqlPool(source as never, can(source, 'promise'));
+  return 'totalCount' in source && can(source, 'connect') ? sharePgPool(source as never) : undefined;
+}
+
+/** Undefined if `source` is neither a pool nor a framework instance. */
+export function poolOf(source: unknown): SharedPool | undefined {
+  if ((typeof source !== 'object' && typeof source !== 'function') || source === null) return undefined;
+  if (source instanceof SharedPool) return source;
+  if (!pools.has(source)) pools.set(source, share(source));
+  return pools.get(source);
+}

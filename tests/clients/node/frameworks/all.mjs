@@ -1,0 +1,6 @@
+// The tests share one table, so they run in one process, one after another.
+import '../system/all.mjs';
+import './orms.mjs';
+import './express.mjs';
+import './manual.mjs';
+import '../system/frozen-leader.mjs';
