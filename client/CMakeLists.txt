@@ -1,7 +1,9 @@
 # client: libassent. Its public headers (assent.h and what it includes) need std and base/status.h
 # only; gRPC and protobuf stay behind client/internal.
 set(client_sources
-  client.cc context.cc lock.cc outcome.cc transaction.cc value.cc
+  app_session.cc ask.cc client.cc context.cc join.cc lock.cc outcome.cc run.cc session_guard.cc transaction.cc value.cc
+  internal/body.cc internal/fork.cc internal/join_calls.cc internal/session_watch.cc
+  internal/transaction_join.cc internal/transaction_operations.cc
   internal/agent_impl.cc internal/agent_set.cc internal/app_branch_impl.cc internal/begun_ahead.cc internal/branch_impl.cc
   internal/call_stream.cc internal/convert.cc
   internal/coordinators.cc internal/finished_reports.cc internal/goodbye.cc internal/held_lock.cc internal/results.cc internal/rpc.cc
@@ -13,3 +15,9 @@ endif()
 add_library(assent_client STATIC ${client_sources})
 add_library(assent::client ALIAS assent_client)
 target_link_libraries(assent_client PUBLIC assent::base PRIVATE assent::direct assent::rpc assent::proto assent::warnings)
+
+# The header-only driver integrations. Other projects get them from library/assent-drivers.cmake.
+add_library(assent::pqxx INTERFACE IMPORTED GLOBAL)
+target_link_libraries(assent::pqxx INTERFACE assent::client PkgConfig::LIBPQXX)
+add_library(assent::mysqlcppconn INTERFACE IMPORTED GLOBAL)
+target_link_libraries(assent::mysqlcppconn INTERFACE assent::client mysqlcppconn)

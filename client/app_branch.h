@@ -1,5 +1,5 @@
-// A branch that the application holds on a session of its own (docs/client.md, "With your own
-// drivers").
+// A branch that the application holds on a session of its own (docs/client.md, "Your own
+// connections").
 #pragma once
 
 #include <memory>
@@ -37,8 +37,6 @@ class AppBranch {
   //
   // After an error the transaction can only roll back, unless the work is done anew: open another
   // session, call Enlist with EnlistOptions::again = gid(), repeat all of its statements.
-  // (OK does not promise a yes: PostgreSQL answers it also where an earlier statement failed. The
-  // vote at Commit finds out.)
   WorkStatus Prepare();
 
   // Has the agent look the prepared branch up in the database, which Commit would do otherwise, and

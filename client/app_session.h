@@ -8,11 +8,13 @@
 #include <exception>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
 
 #include "base/status.h"
+#include "client/session_guard.h"
 
 namespace assent::client {
 
@@ -76,12 +78,7 @@ struct SessionVote {
 // A handle: copies share the callables. Make one for each connection, right after it was opened,
 // and use it for one transaction after another. The connection must outlive the Transaction.
 //
-//   libpqxx          pqxx::nontransaction session(connection);
-//                    AppSession(connection.backendpid(),
-//                               [&](const std::string& sql) { session.exec(sql); })
-//   Connector/C++    std::unique_ptr<sql::Statement> statement(connection->createStatement());
-//                    AppSession(id, [&](const std::string& sql) { statement->execute(sql); })
-//                    with the id that `SELECT CONNECTION_ID() + 0` answered
+// For libpqxx and Connector/C++ use client/pqxx.h and client/mysqlcppconn.h, which add guards.
 //
 // On PostgreSQL a commit is quicker if the callable returns what the statement answered: the first
 // field of the first row as std::string, or "" without a row.
@@ -126,6 +123,14 @@ class AppSession {
             .wait = [wait = std::move(wait)](
                         std::string* told) mutable { return internal::Caught(told, wait); }})) {}
 
+  // For driver integrations.
+  AppSession(uint64_t connection_id, const std::shared_ptr<SessionGuard>& guard);
+
+  // Null for a session that was made from callables.
+  SessionGuard* guard() const { return guard_.get(); }
+  // With a guard: the error of the last statement of libassent, if it failed.
+  std::optional<WorkError> last_error() const { return last_error_ ? *last_error_ : std::nullopt; }
+
   uint64_t connection_id() const { return calls_->connection_id; }
   // Since it was made here.
   std::chrono::milliseconds age() const {
@@ -160,6 +165,8 @@ class AppSession {
     std::shared_ptr<internal::SessionVote> vote = std::make_shared<internal::SessionVote>();
   };
   std::shared_ptr<const Calls> calls_;  // Shared by copies.
+  std::shared_ptr<SessionGuard> guard_;
+  std::shared_ptr<std::optional<WorkError>> last_error_;
 };
 
 }  // namespace assent::client

@@ -11,7 +11,7 @@
 //   ... orders->Execute("UPDATE ... WHERE id = $1", 7), stock->Execute("UPDATE ... = ?", 7) ...
 //   CommitResult result = transaction->Commit();   // Look at result.outcome: there are four.
 //
-// Or the application does, with drivers of its own (client/app_session.h):
+// Or the application does, with drivers of its own (client/pqxx.h, client/mysqlcppconn.h):
 //
 //   auto transaction = client->Begin({.branches = {{"orders_pg", pg}, {"stock_my", my}}});
 //   ... work on both connections, with their own drivers ...
@@ -29,6 +29,7 @@
 #include "client/app_branch.h"   // IWYU pragma: export
 #include "client/app_session.h"  // IWYU pragma: export
 #include "client/context.h"      // IWYU pragma: export
+#include "client/join.h"         // IWYU pragma: export
 #include "client/lock.h"         // IWYU pragma: export
 #include "client/options.h"      // IWYU pragma: export
 #include "client/outcome.h"      // IWYU pragma: export

@@ -54,8 +54,7 @@ struct StreamEnd {
 // thread-safe: calls on one branch run one after another. Branches of one transaction may work at
 // the same time.
 //
-// Do not call Commit or Rollback while a call on a branch is under way: the agent would vote no
-// (STATEMENT_RUNNING).
+// A call that is still running at Commit aborts the transaction (STATEMENT_RUNNING).
 class Branch {
  public:
   // Runs one statement and waits for it: at most until the transaction's deadline. Lost answers are
@@ -66,6 +65,14 @@ class Branch {
   template <typename... Parameters>
   WorkResult<ResultSet> Execute(std::string sql, Parameters&&... parameters) {
     return RunOne({std::move(sql), {Value(std::forward<Parameters>(parameters))...}, false},
+                  /*last=*/false);
+  }
+
+  // As Execute, and dooms the transaction unless exactly `rows` rows are changed or returned.
+  template <typename... Parameters>
+  WorkResult<ResultSet> ExecuteExpecting(uint64_t rows, std::string sql,
+                                         Parameters&&... parameters) {
+    return RunOne({std::move(sql), {Value(std::forward<Parameters>(parameters))...}, false, rows},
                   /*last=*/false);
   }
 

@@ -99,8 +99,8 @@ bool IsKnown(const v1::GetReply& reply) {
 }
 
 // `settled`: an answer with which the question is over.
-CommitResult Ask(Coordinators& coordinators, const std::string& gtrid, milliseconds wait,
-                 bool (*settled)(const v1::GetReply&)) {
+CommitResult GetOutcome(Coordinators& coordinators, const std::string& gtrid, milliseconds wait,
+                        bool (*settled)(const v1::GetReply&)) {
   v1::GetRequest request;
   request.set_gtrid(gtrid);
   v1::GetReply reply;
@@ -127,12 +127,14 @@ Result<Client> Client::Connect(ClientOptions options) {
 
 Result<Client> internal::Connector::ConnectClient(ClientOptions options,
                                                   std::shared_ptr<ClientClock> clock) {
+  if (Forked()) return ForkError();
   auto coordinators = Coordinators::Make(std::move(options), std::move(clock));
   if (!coordinators.ok()) return coordinators.status();
   return Client(*std::move(coordinators));
 }
 
 Result<Transaction> Client::Begin(BeginOptions options) {
+  if (internal::Forked()) return internal::ForkError();
   if (Status status = CheckBegin(options); !status.ok()) return status;
   const bool three_phase = options.protocol == Protocol::kThreePhase;
   std::string traceparent = rpc::SendableTraceparent(options.traceparent);
@@ -151,6 +153,7 @@ Result<Transaction> Client::Begin(BeginOptions options) {
   auto impl = std::make_shared<internal::TransactionImpl>(
       impl_, reply.gtrid(), impl_->clock().Now() + milliseconds(reply.remaining_ms()),
       committed ? Origin::kCommittedBefore : Origin::kBegun, std::move(traceparent));
+  if (options.strict) impl->SetStrict();
   Transaction transaction(impl);  // If it is not handed out, it is rolled back.
   if (asked.again) impl->ExpectNext({options, std::move(kind)});
   if (three_phase && !committed && reply.protocol() != v1::PROTOCOL_THREE_PHASE) {
@@ -164,21 +167,15 @@ Result<Transaction> Client::Begin(BeginOptions options) {
   return transaction;
 }
 
-Transaction Client::Join(const TransactionContext& context) {
-  return Transaction(std::make_shared<internal::TransactionImpl>(
-      impl_, context.gtrid(), impl_->clock().Now() + context.remaining(),
-      internal::TransactionImpl::Origin::kJoined));
-}
-
 CommitResult Client::OutcomeOf(const std::string& gtrid) {
   // Every answer counts, but it must be one: while a group chooses its leader, nobody has it.
-  return Ask(*impl_, gtrid,
-             std::max(impl_->options().try_timeout, impl_->options().begin_retry_for),
-             [](const v1::GetReply&) { return true; });
+  return GetOutcome(*impl_, gtrid,
+                    std::max(impl_->options().try_timeout, impl_->options().begin_retry_for),
+                    [](const v1::GetReply&) { return true; });
 }
 
 CommitResult Client::Resolve(const std::string& gtrid, milliseconds wait) {
-  return Ask(*impl_, gtrid, wait, IsKnown);
+  return GetOutcome(*impl_, gtrid, wait, IsKnown);
 }
 
 }  // namespace assent::client

@@ -23,9 +23,10 @@ NamedLock::~NamedLock() {
 
 const std::string& NamedLock::name() const { return impl_->name(); }
 uint64_t NamedLock::token() const { return impl_->token(); }
-bool NamedLock::held() const { return impl_ && impl_->held(); }
+bool NamedLock::held() const { return impl_ && !internal::Forked() && impl_->held(); }
 
 Status NamedLock::Release() {
+  if (internal::Forked()) return internal::ForkError();
   const std::unique_ptr<internal::HeldLock> given_back = std::move(impl_);
   return given_back ? given_back->Release() : Ok();
 }

@@ -88,6 +88,33 @@ struct BeginOptions {
   // header `traceparent`. One that breaks its rules is ignored. Transaction::traceparent has the
   // next.
   std::string traceparent;
+  // Every failed call dooms the transaction, also one that was refused without any effect.
+  // TryExecute and a Lock that does not wait are exempt. Always on in Run, RunJoin and StartJoin.
+  bool strict = false;
+};
+
+struct JoinOptions {
+  // Optional idempotency key, at most 256 bytes. Of a transaction's joins with one key, only the
+  // first does its work; the others get its result.
+  std::string key;
+  // At most 128 bytes. Names the join in the cause of an abort. Empty: the program's name.
+  std::string label;
+  // Optional, at most 128 bytes: a digest of the request. A key that is reused with another
+  // fingerprint is refused.
+  std::string fingerprint;
+  // How long starting and finishing are retried, and how long to wait for a key that is in use.
+  std::chrono::milliseconds retry_for{10'000};
+};
+
+struct AskOptions {
+  // Resource names, in which `*` matches any text and `?` one character. Empty: all.
+  std::vector<std::string> resources;
+  // As `assentctl ask --reduce`: "union" (the default), "count", "sum", "min", "max" or "top:N".
+  std::string reduce;
+  // The time limit for each database, at most 10 minutes.
+  std::chrono::milliseconds limit{10'000};
+  // Sees each transaction in all databases or in none. Delays commits by at most 2 seconds.
+  bool consistent = false;
 };
 
 enum class Isolation : uint8_t { kDefault, kReadCommitted, kRepeatableRead, kSerializable };

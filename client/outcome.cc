@@ -42,6 +42,10 @@ std::string_view AbortCauseName(AbortCause cause) {
       return "CLIENT_GONE";
     case AbortCause::kDeadlock:
       return "DEADLOCK";
+    case AbortCause::kJoinUnfinished:
+      return "JOIN_UNFINISHED";
+    case AbortCause::kSelfDeadlock:
+      return "SELF_DEADLOCK";
   }
   return "UNSPECIFIED";
 }
@@ -129,6 +133,7 @@ bool Abort::retryable() const {
     case AbortCause::kLogRefused:
     case AbortCause::kClientGone:
     case AbortCause::kDeadlock:
+    case AbortCause::kJoinUnfinished:
       return true;
     case AbortCause::kBranchLost:
       // Also given up by its agent, after a statement that would fail again.
@@ -138,6 +143,7 @@ bool Abort::retryable() const {
     case AbortCause::kUnspecified:
     case AbortCause::kClientRollback:
     case AbortCause::kKeyConflict:
+    case AbortCause::kSelfDeadlock:
       return false;
   }
   return false;
@@ -150,6 +156,7 @@ bool WorkError::retryable() const {
 }
 
 std::string CommitResult::ToString() const {
+  if (atomicity_violated) return "ATOMICITY_VIOLATED: " + abort.message;
   std::string text(OutcomeName(outcome));
   if (outcome == Outcome::kCommitted && !applied) {
     text += ", not yet applied";

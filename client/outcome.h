@@ -21,7 +21,7 @@ enum class Outcome : uint8_t {
   // No database keeps the change.
   kAborted,
   // Older than what the coordinator remembers: nothing more can be learned; look into the
-  // databases.
+  // databases. Also the outcome with CommitResult::atomicity_violated.
   kExpired,
 };
 // "COMMITTED" and so on, as the protocol spells it; so for all names below.
@@ -41,6 +41,10 @@ enum class AbortCause : uint8_t {
   kKeyConflict = 9,  // Another transaction with the same client key committed first.
   kClientGone = 10,  // The coordinator took the process that began it for dead.
   kDeadlock = 11,    // It and others waited for each other. Begin anew at once.
+  // A called service had not finished its join at Commit. Abort::message names it.
+  kJoinUnfinished = 12,
+  // A branch waited for a lock of another branch of the same transaction.
+  kSelfDeadlock = 13,
 };
 std::string_view AbortCauseName(AbortCause cause);
 
@@ -109,6 +113,9 @@ struct [[nodiscard]] CommitResult {
   bool heuristic = false;
   // With kUnknown: why, for logs.
   Status why_unknown;
+  // The transaction does not commit, but a connection of the application left its branch, so data
+  // may have been kept. `abort` names the resource. Do not retry; inspect that database.
+  bool atomicity_violated = false;
 
   bool committed() const { return outcome == Outcome::kCommitted; }
   bool aborted() const { return outcome == Outcome::kAborted; }
@@ -126,6 +133,8 @@ struct WorkError {
   //                      came before.
   // NOT_FOUND            the agent serves no such resource; the message lists those it serves.
   // INVALID_ARGUMENT     mend the request.
+  // DATA_LOSS            atomicity was violated: data may have been kept.
+  // UNKNOWN              after Client::Join: the caller may have committed the earlier work.
   Status status;
   std::string resource;
   BranchCause cause = BranchCause::kUnspecified;  // Set when a database refused.

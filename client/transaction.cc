@@ -1,5 +1,6 @@
 #include "client/transaction.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "client/internal/branch_impl.h"
@@ -7,6 +8,16 @@
 #include "client/internal/transaction_impl.h"
 
 namespace assent::client {
+namespace {
+
+WorkResult<std::vector<ResultSet>> RunTracked(internal::BranchImpl& branch,
+                                              const std::vector<Statement>& statements, bool last) {
+  return branch.transaction().Track(
+      {branch.gid(), std::ranges::all_of(statements, &Statement::keep_on_error)},
+      [&] { return branch.Run(statements, last); });
+}
+
+}  // namespace
 
 Result<Agent> Agent::Connect(AgentOptions options) {
   return internal::Connector::ConnectAgent(std::move(options),
@@ -15,6 +26,7 @@ Result<Agent> Agent::Connect(AgentOptions options) {
 
 Result<Agent> internal::Connector::ConnectAgent(AgentOptions options,
                                                 const std::shared_ptr<ClientClock>& clock) {
+  if (Forked()) return ForkError();
   std::vector<std::string> endpoints = std::exchange(options.others, {});
   endpoints.insert(endpoints.begin(), options.endpoint);
   for (const std::string& endpoint : endpoints) {
@@ -26,7 +38,7 @@ Result<Agent> internal::Connector::ConnectAgent(AgentOptions options,
   std::vector<std::shared_ptr<internal::AgentImpl>> members;
   for (std::string& endpoint : endpoints) {
     options.endpoint = std::move(endpoint);
-    members.push_back(std::make_shared<internal::AgentImpl>(options, *credentials, clock));
+    members.push_back(ShareUntilFork(std::make_unique<AgentImpl>(options, *credentials, clock)));
   }
   return Agent(std::make_shared<internal::AgentSet>(std::move(members)));
 }
@@ -34,21 +46,22 @@ Result<Agent> internal::Connector::ConnectAgent(AgentOptions options,
 const std::string& Agent::endpoint() const { return impl_->first().options().endpoint; }
 
 WorkResult<std::vector<ResultSet>> Branch::Run(std::vector<Statement> statements) {
-  return impl_->Run(statements, /*last=*/false);
+  return RunTracked(*impl_, statements, /*last=*/false);
 }
 
 WorkResult<std::vector<ResultSet>> Branch::RunLast(std::vector<Statement> statements) {
-  return impl_->Run(statements, /*last=*/true);
+  return RunTracked(*impl_, statements, /*last=*/true);
 }
 
 WorkResult<ResultSet> Branch::RunOne(Statement statement, bool last) {
-  WorkResult<std::vector<ResultSet>> results = impl_->Run({std::move(statement)}, last);
+  WorkResult<std::vector<ResultSet>> results = RunTracked(*impl_, {std::move(statement)}, last);
   if (!results.ok()) return results.error();
   return std::move(results->front());
 }
 
 WorkResult<StreamEnd> Branch::ExecuteStream(Statement statement, const RowSink& sink) {
-  return impl_->Stream(statement, sink);
+  return impl_->transaction().Track({gid(), statement.keep_on_error},
+                                    [&] { return impl_->Stream(statement, sink); });
 }
 
 const std::string& Branch::gid() const { return impl_->gid(); }
@@ -65,6 +78,7 @@ WorkStatus AppBranch::Prepare() {
 }
 
 WorkStatus AppBranch::Vote(const Agent& agent) {
+  if (internal::Forked()) return WorkError{.status = internal::ForkError()};
   return internal::VoteOn(*transaction_, *impl_, *agent.impl_->Choose());
 }
 
@@ -100,7 +114,9 @@ TransactionContext Transaction::context() const { return {gtrid(), remaining()};
 
 WorkResult<Branch> Transaction::Open(const Agent& agent, std::string resource,
                                      OpenOptions options) {
-  auto branch = internal::OpenBranch(impl_, {agent.impl_, std::move(resource), std::move(options)});
+  auto branch = impl_->Track({}, [&] {
+    return internal::OpenBranch(impl_, {agent.impl_, std::move(resource), std::move(options)});
+  });
   if (!branch.ok()) return branch.error();
   return Branch(*std::move(branch));
 }
@@ -111,7 +127,7 @@ WorkResult<std::vector<Branch>> Transaction::OpenAll(std::vector<Opening> openin
     wanted.push_back(
         {opening.agent.impl_, std::move(opening.resource), std::move(opening.options)});
   }
-  auto opened = internal::OpenBranches(impl_, std::move(wanted));
+  auto opened = impl_->Track({}, [&] { return internal::OpenBranches(impl_, std::move(wanted)); });
   if (!opened.ok()) return opened.error();
   std::vector<Branch> branches;
   for (auto& branch : *opened) branches.push_back(Branch(std::move(branch)));
@@ -120,8 +136,10 @@ WorkResult<std::vector<Branch>> Transaction::OpenAll(std::vector<Opening> openin
 
 WorkResult<AppBranch> Transaction::Enlist(const Agent& agent, std::string resource,
                                           AppSession session, EnlistOptions options) {
-  auto branch = internal::EnlistBranch(
-      *impl_, {agent.impl_, std::move(resource), std::move(session), std::move(options)});
+  auto branch = impl_->Track({}, [&] {
+    return internal::EnlistBranch(
+        *impl_, {agent.impl_, std::move(resource), std::move(session), std::move(options)});
+  });
   if (!branch.ok()) return branch.error();
   return AppBranch(*std::move(branch), impl_);
 }
@@ -138,7 +156,14 @@ WorkStatus Transaction::Prepare() {
 }
 
 Result<uint64_t> Transaction::Lock(const std::string& name, const LockOptions& options) {
-  return impl_->Lock(name, options);
+  const bool may_fail = !impl_->strict() || options.wait.count() == 0;
+  const auto token = impl_->Track({"lock", may_fail}, [&]() -> WorkResult<uint64_t> {
+    const Result<uint64_t> taken = impl_->Lock(name, options);
+    if (!taken.ok()) return WorkError{.status = taken.status()};
+    return *taken;
+  });
+  if (!token.ok()) return token.status();
+  return *token;
 }
 
 void Transaction::RollbackOnly(std::string why) { impl_->RollbackOnly(std::move(why)); }

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <chrono>
+#include <exception>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,6 +27,19 @@ class Connector;
 class Coordinators;
 class TransactionImpl;
 }  // namespace internal
+
+class JoinedWork;
+struct JoinResult;
+
+// The result of the last attempt of Client::Run.
+struct [[nodiscard]] RunResult : CommitResult {
+  std::string gtrid;  // Empty if Begin failed.
+  int attempts = 0;
+  // The error of Begin or of the body, if either failed.
+  Status error;
+  // What the body threw, if anything. Run does not rethrow it, since that would hide the outcome.
+  std::exception_ptr exception;
+};
 
 // What Transaction::OpenAll opens.
 struct Opening {
@@ -146,6 +161,7 @@ class Transaction {
 
  private:
   friend class Client;
+  friend class JoinedWork;
   explicit Transaction(std::shared_ptr<internal::TransactionImpl> impl);
   std::shared_ptr<internal::TransactionImpl> impl_;  // Shared with its branches.
 };
@@ -173,8 +189,38 @@ class Client {
   // Takes a named lock for this process. Errors as of Transaction::Lock.
   Result<NamedLock> Lock(const std::string& name, const LockOptions& options = {});
 
-  // Joins a transaction that another service began and passed on (kTransactionMetadataKey). Makes
-  // no call. When all is done, answer your caller; only then may it call Commit.
+  // Begins a transaction, runs `body` and commits, or rolls back if the body throws or returns an
+  // error. Retries all of it after a transient abort until `retry_for` has passed. An unknown
+  // outcome is never retried. The body is skipped if the client key is committed already.
+  using Body = std::function<Status(Transaction&)>;
+  RunResult Run(const BeginOptions& options, const Body& body,
+                std::chrono::milliseconds retry_for = std::chrono::seconds(30));
+  // As Run. `options` is called before each attempt, so it can replace a lost connection.
+  RunResult RunWith(const std::function<BeginOptions()>& options, const Body& body,
+                    std::chrono::milliseconds retry_for = std::chrono::seconds(30));
+
+  // Runs one read-only query on several databases and combines the rows. UNAVAILABLE if any of
+  // them did not answer: the result is never partial.
+  Result<ResultSet> Ask(const std::string& sql, const AskOptions& options = {});
+
+  // Runs `body` in a transaction that another service passed on (kTransactionMetadataKey). The work
+  // counts whole or not at all. If the body throws or returns an error, the transaction is aborted.
+  // Its text is stored for retries with the same key, which skip the body.
+  JoinResult RunJoin(const TransactionContext& context, const JoinOptions& options,
+                     const std::function<Result<std::string>(Transaction&)>& body);
+
+  // Starts a join that the caller must end with JoinedWork::Finish. Errors:
+  //   FAILED_PRECONDITION  the transaction accepts no more work.
+  //   ALREADY_EXISTS       an unfinished join kept the key for all of JoinOptions::retry_for.
+  //   INVALID_ARGUMENT     an option is too long, or the key was used with another fingerprint.
+  //   UNIMPLEMENTED        a key was given, and the leader is too old to support it.
+  //   UNAVAILABLE, DEADLINE_EXCEEDED  no coordinator answered.
+  Result<JoinedWork> StartJoin(const TransactionContext& context, const JoinOptions& options = {});
+
+  // A join without an explicit end; prefer RunJoin. It starts with its first work and finishes when
+  // the Transaction and its branches are destroyed; it fails if an exception destroys them. Unless
+  // the coordinators have `strict_joins = true`, the caller can commit while this process is
+  // connected and has done only part of the work.
   Transaction Join(const TransactionContext& context);
 
   // What became of a transaction. kUnknown, at once, while it is alive. While a group has no

@@ -117,6 +117,8 @@ struct Statement {
   // A failure undoes only this statement. Otherwise it dooms the whole transaction, on every
   // database alike.
   bool keep_on_error = false;
+  // The number of rows that it must change or return. Any other number dooms the transaction.
+  std::optional<uint64_t> expect = std::nullopt;
 };
 
 }  // namespace assent::client

@@ -25,7 +25,7 @@ if(LIBPQXX_VERSION MATCHES "^7\\.8\\.")
   endif()
 endif()
 
-# Only examples and tests drive MySQL and MariaDB through Connector/C++, as applications do. Its
+# Connector/C++, for assent::mysqlcppconn, examples and tests. Its
 # version 1.1 ships neither a CMake config nor a pkg-config file.
 find_path(MYSQLCPPCONN_INCLUDE_DIR mysql_connection.h REQUIRED)
 find_library(MYSQLCPPCONN_LIBRARY mysqlcppconn REQUIRED)

@@ -83,6 +83,7 @@ set(CPACK_DEBIAN_LIBASSENT-DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_ASSENT-SERVER_PACKAGE_DEPENDS adduser)
 set(CPACK_DEBIAN_ASSENT-AGENT_PACKAGE_DEPENDS adduser)
 set(CPACK_DEBIAN_ASSENT-SERVER_PACKAGE_RECOMMENDS assentctl)
+set(CPACK_DEBIAN_LIBASSENT-DEV_PACKAGE_SUGGESTS "libpqxx-dev, libmysqlcppconn-dev")
 # The archive holds what the headers of just these versions say. gRPC's CMake files ask for its
 # compiler's plugins, too.
 string(REGEX MATCH "^[0-9]+\\.[0-9]+" grpc_series ${gRPC_VERSION})

@@ -36,17 +36,44 @@ std::vector<SessionEnd> RunEach(SessionThreads& threads, const AppBranches& bran
 }  // namespace
 
 WorkFailure AppBranchImpl::Failed(const char* verb, const Status& status) const {
+  return Failed(verb, session_.last_error().value_or(WorkError{
+                          .status = status, .cause = TransientCauseIn(status.message())}));
+}
+
+WorkFailure AppBranchImpl::Failed(const char* verb, const WorkError& error) const {
   WorkFailure failure = Doomed(AbortCause::kBranchVotedNo,
                                Aborted(std::string(verb) + " of app-held branch " + gid() +
-                                       " on its own session: " + status.message()));
+                                       " on its own session: " + error.status.message()));
   failure.error.resource = resource();
+  failure.error.cause = error.cause;
+  failure.error.database_code = error.database_code;
   return failure;
+}
+
+std::optional<WorkError> AppBranchImpl::escape() const {
+  if (!watch_.escaped()) return std::nullopt;
+  return WorkError{
+      .status = DataLoss("the connection to '" + resource() + "' left branch " + gid() +
+                         " through a local COMMIT or ROLLBACK, a reset or a reconnect, so data may "
+                         "have been kept in that database; inspect it before you retry"),
+      .resource = resource(),
+      .cause = BranchCause::kMisuse,
+      .doomed = true};
+}
+
+void AppBranchImpl::Admit() {
+  if (auto refusal = watch_.Admit()) failure_ = Failed("Begin", *refusal);
+}
+
+void AppBranchImpl::Seal() {
+  if (auto error = watch_.Seal()) failure_ = Failed("Work", *error);
 }
 
 // ---- Its session votes for itself ---------------------------------------------------------------
 
 SessionStep AppBranchImpl::BeginStep() const {
   SessionStep step = Step(identity_.statements.begin());
+  watch_.AdjustBegin(&step.statements);
   const std::string& mark = identity_.statements.mark();
   if (!mark.empty() && !session_.vote().marked)
     step.statements.insert(step.statements.begin(), mark);
@@ -55,6 +82,7 @@ SessionStep AppBranchImpl::BeginStep() const {
 
 SessionStep AppBranchImpl::PrepareStep() const {
   SessionStep step = Step(identity_.statements.prepare());
+  watch_.AdjustPrepare(&step.statements);
   if (!identity_.statements.prepare_tells() || !session_.can_start()) return step;
   std::string text;  // One round trip.
   for (const std::string& statement : step.statements) {
@@ -99,7 +127,11 @@ std::optional<v1::Ticket> AppBranchImpl::OwnVote() const {
 
 void AppBranchImpl::BeginEnded(const SessionEnd& end) {
   if (!identity_.statements.mark().empty()) session_.vote().marked = end.status.ok();
-  if (!end.status.ok()) failure_ = Failed("Begin", end.status);
+  if (end.status.ok()) {
+    watch_.Begun();
+  } else {
+    failure_ = Failed("Begin", end.status);
+  }
 }
 
 bool AppBranchImpl::AbandonEndsPrepared() const {
@@ -109,13 +141,14 @@ bool AppBranchImpl::AbandonEndsPrepared() const {
 }
 
 void AppBranchImpl::PrepareEnded(const SessionEnd& end) {
+  if (!end.status.ok()) failure_ = Failed("PREPARE", end.status);
+  watch_.PrepareEnded(end);
   if (end.status.ok()) {
     state_ = State::kPrepared;
     told_ = end.told;
     if (!Told()) LoseMark();
     return;
   }
-  failure_ = Failed("PREPARE", end.status);
   if (!identity_.statements.mark().empty() &&
       end.status.message().find(session_.vote().mark) != std::string::npos) {
     failure_->error.cause = BranchCause::kConnectionLost;
@@ -129,7 +162,9 @@ void AppBranchImpl::PrepareEnded(const SessionEnd& end) {
   // the agent may see it and vote yes: then only the outcome may end it.
   state_ = sent ? State::kUnclear : State::kOver;
   // Where abandoning leaves alone what is prepared, it frees the session from what is not.
-  if (MayGiveUp(sent, AbandonEndsPrepared())) RunRegardless(AbandonStep());
+  if (MayGiveUp(sent, AbandonEndsPrepared())) watch_.Abandon();
+  if (auto error = escape()) failure_->error = *std::move(error);
+  if (!sent) Release();
 }
 
 // Where one statement prepares, it may have failed before it ended the session's work.
@@ -151,7 +186,20 @@ std::optional<WorkFailure> FirstFailure(const AppBranches& branches) {
   return std::nullopt;
 }
 
+std::optional<WorkError> FirstEscape(const AppBranches& branches) {
+  for (const auto& branch : branches) {
+    if (auto error = branch->escape()) return error;
+  }
+  return std::nullopt;
+}
+
 std::optional<WorkFailure> BeginAll(SessionThreads& threads, const AppBranches& branches) {
+  for (const auto& branch : branches) branch->Admit();
+  if (auto refusal = FirstFailure(branches)) {
+    // No ROLLBACK: a refused connection's transaction belongs to someone else.
+    for (const auto& branch : branches) branch->Over();
+    return refusal;
+  }
   std::vector<SessionEnd> ends =
       RunEach(threads, branches, [](const AppBranchImpl& branch) { return branch.BeginStep(); });
   for (size_t i = 0; i < branches.size(); ++i) branches[i]->BeginEnded(ends[i]);
@@ -161,6 +209,8 @@ std::optional<WorkFailure> BeginAll(SessionThreads& threads, const AppBranches& 
 std::optional<WorkFailure> PrepareAll(SessionThreads& threads, const AppBranches& branches) {
   if (auto failure = FirstFailure(branches)) return failure;
   const AppBranches working = Those(branches, State::kWorking);
+  for (const auto& branch : working) branch->Seal();
+  if (auto failure = FirstFailure(working)) return failure;
   std::vector<SessionEnd> ends =
       RunEach(threads, working, [](const AppBranchImpl& branch) { return branch.PrepareStep(); });
   for (size_t i = 0; i < working.size(); ++i) working[i]->PrepareEnded(ends[i]);
@@ -170,10 +220,7 @@ std::optional<WorkFailure> PrepareAll(SessionThreads& threads, const AppBranches
 
 bool AbandonAll(const AppBranches& branches) {
   const AppBranches working = Those(branches, State::kWorking);
-  for (const auto& branch : working) {
-    RunRegardless(branch->AbandonStep());
-    branch->Over();
-  }
+  for (const auto& branch : working) branch->Abandon();
   return !working.empty();
 }
 
@@ -250,6 +297,10 @@ WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transac
   std::shared_ptr<AgentImpl> agent;
   auto failure = wanted.agents->Work<v1::EnlistRequest, v1::EnlistReply>(
       doing, &AgentImpl::Stub::Enlist, request, &reply, transaction.deadline(), &agent);
+  // The transaction may have ended on another thread, and nothing would roll this session back.
+  if (Status status = transaction.TakesWork(); !failure && !status.ok()) {
+    failure = Doomed(AbortCause::kClientRollback, status);
+  }
   if (!failure) {
     auto branch = std::make_shared<AppBranchImpl>(
         AppBranchImpl::Identity{reply.gid(), wanted.resource, reply.kind(), reply.statements()},

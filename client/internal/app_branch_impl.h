@@ -13,6 +13,7 @@
 #include "assent/v1/common.pb.h"
 #include "client/app_session.h"
 #include "client/internal/agent_set.h"
+#include "client/internal/session_watch.h"
 #include "client/internal/sessions.h"
 #include "client/internal/work_failure.h"
 #include "client/options.h"
@@ -57,6 +58,19 @@ class AppBranchImpl {
   SessionStep CommitStep() const { return {session_, {identity_.statements.commit()}}; }
   SessionStep RollbackStep() const { return {session_, {identity_.statements.rollback()}}; }
 
+  // The error to report if the connection left the branch.
+  std::optional<WorkError> escape() const;
+
+  // Both set failure() if the connection or its work is refused.
+  void Admit();
+  void Seal();
+  // Rolls back work that is not prepared.
+  void Abandon() {
+    watch_.Abandon();
+    Over();
+  }
+  void Release() { watch_.Release(); }
+
   void BeginEnded(const SessionEnd& end);
   void PrepareEnded(const SessionEnd& end);
   // The agent saw it prepared, or did not.
@@ -64,7 +78,10 @@ class AppBranchImpl {
   void VotedNo(WorkFailure failure) { failure_ = std::move(failure); }
   // It was rolled back: frees a session whose branch was not prepared after all.
   void LeaveUnprepared() const;
-  void Over() { state_ = State::kOver; }
+  void Over() {
+    state_ = State::kOver;
+    Release();
+  }
 
   // The vote of its own session; nothing if its agent has to look.
   std::optional<v1::Ticket> OwnVote() const;
@@ -77,6 +94,7 @@ class AppBranchImpl {
     return {session_, {statements.begin(), statements.end()}};
   }
   WorkFailure Failed(const char* verb, const Status& status) const;
+  WorkFailure Failed(const char* verb, const WorkError& error) const;
   // Whether abandoning would also roll back what is prepared already.
   bool AbandonEndsPrepared() const;
   // What goes into the evidence, if the session is the one that was marked.
@@ -87,6 +105,7 @@ class AppBranchImpl {
   const Identity identity_;
   const AppSession session_;
   const Finisher finisher_;
+  SessionWatch watch_{session_, identity_.statements};
   State state_ = State::kWorking;
   std::string told_;  // By the statements that prepared it.
   std::optional<WorkFailure> failure_;
@@ -96,6 +115,8 @@ using AppBranches = std::vector<std::shared_ptr<AppBranchImpl>>;  // Shared with
 
 // Why not all of them can be committed, if so.
 std::optional<WorkFailure> FirstFailure(const AppBranches& branches);
+
+std::optional<WorkError> FirstEscape(const AppBranches& branches);
 
 // Begins those sessions at the same time. The first failure.
 std::optional<WorkFailure> BeginAll(SessionThreads& threads, const AppBranches& branches);

@@ -16,6 +16,35 @@ std::optional<WorkError> WhyNotNow(TransactionImpl& transaction, const std::stri
       .status = status, .resource = resource, .doomed = status.code() == Code::kAborted};
 }
 
+std::optional<WorkFailure> CheckRowCount(const Statement& statement, uint64_t rows) {
+  if (!statement.expect || *statement.expect == rows) return std::nullopt;
+  constexpr size_t kShownBytes = 200;
+  return WorkFailure{
+      {.status = Aborted("expected " + std::to_string(*statement.expect) + " row(s), got " +
+                         std::to_string(rows) + ": " + statement.sql.substr(0, kShownBytes)),
+       .cause = BranchCause::kStatementFailed,
+       .doomed = true},
+      AbortCause::kClientRollback};
+}
+
+// As ReadResults, and checks Statement::expect.
+std::variant<std::vector<ResultSet>, WorkFailure> ReadExpected(
+    const google::protobuf::RepeatedPtrField<v1::StatementResult>& results,
+    const std::vector<Statement>& statements, const std::string& doing) {
+  size_t index = 0;
+  for (const v1::StatementResult& result : results) {
+    if (result.has_error() || index == statements.size()) break;
+    const uint64_t rows = result.columns().empty() ? result.rows_affected()
+                                                   : static_cast<uint64_t>(result.rows_size());
+    if (auto failure = CheckRowCount(statements[index], rows)) {
+      failure->error.statement = index;
+      return *std::move(failure);
+    }
+    ++index;
+  }
+  return ReadResults(results, statements.size(), doing);
+}
+
 }  // namespace
 
 std::optional<WorkError> BranchImpl::WhyNoWork() {
@@ -50,7 +79,7 @@ WorkResult<std::vector<ResultSet>> BranchImpl::Run(const std::vector<Statement>&
       doing, &AgentImpl::Stub::Execute, request, &reply, transaction_->deadline());
   if (failure) return Fail(*std::move(failure));
   ++next_seq_;
-  auto results = ReadResults(reply.results(), statements.size(), doing);
+  auto results = ReadExpected(reply.results(), statements, doing);
   if (auto* failed = std::get_if<WorkFailure>(&results)) return Fail(std::move(*failed));
   prepared_ = last;
   if (auto refusal = ReadRefusal(reply.verdict(), doing)) return Fail(*std::move(refusal));
@@ -72,6 +101,9 @@ WorkResult<StreamEnd> BranchImpl::Stream(const Statement& statement, const RowSi
     (void)Fail(Doomed(AbortCause::kClientRollback,
                       Aborted("the sink of a streamed result on branch " + gid_ + " threw")));
     throw;
+  }
+  if (auto failure = CheckRowCount(statement, end.columns.empty() ? end.rows_affected : end.rows)) {
+    return Fail(*std::move(failure));
   }
   return end;
 }
@@ -192,7 +224,7 @@ WorkResult<std::shared_ptr<BranchImpl>> FinishOpen(
   if (!failure) {
     const std::string doing = Doing(*transaction, wanted);
     const size_t expected = wanted.options.statements.size();
-    auto results = ReadResults(reply.results(), expected, doing);
+    auto results = ReadExpected(reply.results(), wanted.options.statements, doing);
     auto* failed = std::get_if<WorkFailure>(&results);
     if (failed == nullptr) failure = ReadRefusal(reply.verdict(), doing);
     if (failed == nullptr && !failure) {

@@ -39,6 +39,7 @@ class BranchImpl {
       EXCLUDES(mutex_);
   WorkResult<StreamEnd> Stream(const Statement& statement, const RowSink& sink) EXCLUDES(mutex_);
 
+  TransactionImpl& transaction() const { return *transaction_; }
   const std::string& gid() const { return gid_; }
   const std::string& resource() const { return resource_; }
   const std::vector<ResultSet>& open_results() const { return open_results_; }

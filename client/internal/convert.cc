@@ -5,8 +5,8 @@
 
 namespace assent::client::internal {
 
-static_assert(static_cast<int>(AbortCause::kDeadlock) == v1::ABORT_CAUSE_DEADLOCK);
-static_assert(v1::AbortCause_MAX == v1::ABORT_CAUSE_DEADLOCK);
+static_assert(static_cast<int>(AbortCause::kSelfDeadlock) == v1::ABORT_CAUSE_SELF_DEADLOCK);
+static_assert(v1::AbortCause_MAX == v1::ABORT_CAUSE_SELF_DEADLOCK);
 static_assert(static_cast<int>(BranchCause::kWrongDatabase) == v1::BRANCH_CAUSE_WRONG_DATABASE);
 static_assert(v1::BranchCause_MAX == v1::BRANCH_CAUSE_WRONG_DATABASE);
 

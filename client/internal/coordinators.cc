@@ -50,8 +50,8 @@ Result<std::shared_ptr<Coordinators>> Coordinators::Make(ClientOptions options,
   }
   auto credentials = MakeCredentials(options.tls);
   if (!credentials.ok()) return credentials.status();
-  std::shared_ptr<Coordinators> coordinators(
-      new Coordinators(std::move(options), *std::move(credentials), std::move(clock)));
+  auto coordinators = ShareUntilFork(std::unique_ptr<Coordinators>(
+      new Coordinators(std::move(options), *std::move(credentials), std::move(clock))));
   SayGoodbyeAtExit(coordinators);
   return coordinators;
 }
@@ -180,11 +180,11 @@ size_t Coordinators::Find(const std::string& endpoint) {
   auto route =
       MakeRoute(endpoint, options_.tls, credentials_, v1::DIRECT_PURPOSE_TRANSACTIONS, client_);
   const milliseconds ping_timeout = clock_->RealTimeout(milliseconds(rpc::kPingAnswerMs));
+  const auto channel = MakeChannel(endpoint, options_.tls, credentials_.grpc, ping_timeout);
   auto node = std::make_shared<const Node>(
       Node{endpoint,
            std::make_unique<CallStream>(std::move(dial), ping_timeout, client_, std::move(route)),
-           v1::TransactionService::NewStub(
-               MakeChannel(endpoint, options_.tls, credentials_.grpc, ping_timeout))});
+           v1::TransactionService::NewStub(channel), channel});
 
   if (nodes_.size() < kNodesMax) {
     nodes_.push_back(std::move(node));
@@ -253,7 +253,17 @@ bool Coordinators::SendReports(const FinishedReports::Gids& gids, bool last) {
   return more || !ahead_.empty();
 }
 
-bool Coordinators::MoveFrom(const Node* node, const Failure& failure, Group group) {
+grpc::Status Coordinators::Ask(const Node& node, Method<v1::AskRequest, v1::AskReply>,
+                               const v1::AskRequest& request, v1::AskReply* reply,
+                               milliseconds wait, std::string*) {
+  grpc::ClientContext context;
+  context.set_deadline(GrpcDeadline(wait));
+  return v1::AdminService::NewStub(node.channel)->Ask(&context, request, reply);
+}
+
+bool Coordinators::MoveFrom(const Node* node, const Failure& failure, Group group,
+                            std::set<std::string>* tried) {
+  tried->insert(node->endpoint);
   MutexLock lock(mutex_);
   size_t& place = PlaceOf(group);
   const bool busy = failure.status.code() == Code::kResourceExhausted;
@@ -265,10 +275,19 @@ bool Coordinators::MoveFrom(const Node* node, const Failure& failure, Group grou
   const bool names_another = !failure.leader.empty() && failure.leader != node->endpoint;
   // Of several groups another may have to begin it, and no lead was lost.
   if (groups_ == 1 || group || !names_another) ahead_.Clear();
-  const size_t next = names_another && CheckEndpoint(failure.leader, false).ok()
-                          ? Find(failure.leader)
-                          : (place + 1) % nodes_.size();
-  place = next;
+  if (std::ranges::all_of(nodes_,
+                          [&](const auto& one) { return tried->contains(one->endpoint); })) {
+    *tried = {node->endpoint};
+  }
+  // Behind NAT the leader's advertised address fails, and only its configured address works.
+  if (names_another && !tried->contains(failure.leader) &&
+      CheckEndpoint(failure.leader, false).ok()) {
+    place = Find(failure.leader);
+  } else {
+    for (size_t i = 0; i < nodes_.size() && tried->contains(nodes_[place]->endpoint); ++i) {
+      place = (place + 1) % nodes_.size();
+    }
+  }
   return nodes_[place].get() != node;
 }
 

@@ -8,10 +8,12 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <type_traits>
 #include <vector>
 
+#include "assent/v1/admin_service.grpc.pb.h"
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "base/clock.h"
 #include "base/mutex.h"
@@ -20,6 +22,7 @@
 #include "client/internal/begun_ahead.h"
 #include "client/internal/call_stream.h"
 #include "client/internal/finished_reports.h"
+#include "client/internal/fork.h"
 #include "client/internal/lease.h"
 #include "client/internal/open_transactions.h"
 #include "client/internal/rpc.h"
@@ -51,6 +54,18 @@ inline void Put(const v1::ReleaseLockRequest& request, v1::ClientCall* to) {
 inline void Put(const v1::RenewLeaseRequest& request, v1::ClientCall* to) {
   *to->mutable_renew_lease() = request;
 }
+inline void Put(const v1::StartJoinRequest& request, v1::ClientCall* to) {
+  *to->mutable_start_join() = request;
+}
+inline void Put(const v1::FinishJoinRequest& request, v1::ClientCall* to) {
+  *to->mutable_finish_join() = request;
+}
+inline void Take(v1::ClientAnswer* from, v1::StartJoinReply* to) {
+  to->Swap(from->mutable_start_join());
+}
+inline void Take(v1::ClientAnswer* from, v1::FinishJoinReply* to) {
+  to->Swap(from->mutable_finish_join());
+}
 inline void Take(v1::ClientAnswer* from, v1::BeginReply* to) { to->Swap(from->mutable_begin()); }
 inline void Take(v1::ClientAnswer* from, v1::CommitReply* to) { to->Swap(from->mutable_commit()); }
 inline void Take(v1::ClientAnswer* from, v1::RollbackReply* to) {
@@ -74,6 +89,9 @@ inline Group GroupOf(const v1::CommitRequest& request) { return GroupOf(request.
 inline Group GroupOf(const v1::RollbackRequest& request) { return GroupOf(request.gtrid()); }
 inline Group GroupOf(const v1::GetRequest& request) { return GroupOf(request.gtrid()); }
 inline Group GroupOf(const v1::ReportFinishedRequest&) { return std::nullopt; }
+inline Group GroupOf(const v1::StartJoinRequest& request) { return GroupOf(request.gtrid()); }
+inline Group GroupOf(const v1::FinishJoinRequest& request) { return GroupOf(request.gtrid()); }
+inline Group GroupOf(const v1::AskRequest&) { return 0; }
 // Named locks are those of the first.
 inline Group GroupOf(const v1::AcquireLockRequest&) { return 0; }
 inline Group GroupOf(const v1::ReleaseLockRequest&) { return 0; }
@@ -145,6 +163,7 @@ class Coordinators {
     std::unique_ptr<CallStream> stream;
     // Calls of their own, for a coordinator that knows no streams.
     std::unique_ptr<Stub> stub;
+    std::shared_ptr<grpc::Channel> channel;  // Shared with the stub.
   };
 
   Coordinators(ClientOptions options, Credentials credentials, std::shared_ptr<ClientClock> clock);
@@ -172,8 +191,13 @@ class Coordinators {
   template <typename Request, typename Reply>
   grpc::Status Ask(const Node& node, Method<Request, Reply> method, const Request& request,
                    Reply* reply, milliseconds wait, std::string* traceparent);
-  // Chooses another node after a failure of `node`; false if there is no other to try.
-  bool MoveFrom(const Node* node, const Failure& failure, Group group) EXCLUDES(mutex_);
+  static grpc::Status Ask(const Node& node, Method<v1::AskRequest, v1::AskReply>,
+                          const v1::AskRequest& request, v1::AskReply* reply, milliseconds wait,
+                          std::string*);
+  // Chooses another node after a failure of `node`; false if there is no other to try. `tried` has
+  // the endpoints that failed in this call: none is chosen again before all have been tried.
+  bool MoveFrom(const Node* node, const Failure& failure, Group group, std::set<std::string>* tried)
+      EXCLUDES(mutex_);
   size_t Find(const std::string& endpoint) REQUIRES(mutex_);
   // As FinishedReports::Send. Gives back what was begun ahead in vain, too, and sees to it that the
   // coordinator sees us.
@@ -247,6 +271,8 @@ Failure Coordinators::Call(const char* verb, Method<Request, Reply> method, cons
   constexpr milliseconds kPauseMax{100};
   Backoff backoff(kPauseMax);
   size_t hops = 0;
+  std::set<std::string> tried;
+  if (Forked()) return {.status = ForkError()};
   if constexpr (std::is_same_v<Request, v1::BeginRequest>) TakeTurn();
   for (;;) {
     const std::shared_ptr<const Node> node = Current(group);
@@ -269,7 +295,7 @@ Failure Coordinators::Call(const char* verb, Method<Request, Reply> method, cons
     } else {
       failure = ToFailure(answer, doing);
       if (!patience.may_repeat(failure)) return failure;
-      moved = MoveFrom(node.get(), failure, group);
+      moved = MoveFrom(node.get(), failure, group, &tried);
     }
     milliseconds left = Left(*clock_, patience.give_up_at);
     if (left == milliseconds(0) || failure.retry_delay > left) return failure;

@@ -20,7 +20,9 @@ class HeldLock {
   static Result<std::unique_ptr<HeldLock>> Take(std::shared_ptr<Coordinators> coordinators,
                                                 const std::string& name,
                                                 const LockOptions& options);
-  ~HeldLock() { coordinators_->lease().Left(); }
+  ~HeldLock() {
+    if (!Forked()) coordinators_->lease().Left();
+  }
   HeldLock(const HeldLock&) = delete;
   HeldLock& operator=(const HeldLock&) = delete;
 

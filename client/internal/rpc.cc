@@ -85,6 +85,8 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& endpoint, const Tl
   if (ping_timeout) {
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, rpc::kPingEveryMs);
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, static_cast<int>(ping_timeout->count()));
+    // Current gRPC releases use this one instead.
+    arguments.SetInt("grpc.http2.ping_timeout_ms", static_cast<int>(ping_timeout->count()));
   }
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);

@@ -1,6 +1,7 @@
 #include "client/internal/transaction_impl.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <utility>
 
 #include "base/random.h"
@@ -63,9 +64,18 @@ Status TransactionImpl::TakesWork() {
         "transaction " + gtrid_ +
         " was committed before under this client key: there is nothing to do");
   }
+  if (ended_ && joined()) {
+    return FailedPrecondition("the join in transaction " + gtrid_ +
+                              " has ended and takes no more work");
+  }
   if (ended_) {
     return FailedPrecondition("transaction " + gtrid_ +
                               " takes no more work: Commit or Rollback was called; begin another");
+  }
+  // A late join must not be told ABORTED about a transaction that may have committed.
+  if (doom_ && (doom_->error.status.code() == Code::kDataLoss ||
+                doom_->error.status.code() == Code::kUnknown)) {
+    return doom_->error.status;
   }
   if (doom_) {
     return Aborted("transaction " + gtrid_ +
@@ -113,7 +123,8 @@ void TransactionImpl::Hold(std::shared_ptr<AppBranchImpl> branch, const std::str
     MutexLock lock(mutex_);
     auto old = std::ranges::find_if(
         held_, [&](const auto& held) { return !again.empty() && held->gid() == again; });
-    if (old != held_.end()) {
+    // An attempt that may have kept data stays, and prevents the commit.
+    if (old != held_.end() && !(*old)->escape()) {
       replaced.push_back(std::move(*old));
       held_.erase(old);
     }
@@ -130,6 +141,7 @@ AppBranches TransactionImpl::held() {
 }
 
 std::optional<WorkFailure> TransactionImpl::Prepare(const AppBranches& branches) {
+  if (Forked()) return Harmless(ForkError());
   if (Status status = TakesWork(); !status.ok()) {
     return WorkFailure{.error = {.status = status, .doomed = status.code() == Code::kAborted}};
   }
@@ -137,6 +149,7 @@ std::optional<WorkFailure> TransactionImpl::Prepare(const AppBranches& branches)
 }
 
 Status TransactionImpl::Finish(const AppBranches& branches, Outcome outcome) {
+  if (Forked()) return ForkError();
   FinishEnd end = FinishAll(threads(), branches, outcome);
   {
     MutexLock lock(mutex_);
@@ -148,6 +161,13 @@ Status TransactionImpl::Finish(const AppBranches& branches, Outcome outcome) {
 
 Result<uint64_t> TransactionImpl::Lock(const std::string& name, const LockOptions& options) {
   if (Status status = TakesWork(); !status.ok()) return status;
+  for (const auto& branch : held()) {
+    const SessionGuard* guard = branch->session().guard();
+    if (guard == nullptr || !guard->has_snapshot()) continue;
+    return FailedPrecondition(
+        "lock '" + name + "' can't protect reads on '" + branch->resource() +
+        "', whose snapshot is older: take the lock first, then Enlist the connection");
+  }
   v1::LockOwner owner;
   owner.set_gtrid(gtrid_);
   auto acquired = AcquireLock(*coordinators_, name, std::move(owner), options);
@@ -169,13 +189,16 @@ std::optional<WorkError> TransactionImpl::failure() {
 }
 
 void TransactionImpl::RollbackOnly(std::string why) {
+  if (Forked()) return;
   Doom(AbortCause::kClientRollback, {.status = Aborted(std::move(why)), .doomed = true});
   if (!joined()) return;
   {
     MutexLock lock(mutex_);
     if (final_) return;
   }
-  (void)Keep(EndByRollback(coordinators_->options().destructor_timeout));
+  // The body may go on using its connections, so an explicit join keeps them until its end.
+  const milliseconds retry_for = coordinators_->options().destructor_timeout;
+  (void)(join_->open_ended() ? Keep(EndByRollback(retry_for)) : SendAbort(retry_for));
 }
 
 // ---- The end ------------------------------------------------------------------------------------
@@ -203,7 +226,7 @@ std::optional<CommitResult> TransactionImpl::PrepareToCommit(milliseconds retry_
   {
     MutexLock lock(mutex_);
     if (auto settled = Settled()) return settled;
-    ended_ = true;
+    if (!std::exchange(ended_, true)) DoomIfIncomplete();
     doomed = rolls_back_ || doom_;
   }
   if (!doomed) {
@@ -219,6 +242,7 @@ std::optional<CommitResult> TransactionImpl::PrepareToCommit(milliseconds retry_
 }
 
 CommitResult TransactionImpl::Commit(const CommitOptions& options) {
+  if (Forked()) return {.why_unknown = ForkError()};
   if (auto ended = EndDecided(options)) return *std::move(ended);
   if (auto ended = PrepareToCommit(options.retry_for)) return *std::move(ended);
   const MonotonicTime give_up_at = coordinators_->clock().Now() + options.retry_for;
@@ -226,6 +250,7 @@ CommitResult TransactionImpl::Commit(const CommitOptions& options) {
 }
 
 CommitResult TransactionImpl::Decide(milliseconds retry_for) {
+  if (Forked()) return {.why_unknown = ForkError()};
   if (auto ended = PrepareToCommit(retry_for)) return *std::move(ended);
   CommitResult result =
       SendCommit(Acknowledgement::kDecided, coordinators_->clock().Now() + retry_for);
@@ -256,6 +281,7 @@ std::optional<CommitResult> TransactionImpl::EndDecided(const CommitOptions& opt
 }
 
 CommitResult TransactionImpl::Rollback(milliseconds retry_for) {
+  if (Forked()) return {.why_unknown = ForkError()};
   if (auto ended = EndDecided({.ack = Acknowledgement::kDecided})) return *std::move(ended);
   {
     MutexLock lock(mutex_);
@@ -267,29 +293,41 @@ CommitResult TransactionImpl::Rollback(milliseconds retry_for) {
 }
 
 void TransactionImpl::Abandon() {
+  if (Forked()) return;
   if (EndDecided({.ack = Acknowledgement::kDecided})) return;
-  if (joined()) {
-    // A failed PREPARE or a vote of no was not made good by another attempt.
-    if (auto failure = FirstFailure(held())) Doom(failure->as, failure->error);
-    if (AbandonAll(held())) {
-      Doom(AbortCause::kClientRollback,
-           {.status = Aborted("an app-held branch was left without Prepare"), .doomed = true});
-    }
-  }
+  bool roll_back = joined() ? AbandonJoin() : !already_committed();
   {
     MutexLock lock(mutex_);
     // After a Commit that ended unknown the outcome is the caller's to find out, not ours to
     // change. Of a joined transaction only a failure is told, so that no part of it is committed.
-    if (ended_ || final_ || already_committed() || (joined() && !doom_)) return;
-    ended_ = true;
-    rolls_back_ = true;
+    roll_back = roll_back && !ended_ && !final_;
+    if (roll_back) ended_ = rolls_back_ = true;
   }
-  (void)Keep(EndByRollback(coordinators_->options().destructor_timeout));
+  if (roll_back) {
+    const CommitResult result = Keep(EndByRollback(coordinators_->options().destructor_timeout));
+    // A destructor has no other way to report these.
+    if (result.atomicity_violated) {
+      std::fprintf(stderr, "libassent: %s\n", result.ToString().c_str());
+    } else if (result.committed() && join_ && join_->started()) {
+      std::fprintf(stderr,
+                   "libassent: transaction %s was committed before its join failed, so data may "
+                   "have been kept\n",
+                   gtrid_.c_str());
+    }
+  }
+  ReleaseSessions();
+}
+
+void TransactionImpl::ReleaseSessions() {
+  for (const auto& branch : held()) {
+    // AppBranch::Finish may still follow in a joined transaction.
+    if (!joined() || branch->finisher() == Finisher::kAgent) branch->Release();
+  }
 }
 
 CommitResult TransactionImpl::EndByRollback(milliseconds retry_for) {
   AbandonAll(held());
-  return EndOwn(SendRollback(retry_for), Acknowledgement::kDecided, {});
+  return EndOwn(SendAbort(retry_for), Acknowledgement::kDecided, {});
 }
 
 CommitResult TransactionImpl::EndOwn(CommitResult result, Acknowledgement ack,
@@ -372,7 +410,17 @@ CommitResult TransactionImpl::Keep(CommitResult result) {
     result.abort = {doom_->as, error.resource, error.cause, error.database_code,
                     error.status.message()};
   }
-  if (!result.unknown()) final_ = result;
+  const bool known = !result.unknown();
+  if (const auto escape = FirstEscape(held_)) {
+    result = {.outcome = Outcome::kExpired,
+              .abort = {AbortCause::kBranchVotedNo,
+                        escape->resource,
+                        escape->cause,
+                        {},
+                        escape->status.message()},
+              .atomicity_violated = true};
+  }
+  if (known) final_ = result;
   if (final_ && std::exchange(open_, false)) coordinators_->open().Ended();
   return result;
 }

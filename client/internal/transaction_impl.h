@@ -2,7 +2,9 @@
 // the library live here: when Commit may be sent at all.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +16,9 @@
 #include "base/status.h"
 #include "client/internal/app_branch_impl.h"
 #include "client/internal/coordinators.h"
+#include "client/internal/fork.h"
+#include "client/internal/join_calls.h"
+#include "client/join.h"
 #include "client/lock.h"
 #include "client/options.h"
 #include "client/outcome.h"
@@ -25,6 +30,14 @@ struct RegisteredBranch {
   std::string resource;
   std::string gid;
   uint64_t agent_incarnation = 0;  // Of the agent that may open it.
+};
+
+// One call of the application that does work.
+struct Operation {
+  // Unless the transaction is strict, a later success in the same scope replaces a refused call.
+  // The scope is a branch's gid, or empty for calls that open branches.
+  std::string scope;
+  bool may_fail = false;
 };
 
 // Thread-safe, but for the sessions of the application, which one thread at a time may use.
@@ -48,6 +61,7 @@ class TransactionImpl {
     if (open_) coordinators_->NoteBegun();
   }
   ~TransactionImpl() {
+    if (join_ && join_->open_ended() && !Forked()) FinishOpenEnded();
     if (open_) coordinators_->open().Left(deadline_);
   }
   TransactionImpl(const TransactionImpl&) = delete;
@@ -62,6 +76,36 @@ class TransactionImpl {
 
   // FAILED_PRECONDITION once Commit or Rollback was called; ABORTED when roll-back-only.
   Status TakesWork() EXCLUDES(mutex_);
+
+  // Both are called before the transaction is handed out.
+  void SetJoin(std::unique_ptr<JoinCalls> join) { join_ = std::move(join); }
+  void SetStrict() { strict_ = true; }
+  bool strict() const { return strict_; }
+
+  // Runs `work`, which returns a WorkResult, and records its failure.
+  template <typename Work>
+  auto Track(const Operation& operation, Work work) -> decltype(work()) {
+    if (Forked()) return WorkError{.status = ForkError()};
+    struct Running {
+      std::atomic<int>& count;
+      ~Running() { --count; }
+    } const running{running_};
+    std::optional<WorkError> error = StartOperation();
+    if (!error) {
+      auto result = work();
+      if (result.ok()) {
+        EndOperation(operation, nullptr);
+        return result;
+      }
+      error = result.error();
+    }
+    EndOperation(operation, &*error);
+    return *std::move(error);
+  }
+  // Refuses further work, and dooms the transaction if the work is incomplete.
+  void CloseWork() EXCLUDES(mutex_);
+  // See JoinedWork::Finish.
+  JoinResult FinishJoin(const std::string& result) EXCLUDES(mutex_);
 
   // See Transaction::Lock.
   Result<uint64_t> Lock(const std::string& name, const LockOptions& options);
@@ -110,6 +154,21 @@ class TransactionImpl {
     WorkError error;
   };
 
+  // Counts the operation as running, and starts an open-ended join.
+  std::optional<WorkError> StartOperation() EXCLUDES(mutex_);
+  void EndOperation(const Operation& operation, WorkError* error) EXCLUDES(mutex_);
+  void DoomIfIncomplete() REQUIRES(mutex_);
+
+  // Whether the join has failed, and the transaction must be aborted.
+  bool AbandonJoin() EXCLUDES(mutex_);
+  void FinishOpenEnded() EXCLUDES(mutex_);
+  // Aborts the transaction of a failed open-ended join, and corrects `error` if that is too late.
+  void ExplainLateWork(WorkError* error) EXCLUDES(mutex_);
+  // Fails the join, or sends Rollback.
+  CommitResult SendAbort(milliseconds retry_for) EXCLUDES(mutex_);
+  // Hands back the connections whose branches this process will not finish.
+  void ReleaseSessions() EXCLUDES(mutex_);
+
   // What holds for a result that no coordinator has to be asked for.
   std::optional<CommitResult> Settled() REQUIRES(mutex_);
   // Prepares our own branches. Nothing: Commit may be sent. Otherwise the transaction has ended
@@ -130,8 +189,12 @@ class TransactionImpl {
   const MonotonicTime deadline_;
   const Origin origin_;
   const std::string traceparent_;
+  std::unique_ptr<JoinCalls> join_;  // Set exactly if joined().
+  bool strict_ = false;
+  std::atomic<int> running_ = 0;
 
   Mutex mutex_;
+  std::map<std::string, DoomReason> refused_ GUARDED_BY(mutex_);  // By Operation::scope.
   bool ended_ GUARDED_BY(mutex_) = false;       // Commit, Decide or Rollback was called.
   bool rolls_back_ GUARDED_BY(mutex_) = false;  // Rollback was called, or had to be sent.
   std::optional<DoomReason> doom_ GUARDED_BY(mutex_);

@@ -12,7 +12,9 @@ find_package(absl REQUIRED)
 set(headers
   base/check.h base/status.h
   client/app_branch.h client/app_session.h client/assent.h client/branch.h client/context.h client/lock.h
-  client/options.h client/outcome.h client/transaction.h client/value.h)
+  client/options.h client/outcome.h client/transaction.h client/value.h
+  client/join.h client/mysqlcppconn.h client/pqxx.h client/session_guard.h
+  client/drivers/mysql_guard.h client/drivers/mysql_wrappers.h client/drivers/pqxx_guard.h)
 # The rooms that the client stands on, as far as it needs them.
 set(sources
   base/base32.cc base/check.cc base/ids.cc base/random.cc base/read_file.cc base/saved_text.cc base/status.cc
@@ -27,9 +29,10 @@ list(TRANSFORM client_sources PREPEND client/)
 list(APPEND sources ${client_sources})
 list(TRANSFORM sources PREPEND ${PROJECT_SOURCE_DIR}/)
 
-set(protos common status_details transaction_service branch_service direct)
+set(protos common status_details transaction_service branch_service direct admin_service inspection operator_act)
 set(generated common.pb status_details.pb transaction_service.pb transaction_service.grpc.pb
-    branch_service.pb branch_service.grpc.pb direct.pb direct.grpc.pb)
+    branch_service.pb branch_service.grpc.pb direct.pb direct.grpc.pb
+    admin_service.pb admin_service.grpc.pb inspection.pb operator_act.pb)
 list(TRANSFORM protos REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/proto/assent/v1/\\1.proto")
 list(TRANSFORM generated REPLACE "(.+)" "${CMAKE_CURRENT_BINARY_DIR}/assent/v1/\\1.cc")
 add_custom_command(OUTPUT ${generated} DEPENDS ${protos} VERBATIM
@@ -43,7 +46,9 @@ set(include_dir ${PROJECT_BINARY_DIR}/include/assent)
 foreach(header IN LISTS headers)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${header})
   file(READ ${PROJECT_SOURCE_DIR}/${header} text)
-  string(REGEX REPLACE "#include \"(base|client)/" "#include \"../\\1/" text "${text}")
+  get_filename_component(directory ${header} DIRECTORY)
+  string(REGEX REPLACE "[^/]+" ".." up ${directory})
+  string(REGEX REPLACE "#include \"(base|client)/" "#include \"${up}/\\1/" text "${text}")
   file(CONFIGURE OUTPUT ${include_dir}/${header} CONTENT "${text}" @ONLY)
 endforeach()
 
@@ -65,6 +70,8 @@ target_link_libraries(libassent PRIVATE gRPC::grpc++ protobuf::libprotobuf absl:
 
 if(ASSENT_CLIENT_ONLY)
   add_library(assent::client ALIAS libassent)
+  set(assent_driver_scope GLOBAL)
+  include(${CMAKE_CURRENT_SOURCE_DIR}/assent-drivers.cmake)
 endif()
 
 # A project that takes this into its own build installs what it likes; builds with stop points are for tests.
@@ -83,6 +90,6 @@ write_basic_package_version_file(assent-config-version.cmake COMPATIBILITY SameM
 # Both find their own place, wherever it is installed.
 file(RELATIVE_PATH prefix_from_here /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(assent.pc.in assent.pc @ONLY)
-install(FILES assent-config.cmake ${CMAKE_CURRENT_BINARY_DIR}/assent-config-version.cmake
+install(FILES assent-config.cmake assent-drivers.cmake ${CMAKE_CURRENT_BINARY_DIR}/assent-config-version.cmake
         DESTINATION ${cmake_dir} ${component})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/assent.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig ${component})

@@ -1,4 +1,4 @@
-# find_package(assent): the target assent::client.
+# find_package(assent): the target assent::client, and the components pqxx and mysqlcppconn.
 include(CMakeFindDependencyMacro)
 find_dependency(Threads)
 find_dependency(OpenSSL)
@@ -9,3 +9,11 @@ endif()
 find_dependency(absl)
 find_dependency(gRPC CONFIG)
 include(${CMAKE_CURRENT_LIST_DIR}/assent-targets.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/assent-drivers.cmake)
+foreach(assent_component IN ITEMS pqxx mysqlcppconn)
+  if(assent_FIND_REQUIRED_${assent_component} AND NOT assent_${assent_component}_FOUND)
+    set(assent_FOUND FALSE)
+    set(assent_NOT_FOUND_MESSAGE
+        "assent::${assent_component} needs its driver: install lib${assent_component}-dev, or add its prefix to CMAKE_PREFIX_PATH")
+  endif()
+endforeach()

@@ -1,5 +1,29 @@
 if(ASSENT_GRPC)
   assent_test(NAME client_test LABEL unit LIBS assent::client assent::rpc
     SOURCES app_held_test.cc attending_test.cc begun_ahead_test.cc call_stream_test.cc commit_test.cc decide_test.cc early_prepare_test.cc groups_test.cc
-            join_test.cc lock_lease_test.cc sessions_test.cc several_agents_test.cc value_test.cc work_test.cc)
+            join_end_test.cc join_test.cc lock_lease_test.cc run_test.cc sessions_test.cc several_agents_test.cc value_test.cc work_test.cc)
+
+  # The C++ blocks of the manual become client_sample_<number>.inc, which db/service_test.cc runs.
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/client.md)
+  file(READ ${PROJECT_SOURCE_DIR}/docs/client.md page)
+  set(number 0)
+  while(page MATCHES "```cpp\n([^`]*)```(.*)")
+    set(page "${CMAKE_MATCH_2}")
+    math(EXPR number "${number} + 1")
+    file(CONFIGURE OUTPUT client_sample_${number}.inc CONTENT "${CMAKE_MATCH_1}" @ONLY)
+  endwhile()
+  assent_test(NAME client_db_test LABEL db default SOURCES db/mysql_test.cc db/pqxx_test.cc db/service_test.cc
+    LIBS assent_system_fixture assent::pqxx assent::mysqlcppconn)
+  target_include_directories(client_db_test PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
+
+  # The same tests with the libpqxx 7 of tests/client/fetch-pqxx7. assent_test_support uses libpqxx too, so it is compiled again.
+  if(EXISTS "${ASSENT_PQXX7_PREFIX}/lib/libpqxx.so")
+    get_target_property(support assent_test_support SOURCES)
+    list(TRANSFORM support PREPEND ${PROJECT_SOURCE_DIR}/tests/support/)
+    assent_test(NAME client_pqxx7_test LABEL pqxx7 SOURCES db/pqxx_test.cc ${support}
+      LIBS -Wl,${ASSENT_PQXX7_PREFIX}/lib/libpqxx.so,${ASSENT_PQXX7_PREFIX}/lib/libstdc++.so.6
+           assent_system_fixture assent::mysqlcppconn)
+    target_include_directories(client_pqxx7_test SYSTEM PRIVATE ${ASSENT_PQXX7_PREFIX}/include)
+    target_link_options(client_pqxx7_test PRIVATE LINKER:-rpath,${ASSENT_PQXX7_PREFIX}/lib)
+  endif()
 endif()

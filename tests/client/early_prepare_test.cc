@@ -74,7 +74,7 @@ TEST_F(EarlyPrepareTest, PreparedBranchTakesNoMoreWork) {
   EXPECT_EQ(late.status().code(), Code::kFailedPrecondition);
   EXPECT_FALSE(late.error().doomed);
   EXPECT_TRUE(fake_agent_.ran().empty());
-  EXPECT_TRUE(transaction.Commit().committed());
+  EXPECT_TRUE(transaction.Commit().aborted());
 }
 
 TEST_F(EarlyPrepareTest, VoteOfNoIsNeverCommitted) {

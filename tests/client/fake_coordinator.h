@@ -45,6 +45,8 @@ inline std::string FakeKind(const std::string& resource) {
 class FakeCoordinator final : public v1::TransactionService::Service {
  public:
   Script script;
+  Script joins;  // StartJoin and FinishJoin.
+  std::atomic<bool> knows_joins = true;
   std::atomic<bool> begins_ahead = false;  // With a Commit that asks for it.
   std::function<void()> on_goodbye{};      // Set before the first call.
   std::string gtrids = "g-";               // How they begin; so too.
@@ -122,6 +124,25 @@ class FakeCoordinator final : public v1::TransactionService::Service {
     MutexLock lock(mutex_);
     reply->set_outcome(Settle(request->gtrid(), v1::OUTCOME_ABORTED, step));
     *reply->mutable_abort() = aborts_[request->gtrid()];
+    return step == Step::kLoseReply ? Lost() : grpc::Status::OK;
+  }
+
+  grpc::Status StartJoin(grpc::ServerContext* context, const v1::StartJoinRequest* request,
+                         v1::StartJoinReply*) override {
+    if (!knows_joins) return {grpc::StatusCode::UNIMPLEMENTED, "unknown call"};
+    const Step step = joins.Next("StartJoin", request->join_id());
+    return step == Step::kLoseReply ? Lost() : Refusal(step, joins, context);
+  }
+
+  grpc::Status FinishJoin(grpc::ServerContext* context, const v1::FinishJoinRequest* request,
+                          v1::FinishJoinReply* reply) override {
+    const Step step = joins.Next("FinishJoin", request->join_id());
+    if (auto refusal = Refusal(step, joins, context); !refusal.ok()) return refusal;
+    MutexLock lock(mutex_);
+    if (request->has_failure() || outcomes_.contains(request->gtrid())) {
+      reply->set_outcome(Settle(request->gtrid(), v1::OUTCOME_ABORTED, step));
+      *reply->mutable_abort() = aborts_[request->gtrid()];
+    }
     return step == Step::kLoseReply ? Lost() : grpc::Status::OK;
   }
 

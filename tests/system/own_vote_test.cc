@@ -183,7 +183,7 @@ TEST_F(OwnVoteTest, AnApplicationThatRolledBackHasNoVote) {
     Insert("rolled-back");
     sessions_.InPostgres(instead);
     const CommitResult result = transaction.Commit();
-    EXPECT_TRUE(result.aborted()) << instead << ": " << result.ToString();
+    EXPECT_TRUE(result.atomicity_violated) << instead << ": " << result.ToString();
     EXPECT_FALSE(SystemTest::InMariadb("rolled-back"));
   }
 }

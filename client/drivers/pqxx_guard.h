@@ -1,0 +1,199 @@
+// The guards behind PqxxSession. libpqxx can't intercept statements, so they are in the server:
+// a holdable cursor that fails when executed makes COMMIT fail, and a read-only session default
+// rejects writes that follow the end of the branch.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <optional>
+#include <pqxx/pqxx>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "client/options.h"
+#include "client/session_guard.h"
+
+#if PQXX_VERSION_MAJOR != 6 && PQXX_VERSION_MAJOR != 7
+#error "assent::pqxx supports libpqxx 6 and 7; use AppSession with other versions"
+#endif
+
+namespace assent::client {
+
+struct PqxxOptions {
+  // kDefault: the session's default_transaction_isolation.
+  Isolation isolation = Isolation::kDefault;
+  // SQL that runs in each branch before its snapshot is taken, such as LOCK TABLE.
+  std::string before_snapshot = {};
+};
+
+namespace internal {
+
+// A libpqxx transaction that sends no BEGIN, COMMIT or ROLLBACK. It does not register with the
+// connection, so it works next to the application's own pqxx::nontransaction.
+class PqxxWork final : public pqxx::dbtransaction {
+ public:
+#if PQXX_VERSION_MAJOR == 6
+  explicit PqxxWork(pqxx::connection& connection)
+      : namedclass("assent branch"), dbtransaction(connection, /*direct=*/false) {
+    Begin();
+  }
+  ~PqxxWork() override { End(); }
+#else
+  explicit PqxxWork(pqxx::connection& connection) : dbtransaction(connection) {}
+  ~PqxxWork() override { close(); }
+#endif
+
+  // Throws if the application ended it, or left a stream, pipeline or subtransaction open.
+  void Seal() {
+    if (ended_locally_) throw pqxx::usage_error(kRefusal);
+    sealing_ = true;
+    try {
+      commit();
+    } catch (const std::exception&) {
+      abort();
+      throw;
+    }
+  }
+
+ private:
+  static constexpr const char* kRefusal =
+      "commit() and abort() are not allowed on an enlisted connection: end the Assent transaction, "
+      "or use pqxx::subtransaction";
+
+#if PQXX_VERSION_MAJOR == 6
+  void do_begin() override {}
+  pqxx::result do_exec(const char* sql) override { return direct_exec(sql); }
+#endif
+  void do_commit() override {
+    if (sealing_) return;
+    ended_locally_ = true;
+    throw pqxx::usage_error(kRefusal);
+  }
+  void do_abort() override { ended_locally_ = true; }
+
+  bool sealing_ = false;
+  bool ended_locally_ = false;
+};
+
+class PqxxGuard final : public SessionGuard {
+ public:
+  PqxxGuard(pqxx::connection& connection, PqxxOptions options)
+      : connection_(connection), options_(std::move(options)) {
+#if PQXX_VERSION_MAJOR == 6
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+    connection.inhibit_reactivation(true);
+#pragma GCC diagnostic pop
+#endif
+  }
+
+  uint64_t backend_pid() const { return static_cast<uint64_t>(connection_.backendpid()); }
+
+  pqxx::dbtransaction& work() {
+    if (!working_) {
+      throw pqxx::usage_error(
+          "the PqxxSession is not in an active Assent transaction: pass it to Begin, Run or Enlist "
+          "first");
+    }
+    return *work_;
+  }
+
+  const void* connection() const override { return &connection_; }
+  bool has_snapshot() const override { return working_ && snapshot_; }
+
+  std::string Execute(const std::string& sql) override {
+    const pqxx::result result = PqxxWork(connection_).exec(sql);
+    return result.empty() ? "" : result[0][0].c_str();
+  }
+
+  std::optional<WorkError> Classify(const std::exception& error) const override {
+    const auto* failed = dynamic_cast<const pqxx::sql_error*>(&error);
+    if (failed != nullptr && !failed->sqlstate().empty())
+      return PostgresError(failed->sqlstate(), error.what());
+    // libpqxx 6 gives these two no SQLSTATE.
+    if (Is<pqxx::deadlock_detected>(error)) return PostgresError("40P01", error.what());
+    if (Is<pqxx::serialization_failure>(error)) return PostgresError("40001", error.what());
+    if (Is<pqxx::failure>(error) && !connection_.is_open())
+      return PostgresError("08006", error.what());
+    return std::nullopt;
+  }
+
+  // The two timestamps are equal only in the first statement of a transaction. A pooler reports a
+  // process ID of its own; behind one, the read-only default could reach other clients.
+  std::optional<WorkError> Admit() override {
+    const pqxx::result state =
+        PqxxWork(connection_)
+            .exec(
+                "SELECT now() = statement_timestamp(), current_setting('transaction_isolation') "
+                "NOT LIKE 'read %',"
+                " CASE WHEN now() = statement_timestamp() AND "
+                "current_setting('transaction_read_only') = 'off'"
+                " AND pg_backend_pid() = " +
+                std::to_string(connection_.backendpid()) +
+                " THEN set_config('default_transaction_read_only', 'on', false) END");
+    if (!state[0][0].as<bool>()) {
+      return MisuseError("the connection is already in a transaction: end it before enlisting");
+    }
+    snapshot_ = options_.isolation == Isolation::kDefault
+                    ? state[0][1].as<bool>()
+                    : options_.isolation != Isolation::kReadCommitted;
+    made_read_only_ = !state[0][2].is_null();
+    work_.emplace(connection_);
+    working_ = true;
+    return std::nullopt;
+  }
+
+  void AdjustBegin(std::vector<std::string>* statements) const override {
+    std::string& sql = statements->back();
+    if (made_read_only_) sql += "; SET TRANSACTION READ WRITE";
+    if (options_.isolation != Isolation::kDefault) {
+      sql += "; SET TRANSACTION ISOLATION LEVEL ";
+      sql += options_.isolation == Isolation::kSerializable     ? "SERIALIZABLE"
+             : options_.isolation == Isolation::kRepeatableRead ? "REPEATABLE READ"
+                                                                : "READ COMMITTED";
+    }
+    sql +=
+        "; " + options_.before_snapshot +
+        "\n; DECLARE assent_guard CURSOR WITH HOLD FOR SELECT concat('COMMIT is not allowed on a "
+        "connection that is enlisted in Assent: use the PqxxSession in place of pqxx::work')::int";
+  }
+
+  void AdjustPrepare(std::vector<std::string>* statements) const override {
+    statements->back().insert(0, "CLOSE assent_guard; ");
+  }
+
+  std::optional<WorkError> Seal() override {
+    working_ = false;
+    work_->Seal();
+    return std::nullopt;
+  }
+
+  void Release() override {
+    try {
+      if (made_read_only_) Execute("SET default_transaction_read_only = off");
+    } catch (const std::exception&) {
+#if PQXX_VERSION_MAJOR == 6
+      connection_.disconnect();
+#else
+      connection_.close();
+#endif
+    }
+  }
+
+ private:
+  template <typename Kind>
+  static bool Is(const std::exception& error) {
+    return dynamic_cast<const Kind*>(&error) != nullptr;
+  }
+
+  pqxx::connection& connection_;
+  const PqxxOptions options_;
+  std::optional<PqxxWork> work_;  // Outlives its branch, so that a late exec() throws.
+  std::atomic<bool> working_ = false;
+  bool snapshot_ = false;
+  bool made_read_only_ = false;
+};
+
+}  // namespace internal
+}  // namespace assent::client

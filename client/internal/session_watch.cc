@@ -1,0 +1,175 @@
+#include "client/internal/session_watch.h"
+
+#include <set>
+#include <utility>
+
+#include "base/mutex.h"
+#include "client/internal/fork.h"
+
+namespace assent::client::internal {
+namespace {
+
+// The connections of this process that are working in a branch.
+struct Claims {
+  Mutex mutex;
+  std::set<const void*> connections GUARDED_BY(mutex);
+};
+
+Claims& ProcessClaims() {
+  static auto* claims = new Claims;  // Transactions may outlive static objects.
+  return *claims;
+}
+
+bool Mentions(std::string_view text, std::string_view part) {
+  return text.find(part) != std::string_view::npos;
+}
+
+std::optional<WorkError> CallGuard(SessionGuard* guard,
+                                   std::optional<WorkError> (SessionGuard::*step)()) {
+  if (guard == nullptr) return std::nullopt;
+  try {
+    return (guard->*step)();
+  } catch (const std::exception& error) {
+    return guard->Classify(error).value_or(MisuseError(error.what()));
+  }
+}
+
+}  // namespace
+
+BranchCause TransientCauseIn(std::string_view message) {
+  static constexpr std::pair<std::string_view, BranchCause> kMessages[] = {
+      {"deadlock detected", BranchCause::kDeadlock},
+      {"Deadlock found when trying to get lock", BranchCause::kDeadlock},
+      {"could not serialize access", BranchCause::kSerialization},
+      {"canceling statement due to lock timeout", BranchCause::kLockTimeout},
+      {"Lock wait timeout exceeded", BranchCause::kLockTimeout},
+      {"server closed the connection unexpectedly", BranchCause::kConnectionLost},
+      {"terminating connection due to", BranchCause::kConnectionLost},
+      {"erver has gone away", BranchCause::kConnectionLost},
+      {"server during query", BranchCause::kConnectionLost}};
+  for (const auto& [text, cause] : kMessages) {
+    if (Mentions(message, text)) return cause;
+  }
+  return BranchCause::kUnspecified;
+}
+
+SessionWatch::SessionWatch(const AppSession& session, const v1::BranchStatements& statements)
+    : session_(session), statements_(statements) {
+  constexpr std::string_view kCommit = "COMMIT PREPARED ";
+  if (statements.commit().starts_with(kCommit))
+    gid_literal_ = statements.commit().substr(kCommit.size());
+}
+
+SessionWatch::~SessionWatch() {
+  if (!Forked()) Release();
+}
+
+std::optional<WorkError> SessionWatch::Admit() {
+  SessionGuard* guard = session_.guard();
+  const void* connection = guard != nullptr ? guard->connection() : &session_.vote();
+  {
+    Claims& claims = ProcessClaims();
+    MutexLock lock(claims.mutex);
+    if (!claims.connections.insert(connection).second) {
+      return MisuseError("the connection is already enlisted: use one connection for each branch");
+    }
+  }
+  claimed_ = connection;
+  std::optional<WorkError> refusal = CallGuard(guard, &SessionGuard::Admit);
+  admitted_ = !refusal;
+  return refusal;
+}
+
+std::optional<WorkError> SessionWatch::Seal() {
+  if (!admitted_ || std::exchange(sealed_, true)) return std::nullopt;
+  return CallGuard(session_.guard(), &SessionGuard::Seal);
+}
+
+void SessionWatch::Release() {
+  (void)Seal();
+  if (std::exchange(admitted_, false) && session_.guard() != nullptr) {
+    auto release = [this] { session_.guard()->Release(); };
+    (void)Caught(nullptr, release);  // A cleanup error must not replace the outcome.
+  }
+  Unclaim();
+}
+
+void SessionWatch::Unclaim() {
+  if (claimed_ == nullptr) return;
+  Claims& claims = ProcessClaims();
+  MutexLock lock(claims.mutex);
+  claims.connections.erase(std::exchange(claimed_, nullptr));
+}
+
+// assent.gid ends with the transaction. assent.committed outlives it only if it commits.
+void SessionWatch::AdjustBegin(std::vector<std::string>* statements) const {
+  if (postgres()) {
+    const std::string committed = "SET assent.committed = " + gid_literal_;
+    if (statements_.prepare_tells()) {  // The coordinator's text sets and checks assent.gid.
+      statements->back() += "; " + committed;
+    } else {  // This driver may accept only one statement at a time.
+      statements->push_back("SET LOCAL assent.gid = " + gid_literal_);
+      statements->push_back(committed);
+    }
+  }
+  if (session_.guard() != nullptr) session_.guard()->AdjustBegin(statements);
+}
+
+void SessionWatch::AdjustPrepare(std::vector<std::string>* statements) const {
+  if (postgres() && !statements_.prepare_tells()) {
+    statements->insert(statements->begin(), FailIf("gid", "IS DISTINCT FROM"));
+  }
+  if (session_.guard() != nullptr) session_.guard()->AdjustPrepare(statements);
+}
+
+// The server assembles the error's text, because some drivers quote the query in every error.
+std::string SessionWatch::FailIf(const char* setting, const char* comparison) const {
+  return std::string("SELECT (CASE WHEN current_setting('assent.") + setting + "', true) " +
+         comparison + " " + gid_literal_ +
+         " THEN concat('assent: branch', ' was left') ELSE '0' END)::int";
+}
+
+void SessionWatch::Inspect(const Status& status) {
+  // NON-EXISTING is the XA state that a failed XA END names, in every language.
+  if (Mentions(status.message(), postgres() ? "assent: branch was left" : "NON-EXISTING"))
+    escaped_ = true;
+}
+
+void SessionWatch::PrepareEnded(const SessionEnd& end) {
+  in_branch_ = false;
+  if (session_.guard() == nullptr) Unclaim();
+  check_committed_ = !end.status.ok() && end.failed == 0;
+  if (!check_committed_) return;
+  Inspect(end.status);
+  // The check of a session that votes for itself names the mark. A quoted query does so after `'`.
+  const std::string& message = end.status.message();
+  const std::string text = "session " + session_.vote().mark + " was reset";
+  for (size_t at = message.find(text); at != std::string::npos; at = message.find(text, at + 1)) {
+    if (at > 0 && message[at - 1] == '\'') continue;
+    if (postgres()) {
+      escaped_ = true;
+    } else {
+      Inspect(session_.Execute(statements_.abandon(0)));  // XA END
+    }
+    break;
+  }
+  // These sessions send the check and PREPARE as one text.
+  if (statements_.prepare_tells() && session_.can_start()) {
+    check_committed_ = Mentions(message, "current transaction is aborted");
+  }
+}
+
+void SessionWatch::Abandon() {
+  (void)Seal();
+  if (postgres() && in_branch_) Inspect(session_.Execute(FailIf("gid", "IS DISTINCT FROM")));
+  for (const std::string& statement : statements_.abandon()) {
+    const Status status = session_.Execute(statement);
+    if (std::exchange(in_branch_, false)) Inspect(status);
+  }
+  // A failed transaction answers no query, so this one has to follow the ROLLBACK.
+  if (postgres() && std::exchange(check_committed_, false) && !escaped_) {
+    Inspect(session_.Execute(FailIf("committed", "=")));
+  }
+}
+
+}  // namespace assent::client::internal

@@ -1,0 +1,56 @@
+// A called service's unit of work in its caller's transaction.
+#pragma once
+
+#include <exception>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/status.h"
+#include "client/outcome.h"
+#include "client/transaction.h"
+
+namespace assent::client {
+
+struct [[nodiscard]] JoinResult {
+  // OK         the work is complete, and is committed if the caller commits.
+  // ABORTED    the transaction is aborted; see `abort`.
+  // UNKNOWN    no coordinator confirmed the end of the join. Complete work may still be committed.
+  // DATA_LOSS  atomicity was violated: data may have been kept.
+  // From RunJoin also the errors of Client::StartJoin; the body has not run then.
+  Status status;
+  Abort abort;
+  std::string result;
+  // An earlier join with this key did the work, and `result` is the one that it stored.
+  bool replayed = false;
+  // With `replayed`: `result` is empty because it did not fit into the transaction's 1 MiB.
+  bool result_dropped = false;
+  // What the body of RunJoin threw, if anything.
+  std::exception_ptr exception;
+
+  bool ok() const { return status.ok(); }
+};
+
+// Movable. Destroying it without Finish aborts the transaction.
+class JoinedWork {
+ public:
+  Transaction& transaction() { return transaction_; }
+
+  // A join with this key has finished. Work is refused, and Finish returns the stored result.
+  bool already_finished() const { return end_ && end_->replayed; }
+
+  // Prepares the application's connections and finishes the join. Call it before answering the
+  // caller. If an operation has failed or is still running, it aborts the transaction instead.
+  // Further calls return the same result.
+  JoinResult Finish(std::string result = {});
+
+ private:
+  friend class Client;
+  JoinedWork(Transaction transaction, std::optional<JoinResult> end)
+      : transaction_(std::move(transaction)), end_(std::move(end)) {}
+
+  Transaction transaction_;
+  std::optional<JoinResult> end_;
+};
+
+}  // namespace assent::client

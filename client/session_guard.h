@@ -1,0 +1,46 @@
+// The interface between libassent and a driver integration, such as client/pqxx.h.
+#pragma once
+
+#include <exception>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/outcome.h"
+
+namespace assent::client {
+
+// A database error with the BranchCause that its code stands for.
+WorkError PostgresError(const std::string& sqlstate, const std::string& message);
+WorkError MysqlError(int number, const std::string& sqlstate, const std::string& message);
+// A call that is not allowed on an enlisted connection.
+WorkError MisuseError(const std::string& message);
+
+// For each branch libassent calls Admit, and if that succeeds Seal and Release, once each.
+// Admit, Seal and Release may throw the driver's exceptions.
+class SessionGuard {
+ public:
+  virtual ~SessionGuard() = default;
+
+  // Identifies the driver's connection, so that it can't be enlisted twice.
+  virtual const void* connection() const = 0;
+  // Runs a statement of libassent. Returns the first field of the result, or throws.
+  virtual std::string Execute(const std::string& sql) = 0;
+  // Translates an exception of this driver. Returns nothing for other exceptions.
+  virtual std::optional<WorkError> Classify(const std::exception& error) const = 0;
+
+  // Before the branch begins. Returns the reason if the connection is refused.
+  virtual std::optional<WorkError> Admit() = 0;
+  // Ends the application's work. Returns the reason if the work must not be committed.
+  virtual std::optional<WorkError> Seal() = 0;
+  // Leaves the connection usable or closed.
+  virtual void Release() = 0;
+
+  // Add to the statements that begin and prepare the branch.
+  virtual void AdjustBegin(std::vector<std::string>*) const {}
+  virtual void AdjustPrepare(std::vector<std::string>*) const {}
+  // Whether the branch reads from a snapshot that was taken when it began.
+  virtual bool has_snapshot() const { return false; }
+};
+
+}  // namespace assent::client
