@@ -3,7 +3,7 @@ add_executable(bank_transfer bank_transfer.cc)
 target_link_libraries(bank_transfer PRIVATE assent::client assent::warnings)
 
 add_executable(app_held app_held.cc)
-target_link_libraries(app_held PRIVATE assent::client PkgConfig::LIBPQXX mysqlcppconn assent::warnings)
+target_link_libraries(app_held PRIVATE assent::pqxx assent::mysqlcppconn assent::warnings)
 
 add_subdirectory(two-services)
 

@@ -8,71 +8,51 @@
 //
 // Exit codes: 0 committed, 1 aborted (nothing was changed), 2 wrong usage or no connection, 3
 // unknown (ask again).
-#include <mysql_connection.h>
-
 #include <cppconn/driver.h>
-#include <cppconn/exception.h>
-#include <cppconn/prepared_statement.h>
-#include <cppconn/resultset.h>
-#include <cppconn/statement.h>
 
-#include <cstdint>
 #include <iostream>
 #include <memory>
-#include <pqxx/pqxx>
 #include <string>
 
-#include "client/assent.h"
+#include "client/mysqlcppconn.h"
+#include "client/pqxx.h"
 
 namespace client = assent::client;
 
 namespace {
 
-uint64_t ConnectionId(sql::Statement& statement) {
-  // The sum gets past proxies that would answer with a number of their own.
-  std::unique_ptr<sql::ResultSet> row(statement.executeQuery("SELECT CONNECTION_ID() + 0"));
-  row->next();
-  return row->getUInt64(1);
-}
-
 int Transfer(char** argv) {
-  // nontransaction and auto-commit: the drivers must not begin or end transactions of their own.
   pqxx::connection postgres(argv[2]);
-  pqxx::nontransaction orders(postgres);
   std::unique_ptr<sql::Connection> mysql(
       get_driver_instance()->connect(argv[3], argv[4], /*password=*/""));
   mysql->setSchema(argv[5]);
-  std::unique_ptr<sql::Statement> stock(mysql->createStatement());
-
-  client::AppSession in_postgres(postgres.backendpid(),
-                                 [&](const std::string& sql) { orders.exec(sql); });
-  client::AppSession in_mysql(ConnectionId(*stock),
-                              [&](const std::string& sql) { stock->execute(sql); });
+  const client::PqxxSession orders(postgres);
+  const client::MysqlSession stock(*mysql);
 
   auto coordinator = client::Client::Connect({.endpoints = {argv[1]}});
   if (!coordinator.ok()) return std::cerr << coordinator.status().ToString() << "\n", 2;
-  auto transaction = coordinator->Begin(
-      {.label = "app_held", .branches = {{"bank_pg", in_postgres}, {"bank_my", in_mysql}}});
-  if (!transaction.ok()) return std::cerr << transaction.status().ToString() << "\n", 2;
 
-  // From here on both connections stand in the transaction. Whatever throws below leaves this
-  // scope: both sessions give their work up, and the transaction is rolled back.
-  // quote() escapes a value in libpqxx 6 and 7; with 7.10 alone, use exec(sql, pqxx::params).
-  const std::string amount = orders.quote(std::string(argv[8]));
-  const std::string from = orders.quote(std::string(argv[6]));
-  pqxx::result taken = orders.exec("UPDATE accounts SET balance = balance - " + amount +
-                                   " WHERE id = " + from + " AND balance >= " + amount);
-  std::unique_ptr<sql::PreparedStatement> give(
-      mysql->prepareStatement("UPDATE accounts SET balance = balance + ? WHERE id = ?"));
-  give->setString(1, argv[8]);
-  give->setString(2, argv[7]);
-  // A statement that changed nothing is no error to a database: only we know that it should have.
-  if (taken.affected_rows() != 1) return std::cerr << "not enough money, or no account\n", 1;
-  if (give->executeUpdate() != 1) return std::cerr << "no account to give to\n", 1;
+  // An exception or an error rolls both databases back. After a deadlock, Run calls it again.
+  const auto move = [&](client::Transaction&) {
+    // quote() escapes a value in libpqxx 6 and 7; with 7.10 alone, use exec(sql, pqxx::params).
+    const std::string amount = orders->quote(std::string(argv[8]));
+    const std::string from = orders->quote(std::string(argv[6]));
+    const pqxx::result taken = orders->exec("UPDATE accounts SET balance = balance - " + amount +
+                                            " WHERE id = " + from + " AND balance >= " + amount);
+    if (taken.affected_rows() != 1) return assent::Aborted("not enough money, or no account");
 
-  client::CommitResult result = transaction->Commit();
+    const std::unique_ptr<sql::PreparedStatement> give(
+        stock->prepareStatement("UPDATE accounts SET balance = balance + ? WHERE id = ?"));
+    give->setString(1, argv[8]);
+    give->setString(2, argv[7]);
+    return give->executeUpdate() == 1 ? assent::Ok() : assent::Aborted("no account to give to");
+  };
+  const client::RunResult result =
+      coordinator->Run({.label = "app_held", .branches = {{"bank_pg", orders}, {"bank_my", stock}}},
+                       move, std::chrono::seconds(5));
+  if (result.gtrid.empty()) return std::cerr << result.error.ToString() << "\n", 2;
   std::cout << result.ToString() << "\n";
-  if (result.unknown()) std::cout << "ask again for " << transaction->gtrid() << "\n";
+  if (result.unknown()) std::cout << "ask again for " << result.gtrid << "\n";
   return result.committed() ? 0 : result.aborted() ? 1 : 3;
 }
 

@@ -11,10 +11,9 @@
 
 #include <chrono>
 #include <iostream>
-#include <pqxx/pqxx>
 #include <string>
 
-#include "client/assent.h"
+#include "client/pqxx.h"
 #include "shop.grpc.pb.h"
 
 namespace client = assent::client;
@@ -37,16 +36,14 @@ int PlaceOrder(char** argv) {
   wanted.set_quantity(std::stoll(argv[6]));
 
   pqxx::connection postgres(argv[2]);
-  pqxx::nontransaction orders(postgres);  // Begins and ends nothing by itself.
-  client::AppSession session(postgres.backendpid(),
-                             [&](const std::string& sql) { orders.exec(sql); });
+  const client::PqxxSession orders(postgres);
   auto coordinator = client::Client::Connect({.endpoints = {argv[1]}});
   if (!coordinator.ok()) return std::cerr << coordinator.status().ToString() << "\n", 2;
 
-  auto transaction = coordinator->Begin({.label = "order", .branches = {{argv[3], session}}});
+  auto transaction = coordinator->Begin({.label = "order", .branches = {{argv[3], orders}}});
   if (!transaction.ok()) return std::cerr << transaction.status().ToString() << "\n", 1;
-  orders.exec("INSERT INTO orders(item, quantity) VALUES (" + orders.quote(wanted.item()) + ", " +
-              orders.quote(wanted.quantity()) + ")");
+  orders->exec("INSERT INTO orders(item, quantity) VALUES (" + orders->quote(wanted.item()) + ", " +
+               orders->quote(wanted.quantity()) + ")");
   shop::TakeReply taken;
   // An error here may mean that the stock service did its work all the same: it is in the
   // transaction, and leaving rolls all of it back.

@@ -37,26 +37,35 @@ class StockService final : public shop::Stock::Service {
       return {grpc::StatusCode::INVALID_ARGUMENT, context.status().message()};
     }
 
-    // Going out of scope commits nothing, and rolls back only what failed: the caller decides.
-    client::Transaction transaction = coordinator_.Join(*context);
-    client::OpenOptions work;
-    work.statements = {{"UPDATE stock SET in_store = in_store - ? WHERE item = ? AND in_store >= ?",
-                        {request->quantity(), request->item(), request->quantity()}},
-                       {"SELECT in_store FROM stock WHERE item = ?", {request->item()}}};
-    work.prepare = true;  // All of this branch's work: its vote is given now, not at Commit.
-    auto branch = transaction.Open(agent_, resource_, work);
-    if (!branch.ok()) return {grpc::StatusCode::ABORTED, branch.status().message()};
-    if (branch->open_results()[0].rows_affected != 1) {
-      // The caller will hear this error, or not: in either case nothing may be committed.
-      transaction.RollbackOnly("not enough in store");
-      return {grpc::StatusCode::FAILED_PRECONDITION, "not enough of '" + request->item() + "'"};
-    }
-    auto left = branch->open_results()[1].Scalar();
-    if (left.ok()) reply->set_left(left->AsInt64().ok() ? *left->AsInt64() : 0);
+    // The caller can commit only after the body has succeeded. An error aborts the transaction.
+    const client::JoinResult joined = coordinator_.RunJoin(
+        *context, {.label = "Stock.Take"},
+        [&](client::Transaction& transaction) { return TakeItems(transaction, *request); });
+    if (!joined.ok())
+      return {static_cast<grpc::StatusCode>(joined.status.code()), joined.status.message()};
+    reply->set_left(std::stoll(joined.result));
     return grpc::Status::OK;
   }
 
  private:
+  // Returns the number of items left.
+  assent::Result<std::string> TakeItems(client::Transaction& transaction,
+                                        const shop::TakeRequest& request) {
+    client::OpenOptions work;
+    work.statements = {{"UPDATE stock SET in_store = in_store - ? WHERE item = ? AND in_store >= ?",
+                        {request.quantity(), request.item(), request.quantity()}},
+                       {"SELECT in_store FROM stock WHERE item = ?", {request.item()}}};
+    work.prepare = true;  // All of this branch's work: its vote is given now, not at Commit.
+    auto branch = transaction.Open(agent_, resource_, work);
+    if (!branch.ok()) return branch.status();
+    if (branch->open_results()[0].rows_affected != 1) {
+      return assent::FailedPrecondition("not enough of '" + request.item() + "'");
+    }
+    const auto left = branch->open_results()[1].Scalar();
+    if (!left.ok()) return left.status();
+    return left->AsText();
+  }
+
   client::Client coordinator_;
   client::Agent agent_;
   const std::string resource_;

@@ -84,10 +84,10 @@ target_link_libraries(assent_test_manifests
 
 # The workload works through libassent, and so needs gRPC.
 if(TARGET assent::client)
-  add_library(assent_test_bank STATIC bank.cc bank_check.cc)
+  add_library(assent_test_bank STATIC bank.cc bank_check.cc bank_connection.cc)
   add_library(assent::test_bank ALIAS assent_test_bank)
   target_link_libraries(assent_test_bank PUBLIC assent::test_support assent::client
-                        PRIVATE assent::warnings)
+                        PRIVATE assent::pqxx assent::mysqlcppconn assent::warnings)
 
   add_executable(assent_quickstart quickstart_main.cc)
   set_target_properties(assent_quickstart PROPERTIES OUTPUT_NAME assent-quickstart)

@@ -24,14 +24,15 @@ BankHouse HouseOf(const Deployment& deployment) {
                          .agent = ToAgent(deployment, deployment.postgres_agent()),
                          .is_postgres = true,
                          .query = [&server = deployment.postgres()](
-                                      const std::string& sql) { return server.Query(sql); }},
+                                      const std::string& sql) { return server.Query(sql); },
+                         .url = deployment.postgres().Url()},
                         {.name = "MariaDB",
                          .resource = Deployment::kMariadbResource,
                          .agent = ToAgent(deployment, deployment.mariadb_agent()),
                          .is_postgres = false,
-                         .query = [&server = deployment.mariadb()](const std::string& sql) {
-                           return server.Query(sql);
-                         }}}};
+                         .query = [&server = deployment.mariadb()](
+                                      const std::string& sql) { return server.Query(sql); },
+                         .url = "tcp://127.0.0.1:" + std::to_string(deployment.mariadb().port())}}};
 }
 
 Bank::Bank(BankHouse house, BankOptions options) : house_(std::move(house)), options_(options) {}
@@ -88,7 +89,8 @@ void Bank::Stop(milliseconds settle) {
 }
 
 BankProgress Bank::progress() const {
-  return {committed_.load(), aborted_.load(), asking_.load(), unsure_.load(), refused_.load()};
+  return {committed_.load(), aborted_.load(), asking_.load(),
+          unsure_.load(),    refused_.load(), committed_on_own_.load()};
 }
 
 Status Bank::Close() {
@@ -109,25 +111,64 @@ void Bank::Pause(milliseconds time) {
 
 void Bank::Work(int index, Worker* worker) {
   std::mt19937_64 random(options_.seed * 1000 + static_cast<uint64_t>(index));
+  Connections connections;
+  bool reconnect = false;
   for (uint64_t number = 0; !Stopping(); ++number) {
+    if (std::exchange(reconnect, false)) connections.clear();
     Transfer transfer = Draw(index, number, &random);
     const bool changes_mind = static_cast<int>(random() % 100) < options_.rollback_percent;
     client::BeginOptions begin;
     begin.timeout = options_.transaction_timeout;
     begin.label = transfer.told.id;
     begin.protocol = options_.protocol;
+    const uint64_t every = options_.own_connections_every;
+    const bool own = every != 0 && number % every == 0 && PlanOwn(&connections, &begin);
     auto transaction = client_->Begin(begin);
     if (!transaction.ok()) {
+      reconnect = own;
       ++refused_;
       Pause(kPauseAfterRefusal);
       continue;
     }
     transfer.told.gtrid = transaction->gtrid();
-    const bool commit = DoWork(&*transaction, transfer) && !changes_mind;
+    const bool done =
+        own ? WorkOnOwn(connections, &*transaction, transfer) : DoWork(&*transaction, transfer);
+    const bool commit = done && !changes_mind;
     Finish(&*transaction, commit, &transfer);
+    if (own && transfer.told.told == Told::kCommitted) ++committed_on_own_;
     // A database that is away aborts at once: no use in running thousands of transfers against it.
     if (!commit && !changes_mind) Pause(kPauseAfterRefusal);
     worker->transfers.push_back(std::move(transfer));
+  }
+}
+
+bool Bank::PlanOwn(Connections* connections, client::BeginOptions* begin) const {
+  try {
+    while (connections->size() < house_.databases.size()) {
+      connections->push_back(
+          BankConnection::Open(house_.databases[connections->size()], options_.lock_timeout));
+    }
+  } catch (const std::exception&) {
+    return false;
+  }
+  for (size_t i = 0; i < connections->size(); ++i) {
+    begin->branches.push_back({house_.databases[i].resource, (*connections)[i]->session()});
+  }
+  return true;
+}
+
+bool Bank::WorkOnOwn(const Connections& connections, client::Transaction* transaction,
+                     const Transfer& transfer) {
+  try {
+    for (size_t i = 0; i < connections.size(); ++i) {
+      if (!connections[i]->Book(transfer.told.id, transfer.accounts[i], transfer.ChangeIn(i)))
+        return false;
+    }
+    return true;
+  } catch (const std::exception& error) {
+    const std::string message = error.what();
+    transaction->RollbackOnly(message.substr(0, message.find('\n')));
+    return false;
   }
 }
 
@@ -155,8 +196,7 @@ bool Bank::DoWork(client::Transaction* transaction, const Transfer& transfer) {
 bool Bank::WorkOn(client::Transaction* transaction, size_t database, const Transfer& transfer) {
   const std::string& id = transfer.told.id;
   const int64_t account = transfer.accounts[database];
-  const auto takers = static_cast<int64_t>(house_.databases.size()) - 1;
-  const int64_t change = database == transfer.giver ? -transfer.amount * takers : transfer.amount;
+  const int64_t change = transfer.ChangeIn(database);
   client::OpenOptions open;
   open.lock_timeout = options_.lock_timeout;
   if (house_.databases[database].is_postgres) {

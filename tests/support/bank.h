@@ -20,6 +20,7 @@
 #include "base/status.h"
 #include "client/assent.h"
 #include "tests/support/bank_books.h"
+#include "tests/support/bank_connection.h"
 #include "tests/support/deployment.h"
 
 namespace assent::test_support {
@@ -31,6 +32,7 @@ struct BankDatabase {
   client::AgentOptions agent;
   bool is_postgres = false;                                   // Otherwise of the MySQL family.
   std::function<Result<Rows>(const std::string& sql)> query;  // Thread-safe.
+  std::string url{};  // For BankOptions::own_connections_every.
 
   // Prepared branches that stand in it now.
   Result<int> Prepared() const;
@@ -56,6 +58,8 @@ struct BankOptions {
   std::chrono::milliseconds lock_timeout{2'000};
   // How long one Commit or Rollback retries before it returns UNKNOWN and the worker asks again.
   std::chrono::milliseconds ask_for{3'000};
+  // Every Nth transfer runs on the worker's own connections. 0: none. Two-phase commit only.
+  uint64_t own_connections_every = 0;
 };
 
 // Counts of the moment, for a progress line.
@@ -65,6 +69,7 @@ struct BankProgress {
   uint64_t asking = 0;   // Heard UNKNOWN and ask again now.
   uint64_t unsure = 0;   // Transfers that ever heard UNKNOWN.
   uint64_t refused = 0;  // Begins that no coordinator took; no transaction came of them.
+  uint64_t committed_on_own_connections = 0;
 };
 
 // Not thread-safe, except progress(). One bank on one house, which outlives it, and may lose and
@@ -108,12 +113,22 @@ class Bank {
     size_t giver = 0;               // The database that gives to each of the others.
     std::vector<int64_t> accounts;  // One in each database.
     int64_t amount = 0;
+
+    int64_t ChangeIn(size_t database) const {
+      return database == giver ? -amount * (std::ssize(accounts) - 1) : amount;
+    }
   };
   struct Worker {
     std::thread thread;
     std::vector<Transfer> transfers;  // The thread's own until it is joined.
   };
 
+  using Connections = std::vector<std::unique_ptr<BankConnection>>;  // One for each database.
+
+  // Opens those that are missing, and adds them to `begin`. False: a database is down.
+  bool PlanOwn(Connections* connections, client::BeginOptions* begin) const;
+  static bool WorkOnOwn(const Connections& connections, client::Transaction* transaction,
+                        const Transfer& transfer);
   void Work(int index, Worker* worker);
   Transfer Draw(int worker, uint64_t number, std::mt19937_64* random) const;
   // True if all of its work was done.
@@ -142,6 +157,7 @@ class Bank {
   std::atomic<uint64_t> asking_{0};
   std::atomic<uint64_t> unsure_{0};
   std::atomic<uint64_t> refused_{0};
+  std::atomic<uint64_t> committed_on_own_{0};
 
   mutable std::mutex mutex_;
   std::condition_variable stopped_;

@@ -288,6 +288,9 @@ int RunQuickstart(const Options& options) {
   BankOptions bank_options;
   bank_options.concurrency = options.concurrency;
   if (house_options.three_phase) bank_options.protocol = client::Protocol::kThreePhase;
+  // Three-phase commit takes no connections of the application.
+  const bool own_connections = !house_options.three_phase;
+  if (own_connections) bank_options.own_connections_every = 4;
   Bank bank(**house, bank_options);
   if (Status opened = bank.Open(); !opened.ok()) return Fail("can't begin: " + opened.message());
   std::printf("%d clients move money between %d accounts, for %d seconds:\n", options.concurrency,
@@ -300,7 +303,15 @@ int RunQuickstart(const Options& options) {
     Progress progress(bank);
     auto done = RunFaults(options, house->get(), &progress);
     // On a busy machine a short run can end before the first commit.
-    if (done.ok()) WaitUntil([&] { return Interrupted() || bank.progress().committed > 0; });
+    const auto has_commits = [&] {
+      const BankProgress now = bank.progress();
+      return Interrupted() ||
+             (own_connections ? now.committed_on_own_connections : now.committed) > 0;
+    };
+    if (done.ok() && !WaitUntil(has_commits)) {
+      done = Unavailable(own_connections ? "no transfer committed through libpqxx and Connector/C++"
+                                         : "no transfer committed");
+    }
     if (Interrupted()) {
       bank.Stop(seconds(0));
       return 130;
@@ -310,6 +321,11 @@ int RunQuickstart(const Options& options) {
     bank.Stop(kHangTimeout);
     report = bank.Check(kHangTimeout);
     if (!done.ok()) report.problems.push_back(done.status().message());
+  }
+  if (own_connections) {
+    std::printf(
+        "  %llu transfers committed on the clients' own libpqxx and Connector/C++ connections\n",
+        static_cast<unsigned long long>(bank.progress().committed_on_own_connections));
   }
   PrintDetails(report);
   if (!report.ok()) {
