@@ -13,7 +13,7 @@ if(ASSENT_GRPC)
     file(CONFIGURE OUTPUT client_sample_${number}.inc CONTENT "${CMAKE_MATCH_1}" @ONLY)
   endwhile()
   assent_test(NAME client_db_test LABEL db default SOURCES db/mysql_test.cc db/pqxx_test.cc db/service_test.cc
-    LIBS assent_system_fixture assent::pqxx assent::mysqlcppconn)
+    LIBS assent_system_fixture assent::pqxx assent::mysqlcppconn PROGRAMS assentd assent_agent)
   target_include_directories(client_db_test PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 
   # The same tests with the libpqxx 7 of tests/client/fetch-pqxx7. assent_test_support uses libpqxx too, so it is compiled again.

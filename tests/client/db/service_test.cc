@@ -20,17 +20,14 @@ TEST_F(DriversTest, JoinThatIsUnfinishedAbortsTheCommit) {
   EXPECT_EQ(Kept(), "|");
 }
 
-TEST_F(DriversTest, JoinWithAKeyWorksOnceOnOwnConnections) {
+TEST_F(DriversTest, JoinWithAKeyWorksOnce) {
   Transaction root = client_.Begin().value();
   const auto body = [&](Transaction& joined) {
     EXPECT_EQ(
         client_.StartJoin(root.context(), {.key = "k", .retry_for = std::chrono::milliseconds(300)})
             .ok(),
         false);
-    EXPECT_TRUE(joined.Enlist(PostgresAgent(), "bank_pg", pg_).ok());
-    EXPECT_TRUE(joined.Enlist(MariadbAgent(), "bank_my", my_).ok());
-    pg_->exec(Insert("a"));
-    Send(*my_, Insert("a"));
+    EXPECT_TRUE(InsertInMariadb(joined, "a").ok());
     return std::string("receipt");
   };
   for (const bool replayed : {false, true}) {
@@ -38,6 +35,18 @@ TEST_F(DriversTest, JoinWithAKeyWorksOnceOnOwnConnections) {
     EXPECT_EQ(result.result, "receipt") << result.status.ToString();
     EXPECT_EQ(result.replayed, replayed);
   }
+  EXPECT_THAT(root.Commit(), IsCommitted());
+  EXPECT_TRUE(test_support::WaitUntil([] { return Kept() == "|a"; }));
+}
+
+TEST_F(DriversTest, JoinLeavesOwnConnectionsCleanOrClosed) {
+  Transaction root = client_.Begin().value();
+  JoinedWork join = client_.StartJoin(root.context()).value();
+  ASSERT_TRUE(join.transaction().Enlist(PostgresAgent(), "bank_pg", pg_).ok());
+  ASSERT_TRUE(join.transaction().Enlist(MariadbAgent(), "bank_my", my_).ok());
+  pg_->exec(Insert("a"));
+  Send(*my_, Insert("a"));
+  EXPECT_TRUE(join.Finish().ok());
   EXPECT_TRUE(mariadb_->isClosed());
   Send(postgres_, Insert("b"));
   EXPECT_THAT(root.Commit(), IsCommitted());
