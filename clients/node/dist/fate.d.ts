@@ -12,7 +12,7 @@ export interface Doom {
 export declare class Fate {
     #private;
     readonly gtrid: string;
-    readonly deadline: Deadline;
+    deadline: Deadline;
     readonly origin: Origin;
     /** Commit or Rollback was called. */
     ended: boolean;

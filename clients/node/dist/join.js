@@ -50,6 +50,9 @@ async function join(links, context, work, options) {
         fate.forgetSignal();
         return restore(started, gtrid, key);
     }
+    // The header may be old by the time a retry arrives.
+    if (started?.remainingMs)
+        fate.deadline = new time_js_1.Deadline(Math.min(started.remainingMs, fate.deadline.left));
     const tx = new transaction_js_1.Transaction(fate, links, new own_branch_js_1.OwnBranches(), started && calls);
     try {
         for (const [resource, source] of Object.entries(connections ?? {}))

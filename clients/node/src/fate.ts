@@ -44,7 +44,7 @@ export class Fate {
   readonly #signal: AbortSignal | undefined;
   readonly #forward = (): void => { this.stop(this.#signal?.reason); };
 
-  constructor(readonly gtrid: string, readonly deadline: Deadline, readonly origin: Origin,
+  constructor(readonly gtrid: string, public deadline: Deadline, readonly origin: Origin,
     signal: AbortSignal | undefined) {
     this.#signal = signal;
     setMaxListeners(0, this.#stop.signal);

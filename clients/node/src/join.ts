@@ -63,6 +63,8 @@ export async function join<T, Own extends Connections>(links: Links, context: un
     fate.forgetSignal();
     return restore(started, gtrid, key) as T;
   }
+  // The header may be old by the time a retry arrives.
+  if (started?.remainingMs) fate.deadline = new Deadline(Math.min(started.remainingMs, fate.deadline.left));
   const tx = new Transaction<Own>(fate, links, new OwnBranches(), started && calls);
   try {
     for (const [resource, source] of Object.entries(connections ?? {})) await tx.enlist(resource, source);

@@ -21,6 +21,11 @@ class HeldResponse {
                 return passes ? original(...args) : buffer(args) ?? response;
             });
         };
+        // Handlers use these to decide whether they still have to respond.
+        Object.defineProperties(response, {
+            headersSent: { configurable: true, get: () => this.#status !== undefined },
+            writableEnded: { configurable: true, get: () => this.#complete },
+        });
         hold('flushHeaders', () => undefined);
         hold('writeHead', (args) => { this.#writeHead(args); });
         hold('write', (args) => {
@@ -43,6 +48,8 @@ class HeldResponse {
     send({ status, headers, body }) {
         const { response } = this;
         this.#state = 'sending';
+        for (const name of ['headersSent', 'writableEnded'])
+            Reflect.deleteProperty(response, name);
         for (const name of response.getHeaderNames())
             response.removeHeader(name);
         for (const [name, value] of Object.entries(headers))

@@ -19,6 +19,10 @@ const STATUS = {
     INVALID_ARGUMENT: 400, NOT_ACTIVE: 409, ABORTED: 409, KEY_IN_USE: 409, ALREADY_JOINED: 410, KEY_MISMATCH: 422,
     UNSUPPORTED: 501, UNAVAILABLE: 503, LIMIT: 503, UNKNOWN_OUTCOME: 503,
 };
+// A request can pass the middleware twice, for example in the application and in a router.
+const joined = new WeakSet();
+const watchedSockets = new WeakSet();
+const destroyListeners = new WeakMap();
 class FailingResponse extends Error {
     content;
     constructor(content) {
@@ -37,18 +41,40 @@ function responseFor(error) {
         body: Buffer.from(JSON.stringify({ code, message })),
     };
 }
+// Express reports an exception that follows the response's headers only by destroying the socket. Unlike a
+// disconnect, that happens in the scope of the join.
+function onDestroyedByHandler({ socket }, tx, listener) {
+    destroyListeners.set(tx, listener);
+    if (watchedSockets.has(socket))
+        return;
+    watchedSockets.add(socket);
+    (0, patch_js_1.patch)(socket, 'destroy', (original, args) => {
+        const current = (0, scope_js_1.currentTransaction)();
+        if (current)
+            destroyListeners.get(current)?.();
+        return original(...args);
+    });
+}
 async function runHandler(tx, request, held, next) {
     // Events come from the socket, so their listeners would run outside the transaction.
     const context = new node_async_hooks_1.AsyncResource('assent.request');
     (0, patch_js_1.patch)(request, 'emit', (original, args) => context.runInAsyncScope(original, undefined, ...args));
-    const handled = Promise.all([next(), held.ended]);
+    const destroyed = new Promise((_, reject) => {
+        onDestroyedByHandler(request, tx, () => {
+            reject(new errors_js_1.AssentError('ABORTED', 'the handler failed after it had started its response'));
+        });
+    });
+    const respond = async () => {
+        await Promise.all([next(), held.ended]);
+        // Express takes up to two turns of the event loop to report an exception that follows the response.
+        await (0, promises_1.setImmediate)();
+        await (0, promises_1.setImmediate)();
+    };
+    const handled = Promise.race([destroyed, respond()]);
     if (!await (0, time_js_1.finishesWithin)(handled, tx.remainingMs)) {
         throw new errors_js_1.AssentError('NOT_ACTIVE', "the handler did not respond before the transaction's deadline");
     }
     await handled;
-    // Express takes up to two turns of the event loop to report an exception that follows the response.
-    await (0, promises_1.setImmediate)();
-    await (0, promises_1.setImmediate)();
     return held.content;
 }
 function middleware(links, options) {
@@ -88,5 +114,3 @@ function middleware(links, options) {
         }
     };
 }
-// A request can pass the middleware twice, for example in the application and in a router.
-const joined = new WeakSet();

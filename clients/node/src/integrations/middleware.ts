@@ -8,7 +8,7 @@ import {patch} from '../guard/patch.js';
 import {join} from '../join.js';
 import type {Links} from '../links.js';
 import {checkOptions, type OptionTypes} from '../options.js';
-import {unscoped} from '../scope.js';
+import {currentTransaction, unscoped} from '../scope.js';
 import {finishesWithin} from '../time.js';
 import type {Connections, Transaction} from '../transaction.js';
 import {warn} from '../warnings.js';
@@ -30,6 +30,11 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
   UNSUPPORTED: 501, UNAVAILABLE: 503, LIMIT: 503, UNKNOWN_OUTCOME: 503,
 };
 
+// A request can pass the middleware twice, for example in the application and in a router.
+const joined = new WeakSet<IncomingMessage>();
+const watchedSockets = new WeakSet<object>();
+const destroyListeners = new WeakMap<Transaction, () => void>();
+
 class FailingResponse extends Error {
   constructor(readonly content: StoredResponse) { super(`the handler responded with status ${content.status}`); }
 }
@@ -44,19 +49,40 @@ function responseFor(error: unknown): StoredResponse {
   };
 }
 
+// Express reports an exception that follows the response's headers only by destroying the socket. Unlike a
+// disconnect, that happens in the scope of the join.
+function onDestroyedByHandler({socket}: IncomingMessage, tx: Transaction, listener: () => void): void {
+  destroyListeners.set(tx, listener);
+  if (watchedSockets.has(socket)) return;
+  watchedSockets.add(socket);
+  patch(socket, 'destroy', (original, args) => {
+    const current = currentTransaction();
+    if (current) destroyListeners.get(current)?.();
+    return original(...args);
+  });
+}
+
 async function runHandler(tx: Transaction, request: IncomingMessage, held: HeldResponse, next: () => unknown):
   Promise<StoredResponse> {
   // Events come from the socket, so their listeners would run outside the transaction.
   const context = new AsyncResource('assent.request');
   patch(request, 'emit', (original, args) => context.runInAsyncScope(original, undefined, ...args));
-  const handled = Promise.all([next(), held.ended]);
+  const destroyed = new Promise((_, reject) => {
+    onDestroyedByHandler(request, tx, () => {
+      reject(new AssentError('ABORTED', 'the handler failed after it had started its response'));
+    });
+  });
+  const respond = async (): Promise<void> => {
+    await Promise.all([next(), held.ended]);
+    // Express takes up to two turns of the event loop to report an exception that follows the response.
+    await nextTurn();
+    await nextTurn();
+  };
+  const handled = Promise.race([destroyed, respond()]);
   if (!await finishesWithin(handled, tx.remainingMs)) {
     throw new AssentError('NOT_ACTIVE', "the handler did not respond before the transaction's deadline");
   }
   await handled;
-  // Express takes up to two turns of the event loop to report an exception that follows the response.
-  await nextTurn();
-  await nextTurn();
   return held.content;
 }
 
@@ -95,6 +121,3 @@ export function middleware(links: Links, options: MiddlewareOptions): Middleware
     }
   };
 }
-
-// A request can pass the middleware twice, for example in the application and in a router.
-const joined = new WeakSet<IncomingMessage>();

@@ -24,7 +24,7 @@ for (const [version, express] of Object.entries({express4, express5})) {
 
   scenario('a retry gets the stored response, wherever the body parser is', async ({add, app, post}) => {
     const handler = ({body: {id}}, response, next) =>
-      add(id).then(() => response.status(201).set('x-id', id).json({id}), next);
+      add(id).then(() => response.status(201).set('x-id', id).json({id})).then(() => next(), next);
     app.post('/1', express.json(), client.middleware(), handler);
     app.post('/2', client.middleware(), client.middleware(), express.json(), handler);
     await client.transaction(async (tx) => {
@@ -42,15 +42,14 @@ for (const [version, express] of Object.entries({express4, express5})) {
   scenario('a failed handler aborts the transaction, and never responds with success', async ({add, app, post}) => {
     const handlers = [
       [500, fail], [404, (response) => response.sendStatus(404)],
-      [500, (response) => fail(response.write('half'))], [500, (response) => fail(response.json({}))],
+      ['reset', (response) => fail(response.write('half'))], ['reset', (response) => fail(response.json({}))],
       [409, (response) => add(1).catch(() => response.json({}))],
     ];
     app.use(client.middleware());
     for (const [index, [status, handler]] of handlers.entries()) {
       app.post(`/${index}`, (request, response, next) => add(1).then(() => handler(response)).catch(next));
       await assert.rejects(client.transaction(async (tx) => {
-        const reply = await post(`/${index}`, tx);
-        assert.equal(reply.status, status, await reply.text());
+        assert.equal(await post(`/${index}`, tx, {key: 'k'}).then((reply) => reply.status, () => 'reset'), status);
       }), ABORTED, String(handler));
     }
     await assertKept('bank_my', []);
