@@ -21,6 +21,7 @@ from ._core.patching import wrap_method
 from ._core.screening import may_write
 from ._core.unit import Unit
 from ._frameworks import alchemy_common as common
+from ._frameworks import threads
 from ._frameworks.alchemy_lease import Checkout, Lease, lease_of
 from .errors import InvalidArgument
 
@@ -140,15 +141,19 @@ def _note_session(session: Any, _: Any) -> None:
 
 
 def _refuse_escape(connection: Any, _cursor: Any, sql: str, *_: Any) -> None:
-    unit = scope.current()
+    unit = scope.current() or threads.starter()
     if unit is None or lease_of(connection) or guard_of(connection.connection.driver_connection):
         return
     resource = _resources.get(connection.dialect, "")
+    if resource and scope.current() is None:
+        raise unit.refuse(f"{resource}: a thread that the transaction started is not part of it: "
+                          "use a ThreadPoolExecutor, or start it inside `with assent.detached():`")
     if resource:
         raise unit.refuse(f"{resource}: this Session or Connection took its connection before the "
                           "Assent transaction began: commit or close the Session first, or "
                           "connect inside the block")
-    if resource is not None and may_write(sql, connection.dialect.name == "postgresql"):
+    postgresql = connection.dialect.name == "postgresql"
+    if _resources and resource is not None and may_write(sql, postgresql):
         raise unit.refuse(f"a write through {connection.engine!r} would not be part of the "
                           "transaction: call assent.sqlalchemy.register(engine, resource), with "
                           "None if it is to commit independently")
@@ -157,6 +162,7 @@ def _refuse_escape(connection: Any, _cursor: Any, sql: str, *_: Any) -> None:
 @functools.cache
 def _install_hooks() -> None:
     common.install_hooks()
+    threads.install_hooks()
     wrap_method(Engine, "raw_connection", _raw_connection)
     event.listen(Engine, "before_cursor_execute", _refuse_escape)
     event.listen(Session, "after_transaction_create", _note_session)

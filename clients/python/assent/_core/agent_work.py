@@ -1,6 +1,7 @@
 """The statements that a unit runs through agents."""
 import uuid
-from typing import TYPE_CHECKING, Dict, List, Optional, Sequence
+import weakref
+from typing import TYPE_CHECKING, Dict, List, Sequence
 
 from ..errors import Aborted, InvalidArgument
 from ..outcome import Abort, AbortCause
@@ -17,7 +18,8 @@ if TYPE_CHECKING:
 class AgentWork:
     def __init__(self, unit: "Unit") -> None:
         self.registered: Dict[str, api.RegisteredBranch] = {}  # By Begin.
-        self._unit = unit
+        # A reference cycle would keep the unit's connections open until garbage collection.
+        self._unit: "Unit" = weakref.proxy(unit)
         self._branches: Dict[str, AgentBranch] = {}
 
     @property

@@ -8,7 +8,8 @@ from urllib.request import proxy_bypass
 import grpc
 
 from ..errors import InvalidArgument
-from .io import ChannelOptions, Io
+from . import forks
+from .io import AsyncIo, BlockingIo, ChannelOptions, Io
 
 _REPLY_BYTES_MAX = 16 << 20  # Results have at most 12 MiB, plus their wrapping.
 
@@ -123,8 +124,10 @@ class Server:
         place = self._io.place()
         with self._lock:
             if self._link is None or self._link.place != place:
-                channel = self._io.channel(self.address, self._credentials,
-                                           _options(self.address, self._tls, self._connect_max))
+                dial = (self.address, self._credentials,
+                        _options(self.address, self._tls, self._connect_max))
+                forks.check(isinstance(self._io, AsyncIo), lambda: BlockingIo().channel(*dial))
+                channel = self._io.channel(*dial)
                 self._link = _Link(place, channel, self._make_stub(channel))
             return self._link
 

@@ -40,6 +40,8 @@ def classify(error: BaseException) -> Tuple[BranchCause, str]:
         number = getattr(one, "errno", None) or (one.args[0] if one.args else None)
         if isinstance(number, int) and number in _BY_NUMBER:
             return _BY_NUMBER[number], str(number)
+        if number == -1 and "Connection not available" in str(one):  # mysql-connector
+            return BranchCause.CONNECTION_LOST, ""
         if isinstance(state, str):
             return _BY_SQLSTATE.get(state, BranchCause.STATEMENT_FAILED), state
         if isinstance(number, int):

@@ -1,5 +1,6 @@
 """Decides which calls may run on an enlisted connection, and records what prevents the commit."""
 import inspect
+import os
 import threading
 import weakref
 from contextlib import contextmanager
@@ -16,6 +17,8 @@ if TYPE_CHECKING:
     from .._drivers.base import Driver
 
 _lock = threading.RLock()  # Never held during I/O.
+os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release,
+                    after_in_child=_lock.release)
 _active: Dict[int, "Guard"] = {}  # By id() of the driver's connection, which the guard keeps alive.
 # By thread: the jobs that were using a connection when its transaction failed.
 _orphans: "weakref.WeakKeyDictionary[threading.Thread, Dict[int, FrameType]]" = (

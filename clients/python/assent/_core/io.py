@@ -99,6 +99,14 @@ class _ThreadLock:
 class _Calls(Set[Any]):
     """That nobody waits for yet: gRPC cancels a call that is forgotten."""
 
+    def __init__(self) -> None:
+        super().__init__()
+        self._pid = os.getpid()
+
+    def unfinished(self) -> List[Any]:
+        """Empty after a fork, where the parent's calls would never finish."""
+        return list(self) if self._pid == os.getpid() else []
+
     def keep(self, call: Any) -> None:
         self.add(call)
         call.add_done_callback(self.discard)
@@ -145,7 +153,7 @@ class BlockingIo:
         self._calls.keep(method.future(request, timeout=timeout))
 
     async def told(self) -> None:
-        for call in list(self._calls):
+        for call in self._calls.unfinished():
             call.exception()
 
     async def sleep(self, seconds: float) -> None:
@@ -221,7 +229,7 @@ class AsyncIo:
         self._calls = _Calls()
 
     def place(self) -> object:
-        return asyncio.get_running_loop()
+        return os.getpid(), asyncio.get_running_loop()
 
     def channel(self, target: str, credentials: Any, options: ChannelOptions) -> Any:
         if credentials is None:
@@ -246,7 +254,7 @@ class AsyncIo:
         self._calls.keep(method(request, timeout=timeout))
 
     async def told(self) -> None:
-        for call in list(self._calls):
+        for call in self._calls.unfinished():
             await call.code()
 
     async def sleep(self, seconds: float) -> None:

@@ -21,7 +21,7 @@ def _is_transient(error: BaseException, unit: Unit) -> bool:
     failure = unit.database_failure()
     if failure is not None and failure.retryable and (
             is_database_error(error) or isinstance(error, InvalidArgument) or
-            failure.__cause__ in unwrapped(error)):
+            failure.__cause__ in list(unwrapped(error))):
         return True
     return classify(error)[0] in CONFLICTS
 

@@ -4,7 +4,7 @@ import asyncio
 import threading
 from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Iterator, Optional, Tuple
+from typing import TYPE_CHECKING, ContextManager, Iterator, Optional, Tuple
 
 if TYPE_CHECKING:
     from .unit import Unit
@@ -37,11 +37,20 @@ def leave(unit: "Unit") -> None:
     _units.set(tuple(one for one in units() if one is not unit))
 
 
-@contextmanager
-def detached() -> Iterator[None]:
+def is_detached() -> bool:
+    """Whether the caller has explicitly left all units."""
+    return _units.get(None) == ()
+
+
+def detached() -> ContextManager[None]:
     """Code in this block, and tasks created in it, do not belong to the surrounding transaction.
     A connection that is enlisted stays enlisted."""
-    token = _units.set(())
+    return within(())
+
+
+@contextmanager
+def within(inherited: Tuple["Unit", ...]) -> Iterator[None]:
+    token = _units.set(inherited)
     try:
         yield
     finally:

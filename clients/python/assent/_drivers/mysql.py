@@ -7,6 +7,7 @@ from operator import attrgetter
 from typing import Any
 
 from .._core import screening
+from .._core.guard import Guard
 from .._core.io import Io
 from .base import Driver
 from .hooks import Hooks
@@ -37,6 +38,14 @@ class Mysql(Driver):
     def terminate(self) -> None:
         with suppress(Exception):  # Both drivers raise if it is closed already.
             self.connection.close()
+        # The owner or its pool will close it again, which must not fail.
+        if hasattr(self.connection, "_closed"):
+            self.connection._closed = False
+        elif not self.asynchronous:
+            self.connection.close = lambda: None
+
+    def closed(self) -> bool:
+        return not getattr(self.connection, "open", not getattr(self.connection, "closed", False))
 
     def dialect(self) -> screening.Dialect:
         return screening.MYSQL
@@ -60,6 +69,11 @@ class Aiomysql(Mysql):
             return list(await cursor.fetchall()) if cursor.description else None
 
 
+def _ping_without_reconnect(guard: Guard, original: Any, connection: Any, *_: Any) -> None:
+    with guard.call("", rewritable=False):
+        original(connection)
+
+
 def _hook_cursor(cursor: Hooks) -> None:
     (cursor.statements("execute", rewritable=True).statements("executemany")
      .operations("callproc").results("nextset"))
@@ -72,14 +86,15 @@ def _hook(package: str) -> None:
         return
     module = "connection" if package == "aiomysql" else "connections"
     connection = (Hooks(f"{package}.{module}.Connection").statements("query", rewritable=True)
-                  .control("begin commit rollback").results("next_result").operations("ping")
+                  .control("begin commit rollback").results("next_result")
                   .forbidden("connect _connect change_user"))
     owner = attrgetter("connection")
     if package == "MySQLdb":
-        connection.results("store_result")
+        connection.results("store_result").custom("ping", _ping_without_reconnect)
         _hook_cursor(Hooks("MySQLdb.cursors.BaseCursor", owner))
         Hooks("MySQLdb.cursors.CursorUseResultMixIn", owner).results(_FETCHES)
     else:
+        connection.operations("ping")
         _hook_cursor(Hooks(f"{package}.cursors.Cursor", owner))
         Hooks(f"{package}.cursors.SSCursor", owner).results(_FETCHES)
 
@@ -98,7 +113,7 @@ def _hook_connector() -> None:
 
     for name in ("connection.MySQLConnection", "connection_cext.CMySQLConnection"):
         (Hooks(f"mysql.connector.{name}").statements("cmd_query", rewritable=True)
-         .statements("cmd_query_iter").control("commit rollback")
+         .statements("cmd_query_iter").operations("cursor").control("commit rollback")
          .control("start_transaction", begin).results("get_rows")
          .forbidden("connect reconnect reset_session cmd_reset_connection cmd_change_user"))
     for module in ("mysql.connector.cursor", "mysql.connector.cursor_cext"):

@@ -68,7 +68,8 @@ def _execute(original: Any, connection: Any, *args: Any, **kwargs: Any) -> Any:
     lease.checkout.enlist()
     observed, lease.observed = lease.observed, True
     try:
-        return original(connection, *args, **kwargs)
+        with lease.checkout.busy:
+            return original(connection, *args, **kwargs)
     except Exception as error:  # The driver does not see an error in a parameter's conversion.
         guard = guard_of(lease.checkout.raw)
         if guard is not None and not lease.checkout.unit.sealed:

@@ -3,7 +3,7 @@ connections would not see each other's changes, and would wait for each other's 
 import asyncio
 import itertools
 import threading
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from typing import TYPE_CHECKING, Any, Dict, Optional
 
 from sqlalchemy import util
@@ -36,6 +36,8 @@ class Checkout:
         self.statements = 0
         self.writes = 0
         self._lock: Any = asyncio.Lock() if engine.dialect.is_async else threading.Lock()
+        # Held during a statement. SQLAlchemy's asynchronous adapters have their own mutex.
+        self.busy: Any = nullcontext() if engine.dialect.is_async else threading.RLock()
         self._adapter_state: Dict[str, Any] = {}
 
     def driver(self) -> Driver:
@@ -96,10 +98,11 @@ class Checkout:
         return not (self.invalid or self.unit.discarded(self.raw))
 
     def release(self) -> None:
-        if self.restore():
-            self.pooled.close()
-        else:
-            self.pooled.invalidate()
+        with self.busy:
+            if self.restore():
+                self.pooled.close()
+            else:
+                self.pooled.invalidate()
 
 
 class Lease:
@@ -155,10 +158,11 @@ class Lease:
     def _end_savepoint(self, *commands: str) -> bool:
         """False if there is no savepoint that covers only this lease's statements."""
         savepoint, self._savepoint = self._savepoint, None
-        if savepoint is None or self._statements != self.checkout.statements:
-            return False
-        for command in commands if not self.checkout.unit.sealed else ():
-            self.checkout.execute(f"{command} SAVEPOINT {savepoint}")
+        with self.checkout.busy if not self.checkout.unit.sealed else nullcontext():
+            if savepoint is None or self._statements != self.checkout.statements:
+                return False
+            for command in commands if not self.checkout.unit.sealed else ():
+                self.checkout.execute(f"{command} SAVEPOINT {savepoint}")
         return True
 
     def commit(self) -> None:

@@ -3,7 +3,7 @@ import functools
 from contextlib import ExitStack
 from typing import Any, Callable
 
-from asgiref.sync import async_to_sync
+from asgiref import sync
 from django.core.exceptions import BadRequest, RequestDataTooBig
 from django.http import HttpResponse
 from django.http.request import RawPostDataException
@@ -92,7 +92,8 @@ class Middleware:
         if not response.streaming:
             body = response.content
         else:
-            drain = async_to_sync(_drain) if getattr(response, "is_async", False) else b"".join
+            to_sync: Any = sync.async_to_sync
+            drain = to_sync(_drain) if getattr(response, "is_async", False) else b"".join
             body = drain(response.streaming_content)
             response.streaming_content = [body]
         cookies = [("Set-Cookie", cookie.OutputString()) for cookie in response.cookies.values()]

@@ -11,6 +11,7 @@ from .._core import scope
 from .._core.guard import guard_of, late_work
 from .._core.patching import wrap_method
 from .._core.screening import may_write
+from .._frameworks import threads
 from ..client import Transaction
 from ..context import Carrier
 from ..errors import InvalidArgument
@@ -21,7 +22,7 @@ Function = TypeVar("Function", bound=Callable[..., Any])
 
 
 def _refuse_escape(original: Any, cursor: Any, sql: Any, *args: Any, **kwargs: Any) -> Any:
-    unit, database = scope.current(), cursor.db
+    unit, database = scope.current() or threads.starter(), cursor.db
     resource = database.settings_dict.get(RESOURCE, "")
     if (unit is None or resource is None or guard_of(database.connection) is not None or
             not may_write(str(sql), database.vendor == "postgresql")):
@@ -35,6 +36,7 @@ def _refuse_escape(original: Any, cursor: Any, sql: Any, *args: Any, **kwargs: A
                       f"transaction: {remedy}")
 
 
+threads.install_hooks()
 for _name in ("execute", "executemany", "callproc"):
     wrap_method(CursorWrapper, _name, _refuse_escape)
 

@@ -137,6 +137,12 @@ class Cluster:
         _kill(pid)
         return command
 
+    def freeze_leader(self) -> Callable[[], None]:
+        """Returns the function that resumes it."""
+        pid, _ = wait_until("a coordinator that runs is the leader", self._find_leader)
+        os.kill(pid, signal.SIGSTOP)
+        return lambda: os.kill(pid, signal.SIGCONT)
+
     def kill_coordinators(self) -> List[List[str]]:
         """The commands that start them again."""
         running = list(self._coordinator_processes())

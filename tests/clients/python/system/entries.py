@@ -1,0 +1,76 @@
+"""A table `entries` in both databases, for tests that compare the reported outcome with the rows
+that were kept."""
+import importlib
+import importlib.util
+import re
+import unittest
+from contextlib import closing
+from pathlib import Path
+from typing import Any, List
+
+from cluster import Cluster, shared, wait_until
+from connect import blocking_client
+
+
+def insert(value: str) -> str:
+    return f"INSERT INTO entries (v) VALUES ('{value}')"
+
+
+def execute(connection: Any, sql: str) -> List[Any]:
+    """Returns the first column."""
+    with connection.cursor() as cursor:
+        cursor.execute(sql)
+        return [row[0] for row in cursor.fetchall()] if cursor.description else []
+
+
+def require(module: str) -> Any:
+    if importlib.util.find_spec(module.partition(".")[0]) is None:
+        raise unittest.SkipTest(f"{module} is not installed")
+    return importlib.import_module(module)
+
+
+HAS_MYSQLCLIENT = importlib.util.find_spec("MySQLdb") is not None
+
+
+class EntriesTest(unittest.TestCase):
+    cluster: Cluster
+    client: Any
+    pg: Any
+    my: Any
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.cluster = shared()
+        cls.client = blocking_client(cls.cluster)
+        cls.pg = cls.cluster.connect_postgresql()
+        cls.pg.autocommit = True
+        cls.my = cls.cluster.connect_mariadb(autocommit=True, ssl_disabled=True)
+        execute(cls.pg, "SET lock_timeout = '60s'")
+        for connection in (cls.pg, cls.my):
+            execute(connection, "CREATE TABLE IF NOT EXISTS entries (v VARCHAR(40) PRIMARY KEY)")
+        for resource in (cls.client, cls.pg, cls.my):
+            cls.addClassCleanup(resource.close)
+
+    def setUp(self) -> None:
+        for connection in (self.pg, self.my):
+            execute(connection, "DELETE FROM entries")
+
+    def assert_kept(self, postgresql: str, mariadb: str) -> None:
+        """The values in order, separated by spaces."""
+        wait_until("no prepared branch is left", lambda: not (
+            execute(self.pg, "SELECT 1 FROM pg_prepared_xacts") or execute(self.my, "XA RECOVER")))
+        self.assertEqual([" ".join(execute(connection, "SELECT v FROM entries ORDER BY v"))
+                          for connection in (self.pg, self.my)], [postgresql, mariadb])
+
+    def postgresql(self) -> Any:
+        return self.enterContext(closing(self.cluster.connect_postgresql()))
+
+    def kill_postgresql_session(self, pid: int) -> None:
+        execute(self.pg, f"SELECT pg_terminate_backend({pid}, 60000)")
+
+
+def sample(containing: str) -> str:
+    """A framework sample of the manual. It needs an application, so test_manual does not run it."""
+    page = (Path(__file__).parents[4] / "docs/python.md").read_text("utf-8")
+    blocks: List[str] = re.findall(r"^```py\n(.*?)^```$", page, re.M | re.S)
+    return next(block for block in blocks if containing in block)

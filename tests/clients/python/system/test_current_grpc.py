@@ -1,0 +1,21 @@
+"""Newer versions of gRPC wait a minute for a ping unless they are configured otherwise."""
+from dataclasses import replace
+
+import assent
+from connect import PATIENCE
+from entries import EntriesTest, insert
+
+
+class FrozenLeader(EntriesTest):
+    def test_begin_moves_to_the_next_leader(self) -> None:
+        client = self.enterContext(assent.Client(
+            self.cluster.coordinators, agents=self.cluster.agents,
+            patience=replace(PATIENCE, one_try=PATIENCE.begin)))
+        client.transaction().begin().rollback()
+        resume = self.cluster.freeze_leader()
+        try:
+            client.transaction().begin().rollback()
+        finally:
+            resume()
+        client.run(lambda tx: [tx.execute(name, insert("a")) for name in ("bank_pg", "bank_my")])
+        self.assert_kept("a", "a")

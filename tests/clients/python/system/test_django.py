@@ -1,0 +1,221 @@
+"""Django on both databases, with and without assent.django."""
+import asyncio
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from queue import Queue
+from typing import Any, List
+from unittest import mock
+from urllib.parse import urlparse
+
+import assent
+import assent.django
+import django.conf
+from cluster import HANG_TIMEOUT, shared
+from connect import PATIENCE
+from django.db import IntegrityError, connections, models, transaction
+from django.http import HttpResponse, StreamingHttpResponse
+from django.test import AsyncClient, Client
+from django.urls import path
+from entries import HAS_MYSQLCLIENT, EntriesTest, execute, require, sample
+
+ALIASES = ("default", "stock")
+Entry: Any = None
+committed: "Queue[int]" = Queue()
+
+
+def setUpModule() -> None:
+    global Entry
+    if not HAS_MYSQLCLIENT:
+        require("pymysql").install_as_MySQLdb()
+    cluster = shared()
+    url = urlparse(cluster.postgresql)
+    postgresql: Any = {"ENGINE": "django.db.backends.postgresql", "NAME": url.path[1:],
+                       "USER": url.username, "HOST": url.hostname, "PORT": url.port}
+    settings = dict(
+        DATABASES={
+            "default": {**postgresql},
+            "stock": {"ENGINE": "django.db.backends.mysql", "NAME": "bank", "USER": "root",
+                      "HOST": "127.0.0.1", "PORT": cluster.mariadb["port"]},
+            "forgotten": {**postgresql}, "audit": {**postgresql, "ASSENT_RESOURCE": None}},
+        ASSENT={"COORDINATORS": cluster.coordinators, "AGENTS": cluster.agents,
+                "PATIENCE": PATIENCE},
+        MIDDLEWARE=[], ROOT_URLCONF=__name__, ALLOWED_HOSTS=["*"],
+        SECRET_KEY="test")
+    exec(sample("MIDDLEWARE"), {}, settings)
+    django.conf.settings.configure(**settings)
+    django.setup()
+    Entry = type("Entry", (models.Model,), {
+        "__module__": __name__, "v": models.CharField(max_length=40, primary_key=True),
+        "Meta": type("Meta", (), {"app_label": "shop", "db_table": "entries"})})
+
+
+def tearDownModule() -> None:
+    connections.close_all()
+    assent.django.client().close()
+
+
+def add(value: str, aliases: Any = ALIASES) -> None:
+    for alias in aliases:
+        Entry.objects.using(alias).get_or_create(v=value)
+
+
+def view(request: Any, value: str) -> Any:
+    if value == "stream":
+        return StreamingHttpResponse(map(str, map(add, [value])))
+    add(value, ["default"] if value == "one" else ALIASES)
+    if value == "hook":
+        transaction.on_commit(lambda: committed.put(Entry.objects.using("stock").count()))
+    if value == "rollback":
+        transaction.set_rollback(True)
+    if value == "raise":
+        raise ZeroDivisionError
+    response = HttpResponse(request.body, status=404 if value == "missing" else 201)
+    response.set_cookie("seen", value)
+    return response
+
+
+urlpatterns = [path("<value>", view)]
+
+
+class Transactions(EntriesTest):
+    def test_beneath_django_without_the_integration(self) -> None:
+        for value in ("undone", "a"):
+            for alias in ALIASES:
+                connections[alias].ensure_connection()
+            raw = {"bank_pg": connections["default"].connection,
+                   "bank_my": connections["stock"].connection}
+            with suppress(ZeroDivisionError), self.client.transaction(connections=raw):
+                add(value)
+                Entry.objects.filter(v="old").delete()
+                if value == "undone":
+                    raise ZeroDivisionError
+        add("later")
+        self.assert_kept("a later", "a later")
+
+    def test_nested_atomic_and_on_commit(self) -> None:
+        calls: List[Any] = []
+        with self.assertLogs("assent", "ERROR"), assent.django.atomic():
+            assent.django.atomic(add)("a")
+            transaction.on_commit(lambda: 1 / 0)
+            transaction.on_commit(lambda: calls.extend(execute(self.my, "SELECT v FROM entries")))
+            for alias in ALIASES:
+                with self.assertRaises(IntegrityError), transaction.atomic(alias):
+                    transaction.on_commit(lambda: calls.append("undone"), alias)
+                    add("undone", [alias])
+                    Entry.objects.using(alias).create(v="a")
+                self.assertEqual([row.v for row in Entry.objects.using(alias).iterator()], ["a"])
+            self.assertEqual(calls, [])
+        self.assertEqual(calls, ["a"])
+        self.assert_kept("a", "a")
+
+    def test_manual(self) -> None:
+        printed = mock.Mock()
+        exec(sample("django.atomic"), {"Order": Entry, "Stock": Entry, "print": printed})
+        printed.assert_called_once()
+        self.assert_kept("django", "django")
+
+    def test_set_rollback(self) -> None:
+        hook = mock.Mock()
+        with self.assertRaisesRegex(assent.Aborted, "set_rollback"), assent.django.atomic():
+            add("a")
+            transaction.on_commit(hook)
+            transaction.set_rollback(True, "stock")
+        add("later")
+        hook.assert_not_called()
+        self.assert_kept("later", "later")
+
+    def test_writes_do_not_escape(self) -> None:
+        def in_pool(*arguments: Any) -> None:
+            with ThreadPoolExecutor(1) as pool:
+                pool.submit(add, *arguments)
+                pool.submit(connections.close_all)
+
+        def in_thread(*arguments: Any) -> None:
+            def write() -> None:
+                with suppress(assent.InvalidArgument):
+                    add(*arguments)
+                connections.close_all()
+
+            thread = threading.Thread(target=write)
+            thread.start()
+            thread.join()
+
+        writers: Any = ((add, "forgotten"), (add, "stock"), (in_pool, "default"),
+                        (in_thread, "default"))
+        for write, alias in writers:
+            with self.assertRaisesRegex(assent.Aborted, f"'{alias}' would not be part"):
+                with assent.django.atomic("default"), suppress(assent.InvalidArgument):
+                    add("audit", ["audit"])
+                    write("a", [alias])
+        self.assert_kept("audit", "")
+
+    def test_inside_atomic_is_refused(self) -> None:
+        with self.assertRaisesRegex(assent.InvalidArgument, "outermost"), transaction.atomic():
+            assent.django.atomic(add)("a")
+
+    def test_lost_connection_is_retried(self) -> None:
+        attempts = []
+
+        def work(tx: assent.Transaction) -> None:
+            attempts.append(tx)
+            if len(attempts) == 1:
+                self.kill_postgresql_session(connections["default"].connection.info.backend_pid)
+            if len(attempts) == 2:
+                execute(self.my, f"KILL {connections['stock'].connection.thread_id()}")
+            add("a")
+
+        assent.django.run(work, retry_for=HANG_TIMEOUT)
+        self.assertEqual(len(attempts), 3)
+        self.assert_kept("a", "a")
+
+
+class Requests(EntriesTest):
+    def post(self, value: str, tx: Any = None, body: str = "body", **headers: str) -> Any:
+        if tx is not None:
+            headers["HTTP_ASSENT_TRANSACTION"] = tx.headers()[assent.HEADER]
+        with assent.detached():
+            return Client(raise_request_exception=False).post(f"/{value}", body, "text/plain",
+                                                              **headers)
+
+    def test_request_after_request(self) -> None:
+        for value in ("a", "one", "stream"):
+            with self.client.transaction() as tx:
+                self.assertLess(self.post(value, tx).status_code, 300)
+            self.assertEqual(str(tx.result), "COMMITTED")
+        self.assertEqual(self.post("late", tx).status_code, 409)
+        self.assert_kept("a one stream", "a stream")
+
+    def test_retry_is_replayed_and_on_commit_waits_for_the_caller(self) -> None:
+        with self.client.transaction() as tx:
+            for _ in range(2):
+                answer = self.post("hook", tx, HTTP_IDEMPOTENCY_KEY="k")
+                self.assertEqual((answer.status_code, answer.content, answer.cookies["seen"].value),
+                                 (201, b"body", "hook"))
+            self.assertEqual(self.post("hook", tx, "x", HTTP_IDEMPOTENCY_KEY="k").status_code, 422)
+            self.assertTrue(committed.empty())
+        self.assertEqual(committed.get(timeout=HANG_TIMEOUT), 1)
+
+    def test_failed_request_aborts_the_caller(self) -> None:
+        for atomic in (False, True):
+            for value, status in (("raise", 500), ("missing", 404), ("rollback", 409)):
+                with mock.patch.dict(connections["default"].settings_dict, ATOMIC_REQUESTS=atomic):
+                    with self.assertRaises(assent.Aborted), self.client.transaction() as tx:
+                        self.assertEqual(self.post(value, tx).status_code, status)
+        self.assert_kept("", "")
+
+    def test_atomic_requests_cover_both_databases(self) -> None:
+        with mock.patch.dict(connections["default"].settings_dict, ATOMIC_REQUESTS=True):
+            statuses = [self.post(value).status_code for value in ("raise", "rollback", "a")]
+        self.assertEqual(statuses, [500, 201, 201])
+        self.assert_kept("a", "a")
+
+    def test_under_asgi(self) -> None:
+        for value in ("undone", "a"):
+            with self.client.transaction() as tx:
+                with assent.detached():
+                    answer = asyncio.run(AsyncClient().get(f"/{value}", **tx.headers()))
+                self.assertEqual(answer.status_code, 201)
+                if value == "undone":
+                    tx.rollback()
+        self.assert_kept("a", "a")

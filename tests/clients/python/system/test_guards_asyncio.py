@@ -1,0 +1,137 @@
+"""Guards on the connections of each asynchronous driver."""
+import asyncio
+import unittest
+from contextlib import suppress
+from typing import Any
+
+import assent
+from connect import async_client
+from entries import EntriesTest, insert, require
+
+
+class Shared:
+    """Nested, so that unittest does not run the base class."""
+
+    class Guards(EntriesTest, unittest.IsolatedAsyncioTestCase):
+        resource = "bank_pg"
+        sleep = "SELECT pg_sleep(0.2)"
+
+        async def connect(self) -> Any:
+            raise NotImplementedError
+
+        async def asyncSetUp(self) -> None:
+            asyncio.get_running_loop().set_debug(False)
+            self.client = await self.enterAsyncContext(async_client(self.cluster))
+            self.own = await self.connect()
+
+        def execute(self, sql: str) -> Any:
+            return self.own.execute(sql)
+
+        def transaction(self) -> Any:
+            return self.client.transaction(connections={self.resource: self.own})
+
+        def assert_own(self, values: str) -> None:
+            self.assert_kept(*((values, "") if self.resource == "bank_pg" else ("", values)))
+
+        async def test_late_task_fails_while_the_connection_has_a_new_user(self) -> None:
+            resume = asyncio.Event()
+
+            async def late() -> None:
+                await resume.wait()
+                await self.execute(insert("late"))
+
+            with self.assertRaises(ZeroDivisionError):
+                async with self.transaction():
+                    task = asyncio.create_task(late())
+                    raise ZeroDivisionError
+            async with self.transaction():
+                resume.set()
+                with self.assertRaisesRegex(assent.InvalidArgument, "has ended"):
+                    await task
+                await self.execute(insert("next"))
+            await self.execute(insert("owner"))
+            self.assert_own("next owner")
+
+        async def test_running_statement_prevents_the_commit(self) -> None:
+            with self.assertRaisesRegex(assent.Aborted, "still running"):
+                async with self.transaction():
+                    await self.execute(insert("a"))
+                    task = asyncio.create_task(self.execute(self.sleep))
+            await asyncio.gather(task, return_exceptions=True)
+            await self.assert_clean_or_closed()
+
+        async def test_cancelled_statement(self) -> None:
+            with self.assertRaises(TimeoutError):
+                async with self.transaction():
+                    await self.execute(insert("a"))
+                    async with asyncio.timeout(0):
+                        await self.execute(self.sleep)
+            await self.assert_clean_or_closed()
+
+        async def assert_clean_or_closed(self) -> None:
+            expected = ""
+            with suppress(Exception):
+                await self.execute(insert("next"))
+                expected = "next"
+            self.assert_own(expected)
+
+        async def test_forgotten_await(self) -> None:
+            with self.assertRaisesRegex(assent.Aborted, "never awaited"):
+                async with self.transaction():
+                    self.execute(insert("a")).close()
+
+        async def test_commit_is_refused_unless_nested(self) -> None:
+            with self.assertRaisesRegex(assent.InvalidArgument, "COMMIT is not allowed"):
+                async with self.transaction():
+                    for sql in ("BEGIN", insert("a"), "COMMIT", insert("b"), "COMMIT"):
+                        await self.execute(sql)
+            self.assert_own("")
+
+        async def test_commit_from_another_task(self) -> None:
+            tx = await self.transaction().begin()
+            await self.execute(insert("a"))
+            await asyncio.create_task(tx.commit())
+            await self.execute(insert("b"))
+            self.assert_own("a b")
+
+
+class Asyncpg(Shared.Guards):
+    async def connect(self) -> Any:
+        pool = await self.enterAsyncContext(
+            require("asyncpg").create_pool(self.cluster.postgresql, min_size=1, max_size=1))
+        return await self.enterAsyncContext(pool.acquire())
+
+    async def test_transaction_block(self) -> None:
+        async with self.transaction():
+            with self.assertRaisesRegex(Exception, "read-only"):
+                async with self.own.transaction(readonly=True):
+                    await self.execute(insert("b"))
+            async with self.own.transaction():
+                await self.own.execute("INSERT INTO entries VALUES ($1)", "a")
+            self.assertEqual([row[0] async for row in self.own.cursor("TABLE entries")], ["a"])
+            self.assert_own("")
+        self.assert_own("a")
+        with self.assertRaisesRegex(Exception, "different isolation level"):
+            async with self.transaction():
+                await self.own.transaction(isolation="serializable").start()
+
+
+class Psycopg(Shared.Guards):
+    async def connect(self) -> Any:
+        return await self.enterAsyncContext(await require("psycopg").AsyncConnection.connect(
+            self.cluster.postgresql, autocommit=True))
+
+
+class Aiomysql(Shared.Guards):
+    resource = "bank_my"
+    sleep = "SELECT SLEEP(0.2)"
+
+    async def connect(self) -> Any:
+        own = await require("aiomysql").connect(
+            "127.0.0.1", "root", db="bank", port=self.cluster.mariadb["port"], autocommit=True)
+        self.addCleanup(own.close)
+        self.cursor = await own.cursor()
+        return own
+
+    def execute(self, sql: str) -> Any:
+        return self.cursor.execute(sql)

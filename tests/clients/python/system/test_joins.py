@@ -1,0 +1,79 @@
+"""A join counts whole or not at all."""
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from typing import Any
+
+import assent
+from cluster import HANG_TIMEOUT
+from connect import PATIENCE
+from entries import EntriesTest, execute, insert
+
+
+class Joins(EntriesTest):
+    def test_unfinished_join_aborts_the_commit(self) -> None:
+        tx = self.client.transaction().begin()
+        tx.execute("bank_pg", insert("order"))
+        with self.assertRaises(assent.Aborted):
+            with self.client.join(tx.headers(), label="billing") as joined:
+                joined.execute("bank_my", insert("debit"))
+                with self.assertRaisesRegex(assent.Aborted, "JOIN_UNFINISHED.*billing") as raised:
+                    tx.commit()
+        self.assertTrue(raised.exception.retryable)
+        self.assert_kept("", "")
+
+    def test_key(self) -> None:
+        def work(joined: assent.Transaction) -> Any:
+            with self.assertRaises(assent.KeyInUse):
+                impatient.join(joined.headers(), key="k").begin()
+            return {"rows": joined.execute("bank_my", insert("a")).rowcount}
+
+        impatient = self.enterContext(assent.Client(self.cluster.coordinators,
+                                                    patience=replace(PATIENCE, work=0.01)))
+        with self.client.transaction() as tx:
+            for _ in range(2):
+                self.assertEqual(self.client.run_joined(tx.headers(), work, key="k"), {"rows": 1})
+            with self.assertRaises(assent.AlreadyJoined), self.client.join(tx.headers(), key="k"):
+                self.fail("the body ran twice")
+        self.assert_kept("", "a")
+
+    def test_join_without_an_end(self) -> None:
+        with self.client.transaction() as tx, assent.detached():
+            self.client.join(tx.headers()).begin().execute("bank_my", insert("a"))
+        with self.assertRaises(assent.Aborted), self.client.transaction() as tx, assent.detached():
+            joined = self.client.join(tx.headers()).begin()
+            joined.execute("bank_my", insert("b"))
+            self.assertRaises(assent.InvalidArgument, joined.execute, "bank_my", "SELECT %s", 1, 2)
+        self.assert_kept("", "a")
+
+    def test_service_that_waits_for_its_caller(self) -> None:
+        own = self.postgresql()
+        with self.assertRaisesRegex(assent.Aborted, "SELF_DEADLOCK") as raised:
+            with self.client.transaction() as tx:
+                tx.execute("bank_pg", insert("a"))
+                with self.client.join(tx.headers(), connections={"bank_pg": own}):
+                    execute(own, insert("a"))
+        self.assertFalse(raised.exception.retryable)
+
+    def test_deadlock_victim_on_own_connections_is_retried(self) -> None:
+        both_locked = threading.Barrier(2, timeout=HANG_TIMEOUT)
+        attempts = []
+
+        def transfer(first: str, second: str) -> None:
+            def work(_: assent.Transaction) -> None:
+                attempts.append(first)
+                execute(own[first], "UPDATE entries SET v = CONCAT(v, '+')")
+                if attempts.count(first) == 1:
+                    both_locked.wait()
+                execute(own[second], "UPDATE entries SET v = CONCAT(v, '+')")
+
+            with self.cluster.connect_mariadb() as mariadb:
+                own = {"bank_pg": self.postgresql(), "bank_my": mariadb}
+                self.client.run(work, connections=own, retry_for=HANG_TIMEOUT)
+
+        execute(self.pg, insert("a"))
+        execute(self.my, insert("a"))
+        with ThreadPoolExecutor(2) as pool:
+            list(pool.map(transfer, ["bank_pg", "bank_my"], ["bank_my", "bank_pg"]))
+        self.assertGreater(len(attempts), 2)
+        self.assert_kept("a++", "a++")

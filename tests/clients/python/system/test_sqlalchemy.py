@@ -1,0 +1,282 @@
+"""SQLAlchemy on both databases, with passed connections and with registered engines."""
+import asyncio
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, Dict
+
+import assent
+import assent.sqlalchemy
+import sqlalchemy as sa
+from cluster import HANG_TIMEOUT
+from connect import async_client
+from entries import HAS_MYSQLCLIENT, EntriesTest, insert, require, sample
+from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
+from sqlalchemy.orm import Session, declarative_base, sessionmaker
+
+LEVEL = sa.text("SHOW transaction_isolation")
+
+
+def model(name: str) -> Any:
+    return type(name, (declarative_base(),),
+                {"__tablename__": "entries", "v": sa.Column(sa.String(40), primary_key=True)})
+
+
+Order, Stock = model("Order"), model("Stock")
+
+
+class WithEngines(EntriesTest):
+    def url(self, driver: str) -> str:
+        if "mysql" in driver:
+            return f"mysql+{driver}://root@127.0.0.1:{self.cluster.mariadb['port']}/bank"
+        return self.cluster.postgresql.replace("://", f"+{driver}://")
+
+    def engine(self, driver: str, **options: Any) -> Any:
+        engine = sa.create_engine(self.url(driver), future=True, **options)
+        self.addCleanup(engine.dispose)
+        self.addCleanup(lambda: self.assertEqual(engine.pool.checkedout(), 0))
+        return engine
+
+    @classmethod
+    def tearDownClass(cls) -> None:
+        # Registration lasts for the process, and would refuse the engines of other tests.
+        assent.sqlalchemy._resources.clear()
+
+
+class Passed(WithEngines):
+    def test_unflushed_objects_and_commit(self) -> None:
+        engine = self.engine("psycopg2")
+        ways: Dict[str, Any] = {
+            "a": lambda session: session, "b": Session.connection,
+            "c": lambda session: session.connection().connection.driver_connection}
+        for value, way in ways.items():
+            with Session(engine) as session:
+                with self.assertRaises(ZeroDivisionError):
+                    with self.client.transaction(connections={"bank_pg": way(session)}):
+                        for lost in "xy":
+                            session.add(Order(v=lost))
+                            session.commit()
+                        session.add(Order(v="z"))
+                        raise ZeroDivisionError
+                with self.client.transaction(connections={"bank_pg": way(session)}):
+                    session.add(Order(v=value))
+        self.assert_kept("a b c", "")
+
+    def test_dropped_changes_prevent_the_commit(self) -> None:
+        with Session(self.engine("psycopg2")) as session:
+            for steps in (["flush", "rollback"], ["flush", "close"], ["close"]):
+                with self.assertRaisesRegex(assent.Aborted, "rollback"):
+                    with self.client.transaction(connections={"bank_pg": session}):
+                        session.add(Order(v="a"))
+                        for step in steps:
+                            getattr(session, step)()
+        self.assert_kept("", "")
+
+    def test_session_that_is_bound_to_the_connection(self) -> None:
+        with self.engine("psycopg2", isolation_level="SERIALIZABLE").connect() as connection:
+            with self.client.transaction(connections={"bank_pg": connection}):
+                self.assertEqual(connection.scalar(LEVEL), "serializable")
+                session = Session(connection)
+                session.add(Order(v="a"))
+        self.assert_kept("a", "")
+
+    def test_refused_session_keeps_its_work(self) -> None:
+        with Session(self.engine("psycopg2")) as session:
+            session.execute(sa.text(insert("a")))
+            with self.assertRaisesRegex(assent.InvalidArgument, "in a transaction"):
+                self.client.transaction(connections={"bank_pg": session}).begin()
+            session.commit()
+        self.assert_kept("a", "")
+
+    def test_joins_on_mariadb(self) -> None:
+        engine = self.engine("pymysql", pool_size=1, max_overflow=0)
+        with engine.connect().execution_options(isolation_level="SERIALIZABLE") as connection:
+            for value in "ab":
+                with self.client.transaction() as tx:
+                    with self.client.join(tx.headers(), connections={"bank_my": connection}):
+                        connection.execute(sa.text(insert(value)))
+                        self.assertEqual(connection.get_isolation_level(), "SERIALIZABLE")
+        for value in "cd":
+            with self.client.transaction() as tx, Session(engine) as session:
+                with self.client.join(tx.headers(), connections={"bank_my": session}):
+                    session.add(Stock(v=value))
+        self.assert_kept("", "a b c d")
+
+
+class Registered(WithEngines):
+    def setUp(self) -> None:
+        super().setUp()
+        self.orders = self.engine("psycopg2")
+        self.stock = self.engine("mysqldb" if HAS_MYSQLCLIENT else "pymysql")
+        assent.sqlalchemy.register(self.orders, "bank_pg")
+        assent.sqlalchemy.register(self.stock, "bank_my")
+        self.sessions = sessionmaker(binds={Order: self.orders, Stock: self.stock}, future=True)
+        self.session = self.enterContext(self.sessions())
+
+    def existing_code(self) -> None:
+        with self.sessions.begin() as session:
+            session.add_all([Order(v="a"), Stock(v="a")])
+        for cls in (Order, Stock):
+            self.session.add_all([cls(v="undone"), cls(v="a")])
+            self.assertRaises(sa.exc.IntegrityError, self.session.commit)
+            self.session.rollback()
+            self.session.add(cls(v="b"))
+            with self.assertRaises(sa.exc.IntegrityError), self.session.begin_nested():
+                self.session.add(cls(v="a"))
+            self.session.commit()
+        self.session.add_all([Order(v="c"), Stock(v="c")])
+
+    def test_existing_code_commits_or_rolls_back_whole(self) -> None:
+        with self.assertRaises(ZeroDivisionError), self.client.transaction():
+            self.existing_code()
+            raise ZeroDivisionError
+        self.session.commit()
+        self.assert_kept("", "")
+        with self.assertNoLogs(level="WARNING"), self.client.transaction():
+            self.existing_code()
+        self.assert_kept("a b c", "a b c")
+
+    def test_manual(self) -> None:
+        exec(sample("sessionmaker"), {"Order": Order, "Stock": Stock, "client": self.client,
+                                      "orders_engine": self.engine("psycopg2"),
+                                      "stock_engine": self.engine("pymysql")})
+        self.assert_kept("sqlalchemy", "sqlalchemy")
+
+    def test_thread_pool_takes_part(self) -> None:
+        def add(value: str) -> None:
+            with self.sessions.begin() as session:
+                session.add(Stock(v=value))
+
+        with ThreadPoolExecutor(3) as pool:
+            with self.client.transaction():
+                list(pool.map(add, "abc"))
+                self.assert_kept("", "")
+            pool.submit(add, "later").result()
+        self.assert_kept("", "a b c later")
+
+    def test_swallowed_flush_error_prevents_the_commit(self) -> None:
+        with self.assertRaises(assent.Aborted), self.client.transaction():
+            self.session.add(Stock(v="too long" * 9))
+            self.assertRaises(sa.exc.DataError, self.session.flush)
+
+    def test_joins(self) -> None:
+        for value in "ab":
+            with self.client.transaction() as tx:
+                with self.client.join(tx.headers()):
+                    self.session.add(row := Stock(v=value))
+                self.assertEqual(row.v, value)
+        self.assert_kept("", "a b")
+
+    def test_isolation_level(self) -> None:
+        strict = self.orders.execution_options(isolation_level="SERIALIZABLE")
+        with self.client.transaction():
+            for _ in range(2):
+                with strict.connect() as connection:
+                    self.assertEqual(connection.scalar(LEVEL), "serializable")
+        with self.assertRaisesRegex(assent.InvalidArgument, "SERIALIZABLE"):
+            with self.client.transaction(), self.orders.connect() as connection:
+                self.assertEqual(connection.scalar(LEVEL), "read committed")
+                strict.connect()
+
+    def test_session_that_is_closed_first(self) -> None:
+        with self.assertRaisesRegex(assent.Aborted, "closed with uncommitted changes"):
+            with self.client.transaction(), self.sessions() as session:
+                session.add(Order(v="a"))
+
+    def test_rollback_does_not_undo_another_session_silently(self) -> None:
+        with self.assertRaisesRegex(assent.Aborted, "only this session"), self.client.transaction():
+            self.session.add(Order(v="a"))
+            self.session.flush()
+            with self.sessions.begin() as other:
+                other.add(Order(v="b"))
+            self.session.rollback()
+
+    def test_object_that_was_loaded_before(self) -> None:
+        self.session.add(Order(v="a"))
+        self.session.commit()
+        row = self.session.get(Order, "a")
+        with self.assertRaisesRegex(assent.Aborted, "before the Assent transaction began"):
+            with self.client.transaction():
+                row.v = "b"
+        self.assert_kept("a", "")
+
+    def test_other_engines(self) -> None:
+        other = self.engine("psycopg2")
+        for error in (assent.InvalidArgument, ZeroDivisionError):
+            with self.assertRaises(error), self.client.transaction():
+                with other.begin() as connection:
+                    connection.execute(sa.text(insert("audit")))
+                raise ZeroDivisionError
+            assent.sqlalchemy.register(other, None)
+        self.assert_kept("audit", "")
+
+    def test_lost_connection_is_retried(self) -> None:
+        attempts = []
+
+        def work(tx: assent.Transaction) -> None:
+            attempts.append(tx)
+            with self.orders.begin() as connection:
+                if len(attempts) == 1:
+                    self.kill_postgresql_session(connection.scalar(sa.func.pg_backend_pid()))
+                connection.execute(sa.text(insert("a")))
+
+        self.client.run(work, retry_for=HANG_TIMEOUT)
+        self.assert_kept("a", "")
+
+
+class Asynchronous(WithEngines, unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self) -> None:
+        asyncio.get_running_loop().set_debug(False)
+        self.client = await self.enterAsyncContext(async_client(self.cluster))
+
+    async def exercise(self, driver: str, resource: str) -> None:
+        async def add(value: str) -> None:
+            async with AsyncSession(engine) as other:
+                other.add(Order(v=value))
+                await other.commit()
+
+        require(driver)
+        engine = create_async_engine(self.url(driver), isolation_level="SERIALIZABLE")
+        self.addAsyncCleanup(engine.dispose)
+        session = await self.enterAsyncContext(AsyncSession(engine))
+        async with self.client.transaction(connections={resource: session}):
+            connection = await session.connection()
+            self.assertEqual(await connection.get_isolation_level(), "SERIALIZABLE")
+            session.add(Order(v="a"))
+        assent.sqlalchemy.register(engine, resource)
+        with self.assertRaises(ZeroDivisionError):
+            async with self.client.transaction():
+                await add("undone")
+                raise ZeroDivisionError
+        async with self.client.transaction():
+            await asyncio.gather(add("b"), add("c"))
+            with self.assertRaises(sa.exc.IntegrityError):
+                await add("b")
+        async with self.client.transaction() as tx, self.client.join(tx.headers()):
+            session.add(Order(v="d"))
+        session.add(Order(v="undone"))
+        await session.flush()
+        await session.rollback()
+        self.assertEqual(engine.sync_engine.pool.checkedout(), 0)
+
+    async def test_asyncpg(self) -> None:
+        await self.exercise("asyncpg", "bank_pg")
+        self.assert_kept("a b c d", "")
+
+    @unittest.skipIf(sa.__version__.startswith("1."), "needs SQLAlchemy 2")
+    async def test_current_psycopg(self) -> None:
+        await self.exercise("psycopg", "bank_pg")
+        self.assert_kept("a b c d", "")
+
+    async def test_aiomysql(self) -> None:
+        await self.exercise("aiomysql", "bank_my")
+        self.assert_kept("", "a b c d")
+
+    async def test_blocking_engine_in_a_worker_thread(self) -> None:
+        engine = self.engine("pymysql")
+        assent.sqlalchemy.register(engine, "bank_my")
+        with Session(engine) as session:
+            async with self.client.transaction():
+                await asyncio.to_thread(session.execute, sa.text(insert("a")))
+                session.add(Stock(v="b"))
+                self.assert_kept("", "")
+        self.assert_kept("", "a b")
