@@ -3,7 +3,7 @@ from typing import Any
 
 from ..errors import InvalidArgument
 from .base import Driver
-from .mysql import Aiomysql, Mysql, MysqlConnector
+from .mysql import Aiomysql, Mysql, Mysqlclient, MysqlConnector
 from .postgresql import Asyncpg, AsyncPsycopg, Psycopg, Psycopg2
 from .session import Session
 
@@ -25,7 +25,9 @@ def driver_of(given: Any) -> Driver:
             return AsyncPsycopg(given) if asynchronous else Psycopg(given)
         if package == "asyncpg":
             return Asyncpg(given)
-        if package in ("pymysql", "MySQLdb"):
+        if package == "MySQLdb":
+            return Mysqlclient(given, package)
+        if package == "pymysql":
             return Mysql(given, package)
         if module.startswith("mysql.connector.") and not module.startswith("mysql.connector.aio"):
             return MysqlConnector(given)

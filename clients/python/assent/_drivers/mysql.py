@@ -10,13 +10,13 @@ from .._core import screening
 from .._core.guard import Guard
 from .._core.io import Io
 from .base import Driver
-from .hooks import Hooks
+from .hooks import Hooks, exempt
 
 _FETCHES = "fetchone fetchmany fetchall"
 
 
 class Mysql(Driver):
-    """PyMySQL and mysqlclient."""
+    """PyMySQL, and the base class of the others."""
 
     def __init__(self, connection: Any, package: str) -> None:
         super().__init__(connection)
@@ -51,6 +51,15 @@ class Mysql(Driver):
         return screening.MYSQL
 
 
+class Mysqlclient(Mysql):
+    async def take(self, io: Io) -> int:
+        connection_id = await super().take(io)
+        # After ping(True) the C library reconnects silently. Only ping(False) turns that off.
+        with exempt(self.connection):
+            await io.shielded(io.outside(self.connection.ping, False))
+        return connection_id
+
+
 class MysqlConnector(Mysql):
     def __init__(self, connection: Any) -> None:
         super().__init__(getattr(connection, "_cnx", connection), "mysql.connector")
@@ -71,7 +80,7 @@ class Aiomysql(Mysql):
 
 def _ping_without_reconnect(guard: Guard, original: Any, connection: Any, *_: Any) -> None:
     with guard.call("", rewritable=False):
-        original(connection)
+        original(connection, False)
 
 
 def _hook_cursor(cursor: Hooks) -> None:

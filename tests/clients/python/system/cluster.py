@@ -6,7 +6,6 @@ import glob
 import json
 import os
 import re
-import select
 import shlex
 import signal
 import subprocess
@@ -44,11 +43,15 @@ def wait_until(what: str, look: Callable[[], Optional[T]], seconds: float = HANG
 
 def _kill(pid: int) -> None:
     """Returns when the process has exited, and so has released its ports and its data directory."""
-    process = os.pidfd_open(pid)
+    def exited() -> bool:  # conda-forge's Python has no os.pidfd_open.
+        try:
+            status = Path(f"/proc/{pid}/status").read_text("utf-8")
+        except (FileNotFoundError, ProcessLookupError):
+            return True
+        return "State:\tZ" in status and "Threads:\t1\n" in status
+
     os.kill(pid, signal.SIGKILL)
-    exited, _, _ = select.select([process], [], [], HANG_TIMEOUT)
-    os.close(process)
-    assert exited, f"process {pid} did not exit"
+    wait_until(f"process {pid} has exited", exited)
 
 
 def _wrap_programs(programs: Path, wrappers: Path) -> None:
