@@ -1,5 +1,5 @@
 import { type Held } from './connections.js';
-import type { AssentError } from './errors.js';
+import { AssentError } from './errors.js';
 import type { Fate } from './fate.js';
 import { Guard } from './guard/guard.js';
 import { type Modes } from './guard/sql.js';

@@ -4,8 +4,10 @@ exports.OwnBranches = exports.OwnBranch = exports.describe = void 0;
 // Branches that live on connections of the application's own. The rules that bind an application
 // (docs/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
 // outcome is known.
+const agents_js_1 = require("./agents.js");
 const connections_js_1 = require("./connections.js");
 const driver_errors_js_1 = require("./driver-errors.js");
+const errors_js_1 = require("./errors.js");
 const guard_js_1 = require("./guard/guard.js");
 const postgres_marks_js_1 = require("./guard/postgres-marks.js");
 const sql_js_1 = require("./guard/sql.js");
@@ -26,6 +28,7 @@ class OwnBranch {
     #sql;
     #marks;
     #spoiled = false;
+    #deadlineTimer;
     #stopping;
     /** The steps that begin, prepare and abandon the branch never overlap. */
     #lastStep = Promise.resolve();
@@ -76,6 +79,7 @@ class OwnBranch {
                 throw (0, connections_js_1.alreadyInTransaction)(this.resource);
             await this.#runAll(this.#beginStatements());
             this.held.admit(this.guard);
+            this.#deadlineTimer = setTimeout(() => { this.#expire(); }, this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS).unref();
         }
         catch (error) {
             this.state = 'over';
@@ -120,6 +124,14 @@ class OwnBranch {
             await this.#check(this.#marks?.checkSame);
         await this.#giveUp();
         await this.#check(this.#marks?.checkUndone);
+    }
+    /** No agent ends a statement on this connection, so one that is blocked would outlast the transaction. */
+    #expire() {
+        const { ended, gtrid } = this.fate;
+        if (ended)
+            return;
+        this.fate.doom('DEADLINE_PASSED', new errors_js_1.AssentError('NOT_ACTIVE', 'the work took longer than timeoutMs', { gtrid, retryable: true }));
+        void this.#stopWork();
     }
     /** False: the connection had to be closed, because a statement kept running. */
     #stopWork() {
@@ -167,6 +179,7 @@ class OwnBranch {
     }
     /** Gives the connection back; or closes it, where the branch may still live on it. */
     leave() {
+        clearTimeout(this.#deadlineTimer);
         // A prepared branch of PostgreSQL is tied to no connection.
         const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.state !== 'over');
         if (tied || this.#stuck)

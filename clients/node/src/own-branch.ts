@@ -1,9 +1,10 @@
 // Branches that live on connections of the application's own. The rules that bind an application
 // (docs/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
 // outcome is known.
+import {DEADLINE_SLACK_MS} from './agents.js';
 import {alreadyInTransaction, type Held} from './connections.js';
 import {causesOf, codeOf, driverFailure} from './driver-errors.js';
-import type {AssentError} from './errors.js';
+import {AssentError} from './errors.js';
 import type {Fate} from './fate.js';
 import {Guard} from './guard/guard.js';
 import {isInTransaction, isMarkFailure, PostgresMarks} from './guard/postgres-marks.js';
@@ -36,6 +37,7 @@ export class OwnBranch {
   readonly #sql: BranchStatements;
   readonly #marks: PostgresMarks | undefined;
   #spoiled = false;
+  #deadlineTimer: NodeJS.Timeout | undefined;
   #stopping: Promise<boolean> | undefined;
   /** The steps that begin, prepare and abandon the branch never overlap. */
   #lastStep = Promise.resolve();
@@ -84,6 +86,7 @@ export class OwnBranch {
       if (busy) throw alreadyInTransaction(this.resource);
       await this.#runAll(this.#beginStatements());
       this.held.admit(this.guard);
+      this.#deadlineTimer = setTimeout(() => { this.#expire(); }, this.fate.deadline.left + DEADLINE_SLACK_MS).unref();
     } catch (error) {
       this.state = 'over';
       this.#stuck = this.held.pool !== undefined;
@@ -124,6 +127,15 @@ export class OwnBranch {
     if (!this.guard.failure) await this.#check(this.#marks?.checkSame);
     await this.#giveUp();
     await this.#check(this.#marks?.checkUndone);
+  }
+
+  /** No agent ends a statement on this connection, so one that is blocked would outlast the transaction. */
+  #expire(): void {
+    const {ended, gtrid} = this.fate;
+    if (ended) return;
+    this.fate.doom('DEADLINE_PASSED',
+      new AssentError('NOT_ACTIVE', 'the work took longer than timeoutMs', {gtrid, retryable: true}));
+    void this.#stopWork();
   }
 
   /** False: the connection had to be closed, because a statement kept running. */
@@ -172,6 +184,7 @@ export class OwnBranch {
 
   /** Gives the connection back; or closes it, where the branch may still live on it. */
   leave(): void {
+    clearTimeout(this.#deadlineTimer);
     // A prepared branch of PostgreSQL is tied to no connection.
     const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.state !== 'over');
     if (tied || this.#stuck) this.held.close();

@@ -32,7 +32,7 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
 
 // A request can pass the middleware twice, for example in the application and in a router.
 const joined = new WeakSet<IncomingMessage>();
-const watchedSockets = new WeakSet<object>();
+const watchedSockets = new WeakSet<IncomingMessage['socket']>();
 const destroyListeners = new WeakMap<Transaction, () => void>();
 
 class FailingResponse extends Error {

@@ -224,6 +224,11 @@ test("pg: after an early done(), the pool's next user is refused instead of join
   await assertKept('bank_pg', []);
 });
 
+test('the deadline ends a statement that is still running', async (t) => {
+  const {db, run} = await open(t, 'bank_pg', true);
+  await assert.rejects(run(() => db.query('SELECT pg_sleep(3600)'), {timeoutMs: 100}), {reason: 'DEADLINE_PASSED'});
+});
+
 test('an escape through another driver is reported as a violation, and is not retried', async (t) => {
   const {db} = await open(t, 'bank_pg', false);
   const connections = {bank_pg: {connectionId: db.processID, run: (sql) => db.query(sql), close: ignore}};
