@@ -28,7 +28,7 @@ export declare class AgentBranch {
     readonly fate: Fate;
     readonly links: Links;
     readonly nextOpenId: () => string;
-    readonly agent: Agent;
+    agent: Agent;
     constructor(resource: string, options: BranchOptions, fate: Fate, links: Links, nextOpenId: () => string);
     /** Opens it, unless it is. */
     open(): Promise<void>;

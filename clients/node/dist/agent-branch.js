@@ -184,9 +184,12 @@ class AgentBranch {
     }
     async #call(method, request) {
         try {
-            const { reply, failed } = await this.agent.work(method, request, this.resource, this.fate);
+            const { reply, failed, agent } = this.#gid === undefined ?
+                await this.links.agents.first(method, request, this.resource, this.fate) :
+                { ...await this.agent.work(method, request, this.resource, this.fate), agent: this.agent };
             if (failed)
                 throw this.#fail(failed);
+            this.agent = agent;
             return reply;
         }
         catch (error) {

@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Agents = exports.sizeProblem = exports.Agent = exports.DEADLINE_SLACK_MS = void 0;
+const addresses_js_1 = require("./addresses.js");
 const channel_js_1 = require("./channel.js");
 const coordinators_js_1 = require("./coordinators.js");
 const errors_js_1 = require("./errors.js");
@@ -19,8 +20,8 @@ class Agent {
         this.retryForMs = retryForMs;
     }
     /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
-     * Interrupted alone. */
-    async work(method, request, resource, fate) {
+     * Interrupted alone. Unless `patient`, it retries only a request that may have had an effect. */
+    async work(method, request, resource, fate, patient = true) {
         const bytes = (0, channel_js_1.encode)(method, request);
         const place = { gtrid: fate.gtrid, resource };
         const tooLarge = (0, exports.sizeProblem)(bytes);
@@ -43,7 +44,7 @@ class Agent {
             unclear ||= !failure.clear;
             giveUp ??= new time_js_1.Deadline(Math.min(this.retryForMs, fate.deadline.left + exports.DEADLINE_SLACK_MS));
             const pause = backoff.next(failure.retryDelayMs);
-            if (!(0, failure_js_1.isPassing)(failure) || pause >= giveUp.left) {
+            if (!(0, failure_js_1.isPassing)(failure) || pause >= giveUp.left || !(patient || unclear)) {
                 return { failed: (0, work_failure_js_1.readFailure)(failure, unclear, this.retryForMs, place) };
             }
             await (0, time_js_1.sleep)(pause, fate.signal);
@@ -55,39 +56,65 @@ exports.Agent = Agent;
 const sizeProblem = (bytes) => bytes.length <= REQUEST_BYTES_MAX ? undefined :
     `a request of ${bytes.length} bytes: at most ${REQUEST_BYTES_MAX} are allowed; send it in parts`;
 exports.sizeProblem = sizeProblem;
+const isList = (addresses) => typeof addresses !== 'object' || Array.isArray(addresses);
 class Agents {
-    addresses;
     secure;
     tls;
     retryForMs;
-    #channels = new Map();
+    #byAddress = new Map();
+    /** Empty if the agents were given by resource. */
+    #list;
+    /** The address of each resource's agent, as given or as last found. */
+    #serving;
     constructor(addresses, secure, tls, retryForMs) {
-        this.addresses = addresses;
         this.secure = secure;
         this.tls = tls;
         this.retryForMs = retryForMs;
-        if (typeof addresses === 'string')
-            (0, channel_js_1.checkEndpoint)('agents', addresses);
-        else
-            for (const [name, address] of Object.entries(addresses))
-                (0, channel_js_1.checkEndpoint)(`agents.${name}`, address);
+        this.#list = isList(addresses) ? (0, addresses_js_1.addressList)('agents', addresses) : [];
+        this.#serving = new Map(isList(addresses) ? [] : Object.entries(addresses));
+        for (const [name, address] of this.#serving)
+            (0, channel_js_1.checkEndpoint)(`agents.${name}`, address);
     }
+    /** The agent to try first. Throws if the resource has none. */
     of(resource) {
-        const { addresses } = this;
-        const address = typeof addresses === 'string' ? addresses :
-            Object.hasOwn(addresses, resource) ? addresses[resource] : undefined;
-        if (address === undefined) {
-            throw (0, errors_js_1.invalid)(`resource ${resource} has no agent: add it to the option agents of the Client, which ` +
-                `has ${Object.keys(addresses).join(', ') || 'none'}`);
-        }
-        let channel = this.#channels.get(address);
-        if (!channel) {
-            channel = new channel_js_1.Channel(address, this.secure, this.tls);
-            this.#channels.set(address, channel);
-        }
-        return new Agent(channel, this.retryForMs);
+        const address = this.#serving.get(resource) ?? this.#list[0];
+        if (address !== undefined)
+            return this.#at(address);
+        throw (0, errors_js_1.invalid)(`resource ${resource} has no agent: add it to the option agents of the Client, which ` +
+            `has ${[...this.#serving.keys()].join(', ') || 'none'}`);
     }
-    close() { for (const channel of this.#channels.values())
+    /** Sends a branch's first request to the agent that serves its resource. Another agent is tried only if the request
+     * has certainly had no effect. */
+    async first(method, request, resource, fate) {
+        const agents = new Set([this.of(resource), ...this.#list.map((address) => this.#at(address))]);
+        const only = agents.size === 1;
+        const giveUp = new time_js_1.Deadline(Math.min(this.retryForMs, fate.deadline.left));
+        for (const backoff = new time_js_1.Backoff();;) {
+            let refused;
+            for (const agent of agents) {
+                const worked = await agent.work(method, request, resource, fate, only);
+                const { failed } = worked;
+                if (!failed)
+                    this.#serving.set(resource, agent.channel.endpoint);
+                if (only || !failed || failed.dooms || !(failed.error.retryable || failed.error.code === 'UNKNOWN_RESOURCE')) {
+                    return { ...worked, agent };
+                }
+                if (!refused?.failed.error.retryable)
+                    refused = { agent, failed };
+            }
+            const pause = backoff.next();
+            if (refused && (!refused.failed.error.retryable || pause >= giveUp.left))
+                return refused;
+            await (0, time_js_1.sleep)(pause, fate.signal);
+        }
+    }
+    close() { for (const { channel } of this.#byAddress.values())
         channel.close(); }
+    #at(address) {
+        const agent = this.#byAddress.get(address) ??
+            new Agent(new channel_js_1.Channel(address, this.secure, this.tls), this.retryForMs);
+        this.#byAddress.set(address, agent);
+        return agent;
+    }
 }
 exports.Agents = Agents;

@@ -12,10 +12,10 @@ import { type Outcome } from './outcome.js';
 import type { AnyRow } from './rows.js';
 import type { Connections, NoConnections, Transaction } from './transaction.js';
 export interface ClientOptions {
-    /** The nodes of one group, `host:port`; the one that leads is found. Default: 127.0.0.1:7400. */
+    /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
     coordinators?: string | readonly string[];
-    /** Where the agent of each resource listens, `host:port` or `unix:/path`; or one address, if one agent serves
-     * them all. Default: 127.0.0.1:7410. */
+    /** The agents, `host:port` or `unix:/path`: by resource, or as a list in which the client finds each resource's
+     * agent. Default: ASSENT_AGENTS, or 127.0.0.1:7410. */
     agents?: AgentAddresses;
     /** None: clear text. */
     tls?: TlsOptions;

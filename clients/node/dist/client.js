@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Client = void 0;
 // The client: one for each process, shared by all transactions.
+const addresses_js_1 = require("./addresses.js");
 const agents_js_1 = require("./agents.js");
 const ask_js_1 = require("./ask.js");
 const attendance_js_1 = require("./attendance.js");
@@ -36,7 +37,7 @@ class Client {
     #links;
     constructor(options = {}) {
         (0, options_js_1.checkOptions)('Client', options, CLIENT_OPTIONS);
-        const { coordinators: nodes = '127.0.0.1:7400', agents = '127.0.0.1:7410', tls, dates = 'local' } = options;
+        const { coordinators: nodes, agents, tls, dates = 'local' } = options;
         if (!['local', 'utc', 'text'].includes(dates)) {
             throw (0, errors_js_1.invalid)(`dates is ${JSON.stringify(dates)}: write 'local', 'utc' or 'text'`);
         }
@@ -47,7 +48,7 @@ class Client {
             throw (0, errors_js_1.invalid)(`${name} is ${value}: give milliseconds, such as ${byDefault}`);
         };
         const secure = (0, channel_js_1.makeCredentials)(tls);
-        const coordinators = new coordinators_js_1.Coordinators(typeof nodes === 'string' ? [nodes] : nodes, secure, tls, TRY_TIMEOUT_MS);
+        const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.addressList)('coordinators', nodes), secure, tls, TRY_TIMEOUT_MS);
         this.#links = {
             coordinators,
             agents: new agents_js_1.Agents(agents, secure, tls, ms('executeForMs', 5000)),

@@ -89,7 +89,7 @@ class Enlistments {
                 'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
         }
         this.#resources.add(resource);
-        const agent = links.agents.of(resource);
+        links.agents.of(resource); // Throws if the resource has no agent.
         const held = await connections_js_1.Held.take(resource, source, fate.deadline.left, fate.signal).catch((error) => {
             const lost = (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.driverErrorPasses);
             if (lost)
@@ -100,7 +100,7 @@ class Enlistments {
         const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
         let branch;
         try {
-            const { reply, failed } = await agent.work(messages_js_1.Enlist, {
+            const { reply, failed } = await links.agents.first(messages_js_1.Enlist, {
                 gtrid: fate.gtrid, resource, openId: (0, node_crypto_1.randomUUID)(), appHeld: (0, own_branch_js_1.describe)(held, finisher), role: options.role,
             }, resource, fate);
             if (failed?.dooms)

@@ -59,7 +59,7 @@ export class AgentBranch {
   #prepared = false;
   #last: Promise<unknown> = Promise.resolve();
 
-  readonly agent: Agent;
+  agent: Agent;
 
   constructor(readonly resource: string, readonly options: BranchOptions, readonly fate: Fate,
     readonly links: Links, readonly nextOpenId: () => string) {
@@ -189,8 +189,11 @@ export class AgentBranch {
 
   async #call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>): Promise<Reply> {
     try {
-      const {reply, failed} = await this.agent.work(method, request, this.resource, this.fate);
+      const {reply, failed, agent} = this.#gid === undefined ?
+        await this.links.agents.first(method, request, this.resource, this.fate) :
+        {...await this.agent.work(method, request, this.resource, this.fate), agent: this.agent};
       if (failed) throw this.#fail(failed);
+      this.agent = agent;
       return reply;
     } catch (error) {
       throw this.#interrupted(error);

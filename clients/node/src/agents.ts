@@ -1,5 +1,6 @@
 // The agents beside the databases, and calls to them that are repeated under the same id or number.
 import type {ChannelCredentials} from '@grpc/grpc-js';
+import {addressList} from './addresses.js';
 import {Channel, checkEndpoint, encode, type TlsOptions} from './channel.js';
 import {isServiceError} from './coordinators.js';
 import {AssentError, invalid} from './errors.js';
@@ -22,9 +23,9 @@ export class Agent {
   constructor(readonly channel: Channel, readonly retryForMs: number) {}
 
   /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
-   * Interrupted alone. */
+   * Interrupted alone. Unless `patient`, it retries only a request that may have had an effect. */
   async work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string,
-    fate: Fate): Promise<Worked<Reply>> {
+    fate: Fate, patient = true): Promise<Worked<Reply>> {
     const bytes = encode(method, request);
     const place = {gtrid: fate.gtrid, resource};
     const tooLarge = sizeProblem(bytes);
@@ -44,7 +45,7 @@ export class Agent {
       unclear ||= !failure.clear;
       giveUp ??= new Deadline(Math.min(this.retryForMs, fate.deadline.left + DEADLINE_SLACK_MS));
       const pause = backoff.next(failure.retryDelayMs);
-      if (!isPassing(failure) || pause >= giveUp.left) {
+      if (!isPassing(failure) || pause >= giveUp.left || !(patient || unclear)) {
         return {failed: readFailure(failure, unclear, this.retryForMs, place)};
       }
       await sleep(pause, fate.signal);
@@ -57,33 +58,64 @@ export const sizeProblem = (bytes: Uint8Array): string | undefined =>
   bytes.length <= REQUEST_BYTES_MAX ? undefined :
     `a request of ${bytes.length} bytes: at most ${REQUEST_BYTES_MAX} are allowed; send it in parts`;
 
-/** Where the agent of each resource listens; one address: that agent serves them all. */
-export type AgentAddresses = string | Readonly<Record<string, string>>;
+/** The agent of each resource, or a list of agents: an array, or a string with commas. */
+export type AgentAddresses = string | readonly string[] | Readonly<Record<string, string>>;
+
+const isList = (addresses: AgentAddresses | undefined): addresses is string | readonly string[] | undefined =>
+  typeof addresses !== 'object' || Array.isArray(addresses);
 
 export class Agents {
-  readonly #channels = new Map<string, Channel>();
+  readonly #byAddress = new Map<string, Agent>();
+  /** Empty if the agents were given by resource. */
+  readonly #list: readonly string[];
+  /** The address of each resource's agent, as given or as last found. */
+  readonly #serving: Map<string, string>;
 
-  constructor(readonly addresses: AgentAddresses, readonly secure: ChannelCredentials,
+  constructor(addresses: AgentAddresses | undefined, readonly secure: ChannelCredentials,
     readonly tls: TlsOptions | undefined, readonly retryForMs: number) {
-    if (typeof addresses === 'string') checkEndpoint('agents', addresses);
-    else for (const [name, address] of Object.entries(addresses)) checkEndpoint(`agents.${name}`, address);
+    this.#list = isList(addresses) ? addressList('agents', addresses) : [];
+    this.#serving = new Map(isList(addresses) ? [] : Object.entries(addresses));
+    for (const [name, address] of this.#serving) checkEndpoint(`agents.${name}`, address);
   }
 
+  /** The agent to try first. Throws if the resource has none. */
   of(resource: string): Agent {
-    const {addresses} = this;
-    const address = typeof addresses === 'string' ? addresses :
-      Object.hasOwn(addresses, resource) ? addresses[resource] : undefined;
-    if (address === undefined) {
-      throw invalid(`resource ${resource} has no agent: add it to the option agents of the Client, which ` +
-        `has ${Object.keys(addresses).join(', ') || 'none'}`);
-    }
-    let channel = this.#channels.get(address);
-    if (!channel) {
-      channel = new Channel(address, this.secure, this.tls);
-      this.#channels.set(address, channel);
-    }
-    return new Agent(channel, this.retryForMs);
+    const address = this.#serving.get(resource) ?? this.#list[0];
+    if (address !== undefined) return this.#at(address);
+    throw invalid(`resource ${resource} has no agent: add it to the option agents of the Client, which ` +
+      `has ${[...this.#serving.keys()].join(', ') || 'none'}`);
   }
 
-  close(): void { for (const channel of this.#channels.values()) channel.close(); }
+  /** Sends a branch's first request to the agent that serves its resource. Another agent is tried only if the request
+   * has certainly had no effect. */
+  async first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate):
+    Promise<Worked<Reply> & {readonly agent: Agent}> {
+    const agents = new Set([this.of(resource), ...this.#list.map((address) => this.#at(address))]);
+    const only = agents.size === 1;
+    const giveUp = new Deadline(Math.min(this.retryForMs, fate.deadline.left));
+    for (const backoff = new Backoff(); ;) {
+      let refused: {agent: Agent; failed: WorkFailure} | undefined;
+      for (const agent of agents) {
+        const worked = await agent.work(method, request, resource, fate, only);
+        const {failed} = worked;
+        if (!failed) this.#serving.set(resource, agent.channel.endpoint);
+        if (only || !failed || failed.dooms || !(failed.error.retryable || failed.error.code === 'UNKNOWN_RESOURCE')) {
+          return {...worked, agent};
+        }
+        if (!refused?.failed.error.retryable) refused = {agent, failed};
+      }
+      const pause = backoff.next();
+      if (refused && (!refused.failed.error.retryable || pause >= giveUp.left)) return refused;
+      await sleep(pause, fate.signal);
+    }
+  }
+
+  close(): void { for (const {channel} of this.#byAddress.values()) channel.close(); }
+
+  #at(address: string): Agent {
+    const agent = this.#byAddress.get(address) ??
+      new Agent(new Channel(address, this.secure, this.tls), this.retryForMs);
+    this.#byAddress.set(address, agent);
+    return agent;
+  }
 }

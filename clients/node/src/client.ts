@@ -1,4 +1,5 @@
 // The client: one for each process, shared by all transactions.
+import {addressList} from './addresses.js';
 import {Agents, type AgentAddresses} from './agents.js';
 import {ask, type AskOptions, type AskResult} from './ask.js';
 import {Attendance} from './attendance.js';
@@ -24,10 +25,10 @@ import type {Connections, NoConnections, Transaction} from './transaction.js';
 import {Get, ReportFinished} from './wire/messages.js';
 
 export interface ClientOptions {
-  /** The nodes of one group, `host:port`; the one that leads is found. Default: 127.0.0.1:7400. */
+  /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
   coordinators?: string | readonly string[];
-  /** Where the agent of each resource listens, `host:port` or `unix:/path`; or one address, if one agent serves
-   * them all. Default: 127.0.0.1:7410. */
+  /** The agents, `host:port` or `unix:/path`: by resource, or as a list in which the client finds each resource's
+   * agent. Default: ASSENT_AGENTS, or 127.0.0.1:7410. */
   agents?: AgentAddresses;
   /** None: clear text. */
   tls?: TlsOptions;
@@ -76,7 +77,7 @@ export class Client {
 
   constructor(options: ClientOptions = {}) {
     checkOptions('Client', options, CLIENT_OPTIONS);
-    const {coordinators: nodes = '127.0.0.1:7400', agents = '127.0.0.1:7410', tls, dates = 'local'} = options;
+    const {coordinators: nodes, agents, tls, dates = 'local'} = options;
     if (!['local', 'utc', 'text'].includes(dates)) {
       throw invalid(`dates is ${JSON.stringify(dates)}: write 'local', 'utc' or 'text'`);
     }
@@ -86,7 +87,7 @@ export class Client {
       throw invalid(`${name} is ${value}: give milliseconds, such as ${byDefault}`);
     };
     const secure = makeCredentials(tls);
-    const coordinators = new Coordinators(typeof nodes === 'string' ? [nodes] : nodes, secure, tls, TRY_TIMEOUT_MS);
+    const coordinators = new Coordinators(addressList('coordinators', nodes), secure, tls, TRY_TIMEOUT_MS);
     this.#links = {
       coordinators,
       agents: new Agents(agents, secure, tls, ms('executeForMs', 5000)),

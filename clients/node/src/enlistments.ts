@@ -98,7 +98,7 @@ export class Enlistments {
         'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
     }
     this.#resources.add(resource);
-    const agent = links.agents.of(resource);
+    links.agents.of(resource);  // Throws if the resource has no agent.
     const held = await Held.take(resource, source, fate.deadline.left, fate.signal).catch((error: unknown) => {
       const lost = causesOf(error).find(driverErrorPasses);
       if (lost) fate.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, {gtrid: fate.gtrid, resource}));
@@ -108,7 +108,7 @@ export class Enlistments {
     const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
     let branch: OwnBranch;
     try {
-      const {reply, failed} = await agent.work(Enlist, {
+      const {reply, failed} = await links.agents.first(Enlist, {
         gtrid: fate.gtrid, resource, openId: randomUUID(), appHeld: describe(held, finisher), role: options.role,
       }, resource, fate);
       if (failed?.dooms) fate.doom(failed.dooms, failed.error);

@@ -1,0 +1,7 @@
+declare const DEFAULTS: {
+    coordinators: string;
+    agents: string;
+};
+/** A string separates its addresses with commas. An empty variable is an error, not a request for the default. */
+export declare function addressList(option: keyof typeof DEFAULTS, given: string | readonly string[] | undefined): readonly string[];
+export {};

@@ -1,0 +1,48 @@
+// Addresses from the environment, and the search for a resource's agent, against scripted servers.
+import assert from 'node:assert/strict';
+import {test} from 'node:test';
+import {Client} from '../../../clients/node/dist/index.mjs';
+import {agent, coordinator, refusal, unreachable} from './servers.mjs';
+import './timeouts.mjs';
+
+const stranger = () => agent({Open: () => { throw refusal('NOT_FOUND', 'no', {reason: 'REASON_UNKNOWN_RESOURCE'}); }});
+const work = (tx) => tx.execute('pg', 'debit').then(() => tx.execute('pg', 'credit'));
+
+async function fromEnvironment(t, agents, options) {
+  const nodes = [await unreachable(), await coordinator()];
+  process.env.ASSENT_COORDINATORS = nodes.map(({endpoint}) => endpoint).join(', ');
+  process.env.ASSENT_AGENTS = agents.map(({endpoint}) => endpoint).join();
+  const client = new Client({executeForMs: 0, ...options});
+  t.after(async () => { for (const one of [client, ...nodes, ...agents]) await one.close(); });
+  return client;
+}
+
+test("a resource's agent is found among those of the environment, and remembered", async (t) => {
+  const [other, serving] = [await stranger(), await agent()];
+  const client = await fromEnvironment(t, [await unreachable(), other, serving]);
+  await client.transaction(work);
+  await client.transaction(work);
+  assert.deepEqual([other.names(), serving.names()], [['Open'], ['Open', 'Execute', 'Open', 'Execute']]);
+});
+
+test('a request that may have run is not sent to another agent', async (t) => {
+  const second = await agent();
+  const client = await fromEnvironment(t, [await agent({Open: () => { throw refusal('UNKNOWN', 'lost'); }}), second]);
+  await assert.rejects(client.transaction(work), {reason: 'AGENT_UNREACHABLE'});
+  assert.deepEqual(second.names(), []);
+});
+
+test('a resource is unknown only if every agent says so', async (t) => {
+  for (const [first, retryable] of [[stranger, false], [unreachable, true]]) {
+    const client = await fromEnvironment(t, [await first(), await stranger()]);
+    await assert.rejects(client.transaction(work), {name: 'AbortedError', retryable});
+  }
+});
+
+test('an option overrides the environment, and a bad variable is named', async (t) => {
+  const given = await agent();
+  t.after(given.close);
+  await (await fromEnvironment(t, [], {agents: given.endpoint})).transaction(work);
+  assert.deepEqual(given.names(), ['Open', 'Execute']);
+  assert.throws(() => new Client(), /ASSENT_AGENTS is "": write host:port/);
+});
