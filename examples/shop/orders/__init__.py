@@ -1,0 +1,1 @@
+"""The order service: a Django project with one application."""

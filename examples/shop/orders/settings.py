@@ -1,0 +1,31 @@
+"""Django settings. The Assent client reads ASSENT_COORDINATORS and ASSENT_AGENTS itself."""
+import os
+import secrets
+
+from psycopg2.extensions import parse_dsn
+
+_connection = parse_dsn(os.environ["ORDERS_URL"])
+DATABASES = {
+    "default": {
+        "ENGINE": "django.db.backends.postgresql",
+        "NAME": _connection.pop("dbname"),
+        "OPTIONS": _connection,
+        "CONN_MAX_AGE": 600,
+        "ASSENT_RESOURCE": os.environ.get("ORDERS_RESOURCE", "orders"),
+    },
+}
+
+STOCK_SERVICE = os.environ.get("STOCK_SERVICE", "http://127.0.0.1:8001")
+
+# No assent.django.Middleware: this service begins transactions, and joins none of its callers'.
+INSTALLED_APPS = ["orders"]
+ROOT_URLCONF = "orders.views"
+ALLOWED_HOSTS = ["127.0.0.1", "localhost"]
+DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
+SECRET_KEY = secrets.token_hex()  # The service signs nothing.
+LOGGING = {
+    "version": 1,
+    "disable_existing_loggers": False,
+    "handlers": {"console": {"class": "logging.StreamHandler"}},
+    "root": {"handlers": ["console"]},
+}

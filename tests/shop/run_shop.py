@@ -1,0 +1,93 @@
+"""Places orders in examples/shop under faults, and audits both databases. The seed fixes the orders
+and their faults, but not the interleaving. `./tests/run shop` does the set-up."""
+import argparse
+import os
+import subprocess
+import sys
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
+from threading import Thread
+
+from cluster import HANG_TIMEOUT, Cluster, shared, wait_until
+from shop_books import Books, fill, settled
+from shop_customers import Customers
+from shop_plan import HTTP_FAULTS, KILLS, ORDERS_MIN, Plan
+from shop_proxy import Proxy
+from shop_service import Service
+
+CLIENTS = 8
+OUTCOMES = {201: "confirmed", 409: "out_of_stock", 402: "rolled_back_after_stock"}
+REQUIRED = (*OUTCOMES.values(), *HTTP_FAULTS, *KILLS, "stock_replays", "retries_in_progress",
+            "retries_no_response")
+
+
+def start_services(stack: ExitStack, cluster: Cluster, proxy: Proxy, example: Path,
+                   logs: Path) -> None:
+    environment = {
+        **cluster.environment(), "PATH": os.environ["PATH"], "PORT": "0",
+        "PYTHONPATH": str(example), "DJANGO_SETTINGS_MODULE": "orders.settings",
+        "ORDERS_RESOURCE": "bank_pg", "ORDERS_URL": cluster.postgresql,
+        "STOCK_RESOURCE": "bank_my",
+        "STOCK_URL": "mysql://{user}@{host}:{port}/{database}".format(**cluster.mariadb),
+        "STOCK_SERVICE": f"http://127.0.0.1:{proxy.server_port}"}
+    subprocess.run([sys.executable, "-m", "django", "migrate", "--run-syncdb", "--verbosity", "0"],
+                   env=environment, check=True)
+    commands = {
+        "orders": [sys.executable, "-m", "gunicorn", "--bind", "127.0.0.1:0", "--threads", "16",
+                   "django.core.wsgi:get_wsgi_application()"],
+        "stock": ["node", "--require", str(Path(__file__).resolve().with_name("between-writes.js")),
+                  str(example / "stock/server.js")]}
+    for (name, command), agent in zip(commands.items(), cluster.agents.split(",")):
+        proxy.services[name] = Service(command, {**environment, "ASSENT_AGENTS": agent},
+                                       logs / f"shop-{name}.log")
+        stack.callback(proxy.services[name].kill)
+
+
+def count(plan: Plan, proxy: Proxy, customers: Customers) -> Counter[str]:
+    counts = Counter(dict.fromkeys(REQUIRED, 0))
+    counts.update(OUTCOMES.get(order.answers[-1].status, "errors")
+                  for order in plan.orders if order.answers)
+    counts.update(order.fault for order in plan.orders if order.injected.is_set())
+    counts.update(f"retries_{reason}" for reason in customers.retries)
+    counts["stock_replays"] = len(proxy.reservations) - len(set(proxy.reservations))
+    return counts
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("example", type=Path, help="a copy of examples/shop, after npm ci")
+    parser.add_argument("--logs", type=Path, required=True, help="directory for the services' logs")
+    parser.add_argument("--orders", type=int, default=2000)
+    parser.add_argument("--seed", type=int, default=1)
+    options = parser.parse_args()
+    if options.orders < ORDERS_MIN:
+        parser.error(f"{options.orders} orders are too few for all faults: use {ORDERS_MIN}")
+
+    plan, cluster = Plan(options.orders, options.seed), shared()
+    with Proxy(plan, cluster) as proxy, ExitStack() as stack:
+        Thread(target=proxy.serve_forever).start()
+        stack.callback(proxy.shutdown)
+        start_services(stack, cluster, proxy, options.example.resolve(), options.logs)
+        fill(cluster, plan)
+        customers = Customers(proxy.services["orders"])
+        with ThreadPoolExecutor(CLIENTS) as pool:
+            list(pool.map(customers.place, plan.orders))
+        # While the services run, because stopping them would hide a leaked transaction.
+        wait_until("nothing is open or prepared", lambda: settled(cluster, plan), 2 * HANG_TIMEOUT)
+    # An abandoned request may have been between two attempts.
+    wait_until("nothing stays prepared", lambda: settled(cluster, plan), 2 * HANG_TIMEOUT)
+
+    books, counts = Books(cluster, plan), count(plan, proxy, customers)
+    problems = [*books.problems(), *proxy.errors,
+                *(f"{name} never happened" for name in REQUIRED if not counts[name])]
+    for problem in problems:
+        print("error:", problem)
+    print(f"shop: {'FAILED' if problems else 'ok'} seed={options.seed} orders={options.orders}",
+          f"stored={len(books.orders)}", *(f"{name}={number}" for name, number in counts.items()))
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

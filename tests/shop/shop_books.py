@@ -1,0 +1,87 @@
+"""Fills both databases, and audits them against the plan and the clients' answers."""
+from collections import defaultdict
+from contextlib import closing
+from typing import Any, Iterator
+
+from cluster import Cluster
+from shop_plan import Answer, Order, Plan
+
+
+def fill(cluster: Cluster, plan: Plan) -> None:
+    with closing(cluster.connect_postgresql()) as orders:
+        orders.cursor().executemany("INSERT INTO orders_customer (name, balance) VALUES (%s, %s)",
+                                    list(plan.balances.items()))
+        orders.commit()
+    with closing(cluster.connect_mariadb()) as stock:
+        stock.cursor().executemany(
+            "INSERT INTO products (sku, price, available) VALUES (%s, %s, %s)",
+            [(sku, plan.prices[sku], available) for sku, available in plan.stock.items()])
+        stock.commit()
+
+
+def _query(connection: Any, sql: str) -> list[Any]:
+    with closing(connection), connection.cursor() as cursor:
+        cursor.execute(sql)
+        return list(cursor.fetchall())
+
+
+def _by_key(rows: list[Any]) -> dict[str, list[Any]]:
+    grouped = defaultdict(list)
+    for row in rows:
+        grouped[row[0]].append(row[1:])
+    return dict(grouped)
+
+
+def settled(cluster: Cluster, plan: Plan) -> bool:
+    """Whether no transaction is open or prepared in either database."""
+    writers = _query(cluster.connect_postgresql(),
+                     "SELECT 1 FROM pg_stat_activity WHERE backend_xid IS NOT NULL")
+    unlocked = _query(cluster.connect_mariadb(), "SELECT * FROM products FOR UPDATE SKIP LOCKED")
+    return not writers and len(unlocked) == len(plan.stock) and cluster.nothing_is_prepared()
+
+
+class Books:
+    def __init__(self, cluster: Cluster, plan: Plan) -> None:
+        postgresql, mariadb = cluster.connect_postgresql, cluster.connect_mariadb
+        self._plan = plan
+        self._balances = dict(_query(postgresql(), "SELECT name, balance FROM orders_customer"))
+        self._stock = dict(_query(mariadb(), "SELECT sku, available FROM products"))
+        self.orders = _by_key(_query(postgresql(), "SELECT key, id, reservation, customer_id, "
+                                                   "sku, quantity, total FROM orders_order"))
+        self._reservations = _by_key(
+            _query(mariadb(), "SELECT order_key, id, sku, quantity FROM reservations"))
+
+    def problems(self) -> Iterator[str]:
+        plan = self._plan
+        balances, stock = dict(plan.balances), dict(plan.stock)
+        for order in plan.orders:
+            stored = order.key in self.orders
+            if not (self._is_whole(order) if stored else self._is_absent(order)):
+                yield (f"order {order.key}: answers {order.answers}, rows "
+                       f"{self.orders.get(order.key)}, reservations "
+                       f"{self._reservations.get(order.key)}")
+            if stored:
+                balances[order.customer] -= plan.total(order)
+                stock[order.sku] -= order.quantity
+        for key in {*self.orders, *self._reservations} - {order.key for order in plan.orders}:
+            yield f"order {key} was never placed"
+        for expected, found in ((balances, self._balances), (stock, self._stock)):
+            for name, amount in expected.items():
+                if found[name] != amount or amount < 0:
+                    yield f"{name} has {found[name]}, and the orders leave {amount}"
+
+    def _is_whole(self, order: Order) -> bool:
+        rows, total = self.orders[order.key], self._plan.total(order)
+        order_id, reservation = rows[0][:2]
+        goods = (order.sku, order.quantity)
+        return (order.fault != "disconnect_in_body" and
+                rows == [(order_id, reservation, order.customer, *goods, total)] and
+                self._reservations.get(order.key) == [(reservation, *goods)] and
+                all(one == Answer(201, {"id": order_id, "total": total}) for one in order.answers))
+
+    def _is_absent(self, order: Order) -> bool:
+        # Stock and balances only fall, so the reason for a correct refusal still holds.
+        justified = {409: self._stock[order.sku] < order.quantity,
+                     402: self._balances[order.customer] < self._plan.total(order)}
+        return (order.key not in self._reservations and
+                all(justified.get(answer.status) for answer in order.answers))

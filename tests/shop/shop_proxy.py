@@ -1,0 +1,104 @@
+"""An HTTP proxy between the two services. It injects an order's fault when the order gets there."""
+import json
+import traceback
+from contextlib import closing, suppress
+from http.client import HTTPException
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+
+from cluster import HANG_TIMEOUT, Cluster
+from shop_plan import KILLS, Order, Plan
+from shop_service import Service
+
+
+class Proxy(ThreadingHTTPServer):
+    daemon_threads = False  # server_close waits for the requests.
+    request_queue_size = 64
+
+    def __init__(self, plan: Plan, cluster: Cluster) -> None:
+        super().__init__(("127.0.0.1", 0), _Handler)
+        self.cluster = cluster
+        self.orders = {order.key: order for order in plan.orders}
+        self.services: dict[str, Service] = {}
+        self.reservations: list[int] = []  # A replayed response repeats its id.
+        self.errors: list[str] = []
+
+    def handle_error(self, request: Any, client_address: Any) -> None:
+        self.errors.append(traceback.format_exc())
+
+    def interrupt(self, order: Order) -> None:
+        """Kills the process that the order's fault names, or else delays the order."""
+        if order.fault not in KILLS:
+            order.held.set()
+            assert order.released.wait(5 * HANG_TIMEOUT), f"{order.key} was never released"
+            return
+        victim = order.fault.split("_")[1]
+        if victim == "leader":
+            self.cluster.restart(self.cluster.kill_leader())
+        else:
+            self.services[victim].kill_and_restart()
+        order.injected.set()
+
+
+class _Handler(BaseHTTPRequestHandler):
+    server: Proxy
+
+    def do_POST(self) -> None:
+        length = int(self.headers.get("Content-Length", 0))
+        body = self.rfile.read(length)
+        if not body or len(body) < length:  # The sender was killed.
+            return
+        order = self.server.orders[json.loads(body)["orderKey"]]
+        if self.path == "/between-writes":
+            if order.claim("between_writes"):
+                self.server.interrupt(order)
+            self._respond(200, b"")
+        elif order.claim("stock_request_lost"):
+            order.injected.set()
+        else:
+            self._forward(order, body)
+
+    def _forward(self, order: Order, body: bytes) -> None:
+        timed_out = order.fault == "stock_timeout_between_writes" and order.held.is_set()
+        with closing(self.server.services["stock"].connect()) as stock:
+            stock.request("POST", self.path, body, dict(self.headers))
+            if timed_out:  # This retry races with the rest of the first call.
+                order.injected.set()
+                order.released.set()
+            response = stock.getresponse()
+            content = response.read()
+        if response.status == 201:
+            self.server.reservations.append(json.loads(content)["id"])
+        elif b"OUT_OF_STOCK" not in content:  # Keeps the fault for an attempt that works.
+            self._respond(response.status, content)
+            return
+        if order.claim("stock_response_lost"):
+            order.injected.set()
+        elif order.claim("kill_stock_after_stock"):  # The new process must replay the response.
+            self.server.interrupt(order)
+        elif order.claim("near_commit"):
+            self._respond_and_kill(order, content)
+        else:
+            if order.claim("after_stock", "order_timeout"):
+                self.server.interrupt(order)
+            self._respond(response.status, content)
+
+    def _respond_and_kill(self, order: Order, content: bytes) -> None:
+        """Kills as soon as PostgreSQL has a prepared branch, or this order has been answered."""
+        with closing(self.server.cluster.connect_postgresql()) as database:
+            cursor = database.cursor()
+            self._respond(201, content)
+            while cursor.rowcount < 1 and not order.released.is_set():
+                cursor.execute("SELECT 1 FROM pg_prepared_xacts")
+            self.server.interrupt(order)
+
+    def _respond(self, status: int, content: bytes) -> None:
+        with suppress(ConnectionError):
+            self.send_response_only(status)
+            self.send_header("Content-Length", str(len(content)))
+            self.end_headers()
+            self.wfile.write(content)
+
+    def handle(self) -> None:
+        with suppress(ConnectionError, TimeoutError, HTTPException):  # The caller sees a reset.
+            super().handle()
