@@ -126,6 +126,13 @@ namespace assent {
   X(kOwnerNotWatched, "owner_not_watched")  /* by the next leader: its locks stay */               \
   X(kGroupNotAwaited, "group_not_awaited")  /* a quiet moment of group 0 alone */                  \
   X(kHoldUnconfirmed, "hold_unconfirmed")   /* another group may have gone on */                   \
+  /* Joins (5.5). */                                                                               \
+  X(kJoinNotAwaited, "join_not_awaited")             /* Commit ignores joins */                    \
+  X(kJoinPresumedFinished, "join_presumed_finished") /* when the wait expires */                   \
+  X(kJoinFinishedTwice, "join_finished_twice")       /* a duplicate counts for another join */     \
+  X(kJoinFailureIgnored, "join_failure_ignored")     /* a failed join counts as finished */        \
+  X(kJoinKeyForgotten, "join_key_forgotten")         /* once its join has finished */              \
+  X(kJoinKeyTakenOver, "join_key_taken_over")        /* a retry replaces an unfinished join */     \
   /* Backup and restore. */                                                                        \
   X(kRestoreKeepsIncarnation, "restore_keeps_incarnation") /* 14.9 */                              \
   X(kOldIncarnationPresumed, "old_incarnation_presumed")   /* 4.3: aborted where unknown */        \

@@ -1,6 +1,7 @@
 #include "base/rpc/status.h"
 
 #include "base/rpc/error_details.h"
+#include "base/utf8_prefix.h"
 
 namespace assent::rpc {
 
@@ -8,10 +9,7 @@ grpc::Status ToGrpc(const Status& status, const v1::ErrorDetail& detail) {
   if (status.ok()) return grpc::Status::OK;
   std::string message = status.message();
   if (message.size() > kMessageBytesMax) {
-    size_t end = kMessageBytesMax - 3;
-    // Not in the middle of a character: UTF-8 continues with 10xxxxxx.
-    while (end > 0 && (static_cast<unsigned char>(message[end]) & 0xC0) == 0x80) --end;
-    message = message.substr(0, end) + "...";
+    message = Utf8Prefix(message, kMessageBytesMax - 3) + "...";
   }
   return grpc::Status(static_cast<grpc::StatusCode>(status.code()), message,
                       detail.SerializeAsString());

@@ -28,6 +28,11 @@ class Attendance {
   // It will not be missed, unless it comes again.
   void SaidGoodbye(Client client);
 
+  bool IsConnected(Client client) const {
+    const auto it = clients_.find(client);
+    return it != clients_.end() && it->second.connections > 0;
+  }
+
   // Each is told once, and is a stranger from then on.
   std::vector<Client> TakeVanished(MonotonicTime now);
 

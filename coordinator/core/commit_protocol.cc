@@ -162,11 +162,21 @@ std::vector<Action> CommitProtocol::On(const ClientGone&) {
 }
 
 std::vector<Action> CommitProtocol::On(const DeadlockFound& event) {
+  return AbortAt(
+      event.resource,
+      {.cause = event.self ? AbortCause::kSelfDeadlock : AbortCause::kDeadlock,
+       .failure = {.cause = event.self ? branch::Cause::kMisuse : branch::Cause::kDeadlock,
+                   .message = event.message}});
+}
+
+std::vector<Action> CommitProtocol::On(const JoinFailed& event) {
+  return AbortAt(event.resource, event.reason);
+}
+
+std::vector<Action> CommitProtocol::AbortAt(const std::string& resource, AbortReason reason) {
   if (!MayStillAbort()) return {};
-  AbortReason reason{.cause = AbortCause::kDeadlock,
-                     .failure = {.cause = branch::Cause::kDeadlock, .message = event.message}};
   for (const Branch& branch : branches_) {
-    if (branch.gid.bqual.resource == event.resource) reason.gid = branch.gid;
+    if (branch.gid.bqual.resource == resource) reason.gid = branch.gid;
   }
   return Abort(std::move(reason));
 }

@@ -67,6 +67,12 @@ struct ClientGone {};
 struct DeadlockFound {
   std::string resource;  // Where it waits.
   std::string message;   // For people: who waits for whom.
+  bool self = false;     // It waits for another of its own branches.
+};
+// A join has failed, or has not finished in time (join_table.h).
+struct JoinFailed {
+  AbortReason reason;
+  std::string resource{};  // Where it failed, if known.
 };
 // Votes are missing after prepare_timeout. `unreachable`: branches whose agent has no link now.
 struct PrepareTimedOut {
@@ -113,10 +119,11 @@ struct VoterAnswered {
 };
 struct AskAgain {};
 
-using Event = std::variant<RegisterAtBegin, Register, CommitAsked, RollbackAsked, DeadlinePassed,
-                           ClientGone, DeadlockFound, PrepareTimedOut, VoteReceived, BranchLost,
-                           HolderRestarted, DecisionApplied, ProposalRefused, ProposalInDoubt,
-                           LaterTermApplied, BeginApplied, VoterAnswered, AskAgain>;
+using Event =
+    std::variant<RegisterAtBegin, Register, CommitAsked, RollbackAsked, DeadlinePassed, ClientGone,
+                 DeadlockFound, JoinFailed, PrepareTimedOut, VoteReceived, BranchLost,
+                 HolderRestarted, DecisionApplied, ProposalRefused, ProposalInDoubt,
+                 LaterTermApplied, BeginApplied, VoterAnswered, AskAgain>;
 
 // ---- What must happen next, in this order -------------------------------------------------------
 
@@ -237,11 +244,14 @@ class CommitProtocol {
   std::vector<Action> On(const DeadlinePassed& event);
   std::vector<Action> On(const ClientGone& event);
   std::vector<Action> On(const DeadlockFound& event);
+  std::vector<Action> On(const JoinFailed& event);
   std::vector<Action> On(const PrepareTimedOut& event);
   std::vector<Action> On(const VoteReceived& event);
   std::vector<Action> On(const BranchLost& event);
   std::vector<Action> On(const HolderRestarted& event);
 
+  // Aborts if that is still possible, and names the newest branch on `resource` as the cause.
+  std::vector<Action> AbortAt(const std::string& resource, AbortReason reason);
   Branch* Find(const Gid& gid);
   bool WasGivenOut(const Gid& gid) const;
   static bool MayVote(const Branch& branch, uint64_t agent_incarnation);

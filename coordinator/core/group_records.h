@@ -80,7 +80,7 @@ struct GroupNote {
   };
 
   Kind kind = Kind::kWatch;
-  std::vector<Gtrid> gtrids{};
+  std::vector<Gtrid> gtrids{};  // kDeadlock: the victim; twice if it waits for itself.
   HoldId hold{};
   std::string resource{};
   std::string message{};

@@ -24,6 +24,10 @@ std::string_view AbortCauseName(AbortCause cause) {
       return "KEY_CONFLICT";
     case AbortCause::kClientGone:
       return "CLIENT_GONE";
+    case AbortCause::kJoinUnfinished:
+      return "JOIN_UNFINISHED";
+    case AbortCause::kSelfDeadlock:
+      return "SELF_DEADLOCK";
     case AbortCause::kDeadlock:
       return "DEADLOCK";
   }

@@ -34,6 +34,8 @@ enum class AbortCause {
   kKeyConflict = 9,
   kClientGone = 10,
   kDeadlock = 11,
+  kJoinUnfinished = 12,
+  kSelfDeadlock = 13,
 };
 std::string_view AbortCauseName(AbortCause cause);
 

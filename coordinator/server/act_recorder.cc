@@ -5,6 +5,7 @@
 
 #include "base/acts/chain.h"
 #include "base/log.h"
+#include "base/utf8_prefix.h"
 
 namespace assent::coordinator {
 namespace {
@@ -16,12 +17,7 @@ constexpr size_t kTextBytesMax = 2'000;
 constexpr uint32_t kRetryMs = 1'000;
 
 void Shorten(std::string* text) {
-  if (text->size() <= kTextBytesMax) return;
-  size_t end = kTextBytesMax;
-  // Not within a character.
-  while (end > 0 && (static_cast<unsigned char>((*text)[end]) & 0xC0) == 0x80) --end;
-  text->resize(end);
-  *text += "...";
+  if (text->size() > kTextBytesMax) *text = Utf8Prefix(*text, kTextBytesMax) + "...";
 }
 
 // Takes as much of a list off the front as an entry has room for, up to the end of an item if it

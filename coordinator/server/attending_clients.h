@@ -21,6 +21,7 @@ class AttendingClients {
   void Take(ClientCame& event);
   void Take(const ClientWent& event);
   void SaidGoodbye(uint64_t client) { attendance_.SaidGoodbye(client); }
+  bool IsConnected(uint64_t client) const { return attendance_.IsConnected(client); }
   // Somebody's grace may be over.
   void LookForVanished();
   // Ends the calls of Attend.

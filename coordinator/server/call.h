@@ -10,6 +10,7 @@
 
 #include "coordinator/server/driver.h"
 #include "coordinator/server/drivers.h"
+#include "coordinator/server/join_proto.h"
 #include "coordinator/server/proto_convert.h"
 
 namespace assent::coordinator {
@@ -53,6 +54,10 @@ inline Driver& Route(Drivers& drivers, CommitCall& call) {
   return driver;
 }
 inline Driver& Route(Drivers& drivers, const RollbackCall& call) { return drivers.Of(call.gtrid); }
+inline Driver& Route(Drivers& drivers, const StartJoinCall& call) { return drivers.Of(call.gtrid); }
+inline Driver& Route(Drivers& drivers, const FinishJoinCall& call) {
+  return drivers.Of(call.gtrid);
+}
 inline Driver& Route(Drivers& drivers, const GetCall& call) { return drivers.Of(call.gtrid); }
 inline Driver& Route(Drivers& drivers, ReportCall& call) { return drivers.Divide(call); }
 // Named locks are those of the first group.

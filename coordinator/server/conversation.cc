@@ -23,6 +23,12 @@ v1::GetReply* PlaceOf(const TransactionView&, v1::ClientAnswer* in) { return in-
 v1::ReportFinishedReply* PlaceOf(const ReportAnswer&, v1::ClientAnswer* in) {
   return in->mutable_report_finished();
 }
+v1::StartJoinReply* PlaceOf(const StartJoinAnswer&, v1::ClientAnswer* in) {
+  return in->mutable_start_join();
+}
+v1::FinishJoinReply* PlaceOf(const FinishJoinAnswer&, v1::ClientAnswer* in) {
+  return in->mutable_finish_join();
+}
 v1::AcquireLockReply* PlaceOf(const AcquireLockAnswer&, v1::ClientAnswer* in) {
   return in->mutable_acquire_lock();
 }
@@ -57,6 +63,10 @@ void Conversation::Read(const v1::ClientCall& call) {
       return Read(call.id(), call.get());
     case v1::ClientCall::kReportFinished:
       return Read(call.id(), call.report_finished());
+    case v1::ClientCall::kStartJoin:
+      return Read(call.id(), call.start_join());
+    case v1::ClientCall::kFinishJoin:
+      return Read(call.id(), call.finish_join());
     case v1::ClientCall::kAcquireLock:
       return Read(call.id(), call.acquire_lock());
     case v1::ClientCall::kReleaseLock:

@@ -18,7 +18,9 @@ void DeadlockBreaker::Hear(const AgentRegistry::Link& link, const link::LockWait
 void DeadlockBreaker::Hear(const GroupNote& note) {
   if (note.kind != GroupNote::Kind::kDeadlock) return ages_.Hear(note);
   for (const Gtrid& victim : note.gtrids) {
-    live_.Deliver(victim, DeadlockFound{.resource = note.resource, .message = note.message});
+    live_.Deliver(victim, DeadlockFound{.resource = note.resource,
+                                        .message = note.message,
+                                        .self = note.gtrids.size() > 1});
   }
 }
 
@@ -113,10 +115,18 @@ void DeadlockBreaker::Break(const std::vector<Deadlocks::Step>& deadlock) {
     message += " for the first of " + std::to_string(deadlock.size() - kShownMax) + " more";
   }
   message += deadlock.size() > kShownMax ? ", the last of which waited for it" : " for it";
-  const GroupNote note{.kind = GroupNote::Kind::kDeadlock,
-                       .gtrids = {deadlock.front().waiter},
-                       .resource = deadlock.front().resource,
-                       .message = std::move(message)};
+  GroupNote note{.kind = GroupNote::Kind::kDeadlock,
+                 .gtrids = {deadlock.front().waiter},
+                 .resource = deadlock.front().resource,
+                 .message = std::move(message)};
+  if (deadlock.size() == 1 && note.resource != kNamedLocks.resource) {
+    note.gtrids.push_back(deadlock.front().waiter);
+    note.message =
+        "a branch waited in " + note.resource +
+        " for a lock that another branch of the same transaction holds. A called service "
+        "has its own database session, so it can't change rows that its caller or an "
+        "earlier call has locked: change each row in one place";
+  }
   if (!node_.IsOfFurtherGroup(note.gtrids.front())) return Hear(note);
   // By then agents have seen it go, unless its group has not heard.
   constexpr std::chrono::seconds kGone{2};

@@ -38,6 +38,7 @@ Driver::Driver(const Limits& limits, const Clock& clock, const Codec& codec,
             .now = clock.Now()} {
   node_.decided = [this](const Gtrid& gtrid, bool end_follows) {
     locks_.TransactionOver(gtrid, end_follows);
+    joins_.TransactionDecided(gtrid);
   };
 }
 
@@ -95,6 +96,9 @@ void Driver::Fire(const Timer& timer) {
   switch (timer.kind) {
     case TimerKind::kDeadline:
       live_.Deliver(timer.gtrid, DeadlinePassed{});
+      break;
+    case TimerKind::kJoinWait:
+      joins_.TimerFired(timer.gtrid);
       break;
     case TimerKind::kPrepareTimeout:
       live_.PrepareTimedOut(timer.gtrid);
@@ -172,6 +176,7 @@ void Driver::ShutDown() {
   const Refusal stopping = Stopping();
   moments_.Stop(stopping);
   live_.Destroy(stopping);
+  joins_.LeadLost(stopping);
   clients_.Dismiss(stopping);
   locks_.LeadLost(stopping);
   finishing_.AnswerAllWaiters();
@@ -221,7 +226,7 @@ void Driver::On(CommitCall& call) {
   }
   const std::vector<Gid> finished = std::exchange(call.finished, {});
   live_.CommitCame(call.gtrid);
-  if (!moments_.Holds(call)) {
+  if (!joins_.Holds(call) && !moments_.Holds(call)) {
     if (call.next) BeginNext(call);
     live_.Commit(call);
   }
@@ -248,7 +253,7 @@ void Driver::On(RollbackCall& call) {
   if (live_.contains(call.gtrid)) {
     live_.Rollback(call);
   } else {
-    recorded_.Rollback(call);
+    call.reply(recorded_.OutcomeOf(call.gtrid));
   }
 }
 

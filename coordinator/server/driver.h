@@ -26,6 +26,7 @@
 #include "coordinator/server/handover.h"
 #include "coordinator/server/in_doubt.h"
 #include "coordinator/server/inspections.h"
+#include "coordinator/server/joins.h"
 #include "coordinator/server/limits.h"
 #include "coordinator/server/live_transactions.h"
 #include "coordinator/server/locks.h"
@@ -117,6 +118,8 @@ class Driver final : public txlog::Listener {
   void On(ClientCame& event) { clients_.Take(event); }
   void On(ClientWent& event) { clients_.Take(event); }
   void On(RollbackCall& call);
+  void On(StartJoinCall& call) { joins_.Start(call); }
+  void On(FinishJoinCall& call) { joins_.Finish(call); }
   void On(GetCall& call) { views_.Show(call); }
   void On(ListCall& call) { views_.Show(call); }
   void On(PastCall& call) { views_.Show(call); }
@@ -198,13 +201,14 @@ class Driver final : public txlog::Listener {
   Backups backups_{node_, finishing_};
   ActRecorder acts_{node_};
   AttendingClients clients_{node_, live_};
+  Joins joins_{node_, live_, recorded_, clients_, [this](CommitCall& call) { On(call); }};
   Locks locks_{node_, live_};
   DeadlockBreaker deadlocks_{node_, live_, locks_};
   GroupCount groups_{node_};
   GroupShare share_{node_, live_};
   LogFollower log_{node_,
-                   {live_, finishing_, recorded_, handover_, backups_, acts_, clients_, locks_,
-                    groups_, share_}};
+                   {live_, finishing_, recorded_, handover_, backups_, acts_, clients_, joins_,
+                    locks_, groups_, share_}};
   Views views_{node_, live_, finishing_};
   Inspections inspections_{node_};
   Examinations examinations_{node_};

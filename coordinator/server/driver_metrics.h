@@ -33,7 +33,7 @@ struct DriverMetrics {
   metrics::Counter aborted;
   metrics::Counter unused;   // Begun ahead, and given back.
   metrics::Counter unknown;  // Alive when leadership was lost: the next leader's log tells.
-  std::array<metrics::Counter, 1 + static_cast<size_t>(AbortCause::kDeadlock)> aborted_by_cause;
+  std::array<metrics::Counter, 1 + static_cast<size_t>(AbortCause::kSelfDeadlock)> aborted_by_cause;
   metrics::Counter ballots;  // Of three-phase commits, above the first.
   metrics::Gauge live;
   metrics::Gauge unfinished;

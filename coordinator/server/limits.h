@@ -31,6 +31,10 @@ struct Limits {
   std::chrono::milliseconds transaction_timeout_max{3'600'000};
   // A client that attended and is missing for so long has vanished. Zero: none ever has.
   std::chrono::milliseconds client_grace{5'000};
+  // How long Commit waits for unfinished joins.
+  std::chrono::milliseconds join_wait{2'000};
+  // Open-ended joins have to finish like all others.
+  bool strict_joins = false;
   std::chrono::milliseconds prepare_timeout{10'000};
   std::chrono::milliseconds apply_wait{5'000};
   // Phase two: a branch that the application ends by itself is left to it for so long.

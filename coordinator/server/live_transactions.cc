@@ -370,7 +370,9 @@ void LiveTransactions::Perform(Transaction& live, const ProposeCommit& action, L
 void LiveTransactions::Perform(Transaction& live, const SendAbort& action, LinkId) {
   const Gid& gid = action.gid;
   const std::string& holder = live.holders[gid.bqual.branch].agent_id;
-  const bool deadlock = live.core->abort() && live.core->abort()->cause == AbortCause::kDeadlock;
+  const bool deadlock =
+      live.core->abort() && (live.core->abort()->cause == AbortCause::kDeadlock ||
+                             live.core->abort()->cause == AbortCause::kSelfDeadlock);
   AgentRegistry::Link* link =
       action.app_held ? node_.agents.Serving(gid.bqual.resource, holder) : LinkOfHolder(live, gid);
   if (link == nullptr) {

@@ -254,6 +254,7 @@ void LogFollower::LoseLeadership() {
   parts_.groups.LeadLost(lost);
   parts_.acts.LeadLost(lost);
   parts_.clients.Dismiss(lost);
+  parts_.joins.LeadLost(lost);
   parts_.locks.LeadLost(lost);
 }
 

@@ -11,6 +11,7 @@
 #include "coordinator/server/group_count.h"
 #include "coordinator/server/group_share.h"
 #include "coordinator/server/handover.h"
+#include "coordinator/server/joins.h"
 #include "coordinator/server/live_transactions.h"
 #include "coordinator/server/locks.h"
 #include "coordinator/server/node.h"
@@ -30,6 +31,7 @@ class LogFollower {
     Backups& backups;
     ActRecorder& acts;
     AttendingClients& clients;
+    Joins& joins;
     Locks& locks;
     GroupCount& groups;
     GroupShare& share;

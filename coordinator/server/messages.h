@@ -24,6 +24,7 @@
 #include "coordinator/core/resolution.h"
 #include "coordinator/core/trace_context.h"
 #include "coordinator/core/types.h"
+#include "coordinator/server/join_messages.h"
 #include "coordinator/server/lock_messages.h"
 #include "coordinator/server/replies.h"
 #include "coordinator/server/timeline.h"
@@ -616,13 +617,15 @@ struct ProposalAnswered {
 
 // ---- All of it ----------------------------------------------------------------------------------
 
-using DriverEvent = std::variant<
-    BeginCall, CommitCall, ReportCall, RollbackCall, GetCall, ListCall, PastCall, StatusCall,
-    ForgetCall, EndCall, PauseCall, DrainCall, ActsCall, ActEnded, InDoubtCall, OrphansCall,
-    ResolveCall, ExamineCall, InitResourceCall, BackupPointCall, QuietMomentProved, AskCall,
-    MembersCall, ChangeCall, TransferCall, BackupCall, BackupProved, LinkOpened, LinkInput,
-    LinkClosed, LogSnapshot, LogApplied, LogLeadership, SnapshotWanted, LogGroup, TransferAnswered,
-    ProposalAnswered, ClientCame, ClientWent, AcquireLockCall, ReleaseLockCall, RenewLeaseCall,
-    CheckLockCall, WatchLockCall, ListLocksCall, SetGroupsCall, LayoutTold, NoteHeard>;
+using DriverEvent =
+    std::variant<BeginCall, CommitCall, ReportCall, RollbackCall, GetCall, ListCall, PastCall,
+                 StatusCall, ForgetCall, EndCall, PauseCall, DrainCall, ActsCall, ActEnded,
+                 InDoubtCall, OrphansCall, ResolveCall, ExamineCall, InitResourceCall,
+                 BackupPointCall, QuietMomentProved, AskCall, MembersCall, ChangeCall, TransferCall,
+                 BackupCall, BackupProved, LinkOpened, LinkInput, LinkClosed, LogSnapshot,
+                 LogApplied, LogLeadership, SnapshotWanted, LogGroup, TransferAnswered,
+                 ProposalAnswered, ClientCame, ClientWent, AcquireLockCall, ReleaseLockCall,
+                 RenewLeaseCall, CheckLockCall, WatchLockCall, ListLocksCall, SetGroupsCall,
+                 LayoutTold, NoteHeard, StartJoinCall, FinishJoinCall>;
 
 }  // namespace assent::coordinator

@@ -28,7 +28,8 @@ constexpr AbortCause kCauses[] = {
     AbortCause::kClientRollback,   AbortCause::kDeadlinePassed, AbortCause::kPrepareTimeout,
     AbortCause::kAgentUnreachable, AbortCause::kBranchVotedNo,  AbortCause::kBranchLost,
     AbortCause::kPresumed,         AbortCause::kLogRefused,     AbortCause::kKeyConflict,
-    AbortCause::kClientGone,       AbortCause::kDeadlock};
+    AbortCause::kClientGone,       AbortCause::kDeadlock,       AbortCause::kJoinUnfinished,
+    AbortCause::kSelfDeadlock};
 
 void ExposePhases(const PhaseMetrics& metrics, metrics::Page& page) {
   auto phases = page.Histograms(

@@ -154,6 +154,14 @@ void DescribeTimes(OptionSet& set, Options& o) {
           "A service whose connections broke, and that has not come back for so long, is taken for "
           "dead: what it has not asked to commit is rolled back. 0: only at its deadline.")
       .Between(0, 600'000);
+  set.Add("join_wait_ms", &o.join_wait,
+          "How long Commit waits for a called service that has joined the transaction and has not "
+          "finished. Then the transaction aborts.")
+      .Between(100, 600'000);
+  set.Add("strict_joins", &o.strict_joins,
+          "Also abort if a C++ service still holds the object of Client::Join(context) at Commit. "
+          "Off, that aborts only if the service has disconnected, because older programs may keep "
+          "the object after their work is complete.");
   set.Add("lock_lease_ms", &o.lock_lease,
           "A service that has named locks and is silent for so long loses them to those who wait. "
           "The same on every node of a group.")
@@ -321,6 +329,8 @@ Limits LimitsOf(const Options& o) {
   limits.transaction_timeout = o.transaction_timeout;
   limits.transaction_timeout_max = o.transaction_timeout_max;
   limits.client_grace = o.client_grace;
+  limits.join_wait = o.join_wait;
+  limits.strict_joins = o.strict_joins;
   limits.prepare_timeout = o.prepare_timeout;
   limits.apply_wait = o.apply_wait;
   limits.finish_grace = o.finish_grace;

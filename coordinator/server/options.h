@@ -51,6 +51,8 @@ struct Options {
   std::chrono::milliseconds transaction_timeout{60'000};
   std::chrono::milliseconds transaction_timeout_max{3'600'000};
   std::chrono::milliseconds client_grace{5'000};
+  std::chrono::milliseconds join_wait{2'000};
+  bool strict_joins = false;
   std::chrono::milliseconds lock_lease{10'000};
   std::chrono::milliseconds prepare_timeout{10'000};
   std::chrono::milliseconds apply_wait{5'000};

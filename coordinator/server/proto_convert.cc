@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/common/kinds.h"
+#include "base/utf8_prefix.h"
 #include "coordinator/server/refused_calls.h"
 #include "link/wire.h"
 
@@ -22,16 +23,6 @@ void FillDetail(const Refusal& from, v1::ErrorDetail* to) {
   to->set_retry_delay_ms(from.retry_delay_ms);
   to->set_gtrid(from.gtrid);
   to->set_leader(from.leader);
-}
-
-void FillAbort(const AbortReason& from, v1::Abort* to) {
-  to->set_cause(static_cast<v1::AbortCause>(from.cause));
-  if (!from.gid) return;
-  to->set_resource(from.gid->bqual.resource);
-  to->set_gid(ToString(*from.gid));
-  to->set_branch_cause(static_cast<v1::BranchCause>(from.failure.cause));
-  to->set_database_code(from.failure.code);
-  to->set_message(from.failure.message);
 }
 
 uint64_t Microseconds(Duration duration) {
@@ -110,6 +101,22 @@ void FillWhole(const TransactionView& from, v1::Transaction* to) {
 }
 
 }  // namespace
+
+Status CheckLength(const std::string& field, const std::string& value, size_t max) {
+  if (value.size() <= max) return Ok();
+  return InvalidArgument(field + " has " + std::to_string(value.size()) + " bytes, at most " +
+                         std::to_string(max) + " are allowed: '" + Utf8Prefix(value, 32) + "...'");
+}
+
+void FillAbort(const AbortReason& from, v1::Abort* to) {
+  to->set_cause(static_cast<v1::AbortCause>(from.cause));
+  to->set_branch_cause(static_cast<v1::BranchCause>(from.failure.cause));
+  to->set_database_code(from.failure.code);
+  to->set_message(from.failure.message);
+  if (!from.gid) return;
+  to->set_resource(from.gid->bqual.resource);
+  to->set_gid(ToString(*from.gid));
+}
 
 grpc::Status ToGrpc(const Refusal& refusal) {
   v1::ErrorDetail detail;
@@ -263,12 +270,6 @@ namespace {
 constexpr size_t kMarkBytesMax = 64;
 bool InMark(char c) {
   return c == '-' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
-Status CheckLength(const std::string& field, const std::string& value, size_t max) {
-  if (value.size() <= max) return Ok();
-  return InvalidArgument(field + " has " + std::to_string(value.size()) + " bytes, at most " +
-                         std::to_string(max) + " are allowed: '" + value.substr(0, 32) + "...'");
 }
 
 Result<std::vector<BranchAsked>> ReadBranches(

@@ -22,6 +22,10 @@ inline constexpr uint32_t kListDefault = 100;
 inline constexpr uint32_t kListMax = 1000;
 inline constexpr size_t kFindBytesMax = 256;
 
+// INVALID_ARGUMENT if `value` has more than `max` bytes.
+Status CheckLength(const std::string& field, const std::string& value, size_t max);
+
+void FillAbort(const AbortReason& from, v1::Abort* to);
 grpc::Status ToGrpc(const Refusal& refusal);
 void Fill(const Refusal& from, v1::CallError* to);
 

@@ -75,34 +75,28 @@ void RecordedTransactions::Commit(CommitCall& call) {
   }
 }
 
-void RecordedTransactions::Rollback(RollbackCall& call) {
-  if (const FinishingTransactions::Transaction* finishing = finishing_.Find(call.gtrid)) {
+Answer<RollbackAnswer> RecordedTransactions::OutcomeOf(const Gtrid& gtrid) {
+  if (const FinishingTransactions::Transaction* finishing = finishing_.Find(gtrid)) {
     const CommitAnswer answer = finishing_.AnswerOf(*finishing);
-    call.reply(RollbackAnswer{.outcome = answer.outcome, .abort = answer.abort});
-    return;
+    return RollbackAnswer{.outcome = answer.outcome, .abort = answer.abort};
   }
-  const ClientAnswer answer = AnswerClient(call.gtrid, node_.View(), Live::kNone, node_.table);
+  const ClientAnswer answer = AnswerClient(gtrid, node_.View(), Live::kNone, node_.table);
   switch (answer) {
     case ClientAnswer::kCommitted:
-      call.reply(RollbackAnswer{.outcome = Outcome::kCommitted});
-      return;
+      return RollbackAnswer{.outcome = Outcome::kCommitted};
     case ClientAnswer::kAborted:
-      call.reply(
-          RollbackAnswer{.outcome = Outcome::kAborted, .abort = node_.aborts.Of(call.gtrid)});
-      return;
+      return RollbackAnswer{.outcome = Outcome::kAborted, .abort = node_.aborts.Of(gtrid)};
     case ClientAnswer::kPending:
     case ClientAnswer::kUnknown:
-      call.reply(RollbackAnswer{.outcome = Outcome::kUnknown});
-      return;
+      return RollbackAnswer{.outcome = Outcome::kUnknown};
     case ClientAnswer::kExpired:
-      call.reply(RollbackAnswer{.outcome = Outcome::kExpired});
-      return;
+      return RollbackAnswer{.outcome = Outcome::kExpired};
     case ClientAnswer::kRetry:
     case ClientAnswer::kForeign:
     case ClientAnswer::kNeverIssued:
-      call.reply(node_.RefusalFor(answer, call.gtrid));
-      return;
+      break;
   }
+  return node_.RefusalFor(answer, gtrid);
 }
 
 void RecordedTransactions::Forget(ForgetCall& call) {

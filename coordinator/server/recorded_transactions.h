@@ -20,7 +20,7 @@ class RecordedTransactions {
 
   // ---- Clients and operators ----
   void Commit(CommitCall& call);
-  void Rollback(RollbackCall& call);
+  Answer<RollbackAnswer> OutcomeOf(const Gtrid& gtrid);
   void Forget(ForgetCall& call);
   // An operator's Forget took effect, or the log did not take it.
   void Forgotten(const Gtrid& gtrid);

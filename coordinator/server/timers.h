@@ -14,6 +14,7 @@ namespace assent::coordinator {
 
 enum class TimerKind {
   kDeadline,        // The transaction's own.
+  kJoinWait,        // Commit stops waiting for joins.
   kPrepareTimeout,  // Votes are awaited no longer.
   kApplyWait,       // Clients of a committed transaction wait no longer.
   kFinishGrace,     // Phase two: the application was silent for long enough.

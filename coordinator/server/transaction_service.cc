@@ -82,6 +82,18 @@ grpc::ServerUnaryReactor* TransactionService::Rollback(grpc::CallbackServerConte
   return Serve(drivers_, context, *request, reply);
 }
 
+grpc::ServerUnaryReactor* TransactionService::StartJoin(grpc::CallbackServerContext* context,
+                                                        const v1::StartJoinRequest* request,
+                                                        v1::StartJoinReply* reply) {
+  return Serve(drivers_, context, *request, reply);
+}
+
+grpc::ServerUnaryReactor* TransactionService::FinishJoin(grpc::CallbackServerContext* context,
+                                                         const v1::FinishJoinRequest* request,
+                                                         v1::FinishJoinReply* reply) {
+  return Serve(drivers_, context, *request, reply);
+}
+
 grpc::ServerUnaryReactor* TransactionService::Get(grpc::CallbackServerContext* context,
                                                   const v1::GetRequest* request,
                                                   v1::GetReply* reply) {

@@ -25,6 +25,12 @@ class TransactionService final : public v1::TransactionService::CallbackService 
   grpc::ServerUnaryReactor* Rollback(grpc::CallbackServerContext* context,
                                      const v1::RollbackRequest* request,
                                      v1::RollbackReply* reply) override;
+  grpc::ServerUnaryReactor* StartJoin(grpc::CallbackServerContext* context,
+                                      const v1::StartJoinRequest* request,
+                                      v1::StartJoinReply* reply) override;
+  grpc::ServerUnaryReactor* FinishJoin(grpc::CallbackServerContext* context,
+                                       const v1::FinishJoinRequest* request,
+                                       v1::FinishJoinReply* reply) override;
   grpc::ServerUnaryReactor* Get(grpc::CallbackServerContext* context, const v1::GetRequest* request,
                                 v1::GetReply* reply) override;
   grpc::ServerUnaryReactor* ReportFinished(grpc::CallbackServerContext* context,

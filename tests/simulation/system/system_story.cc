@@ -18,6 +18,7 @@ coordinator::Limits DrawLimits(Timeline& timeline) {
   limits.locks = true;
   limits.lock_lease = milliseconds(1'000);
   limits.prepare_timeout = milliseconds(1'500);
+  limits.join_wait = milliseconds(600);
   limits.apply_wait = milliseconds(1'000);
   limits.finish_grace = milliseconds(500);
   limits.resend = milliseconds(300);
@@ -44,8 +45,9 @@ SystemStory::SystemStory(uint64_t seed, Tracing tracing, const coordinator::Code
       operator_(world_, nodes_),
       makes_points_(seed % (seed >= kWithGroups ? 3 : 5) == 0),
       takes_locks_(seed >= kWithGroups ? seed % 3 == 1 : seed % 7 == 3),
-      has_groups_(seed >= kWithGroups),
+      has_groups_(seed >= kWithJoins ? seed % 7 == 0 : seed >= kWithGroups),
       moves_groups_(has_groups_ && seed % 4 == 2),
+      has_joins_(seed >= kWithJoins),
       lock_user_(world_, operator_, nodes_, seed) {
   SetLogLevel(LogLevel::kError);
   Draw();
@@ -215,11 +217,13 @@ std::string SystemStory::Run() {
   if (Chance(500)) BarrierLoop();
   if (makes_points_) BackupPointLoop();
   if (takes_locks_) lock_user_.Run();
+  if (has_joins_) join_user_.Run();
   if (has_groups_) GroupsLoop();
   RunFor(timeline_.Between(6 * kSecond, 20 * kSecond));
   faulty_ = false;
   for (auto& client : clients_) client->Stop();
   lock_user_.Stop();
+  join_user_.Stop();
   Mend();
   if (Until([this] { return WhyNotCalm(); }, 60 * kSecond, "calm")) {
     RunFor(3 * kSecond);
@@ -227,6 +231,7 @@ std::string SystemStory::Run() {
     Until([this] { return WhyNotOver(); }, 60 * kSecond, "AC5");
     for (auto& client : clients_) client->AskAgainAboutAll();
     RunFor(kSecond);
+    join_user_.Check();
   }
   return checker_.wrong();
 }
@@ -328,6 +333,8 @@ SystemStory::Met& SystemStory::Met::operator+=(const Met& other) {
   lock_grants += other.lock_grants;
   layouts += other.layouts;
   keys_found_moved += other.keys_found_moved;
+  joins += other.joins;
+  join_replays += other.join_replays;
   return *this;
 }
 
@@ -340,6 +347,8 @@ SystemStory::Met SystemStory::met() const {
   met.backup_points = operator_.points();
   met.layouts = checker_.layout().number;
   met.keys_found_moved = checker_.keys_found_moved();
+  met.joins = join_user_.committed();
+  met.join_replays = join_user_.replayed();
   met.lock_grants = checker_.lock_grants();
   for (const auto& client : clients_) met.told += client->told();
   for (const auto& [id, node] : nodes_) {

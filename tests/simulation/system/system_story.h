@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/simulation/system/join_user.h"
 #include "tests/simulation/system/lock_user.h"
 #include "tests/simulation/system/operator.h"
 #include "tests/simulation/system/sim_client.h"
@@ -26,6 +27,8 @@ class SystemStory {
  public:
   // From this seed on the cluster has several groups of coordinators, which are added and retired.
   static constexpr uint64_t kWithGroups = 1'000'000'000;
+  // From this seed on services join transactions, and every seventh seed has several groups.
+  static constexpr uint64_t kWithJoins = 2'000'000'000;
 
   // `codec`: the real one, or null.
   explicit SystemStory(uint64_t seed, Tracing tracing = Tracing::kNone,
@@ -55,6 +58,8 @@ class SystemStory {
     size_t lock_grants = 0;
     size_t layouts = 0;
     size_t keys_found_moved = 0;
+    size_t joins = 0;
+    size_t join_replays = 0;
 
     Met& operator+=(const Met& other);
   };
@@ -127,7 +132,9 @@ class SystemStory {
   const bool takes_locks_;   // Likewise.
   const bool has_groups_;
   const bool moves_groups_;  // Nodes are replaced, and all groups have to follow.
+  const bool has_joins_;
   LockUser lock_user_;
+  JoinUser join_user_{world_, nodes_, agents_};
   std::vector<Fault> faults_;
   Micros between_faults_ = 0;
   bool towns_ = false;           // Nodes stand far from each other.

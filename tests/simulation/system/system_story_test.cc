@@ -56,6 +56,18 @@ TEST(SystemStoryTest, LivesOfSeveralGroupsComeRight) {
   EXPECT_GT(met.lock_grants, 0u);
 }
 
+TEST(SystemStoryTest, JoinsCountWholeAndOnce) {
+  constexpr uint64_t kStories = 40 / kDivisor;
+  SystemStory::Met met;
+  for (uint64_t seed = 1; seed <= kStories; ++seed) {
+    SystemStory story(SystemStory::kWithJoins + seed);
+    EXPECT_EQ(story.Run(), "") << "seed " << SystemStory::kWithJoins + seed;
+    met += story.met();
+  }
+  EXPECT_GT(met.joins, 2 * kStories);
+  EXPECT_GT(met.join_replays, kStories / 2);
+}
+
 TEST(SystemStoryTest, ASeedIsOneStory) {
   for (uint64_t seed : {3, 14, 15}) {
     SystemStory one(seed, Tracing::kTail);

@@ -1,0 +1,133 @@
+#include "tests/simulation/system/join_user.h"
+
+#include <cstdlib>
+#include <iterator>
+#include <type_traits>
+#include <utility>
+
+namespace assent::simulation {
+namespace {
+
+constexpr Place kJoinUserPlace = kFirstClient + 50;
+constexpr int kWritesPerJoin = 2;
+
+}  // namespace
+
+template <typename T, typename Call>
+void JoinUser::Ask(Call call, std::function<void(const T&)> then, int tries) {
+  if (tries == 0) return;
+  if (!nodes_.contains(leader_)) {
+    const auto any = static_cast<ptrdiff_t>(world_.timeline.Draw(nodes_.size()));
+    leader_ = std::next(nodes_.begin(), any)->first;
+  }
+  const auto answered =
+      [=, this, waiting = std::make_shared<bool>(true)](const coordinator::Answer<T>& answer) {
+        if (!std::exchange(*waiting, false)) return;
+        const auto* refusal = std::get_if<coordinator::Refusal>(&answer);
+        if (refusal == nullptr) return then(std::get<T>(answer));
+        if (refusal->reason == coordinator::Reason::kNotActive) return;
+        if (refusal->reason != coordinator::Reason::kKeyInUse) {
+          leader_ = std::strtoull(refusal->leader.c_str(), nullptr, 10);
+        }
+        world_.timeline.After(30 * kMilli, [=, this] { Ask<T>(call, then, tries - 1); });
+      };
+  world_.network.Send(kJoinUserPlace, leader_, [this, node = leader_, call, answered] {
+    Call one = call;
+    SimNode& at = nodes_.at(node)->groups().Route(one);
+    one.reply = [this, &at, call, answered](const coordinator::Answer<T>& answer) {
+      at.Effect([this, &at, call, answered, answer] {
+        if (const T* told = std::get_if<T>(&answer)) {
+          if constexpr (std::is_same_v<T, coordinator::BeginAnswer>) {
+            world_.checker.Of(told->gtrid).OnBegun(told->gtrid, call.mode);
+          } else if constexpr (!std::is_same_v<T, coordinator::StartJoinAnswer>) {
+            world_.checker.Of(call.gtrid).OnTold(at.id(), call.gtrid, told->outcome);
+          }
+        }
+        world_.network.Send(at.id(), kJoinUserPlace, [answered, answer] { answered(answer); });
+      });
+    };
+    at.ToDriver([one](coordinator::Driver& driver) { driver.TryPost(one); });
+  });
+  world_.timeline.After(500 * kMilli, [answered] { answered(coordinator::Refusal{}); });
+}
+
+void JoinUser::Run() {
+  if (stopped_) return;
+  const bool three_phase = world_.timeline.Chance(world_.habits.three_phase);
+  Ask<coordinator::BeginAnswer>(
+      coordinator::BeginCall{.mode = three_phase ? Mode::kQuorum : Mode::kTwoPhase},
+      [this](const coordinator::BeginAnswer& begun) { CallServices(begun.gtrid); });
+  world_.timeline.After(world_.timeline.Between(100 * kMilli, 600 * kMilli), [this] { Run(); });
+}
+
+void JoinUser::CallServices(const Gtrid& gtrid) {
+  Timeline& timeline = world_.timeline;
+  if (stopped_) return;
+  // The caller writes first, since a transaction without a write leaves no record to check.
+  SimAgent& agent = *agents_[timeline.Draw(agents_.size())];
+  const auto written = [this, &timeline, gtrid](const OpenReply& reply) {
+    if (!reply.gid) return;
+    for (uint64_t request = 1 + timeline.Draw(2); request > 0; --request) {
+      const std::string key = timeline.Chance(700) ? "k" + std::to_string(request) : "";
+      for (uint64_t copy = key.empty() ? 1 : 1 + timeline.Draw(3); copy > 0; --copy) {
+        attempts_.push_back({gtrid, {.id = std::to_string(attempts_.size()), .key = key}});
+        timeline.After(timeline.Between(0, 150 * kMilli),
+                       [this, &attempt = attempts_.back()] { Serve(attempt); });
+      }
+    }
+    timeline.After(timeline.Between(0, 300 * kMilli), [this, gtrid] {
+      Ask<coordinator::CommitAnswer>(coordinator::CommitCall{.gtrid = gtrid}, [](const auto&) {});
+    });
+  };
+  agent.Open({.gtrid = gtrid, .done = written});
+}
+
+void JoinUser::Serve(Attempt& attempt) {
+  Ask<coordinator::StartJoinAnswer>(coordinator::StartJoinCall{attempt.gtrid, attempt.join},
+                                    [this, &attempt](const coordinator::StartJoinAnswer& started) {
+                                      if (!started.already_finished) return Write(attempt);
+                                      attempt.replay_of = started.result.value_or("dropped");
+                                    });
+}
+
+void JoinUser::Write(Attempt& attempt) {
+  Timeline& timeline = world_.timeline;
+  if (timeline.Chance(30)) return;  // The service dies.
+  if (timeline.Chance(30)) return Finish(attempt, /*failed=*/true);
+  if (attempt.writes == kWritesPerJoin) return Finish(attempt, /*failed=*/false);
+  const auto written = [this, &timeline, &attempt](const OpenReply& reply) {
+    if (!reply.gid) return Finish(attempt, /*failed=*/true);
+    world_.checker.Of(*reply.gid).OnWorked(*reply.gid);
+    ++attempt.writes;
+    const Micros pause_max = timeline.Chance(100) ? kSecond : 30 * kMilli;
+    timeline.After(timeline.Between(0, pause_max), [this, &attempt] { Write(attempt); });
+  };
+  agents_[timeline.Draw(agents_.size())]->Open(
+      {.gtrid = attempt.gtrid, .prepares = timeline.Chance(300), .done = written});
+}
+
+void JoinUser::Finish(Attempt& attempt, bool failed) {
+  attempt.complete = !failed;
+  coordinator::FinishJoinCall call{attempt.gtrid, attempt.join.id, attempt.join.id};
+  if (failed) call.failure.emplace();
+  Ask<coordinator::FinishJoinAnswer>(std::move(call), [](const auto&) {});
+}
+
+void JoinUser::Check() {
+  std::map<std::pair<Gtrid, std::string>, std::string> done_by;
+  for (const Attempt& attempt : attempts_) {
+    if (!world_.checker.Of(attempt.gtrid).Committed(attempt.gtrid)) continue;
+    const bool replay = !attempt.replay_of.empty();
+    if (attempt.writes == 0 && !replay) continue;
+    ++(replay ? replayed_ : committed_);
+    const std::string name = "join " + attempt.join.id + " of " + Short(attempt.gtrid);
+    if (!replay && !attempt.complete) world_.checker.Wrong("I10: committed in part: " + name);
+    if (attempt.join.key.empty()) continue;
+    const std::string& worker = replay ? attempt.replay_of : attempt.join.id;
+    if (done_by.try_emplace({attempt.gtrid, attempt.join.key}, worker).first->second != worker) {
+      world_.checker.Wrong("I10: the work of its key is committed twice: " + name);
+    }
+  }
+}
+
+}  // namespace assent::simulation

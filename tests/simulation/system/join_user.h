@@ -1,0 +1,61 @@
+// A caller and the services that it calls (docs/protocols.md 5.5). A service joins, writes twice
+// and finishes, unless it is slow, fails or dies. The caller retries with the same key, and commits
+// whatever the answers were.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tests/simulation/system/sim_agent.h"
+
+namespace assent::simulation {
+
+class JoinUser {
+ public:
+  JoinUser(World& world, std::map<uint64_t, std::unique_ptr<SimNode>>& nodes,
+           std::vector<std::unique_ptr<SimAgent>>& agents)
+      : world_(world), nodes_(nodes), agents_(agents) {}
+
+  // Begins transactions until Stop.
+  void Run();
+  void Stop() { stopped_ = true; }
+  // Invariant I10, once every transaction is decided.
+  void Check();
+
+  // In committed transactions, after Check: joins, and retries that got a stored result.
+  size_t committed() const { return committed_; }
+  size_t replayed() const { return replayed_; }
+
+ private:
+  // One delivery of a request to a service.
+  struct Attempt {
+    Gtrid gtrid;
+    coordinator::Join join;
+    int writes = 0;
+    bool complete = false;
+    std::string replay_of{};  // The stored result, which is the id of the join that did the work.
+  };
+
+  void CallServices(const Gtrid& gtrid);
+  void Serve(Attempt& attempt);
+  void Write(Attempt& attempt);
+  void Finish(Attempt& attempt, bool failed);
+  // Retries after a refusal or a timeout. `then` runs at most once.
+  template <typename T, typename Call>
+  void Ask(Call call, std::function<void(const T&)> then, int tries = 6);
+
+  World& world_;
+  std::map<uint64_t, std::unique_ptr<SimNode>>& nodes_;
+  std::vector<std::unique_ptr<SimAgent>>& agents_;
+  std::deque<Attempt> attempts_;  // Scheduled steps refer to them.
+  uint64_t leader_ = 0;
+  bool stopped_ = false;
+  size_t committed_ = 0;
+  size_t replayed_ = 0;
+};
+
+}  // namespace assent::simulation
