@@ -15,6 +15,8 @@ struct LockWait {
   std::string wait;
   std::string holder;           // The session that holds the lock, or is before it in the queue.
   std::optional<Gid> prepared;  // Instead: the prepared branch, which has no session any more.
+  // Locks of this kind may be released before their transaction ends: advisory, AUTO-INC.
+  bool may_end_early = false;
 
   bool operator==(const LockWait&) const = default;
 };

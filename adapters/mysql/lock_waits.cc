@@ -1,5 +1,6 @@
 #include "adapters/mysql/lock_waits.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -114,11 +115,15 @@ std::variant<bool, SqlError> Lasts(Connection& connection, const LockWait& wait)
 Result<std::vector<LockWait>> ReadLockWaits(Connection& connection, const std::string& user) {
   Result<std::vector<Row>> rows = Ask(connection, user);
   if (!rows.ok()) return rows.status();
+  // The id of a row lock names tablespace, page and record, so it has more parts than a table
+  // lock's.
+  const int row_lock_colons = connection.facts().flavour == Flavour::kMariadb ? 3 : 4;
   std::vector<LockWait> waits;
   for (const Row& row : *rows) {
     waits.push_back({.session = row[0].value_or(""),
                      .wait = row[1].value_or(""),
                      .holder = row[2].value_or("")});
+    waits.back().may_end_early = std::ranges::count(waits.back().wait, ':') < row_lock_colons;
   }
   return waits;
 }

@@ -21,7 +21,9 @@ std::string NameOf() {
 
 std::string WaitersSql() {
   return "SELECT w.pid, " + NameOf() + ", " + ObjectOf("w") +
-         ", w.mode, array_to_string(pg_blocking_pids(w.pid), ',') FROM pg_locks w"
+         ", w.mode, array_to_string(pg_blocking_pids(w.pid), ','),"
+         " (w.locktype NOT IN ('transactionid', 'virtualxid', 'relation', 'object'))::int FROM "
+         "pg_locks w"
          " WHERE NOT w.granted AND w.pid IS NOT NULL"
          " ORDER BY to_jsonb(w) ->> 'waitstart' COLLATE \"C\", w.pid LIMIT 1000";
 }
@@ -135,7 +137,9 @@ Result<std::vector<LockWait>> ReadLockWaits(Connection& connection) {
   std::vector<LockWait> waits;
   for (int row = 0; row < rows.rows(); ++row) {
     const Queued& waiter = queues.waiters()[static_cast<size_t>(row)];
-    const LockWait wait{.session = std::to_string(waiter.pid), .wait = std::string(waiter.name)};
+    const LockWait wait{.session = std::to_string(waiter.pid),
+                        .wait = std::string(waiter.name),
+                        .may_end_early = rows.Number(row, 5) != 0};
     for (const int holder : queues.Nearest(waiter, ReadPids(rows.Text(row, 4)))) {
       if (waits.size() >= FinishSession::kLockWaitsMax) return waits;
       if (holder != 0) {

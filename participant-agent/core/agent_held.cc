@@ -274,13 +274,12 @@ AgentHeld::Actions AgentHeld::On(const AbortTold& event) {
   Actions actions;
   vote_.withdrawn = true;
   if (!std::exchange(told_abort_, true) && vote_.refusal.cause == Cause::kNone) {
-    vote_.refusal = {
-        .cause = event.deadlock ? Cause::kDeadlock : Cause::kUnknownBranch,
-        .code = "",
-        .message = event.deadlock
-                       ? "the transaction was rolled back: it and others waited for each "
-                         "other in several databases; begin anew"
-                       : "the transaction was rolled back"};
+    vote_.refusal = {.cause = event.deadlock ? Cause::kDeadlock : Cause::kUnknownBranch,
+                     .code = "",
+                     .message = event.deadlock
+                                    ? "the transaction was rolled back to end a deadlock, across "
+                                      "several databases or between two of its own branches"
+                                    : "the transaction was rolled back"};
   }
   switch (phase()) {
     case BranchPhase::kOpen:

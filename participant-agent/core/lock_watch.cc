@@ -10,6 +10,8 @@ namespace {
 
 using branch::LockWait;
 
+constexpr uint64_t kHashStart = 0xcbf29ce484222325;
+
 // FNV-1a, with an end for each text.
 uint64_t Mix(uint64_t hash, std::string_view text) {
   constexpr uint64_t kPrime = 0x100000001b3;
@@ -32,7 +34,7 @@ class Tracer {
     };
     std::set<std::string> seen = {session};
     std::set<Gtrid> holders = {waiter};  // A sibling is no other transaction.
-    std::vector<Place> places = {{session, 0xcbf29ce484222325}};
+    std::vector<Place> places = {{session, kHashStart}};
     for (size_t next = 0; next < places.size(); ++next) {
       const Place place = places[next];
       const auto waits = waits_.find(place.session);
@@ -115,7 +117,8 @@ void LockWatch::Begin(MonotonicTime now, Owners owners) {
 }
 
 std::optional<link::LockWaits> LockWatch::Found(MonotonicTime now, const std::string& resource,
-                                                std::vector<LockWait> waits, const Owners& owners) {
+                                                std::vector<LockWait> waits, const Owners& owners,
+                                                const Detached& detached) {
   looks_ = false;
   too_soon_ = 0;
   rests_until_ = now + std::max<Duration>(kRest, kRestPerLook * (now - began_));
@@ -137,7 +140,13 @@ std::optional<link::LockWaits> LockWatch::Found(MonotonicTime now, const std::st
   Tracer tracer(waits_, owners_, &told.waits);
   for (const std::string* session : sessions) {
     const auto owner = owners_.find(*session);
-    if (owner != owners_.end()) tracer.Trace(*session, owner->second);
+    if (owner == owners_.end()) continue;
+    const Gtrid& waiter = owner->second;
+    const LockWait* self = SelfWait(*session, waiter, owners, detached);
+    if (self != nullptr && told.waits.size() < kWaitsMax) {
+      told.waits.push_back({waiter, waiter, Mix(Mix(kHashStart, *session), self->wait)});
+    }
+    tracer.Trace(*session, waiter);
   }
   std::sort(told.waits.begin(), told.waits.end());
   const bool is_news =
@@ -145,6 +154,33 @@ std::optional<link::LockWaits> LockWatch::Found(MonotonicTime now, const std::st
   told_ = told;
   if (!is_news) return std::nullopt;
   return told;
+}
+
+const LockWait* LockWatch::SelfWait(const std::string& session, const Gtrid& gtrid,
+                                    const Owners& lent, const Detached& detached) const {
+  for (const LockWait& wait : waits_.at(session)) {
+    // A holder that waits too may only be ahead in the queue.
+    if (!wait.prepared && (wait.may_end_early || waits_.contains(wait.holder))) continue;
+    const bool sibling = wait.prepared ? wait.prepared->gtrid == gtrid
+                                       : WorksFor(wait.holder, gtrid, lent, detached);
+    if (sibling) return WorksFor(session, gtrid, lent, detached) ? &wait : nullptr;
+  }
+  return nullptr;
+}
+
+bool LockWatch::WorksFor(const std::string& session, const Gtrid& gtrid, const Owners& lent,
+                         const Detached& detached) const {
+  const auto owner = owners_.find(session);
+  if (owner == owners_.end() || owner->second != gtrid) return false;
+  if (lent.contains(session)) return true;
+  if (!detached) return false;
+  size_t branches = 0;
+  for (const auto& [group, named] : named_) {
+    for (const link::AppSession& one : named.sessions) {
+      if (one.connection_id == session && one.gtrid == gtrid) ++branches;
+    }
+  }
+  return branches > detached->count({gtrid, session}) + detached->count({gtrid, ""});
 }
 
 void LockWatch::Failed(MonotonicTime now, Failure failure) {

@@ -8,8 +8,10 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "base/clock.h"
@@ -45,6 +47,10 @@ class LockWatch {
   // Whose branch works on a session, as the database counts its sessions.
   using Owners = std::unordered_map<std::string, Gtrid>;
 
+  // Prepared branches that have left their sessions, which a pool may have lent to other work: the
+  // transaction and the session of each, "" where that is unknown. Nothing: they were not listed.
+  using Detached = std::optional<std::multiset<std::pair<Gtrid, std::string>>>;
+
   // Whoever looks at the same server should have another `seed`.
   explicit LockWatch(uint64_t seed) : random_(seed) {}
 
@@ -62,7 +68,8 @@ class LockWatch {
   void Begin(MonotonicTime now, Owners owners);
   // What it has found, with the owners of now. Nothing: the coordinator knows as much.
   std::optional<link::LockWaits> Found(MonotonicTime now, const std::string& resource,
-                                       std::vector<branch::LockWait> waits, const Owners& owners);
+                                       std::vector<branch::LockWait> waits, const Owners& owners,
+                                       const Detached& detached = std::nullopt);
   enum class Failure : uint8_t {
     kPassing,
     kTooSoon,  // After a look of somebody else: the server has no news yet.
@@ -83,6 +90,12 @@ class LockWatch {
   };
 
   void GatherApplications();
+  // Whether the session certainly still works for `gtrid`. `lent`: the agent's own sessions.
+  bool WorksFor(const std::string& session, const Gtrid& gtrid, const Owners& lent,
+                const Detached& detached) const;
+  // The session's wait for another branch of its own transaction; null if it has none.
+  const branch::LockWait* SelfWait(const std::string& session, const Gtrid& gtrid,
+                                   const Owners& lent, const Detached& detached) const;
 
   uint64_t random_;
   int too_soon_ = 0;       // Looks in a row.

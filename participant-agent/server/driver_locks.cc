@@ -69,13 +69,14 @@ LockWatch::Owners Driver::OwnersOf(const Resource& resource) {
 // back after PREPARE.
 void Driver::LookAtLocks(Resource& resource, link::LocksAsked asked, uint32_t group) {
   if (!TiesPrepared(resource) && !asked.sessions.empty()) {
-    std::set<std::pair<std::string, Gtrid>> left;
+    std::multiset<std::pair<std::string, Gtrid>> left;
     for (const auto& [gid, live] : live_) {
       if (live.resource != &resource || !live.app.has_value() || !live.core.prepared()) continue;
       left.emplace(live.app->connection_id, gid.gtrid);
     }
     std::erase_if(asked.sessions, [&left](const link::AppSession& one) {
-      return left.contains({one.connection_id, one.gtrid});
+      // A later join may have opened another branch on the same session.
+      return !left.extract({one.connection_id, one.gtrid}).empty();
     });
   }
   resource.locks.Ask(clock_.Now(), asked, group);
@@ -95,8 +96,21 @@ void Driver::On(LocksRead& event) {
                     {"effect", "a deadlock with other databases lasts until a time-out"},
                     {"remedy", status.message()}});
   }
-  std::optional<link::LockWaits> told =
-      resource.locks.Found(now, event.resource, *std::move(event.waits), OwnersOf(resource));
+  LockWatch::Detached detached;
+  if (TiesPrepared(resource)) {
+    detached.emplace();
+  } else if (event.prepared) {
+    detached.emplace();
+    for (const adapters::PreparedBranch& branch : *event.prepared) {
+      const Live* live = Find(branch.gid);
+      const bool app_held = live != nullptr && live->app.has_value();
+      if (app_held && live->core.prepared()) continue;  // LookAtLocks has dropped its session.
+      if (live != nullptr && !app_held && !live->open_key.empty()) continue;  // Opened here.
+      detached->emplace(branch.gid.gtrid, app_held ? live->app->connection_id : "");
+    }
+  }
+  std::optional<link::LockWaits> told = resource.locks.Found(
+      now, event.resource, *std::move(event.waits), OwnersOf(resource), detached);
   Peer* leader = Leader();
   if (told.has_value() && leader != nullptr) leader->out.lock_waits.push_back(*std::move(told));
 }

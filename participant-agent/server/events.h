@@ -185,6 +185,8 @@ struct RoleChecked {
 struct LocksRead {
   std::string resource;
   Result<std::vector<branch::LockWait>> waits;
+  // Listed after `waits`. Nothing: no session waits, or the listing failed.
+  std::optional<std::vector<adapters::PreparedBranch>> prepared{};
 };
 
 // From the watcher of a resource.

@@ -33,10 +33,14 @@ void LockReader::Run() {
 }
 
 void LockReader::Perform(const LookTask&) {
-  driver_.Post(
-      LocksRead{.resource = resource_, .waits = session_.With([](adapters::FinishSession& session) {
-                  return session.LockWaits();
-                })});
+  LocksRead read{
+      .resource = resource_,
+      .waits = session_.With([](adapters::FinishSession& session) { return session.LockWaits(); })};
+  if (read.waits.ok() && !read.waits->empty()) {
+    auto listed = session_.With([](adapters::FinishSession& session) { return session.Recover(); });
+    if (listed.ok()) read.prepared = *std::move(listed);
+  }
+  driver_.Post(std::move(read));
 }
 
 void LockReader::Perform(const branch::LockWait& wait) {

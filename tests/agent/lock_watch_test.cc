@@ -93,9 +93,36 @@ TEST_F(LockWatchTest, OfVeryManyWaitsTheLongestAreTold) {
   EXPECT_EQ(Look(waits), std::nullopt) << "no news";
 }
 
-TEST_F(LockWatchTest, ASiblingIsNoOtherTransaction) {
+TEST_F(LockWatchTest, AWaitForASiblingBranchIsReported) {
   owners_["2"] = Tx(1);
-  EXPECT_EQ(Look({On("1", "2")}), std::nullopt);
+  const auto told = Look({On("1", "2")});
+  ASSERT_THAT(told.value().waits, SizeIs(1));
+  EXPECT_EQ(told->waits[0].waiter, Tx(1));
+  EXPECT_EQ(told->waits[0].holder, Tx(1));
+}
+
+TEST_F(LockWatchTest, AWaitForASiblingThatMayEndIsNotReported) {
+  owners_["2"] = Tx(1);
+  EXPECT_EQ(Look({{.session = "1", .wait = "w", .holder = "2", .may_end_early = true}}),
+            std::nullopt);
+  EXPECT_EQ(Look({On("1", "2"), On("2", "77")}), std::nullopt) << "both are in the queue";
+}
+
+// After PREPARE a pool may lend the session to unrelated work, which waits for the prepared branch.
+TEST_F(LockWatchTest, OnlyASessionWithAnUnpreparedBranchWaitsForItsOwnTransaction) {
+  using Listed = LockWatch::Detached::value_type;
+  const auto reported = [&](size_t branches, const LockWatch::Detached& detached) {
+    LockWatch watch(1);
+    watch.Ask(now_, {.sessions = std::vector<link::AppSession>(branches, {"50", Tx(5)})});
+    watch.Begin(now_, {});
+    const LockWait wait{.session = "50", .wait = "w", .prepared = Gid{.gtrid = Tx(5)}};
+    return watch.Found(now_, "pg", {wait}, {}, detached).has_value();
+  };
+  EXPECT_TRUE(reported(1, Listed{{Tx(5), "51"}}));
+  EXPECT_TRUE(reported(2, Listed{{Tx(5), "50"}})) << "a second join on the same session";
+  EXPECT_FALSE(reported(1, Listed{{Tx(5), "50"}}));
+  EXPECT_FALSE(reported(1, Listed{{Tx(5), ""}})) << "it may be the session that prepared";
+  EXPECT_FALSE(reported(1, std::nullopt));
 }
 
 TEST_F(LockWatchTest, ASessionThatChangedHandsMeanwhileSaysNothing) {
