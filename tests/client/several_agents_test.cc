@@ -55,6 +55,8 @@ TEST_F(SeveralAgentsTest, OneThatIsGoneGetsNone) {
   EXPECT_EQ(fake_agent_.opened(), 4u);
   other_server_.Start();
   agent_server_.Stop();
+  // The client learns of a closed connection asynchronously, at the latest by a failed call.
+  EXPECT_FALSE(branches_.at(0).Execute("SELECT 1").ok());
   OpenSome(both, 2);
   EXPECT_EQ(other_.opened(), 2u);
 }
