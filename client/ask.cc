@@ -1,6 +1,7 @@
 // Client::Ask: one query on several databases.
 #include "client/internal/convert.h"
 #include "client/internal/coordinators.h"
+#include "client/internal/text_check.h"
 #include "client/transaction.h"
 
 namespace assent::client {
@@ -10,9 +11,14 @@ Result<ResultSet> Client::Ask(const std::string& sql, const AskOptions& options)
     return InvalidArgument("limit is " + std::to_string(options.limit.count()) +
                            " ms; give 1 ms to 10 minutes");
   }
+  if (Status text = internal::CheckUtf8({{"sql", sql}, {"reduce", options.reduce}}); !text.ok())
+    return text;
   v1::AskRequest request;
   request.set_sql(sql);
-  for (const std::string& resource : options.resources) request.add_resources(resource);
+  for (const std::string& resource : options.resources) {
+    if (Status text = internal::CheckUtf8({{"resource", resource}}); !text.ok()) return text;
+    request.add_resources(resource);
+  }
   request.set_reduce(options.reduce);
   request.set_limit_ms(static_cast<uint32_t>(options.limit.count()));
   request.set_consistent(options.consistent);

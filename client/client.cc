@@ -6,6 +6,7 @@
 #include "client/internal/connector.h"
 #include "client/internal/convert.h"
 #include "client/internal/coordinators.h"
+#include "client/internal/text_check.h"
 #include "client/internal/transaction_impl.h"
 
 namespace assent::client {
@@ -27,7 +28,7 @@ bool MayBeginAgain(const Failure& failure) {
 }
 
 Status CheckName(const char* name, const std::string& value) {
-  if (value.size() <= kNameBytesMax) return Ok();
+  if (value.size() <= kNameBytesMax) return internal::CheckUtf8({{name, value}});
   return InvalidArgument(std::string(name) + " has " + std::to_string(value.size()) +
                          " bytes; at most " + std::to_string(kNameBytesMax) + " are allowed");
 }
@@ -42,6 +43,9 @@ Status CheckBegin(const BeginOptions& options) {
     return InvalidArgument("branches has " + std::to_string(options.branches.size()) +
                            " entries; at most " + std::to_string(kPlannedBranchesMax) +
                            " are allowed; Open or Enlist the others");
+  }
+  for (const PlannedBranch& branch : options.branches) {
+    if (Status text = internal::CheckUtf8({{"resource", branch.resource}}); !text.ok()) return text;
   }
   return CheckName("label", options.label);
 }
@@ -101,6 +105,8 @@ bool IsKnown(const v1::GetReply& reply) {
 // `settled`: an answer with which the question is over.
 CommitResult GetOutcome(Coordinators& coordinators, const std::string& gtrid, milliseconds wait,
                         bool (*settled)(const v1::GetReply&)) {
+  if (Status text = internal::CheckUtf8({{"gtrid", gtrid}}); !text.ok())
+    return {.why_unknown = text};
   v1::GetRequest request;
   request.set_gtrid(gtrid);
   v1::GetReply reply;

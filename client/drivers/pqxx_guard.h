@@ -3,6 +3,7 @@
 // rejects writes that follow the end of the branch.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <optional>
@@ -139,7 +140,7 @@ class PqxxGuard final : public SessionGuard {
                     ? state[0][1].as<bool>()
                     : options_.isolation != Isolation::kReadCommitted;
     made_read_only_ = !state[0][2].is_null();
-    work_.emplace(connection_);
+    work_ = &works_[branches_++ % works_.size()].emplace(connection_);
     working_ = true;
     return std::nullopt;
   }
@@ -189,7 +190,10 @@ class PqxxGuard final : public SessionGuard {
 
   pqxx::connection& connection_;
   const PqxxOptions options_;
-  std::optional<PqxxWork> work_;  // Outlives its branch, so that a late exec() throws.
+  // Each outlives its branch, so that a late exec() throws, also during the branches that follow.
+  std::array<std::optional<PqxxWork>, 64> works_;
+  size_t branches_ = 0;
+  PqxxWork* work_ = nullptr;
   std::atomic<bool> working_ = false;
   bool snapshot_ = false;
   bool made_read_only_ = false;

@@ -5,6 +5,7 @@
 #include "base/random.h"
 #include "client/internal/app_core.h"
 #include "client/internal/results.h"
+#include "client/internal/text_check.h"
 #include "client/internal/transaction_impl.h"
 
 namespace assent::client::internal {
@@ -282,6 +283,8 @@ WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transac
     return WorkError{
         .status = status, .resource = wanted.resource, .doomed = status.code() == Code::kAborted};
   }
+  const Status text = CheckUtf8({{"resource", wanted.resource}, {"role", wanted.options.role}});
+  if (!text.ok()) return WorkError{.status = text, .resource = wanted.resource};
   const Finisher finisher =
       wanted.options.finisher.value_or(transaction.joined() ? Finisher::kAgent : Finisher::kApp);
   v1::EnlistRequest request;

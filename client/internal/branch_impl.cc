@@ -5,6 +5,7 @@
 
 #include "client/internal/convert.h"
 #include "client/internal/results.h"
+#include "client/internal/text_check.h"
 
 namespace assent::client::internal {
 namespace {
@@ -66,6 +67,7 @@ WorkResult<std::vector<ResultSet>> BranchImpl::Run(const std::vector<Statement>&
                                                    bool last) {
   MutexLock lock(mutex_);
   if (auto error = WhyNoWork()) return *std::move(error);
+  if (Status text = CheckStatements(statements); !text.ok()) return Fail(Harmless(text));
   if (statements.empty() && !last) return std::vector<ResultSet>();
   v1::ExecuteRequest request;
   request.set_gid(gid_);
@@ -90,6 +92,7 @@ WorkResult<std::vector<ResultSet>> BranchImpl::Run(const std::vector<Statement>&
 WorkResult<StreamEnd> BranchImpl::Stream(const Statement& statement, const RowSink& sink) {
   MutexLock lock(mutex_);
   if (auto error = WhyNoWork()) return *std::move(error);
+  if (Status text = CheckStatements({&statement, 1}); !text.ok()) return Fail(Harmless(text));
   v1::ExecuteRequest request;
   request.set_gid(gid_);
   request.set_seq(next_seq_);
@@ -191,6 +194,14 @@ void TryAll(const std::vector<std::unique_ptr<OpenCall>>& calls,
   }
 }
 
+std::optional<WorkError> WhyNotOpen(TransactionImpl& transaction, const BranchToOpen& wanted) {
+  if (auto error = WhyNotNow(transaction, wanted.resource)) return error;
+  Status text = CheckUtf8({{"resource", wanted.resource}});
+  if (text.ok()) text = CheckStatements(wanted.options.statements);
+  if (text.ok()) return std::nullopt;
+  return WorkError{.status = text, .resource = wanted.resource};
+}
+
 void WriteOpen(TransactionImpl& transaction, const BranchToOpen& wanted, v1::OpenRequest* request) {
   const OpenOptions& options = wanted.options;
   if (auto registered = transaction.TakeRegistered(wanted.resource)) {
@@ -254,7 +265,7 @@ WorkResult<std::shared_ptr<BranchImpl>> FinishOpen(
 
 WorkResult<std::shared_ptr<BranchImpl>> OpenBranch(
     const std::shared_ptr<TransactionImpl>& transaction, const BranchToOpen& wanted) {
-  if (auto error = WhyNotNow(*transaction, wanted.resource)) return *std::move(error);
+  if (auto error = WhyNotOpen(*transaction, wanted)) return *std::move(error);
   v1::OpenRequest request;
   WriteOpen(*transaction, wanted, &request);
   v1::OpenReply reply;
@@ -269,7 +280,9 @@ WorkResult<std::vector<std::shared_ptr<BranchImpl>>> OpenBranches(
     const std::shared_ptr<TransactionImpl>& transaction, std::vector<BranchToOpen> wanted) {
   std::vector<std::shared_ptr<BranchImpl>> branches;
   if (wanted.empty()) return branches;
-  if (auto error = WhyNotNow(*transaction, wanted.front().resource)) return *std::move(error);
+  for (const BranchToOpen& branch : wanted) {
+    if (auto error = WhyNotOpen(*transaction, branch)) return *std::move(error);
+  }
   std::optional<grpc::CompletionQueue> queue;  // Outlives the calls.
   std::vector<std::unique_ptr<OpenCall>> calls;
   for (const BranchToOpen& branch : wanted) {

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "client/internal/text_check.h"
+
 namespace assent::client::internal {
 namespace {
 
@@ -47,6 +49,7 @@ Result<v1::AcquireLockReply> AcquireLock(Coordinators& coordinators, const std::
     return InvalidArgument("wait is " + std::to_string(options.wait.count()) +
                            " ms; give 0 not to wait, or at most 1 h");
   }
+  if (Status text = CheckUtf8({{"name", name}, {"label", options.label}}); !text.ok()) return text;
   v1::AcquireLockRequest request;
   request.set_name(name);
   *request.mutable_owner() = std::move(owner);

@@ -7,6 +7,7 @@
 
 #include "base/random.h"
 #include "client/internal/convert.h"
+#include "client/internal/text_check.h"
 #include "client/internal/work_failure.h"
 
 namespace assent::client::internal {
@@ -76,12 +77,11 @@ Result<v1::StartJoinReply> JoinCalls::Start() {
   MutexLock lock(mutex_);
   v1::StartJoinReply reply;
   if (started()) return reply;
-  // The coordinator would close the stream that all threads share on a message it can't parse.
-  if (!v1::StartJoinRequest().ParseFromString(start_.SerializeAsString())) {
-    return InvalidArgument(
-        "the key, label and fingerprint of a join must be UTF-8: encode binary values as "
-        "hexadecimal");
-  }
+  Status text = CheckUtf8({{"gtrid", start_.gtrid()},
+                           {"key", start_.key()},
+                           {"label", start_.label()},
+                           {"fingerprint", start_.fingerprint()}});
+  if (!text.ok()) return text;
   ClientClock& clock = coordinators_.clock();
   const MonotonicTime give_up_at = clock.Now() + retry_for_;
   for (Backoff backoff;;) {

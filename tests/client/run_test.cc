@@ -22,6 +22,29 @@ TEST_F(RunTest, RetriesOnlyTransientAborts) {
   EXPECT_EQ(result.abort.branch_cause, BranchCause::kStatementFailed);
 }
 
+TEST_F(RunTest, RefusesTextThatIsNotUtf8WithoutRetrying) {
+  const std::string latin1 = "caf\xe9";
+  const auto refused = HasSubstr("must be UTF-8, but has \\xe9 at offset 3");
+  const Client::Body bodies[] = {
+      [&](Transaction& tx) { return Open(tx).Execute("SELECT $1", latin1).status(); },
+      [&](Transaction& tx) { return Open(tx).ExecuteStream({latin1}, {}).status(); },
+      [&](Transaction& tx) { return tx.Open(agent_, latin1).status(); },
+      [&](Transaction& tx) {
+        return tx.OpenAll({{agent_, "orders_pg", {.statements = {{latin1}}}}}).status();
+      },
+      [&](Transaction& tx) { return tx.Lock(latin1).status(); }};
+  for (const Client::Body& body : bodies) {
+    const RunResult result = client_.Run({}, body);
+    EXPECT_THAT(result.abort.message, refused);
+    EXPECT_EQ(result.attempts, 1);
+  }
+  EXPECT_THAT(client_.Begin({.client_key = latin1}).status().message(), refused);
+  EXPECT_THAT(client_.Ask(latin1).status().message(), refused);
+  EXPECT_THAT(client_.OutcomeOf(latin1).why_unknown.message(), refused);
+  Transaction transaction = Begin();
+  EXPECT_TRUE(Open(transaction).Execute("SELECT $1, $2", "café", Bytes{latin1}).ok());
+}
+
 TEST_F(RunTest, StopsAtTheRetryLimit) {
   const auto body = [&](Transaction& transaction) {
     return Open(transaction).Execute("fail 2").status();

@@ -15,6 +15,8 @@ TEST_F(DriversTest, PqxxCommitsAndReturnsACleanConnection) {
   EXPECT_THROW(work.exec(Insert("late")), pqxx::usage_error);
   EXPECT_THROW(pg_->exec(Insert("late")), pqxx::usage_error);
   Send(postgres_, Insert("c"));
+  const Transaction next = client_.Begin(Both()).value();
+  EXPECT_THROW(work.exec(Insert("late")), pqxx::usage_error);
   EXPECT_EQ(Kept(), "abc|a");
 }
 
