@@ -1,0 +1,114 @@
+"""Coordinators and an agent with the settings that a scenario needs. They use the databases of
+cluster.shared(), each deployment under a cluster name of its own."""
+import atexit
+import functools
+import json
+import os
+import re
+import socket
+import subprocess
+import tempfile
+import uuid
+from contextlib import ExitStack, closing
+from http.client import HTTPConnection
+from pathlib import Path
+from typing import Any, Dict, List, Optional
+from urllib.parse import urlsplit
+
+import cluster
+
+LONG_MS = int(1000 * cluster.HANG_TIMEOUT)
+_LONG_TIMEOUTS = dict.fromkeys(("join_wait_ms", "link_silence_max_ms", "prepare_timeout_ms",
+                                "apply_wait_ms", "lock_lease_ms"), LONG_MS)
+
+
+def _toml(settings: Dict[str, Any]) -> str:
+    return "".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items())
+
+
+def _metric(address: str, name: str) -> int:
+    """The sum over all labels; 0 if the server does not listen yet."""
+    try:
+        with closing(HTTPConnection(address, timeout=cluster.HANG_TIMEOUT)) as connection:
+            connection.request("GET", "/metrics")
+            page = connection.getresponse().read().decode()
+    except ConnectionError:
+        return 0
+    return sum(map(int, re.findall(rf"^{name}(?:{{.*}})? (\d+)$", page, re.MULTILINE)))
+
+
+class Deployment:
+    """advertised: the nodes advertise ports of this process, which are "refused" or "silent"."""
+
+    def __init__(self, nodes: int = 1, advertised: Optional[str] = None, **settings: int) -> None:
+        self._cleanup = ExitStack()
+        atexit.register(self._cleanup.close)
+        self._directory = Path(self._cleanup.enter_context(tempfile.TemporaryDirectory()))
+        self.coordinators, self._pages, peers = (
+            [self._reserve() for _ in range(nodes)] for _ in range(3))
+        addresses = [self._reserve(listen=advertised == "silent") if advertised else address
+                     for address in self.coordinators]
+        identity = str(uuid.uuid4())
+        self.nodes = [self._start("assentd", f"node{i}", _toml({
+            "cluster": f"c{identity[:8]}", "cluster_uuid": identity, "node_id": i + 1,
+            "members": [f"{n + 1}={peers[n]},{addresses[n]}" for n in range(nodes)],
+            "listen": self.coordinators[i], "address": addresses[i], "peer_listen": peers[i],
+            "http_listen": self._pages[i], "finish_grace_ms": 15_000, **_LONG_TIMEOUTS, **settings,
+        })) for i in range(nodes)]
+        self.agent = self._reserve()
+        self._start("assent-agent", "agent", self._agent_config())
+        groups = settings.get("groups", 1)
+        cluster.wait_until("every node knows both resources", lambda: all(
+            count == 2 * groups for count in self.metric("assent_resource_agents")))
+
+    def _reserve(self, listen: bool = False) -> str:
+        """Holds a port until the end. A server can still bind it, unless this process listens."""
+        held = self._cleanup.enter_context(socket.socket())
+        held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        held.bind(("127.0.0.1", 0))
+        if listen:
+            held.listen()
+        return f"127.0.0.1:{held.getsockname()[1]}"
+
+    def _agent_config(self) -> str:
+        url = urlsplit(cluster.shared().postgresql)
+        return "[[resource]]\n".join((
+            _toml({"agent_id": "agent", "listen": self.agent, "http_listen": "",
+                   "coordinators": self.coordinators, "lock_timeout_ms": LONG_MS,
+                   "finish_grace_ms": 15_000}),
+            _toml({"name": "bank_pg", "kind": "postgresql", "host": url.hostname, "port": url.port,
+                   "user": url.username, "database": url.path[1:]}),
+            _toml({"name": "bank_my", "kind": "mysql", "identity": "conformance",
+                   **cluster.shared().mariadb})))
+
+    def _start(self, program: str, name: str, config: str) -> "subprocess.Popen[bytes]":
+        data, file = self._directory / name, self._directory / f"{name}.toml"
+        data.mkdir()
+        file.write_text(_toml({"data_dir": str(data), "log_level": "error"}) + config, "utf-8")
+        command = [f"{os.environ['ASSENT_BIN']}/{program}", "--config", str(file)]
+        env = {"PATH": os.defpath}  # A server would take ASSENT_BIN for an option.
+        if program == "assentd":
+            subprocess.check_output([*command, "--bootstrap"], env=env)
+        # The server must not outlive a test run that is killed.
+        process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], env=env)
+        self._cleanup.enter_context(process)
+        self._cleanup.callback(process.kill)
+        return process
+
+    def metric(self, name: str) -> List[int]:
+        """Its value on each node."""
+        return [_metric(page, name) for page in self._pages]
+
+    def leader(self) -> int:
+        """The index of the leader of the only group."""
+        def only_leader() -> Optional[List[int]]:
+            leads = self.metric("assent_leader")
+            return leads if sum(leads) == 1 else None
+
+        return cluster.wait_until("one node is the leader", only_leader).index(1)
+
+
+@functools.lru_cache(maxsize=None)
+def deployment(**options: Any) -> Deployment:
+    """Starts one on first use, and keeps it until the end of the run."""
+    return Deployment(**options)

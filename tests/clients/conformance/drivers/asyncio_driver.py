@@ -1,0 +1,139 @@
+"""The conformance driver of assent.AsyncClient, with asyncpg and aiomysql. See ../README.md."""
+import asyncio
+import contextvars
+import os
+import signal
+from contextlib import AsyncExitStack, suppress
+from typing import Any, List, Optional
+
+import aiomysql
+import assent
+import asyncpg
+from json_lines import PATIENCE, Message, batch, client_options, receive, send, send_error
+
+
+class Driver:
+    """Each method do_OP serves the command OP."""
+
+    def __init__(self) -> None:
+        self.opened = AsyncExitStack()
+        self.last_error: BaseException = RuntimeError("no command has failed")
+
+    async def serve_all(self) -> None:
+        asyncio.get_running_loop().add_signal_handler(signal.SIGINT, self.cancel)
+        while True:
+            self.request = asyncio.create_task(self.serve(**await asyncio.to_thread(receive)))
+            await self.request
+
+    def cancel(self) -> None:
+        self.request.cancel()
+        send(value="cancelled")
+
+    async def serve(self, op: str, **arguments: Any) -> None:
+        method = getattr(self, f"do_{op}")
+        try:
+            send(value=await method(**arguments))
+        except (Exception, asyncio.CancelledError) as error:
+            self.last_error = error
+            send_error(error)
+
+    async def body(self, tx: assent.AsyncTransaction) -> Any:
+        self.tx = tx
+        send(gtrid=tx.gtrid, context=tx.headers()[assent.HEADER])
+        while (command := await asyncio.to_thread(receive))["op"] != "return":
+            if command["op"] == "throw":
+                raise RuntimeError("the body failed")
+            if command["op"] == "rethrow":
+                raise self.last_error
+            await self.serve(**command)
+        return command["value"]
+
+    async def do_connect(self, postgresql: str, mariadb: Message, **command: Any) -> None:
+        await self.opened.aclose()
+        self.client = assent.AsyncClient(**client_options(command))
+        mariadb["db"] = mariadb.pop("database")
+        self.own = {"bank_pg": await asyncpg.connect(postgresql),
+                    "bank_my": await aiomysql.connect(**mariadb, autocommit=True)}
+        self.opened.push_async_callback(self.client.close)
+        self.opened.callback(self.own["bank_pg"].terminate)
+        self.opened.callback(self.own["bank_my"].close)
+
+    async def do_transaction(self, own: List[str], key: str = "", retry: bool = False) -> None:
+        with suppress(assent.AlreadyCommitted):
+            await self.client.run(self.body, connections={name: self.own[name] for name in own},
+                                  client_key=key, retry_for=PATIENCE if retry else 0)
+
+    async def do_join(self, context: str, own: List[str], **options: str) -> Any:
+        return await self.client.run_joined(
+            context, self.body, connections={name: self.own[name] for name in own}, **options)
+
+    async def do_execute(self, resource: str, sql: str, expect: Optional[int] = None) -> int:
+        return (await self.tx.execute(resource, sql, expect=expect)).rowcount
+
+    async def do_batch(self, resource: str, statements: List[Message]) -> List[int]:
+        return [rows.rowcount for rows in await self.tx.execute_batch(resource, batch(statements))]
+
+    async def do_bad_parameter(self, resource: str) -> None:
+        await self.tx.execute(resource, "SELECT %s::text", object())
+
+    async def do_start(self, resource: str, sql: str) -> None:
+        self.running = asyncio.gather(self.tx.execute(resource, sql), return_exceptions=True)
+
+    async def do_query(self, resource: str, sql: str) -> Optional[str]:
+        if resource == "bank_my":
+            async with self.own[resource].cursor() as cursor:
+                await cursor.execute(sql)
+                row = await cursor.fetchone()
+        elif ";" in sql:  # Only execute accepts several statements.
+            await self.own[resource].execute(sql)
+            return None
+        else:
+            row = await self.own[resource].fetchrow(sql)
+        return str(row[0]) if row else None
+
+    async def do_end_locally(self, resource: str, commit: bool) -> None:
+        await getattr(self.own[resource], "commit" if commit else "rollback")()
+
+    async def do_nested(self, resource: str, sql: str, commit: bool) -> None:
+        local = self.own[resource].transaction() if resource == "bank_pg" else self.own[resource]
+        await (local.start() if resource == "bank_pg" else local.begin())
+        await self.do_query(resource, sql)
+        await (local.commit() if commit else local.rollback())
+
+    async def do_spawn(self, resource: str) -> None:
+        self.task = contextvars.copy_context(), resource
+
+    async def do_in_task(self, sql: str) -> None:
+        context, resource = self.task
+        await asyncio.create_task(self.do_query(resource, sql), context=context)
+
+    async def do_lock(self, name: str, wait_ms: int = 0, shared: bool = False) -> int:
+        if assent.current():
+            return await self.tx.lock(name, wait=wait_ms / 1000, shared=shared)
+        self.lock = await self.client.lock(name, wait=wait_ms / 1000, shared=shared).acquire()
+        return self.lock.token
+
+    async def do_held(self) -> bool:
+        return self.lock.held
+
+    async def do_unlock(self) -> None:
+        await self.lock.release()
+
+    async def do_ask(self, sql: str, **options: Any) -> List[str]:
+        return [str(row[-1]) for row in await self.client.ask(sql, timeout=PATIENCE, **options)]
+
+    async def do_outcome(self, gtrid: str) -> str:
+        return (await self.client.resolve(gtrid, PATIENCE)).outcome.name
+
+    async def do_fork(self, resource: str, sql: str) -> int:
+        if child := os.fork():
+            return (await asyncio.to_thread(os.waitpid, child, 0))[1]
+        try:
+            send(value=asyncio.run(self.client.run(lambda tx: tx.execute(resource, sql))).rowcount)
+        except Exception as error:
+            send_error(error)
+        os._exit(0)  # As multiprocessing does: a child must not return to its parent's event loop.
+
+
+if __name__ == "__main__":
+    asyncio.run(Driver().serve_all())

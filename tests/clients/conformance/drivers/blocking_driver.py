@@ -1,0 +1,132 @@
+"""The conformance driver of assent.Client, with PyMySQL. Its argument names the PostgreSQL driver:
+psycopg2 or psycopg. See ../README.md."""
+import contextvars
+import importlib
+import os
+import signal
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing, suppress
+from typing import Any, List, Optional
+
+import assent
+import pymysql
+from json_lines import PATIENCE, Message, batch, client_options, receive, send, send_error
+
+
+class Driver:
+    """Each method do_OP serves the command OP."""
+
+    def __init__(self) -> None:
+        self.opened = ExitStack()
+        self.thread = ThreadPoolExecutor(1)
+        self.last_error: BaseException = RuntimeError("no command has failed")
+
+    def serve(self, op: str, **arguments: Any) -> None:
+        method = getattr(self, f"do_{op}")
+        try:
+            send(value=method(**arguments))
+        except (Exception, KeyboardInterrupt) as error:
+            self.last_error = error
+            send_error(error)
+
+    def body(self, tx: assent.Transaction) -> Any:
+        self.tx = tx
+        send(gtrid=tx.gtrid, context=tx.headers()[assent.HEADER])
+        while (command := receive())["op"] != "return":
+            if command["op"] == "throw":
+                raise RuntimeError("the body failed")
+            if command["op"] == "rethrow":
+                raise self.last_error
+            self.serve(**command)
+        return command["value"]
+
+    def do_connect(self, **command: Any) -> None:
+        with suppress(pymysql.Error):  # It may be closed already.
+            self.opened.close()
+        self.client = self.opened.enter_context(assent.Client(**client_options(command)))
+        self.own = {"bank_pg": importlib.import_module(sys.argv[1]).connect(command["postgresql"]),
+                    "bank_my": pymysql.connect(**command["mariadb"], autocommit=True)}
+        self.own["bank_pg"].autocommit = True
+        for connection in self.own.values():
+            self.opened.enter_context(closing(connection))
+
+    def do_transaction(self, own: List[str], key: str = "", retry: bool = False) -> None:
+        with suppress(assent.AlreadyCommitted):
+            self.client.run(self.body, connections={name: self.own[name] for name in own},
+                            client_key=key, retry_for=PATIENCE if retry else 0)
+
+    def do_join(self, context: str, own: List[str], **options: str) -> Any:
+        return self.client.run_joined(
+            context, self.body, connections={name: self.own[name] for name in own}, **options)
+
+    def do_execute(self, resource: str, sql: str, expect: Optional[int] = None) -> int:
+        return self.tx.execute(resource, sql, expect=expect).rowcount
+
+    def do_batch(self, resource: str, statements: List[Message]) -> List[int]:
+        return [rows.rowcount for rows in self.tx.execute_batch(resource, batch(statements))]
+
+    def do_bad_parameter(self, resource: str) -> None:
+        self.tx.execute(resource, "SELECT %s::text", object())
+
+    def do_start(self, resource: str, sql: str) -> None:
+        self.thread.submit(self.tx.execute, resource, sql)
+
+    def do_query(self, resource: str, sql: str) -> Optional[str]:
+        with self.own[resource].cursor() as cursor:
+            cursor.execute(sql)
+            row = cursor.fetchone() if cursor.description else None
+        return str(row[0]) if row else None
+
+    def do_end_locally(self, resource: str, commit: bool) -> None:
+        getattr(self.own[resource], "commit" if commit else "rollback")()
+
+    def do_nested(self, resource: str, sql: str, commit: bool) -> None:
+        for text in ("BEGIN", sql, "COMMIT" if commit else "ROLLBACK"):
+            self.do_query(resource, text)
+
+    def do_spawn(self, resource: str) -> None:
+        self.task = contextvars.copy_context(), resource  # As asyncio.to_thread does.
+
+    def do_in_task(self, sql: str) -> None:
+        context, resource = self.task
+        self.thread.submit(lambda: context.run(self.do_query, resource, sql)).result()
+
+    def do_lock(self, name: str, wait_ms: int = 0, shared: bool = False) -> int:
+        if assent.current():
+            return self.tx.lock(name, wait=wait_ms / 1000, shared=shared)
+        self.lock = self.client.lock(name, wait=wait_ms / 1000, shared=shared).acquire()
+        return self.lock.token
+
+    def do_held(self) -> bool:
+        return self.lock.held
+
+    def do_unlock(self) -> None:
+        self.lock.release()
+
+    def do_ask(self, sql: str, **options: Any) -> List[str]:
+        return [str(row[-1]) for row in self.client.ask(sql, timeout=PATIENCE, **options)]
+
+    def do_outcome(self, gtrid: str) -> str:
+        return self.client.resolve(gtrid, PATIENCE).outcome.name
+
+    def do_fork(self, resource: str, sql: str) -> int:
+        if child := os.fork():
+            return os.waitpid(child, 0)[1]
+        try:
+            send(value=self.client.run(lambda tx: tx.execute(resource, sql).rowcount))
+        except assent.Error as error:
+            send_error(error)
+        sys.exit(0)  # Unwinds through the parent's transaction.
+
+
+def interrupt(*_: object) -> None:
+    send(value="cancelled")
+    raise KeyboardInterrupt
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGINT, interrupt)
+    driver = Driver()
+    while True:
+        driver.serve(**receive())

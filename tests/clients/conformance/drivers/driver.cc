@@ -1,0 +1,339 @@
+// The conformance driver of libassent, with libpqxx and Connector/C++. See ../README.md.
+#include <cppconn/driver.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdlib>
+#include <exception>
+#include <functional>
+#include <future>
+#include <iostream>
+#include <map>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "client/mysqlcppconn.h"
+#include "client/pqxx.h"
+
+namespace assent::client {
+namespace {
+
+using Json = nlohmann::json;
+constexpr std::chrono::milliseconds kPatience{60'000};
+constexpr const char* kPostgres = "bank_pg";
+
+Json Receive() {
+  std::string line;
+  if (!std::getline(std::cin, line)) std::_Exit(0);
+  return Json::parse(line);
+}
+
+void Send(const Json& reply) {
+  std::cout << reply.dump(-1, ' ', true, Json::error_handler_t::replace) << '\n' << std::flush;
+}
+
+Json ValueReply(Json value = nullptr) { return {{"value", std::move(value)}}; }
+
+Json ErrorReply(const char* kind, const std::string& message, const Abort& abort = {}) {
+  return {{"error", kind},
+          {"message", message},
+          {"cause", AbortCauseName(abort.cause)},
+          {"retryable", abort.retryable()}};
+}
+
+Json ToReply(const CommitResult& result) {
+  if (result.committed()) return ValueReply();
+  if (result.atomicity_violated) return ErrorReply("violated", result.ToString());
+  return ErrorReply(result.aborted() ? "aborted" : "unknown", result.ToString(), result.abort);
+}
+
+Json ToReply(const JoinResult& result) {
+  if (result.ok()) return ValueReply(result.result);
+  const std::map<Code, const char*> kinds = {{Code::kAborted, "aborted"},
+                                             {Code::kUnknown, "unknown"},
+                                             {Code::kDataLoss, "violated"},
+                                             {Code::kAlreadyExists, "key_in_use"}};
+  const auto kind = kinds.find(result.status.code());
+  return ErrorReply(kind == kinds.end() ? "other" : kind->second, result.status.message(),
+                    result.abort);
+}
+
+template <typename Returned>
+auto Unwrap(Returned returned) {
+  if (!returned.ok()) throw std::runtime_error(returned.status().message());
+  return *std::move(returned);
+}
+
+Statement ToStatement(const Json& command) {
+  Statement statement{.sql = command.at("sql")};
+  if (command.contains("expect")) statement.expect = command.at("expect").get<uint64_t>();
+  return statement;
+}
+
+Json Query(pqxx::transaction_base& work, const std::string& text) {
+  const pqxx::result rows = work.exec(text);
+  return rows.empty() ? Json() : Json(rows[0][0].c_str());
+}
+
+Json Query(sql::Connection& connection, const std::string& text) {
+  const std::unique_ptr<sql::Statement> statement(connection.createStatement());
+  if (!statement->execute(text)) return nullptr;
+  const std::unique_ptr<sql::ResultSet> rows(statement->getResultSet());
+  return rows->next() ? Json(rows->getString(1).asStdString()) : Json();
+}
+
+// The application's own connections.
+class Connections {
+ public:
+  explicit Connections(const Json& command)
+      : postgres_(command.at("postgresql").get<std::string>()),
+        mariadb_(ConnectMariadb(command.at("mariadb"))) {}
+
+  AppSession Session(const std::string& resource) const {
+    if (resource == kPostgres) return pg_;
+    return my_;
+  }
+
+  Json Run(const std::string& resource, const std::string& text, bool enlisted) {
+    if (resource != kPostgres) return Query(enlisted ? *my_ : *mariadb_, text);
+    if (enlisted) return Query(*pg_, text);
+    pqxx::nontransaction work(postgres_);
+    return Query(work, text);
+  }
+
+  void EndLocally(const std::string& resource, bool commit) const {
+    if (resource == kPostgres) return commit ? pg_->commit() : pg_->abort();
+    return commit ? my_->commit() : my_->rollback();
+  }
+
+  void Nested(const std::string& resource, const std::string& text, bool commit) const {
+    if (resource == kPostgres) {
+      pqxx::subtransaction nested(*pg_);
+      nested.exec(text);
+      return commit ? nested.commit() : nested.abort();
+    }
+    my_->setAutoCommit(false);
+    Query(*my_, text);
+    EndLocally(resource, commit);
+    my_->setAutoCommit(true);
+  }
+
+  std::function<void(const std::string&)> Task(const std::string& resource) const {
+    if (resource == kPostgres) return [work = &*pg_](const std::string& text) { work->exec(text); };
+    const std::shared_ptr<sql::Statement> statement(my_->createStatement());
+    return [statement](const std::string& text) { statement->execute(text); };
+  }
+
+ private:
+  static std::unique_ptr<sql::Connection> ConnectMariadb(const Json& at) {
+    std::unique_ptr<sql::Connection> connection(get_driver_instance()->connect(
+        "tcp://" + at.at("host").get<std::string>() + ":" + at.at("port").dump(),
+        at.at("user").get<std::string>(), ""));
+    connection->setSchema(at.at("database").get<std::string>());
+    return connection;
+  }
+
+  pqxx::connection postgres_;
+  std::unique_ptr<sql::Connection> mariadb_;
+  PqxxSession pg_{postgres_};
+  MysqlSession my_{*mariadb_};
+};
+
+// Lives from one `connect` to the next.
+class Driver {
+ public:
+  explicit Driver(const Json& command)
+      : patience_(command.at("work_ms").get<int>()),
+        client_(Unwrap(Client::Connect({.endpoints = command.at("coordinators"),
+                                        .try_timeout = kPatience,
+                                        .begin_retry_for = kPatience,
+                                        .destructor_timeout = kPatience}))),
+        connections_(command) {
+    for (const auto& agent : command.at("agents").items()) {
+      agents_.emplace(agent.key(),
+                      Unwrap(Agent::Connect({.endpoint = agent.value(), .retry_for = patience_})));
+    }
+  }
+
+  void Serve(const Json& command) {
+    try {
+      const std::string op = command.at("op");
+      if (op == "transaction") return Send(Transact(command));
+      if (op == "join") return Send(Join(command));
+      if (op == "fork") return Fork(command);
+      Send(ValueReply(command.contains("resource") ? Work(op, command) : Call(op, command)));
+    } catch (const std::exception& error) {
+      last_error_ = std::current_exception();
+      Send(ErrorReply("other", error.what()));
+    }
+  }
+
+ private:
+  std::string Body(Transaction& transaction) {
+    transaction_ = &transaction;
+    branches_.clear();
+    Send({{"gtrid", transaction.gtrid()}, {"context", transaction.context().ToString()}});
+    while (!is_child_) {
+      const Json command = Receive();
+      if (command.at("op") == "return") return command.at("value");
+      if (command.at("op") == "throw") throw std::runtime_error("the body failed");
+      if (command.at("op") == "rethrow") std::rethrow_exception(last_error_);
+      Serve(command);
+    }
+    return {};
+  }
+
+  Json Transact(const Json& command) {
+    BeginOptions options{.client_key = command.value("key", "")};
+    for (const Json& resource : command.at("own"))
+      options.branches.push_back({resource, connections_.Session(resource)});
+    const auto body = [this](Transaction& transaction) {
+      Body(transaction);
+      return Ok();
+    };
+    const RunResult result = client_.Run(
+        options, body, command.value("retry", false) ? kPatience : std::chrono::milliseconds(0));
+    if (is_child_) std::exit(0);  // NOLINT(concurrency-mt-unsafe): exit handlers are under test.
+    transaction_ = nullptr;
+    return ToReply(result);
+  }
+
+  Json Join(const Json& command) {
+    const JoinResult result = client_.RunJoin(
+        Unwrap(TransactionContext::Parse(command.at("context").get<std::string>())),
+        {.key = command.value("key", ""),
+         .label = command.value("label", ""),
+         .fingerprint = command.value("fingerprint", ""),
+         .retry_for = patience_},
+        [&](Transaction& transaction) -> Result<std::string> {
+          for (const Json& own : command.at("own"))
+            Unwrap(transaction.Enlist(agents_.at(own), own, connections_.Session(own)));
+          return Body(transaction);
+        });
+    transaction_ = nullptr;
+    return ToReply(result);
+  }
+
+  void Fork(const Json& command) {
+    if (const pid_t child = fork(); child != 0) {
+      int status = -1;
+      waitpid(child, &status, 0);
+      return Send(ValueReply(status));
+    }
+    is_child_ = true;
+    Send(ToReply(client_.Run({}, [&](Transaction& transaction) {
+      const std::string resource = command.at("resource");
+      return transaction
+          .Open(agents_.at(resource), resource, {.statements = {ToStatement(command)}})
+          .status();
+    })));
+  }
+
+  Branch BranchOf(const std::string& resource) {
+    if (!branches_.contains(resource)) {
+      const Agent& agent = agents_.at(agents_.contains(resource) ? resource : kPostgres);
+      branches_.emplace(resource, Unwrap(transaction_->Open(agent, resource)));
+    }
+    return branches_.at(resource);
+  }
+
+  // The commands that name a resource.
+  Json Work(const std::string& op, const Json& command) {
+    const std::string resource = command.at("resource");
+    const std::string text = command.value("sql", "");
+    if (op == "query") return connections_.Run(resource, text, transaction_ != nullptr);
+    Json value;
+    if (op == "execute") {
+      value = Unwrap(BranchOf(resource).Run({ToStatement(command)})).at(0).rows_affected;
+    } else if (op == "batch") {
+      std::vector<Statement> statements;
+      for (const Json& one : command.at("statements")) statements.push_back(ToStatement(one));
+      for (const ResultSet& one : Unwrap(BranchOf(resource).Run(statements)))
+        value.push_back(one.rows_affected);
+    } else if (op == "bad_parameter") {
+      Unwrap(BranchOf(resource).Execute("SELECT $1::text", "not UTF-8: \xff"));
+    } else if (op == "start") {
+      running_ = std::async(std::launch::async, [branch = BranchOf(resource), text]() mutable {
+        (void)branch.Execute(text);
+      });
+    } else if (op == "end_locally") {
+      connections_.EndLocally(resource, command.at("commit"));
+    } else if (op == "nested") {
+      connections_.Nested(resource, text, command.at("commit"));
+    } else if (op == "spawn") {
+      task_ = connections_.Task(resource);
+    } else {
+      std::abort();
+    }
+    return value;
+  }
+
+  Json Call(const std::string& op, const Json& command) {
+    Json value;
+    if (op == "in_task") {
+      task_(command.at("sql"));
+    } else if (op == "lock") {
+      const LockOptions options{.wait = std::chrono::milliseconds(command.value("wait_ms", 0)),
+                                .shared = command.value("shared", false)};
+      if (transaction_ != nullptr) return Unwrap(transaction_->Lock(command.at("name"), options));
+      lock_ = std::make_unique<NamedLock>(Unwrap(client_.Lock(command.at("name"), options)));
+      value = lock_->token();
+    } else if (op == "held") {
+      value = lock_->held();
+    } else if (op == "unlock") {
+      lock_.reset();
+    } else if (op == "ask") {
+      const ResultSet answer =
+          Unwrap(client_.Ask(command.at("sql"), {.resources = command.at("resources"),
+                                                 .reduce = command.at("reduce"),
+                                                 .limit = kPatience}));
+      for (const Row& row : answer.rows) value.push_back(Unwrap(row.back().AsText()));
+    } else if (op == "outcome") {
+      value = OutcomeName(client_.Resolve(command.at("gtrid"), kPatience).outcome);
+    } else {
+      std::abort();
+    }
+    return value;
+  }
+
+  const std::chrono::milliseconds patience_;
+  Client client_;
+  Connections connections_;
+  std::map<std::string, Agent> agents_;
+  Transaction* transaction_ = nullptr;
+  std::map<std::string, Branch> branches_;
+  std::function<void(const std::string&)> task_;
+  std::future<void> running_;
+  std::unique_ptr<NamedLock> lock_;
+  std::exception_ptr last_error_;
+  bool is_child_ = false;
+};
+
+void ServeAll() {
+  for (std::unique_ptr<Driver> driver;;) {
+    const Json command = Receive();
+    if (driver && command.at("op") != "connect") {
+      driver->Serve(command);
+    } else {
+      driver = std::make_unique<Driver>(command);
+      Send(ValueReply());
+    }
+  }
+}
+
+}  // namespace
+}  // namespace assent::client
+
+int main() {
+  try {
+    assent::client::ServeAll();
+  } catch (const std::exception& error) {
+    std::cerr << "conformance_driver: " << error.what() << '\n';
+  }
+  return 1;
+}

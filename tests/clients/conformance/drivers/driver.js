@@ -1,0 +1,101 @@
+// The conformance driver of the Node.js client, with pg and mysql2. See ../README.md.
+'use strict';
+const {AsyncResource} = require('node:async_hooks');
+const {createInterface} = require('node:readline');
+const mysql = require('mysql2/promise');
+const pg = require('pg');
+const {Client, currentTransaction} = require('../../../../clients/node');
+
+const PATIENCE_MS = 60000;
+const KINDS = {ABORTED: 'aborted', UNKNOWN_OUTCOME: 'unknown', ATOMICITY_VIOLATED: 'violated', KEY_IN_USE: 'key_in_use'};
+
+const lines = createInterface({input: process.stdin})[Symbol.asyncIterator]();
+let client, connections, cancellation, lastError, lock, task;
+
+const send = (reply) => console.log(JSON.stringify(reply, (_, value) => typeof value === 'bigint' ? Number(value) : value));
+const pick = (own) => Object.fromEntries(own.map((resource) => [resource, connections[resource]]));
+
+async function receive() {
+  const {done, value} = await lines.next();
+  return done ? process.exit(0) : JSON.parse(value);
+}
+
+async function body(tx) {
+  send({gtrid: tx.gtrid, context: tx.context});
+  for (;;) {
+    const command = await receive();
+    if (command.op === 'return') return command.value;
+    if (command.op === 'throw') throw new Error('the body failed');
+    if (command.op === 'rethrow') throw lastError;
+    await serve(command);
+  }
+}
+
+async function query({resource, sql}) {
+  const result = await connections[resource].query(sql);
+  const rows = resource === 'bank_pg' ? result.rows : result[0];
+  return rows && rows[0] ? String(Object.values(rows[0])[0]) : null;
+}
+
+async function disconnect() {
+  if (client) await Promise.all([client.close(), connections.bank_pg.end(), connections.bank_my.destroy()]);
+}
+
+const commands = {
+  async connect({coordinators, agents, postgresql, mariadb, work_ms: executeForMs}) {
+    await disconnect();
+    client = new Client({coordinators, agents, executeForMs, beginForMs: PATIENCE_MS, commitForMs: PATIENCE_MS});
+    connections = {bank_pg: new pg.Client(postgresql), bank_my: await mysql.createConnection(mariadb)};
+    for (const connection of Object.values(connections)) connection.on('error', () => {});  // The next query reports it.
+    await connections.bank_pg.connect();
+  },
+  async transaction({own, key, retry}) {
+    cancellation = new AbortController();
+    await client.transaction({connections: pick(own), clientKey: key, attempts: retry ? 100 : 1, signal: cancellation.signal}, body);
+  },
+  join: ({context, own, ...options}) => client.join(context, body, {connections: pick(own), ...options}),
+  async execute({resource, sql, expect}) {
+    return (await currentTransaction().execute(resource, sql, [], {expect})).rowsAffected;
+  },
+  async batch({resource, statements}) {
+    return (await currentTransaction().executeBatch(resource, statements)).map((result) => result.rowsAffected);
+  },
+  bad_parameter: ({resource}) => currentTransaction().execute(resource, 'SELECT $1::text', [undefined]),
+  start(command) { commands.execute(command).catch(() => {}); },
+  query,
+  async end_locally({resource, commit}) { await connections[resource][commit ? 'commit' : 'rollback'](); },
+  async nested({resource, sql, commit}) {
+    for (const text of ['BEGIN', sql, commit ? 'COMMIT' : 'ROLLBACK']) await query({resource, sql: text});
+  },
+  spawn({resource}) { task = AsyncResource.bind((sql) => query({resource, sql})); },
+  in_task: ({sql}) => task(sql),
+  async lock({name, wait_ms: waitMs, shared}) {
+    if (currentTransaction()) return currentTransaction().lock(name, {waitMs, shared});
+    lock = await client.lock(name, {waitMs, shared});
+    return lock.token;
+  },
+  held: () => lock.held,
+  unlock: () => lock.release(),
+  async ask({sql, ...options}) {
+    const {rows} = await client.ask(sql, {limitMs: PATIENCE_MS, ...options});
+    return rows.map((row) => String(Object.values(row).pop()));
+  },
+  outcome: async ({gtrid}) => (await client.outcomeOf(gtrid, {waitMs: PATIENCE_MS})).outcome,
+};
+
+async function serve({op, ...command}) {
+  const run = commands[op].bind(commands);
+  try {
+    const value = await run(command);
+    send({value: value === undefined ? null : value});
+  } catch (error) {
+    lastError = error;
+    send({error: KINDS[error.code] || 'other', message: String(error), cause: error.reason, retryable: error.retryable});
+  }
+}
+
+process.on('SIGINT', () => {
+  send({value: 'cancelled'});
+  cancellation.abort();
+});
+(async () => { for (;;) await serve(await receive()); })();

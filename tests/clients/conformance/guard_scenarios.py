@@ -1,0 +1,137 @@
+"""The guards on the application's own connections."""
+from scenario import BOTH, MY, PG, Scenario, insert, observer, run
+
+_SET = {PG: "SET SESSION CHARACTERISTICS AS TRANSACTION", MY: "SET SESSION TRANSACTION"}
+
+
+class Guards(Scenario):
+    variants = BOTH
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.app = self.driver()
+
+    def query(self, sql: str) -> str:
+        return str(self.app.call("query", resource=self.variant, sql=sql))
+
+    def refused(self, sql: str) -> str:
+        return str(self.app.fails("query", resource=self.variant, sql=sql)["message"])
+
+    def begin_with(self, row: str) -> None:
+        self.app.begin(BOTH)
+        self.write(self.app, row, BOTH)
+
+    def assert_rows(self, here: str, other: str) -> None:
+        self.assert_kept(*((here, other) if self.variant == PG else (other, here)))
+
+    def test_isolation_level_is_kept(self) -> None:
+        # Only the level that is not the server's default gives the expected count.
+        level, count = ("SERIALIZABLE", "1") if self.variant == PG else ("READ COMMITTED", "2")
+        self.query(f"{_SET[self.variant]} ISOLATION LEVEL {level}")
+        self.begin_with("a")
+        self.assertEqual(self.query("SELECT count(*) FROM kept"), "1")
+        run(observer(self.variant), insert("b"))
+        self.assertEqual(self.query("SELECT count(*) FROM kept"), count)
+        self.app.finish()
+        self.assert_rows("ab", "a")
+
+    def test_read_only_mode_is_kept(self) -> None:
+        self.query(f"{_SET[self.variant]} READ ONLY")
+        self.app.begin(BOTH)
+        self.assertRegex(self.refused(insert("a")), "(?i)read.only")
+        self.assert_aborted(self.app.end(), retryable=False)
+        self.assertRegex(self.refused(insert("a")), "(?i)read.only")
+
+    def test_connection_in_a_transaction_is_refused_and_left_alone(self) -> None:
+        self.query("BEGIN")
+        self.query(insert("a"))
+        self.assertIn("transaction", self.app.fails("transaction", own=BOTH)["message"])
+        self.assertEqual(run(observer(self.variant), "SELECT id FROM kept"), [])
+        self.query("COMMIT")
+        self.begin_with("b")
+        self.app.finish()
+        self.assert_rows("ab", "b")
+
+    def test_local_commit_and_rollback_never_take_effect(self) -> None:
+        texts = ["COMMIT", "ROLLBACK", "/* why */ commit", "COMMIT AND CHAIN", "ROLLBACK AND CHAIN"]
+        if self.variant == PG:
+            texts += ["END", "ABORT", "SELECT 1; COMMIT", "PREPARE TRANSACTION 'local'"]
+        for text in texts:
+            with self.subTest(text):
+                self.begin_with("a")
+                for sql in (text, insert("b")):
+                    self.app.attempt("query", resource=self.variant, sql=sql)
+                # A client whose guard is in the server can't know that nothing was kept.
+                self.assertIn(self.app.end().get("error"), ("aborted", "violated"))
+                self.assert_kept("", "")
+
+    def test_commit_and_rollback_methods_never_take_effect(self) -> None:
+        self.needs(f"{self.variant} methods")
+        for commit in (True, False):
+            self.begin_with("a")
+            self.app.attempt("end_locally", resource=self.variant, commit=commit)
+            self.app.attempt("query", resource=self.variant, sql=insert("b"))
+            self.assert_aborted(self.app.end(), retryable=False)
+
+    def test_nested_transaction_is_a_savepoint(self) -> None:
+        for end, here, other in (("throw", "", ""), ("return", "ab", "a")):
+            self.begin_with("a")
+            self.app.call("nested", resource=self.variant, sql=insert("b"), commit=True)
+            self.app.call("nested", resource=self.variant, sql=insert("c"), commit=False)
+            self.assertIn("value" if here else "error", self.app.attempt(end, value=""))
+            self.assert_rows(here, other)
+
+    def test_swallowed_error_prevents_the_commit(self) -> None:
+        for sql in (insert("a"), "SELECT * FROM no_such_table"):
+            self.begin_with("a")
+            self.refused(sql)
+            self.app.attempt("query", resource=self.variant, sql=insert("b"))
+            self.assert_aborted(self.app.end(), retryable=False)
+
+    def test_rollback_to_a_savepoint_undoes_an_error(self) -> None:
+        self.begin_with("a")
+        self.query("SAVEPOINT mine")
+        self.refused(insert("a"))
+        self.query("ROLLBACK TO SAVEPOINT mine")
+        self.app.finish()
+        self.assert_kept("a", "a")
+
+    def test_late_work_fails(self) -> None:
+        for end, rows in (("throw", ""), ("return", "a")):
+            self.app.begin(BOTH)
+            self.app.call("spawn", resource=self.variant)
+            self.app.call("in_task", sql=insert("a"))
+            self.app.attempt(end, value="")
+            self.app.fails("in_task", sql=insert("b"))
+            self.assert_rows(rows, "")
+
+    def test_late_work_stays_out_of_the_next_transaction(self) -> None:
+        self.begin_with("a")
+        self.app.call("spawn", resource=self.variant)
+        self.app.fails("throw")
+        self.begin_with("b")
+        self.app.fails("in_task", sql=insert("c"))
+        self.app.finish()
+        self.assert_kept("b", "b")
+
+    def test_connection_is_clean_afterwards(self) -> None:
+        self.begin_with("a")
+        self.app.finish()
+        self.query(insert("b"))
+        self.begin_with("c")
+        self.refused(insert("c"))
+        self.app.fails("rethrow")
+        for sql in ("BEGIN", insert("d"), "ROLLBACK", insert("e")):
+            self.query(sql)
+        self.assert_rows("abe", "a")
+
+    def test_lost_connection_is_a_transient_abort(self) -> None:
+        self.begin_with("a")
+        if self.variant == PG:
+            kill = f"SELECT pg_terminate_backend({self.query('SELECT pg_backend_pid()')}, 60000)"
+        else:
+            kill = f"KILL {self.query('SELECT CONNECTION_ID()')}"
+        run(observer(self.variant), kill)
+        self.refused(insert("b"))
+        self.refused(insert("c"))
+        self.assert_aborted(self.app.end(), retryable=True)

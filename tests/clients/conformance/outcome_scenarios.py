@@ -1,0 +1,118 @@
+"""The outcome is never hidden, and transient failures are retried."""
+import signal
+from typing import Sequence
+
+from scenario import BOTH, MY, PG, Scenario, insert, observer, run, wait_for_blocked
+
+
+class Outcomes(Scenario):
+    def setUp(self) -> None:
+        super().setUp()
+        self.app = self.driver()
+
+    def test_bad_parameter_prevents_the_commit(self) -> None:
+        self.app.begin()
+        self.write(self.app, "a")
+        self.app.fails("bad_parameter", resource=PG)
+        self.assert_aborted(self.app.end(), retryable=False)
+
+    def test_unknown_resource_prevents_the_commit(self) -> None:
+        self.app.begin()
+        self.write(self.app, "a")
+        self.assertIn("typo", self.app.fails("execute", resource="typo", sql="SELECT 1")["message"])
+        self.assert_aborted(self.app.end(), retryable=False)
+
+    def test_running_statement_prevents_the_commit(self) -> None:
+        blocker = self.blocker(insert("b"))
+        self.app.begin()
+        self.write(self.app, "a")
+        self.app.call("start", resource=PG, sql=insert("b"))
+        wait_for_blocked(insert("b"))
+        reply = self.app.end()
+        blocker.close()
+        self.assert_aborted(reply)
+
+    def test_cancellation_at_commit_lets_it_finish(self) -> None:
+        self.needs("cancellation")
+        # PREPARE checks a deferred constraint, so the blocker holds up the agent's vote.
+        run(observer(PG), "DROP TABLE IF EXISTS gate;"
+                          "CREATE TABLE gate (id int UNIQUE DEFERRABLE INITIALLY DEFERRED)")
+        blocker = self.blocker("INSERT INTO gate VALUES (1)")
+        self.app.begin([MY])
+        self.write(self.app, "a", [MY])
+        self.app.call("execute", resource=PG, sql="INSERT INTO gate VALUES (1)")
+        self.app.send("return", value="")
+        wait_for_blocked("PREPARE TRANSACTION")
+        self.app.process.send_signal(signal.SIGINT)
+        self.assertEqual(self.app.receive(), {"value": "cancelled"})
+        blocker.close()
+        self.assertIn(self.app.receive().get("error"), ("unknown", "other"))
+        self.assertEqual(self.app.call("outcome", gtrid=self.app.gtrid), "COMMITTED")
+        self.assert_kept("a", "a")
+
+    def deadlock(self, own: Sequence[str], waits_in: str, holds_in: str) -> None:
+        op = "query" if own else "execute"
+        older, victim = self.driver(), self.app
+        older.begin(own)
+        older.call(op, resource=waits_in, sql=insert("a"))
+        victim.begin(own, retry=True)
+        victim.call(op, resource=holds_in, sql=insert("a"))
+        older.send(op, resource=holds_in, sql=insert("a"))
+        victim.fails(op, resource=waits_in, sql=insert("a"))
+        self.assertIn("gtrid", victim.attempt("rethrow"))
+        self.assertIn("value", older.receive())
+        older.finish()
+        self.write(victim, "b", own)
+        victim.finish()
+        self.assert_kept("ab", "ab")
+
+    def test_deadlock_victim_is_retried_through_the_agent(self) -> None:
+        self.deadlock((), PG, MY)
+
+    def test_deadlock_victim_is_retried_on_its_postgresql_connection(self) -> None:
+        self.deadlock(BOTH, PG, MY)
+
+    def test_deadlock_victim_is_retried_on_its_mariadb_connection(self) -> None:
+        self.deadlock(BOTH, MY, PG)
+
+    def test_serialization_failure_is_retried(self) -> None:
+        increment = "UPDATE kept SET n = n + 1"
+        run(observer(PG), insert("a"))
+        self.app.call("query", resource=PG, sql="SET default_transaction_isolation = serializable")
+        self.app.begin(BOTH, retry=True)
+        self.write(self.app, "b", BOTH)
+        run(observer(PG), increment)
+        self.app.fails("query", resource=PG, sql=increment)
+        self.assertIn("gtrid", self.app.attempt("rethrow"))
+        self.app.call("query", resource=PG, sql=increment)
+        self.app.finish()
+        self.assert_kept("a", "")
+        self.assertEqual(run(observer(PG), "SELECT n FROM kept"), [2])
+
+    def test_permanent_error_is_not_retried(self) -> None:
+        self.app.begin(BOTH, retry=True)
+        self.write(self.app, "a", BOTH)
+        self.app.fails("query", resource=MY, sql=insert("a"))
+        self.assertIn("Duplicate", self.app.fails("rethrow")["message"])
+        self.assertEqual(self.app.call("outcome", gtrid=self.app.gtrid), "ABORTED")
+        self.assert_kept("", "")
+
+    def test_committed_key_skips_the_body(self) -> None:
+        self.app.begin(BOTH, key=self.id())
+        self.write(self.app, "a", BOTH)
+        self.app.finish()
+        self.app.call("transaction", own=BOTH, key=self.id())
+        self.write(self.app, "b", BOTH)
+        self.assert_kept("ab", "ab")
+
+    def test_forked_child_works_or_is_refused_and_spares_its_parent(self) -> None:
+        self.needs("fork")
+        self.app.begin([PG])
+        self.write(self.app, "a", [PG])
+        child = self.app.attempt("fork", resource=MY, sql=insert("c"))
+        if "error" in child:
+            self.assertRegex(child["message"], "fork first|before the fork")
+        self.assertEqual(self.app.receive(), {"value": 0})
+        self.write(self.app, "b", [PG])
+        self.app.finish()
+        self.assert_kept("ab", "ab" if "error" in child else "abc")

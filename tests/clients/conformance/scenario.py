@@ -1,0 +1,121 @@
+"""The base class of all scenarios: drivers, and a view of what the databases have kept."""
+import functools
+import unittest
+from contextlib import closing
+from typing import Any, List, Optional, Sequence, Tuple
+
+import cluster
+from deployments import LONG_MS, Deployment, deployment
+from driver_process import Client, Driver, Reply
+
+PG, MY = BOTH = ("bank_pg", "bank_my")
+
+
+def insert(row: str) -> str:
+    return f"INSERT INTO kept (id) VALUES ('{row}')"
+
+
+def connect(resource: str) -> Any:
+    if resource == MY:
+        return cluster.shared().connect_mariadb(autocommit=True)
+    connection = cluster.shared().connect_postgresql()
+    connection.autocommit = True
+    run(connection, f"SET lock_timeout = {LONG_MS}")
+    return connection
+
+
+def run(connection: Any, sql: str) -> List[Any]:
+    """Returns the first column."""
+    with connection.cursor() as cursor:
+        cursor.execute(sql)
+        return [row[0] for row in cursor.fetchall()] if cursor.description else []
+
+
+@functools.lru_cache(maxsize=None)
+def observer(resource: str) -> Any:
+    connection = connect(resource)
+    run(connection, "CREATE TABLE kept (id varchar(20) PRIMARY KEY, n int DEFAULT 0)")
+    return connection
+
+
+def wait_for_blocked(statement: str) -> None:
+    """Waits until a statement with this text waits for a lock in PostgreSQL."""
+    cluster.wait_until(f"{statement} is blocked", lambda: any(statement in text for text in run(
+        observer(PG), "SELECT query FROM pg_stat_activity WHERE wait_event_type = 'Lock'")))
+
+
+class Scenario(unittest.TestCase):
+    """Each test runs once for every client and every variant of its class."""
+
+    variants: Sequence[str] = ("",)
+
+    def __init__(self, method: str, client: Client, variant: str) -> None:
+        super().__init__(method)
+        self.client, self.variant = client, variant
+        self._drivers: List[Tuple[Client, Driver]] = []
+
+    def id(self) -> str:
+        parts = self.client.name, type(self).__name__, self._testMethodName, self.variant
+        return ".".join(filter(None, parts))
+
+    def __str__(self) -> str:
+        return self.id()
+
+    def run(self, result: Optional[unittest.TestResult] = None) -> unittest.TestResult:
+        """Later scenarios reuse the driver processes, unless this one fails."""
+        result = result or self.defaultTestResult()
+        problems = len(result.failures + result.errors)
+        super().run(result)
+        for client, driver in self._drivers:
+            if len(result.failures + result.errors) == problems and driver.process.poll() is None:
+                client.idle.append(driver)
+            else:
+                driver.kill()
+        return result
+
+    def setUp(self) -> None:
+        if not self.client.command[0]:
+            self.skipTest(self.client.missing)
+        run(observer(PG), "LOCK TABLE kept IN SHARE MODE; DELETE FROM kept")
+        run(observer(MY), "DELETE FROM kept")
+
+    def needs(self, feature: str) -> None:
+        if feature in self.client.lacks:
+            self.skipTest(self.client.lacks[feature])
+
+    def driver(self, servers: Optional[Deployment] = None, client: Optional[Client] = None,
+               **options: Any) -> Driver:
+        """A process with a new client and new connections. `options` are those of `connect`."""
+        servers, client = servers or deployment(), client or self.client
+        driver = client.idle.pop() if client.idle else Driver(client)
+        self._drivers.append((client, driver))
+        driver.call("connect", **{
+            "coordinators": servers.coordinators, "agents": dict.fromkeys(BOTH, servers.agent),
+            "postgresql": cluster.shared().postgresql, "mariadb": cluster.shared().mariadb,
+            "work_ms": LONG_MS, **options})
+        return driver
+
+    def write(self, driver: Driver, row: str, own: Sequence[str] = ()) -> None:
+        """Inserts the row into both databases: on the connections `own`, else through the agent."""
+        for resource in BOTH:
+            driver.call("query" if resource in own else "execute",
+                        resource=resource, sql=insert(row))
+
+    def blocker(self, sql: str) -> Any:
+        """A PostgreSQL connection that holds the locks of `sql` until it is closed."""
+        connection = self.enterContext(closing(connect(PG)))
+        run(connection, f"BEGIN; {sql}")
+        return connection
+
+    def assert_kept(self, in_postgresql: str, in_mariadb: str) -> None:
+        """The locking reads wait for every open or prepared writer, so leaked locks fail too."""
+        select = "SELECT id FROM kept ORDER BY id"
+        self.assertEqual(("".join(run(observer(PG), f"LOCK TABLE kept IN SHARE MODE; {select}")),
+                          "".join(run(observer(MY), f"{select} FOR UPDATE"))),
+                         (in_postgresql, in_mariadb))
+
+    def assert_aborted(self, reply: Reply, **details: Any) -> None:
+        """Also asserts that the databases have kept nothing."""
+        expected = {"error": "aborted", **details}
+        self.assertEqual({key: reply.get(key) for key in expected}, expected, reply)
+        self.assert_kept("", "")

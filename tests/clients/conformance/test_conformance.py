@@ -1,0 +1,28 @@
+"""Runs every scenario against every client."""
+import atexit
+import unittest
+
+import feature_scenarios
+import guard_scenarios
+import join_scenarios
+import outcome_scenarios
+import routing_scenarios
+from driver_process import CLIENTS
+
+MODULES = (join_scenarios, guard_scenarios, outcome_scenarios, feature_scenarios, routing_scenarios)
+
+
+def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
+    classes = [member for module in MODULES for member in vars(module).values()
+               if hasattr(member, "variants")]
+    return unittest.TestSuite(
+        scenario(method, client, variant) for scenario in classes
+        for method in loader.getTestCaseNames(scenario)
+        for variant in scenario.variants for client in CLIENTS)
+
+
+@atexit.register
+def _stop_drivers() -> None:
+    for client in CLIENTS:
+        for driver in client.idle:
+            driver.kill()
