@@ -11,6 +11,7 @@ const failure_js_1 = require("./failure.js");
 const fate_js_1 = require("./fate.js");
 const outcome_js_1 = require("./outcome.js");
 const own_branch_js_1 = require("./own-branch.js");
+const scope_js_1 = require("./scope.js");
 const time_js_1 = require("./time.js");
 const transaction_js_1 = require("./transaction.js");
 const messages_js_1 = require("./wire/messages.js");
@@ -23,6 +24,7 @@ const NAME_BYTES_MAX = 128;
 const TIMEOUT_MAX_MS = 3_600_000;
 const TRACEPARENT = 'traceparent';
 function check({ label, clientKey, timeoutMs = 0, protocol = '2pc', connections = {} }) {
+    (0, connections_js_1.checkConnections)(connections);
     for (const [name, text = ''] of Object.entries({ label, clientKey })) {
         const bytes = Buffer.byteLength(text);
         if (bytes > NAME_BYTES_MAX)
@@ -97,6 +99,9 @@ function beginError(failure, clientKey = '') {
 }
 async function begin(links, options) {
     check(options);
+    const request = (0, scope_js_1.findScope)(({ fate, servesRequest }) => servesRequest && !fate.ended);
+    if (request)
+        throw (0, scope_js_1.nestedTransaction)(request);
     const { connections = {}, signal, protocol } = options;
     signal?.throwIfAborted();
     const held = await takeAll(connections, signal);

@@ -8,11 +8,13 @@ const ask_js_1 = require("./ask.js");
 const attendance_js_1 = require("./attendance.js");
 const begin_js_1 = require("./begin.js");
 const channel_js_1 = require("./channel.js");
+const connections_js_1 = require("./connections.js");
 const coordinators_js_1 = require("./coordinators.js");
 const driver_errors_js_1 = require("./driver-errors.js");
 const ending_js_1 = require("./ending.js");
 const enlistments_js_1 = require("./enlistments.js");
 const errors_js_1 = require("./errors.js");
+const patch_js_1 = require("./guard/patch.js");
 const middleware_js_1 = require("./integrations/middleware.js");
 const sources_js_1 = require("./integrations/sources.js");
 const join_js_1 = require("./join.js");
@@ -60,6 +62,7 @@ class Client {
             attendance: new attendance_js_1.Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) => coordinators.call(messages_js_1.ReportFinished, { leaving }, { giveUp: new time_js_1.Deadline(REPORT_FOR_MS), group })))),
             locks: new Set(),
             commits: new Set(),
+            attached: new Set(),
             dates,
             beginForMs: ms('beginForMs', 10_000),
             commitForMs: ms('commitForMs', 30_000),
@@ -122,6 +125,10 @@ class Client {
     async begin(options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('client.begin(options), or client.transaction(options, work)', extra);
         (0, options_js_1.checkOptions)('begin', options, begin_js_1.BEGIN_OPTIONS);
+        for (const [resource, source] of Object.entries(options.connections ?? {})) {
+            if ((0, connections_js_1.isFramework)(source))
+                throw (0, connections_js_1.needsScope)(resource);
+        }
         return (0, begin_js_1.begin)(this.#links, options);
     }
     /** Works in the transaction of a caller: `context` is the header `assent-transaction` that came with the call.
@@ -135,6 +142,9 @@ class Client {
      * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
     attach(resource, source, options = {}) {
         (0, enlistments_js_1.checkEnlistOptions)('attach', options);
+        if ((0, patch_js_1.can)(source, 'getConnection', 'of')) {
+            throw (0, errors_js_1.invalid)('attach: a pool cluster spans several databases; attach and use one result of cluster.of(name)');
+        }
         const pool = (0, sources_js_1.poolOf)(source);
         if (!pool || typeof resource !== 'string') {
             throw (0, errors_js_1.invalid)('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
@@ -145,6 +155,7 @@ class Client {
         if (attached !== resource)
             throw (0, errors_js_1.invalid)(`this pool is attached as ${attached}: use another one for ${resource}`);
         pool.attachments.set(this.#links, { resource, options });
+        this.#links.attached.add(resource);
         return source;
     }
     /** Express-style middleware: a request with the header `assent-transaction` is handled as a join. */

@@ -24,6 +24,10 @@ export type Lent<Source> = Source extends {
     getConnection(callback: (error: unknown, connection: infer Connection) => void): void;
 } ? Connection : Source;
 export declare const alreadyInTransaction: (resource: string) => AssentError;
+/** A framework instance finds its transaction only through the scope of a function. */
+export declare const isFramework: (source: Connectable) => boolean;
+export declare const needsScope: (resource: string) => AssentError;
+export declare function checkConnections(connections: object | undefined): void;
 /** A connection for the time of one transaction. */
 export declare class Held {
     #private;
@@ -40,6 +44,10 @@ export declare class Held {
     lend(guard: Guard): object;
     /** The branch has begun: calls that are made directly on the connection go to its guard. */
     admit(guard: Guard): void;
+    /** Runs statements of this client. If the database does not respond in time, it closes the connection and throws. */
+    within<T>(send: () => Promise<T>, ms: number, signal?: AbortSignal): Promise<T>;
+    /** Closes the connection while a statement is running. */
+    interrupt(): void;
     /** It may still stand in the transaction, so nobody must get it. */
     close(): void;
     /** Returns the connection to its pool or its owner. Never throws. */

@@ -1,6 +1,8 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.Held = exports.alreadyInTransaction = void 0;
+exports.Held = exports.needsScope = exports.isFramework = exports.alreadyInTransaction = void 0;
+exports.checkConnections = checkConnections;
+const agents_js_1 = require("./agents.js");
 const errors_js_1 = require("./errors.js");
 const borrower_js_1 = require("./guard/borrower.js");
 const drivers_js_1 = require("./guard/drivers.js");
@@ -23,6 +25,19 @@ async function leaseFrom(pool, resource, waitMs, signal) {
     throw new errors_js_1.AssentError('LIMIT', `the pool for ${resource} had no free connection within ${waitMs} ms: enlarge it, ` +
         'or list the pools in the option connections, which checks out in a fixed order', { resource, retryable: true });
 }
+/** A framework instance finds its transaction only through the scope of a function. */
+const isFramework = (source) => (0, sources_js_1.poolOf)(source) !== undefined && !('totalCount' in source) && !(0, patch_js_1.can)(source, 'getConnection');
+exports.isFramework = isFramework;
+const needsScope = (resource) => (0, errors_js_1.invalid)(`the framework instance for ${resource} would ` +
+    'commit independently here: use client.transaction, or client.attach and tx.run(work)');
+exports.needsScope = needsScope;
+function checkConnections(connections) {
+    if (connections instanceof Map || connections instanceof Promise || connections instanceof Set) {
+        throw (0, errors_js_1.invalid)(`connections is a ${connections.constructor.name}: pass a plain object, such as {orders: pool}`);
+    }
+}
+// How long a statement may still take after its time limit or the caller's signal.
+const GRACE_MS = 1000;
 /** A connection for the time of one transaction. */
 class Held {
     source;
@@ -68,9 +83,10 @@ class Held {
         }
         const held = new Held(source, driver, pool, lease);
         try {
-            if (await driver.inTransaction?.())
+            const busy = await held.within(async () => driver.inTransaction?.(), waitMs + agents_js_1.DEADLINE_SLACK_MS, signal);
+            if (busy)
                 throw (0, exports.alreadyInTransaction)(resource);
-            await held.#name();
+            await held.within(() => held.#name(), waitMs + agents_js_1.DEADLINE_SLACK_MS, signal);
         }
         catch (error) {
             if (pool)
@@ -87,7 +103,7 @@ class Held {
         if (!('totalCount' in source) && !(0, patch_js_1.can)(source, 'getConnection'))
             return source;
         const handle = (0, handle_js_1.makeHandle)(connection, guard.main);
-        return (0, patch_js_1.can)(source, 'promise') ? handle : handle.promise?.() ?? handle;
+        return (0, sources_js_1.takesCallbacks)(source) ? handle : handle.promise?.() ?? handle;
     }
     /** The branch has begun: calls that are made directly on the connection go to its guard. */
     admit(guard) {
@@ -96,6 +112,23 @@ class Held {
         const newUser = (0, borrower_js_1.refusing)(() => (0, errors_js_1.invalid)('this connection was returned to its pool during transaction ' +
             `${guard.fate.gtrid}: call done() after that transaction`));
         borrower_js_1.enlisted.set(this.driver.connection, { submit: (operation) => { (this.#hasNewUser() ? newUser : guard.main).submit(operation); } });
+    }
+    /** Runs statements of this client. If the database does not respond in time, it closes the connection and throws. */
+    async within(send, ms, signal) {
+        if (!this.#closed) {
+            const result = send();
+            if (await (0, time_js_1.finishesWithin)(result, ms, signal) || await (0, time_js_1.finishesWithin)(result, GRACE_MS))
+                return result;
+            this.interrupt();
+        }
+        signal?.throwIfAborted();
+        throw Object.assign(new Error('the database did not respond, and the connection was closed'), { code: 'ETIMEDOUT' });
+    }
+    /** Closes the connection while a statement is running. */
+    interrupt() {
+        if (!this.#closed)
+            this.driver.cancel?.();
+        this.close();
     }
     /** It may still stand in the transaction, so nobody must get it. */
     close() {

@@ -6,4 +6,6 @@ export declare function codeOf(error: unknown): string;
 export declare function causesOf(error: unknown): unknown[];
 /** The same work, begun anew, may well succeed. */
 export declare const driverErrorPasses: (error: unknown) => boolean;
+/** The driver has stopped waiting, but the statement may still be running. */
+export declare const isDriverTimeout: (error: unknown) => boolean;
 export declare const driverFailure: (what: string, cause: unknown, place: Place) => AssentError;

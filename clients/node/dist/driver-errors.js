@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.driverFailure = exports.driverErrorPasses = void 0;
+exports.driverFailure = exports.isDriverTimeout = exports.driverErrorPasses = void 0;
 exports.codeOf = codeOf;
 exports.causesOf = causesOf;
 // What errors of pg and mysql2 say.
@@ -32,6 +32,9 @@ function causesOf(error) {
 const driverErrorPasses = (error) => PASSING.test(codeOf(error)) || LOST.has(String(error?.code)) ||
     (error instanceof Error && BROKEN.test(error.message));
 exports.driverErrorPasses = driverErrorPasses;
+/** The driver has stopped waiting, but the statement may still be running. */
+const isDriverTimeout = (error) => /^Query (read|inactivity) timeout$/.test((0, fate_js_1.messageOf)(error));
+exports.isDriverTimeout = isDriverTimeout;
 function branchCauseOf(error) {
     const code = codeOf(error);
     if (!(0, exports.driverErrorPasses)(error))

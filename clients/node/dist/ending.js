@@ -94,7 +94,10 @@ class Ending {
         if (abort && abort.branchCause !== 'UNSPECIFIED' && (0, outcome_js_1.abortPasses)(abort))
             return true; // In a joined service.
         const first = doomed?.error;
-        return first instanceof errors_js_1.AssentError && this.fate.abortedError(abort).retryable &&
+        if (!(first instanceof errors_js_1.AssentError && this.fate.abortedError(abort).retryable))
+            return false;
+        // After a lost connection, a framework may throw the error of its own cleanup instead.
+        return first.branchCause === 'CONNECTION_LOST' ||
             (0, driver_errors_js_1.causesOf)(error).some((cause) => cause === first || cause === first.cause);
     }
     /** The last step of a joined transaction: what it did may be committed by who began it. */
@@ -154,10 +157,10 @@ class Ending {
         const { fate, own } = this;
         fate.ended = true;
         const failure = fate.rollsBack || fate.doomed || fate.signal.aborted ? undefined : await own.prepare();
-        if (failure)
-            fate.doom('BRANCH_VOTED_NO', failure.error);
         if (fate.signal.aborted)
             fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
+        if (failure)
+            fate.doom('BRANCH_VOTED_NO', failure.error);
     }
     get #violation() {
         const { gtrid, escapedIn, doomed } = this.fate;

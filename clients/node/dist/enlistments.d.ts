@@ -28,12 +28,19 @@ export declare class Enlistments {
     /** By connection: receives the calls that the transaction's function makes directly on it. */
     readonly recipients: Map<object, Recipient>;
     readonly pools: Map<SharedPool, Promise<OwnBranch>>;
-    /** What `tx.connections` returns. */
-    readonly connections: Record<string, object>;
+    /** The application has entered the transaction's scope, or has asked for its connections. */
+    reached: boolean;
+    /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
+    servesRequest: boolean;
     /** The transaction's function has called commit itself and is still running: its connections work as usual. */
     suspended: boolean;
     constructor(fate: Fate, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean);
     has(resource: string): boolean;
+    /** What `tx.connections` returns. */
+    get connections(): Record<string, object>;
+    /** For `client.begin`. A statement that bypassed the transaction looks like one of another request, so it cannot be
+     * refused. */
+    warnIfUnreached(): void;
     /** Offers a branch that has begun to the application. */
     add(branch: OwnBranch): void;
     /** Enlists an attached pool at its first use. */

@@ -13,13 +13,16 @@ const drivers_js_1 = require("./guard/drivers.js");
 const sources_js_1 = require("./integrations/sources.js");
 const options_js_1 = require("./options.js");
 const own_branch_js_1 = require("./own-branch.js");
+const scope_js_1 = require("./scope.js");
 const time_js_1 = require("./time.js");
+const warnings_js_1 = require("./warnings.js");
 const messages_js_1 = require("./wire/messages.js");
 const OPTIONS = { role: 'string', isolation: 'string', readOnly: 'boolean' };
 function checkEnlistOptions(call, options) {
     (0, options_js_1.checkOptions)(call, options, OPTIONS);
     (0, agent_branch_js_1.checkIsolation)(options.isolation);
 }
+const warned = new WeakSet();
 class Enlistments {
     fate;
     links;
@@ -30,10 +33,13 @@ class Enlistments {
     /** By connection: receives the calls that the transaction's function makes directly on it. */
     recipients = new Map();
     pools = new Map();
-    /** What `tx.connections` returns. */
-    connections = {};
+    /** The application has entered the transaction's scope, or has asked for its connections. */
+    reached = false;
+    /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
+    servesRequest = false;
     /** The transaction's function has called commit itself and is still running: its connections work as usual. */
     suspended = false;
+    #lent = new Map();
     #resources = new Set();
     constructor(fate, links, own, operations, usesAgent) {
         this.fate = fate;
@@ -43,11 +49,34 @@ class Enlistments {
         this.usesAgent = usesAgent;
     }
     has(resource) { return this.#resources.has(resource); }
+    /** What `tx.connections` returns. */
+    get connections() {
+        this.reached = true;
+        const connections = Object.fromEntries(this.#lent);
+        for (const [resource, lent] of this.#lent) {
+            if (!(0, connections_js_1.isFramework)(lent) || (0, scope_js_1.findScope)((one) => one === this))
+                continue;
+            Object.defineProperty(connections, resource, { get: () => { throw (0, connections_js_1.needsScope)(resource); } });
+        }
+        return connections;
+    }
+    /** For `client.begin`. A statement that bypassed the transaction looks like one of another request, so it cannot be
+     * refused. */
+    warnIfUnreached() {
+        const { fate, links } = this;
+        if (this.reached || fate.origin !== 'begun' || warned.has(links))
+            return;
+        if (this.pools.size === 0 && [...links.attached].every(this.usesAgent))
+            return;
+        warned.add(links);
+        (0, warnings_js_1.warn)(`transaction ${fate.gtrid} used neither tx.run(work) nor tx.connections: any statement on a pool or a ` +
+            'framework has committed independently of it');
+    }
     /** Offers a branch that has begun to the application. */
     add(branch) {
         const { held, guard, resource } = branch;
         this.#resources.add(resource);
-        this.connections[resource] = held.lend(guard);
+        this.#lent.set(resource, held.lend(guard));
         this.guards.push(guard);
         this.recipients.set(held.driver.connection, guard.main);
         if (held.pool && !this.pools.has(held.pool))
@@ -55,8 +84,16 @@ class Enlistments {
     }
     /** Enlists an attached pool at its first use. */
     branchOf(pool) {
-        const { resource = '', options = {} } = pool.attachments.get(this.links) ?? {};
-        return this.pools.get(pool) ?? this.#start(resource, pool, pool, options);
+        const enlisted = this.pools.get(pool);
+        if (enlisted)
+            return enlisted;
+        const { fate } = this;
+        const attached = pool.attachments.get(this.links);
+        const outer = fate.origin === 'begun' && (0, scope_js_1.findScope)((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
+        if (attached && !outer)
+            return this.#start(attached.resource, pool, pool, attached.options);
+        return this.operations.run('a checkout', () => Promise.reject(outer ? (0, scope_js_1.nestedTransaction)(outer) :
+            (0, errors_js_1.invalid)('this pool is attached to another Client: share one Client, or wrap the call in outside()')));
     }
     enlist(resource, source, options) {
         const pool = (0, sources_js_1.poolOf)(source);

@@ -4,6 +4,7 @@ exports.join = join;
 // Runs a function as a join: work in a caller's transaction that counts whole or not at all.
 const node_path_1 = require("node:path");
 const node_v8_1 = require("node:v8");
+const connections_js_1 = require("./connections.js");
 const context_js_1 = require("./context.js");
 const errors_js_1 = require("./errors.js");
 const fate_js_1 = require("./fate.js");
@@ -37,6 +38,7 @@ async function join(links, context, work, options) {
         throw (0, errors_js_1.invalid)('misplaced argument: write client.join(context, work, options)');
     (0, options_js_1.checkOptions)('join', options, OPTIONS);
     const { connections, signal, key, fingerprint, label = (0, node_path_1.basename)(process.argv[1] ?? 'node').slice(0, 40) } = options;
+    (0, connections_js_1.checkConnections)(connections);
     if (key === '')
         throw (0, errors_js_1.invalid)('the idempotency key is empty: pass a key that identifies the request, or none');
     const { gtrid, remainingMs } = (0, context_js_1.readContext)(context);

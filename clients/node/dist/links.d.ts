@@ -15,6 +15,8 @@ export interface Links {
     }>;
     /** Commits that continue after their callers were cancelled. */
     readonly commits: Set<Promise<unknown>>;
+    /** The resources of `client.attach`. */
+    readonly attached: Set<string>;
     readonly dates: DateForm;
     readonly beginForMs: number;
     readonly commitForMs: number;

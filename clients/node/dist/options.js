@@ -8,7 +8,8 @@ const node_util_1 = require("node:util");
 const errors_js_1 = require("./errors.js");
 function checkOptions(call, options, types) {
     const valid = Object.keys(types).join(', ');
-    if (typeof options !== 'object' || options === null || Array.isArray(options) || options instanceof AbortSignal) {
+    if (typeof options !== 'object' || options === null || Array.isArray(options) ||
+        [AbortSignal, Map, Promise].some((type) => options instanceof type)) {
         throw (0, errors_js_1.invalid)(`${call}: the options are ${(0, node_util_1.inspect)(options, { depth: -1 })}; pass an object with any of ${valid}`);
     }
     for (const [name, value] of Object.entries(options)) {

@@ -27,7 +27,7 @@ export declare class OwnBranch {
     readonly postgres: boolean;
     readonly guard: Guard;
     constructor(fate: Fate, resource: string, branch: Registered, held: Held, finisher: Finisher, modes?: Modes);
-    run(sql: string): Promise<unknown>;
+    run(sql: string, signal?: AbortSignal): Promise<unknown>;
     setIsolation(level: string): Promise<void>;
     begin(): Promise<void>;
     prepare(): Promise<void>;

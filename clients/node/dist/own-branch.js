@@ -51,7 +51,9 @@ class OwnBranch {
         this.guard = new guard_js_1.Guard(resource, fate, this);
         fate.signal.addEventListener('abort', this.#onSignal);
     }
-    run(sql) { return this.held.driver.run(sql); }
+    run(sql, signal) {
+        return this.held.within(() => this.held.driver.run(sql), this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS, signal);
+    }
     async setIsolation(level) {
         this.isolation = level;
         // An XA transaction cannot change its level. This one is empty, so it is started again.
@@ -101,7 +103,7 @@ class OwnBranch {
                 // The last statement is the one that prepares. Once it was sent, the agent may see the branch
                 // prepared and vote yes: then only the outcome may end it.
                 sent = index === prepare.length - 1;
-                await this.run(sql);
+                await this.run(sql, this.fate.signal);
             }
             this.state = 'prepared';
         }
@@ -130,16 +132,17 @@ class OwnBranch {
         const { ended, gtrid } = this.fate;
         if (ended)
             return;
-        this.fate.doom('DEADLINE_PASSED', new errors_js_1.AssentError('NOT_ACTIVE', 'the work took longer than timeoutMs', { gtrid, retryable: true }));
+        const hint = this.guard.waitsForStream ?
+            `: a statement on ${this.resource} waited for a stream on the same connection; read the stream first` : '';
+        this.fate.doom('DEADLINE_PASSED', new errors_js_1.AssentError('NOT_ACTIVE', `the work took longer than timeoutMs${hint}`, { gtrid, retryable: true }));
         void this.#stopWork();
     }
     /** False: the connection had to be closed, because a statement kept running. */
     #stopWork() {
         return this.#stopping ??= this.guard.stop().then((idle) => {
-            if (idle)
+            if (idle && !(this.held.pool && (0, driver_errors_js_1.isDriverTimeout)(this.guard.failure?.cause)))
                 return true;
-            this.held.driver.cancel?.();
-            this.held.close();
+            this.held.interrupt();
             return false;
         });
     }
@@ -216,7 +219,8 @@ class OwnBranches {
         const guards = this.#all.map(({ guard }) => guard);
         // In a join, the web framework may have replaced the error with a response.
         return guards.find(({ failure }) => failure)?.failure ?? guards.map((guard) => guard.lastFailure)
-            .find((failure) => failure && ((0, driver_errors_js_1.causesOf)(thrown).includes(failure.cause) || (joined && failure.retryable)));
+            .find((failure) => failure && ((0, driver_errors_js_1.causesOf)(thrown).includes(failure.cause) || (joined && failure.retryable))) ??
+            guards.find(({ lost }) => lost)?.lost;
     }
     begin() { return this.#each((branch) => branch.begin()); }
     async prepare() {

@@ -15,6 +15,7 @@ export declare const inScope: <T>(tx: Transaction, enlistments: Enlistments, wor
 export declare function inLocalCall<T>(work: () => T): T;
 /** The innermost enclosing scope that matches. */
 export declare function findScope(matches: (enlistments: Enlistments) => boolean): Scope | undefined;
+export declare const nestedTransaction: ({ tx }: Scope) => Error;
 /** A socket keeps the scope in which it was opened, so pools must always be called through this function. */
 export declare const unscoped: <T>(work: () => T) => T;
 /** Runs `work` outside the current transaction: its statements use other connections and commit independently. */

@@ -55,7 +55,7 @@ class Transaction {
     get headers() { return { [context_js_1.TRANSACTION_HEADER]: this.context }; }
     /** Your own connections, by resource; those that pools lent among them. */
     get connections() {
-        return { ...this.enlistments.connections };
+        return this.enlistments.connections;
     }
     /** Runs one statement in a database, with its own placeholders: $1, $2 on PostgreSQL, ? on MariaDB and
      * MySQL. If it fails, the transaction can only roll back. */
@@ -119,6 +119,7 @@ class Transaction {
     }
     /** @internal */
     async runFunction(work) {
+        this.enlistments.reached = true;
         ++this.#runningFunctions;
         try {
             // A query builder runs when it is awaited, which must happen inside the scope.
@@ -155,6 +156,7 @@ class Transaction {
     }
     /** Ends what is under way and rolls back. */
     async rollback() {
+        this.enlistments.warnIfUnreached();
         await this.#ending.rollbackByCaller();
     }
     /** Rolls back unless commit or rollback was called, and gives connections back; those on which the
@@ -180,6 +182,7 @@ class Transaction {
     async #endWork() {
         if (this.#fate.ended)
             return;
+        this.enlistments.warnIfUnreached();
         const { guards } = this.enlistments;
         await this.#operations.drain();
         for (const guard of guards)

@@ -1,6 +1,6 @@
 // How a transaction begins, and the connections of one's own with it.
 import {status} from '@grpc/grpc-js';
-import {Held} from './connections.js';
+import {checkConnections, Held} from './connections.js';
 import {ANY_GROUP} from './coordinators.js';
 import {AssentError, invalid, type ErrorCode} from './errors.js';
 import {mayBeginAgain, type Failure} from './failure.js';
@@ -9,6 +9,7 @@ import type {Links} from './links.js';
 import type {OptionTypes} from './options.js';
 import {wordOf} from './outcome.js';
 import {describe, OwnBranch, OwnBranches} from './own-branch.js';
+import {findScope, nestedTransaction} from './scope.js';
 import {Deadline, Interrupted} from './time.js';
 import {Transaction, type Connections} from './transaction.js';
 import {Begin, Get, type BeginReply} from './wire/messages.js';
@@ -44,6 +45,7 @@ const TIMEOUT_MAX_MS = 3_600_000;
 const TRACEPARENT = 'traceparent';
 
 function check({label, clientKey, timeoutMs = 0, protocol = '2pc', connections = {}}: BeginOptions): void {
+  checkConnections(connections);
   for (const [name, text = ''] of Object.entries({label, clientKey})) {
     const bytes = Buffer.byteLength(text);
     if (bytes > NAME_BYTES_MAX) throw invalid(`${name} has ${bytes} bytes: at most ${NAME_BYTES_MAX} are allowed`);
@@ -121,6 +123,8 @@ function beginError(failure: Failure, clientKey = ''): AssentError {
 export async function begin<Own extends Connections>(links: Links, options: BeginOptions<Own>):
   Promise<Transaction<Own>> {
   check(options);
+  const request = findScope(({fate, servesRequest}) => servesRequest && !fate.ended);
+  if (request) throw nestedTransaction(request);
   const {connections = {}, signal, protocol} = options;
   signal?.throwIfAborted();
   const held = await takeAll(connections, signal);

@@ -5,12 +5,14 @@ import {ask, type AskOptions, type AskResult} from './ask.js';
 import {Attendance} from './attendance.js';
 import {begin, BEGIN_OPTIONS, type BeginOptions} from './begin.js';
 import {makeCredentials, type TlsOptions} from './channel.js';
+import {isFramework, needsScope} from './connections.js';
 import {Coordinators, groupOf} from './coordinators.js';
 import type {DateForm} from './dates.js';
 import {causesOf, driverErrorPasses} from './driver-errors.js';
 import {checkAcknowledge, type CommitOptions} from './ending.js';
 import {checkEnlistOptions, type EnlistOptions} from './enlistments.js';
 import {AbortedError, AtomicityViolatedError, invalid} from './errors.js';
+import {can} from './guard/patch.js';
 import {middleware, type Middleware, type MiddlewareOptions} from './integrations/middleware.js';
 import {poolOf} from './integrations/sources.js';
 import {join, type JoinOptions} from './join.js';
@@ -100,6 +102,7 @@ export class Client {
         coordinators.call(ReportFinished, {leaving}, {giveUp: new Deadline(REPORT_FOR_MS), group})))),
       locks: new Set(),
       commits: new Set(),
+      attached: new Set(),
       dates,
       beginForMs: ms('beginForMs', 10_000),
       commitForMs: ms('commitForMs', 30_000),
@@ -170,6 +173,9 @@ export class Client {
     Promise<Transaction<Own>> {
     checkNoMore('client.begin(options), or client.transaction(options, work)', extra);
     checkOptions('begin', options, BEGIN_OPTIONS);
+    for (const [resource, source] of Object.entries<object>(options.connections ?? {})) {
+      if (isFramework(source)) throw needsScope(resource);
+    }
     return begin(this.#links, options);
   }
 
@@ -186,6 +192,9 @@ export class Client {
    * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
   attach<Source extends object>(resource: string, source: Source, options: EnlistOptions = {}): Source {
     checkEnlistOptions('attach', options);
+    if (can(source, 'getConnection', 'of')) {
+      throw invalid('attach: a pool cluster spans several databases; attach and use one result of cluster.of(name)');
+    }
     const pool = poolOf(source);
     if (!pool || typeof resource !== 'string') {
       throw invalid('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
@@ -195,6 +204,7 @@ export class Client {
     const attached = pool.attachments.get(this.#links)?.resource ?? resource;
     if (attached !== resource) throw invalid(`this pool is attached as ${attached}: use another one for ${resource}`);
     pool.attachments.set(this.#links, {resource, options});
+    this.#links.attached.add(resource);
     return source;
   }
 

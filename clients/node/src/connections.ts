@@ -1,6 +1,7 @@
 // Connections of the application's own: of pg, of mysql2, and of any driver that can run a text. Pools
 // lend one for as long as a transaction lasts.
 import type {EventEmitter} from 'node:events';
+import {DEADLINE_SLACK_MS} from './agents.js';
 import {AssentError, invalid} from './errors.js';
 import {enlisted, refusing} from './guard/borrower.js';
 import type {Driver} from './guard/driver.js';
@@ -9,7 +10,7 @@ import type {Guard} from './guard/guard.js';
 import {borrowerOf, makeHandle} from './guard/handle.js';
 import {can, ignore} from './guard/patch.js';
 import type {Lease, SharedPool} from './integrations/shared-pool.js';
-import {poolOf} from './integrations/sources.js';
+import {poolOf, takesCallbacks} from './integrations/sources.js';
 import {outside} from './scope.js';
 import {finishesWithin} from './time.js';
 import {warn} from './warnings.js';
@@ -53,6 +54,22 @@ async function leaseFrom(pool: SharedPool, resource: string, waitMs: number, sig
     'or list the pools in the option connections, which checks out in a fixed order', {resource, retryable: true});
 }
 
+/** A framework instance finds its transaction only through the scope of a function. */
+export const isFramework = (source: Connectable): boolean =>
+  poolOf(source) !== undefined && !('totalCount' in source) && !can(source, 'getConnection');
+
+export const needsScope = (resource: string): AssentError => invalid(`the framework instance for ${resource} would ` +
+  'commit independently here: use client.transaction, or client.attach and tx.run(work)');
+
+export function checkConnections(connections: object | undefined): void {
+  if (connections instanceof Map || connections instanceof Promise || connections instanceof Set) {
+    throw invalid(`connections is a ${connections.constructor.name}: pass a plain object, such as {orders: pool}`);
+  }
+}
+
+// How long a statement may still take after its time limit or the caller's signal.
+const GRACE_MS = 1000;
+
 /** A connection for the time of one transaction. */
 export class Held {
   id = '';
@@ -92,8 +109,9 @@ export class Held {
     }
     const held = new Held(source, driver, pool, lease);
     try {
-      if (await driver.inTransaction?.()) throw alreadyInTransaction(resource);
-      await held.#name();
+      const busy = await held.within(async () => driver.inTransaction?.(), waitMs + DEADLINE_SLACK_MS, signal);
+      if (busy) throw alreadyInTransaction(resource);
+      await held.within(() => held.#name(), waitMs + DEADLINE_SLACK_MS, signal);
     } catch (error) {
       if (pool) held.close();
       held.release();
@@ -108,7 +126,7 @@ export class Held {
     this.#guard = guard;
     if (!('totalCount' in source) && !can(source, 'getConnection')) return source;
     const handle = makeHandle(connection, guard.main) as {promise?(): object};
-    return can(source, 'promise') ? handle : handle.promise?.() ?? handle;
+    return takesCallbacks(source) ? handle : handle.promise?.() ?? handle;
   }
 
   /** The branch has begun: calls that are made directly on the connection go to its guard. */
@@ -118,6 +136,23 @@ export class Held {
       `${guard.fate.gtrid}: call done() after that transaction`));
     enlisted.set(this.driver.connection,
       {submit: (operation) => { (this.#hasNewUser() ? newUser : guard.main).submit(operation); }});
+  }
+
+  /** Runs statements of this client. If the database does not respond in time, it closes the connection and throws. */
+  async within<T>(send: () => Promise<T>, ms: number, signal?: AbortSignal): Promise<T> {
+    if (!this.#closed) {
+      const result = send();
+      if (await finishesWithin(result, ms, signal) || await finishesWithin(result, GRACE_MS)) return result;
+      this.interrupt();
+    }
+    signal?.throwIfAborted();
+    throw Object.assign(new Error('the database did not respond, and the connection was closed'), {code: 'ETIMEDOUT'});
+  }
+
+  /** Closes the connection while a statement is running. */
+  interrupt(): void {
+    if (!this.#closed) this.driver.cancel?.();
+    this.close();
   }
 
   /** It may still stand in the transaction, so nobody must get it. */

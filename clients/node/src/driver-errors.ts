@@ -33,6 +33,9 @@ export const driverErrorPasses = (error: unknown): boolean =>
   PASSING.test(codeOf(error)) || LOST.has(String((error as {code?: unknown} | undefined)?.code)) ||
   (error instanceof Error && BROKEN.test(error.message));
 
+/** The driver has stopped waiting, but the statement may still be running. */
+export const isDriverTimeout = (error: unknown): boolean => /^Query (read|inactivity) timeout$/.test(messageOf(error));
+
 function branchCauseOf(error: unknown): BranchCause {
   const code = codeOf(error);
   if (!driverErrorPasses(error)) return 'STATEMENT_FAILED';

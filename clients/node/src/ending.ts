@@ -94,7 +94,9 @@ export class Ending {
     const abort = final?.abort;
     if (abort && abort.branchCause !== 'UNSPECIFIED' && abortPasses(abort)) return true;  // In a joined service.
     const first = doomed?.error;
-    return first instanceof AssentError && this.fate.abortedError(abort).retryable &&
+    if (!(first instanceof AssentError && this.fate.abortedError(abort).retryable)) return false;
+    // After a lost connection, a framework may throw the error of its own cleanup instead.
+    return first.branchCause === 'CONNECTION_LOST' ||
       causesOf(error).some((cause) => cause === first || cause === first.cause);
   }
 
@@ -147,8 +149,8 @@ export class Ending {
     const {fate, own} = this;
     fate.ended = true;
     const failure = fate.rollsBack || fate.doomed || fate.signal.aborted ? undefined : await own.prepare();
-    if (failure) fate.doom('BRANCH_VOTED_NO', failure.error);
     if (fate.signal.aborted) fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
+    if (failure) fate.doom('BRANCH_VOTED_NO', failure.error);
   }
 
   get #violation(): AssentError | undefined {

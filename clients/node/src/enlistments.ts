@@ -1,7 +1,7 @@
 // The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
 import {randomUUID} from 'node:crypto';
 import {checkIsolation, type Isolation} from './agent-branch.js';
-import {Held, type Connectable} from './connections.js';
+import {Held, isFramework, needsScope, type Connectable} from './connections.js';
 import {causesOf, driverErrorPasses, driverFailure} from './driver-errors.js';
 import {invalid} from './errors.js';
 import type {Fate} from './fate.js';
@@ -14,7 +14,9 @@ import type {Links} from './links.js';
 import type {Operations} from './operations.js';
 import {checkOptions, type OptionTypes} from './options.js';
 import {describe, OwnBranch, type OwnBranches} from './own-branch.js';
+import {findScope, nestedTransaction} from './scope.js';
 import {Interrupted} from './time.js';
+import {warn} from './warnings.js';
 import {Enlist} from './wire/messages.js';
 
 export interface EnlistOptions {
@@ -34,15 +36,20 @@ export function checkEnlistOptions(call: string, options: EnlistOptions): void {
   checkIsolation(options.isolation);
 }
 
+const warned = new WeakSet<Links>();
+
 export class Enlistments {
   readonly guards: Guard[] = [];
   /** By connection: receives the calls that the transaction's function makes directly on it. */
   readonly recipients = new Map<object, Recipient>();
   readonly pools = new Map<SharedPool, Promise<OwnBranch>>();
-  /** What `tx.connections` returns. */
-  readonly connections: Record<string, object> = {};
+  /** The application has entered the transaction's scope, or has asked for its connections. */
+  reached = false;
+  /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
+  servesRequest = false;
   /** The transaction's function has called commit itself and is still running: its connections work as usual. */
   suspended = false;
+  readonly #lent = new Map<string, object>();
   readonly #resources = new Set<string>();
 
   constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly operations: Operations,
@@ -50,11 +57,33 @@ export class Enlistments {
 
   has(resource: string): boolean { return this.#resources.has(resource); }
 
+  /** What `tx.connections` returns. */
+  get connections(): Record<string, object> {
+    this.reached = true;
+    const connections = Object.fromEntries(this.#lent);
+    for (const [resource, lent] of this.#lent) {
+      if (!isFramework(lent) || findScope((one) => one === this)) continue;
+      Object.defineProperty(connections, resource, {get: () => { throw needsScope(resource); }});
+    }
+    return connections;
+  }
+
+  /** For `client.begin`. A statement that bypassed the transaction looks like one of another request, so it cannot be
+   * refused. */
+  warnIfUnreached(): void {
+    const {fate, links} = this;
+    if (this.reached || fate.origin !== 'begun' || warned.has(links)) return;
+    if (this.pools.size === 0 && [...links.attached].every(this.usesAgent)) return;
+    warned.add(links);
+    warn(`transaction ${fate.gtrid} used neither tx.run(work) nor tx.connections: any statement on a pool or a ` +
+      'framework has committed independently of it');
+  }
+
   /** Offers a branch that has begun to the application. */
   add(branch: OwnBranch): void {
     const {held, guard, resource} = branch;
     this.#resources.add(resource);
-    this.connections[resource] = held.lend(guard);
+    this.#lent.set(resource, held.lend(guard));
     this.guards.push(guard);
     this.recipients.set(held.driver.connection, guard.main);
     if (held.pool && !this.pools.has(held.pool)) this.pools.set(held.pool, Promise.resolve(branch));
@@ -62,8 +91,14 @@ export class Enlistments {
 
   /** Enlists an attached pool at its first use. */
   branchOf(pool: SharedPool): Promise<OwnBranch> {
-    const {resource = '', options = {}} = pool.attachments.get(this.links) ?? {};
-    return this.pools.get(pool) ?? this.#start(resource, pool, pool, options);
+    const enlisted = this.pools.get(pool);
+    if (enlisted) return enlisted;
+    const {fate} = this;
+    const attached = pool.attachments.get(this.links);
+    const outer = fate.origin === 'begun' && findScope((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
+    if (attached && !outer) return this.#start(attached.resource, pool, pool, attached.options);
+    return this.operations.run('a checkout', () => Promise.reject(outer ? nestedTransaction(outer) :
+      invalid('this pool is attached to another Client: share one Client, or wrap the call in outside()')));
   }
 
   enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch> {

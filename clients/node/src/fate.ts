@@ -87,6 +87,7 @@ export class Fate {
   abortedError(told: Abort | undefined): AbortedError {
     const doom = this.#doom;
     const ours = !told || doom && (told.reason === 'CLIENT_ROLLBACK' || told.reason === 'UNSPECIFIED' ||
+      (doom.as === 'DEADLINE_PASSED' && told.reason === doom.as) ||
       (doom.as === 'BRANCH_VOTED_NO' && ['PRESUMED', 'BRANCH_LOST', 'BRANCH_VOTED_NO'].includes(told.reason)));
     if (!ours) {
       const where = told.resource && ` by ${told.resource}`;

@@ -1,6 +1,7 @@
 // Runs a function as a join: work in a caller's transaction that counts whole or not at all.
 import {basename} from 'node:path';
 import {deserialize, serialize} from 'node:v8';
+import {checkConnections} from './connections.js';
 import {readContext} from './context.js';
 import {AssentError, invalid} from './errors.js';
 import {Fate} from './fate.js';
@@ -51,6 +52,7 @@ export async function join<T, Own extends Connections>(links: Links, context: un
   if (typeof work !== 'function') throw invalid('misplaced argument: write client.join(context, work, options)');
   checkOptions('join', options, OPTIONS);
   const {connections, signal, key, fingerprint, label = basename(process.argv[1] ?? 'node').slice(0, 40)} = options;
+  checkConnections(connections);
   if (key === '') throw invalid('the idempotency key is empty: pass a key that identifies the request, or none');
   const {gtrid, remainingMs} = readContext(context);
   const fate = new Fate(gtrid, new Deadline(remainingMs), 'joined', signal);

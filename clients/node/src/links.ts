@@ -18,6 +18,8 @@ export interface Links {
   readonly locks: Set<{release(): Promise<void>}>;
   /** Commits that continue after their callers were cancelled. */
   readonly commits: Set<Promise<unknown>>;
+  /** The resources of `client.attach`. */
+  readonly attached: Set<string>;
   readonly dates: DateForm;
   readonly beginForMs: number;
   readonly commitForMs: number;

@@ -8,7 +8,8 @@ export type OptionTypes<Options> = Readonly<Record<keyof Options,
 
 export function checkOptions(call: string, options: unknown, types: Readonly<Record<string, string>>): void {
   const valid = Object.keys(types).join(', ');
-  if (typeof options !== 'object' || options === null || Array.isArray(options) || options instanceof AbortSignal) {
+  if (typeof options !== 'object' || options === null || Array.isArray(options) ||
+    [AbortSignal, Map, Promise].some((type) => options instanceof type)) {
     throw invalid(`${call}: the options are ${inspect(options, {depth: -1})}; pass an object with any of ${valid}`);
   }
   for (const [name, value] of Object.entries(options)) {

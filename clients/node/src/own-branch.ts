@@ -3,7 +3,7 @@
 // outcome is known.
 import {DEADLINE_SLACK_MS} from './agents.js';
 import {alreadyInTransaction, type Held} from './connections.js';
-import {causesOf, codeOf, driverFailure} from './driver-errors.js';
+import {causesOf, codeOf, driverFailure, isDriverTimeout} from './driver-errors.js';
 import {AssentError} from './errors.js';
 import type {Fate} from './fate.js';
 import {Guard} from './guard/guard.js';
@@ -55,7 +55,9 @@ export class OwnBranch {
     fate.signal.addEventListener('abort', this.#onSignal);
   }
 
-  run(sql: string): Promise<unknown> { return this.held.driver.run(sql); }
+  run(sql: string, signal?: AbortSignal): Promise<unknown> {
+    return this.held.within(() => this.held.driver.run(sql), this.fate.deadline.left + DEADLINE_SLACK_MS, signal);
+  }
 
   async setIsolation(level: string): Promise<void> {
     this.isolation = level;
@@ -108,7 +110,7 @@ export class OwnBranch {
         // The last statement is the one that prepares. Once it was sent, the agent may see the branch
         // prepared and vote yes: then only the outcome may end it.
         sent = index === prepare.length - 1;
-        await this.run(sql);
+        await this.run(sql, this.fate.signal);
       }
       this.state = 'prepared';
     } catch (error) {
@@ -133,17 +135,18 @@ export class OwnBranch {
   #expire(): void {
     const {ended, gtrid} = this.fate;
     if (ended) return;
+    const hint = this.guard.waitsForStream ?
+      `: a statement on ${this.resource} waited for a stream on the same connection; read the stream first` : '';
     this.fate.doom('DEADLINE_PASSED',
-      new AssentError('NOT_ACTIVE', 'the work took longer than timeoutMs', {gtrid, retryable: true}));
+      new AssentError('NOT_ACTIVE', `the work took longer than timeoutMs${hint}`, {gtrid, retryable: true}));
     void this.#stopWork();
   }
 
   /** False: the connection had to be closed, because a statement kept running. */
   #stopWork(): Promise<boolean> {
     return this.#stopping ??= this.guard.stop().then((idle) => {
-      if (idle) return true;
-      this.held.driver.cancel?.();
-      this.held.close();
+      if (idle && !(this.held.pool && isDriverTimeout(this.guard.failure?.cause))) return true;
+      this.held.interrupt();
       return false;
     });
   }
@@ -224,7 +227,8 @@ export class OwnBranches {
     const guards = this.#all.map(({guard}) => guard);
     // In a join, the web framework may have replaced the error with a response.
     return guards.find(({failure}) => failure)?.failure ?? guards.map((guard) => guard.lastFailure)
-      .find((failure) => failure && (causesOf(thrown).includes(failure.cause) || (joined && failure.retryable)));
+      .find((failure) => failure && (causesOf(thrown).includes(failure.cause) || (joined && failure.retryable))) ??
+      guards.find(({lost}) => lost)?.lost;
   }
 
   begin(): Promise<WorkFailure | undefined> { return this.#each((branch) => branch.begin()); }

@@ -1,6 +1,7 @@
 // Tracks the transaction that the running code belongs to, across promises, timers and callbacks.
 import {AsyncLocalStorage} from 'node:async_hooks';
 import type {Enlistments} from './enlistments.js';
+import {invalid} from './errors.js';
 import type {Transaction} from './transaction.js';
 
 /** One call of a framework's transaction function. `owner` is the first borrower of a connection in it. */
@@ -30,6 +31,9 @@ export function findScope(matches: (enlistments: Enlistments) => boolean): Scope
   while (scope && (scope.enlistments.suspended || !matches(scope.enlistments))) scope = scope.parent;
   return scope;
 }
+
+export const nestedTransaction = ({tx}: Scope): Error => invalid('a transaction that begins inside transaction ' +
+  `${tx.gtrid} would commit independently of it: work in currentTransaction(), or wrap the call in outside()`);
 
 /** A socket keeps the scope in which it was opened, so pools must always be called through this function. */
 export const unscoped = <T>(work: () => T): T => storage.run(undefined, work);

@@ -88,7 +88,7 @@ export class Transaction<Own extends Connections = Connections> {
 
   /** Your own connections, by resource; those that pools lent among them. */
   get connections(): {readonly [Resource in keyof Own]: Lent<Own[Resource]>} {
-    return {...this.enlistments.connections} as never;
+    return this.enlistments.connections as never;
   }
 
   /** Runs one statement in a database, with its own placeholders: $1, $2 on PostgreSQL, ? on MariaDB and
@@ -162,6 +162,7 @@ export class Transaction<Own extends Connections = Connections> {
 
   /** @internal */
   async runFunction<T>(work: (tx: this) => T | PromiseLike<T>): Promise<T> {
+    this.enlistments.reached = true;
     ++this.#runningFunctions;
     try {
       // A query builder runs when it is awaited, which must happen inside the scope.
@@ -197,6 +198,7 @@ export class Transaction<Own extends Connections = Connections> {
 
   /** Ends what is under way and rolls back. */
   async rollback(): Promise<void> {
+    this.enlistments.warnIfUnreached();
     await this.#ending.rollbackByCaller();
   }
 
@@ -226,6 +228,7 @@ export class Transaction<Own extends Connections = Connections> {
   /** Stops accepting work, and prevents the commit if any has failed or is unfinished. */
   async #endWork(): Promise<void> {
     if (this.#fate.ended) return;
+    this.enlistments.warnIfUnreached();
     const {guards} = this.enlistments;
     await this.#operations.drain();
     for (const guard of guards) await guard.drainStream();

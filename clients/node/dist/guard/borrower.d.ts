@@ -27,9 +27,11 @@ export interface Borrower extends Recipient {
     /** Its local transaction is read-only. */
     readOnly: boolean;
     release(): void;
-    /** The borrower wants to close the connection. */
-    destroy(): void;
+    /** Prevents the commit. */
+    abort(why: string): void;
 }
+export declare const CLOSED = "the application closed the connection before the transaction ended";
+export declare const KNEX_TIMEOUT = "a statement timed out in Knex, and could still have taken effect";
 /** The connections that are enlisted, each with the recipient of calls that are made directly on it. */
 export declare const enlisted: WeakMap<object, Recipient>;
 /** Connections that an attached pool has lent outside a transaction, each with the check against use inside one. */

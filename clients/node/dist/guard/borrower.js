@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.lentOutside = exports.enlisted = exports.refusing = void 0;
+exports.lentOutside = exports.enlisted = exports.KNEX_TIMEOUT = exports.CLOSED = exports.refusing = void 0;
 exports.callAs = callAs;
 exports.recipientFor = recipientFor;
 // Decides which transaction a call on a connection belongs to.
@@ -11,6 +11,8 @@ const refusing = (refusal) => ({ submit: (operation) => {
         process.nextTick(() => { operation.fail(error); });
     } });
 exports.refusing = refusing;
+exports.CLOSED = 'the application closed the connection before the transaction ended';
+exports.KNEX_TIMEOUT = 'a statement timed out in Knex, and could still have taken effect';
 /** The connections that are enlisted, each with the recipient of calls that are made directly on it. */
 exports.enlisted = new WeakMap();
 /** Connections that an attached pool has lent outside a transaction, each with the check against use inside one. */

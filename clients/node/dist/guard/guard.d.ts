@@ -14,6 +14,8 @@ export declare class Guard {
     failure: AssentError | undefined;
     /** The last failure, even if it was undone: the application may still throw it. */
     lastFailure: AssentError | undefined;
+    /** The loss of the connection, which may happen between two statements. */
+    lost: AssentError | undefined;
     constructor(resource: string, fate: Fate, session: BranchSession);
     borrow(localCalls: readonly LocalCall[]): Borrower;
     /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
@@ -23,4 +25,5 @@ export declare class Guard {
     /** Refuses all further work. False: a statement is still running, and the connection must be closed. */
     stop(): Promise<boolean>;
     connectionLost(error: unknown): void;
+    get waitsForStream(): boolean;
 }

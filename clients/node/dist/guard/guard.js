@@ -26,6 +26,8 @@ class Guard {
     failure;
     /** The last failure, even if it was undone: the application may still throw it. */
     lastFailure;
+    /** The loss of the connection, which may happen between two statements. */
+    lost;
     #locals;
     #queue = [];
     #running;
@@ -47,12 +49,14 @@ class Guard {
                 this.#advance();
             },
             release: () => {
+                if (!this.#locals.has(borrower))
+                    return;
                 const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
-                if (this.#locals.has(borrower) && !ending) {
+                if (!ending) {
                     this.#abort('a connection was released inside a local transaction: commit it or roll it back first');
                 }
             },
-            destroy: () => { this.#abort('the application closed the connection before the transaction ended'); },
+            abort: (why) => { this.#abort(why); },
         };
         const innermost = localCalls.at(-1);
         if (innermost)
@@ -86,7 +90,11 @@ class Guard {
         this.#interrupt(this.#refusal());
         return false;
     }
-    connectionLost(error) { this.#interrupt(error); }
+    connectionLost(error) {
+        this.lost ??= (0, driver_errors_js_1.driverFailure)('the transaction', error, this.#place);
+        this.#interrupt(error);
+    }
+    get waitsForStream() { return this.#running?.call.operation.streams === true && this.#queue.length > 0; }
     #advance() {
         clearTimeout(this.#timer);
         if (this.#queue.length === 0)
@@ -156,6 +164,8 @@ class Guard {
             if (kind === 'write' && borrower.readOnly) {
                 throw this.#misuse(`${excerpt(operation.sql)} is refused in a read-only transaction`);
             }
+            if (kind === 'select' || kind === 'rollback-to')
+                this.#locals.noteSavepoint(borrower, operation.sql);
             if (!this.failure)
                 await this.#locals.beforeStatement(!this.session.postgres || !kind.startsWith('set'));
             await (operation.keepOnError ? this.#sendUnderSavepoint(call) : this.#send(call));
@@ -238,7 +248,7 @@ class Guard {
         if (!this.#active)
             return;
         const misuse = typeof why === 'string' || why instanceof errors_js_1.AssentError;
-        this.fate.doom('BRANCH_VOTED_NO', this.failure ??
+        this.fate.doom('BRANCH_VOTED_NO', this.failure ?? this.lost ??
             (misuse ? this.#misuse(`${this.resource}: ${(0, fate_js_1.messageOf)(why)}`) : (0, driver_errors_js_1.driverFailure)('a savepoint', why, this.#place)));
         this.#advance();
     }

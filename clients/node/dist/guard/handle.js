@@ -19,23 +19,29 @@ function deriveHandle(handle, submit) {
 function makeHandle(connection, borrower) {
     const release = () => { borrower.release(); };
     const destroy = (callback) => {
-        borrower.destroy();
+        borrower.abort(borrower_js_1.CLOSED);
         return Promise.resolve().then(callback);
     };
     // A prepared statement of mysql2 sends its commands to `_connection`.
     const bindStatement = (callback) => (error, statement) => {
         callback(error, statement && Object.create(statement, { _connection: { value: handle } }));
     };
-    let uuid; // Sequelize's mark of a checkout, which must not be shared with other borrowers.
+    // Not shared with other borrowers: the methods that this one replaces, and Sequelize's mark of a checkout.
+    const own = new Map([['uuid', undefined]]);
     const handle = new Proxy(connection, {
         set(target, name, value) {
-            if (name === 'uuid')
-                uuid = value;
-            return name === 'uuid' || Reflect.set(target, name, value);
+            // Knex gives up on a statement without telling the driver.
+            if (name === '__knex__disposed' && value?.name === 'KnexTimeoutError') {
+                borrower.abort(borrower_js_1.KNEX_TIMEOUT);
+            }
+            if (!own.has(name) && !(typeof value === 'function' && name in target))
+                return Reflect.set(target, name, value);
+            own.set(name, value);
+            return true;
         },
         get(target, name) {
-            if (name === 'uuid')
-                return uuid;
+            if (own.has(name))
+                return own.get(name);
             if (name === 'release')
                 return release;
             const value = Reflect.get(target, name);

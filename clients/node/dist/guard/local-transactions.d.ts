@@ -19,6 +19,8 @@ export declare class LocalTransactions {
     admits(borrower: Borrower): boolean;
     begin(borrower: Borrower): void;
     noteWork(borrower: Borrower): void;
+    /** Follows a framework's nested transactions, and throws if one would roll back the work of others. */
+    noteSavepoint(borrower: Borrower, sql: string): void;
     /** `readsData`: the statement fixes the isolation level. */
     beforeStatement(readsData: boolean): Promise<void>;
     /** Returns whether it rolled back to a savepoint. */

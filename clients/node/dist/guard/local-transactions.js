@@ -5,6 +5,9 @@ exports.LocalTransactions = void 0;
 const node_util_1 = require("node:util");
 const errors_js_1 = require("../errors.js");
 const sql_js_1 = require("./sql.js");
+const SAVEPOINT = /^\s*(SAVEPOINT|ROLLBACK\s.*?\bTO(?:\s+SAVEPOINT)?)\s+["`]?([^\s"`;]+)/is;
+const undoesOthers = () => (0, errors_js_1.invalid)('the ROLLBACK of a local transaction would also undo statements that ran ' +
+    "outside it: run them through the local transaction's object, or after it");
 class LocalTransactions {
     session;
     #stack = [];
@@ -23,15 +26,26 @@ class LocalTransactions {
     }
     begin(borrower) {
         // After two BEGINs of one borrower, it is not known which of them a ROLLBACK belongs to.
-        const interleaved = this.has(borrower);
-        if (interleaved)
-            for (const local of this.#stack)
-                local.interleaved = true;
-        this.#stack.push({ borrower, interleaved });
+        const interleaved = Number(this.has(borrower));
+        for (const local of this.#stack)
+            local.interleaved += interleaved;
+        this.#stack.push({ borrower, interleaved, nested: new Map() });
     }
     noteWork(borrower) {
         for (const local of this.#stack)
-            local.interleaved ||= local.borrower !== borrower;
+            if (local.borrower !== borrower)
+                ++local.interleaved;
+    }
+    /** Follows a framework's nested transactions, and throws if one would roll back the work of others. */
+    noteSavepoint(borrower, sql) {
+        const local = this.#stack.at(-1);
+        const [, verb, name] = SAVEPOINT.exec(sql)?.map((part) => part.toUpperCase()) ?? [];
+        if (local?.borrower !== borrower || !name)
+            return;
+        if (verb === 'SAVEPOINT')
+            local.nested.set(name, local.interleaved);
+        else if (local.interleaved > (local.nested.get(name) ?? 0))
+            throw undoesOthers();
     }
     /** `readsData`: the statement fixes the isolation level. */
     async beforeStatement(readsData) {
@@ -50,10 +64,8 @@ class LocalTransactions {
             throw (0, errors_js_1.invalid)(`${how.toUpperCase()} without a matching BEGIN is refused on an enlisted connection: return ` +
                 "from the transaction's function to commit, or throw to roll back");
         }
-        if (how === 'rollback' && local.interleaved) {
-            throw (0, errors_js_1.invalid)('the ROLLBACK of a local transaction would also undo statements that ran outside it: ' +
-                "run them through the local transaction's object, or after it");
-        }
+        if (how === 'rollback' && local.interleaved > 0)
+            throw undoesOthers();
         if (local.savepoint) {
             if (how === 'rollback')
                 await this.session.run(`ROLLBACK TO SAVEPOINT ${local.savepoint}`);

@@ -32,6 +32,14 @@ function submittable(client, query, sql, send) {
         fail: (error) => { query.handleError(error, client.connection); },
     };
 }
+const copyValues = (values) => Array.isArray(values) ? values.slice() : values;
+/** The statement is sent later, by when the application may have changed its object. */
+function snapshot(config) {
+    if (typeof config !== 'object' || config === null)
+        return config;
+    const { text, name, values } = config; // Template libraries define these as getters.
+    return Object.setPrototypeOf({ ...config, text, name, values: copyValues(values), callback: undefined }, config);
+}
 function submit(client, recipient, send, [config, ...rest]) {
     const query = (typeof config === 'string' ? { text: config } : config ?? {});
     const text = query.text ?? query.cursor?.text ?? client.connection?.parsedStatements?.[query.name ?? ''];
@@ -53,17 +61,19 @@ function submit(client, recipient, send, [config, ...rest]) {
         reply = patch_js_1.ignore;
         first(error, result);
     };
+    const args = [snapshot(config), ...rest.filter((argument) => typeof argument !== 'function').map(copyValues)];
     recipient.submit({
         sql,
         start: (done) => {
-            const own = query.callback;
-            send(config, typeof rest[0] === 'function' ? undefined : rest[0], (error, result) => {
+            const finish = (error, result) => {
                 done(error);
                 replyOnce(error, result);
-            });
-            // pg may store the callback in the application's object, which can be used again.
-            if (query.callback !== own)
-                query.callback = own;
+            };
+            // `send` may be a wrapper of the application, which supports only the form that the application uses.
+            if (callback)
+                send(...args, finish);
+            else
+                send(...args).then((result) => { finish(null, result); }, finish);
         },
         succeed: () => { replyOnce(null, { command: /\w+/.exec(sql)?.[0].toUpperCase(), rowCount: null, rows: [] }); },
         fail: replyOnce,
@@ -86,11 +96,23 @@ function cancel({ host, port, processID, secretKey, connection }) {
     socket.on('error', patch_js_1.ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
 }
 function pgDriver(client) {
-    (0, patch_js_1.patch)(client, 'query', (original, args) => {
-        const recipient = (0, borrower_js_1.recipientFor)(client);
-        return (0, borrower_js_1.callAs)(undefined, () => recipient ? submit(client, recipient, original, args) : original(...args));
-    });
-    const run = async (sql) => (await (0, borrower_js_1.callAs)('unguarded', () => client.query(sql))).rows;
+    let intercepted = 0;
+    const intercept = () => {
+        (0, patch_js_1.patch)(client, 'query', (original, args) => {
+            ++intercepted;
+            const recipient = (0, borrower_js_1.recipientFor)(client);
+            return (0, borrower_js_1.callAs)(undefined, () => recipient ? submit(client, recipient, original, args) : original(...args));
+        });
+    };
+    intercept();
+    const run = async (sql) => {
+        const before = intercepted;
+        const { rows } = await (0, borrower_js_1.callAs)('unguarded', () => client.query(sql));
+        // The application has put back a method that it had saved before the connection was first enlisted.
+        if (intercepted === before)
+            intercept();
+        return rows;
+    };
     return {
         connection: client, family: 'pg', run,
         close: () => client.end?.(),

@@ -6,12 +6,17 @@ exports.shareMysqlPool = shareMysqlPool;
 // Pools of the drivers, which Kysely and Drizzle use too. Their query methods check out through the patched method.
 const node_async_hooks_1 = require("node:async_hooks");
 const node_util_1 = require("node:util");
+const borrower_js_1 = require("../guard/borrower.js");
 const handle_js_1 = require("../guard/handle.js");
 const patch_js_1 = require("../guard/patch.js");
 const scope_js_1 = require("../scope.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 function route(pool, method, shared) {
+    // The application may have bound or promisified the method before it was patched.
+    pool.on?.('acquire', (connection) => shared.watch(connection));
     (0, patch_js_1.patch)(pool, method, (original, args) => {
+        if (args[0] && typeof args[0] !== 'function')
+            return original(...args); // Selects another pool of a cluster.
         const callback = args[0];
         if (!callback)
             return shared.checkOut(original);
@@ -34,7 +39,10 @@ function routeRelease(pool, method, action = 'release') {
         const borrower = (0, handle_js_1.borrowerOf)(args[0]);
         if (!borrower)
             return (0, scope_js_1.unscoped)(() => original(...args));
-        borrower[action]();
+        if (action === 'release')
+            borrower.release();
+        else
+            borrower.abort(borrower_js_1.CLOSED);
         return Promise.resolve();
     });
 }

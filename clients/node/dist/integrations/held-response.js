@@ -9,6 +9,8 @@ class HeldResponse {
     #sendHead;
     #chunks = [];
     #status;
+    /** Set by end(). Only an error can replace it. */
+    #final;
     #complete = false;
     #state = 'holding';
     constructor(response) {
@@ -34,13 +36,16 @@ class HeldResponse {
         });
         hold('end', (args) => {
             this.#write(args);
+            if (!this.#final || (this.#final.status < 400 && response.statusCode >= 400))
+                this.#final = this.#written;
             this.#complete = true;
             this.#ended.resolve(undefined);
         });
     }
     /** Resolves when the handler has called end(). */
     get ended() { return this.#ended.promise; }
-    get content() {
+    get content() { return this.#final ?? this.#written; }
+    get #written() {
         const { response } = this;
         return { status: response.statusCode, headers: { ...response.getHeaders() }, body: Buffer.concat(this.#chunks) };
     }

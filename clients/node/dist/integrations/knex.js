@@ -2,6 +2,8 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.shareKnex = shareKnex;
 // Knex keeps a pool of its own, behind its client's acquireConnection and releaseConnection.
+const borrower_js_1 = require("../guard/borrower.js");
+const handle_js_1 = require("../guard/handle.js");
 const patch_js_1 = require("../guard/patch.js");
 const scope_js_1 = require("../scope.js");
 const driver_pools_js_1 = require("./driver-pools.js");
@@ -18,6 +20,11 @@ function shareKnex(client) {
     });
     (0, patch_js_1.patch)(client, 'acquireConnection', (original) => shared.checkOut(original));
     (0, driver_pools_js_1.routeRelease)(client, 'releaseConnection');
+    // The cancellation misses a statement that is still waiting for its turn on the shared connection.
+    (0, patch_js_1.patch)(client, 'cancelQuery', (original, args) => {
+        (0, handle_js_1.borrowerOf)(args[0])?.abort(borrower_js_1.KNEX_TIMEOUT);
+        return (0, scope_js_1.unscoped)(() => original(...args));
+    });
     (0, patch_js_1.patch)(client, 'transaction', (original, args) => (0, scope_js_1.inLocalCall)(() => original(...args)));
     return shared;
 }

@@ -56,6 +56,7 @@ function onDestroyedByHandler({ socket }, tx, listener) {
     });
 }
 async function runHandler(tx, request, held, next) {
+    tx.enlistments.servesRequest = true;
     // Events come from the socket, so their listeners would run outside the transaction.
     const context = new node_async_hooks_1.AsyncResource('assent.request');
     (0, patch_js_1.patch)(request, 'emit', (original, args) => context.runInAsyncScope(original, undefined, ...args));

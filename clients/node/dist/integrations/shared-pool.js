@@ -44,12 +44,17 @@ class SharedPool {
         const fate = this.#scope()?.enlistments.fate;
         return fate && (0, borrower_js_1.refusing)(() => {
             const error = (0, errors_js_1.invalid)(`this connection was checked out outside transaction ${fate.gtrid} and is not part of ` +
-                "it: check it out in the transaction's function, or wrap the call in outside()");
+                "it: check it out in the transaction's function, with no method that was bound before attach, or wrap the " +
+                'call in outside()');
             if (!fate.ended)
                 fate.doom('CLIENT_ROLLBACK', error);
             return error;
         });
     };
-    #scope() { return (0, scope_js_1.findScope)((one) => one.pools.has(this) || this.attachments.has(one.links)); }
+    /** The transaction of another client is found too, so that it can refuse the pool. */
+    #scope() {
+        return (0, scope_js_1.findScope)((one) => one.pools.has(this) || (this.attachments.size > 0 &&
+            (this.attachments.has(one.links) || !one.fate.ended)));
+    }
 }
 exports.SharedPool = SharedPool;

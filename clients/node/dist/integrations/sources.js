@@ -1,5 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
+exports.takesCallbacks = void 0;
 exports.poolOf = poolOf;
 // Recognizes pools and framework instances by their methods, so that this package imports none of them.
 const errors_js_1 = require("../errors.js");
@@ -11,8 +12,11 @@ const sequelize_js_1 = require("./sequelize.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 const typeorm_js_1 = require("./typeorm.js");
 const pools = new WeakMap();
+/** A pool of mysql2's callback API, or a namespace of its pool cluster. */
+const takesCallbacks = (pool) => (0, patch_js_1.can)(pool, 'promise') || '_cluster' in pool;
+exports.takesCallbacks = takesCallbacks;
 function share(source) {
-    const { client, driver, pool, $client, transacting } = source;
+    const { client, driver, pool, poolNamespace, $client, transacting } = source;
     if ((0, patch_js_1.can)(client, 'acquireConnection'))
         return poolOf(client);
     if ((0, patch_js_1.can)(source, 'acquireConnection', 'queryBuilder')) {
@@ -32,11 +36,13 @@ function share(source) {
     }
     if ((0, patch_js_1.can)(pool, 'getConnection', 'promise'))
         return poolOf(pool); // mysql2/promise.
+    if (poolNamespace)
+        return poolOf(poolNamespace);
     if ((0, patch_js_1.can)(source, 'getConnection', 'activeConnections')) {
         throw (0, errors_js_1.invalid)('query() on a pool of the package mariadb cannot be guarded: pass a pool of mysql2');
     }
     if ((0, patch_js_1.can)(source, 'getConnection'))
-        return (0, driver_pools_js_1.shareMysqlPool)(source, (0, patch_js_1.can)(source, 'promise'));
+        return (0, driver_pools_js_1.shareMysqlPool)(source, (0, exports.takesCallbacks)(source));
     return 'totalCount' in source && (0, patch_js_1.can)(source, 'connect') ? (0, driver_pools_js_1.sharePgPool)(source) : undefined;
 }
 /** Undefined if `source` is neither a pool nor a framework instance. */

@@ -32,6 +32,8 @@ export class Guard {
   failure: AssentError | undefined;
   /** The last failure, even if it was undone: the application may still throw it. */
   lastFailure: AssentError | undefined;
+  /** The loss of the connection, which may happen between two statements. */
+  lost: AssentError | undefined;
   readonly #locals: LocalTransactions;
   #queue: Call[] = [];
   #running: {readonly call: Call; readonly finished: Promise<void>} | undefined;
@@ -52,12 +54,13 @@ export class Guard {
         this.#advance();
       },
       release: () => {
+        if (!this.#locals.has(borrower)) return;
         const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
-        if (this.#locals.has(borrower) && !ending) {
+        if (!ending) {
           this.#abort('a connection was released inside a local transaction: commit it or roll it back first');
         }
       },
-      destroy: () => { this.#abort('the application closed the connection before the transaction ended'); },
+      abort: (why) => { this.#abort(why); },
     };
     const innermost = localCalls.at(-1);
     if (innermost) innermost.owner ??= borrower;
@@ -90,7 +93,12 @@ export class Guard {
     return false;
   }
 
-  connectionLost(error: unknown): void { this.#interrupt(error); }
+  connectionLost(error: unknown): void {
+    this.lost ??= driverFailure('the transaction', error, this.#place);
+    this.#interrupt(error);
+  }
+
+  get waitsForStream(): boolean { return this.#running?.call.operation.streams === true && this.#queue.length > 0; }
 
   #advance(): void {
     clearTimeout(this.#timer);
@@ -156,6 +164,7 @@ export class Guard {
       if (kind === 'write' && borrower.readOnly) {
         throw this.#misuse(`${excerpt(operation.sql)} is refused in a read-only transaction`);
       }
+      if (kind === 'select' || kind === 'rollback-to') this.#locals.noteSavepoint(borrower, operation.sql);
       if (!this.failure) await this.#locals.beforeStatement(!this.session.postgres || !kind.startsWith('set'));
       await (operation.keepOnError ? this.#sendUnderSavepoint(call) : this.#send(call));
     }
@@ -233,7 +242,7 @@ export class Guard {
   #abort(why: unknown): void {
     if (!this.#active) return;
     const misuse = typeof why === 'string' || why instanceof AssentError;
-    this.fate.doom('BRANCH_VOTED_NO', this.failure ??
+    this.fate.doom('BRANCH_VOTED_NO', this.failure ?? this.lost ??
       (misuse ? this.#misuse(`${this.resource}: ${messageOf(why)}`) : driverFailure('a savepoint', why, this.#place)));
     this.#advance();
   }

@@ -1,5 +1,5 @@
 // What a pool lends inside a transaction: a proxy of the enlisted connection that belongs to one borrower.
-import {callAs, type Borrower} from './borrower.js';
+import {callAs, CLOSED, KNEX_TIMEOUT, type Borrower} from './borrower.js';
 import {can, type Callback, type Method} from './patch.js';
 
 const SENDING = new Set<string | symbol>(['query', 'execute', 'prepare', 'addCommand', 'batch', 'queryStream',
@@ -18,21 +18,27 @@ export function deriveHandle(handle: object, submit: Borrower['submit']): object
 export function makeHandle(connection: object, borrower: Borrower): object {
   const release = (): void => { borrower.release(); };
   const destroy = (callback?: () => void): Promise<void> => {
-    borrower.destroy();
+    borrower.abort(CLOSED);
     return Promise.resolve().then(callback);
   };
   // A prepared statement of mysql2 sends its commands to `_connection`.
   const bindStatement = (callback: Callback): Callback => (error, statement) => {
     callback(error, statement && Object.create(statement, {_connection: {value: handle}}));
   };
-  let uuid: unknown;  // Sequelize's mark of a checkout, which must not be shared with other borrowers.
+  // Not shared with other borrowers: the methods that this one replaces, and Sequelize's mark of a checkout.
+  const own = new Map<string | symbol, unknown>([['uuid', undefined]]);
   const handle: object = new Proxy(connection, {
     set(target, name, value): boolean {
-      if (name === 'uuid') uuid = value;
-      return name === 'uuid' || Reflect.set(target, name, value);
+      // Knex gives up on a statement without telling the driver.
+      if (name === '__knex__disposed' && (value as Error | undefined)?.name === 'KnexTimeoutError') {
+        borrower.abort(KNEX_TIMEOUT);
+      }
+      if (!own.has(name) && !(typeof value === 'function' && name in target)) return Reflect.set(target, name, value);
+      own.set(name, value);
+      return true;
     },
     get(target, name): unknown {
-      if (name === 'uuid') return uuid;
+      if (own.has(name)) return own.get(name);
       if (name === 'release') return release;
       const value: unknown = Reflect.get(target, name);
       // promise() and the disposers must see the handle as `this`.

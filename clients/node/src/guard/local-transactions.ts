@@ -17,9 +17,16 @@ interface Local {
   readonly borrower: Borrower;
   /** Set at the first statement, because PostgreSQL cannot change the isolation level after a savepoint. */
   savepoint?: string;
-  /** Work that is not its own has run since it began, which a rollback would undo too. */
-  interleaved: boolean;
+  /** Counts the statements of others since it began, which a rollback would undo too. */
+  interleaved: number;
+  /** The savepoints that the framework has set in it, each with the value of `interleaved` at that time. */
+  readonly nested: Map<string, number>;
 }
+
+const SAVEPOINT = /^\s*(SAVEPOINT|ROLLBACK\s.*?\bTO(?:\s+SAVEPOINT)?)\s+["`]?([^\s"`;]+)/is;
+
+const undoesOthers = (): Error => invalid('the ROLLBACK of a local transaction would also undo statements that ran ' +
+  "outside it: run them through the local transaction's object, or after it");
 
 export class LocalTransactions {
   readonly #stack: Local[] = [];
@@ -40,13 +47,22 @@ export class LocalTransactions {
 
   begin(borrower: Borrower): void {
     // After two BEGINs of one borrower, it is not known which of them a ROLLBACK belongs to.
-    const interleaved = this.has(borrower);
-    if (interleaved) for (const local of this.#stack) local.interleaved = true;
-    this.#stack.push({borrower, interleaved});
+    const interleaved = Number(this.has(borrower));
+    for (const local of this.#stack) local.interleaved += interleaved;
+    this.#stack.push({borrower, interleaved, nested: new Map()});
   }
 
   noteWork(borrower: Borrower): void {
-    for (const local of this.#stack) local.interleaved ||= local.borrower !== borrower;
+    for (const local of this.#stack) if (local.borrower !== borrower) ++local.interleaved;
+  }
+
+  /** Follows a framework's nested transactions, and throws if one would roll back the work of others. */
+  noteSavepoint(borrower: Borrower, sql: string): void {
+    const local = this.#stack.at(-1);
+    const [, verb, name] = SAVEPOINT.exec(sql)?.map((part) => part.toUpperCase()) ?? [];
+    if (local?.borrower !== borrower || !name) return;
+    if (verb === 'SAVEPOINT') local.nested.set(name, local.interleaved);
+    else if (local.interleaved > (local.nested.get(name) ?? 0)) throw undoesOthers();
   }
 
   /** `readsData`: the statement fixes the isolation level. */
@@ -66,10 +82,7 @@ export class LocalTransactions {
       throw invalid(`${how.toUpperCase()} without a matching BEGIN is refused on an enlisted connection: return ` +
         "from the transaction's function to commit, or throw to roll back");
     }
-    if (how === 'rollback' && local.interleaved) {
-      throw invalid('the ROLLBACK of a local transaction would also undo statements that ran outside it: ' +
-        "run them through the local transaction's object, or after it");
-    }
+    if (how === 'rollback' && local.interleaved > 0) throw undoesOthers();
     if (local.savepoint) {
       if (how === 'rollback') await this.session.run(`ROLLBACK TO SAVEPOINT ${local.savepoint}`);
       await this.session.run(`RELEASE SAVEPOINT ${local.savepoint}`);

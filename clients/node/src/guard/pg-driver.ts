@@ -24,6 +24,7 @@ export interface PgClient {
 interface Query {
   readonly text?: unknown;
   readonly name?: string;
+  readonly values?: unknown;
   readonly cursor?: Query;
   callback?: Callback | undefined;
   handleError(error: unknown, connection: unknown): void;
@@ -55,6 +56,15 @@ function submittable(client: PgClient, query: Query, sql: string, send: Method):
   };
 }
 
+const copyValues = (values: unknown): unknown => Array.isArray(values) ? values.slice() : values;
+
+/** The statement is sent later, by when the application may have changed its object. */
+function snapshot(config: unknown): unknown {
+  if (typeof config !== 'object' || config === null) return config;
+  const {text, name, values} = config as Query;  // Template libraries define these as getters.
+  return Object.setPrototypeOf({...config, text, name, values: copyValues(values), callback: undefined}, config);
+}
+
 function submit(client: PgClient, recipient: Recipient, send: Method, [config, ...rest]: unknown[]): unknown {
   const query = (typeof config === 'string' ? {text: config} : config ?? {}) as Query;
   const text = query.text ?? query.cursor?.text ?? client.connection?.parsedStatements?.[query.name ?? ''];
@@ -73,16 +83,17 @@ function submit(client: PgClient, recipient: Recipient, send: Method, [config, .
     reply = ignore;
     first(error, result);
   };
+  const args = [snapshot(config), ...rest.filter((argument) => typeof argument !== 'function').map(copyValues)];
   recipient.submit({
     sql,
     start: (done) => {
-      const own = query.callback;
-      send(config, typeof rest[0] === 'function' ? undefined : rest[0], (error: unknown, result: unknown) => {
+      const finish: Callback = (error, result) => {
         done(error);
         replyOnce(error, result);
-      });
-      // pg may store the callback in the application's object, which can be used again.
-      if (query.callback !== own) query.callback = own;
+      };
+      // `send` may be a wrapper of the application, which supports only the form that the application uses.
+      if (callback) send(...args, finish);
+      else (send(...args) as Promise<unknown>).then((result) => { finish(null, result); }, finish);
     },
     succeed: () => { replyOnce(null, {command: /\w+/.exec(sql)?.[0].toUpperCase(), rowCount: null, rows: []}); },
     fail: replyOnce,
@@ -105,12 +116,22 @@ function cancel({host, port, processID, secretKey, connection}: PgClient): void 
 }
 
 export function pgDriver(client: PgClient): Driver {
-  patch(client, 'query', (original, args) => {
-    const recipient = recipientFor(client);
-    return callAs(undefined, () => recipient ? submit(client, recipient, original, args) : original(...args));
-  });
-  const run = async (sql: string): Promise<{busy?: unknown}[] | undefined> =>
-    (await callAs('unguarded', () => client.query(sql))).rows;
+  let intercepted = 0;
+  const intercept = (): void => {
+    patch(client, 'query', (original, args) => {
+      ++intercepted;
+      const recipient = recipientFor(client);
+      return callAs(undefined, () => recipient ? submit(client, recipient, original, args) : original(...args));
+    });
+  };
+  intercept();
+  const run = async (sql: string): Promise<{busy?: unknown}[] | undefined> => {
+    const before = intercepted;
+    const {rows} = await callAs('unguarded', () => client.query(sql));
+    // The application has put back a method that it had saved before the connection was first enlisted.
+    if (intercepted === before) intercept();
+    return rows;
+  };
   return {
     connection: client, family: 'pg', run,
     close: () => client.end?.(),

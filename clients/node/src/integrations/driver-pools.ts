@@ -1,6 +1,8 @@
 // Pools of the drivers, which Kysely and Drizzle use too. Their query methods check out through the patched method.
 import {AsyncResource} from 'node:async_hooks';
+import type {EventEmitter} from 'node:events';
 import {promisify} from 'node:util';
+import {CLOSED} from '../guard/borrower.js';
 import {borrowerOf} from '../guard/handle.js';
 import {callBack, ignore, patch, type Callback, type Method} from '../guard/patch.js';
 import {unscoped} from '../scope.js';
@@ -9,7 +11,10 @@ import {SharedPool} from './shared-pool.js';
 interface Pooled { release: (closed?: boolean) => unknown }
 
 function route(pool: object, method: string, shared: SharedPool): SharedPool {
+  // The application may have bound or promisified the method before it was patched.
+  (pool as Partial<EventEmitter>).on?.('acquire', (connection: object) => shared.watch(connection));
   patch(pool, method, (original, args) => {
+    if (args[0] && typeof args[0] !== 'function') return original(...args);  // Selects another pool of a cluster.
     const callback = args[0] as Callback | undefined;
     if (!callback) return shared.checkOut(original);
     const borrowed = shared.borrow();
@@ -31,7 +36,8 @@ export function routeRelease(pool: object, method: string, action: 'release' | '
   patch(pool, method, (original, args) => {
     const borrower = borrowerOf(args[0]);
     if (!borrower) return unscoped(() => original(...args));
-    borrower[action]();
+    if (action === 'release') borrower.release();
+    else borrower.abort(CLOSED);
     return Promise.resolve();
   });
 }

@@ -14,6 +14,8 @@ export class HeldResponse {
   readonly #sendHead: unknown;
   #chunks: Buffer[] = [];
   #status: number | undefined;
+  /** Set by end(). Only an error can replace it. */
+  #final: StoredResponse | undefined;
   #complete = false;
   #state: 'holding' | 'sending' | 'sent' = 'holding';
 
@@ -39,6 +41,7 @@ export class HeldResponse {
     });
     hold('end', (args) => {
       this.#write(args);
+      if (!this.#final || (this.#final.status < 400 && response.statusCode >= 400)) this.#final = this.#written;
       this.#complete = true;
       this.#ended.resolve(undefined);
     });
@@ -47,7 +50,9 @@ export class HeldResponse {
   /** Resolves when the handler has called end(). */
   get ended(): Promise<unknown> { return this.#ended.promise; }
 
-  get content(): StoredResponse {
+  get content(): StoredResponse { return this.#final ?? this.#written; }
+
+  get #written(): StoredResponse {
     const {response} = this;
     return {status: response.statusCode, headers: {...response.getHeaders()}, body: Buffer.concat(this.#chunks)};
   }

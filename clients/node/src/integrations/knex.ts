@@ -1,6 +1,8 @@
 // Knex keeps a pool of its own, behind its client's acquireConnection and releaseConnection.
+import {KNEX_TIMEOUT} from '../guard/borrower.js';
+import {borrowerOf} from '../guard/handle.js';
 import {patch} from '../guard/patch.js';
-import {inLocalCall} from '../scope.js';
+import {inLocalCall, unscoped} from '../scope.js';
 import {routeRelease} from './driver-pools.js';
 import {SharedPool} from './shared-pool.js';
 
@@ -20,6 +22,11 @@ export function shareKnex(client: KnexClient): SharedPool {
   });
   patch(client, 'acquireConnection', (original) => shared.checkOut(original));
   routeRelease(client, 'releaseConnection');
+  // The cancellation misses a statement that is still waiting for its turn on the shared connection.
+  patch(client, 'cancelQuery', (original, args) => {
+    borrowerOf(args[0])?.abort(KNEX_TIMEOUT);
+    return unscoped(() => original(...args));
+  });
   patch(client, 'transaction', (original, args) => inLocalCall(() => original(...args)));
   return shared;
 }

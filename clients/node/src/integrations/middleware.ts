@@ -64,6 +64,7 @@ function onDestroyedByHandler({socket}: IncomingMessage, tx: Transaction, listen
 
 async function runHandler(tx: Transaction, request: IncomingMessage, held: HeldResponse, next: () => unknown):
   Promise<StoredResponse> {
+  tx.enlistments.servesRequest = true;
   // Events come from the socket, so their listeners would run outside the transaction.
   const context = new AsyncResource('assent.request');
   patch(request, 'emit', (original, args) => context.runInAsyncScope(original, undefined, ...args));

@@ -53,11 +53,16 @@ export class SharedPool {
     const fate = this.#scope()?.enlistments.fate;
     return fate && refusing(() => {
       const error = invalid(`this connection was checked out outside transaction ${fate.gtrid} and is not part of ` +
-        "it: check it out in the transaction's function, or wrap the call in outside()");
+        "it: check it out in the transaction's function, with no method that was bound before attach, or wrap the " +
+        'call in outside()');
       if (!fate.ended) fate.doom('CLIENT_ROLLBACK', error);
       return error;
     });
   };
 
-  #scope(): Scope | undefined { return findScope((one) => one.pools.has(this) || this.attachments.has(one.links)); }
+  /** The transaction of another client is found too, so that it can refuse the pool. */
+  #scope(): Scope | undefined {
+    return findScope((one) => one.pools.has(this) || (this.attachments.size > 0 &&
+      (this.attachments.has(one.links) || !one.fate.ended)));
+  }
 }

@@ -10,8 +10,11 @@ import {shareTypeorm} from './typeorm.js';
 
 const pools = new WeakMap<object, SharedPool | undefined>();
 
+/** A pool of mysql2's callback API, or a namespace of its pool cluster. */
+export const takesCallbacks = (pool: object): boolean => can(pool, 'promise') || '_cluster' in pool;
+
 function share(source: object): SharedPool | undefined {
-  const {client, driver, pool, $client, transacting} = source as Record<string, object | undefined>;
+  const {client, driver, pool, poolNamespace, $client, transacting} = source as Record<string, object | undefined>;
   if (can(client, 'acquireConnection')) return poolOf(client);
   if (can(source, 'acquireConnection', 'queryBuilder')) {
     if (transacting) throw invalid('this Knex object is already in a transaction: pass the Knex instance');
@@ -25,10 +28,11 @@ function share(source: object): SharedPool | undefined {
     return poolOf($client);
   }
   if (can(pool, 'getConnection', 'promise')) return poolOf(pool);  // mysql2/promise.
+  if (poolNamespace) return poolOf(poolNamespace);
   if (can(source, 'getConnection', 'activeConnections')) {
     throw invalid('query() on a pool of the package mariadb cannot be guarded: pass a pool of mysql2');
   }
-  if (can(source, 'getConnection')) return shareMysqlPool(source as never, can(source, 'promise'));
+  if (can(source, 'getConnection')) return shareMysqlPool(source as never, takesCallbacks(source));
   return 'totalCount' in source && can(source, 'connect') ? sharePgPool(source as never) : undefined;
 }
 

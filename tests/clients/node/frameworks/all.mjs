@@ -1,6 +1,8 @@
 // The tests share one table, so they run in one process, one after another.
 import '../system/all.mjs';
+import '../system/applications.mjs';
 import './orms.mjs';
+import './applications.mjs';
 import './express.mjs';
 import './manual.mjs';
 import '../system/frozen-leader.mjs';

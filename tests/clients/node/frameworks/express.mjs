@@ -5,7 +5,7 @@ import {Readable} from 'node:stream';
 import express5 from 'express';
 import express4 from 'express4';
 import {unreachable} from '../servers.mjs';
-import {ABORTED, assertKept, client, Client, fail, gate, OPTIONS, test} from '../system/fixture.mjs';
+import {ABORTED, assertKept, client, Client, fail, gate, OPTIONS, outside, test} from '../system/fixture.mjs';
 import {withSequelize} from './models.mjs';
 
 for (const [version, express] of Object.entries({express4, express5})) {
@@ -53,6 +53,30 @@ for (const [version, express] of Object.entries({express4, express5})) {
       }), ABORTED, String(handler));
     }
     await assertKept('bank_my', []);
+  });
+
+  scenario('after a missing return, the first response stands', async ({add, app, post}) => {
+    app.post('/:status', client.middleware(), (request, response, next) => add(1).then(() => {
+      response.status(Number(request.params.status)).send('first');
+      response.status(201).send('the second');
+    }).catch(next));
+    const replies = [];
+    const call = (path) => client.transaction(async (tx) => {
+      const reply = await post(path, tx);
+      replies.push([reply.status, await reply.text()]);
+    });
+    await assert.rejects(call('/400'), ABORTED);
+    await call('/201');
+    assert.deepEqual(replies, [[400, 'first'], [201, 'first']]);
+    await assertKept('bank_my', [1]);
+  });
+
+  scenario('a joined handler begins a transaction of its own only in outside()', async ({app, post}) => {
+    const service = (id) => client.transaction((tx) => tx.execute('bank_my', `INSERT INTO items VALUES (${id}, 0)`));
+    app.post('/', client.middleware(), (request, response, next) =>
+      outside(() => service(1)).then(() => service(2)).then(() => response.end(), next));
+    await assert.rejects(client.transaction((tx) => post('/', tx)), ABORTED);
+    await assertKept('bank_my', [1]);
   });
 
   scenario('failsOn, request events and piped responses', async ({add, app, post}) => {

@@ -1,17 +1,11 @@
 // Knex, Kysely, Drizzle, TypeORM and Sequelize, each on PostgreSQL and MariaDB.
 import assert from 'node:assert/strict';
 import Cursor from 'pg-cursor';
-import {ABORTED, assertKept, client, Client, fail, gate, ignore, observe, OPTIONS, RESOURCES, test, waitUntil}
+import {ABORTED, assertKept, client, Client, fail, gate, ignore, observe, OPTIONS, RESOURCES, waitUntil}
   from '../system/fixture.mjs';
 import {unreachable} from '../servers.mjs';
 import * as models from './models.mjs';
-
-const scenarios = (resource, create) => (name, body) => test(`${resource} ${create.name}: ${name}`, async (t) => {
-  const model = await create(resource === 'bank_pg');
-  t.after(model.close);
-  client.attach(resource, model.source);
-  await body(model, t);
-});
+import {scenarios} from './scenarios.mjs';
 
 /** Two transactions read the same value, then increment it. */
 async function assertNoLostUpdate(resource, {add, get, set}, around) {
