@@ -7,21 +7,22 @@ transaction in whose block they run.
         session.add_all([order, reservation])
 """
 import functools
+import importlib
 import weakref
 from typing import Any, Dict, List, Optional
 
-from sqlalchemy import event
+from sqlalchemy import event, util
 from sqlalchemy.engine import Engine
 from sqlalchemy.orm import Session
+from sqlalchemy.orm.state import InstanceState
 
-from ._core import scope
+from ._core import scope, threads
 from ._core.guard import guard_of, late_work
 from ._core.own_branch import log
 from ._core.patching import wrap_method
 from ._core.screening import may_write
 from ._core.unit import Unit
 from ._frameworks import alchemy_common as common
-from ._frameworks import threads
 from ._frameworks.alchemy_lease import Checkout, Lease, lease_of
 from .errors import InvalidArgument
 
@@ -47,6 +48,9 @@ def register(engine: Any, resource: Optional[str]) -> None:
         raise InvalidArgument(f"{engine!r} is not PostgreSQL, MariaDB or MySQL: register it with "
                               "None")
     _install_hooks()
+    if engine.dialect.is_async:  # The import needs greenlet.
+        wrap_method(importlib.import_module("sqlalchemy.ext.asyncio").AsyncConnection,
+                    "get_raw_connection", _get_raw_connection)
     _resources[engine.dialect] = resource
 
 
@@ -54,10 +58,12 @@ class _Engines:
     """The sessions and pooled connections of one unit."""
 
     def __init__(self, unit: Unit) -> None:
-        self.sessions: Dict[Any, None] = {}  # An ordered set.
+        self.sessions: Dict[Any, Optional[threads.Job]] = {}  # With the last user of each.
         self._unit = unit
         self._earlier = _earlier.get(unit.owner, ())
         self._checkouts: Dict[Any, Checkout] = {}
+        if any(map(self._pending, list(self._earlier))):
+            unit.repeatable = False
 
     def lease(self, engine: Any, resource: str, connect: Any) -> Lease:
         if engine.dialect not in self._checkouts:
@@ -90,7 +96,17 @@ class _Engines:
                 found[session] = bind
         return found
 
+    def _refuse_unfinished_jobs(self) -> None:
+        jobs = [job for session, job in list(self.sessions.items()) if self._pending(session)]
+        for checkout in list(self._checkouts.values()):
+            jobs += checkout.writers.values()
+        if any(job and job not in (self._unit.owner, threads.job()) and not job.done()
+               for job in jobs):
+            raise self._unit.refuse("a task or thread with uncommitted changes was still running: "
+                                    "wait for it, or let it commit its Session first")
+
     async def flush(self) -> None:
+        self._refuse_unfinished_jobs()
         for session, engine in self._participants().items():
             await common.run(self._unit, engine, common.prepare_session, session)
 
@@ -130,6 +146,13 @@ def _raw_connection(original: Any, engine: Any, *args: Any, **kwargs: Any) -> An
     return _engines_of(unit).lease(engine, resource, connect)
 
 
+async def _get_raw_connection(original: Any, connection: Any) -> Any:
+    pooled = await original(connection)
+    if isinstance(pooled, Lease):
+        await util.greenlet_spawn(pooled.expose)
+    return pooled
+
+
 def _note_session(session: Any, _: Any) -> None:
     unit = scope.current()
     earlier = _earlier.setdefault(scope.caller(), weakref.WeakSet())
@@ -137,7 +160,25 @@ def _note_session(session: Any, _: Any) -> None:
         earlier.add(session)
     elif not unit.sealed:
         earlier.discard(session)
-        _engines_of(unit).sessions[session] = None
+        _engines_of(unit).sessions[session] = threads.job()
+
+
+def _note_change(original: Any, target: Any, /, *args: Any, **kwargs: Any) -> Any:
+    """Finds a session that another task or thread has begun. No event reports these changes."""
+    if scope.units():
+        session = target if isinstance(target, Session) else target.session
+        if session is not None:
+            _note_session(session, None)
+    return original(target, *args, **kwargs)
+
+
+def _observe(unit: Unit) -> None:
+    if any(_resources.values()) and scope.ends_with_call():
+        raise InvalidArgument(
+            "registered engines would not take part in a transaction that begins in another task "
+            "or thread than its work: begin it where the work runs, without wait_for or "
+            "to_thread. In FastAPI, make the dependency `async def` and use AsyncClient")
+    _engines_of(unit)
 
 
 def _refuse_escape(connection: Any, _cursor: Any, sql: str, *_: Any) -> None:
@@ -164,7 +205,9 @@ def _install_hooks() -> None:
     common.install_hooks()
     threads.install_hooks()
     wrap_method(Engine, "raw_connection", _raw_connection)
+    wrap_method(InstanceState, "_modified_event", _note_change)
+    wrap_method(Session, "delete", _note_change)
     event.listen(Engine, "before_cursor_execute", _refuse_escape)
     event.listen(Session, "after_transaction_create", _note_session)
     event.listen(Session, "before_attach", _note_session)
-    Unit.observers.append(_engines_of)
+    Unit.observers.append(_observe)

@@ -1,6 +1,6 @@
 """Calls the coordinators: finds the leader, and retries what may be retried."""
 from contextlib import suppress
-from typing import Any, Callable, Dict, Optional, Sequence, Set
+from typing import Any, Callable, Dict, List, Optional, Sequence, Set
 
 import grpc
 from grpc import StatusCode
@@ -130,12 +130,18 @@ class Coordinators:
         """Says something that may be lost."""
         self._io.tell(getattr(self._node(self.leader_of(gtrid)).stub, verb), request, timeout)
 
-    def tell_now(self, verb: str, request: Any, timeout: float) -> None:
-        """One blocking attempt, for a caller that can't await."""
-        server = self.dial(self.leader_of(request.gtrid))
-        with suppress(grpc.RpcError):
-            getattr(server.stub, verb)(request, timeout=timeout)
-        finish(server.close())
+    def tell_now(self, verb: str, requests: Sequence[Any], timeout: float) -> None:
+        """One blocking attempt for each, for a caller that can't await. The first failure at a
+        node skips the other requests for that node."""
+        by_leader: Dict[str, List[Any]] = {}
+        for request in requests:
+            by_leader.setdefault(self.leader_of(request.gtrid), []).append(request)
+        for address, pending in by_leader.items():
+            server = self.dial(address)
+            with suppress(grpc.RpcError):
+                for request in pending:
+                    getattr(server.stub, verb)(request, timeout=timeout)
+            finish(server.close())
 
     async def close(self) -> None:
         for node in list(self._nodes.values()):

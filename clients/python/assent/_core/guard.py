@@ -1,15 +1,13 @@
 """Decides which calls may run on an enlisted connection, and records what prevents the commit."""
-import inspect
 import os
 import threading
 import weakref
 from contextlib import contextmanager
-from types import FrameType
-from typing import TYPE_CHECKING, Any, Dict, Iterator, List, Optional, Set
+from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Set
 
 from ..errors import Aborted, Error, InvalidArgument
 from ..outcome import BranchCause
-from . import scope
+from . import scope, threads
 from .database_errors import branch_failure, from_driver
 from .screening import Command, Verb, commands
 
@@ -20,46 +18,30 @@ _lock = threading.RLock()  # Never held during I/O.
 os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release,
                     after_in_child=_lock.release)
 _active: Dict[int, "Guard"] = {}  # By id() of the driver's connection, which the guard keeps alive.
-# By thread: the jobs that were using a connection when its transaction failed.
-_orphans: "weakref.WeakKeyDictionary[threading.Thread, Dict[int, FrameType]]" = (
-    weakref.WeakKeyDictionary())
 
 
 def guard_of(connection: Any) -> Optional["Guard"]:
     return _active.get(id(connection))
 
 
+def inherited_guards() -> List["Guard"]:
+    """Those of the units that the caller belongs to, innermost first."""
+    return [own.guard for unit in (*scope.units(), threads.starter()) if unit for own in unit.own]
+
+
 def refuse_late_work(connection: Any) -> None:
     """Raises if the caller belongs to a transaction that has finished with this connection."""
-    for unit in scope.units():
-        for own in unit.own:
-            if own.driver.connection is connection and not own.driver.recycled():
-                if own.guard.sealed:
-                    raise late_work(own.resource)
-                return
-    jobs = _orphans.get(threading.current_thread()) if _orphans else None
-    if jobs and id(connection) in jobs:
-        if jobs[id(connection)] is _job():
-            raise late_work("connection")
-        del jobs[id(connection)]
+    for guard in inherited_guards():
+        if guard.driver.connection is connection and not guard.driver.recycled():
+            if guard.sealed and scope.caller() not in guard.borrowers:
+                raise late_work(guard.resource)
+            return
 
 
 def late_work(resource: str) -> InvalidArgument:
     return InvalidArgument(f"{resource}: this call belongs to a transaction that has ended. Wait "
                            "for all tasks and threads before the end of the block, or start "
                            "independent tasks inside `with assent.detached():`")
-
-
-def _job() -> Optional[FrameType]:
-    """The outermost call of application code in this thread. Threads inherit no context, so only
-    this frame distinguishes one job of a thread pool from the next."""
-    job, frame = None, inspect.currentframe()
-    while frame is not None:
-        module = frame.f_globals.get("__name__", "")
-        if module.partition(".")[0] not in ("threading", "concurrent", "multiprocessing", "anyio"):
-            job = frame
-        frame = frame.f_back
-    return job
 
 
 class Guard:
@@ -72,14 +54,16 @@ class Guard:
         self.sealed = False
         self.running = 0
         self.unawaited: Set[object] = set()
+        self.borrowers: "weakref.WeakSet[object]" = weakref.WeakSet()  # See _drivers/pools.py.
+        # Receives the SQL of each call that does work, or "" if the call has none.
+        self.observer: Callable[[str], None] = lambda _: None
         self.failure: Optional[Aborted] = None  # The first one that has not been undone.
         self.last_failure: Optional[Aborted] = None  # Even if it has been undone.
         self._fatal = False
         self._savepoints: Set[str] = set()  # Those that were set before `failure`.
         self._depth = 0  # Of nested BEGINs.
         self._discarded = False
-        self._owner = threading.current_thread()
-        self._jobs: Dict[threading.Thread, FrameType] = {}
+        self._pid = os.getpid()
 
     def attach(self) -> None:
         if _active.setdefault(id(self.driver.connection), self) is not self:
@@ -87,7 +71,7 @@ class Guard:
                                   "separate connection for each transaction and resource")
 
     def detach(self) -> None:
-        self._jobs.clear()
+        self.observer = lambda _: None
         if guard_of(self.driver.connection) is self:
             del _active[id(self.driver.connection)]
 
@@ -102,12 +86,6 @@ class Guard:
             return branch_failure(self.resource, "a nested BEGIN on its connection has no COMMIT "
                                   "or ROLLBACK", BranchCause.MISUSE)
         return self.failure
-
-    def orphan_threads(self) -> None:
-        """After a failure, the threads that worked for the body may not use the connection."""
-        for thread, job in list(self._jobs.items()):
-            if thread.is_alive() and thread is not threading.current_thread():
-                _orphans.setdefault(thread, {})[id(self.driver.connection)] = job
 
     def discard_when_idle(self) -> None:
         """Closing a connection during a call would crash the drivers that are written in C."""
@@ -150,9 +128,8 @@ class Guard:
                 self.discard_when_idle()
 
     def _admit(self) -> None:
-        thread = threading.current_thread()
-        if thread is not self._owner and not scope.units() and (job := _job()):
-            self._jobs[thread] = job
+        if self._pid != os.getpid():
+            raise self.refuse("a call after a fork", "use Client.join and a new connection")
         with _lock:
             if self.sealed:
                 raise late_work(self.resource)

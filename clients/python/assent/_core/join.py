@@ -74,6 +74,8 @@ class JoinCore(Unit):
         if not (self._in_block or self._request.key or self._options.connections):
             self._request.open_ended_client = self.shared.attendance.client
             self.scoped = bool(self.observers)
+            if not self.scoped:
+                self.public = None  # A reference cycle would hide that the program has dropped it.
         try:
             await self._register()
         except CallFailed as failed:
@@ -81,7 +83,8 @@ class JoinCore(Unit):
                 raise self._not_started(failed.failure) from failed
             self._start_untracked()
         self._started = True
-        if self._request.open_ended_client:
+        if self._request.open_ended_client and self._tracked:
+            self.shared.open_joins.add(self._request.join_id, self)
             address = self.shared.coordinators.leader_of(self.gtrid)
             await self.shared.io.outside(self.shared.attendance.attend_and_wait, address,
                                          self.shared.patience.work)
@@ -151,9 +154,14 @@ class JoinCore(Unit):
     def fail(self, error: BaseException) -> None:
         super().fail(error)
         if self._doom is error and self._started and self._request.open_ended_client:
+            self.shared.open_joins.discard(self._request.join_id)
             # No end may follow at which to report it.
-            self.shared.coordinators.tell_now("Rollback", api.RollbackRequest(gtrid=self.gtrid),
+            self.shared.coordinators.tell_now("Rollback", [api.RollbackRequest(gtrid=self.gtrid)],
                                               self.shared.patience.rollback)
+
+    def _seal(self) -> Optional[Aborted]:
+        self.shared.open_joins.discard(self._request.join_id)
+        return super()._seal()
 
     async def commit(self) -> Result:
         if self.result is not None and self.result.aborted:
@@ -171,13 +179,13 @@ class JoinCore(Unit):
                                    "committed", gtrid=self.gtrid)
 
     async def _complete(self) -> None:
-        if self._kept:
+        if self.kept:
             return
         if self.sealed:
-            raise self._unknown("the join has already failed")
+            raise self._unknown("the join has already failed, or its client was closed")
         await self._finish_work()
         await self.shared.io.shielded(self._send_finish())
-        self._kept = True
+        self.kept = True
 
     async def _send_finish(self) -> None:
         await self._leave_to_agents()
@@ -208,7 +216,7 @@ class JoinCore(Unit):
 
     async def _abort(self) -> None:
         if self._started:
-            await self._roll_back(self._failure() if self._tracked and not self._kept else None)
+            await self._roll_back(self._failure() if self._tracked and not self.kept else None)
 
     def _failure(self) -> api.JoinFailure:
         failure = api.JoinFailure(

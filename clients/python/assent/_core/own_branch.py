@@ -6,12 +6,13 @@ import time
 from contextlib import suppress
 from typing import Any, List, Optional, Sequence
 
+from .._drivers import pools
 from .._drivers.base import IN_TRANSACTION, Driver
 from .._drivers.hooks import exempt
 from ..errors import Aborted, InvalidArgument
 from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import common_pb2
-from . import postgresql_marker
+from . import postgresql_marker, threads
 from .backoff import left
 from .database_errors import classify, from_driver
 from .guard import Guard
@@ -51,6 +52,8 @@ class OwnBranch:
         self._marked = False
 
     async def take(self) -> None:
+        threads.install_hooks()
+        pools.install_hooks()
         async with self._starting:
             self.guard.attach()
             try:
@@ -120,7 +123,6 @@ class OwnBranch:
     async def abandon(self) -> None:
         """Gives the work up, unless it may be prepared."""
         async with self._starting:
-            self.guard.orphan_threads()
             if self.state is State.TAKEN:
                 await self._give_back(None)
             elif self.state is State.WORKING and await self._stop_statements():

@@ -4,32 +4,64 @@ import asyncio
 import functools
 import gc
 import inspect
+import os
 import threading
-from typing import Any, Callable, Set, Tuple
+from typing import Any, Callable, Dict, Tuple
 
-_lock = threading.Lock()
-_wrapped: Set[Tuple[type, str]] = set()
+from ..errors import InvalidArgument
+
+_lock = threading.RLock()
+os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release,
+                    after_in_child=_lock.release)
+_wrapped: Dict[Tuple[type, str], Tuple[Any, Callable[..., Any]]] = {}  # The wrapper, and `around`.
+
+
+def unguardable(what: str, why: object) -> InvalidArgument:
+    return InvalidArgument(f"Assent can't intercept {what} ({why}): use a tested version of that "
+                           "library on CPython, or describe the connection with assent.Session")
 
 
 def wrap_method(cls: type, name: str, around: Callable[..., Any]) -> None:
-    """Replaces a method with `around(original, self, ...)`, once. A method that this version of
-    the class lacks is skipped."""
+    """Replaces a method with `around(original, self, ...)`, once. Raises if it can't."""
     with _lock:
-        original: Any = getattr(cls, name, None)
-        if original is None or (cls, name) in _wrapped:
-            return
+        if (cls, name) not in _wrapped:
+            _install(cls, name, around)
 
-        @functools.wraps(original)
-        def method(*args: Any, **kwargs: Any) -> Any:
-            return around(original, *args, **kwargs)
 
-        if is_async(original):
-            mark_async(method)
+def restore_wrappers() -> None:
+    """A tracing or mocking library that undoes its own, earlier patch also removes the wrapper."""
+    with _lock:
+        for (cls, name), (method, around) in list(_wrapped.items()):
+            found = getattr(cls, name)
+            # A mock does not receive `self`, and puts the wrapper back when it stops.
+            if found is method or not hasattr(type(found), "__get__"):
+                continue
+            if inspect.unwrap(found, stop=lambda inner: inner is method) is not method:
+                _install(cls, name, around)
+
+
+def _install(cls: type, name: str, around: Callable[..., Any]) -> None:
+    what = f"{cls.__module__}.{cls.__name__}.{name}"
+    original: Any = getattr(cls, name, None)
+    if original is None:
+        raise unguardable(what, "no such method")
+
+    @functools.wraps(original)
+    def method(*args: Any, **kwargs: Any) -> Any:
+        return around(original, *args, **kwargs)
+
+    if is_async(original):
+        mark_async(method)
+    try:
         try:
             setattr(cls, name, method)
         except TypeError:
             _set_on_extension_type(cls, name, method)
-        _wrapped.add((cls, name))
+    except Exception as error:
+        raise unguardable(what, error) from error
+    if getattr(cls, name) is not method:
+        raise unguardable(what, "the class ignores the replacement")
+    _wrapped[cls, name] = method, around
 
 
 def is_async(function: Callable[..., Any]) -> bool:
@@ -49,6 +81,7 @@ def _set_on_extension_type(cls: type, name: str, method: Any) -> None:
     Does what an extension module would do: updates tp_dict and calls PyType_Modified."""
     import ctypes  # Optional in some builds of Python, and only needed here.
 
+    modified = ctypes.PYFUNCTYPE(None, ctypes.py_object)(("PyType_Modified", ctypes.pythonapi))
     attributes, = gc.get_referents(vars(cls))
     attributes[name] = method
-    ctypes.PYFUNCTYPE(None, ctypes.py_object)(("PyType_Modified", ctypes.pythonapi))(cls)
+    modified(cls)

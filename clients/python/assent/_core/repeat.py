@@ -1,6 +1,6 @@
 """Does a piece of work again, as a new transaction, while that is worth while."""
 import time
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Dict, Optional
 
 from ..errors import Error, InvalidArgument
 from .backoff import Backoff
@@ -32,9 +32,11 @@ async def repeat(io: Io, make: Callable[[], Handle], work: Callable[[Any], Any],
     give_up_at = time.monotonic() + retry_for
     backoff = Backoff(most=1)
     previous: Optional[Exception] = None
+    across_retries: Dict[object, Any] = {}
     while True:
         public = make()
         core = public._core
+        core.across_retries = across_retries
         try:
             await core.begin(public, in_block=True)
             try:
@@ -49,7 +51,7 @@ async def repeat(io: Io, make: Callable[[], Handle], work: Callable[[Any], Any],
             if previous is not None and unusable and not core.gtrid:
                 raise previous  # The connections that were passed in did not survive it.
             delay = backoff.next()
-            if (core.may_have_committed or not _is_transient(error, core) or
+            if (core.may_have_committed or not core.repeatable or not _is_transient(error, core) or
                     time.monotonic() + delay >= give_up_at):
                 raise
             previous = error

@@ -16,6 +16,7 @@ from .coordinators import Coordinators, may_ask_again
 from .failure import CallFailed
 from .io import Io
 from .kinds import Kinds
+from .open_joins import OpenJoins
 
 
 @dataclass(frozen=True)
@@ -38,6 +39,11 @@ class Patience:
                                       "most 86400")
 
 
+def _leave(open_joins: OpenJoins, attendance: Attendance) -> None:
+    open_joins.finish()
+    attendance.leave()
+
+
 class Shared:
     def __init__(self, io: Io, coordinators: Optional[Union[str, Sequence[str]]],
                  agents: Optional[Addresses], tls: Optional[Tls],
@@ -57,8 +63,9 @@ class Shared:
         self.agents = Agents(io, agents, agent_tls, patience.work)
         self.kinds = Kinds(self.coordinators)
         self.attendance = Attendance(self.coordinators.dial)
+        self.open_joins = OpenJoins(self.coordinators, patience.rollback)
         # Also when the process ends without a call of `close`.
-        self._leave = weakref.finalize(self, self.attendance.leave)
+        self._leave = weakref.finalize(self, _leave, self.open_joins, self.attendance)
 
     async def outcome(self, gtrid: str) -> Result:
         """Of this moment; but somebody must answer, and a group may just be choosing its leader."""
@@ -84,6 +91,7 @@ class Shared:
 
     async def close(self) -> None:
         self.closed = True
+        self.open_joins.close()
         await self.io.told()
         await self.io.outside(self._leave)
         await self.coordinators.close()

@@ -106,7 +106,7 @@ class TransactionCore(Unit):
             await self._leave_to_agents()
 
     async def _apply(self, result: Result) -> None:
-        self.result, self._kept = result, result.committed
+        self.result, self.kept = result, result.committed
         self.result = await self._end_own(result)
 
     async def rollback(self) -> None:

@@ -6,8 +6,8 @@ import uuid
 from abc import ABC, abstractmethod
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import replace
-from typing import (Any, AsyncIterator, Callable, ClassVar, Iterator, List, Optional,
-                    Protocol, Set)
+from typing import (Any, AsyncIterator, Callable, ClassVar, Container, Dict, Iterator, List,
+                    Optional, Protocol, Set)
 
 from .._frameworks import adopt
 from ..errors import Aborted, AtomicityViolated, Error, InvalidArgument, StatementError
@@ -20,6 +20,7 @@ from .backoff import left
 from .database_errors import classify, is_database_error
 from .options import BeginOptions
 from .own_branch import OwnBranch, State, log, prepare_all
+from .patching import restore_wrappers
 from .shared import Shared
 
 # The statement that waited was cancelled, and only the coordinator knows why.
@@ -53,7 +54,11 @@ class Unit(ABC):
         self.public: Any = None  # The Transaction or AsyncTransaction, while the unit is open.
         self.owner: object = None  # The task or thread that began it.
         self.scoped = True
+        self.stragglers: Optional[Container[object]] = None  # If set, only they belong to it.
         self.sealed = False  # It accepts no more work.
+        self.kept = False  # It has committed, or has finished as a join.
+        self.repeatable = True  # False if it includes work that was done before it began.
+        self.across_retries: Dict[object, Any] = {}  # Shared by the attempts of Client.run.
         self.own: List[OwnBranch] = []
         self.bindings: List[Binding] = []
         self.callbacks: List[Callable[[], Any]] = []
@@ -62,7 +67,6 @@ class Unit(ABC):
         self._options = options
         self._begun = False
         self._in_block = False
-        self._kept = False
         self._pid = os.getpid()
         self._doom: Optional[BaseException] = None  # The first failure: it can only roll back.
 
@@ -103,6 +107,7 @@ class Unit(ABC):
         self._begun, self._in_block, self._pid = True, in_block, os.getpid()
         self.public, self.owner = public, scope.caller()
         try:
+            restore_wrappers()
             with scope.detached():
                 await self._start()
             for observer in self.observers:
@@ -110,7 +115,8 @@ class Unit(ABC):
         except BaseException as error:
             await self.leave(error)
             raise
-        scope.enter(self)
+        if self.scoped:
+            scope.enter(self)
 
     async def _take(self, resource: str, connection: Any) -> OwnBranch:
         try:
@@ -246,9 +252,10 @@ class Unit(ABC):
             yield
         finally:
             scope.leave(self)
-            if not self._in_block and self.owner is not None:
+            if self.owner not in (None, scope.caller()) and (self.kept or not self._in_block):
                 # Another task's context can't be changed, and the owner's later work must succeed.
-                self.scoped = self.scoped and self.owner is scope.caller()
+                self.stragglers = scope.tasks_beside(self.owner)
+            if not self._in_block:
                 self.owner = self.public = None
             if self.bindings or self.callbacks:
                 await self.shared.io.shielded(self._release())
@@ -258,7 +265,7 @@ class Unit(ABC):
         with scope.detached():
             while self.bindings:
                 try:
-                    await self.bindings.pop(0).release(self._kept)
+                    await self.bindings.pop(0).release(self.kept)
                 except Exception:
                     log.exception("transaction %s: cleanup failed", self.gtrid)
             pending, self.callbacks = self.callbacks, []

@@ -60,7 +60,7 @@ class Driver(ABC):
     def cancel(self) -> None:
         """Asks the server to cancel the running statement, if the driver can."""
 
-    def before_statement(self, cursor: Any) -> None:
+    def before_statement(self, cursor: Any, sql: str) -> None:
         """Called before each statement of the application."""
 
     async def before_prepare(self, io: Io) -> None:

@@ -6,7 +6,7 @@ from contextvars import ContextVar
 from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 from .._core.guard import Guard, guard_of, refuse_late_work
-from .._core.patching import is_async, wrap_method
+from .._core.patching import is_async, unguardable, wrap_method
 
 Arguments = Tuple[Any, ...]
 Keywords = Dict[str, Any]
@@ -51,17 +51,20 @@ def _invoke(guard: Guard, sql: str, rewritable: bool, asynchronous: bool,
 
 
 class Hooks:
-    """The hooks of one class. Each method takes method names, separated by spaces."""
+    """The hooks of one class. Each method takes method names, separated by spaces. A name that
+    ends with ? exists only in some versions of the driver."""
 
     def __init__(self, path: str, connection_of: Callable[[Any], Any] = lambda self: self) -> None:
         module, _, name = path.rpartition(".")
-        self._class = getattr(sys.modules.get(module), name, None)
+        self._class: Any = getattr(sys.modules.get(module), name, None)
+        if not isinstance(self._class, type):
+            raise unguardable(path, "no such class")
         self._connection_of = connection_of
 
     def _wrap(self, names: str, around: Callable[..., Any]) -> "Hooks":
-        if self._class is not None:
-            for name in names.split():
-                wrap_method(self._class, name, around)
+        for name in names.split():
+            if not name.endswith("?") or hasattr(self._class, name[:-1]):
+                wrap_method(self._class, name.rstrip("?"), around)
         return self
 
     def custom(self, names: str,
@@ -81,7 +84,8 @@ class Hooks:
             query = args[0] if args else next((kwargs[k] for k in _SQL_KEYWORDS if k in kwargs), "")
 
             def call(replacement: Optional[str]) -> Any:
-                guard.driver.before_statement(target)
+                guard.observer(replacement or sql)
+                guard.driver.before_statement(target, sql)
                 if replacement:
                     return original(target, replacement)
                 return original(target, *args, **kwargs)
@@ -97,9 +101,15 @@ class Hooks:
 
     def operations(self, names: str, sql_of: Callable[[Any], str] = lambda _: "") -> "Hooks":
         """Methods that do work without an SQL argument."""
-        return self.custom(names, lambda guard, original, target, args, kwargs: _invoke(
-            guard, sql_of(target), False, is_async(original),
-            lambda _: original(target, *args, **kwargs)))
+        def handler(guard: Guard, original: Any, target: Any, args: Arguments,
+                    kwargs: Keywords) -> Any:
+            def call(_: Optional[str]) -> Any:
+                guard.observer(sql_of(target))
+                return original(target, *args, **kwargs)
+
+            return _invoke(guard, sql_of(target), False, is_async(original), call)
+
+        return self.custom(names, handler)
 
     def control(self, names: str, sql_of: Optional[Callable[..., str]] = None) -> "Hooks":
         """Methods that stand for BEGIN, COMMIT or ROLLBACK: by default, for their own name."""

@@ -85,7 +85,7 @@ def _ping_without_reconnect(guard: Guard, original: Any, connection: Any, *_: An
 
 def _hook_cursor(cursor: Hooks) -> None:
     (cursor.statements("execute", rewritable=True).statements("executemany")
-     .operations("callproc").results("nextset"))
+     .operations("callproc").results("nextset?"))
 
 
 @functools.cache
@@ -96,7 +96,7 @@ def _hook(package: str) -> None:
     module = "connection" if package == "aiomysql" else "connections"
     connection = (Hooks(f"{package}.{module}.Connection").statements("query", rewritable=True)
                   .control("begin commit rollback").results("next_result")
-                  .forbidden("connect _connect change_user"))
+                  .forbidden("connect? _connect? change_user?"))
     owner = attrgetter("connection")
     if package == "MySQLdb":
         connection.results("store_result").custom("ping", _ping_without_reconnect)
@@ -121,10 +121,12 @@ def _hook_connector() -> None:
             return None
 
     for name in ("connection.MySQLConnection", "connection_cext.CMySQLConnection"):
+        if f"mysql.connector.{name}".rpartition(".")[0] not in sys.modules:
+            continue  # The C extension is optional.
         (Hooks(f"mysql.connector.{name}").statements("cmd_query", rewritable=True)
-         .statements("cmd_query_iter").operations("cursor").control("commit rollback")
+         .statements("cmd_query_iter?").operations("cursor").control("commit rollback")
          .control("start_transaction", begin).results("get_rows")
-         .forbidden("connect reconnect reset_session cmd_reset_connection cmd_change_user"))
+         .forbidden("connect reconnect reset_session cmd_reset_connection? cmd_change_user"))
     for module in ("mysql.connector.cursor", "mysql.connector.cursor_cext"):
         for name, cls in getattr(sys.modules.get(module), "__dict__", {}).items():
             if isinstance(cls, type) and cls.__module__ == module and "execute" in vars(cls):

@@ -1,5 +1,6 @@
 """psycopg2, psycopg 3 and asyncpg."""
 import functools
+import re
 import sys
 from abc import abstractmethod
 from operator import attrgetter
@@ -10,9 +11,10 @@ from .._core.guard import Guard
 from .._core.io import Io
 from ..errors import InvalidArgument
 from .base import Driver, begin_modes
-from .hooks import Arguments, Hooks, Keywords, control
+from .hooks import Arguments, Hooks, Keywords, control, exempt
 
 _IDLE = 0  # PQTRANS_IDLE
+_LOCKS_ROWS = re.compile(r"\bFOR\s+(?:NO\s+)?(?:KEY\s+)?(?:UPDATE|SHARE)\b", re.I)
 _PSYCOPG2_LEVELS = {1: "read committed", 2: "repeatable read", 3: "serializable",
                     4: "read uncommitted"}
 
@@ -27,6 +29,10 @@ class _Libpq(Driver):
 
     multi_statement = True
 
+    def __init__(self, connection: Any) -> None:
+        super().__init__(connection)
+        self._named_cursors: List[Any] = []
+
     @abstractmethod
     def _configured_modes(self) -> str: ...
 
@@ -39,6 +45,12 @@ class _Libpq(Driver):
         self._autocommit = self.connection.autocommit
         await self._set_autocommit(io, True)
         return int(self.connection.info.backend_pid)
+
+    async def before_prepare(self, io: Io) -> None:
+        # PREPARE refuses a cursor WITH HOLD, and a later CLOSE would fail the next transaction.
+        with exempt(self.connection):
+            for cursor in self._named_cursors:
+                await io.outside(cursor.close)
 
     async def give_back(self, io: Io) -> None:
         self.require_idle(self.connection.info.transaction_status == _IDLE)
@@ -58,7 +70,6 @@ class _Libpq(Driver):
 class Psycopg2(_Libpq):
     def __init__(self, connection: Any) -> None:
         super().__init__(connection)
-        self._named_cursors: List[Any] = []
         _hook_psycopg2()
 
     def _configured_modes(self) -> str:
@@ -69,18 +80,20 @@ class Psycopg2(_Libpq):
         with self.connection.cursor() as cursor:
             cursor.execute(sql)
 
-    def before_statement(self, cursor: Any) -> None:
-        # Autocommit mode allows only cursors WITH HOLD, which must be closed before PREPARE.
+    def before_statement(self, cursor: Any, sql: str) -> None:
+        # Autocommit mode allows only cursors WITH HOLD, and those can't lock rows. Outside that
+        # mode the driver sends a second BEGIN, which costs a warning in the server's log.
         if cursor.name:
-            cursor.withhold = True
+            if self.connection.autocommit and _LOCKS_ROWS.search(sql):
+                self.connection.autocommit = False
+            cursor.withhold = self.connection.autocommit
             self._named_cursors.append(cursor)
 
     async def before_prepare(self, io: Io) -> None:
         if self._configured_modes() != self.modes:
             raise InvalidArgument(f"its mode was changed to '{self._configured_modes()}' during "
                                   "the transaction: set it before the connection is enlisted")
-        for cursor in self._named_cursors:
-            await io.outside(cursor.close)
+        await super().before_prepare(io)
 
     async def give_back(self, io: Io) -> None:
         # Inside `with connection:` the driver believes that it has a transaction of its own.
@@ -104,6 +117,11 @@ class Psycopg(_Libpq):
 
     def execute(self, sql: str) -> Any:
         self.connection.execute(sql, prepare=False)
+
+    def before_statement(self, cursor: Any, sql: str) -> None:
+        if getattr(cursor, "withhold", False):  # Django asks for it in autocommit mode.
+            cursor._withhold = False
+            self._named_cursors.append(cursor)
 
     def text(self, query: Any) -> str:
         if hasattr(query, "interpolations"):  # A template string.
@@ -179,7 +197,7 @@ def _hook_psycopg2() -> None:
 def _hook_psycopg() -> None:
     for prefix in ("psycopg.", "psycopg.Async"):
         # transaction() sends its savepoints through _exec_command.
-        (Hooks(prefix + "Connection").control("commit rollback").forbidden("tpc_begin")
+        (Hooks(prefix + "Connection").control("commit rollback").forbidden("tpc_begin?")
          .statements("execute", rewritable=True).statements("_exec_command"))
         (Hooks(prefix + "Cursor", attrgetter("connection"))
          .statements("execute", rewritable=True).statements("executemany stream copy"))
@@ -200,8 +218,8 @@ def _hook_asyncpg() -> None:
 
     owner = attrgetter("_connection")
     (Hooks("asyncpg.Connection").statements("execute fetch fetchrow fetchval", rewritable=True)
-     .statements("executemany fetchmany prepare cursor copy_from_query")
+     .statements("executemany fetchmany? prepare cursor copy_from_query")
      .operations("copy_from_table copy_to_table copy_records_to_table").forbidden("reset"))
     Hooks("asyncpg.prepared_stmt.PreparedStatement", owner).operations(
-        "fetch fetchrow fetchval fetchmany executemany cursor", attrgetter("_query"))
+        "fetch fetchrow fetchval fetchmany? executemany cursor", attrgetter("_query"))
     Hooks("asyncpg.transaction.Transaction", owner).custom("start", start)

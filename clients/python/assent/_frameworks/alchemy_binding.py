@@ -1,6 +1,6 @@
 """A SQLAlchemy Connection or Session that was passed in `connections` or to enlist()."""
 import functools
-from typing import TYPE_CHECKING, Any, List, Optional
+from typing import TYPE_CHECKING, Any, List, Optional, Set
 
 from sqlalchemy.engine import Connection, Engine
 from sqlalchemy.exc import UnboundExecutionError
@@ -61,7 +61,7 @@ class PassedConnection:
     def __init__(self, unit: "Unit", given: Any) -> None:
         self._unit = unit
         self._session = given if isinstance(given, Session) else None
-        connection = self._connection = given.connection() if self._session is not None else given
+        connection = self._connection = given if self._session is None else self._connect(given)
         if lease_of(connection) is not None:
             raise InvalidArgument("the connection is already enlisted, or its engine is registered "
                                   "and needs no enlist()")
@@ -72,13 +72,24 @@ class PassedConnection:
         self.checkout = Checkout(unit, "SQLAlchemy", connection.engine, connection.connection)
         self.checkout.enlisted = True
         self._close_requested = False
+        self._held: Set[Any] = set()
         connection._dbapi_connection = Lease(self.checkout, savepoints=False)
         # After commit(), a Session would close its Connection and take another from the pool.
         connection.close = self._defer_close
         self._owners = [one for one in _all_sessions() if connection in common.connections_of(one)]
         for session in self._owners:
             session.get_bind = functools.partial(self._get_bind, session, session.get_bind)
+        if any(map(common.pending_binds, filter(self._uses_connection, _all_sessions()))):
+            unit.repeatable = False
         unit.bindings.append(self)
+
+    def _connect(self, session: Any) -> Any:
+        """A rollback drops the options that were given to session.connection()."""
+        earlier = None if common.connections_of(session) else self._unit.across_retries.get(session)
+        connection = session.connection(execution_options=earlier)
+        if connection is not session.bind:
+            self._unit.across_retries[session] = connection.get_execution_options()
+        return connection
 
     def _defer_close(self) -> None:
         self._close_requested = True
@@ -95,6 +106,11 @@ class PassedConnection:
         binds = getattr(session, "binds", None) or getattr(session, "_Session__binds", {})
         return session in self._owners or self._connection in (
             session.bind, *binds.values(), *common.connections_of(session))
+
+    def hold(self, session: Any) -> None:
+        """Garbage collection would drop the session's changes before they are flushed."""
+        if self._uses_connection(session):
+            self._held.add(session)
 
     def has_changes(self, session: Any) -> bool:
         return self._uses_connection(session) and self._connection in common.pending_binds(session)

@@ -11,7 +11,7 @@ from sqlalchemy.orm import Session
 from .._core import scope
 from .._core.guard import guard_of
 from .._core.patching import wrap_method
-from .alchemy_lease import lease_of
+from .alchemy_lease import lease_of, reported
 
 if TYPE_CHECKING:
     from .._core.unit import Unit
@@ -66,17 +66,14 @@ def _execute(original: Any, connection: Any, *args: Any, **kwargs: Any) -> Any:
     if lease is None:
         return original(connection, *args, **kwargs)
     lease.checkout.enlist()
-    observed, lease.observed = lease.observed, True
     try:
-        with lease.checkout.busy:
+        with lease.checkout.busy, reported():
             return original(connection, *args, **kwargs)
     except Exception as error:  # The driver does not see an error in a parameter's conversion.
         guard = guard_of(lease.checkout.raw)
         if guard is not None and not lease.checkout.unit.sealed:
             guard.record(error)
         raise
-    finally:
-        lease.observed = observed
 
 
 def _before_statement(connection: Any, _cursor: Any, sql: str, *_: Any) -> None:
@@ -116,10 +113,18 @@ def _set_characteristics(original: Any, dialect: Any, connection: Any, wanted: A
             "has begun there: set it on the engine")
 
 
+def _hold_session(session: Any, _: Any) -> None:
+    for unit in scope.units():
+        for binding in unit.bindings:
+            if hasattr(binding, "hold"):
+                binding.hold(session)
+
+
 @functools.cache
 def install_hooks() -> None:
     wrap_method(Connection, "_execute_context", _execute)
     wrap_method(Connection, "close", _close)
     wrap_method(DefaultDialect, "_set_connection_characteristics", _set_characteristics)
     wrap_method(Session, "close", _close_session)
+    event.listen(Session, "after_transaction_create", _hold_session)
     event.listen(Engine, "before_cursor_execute", _before_statement)

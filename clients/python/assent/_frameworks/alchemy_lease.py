@@ -2,13 +2,15 @@
 connections would not see each other's changes, and would wait for each other's locks."""
 import asyncio
 import itertools
+import sys
 import threading
-from contextlib import nullcontext, suppress
-from typing import TYPE_CHECKING, Any, Dict, Optional
+from contextlib import contextmanager, nullcontext, suppress
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any, Dict, Iterator, Optional, Set
 
 from sqlalchemy import util
 
-from .._core import screening
+from .._core import screening, threads
 from .._core.guard import guard_of, late_work
 from .._core.io import AsyncIo, finish
 from .._drivers import driver_of
@@ -19,6 +21,18 @@ if TYPE_CHECKING:
 
 _await = getattr(util, "await_", None) or util.await_only
 _savepoint_numbers = itertools.count()
+_reported = ContextVar("assent_reported", default=False)
+_POOL_ATTRIBUTES = ("info", "record_info", "is_valid", "is_detached")
+
+
+@contextmanager
+def reported() -> Iterator[None]:
+    """The statements in this block are known to their lease already."""
+    token = _reported.set(True)
+    try:
+        yield
+    finally:
+        _reported.reset(token)
 
 
 class Checkout:
@@ -35,6 +49,8 @@ class Checkout:
         self.characteristics: Dict[str, Any] = {}  # Such as isolation_level.
         self.statements = 0
         self.writes = 0
+        self.writers: Dict["Lease", Optional[threads.Job]] = {}  # Of uncommitted changes.
+        self.exposed: Set["Lease"] = set()  # The application has their cursor or driver connection.
         self._lock: Any = asyncio.Lock() if engine.dialect.is_async else threading.Lock()
         # Held during a statement. SQLAlchemy's asynchronous adapters have their own mutex.
         self.busy: Any = nullcontext() if engine.dialect.is_async else threading.RLock()
@@ -84,6 +100,16 @@ class Checkout:
         else:
             asyncio.run_coroutine_threadsafe(self._enlist_once(), owner.get_loop()).result()
 
+    def may_write(self, sql: str) -> bool:
+        return not sql or screening.may_write(sql, self.engine.dialect.name == "postgresql")
+
+    def on_driver_statement(self, sql: str) -> None:
+        """A statement that bypasses SQLAlchemy may belong to any of the exposed leases."""
+        if not _reported.get():
+            for lease in list(self.exposed) or [Lease(self, savepoints=False)]:
+                lease.count(self.may_write(sql))
+
+    @reported()
     def execute(self, sql: str) -> None:
         cursor = self.pooled.cursor()
         try:
@@ -112,8 +138,6 @@ class Lease:
 
     def __init__(self, checkout: Checkout, savepoints: bool) -> None:
         self.checkout = checkout
-        self.observed = False  # A Connection reports each statement to before_statement().
-        self.uncommitted = False
         self._use_savepoints = savepoints
         self._savepoint: Optional[str] = None
         self._statements = 0  # Equals the checkout's count unless other leases have run some.
@@ -121,19 +145,35 @@ class Lease:
         self._nested: Dict[str, int] = {}  # The writes of other leases, at each begin_nested().
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self.checkout.pooled, name)
+        value = getattr(self.checkout.pooled, name)
+        # SQLAlchemy itself needs the driver's connection before the branch begins, to set modes.
+        caller = sys._getframe(1).f_globals.get("__name__", "")
+        if name not in _POOL_ATTRIBUTES and not caller.startswith(("sqlalchemy.", "assent.")):
+            if not (self in self.checkout.exposed or self.checkout.unit.sealed):
+                self.expose()
+        return value
+
+    def expose(self) -> None:
+        """Called before the application can run statements without SQLAlchemy."""
+        self.checkout.enlist()
+        guard = guard_of(self.checkout.raw)
+        if guard is not None and not _reported.get():
+            self._set_savepoint()
+            self.checkout.exposed.add(self)
+            guard.observer = self.checkout.on_driver_statement
+
+    @property
+    def uncommitted(self) -> bool:
+        return self in self.checkout.writers
 
     def cursor(self, *args: Any, **kwargs: Any) -> Any:
-        self.checkout.enlist()
-        if not self.observed:
-            self._set_savepoint()
-            self._count(write=True)
+        self.expose()
         return self.checkout.pooled.cursor(*args, **kwargs)
 
     def before_statement(self, sql: str) -> None:
         if sql.lstrip()[:4].upper() != "SET ":  # SET TRANSACTION fails after a savepoint.
             self._set_savepoint()
-        self._count(screening.may_write(sql, self.checkout.engine.dialect.name == "postgresql"))
+        self.count(self.checkout.may_write(sql))
         command, _, name = sql.rpartition(" ")
         foreign_writes = self.checkout.writes - self._own_writes
         if command == "SAVEPOINT":
@@ -142,18 +182,19 @@ class Lease:
             self._fail("the rollback of begin_nested() would undo the work of another session")
 
     def _set_savepoint(self) -> None:
-        if self._use_savepoints and self._savepoint is None:
+        if self._use_savepoints and self._savepoint is None and not self.uncommitted:
             self._savepoint = f"assent_{next(_savepoint_numbers)}"
             self._statements = self.checkout.statements
-            self._count(write=False)
+            self.count(write=False)
             self.checkout.execute(f"SAVEPOINT {self._savepoint}")
 
-    def _count(self, write: bool) -> None:
+    def count(self, write: bool) -> None:
         self._statements += 1
         self.checkout.statements += 1
         self._own_writes += write
         self.checkout.writes += write
-        self.uncommitted |= write
+        if write:
+            self.checkout.writers[self] = threads.job()
 
     def _end_savepoint(self, *commands: str) -> bool:
         """False if there is no savepoint that covers only this lease's statements."""
@@ -162,21 +203,25 @@ class Lease:
             if savepoint is None or self._statements != self.checkout.statements:
                 return False
             for command in commands if not self.checkout.unit.sealed else ():
+                if self._statements != self.checkout.statements:
+                    break  # RELEASE would destroy a savepoint that another task has just set.
                 self.checkout.execute(f"{command} SAVEPOINT {savepoint}")
         return True
 
     def commit(self) -> None:
-        self.uncommitted = False
+        self.checkout.writers.pop(self, None)
         self._end_savepoint("RELEASE")
 
     def rollback(self) -> None:
-        uncommitted, self.uncommitted = self.uncommitted, False
+        uncommitted = self.uncommitted
+        self.checkout.writers.pop(self, None)
         # The guard records a failure. Raising it would hide the error that caused the rollback.
         with suppress(Exception):
             if not self._end_savepoint("ROLLBACK TO", "RELEASE") and uncommitted:
                 self._fail("rollback() can't undo only this session's changes: use begin_nested()")
 
     def close(self) -> None:
+        self.checkout.exposed.discard(self)
         if self.uncommitted:
             self._fail("a session or connection was closed with uncommitted changes: call commit() "
                        "or rollback() first, or close it after the transaction")

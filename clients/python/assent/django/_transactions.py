@@ -7,11 +7,10 @@ from typing import Any, Callable, Dict, Iterator, List, TypeVar, overload
 
 from django.db.backends.utils import CursorWrapper
 
-from .._core import scope
+from .._core import scope, threads
 from .._core.guard import guard_of, late_work
 from .._core.patching import wrap_method
 from .._core.screening import may_write
-from .._frameworks import threads
 from ..client import Transaction
 from ..context import Carrier
 from ..errors import InvalidArgument

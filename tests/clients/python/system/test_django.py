@@ -3,7 +3,9 @@ import asyncio
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from dataclasses import replace
 from queue import Queue
+from tempfile import TemporaryDirectory
 from typing import Any, List
 from unittest import mock
 from urllib.parse import urlparse
@@ -61,6 +63,8 @@ def add(value: str, aliases: Any = ALIASES) -> None:
 
 
 def view(request: Any, value: str) -> Any:
+    if value == "broken-stream":
+        return StreamingHttpResponse(map(str, map(add, [value, "too long" * 9])))
     if value == "stream":
         return StreamingHttpResponse(map(str, map(add, [value])))
     add(value, ["default"] if value == "one" else ALIASES)
@@ -114,6 +118,18 @@ class Transactions(EntriesTest):
         exec(sample("django.atomic"), {"Order": Entry, "Stock": Entry, "print": printed})
         printed.assert_called_once()
         self.assert_kept("django", "django")
+
+    def test_iterators(self) -> None:
+        add("a")
+        for rows in (Entry.objects.select_for_update(), Entry.objects.all()):
+            with assent.django.atomic():
+                unfinished = rows.iterator()
+                self.assertEqual(next(unfinished).v, "a")
+                add("b")
+            with assent.django.atomic():
+                unfinished.close()
+        add("later")
+        self.assert_kept("a b later", "a b later")
 
     def test_set_rollback(self) -> None:
         hook = mock.Mock()
@@ -198,7 +214,8 @@ class Requests(EntriesTest):
 
     def test_failed_request_aborts_the_caller(self) -> None:
         for atomic in (False, True):
-            for value, status in (("raise", 500), ("missing", 404), ("rollback", 409)):
+            for value, status in (("raise", 500), ("missing", 404), ("rollback", 409),
+                                  ("broken-stream", 500)):
                 with mock.patch.dict(connections["default"].settings_dict, ATOMIC_REQUESTS=atomic):
                     with self.assertRaises(assent.Aborted), self.client.transaction() as tx:
                         self.assertEqual(self.post(value, tx).status_code, status)
@@ -209,6 +226,16 @@ class Requests(EntriesTest):
             statuses = [self.post(value).status_code for value in ("raise", "rollback", "a")]
         self.assertEqual(statuses, [500, 201, 201])
         self.assert_kept("a", "a")
+
+    def test_agent_is_down(self) -> None:
+        client = self.enterContext(assent.Client(
+            self.cluster.coordinators, patience=replace(PATIENCE, work=0.01),
+            agents=f"unix:{self.enterContext(TemporaryDirectory())}/agent"))
+        with mock.patch("assent.django._transactions.client", lambda: client):
+            with self.assertRaises(assent.Aborted), self.client.transaction() as tx:
+                self.assertEqual(self.post("a", tx).status_code, 503)
+        add("later")
+        self.assert_kept("later", "later")
 
     def test_under_asgi(self) -> None:
         for value in ("undone", "a"):

@@ -170,6 +170,11 @@ class Shared:
                             execute(self.own, sql)
             self.assert_own("")
 
+        def test_mode_of_the_next_transaction(self) -> None:
+            execute(self.own, "SET TRANSACTION READ ONLY")
+            with self.assertRaisesRegex(Exception, "READ ONLY"), self.transaction():
+                execute(self.own, insert("a"))
+
         def test_read_only_session(self) -> None:
             execute(self.own, "SET SESSION TRANSACTION READ ONLY")
             with self.assertRaisesRegex(Exception, "READ ONLY"), self.transaction():

@@ -92,7 +92,24 @@ class Shared:
             await self.execute(insert("a"))
             await asyncio.create_task(tx.commit())
             await self.execute(insert("b"))
-            self.assert_own("a b")
+            async with self.transaction() as tx:
+                await asyncio.create_task(tx.commit())
+                await self.execute(insert("c"))
+            self.assert_own("a b c")
+
+        async def test_late_task_after_a_shielded_rollback(self) -> None:
+            async def late() -> None:
+                await resume.wait()
+                await self.execute(insert("late"))
+
+            tx, resume = await self.transaction().begin(), asyncio.Event()
+            task = asyncio.create_task(late())
+            await asyncio.shield(tx.rollback())
+            resume.set()
+            with self.assertRaisesRegex(assent.InvalidArgument, "has ended"):
+                await task
+            await asyncio.create_task(self.execute(insert("owner")))
+            self.assert_own("owner")
 
 
 class Asyncpg(Shared.Guards):
@@ -135,3 +152,15 @@ class Aiomysql(Shared.Guards):
 
     def execute(self, sql: str) -> Any:
         return self.cursor.execute(sql)
+
+    async def test_background_task_gets_the_same_connection_from_the_pool(self) -> None:
+        async def audit() -> None:
+            async with pool.acquire() as connection, connection.cursor() as cursor:
+                await cursor.execute(insert("audit"))
+
+        pool = await self.enterAsyncContext(require("aiomysql").create_pool(
+            1, 1, host="127.0.0.1", user="root", db="bank", port=self.own.port, autocommit=True))
+        async with pool.acquire() as self.own, self.transaction():
+            task = asyncio.create_task(audit())
+        await task
+        self.assert_own("audit")

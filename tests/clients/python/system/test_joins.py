@@ -1,4 +1,5 @@
 """A join counts whole or not at all."""
+import itertools
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -46,14 +47,31 @@ class Joins(EntriesTest):
             self.assertRaises(assent.InvalidArgument, joined.execute, "bank_my", "SELECT %s", 1, 2)
         self.assert_kept("", "a")
 
+    def wait_for_the_caller(self, resource: str, caller_owns: bool, service_owns: bool) -> None:
+        def write(tx: assent.Transaction, owns: bool) -> None:
+            if owns:
+                own = (self.postgresql() if resource == "bank_pg" else
+                       self.enterContext(self.cluster.connect_mariadb()))
+                tx.enlist(resource, own)
+                execute(own, insert("a"))
+            else:
+                tx.execute(resource, insert("a"))
+
+        with self.assertRaises(assent.Aborted) as caller, self.client.transaction() as tx:
+            write(tx, caller_owns)
+            with self.assertRaises(assent.Aborted) as service:
+                self.client.run_joined(tx.headers(), lambda joined: write(joined, service_owns))
+        for error in (service.exception, caller.exception):
+            self.assertEqual((error.cause.name, error.retryable), ("SELF_DEADLOCK", False), error)
+        self.assert_kept("", "")
+
     def test_service_that_waits_for_its_caller(self) -> None:
-        own = self.postgresql()
-        with self.assertRaisesRegex(assent.Aborted, "SELF_DEADLOCK") as raised:
-            with self.client.transaction() as tx:
-                tx.execute("bank_pg", insert("a"))
-                with self.client.join(tx.headers(), connections={"bank_pg": own}):
-                    execute(own, insert("a"))
-        self.assertFalse(raised.exception.retryable)
+        self.wait_for_the_caller("bank_pg", caller_owns=False, service_owns=True)
+
+    def test_slow_self_deadlock_on_each_kind_of_session(self) -> None:
+        for kind in itertools.product(("bank_pg", "bank_my"), (False, True), (False, True)):
+            with self.subTest(kind):
+                self.wait_for_the_caller(*kind)
 
     def test_deadlock_victim_on_own_connections_is_retried(self) -> None:
         both_locked = threading.Barrier(2, timeout=HANG_TIMEOUT)

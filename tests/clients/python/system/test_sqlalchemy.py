@@ -1,15 +1,17 @@
 """SQLAlchemy on both databases, with passed connections and with registered engines."""
 import asyncio
+import gc
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, Dict
+from contextlib import closing, contextmanager
+from typing import Any, Dict, Iterator
 
 import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
 from cluster import HANG_TIMEOUT
 from connect import async_client
-from entries import HAS_MYSQLCLIENT, EntriesTest, insert, require, sample
+from entries import HAS_MYSQLCLIENT, EntriesTest, execute, insert, require, sample
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session, declarative_base, sessionmaker
 
@@ -22,6 +24,10 @@ def model(name: str) -> Any:
 
 
 Order, Stock = model("Order"), model("Stock")
+
+
+def conflict(*_: Any) -> None:
+    raise assent.Aborted("conflict", retryable=True)
 
 
 class WithEngines(EntriesTest):
@@ -77,7 +83,22 @@ class Passed(WithEngines):
                 self.assertEqual(connection.scalar(LEVEL), "serializable")
                 session = Session(connection)
                 session.add(Order(v="a"))
+                del session
+                gc.collect()
         self.assert_kept("a", "")
+
+    def test_retry_keeps_the_isolation_level(self) -> None:
+        levels = []
+
+        def work(_: assent.Transaction) -> None:
+            levels.append(session.scalar(LEVEL))
+            if len(levels) < 3:
+                conflict()
+
+        with Session(self.engine("psycopg2")) as session:
+            session.connection(execution_options={"isolation_level": "SERIALIZABLE"})
+            self.client.run(work, connections={"bank_pg": session}, retry_for=HANG_TIMEOUT)
+        self.assertEqual(levels, ["serializable"] * 3)
 
     def test_refused_session_keeps_its_work(self) -> None:
         with Session(self.engine("psycopg2")) as session:
@@ -199,6 +220,55 @@ class Registered(WithEngines):
                 row.v = "b"
         self.assert_kept("a", "")
 
+    def test_object_that_another_thread_loaded(self) -> None:
+        self.session.add(Order(v="a"))
+        self.session.commit()
+        changes: Any = (lambda _, row: setattr(row, "v", "b"), Session.delete)
+        for change in changes:
+            with self.sessions() as session, ThreadPoolExecutor(1) as pool:
+                row = pool.submit(session.get, Order, "a").result()
+                with self.assertRaisesRegex(assent.Aborted, "before the Assent transaction began"):
+                    self.client.run(lambda _: change(session, row))
+
+    def test_no_retry_without_objects_that_were_added_before(self) -> None:
+        passed = self.enterContext(Session(self.engine("psycopg2")))
+        for session, connections in ((self.session, {}), (passed, {"bank_pg": passed})):
+            attempts: Any = [id, conflict]
+            session.add(Order(v="a"))
+            with self.assertRaisesRegex(assent.Aborted, "conflict"):
+                self.client.run(lambda tx: attempts.pop()(tx), connections=connections)
+
+    def test_block_that_is_entered_in_another_thread(self) -> None:
+        @contextmanager
+        def dependency() -> Iterator[None]:
+            with self.client.transaction():
+                yield
+
+        with self.assertRaisesRegex(assent.InvalidArgument, "where the work runs"):
+            asyncio.run(asyncio.to_thread(dependency().__enter__))
+
+    def test_driver_connection_takes_part(self) -> None:
+        with self.client.transaction():
+            for engine in (self.orders, self.stock):
+                with engine.begin() as connection:
+                    own = connection.connection.driver_connection
+                    with engine.connect() as reader:  # Its rollback must not undo the row.
+                        reader.scalar(sa.select(1))
+                        execute(own, insert("a"))
+                with closing(engine.raw_connection()) as raw:
+                    execute(raw, insert("undone"))
+                    raw.rollback()
+                    self.assertEqual(execute(raw, "SELECT v FROM entries"), ["a"])
+        self.assert_kept("a", "a")
+
+    def test_rollback_of_a_raw_cursor_is_not_ignored(self) -> None:
+        with self.assertRaisesRegex(assent.Aborted, "can't undo"), self.client.transaction():
+            raw = self.orders.raw_connection()
+            cursor = raw.cursor()
+            raw.commit()
+            cursor.execute(insert("undone"))
+            raw.rollback()
+
     def test_other_engines(self) -> None:
         other = self.engine("psycopg2")
         for error in (assent.InvalidArgument, ZeroDivisionError):
@@ -270,6 +340,57 @@ class Asynchronous(WithEngines, unittest.IsolatedAsyncioTestCase):
     async def test_aiomysql(self) -> None:
         await self.exercise("aiomysql", "bank_my")
         self.assert_kept("", "a b c d")
+
+    def registered_engine(self) -> Any:
+        engine = create_async_engine(self.url("asyncpg"))
+        self.addAsyncCleanup(engine.dispose)
+        assent.sqlalchemy.register(engine, "bank_pg")
+        return engine
+
+    async def test_half_of_a_task_is_not_committed(self) -> None:
+        async def transfer(flush: bool) -> None:
+            async with AsyncSession(engine) as session:
+                session.add(Order(v="debit"))
+                if flush:
+                    await session.flush()
+                await step.wait()
+                await step.wait()
+                session.add(Order(v="credit"))
+                await session.commit()
+
+        engine, step = self.registered_engine(), asyncio.Barrier(2)
+        for flush in (False, True):
+            with self.assertRaisesRegex(assent.Aborted, "still running"):
+                async with self.client.transaction():
+                    task = asyncio.create_task(transfer(flush))
+                    await step.wait()
+            await step.wait()
+            with self.assertRaisesRegex(assent.InvalidArgument, "has ended"):
+                await task
+        self.assert_kept("", "")
+
+    async def test_session_starts_while_another_closes(self) -> None:
+        engine = self.registered_engine()
+        async with self.client.transaction(), engine.begin() as writer, engine.connect() as reader:
+            await reader.execute(LEVEL)
+            await asyncio.gather(reader.rollback(), writer.execute(sa.text(insert("a"))))
+        self.assert_kept("a", "")
+
+    async def test_copy_on_the_driver_connection(self) -> None:
+        engine = self.registered_engine()
+        for value in ("undone", "a"):
+            async with self.client.transaction() as tx:
+                async with engine.begin() as connection:
+                    own = (await connection.get_raw_connection()).driver_connection
+                    await own.copy_records_to_table("entries", records=[(value,)])
+                if value == "undone":
+                    await tx.rollback()
+        self.assert_kept("a", "")
+
+    async def test_begin_in_another_task(self) -> None:
+        self.registered_engine()
+        with self.assertRaisesRegex(assent.InvalidArgument, "where the work runs"):
+            await asyncio.shield(self.client.transaction().begin())
 
     async def test_blocking_engine_in_a_worker_thread(self) -> None:
         engine = self.engine("pymysql")
