@@ -1,4 +1,5 @@
 """Finding the right coordinator."""
+import os
 import signal
 from typing import Set
 
@@ -28,6 +29,7 @@ class FrozenLeader(Scenario):
         leader = servers.nodes[servers.leader()]
         leader.send_signal(signal.SIGSTOP)
         self.addCleanup(leader.send_signal, signal.SIGCONT)
+        os.waitpid(leader.pid, os.WUNTRACED)
         commit(app, "b")
         self.assert_kept("ab", "ab")
 
