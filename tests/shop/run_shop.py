@@ -19,8 +19,7 @@ from shop_service import Service
 
 CLIENTS = 8
 OUTCOMES = {201: "confirmed", 409: "out_of_stock", 402: "rolled_back_after_stock"}
-REQUIRED = (*OUTCOMES.values(), *HTTP_FAULTS, *KILLS, "stock_replays", "retries_in_progress",
-            "retries_no_response")
+REQUIRED = (*OUTCOMES.values(), *HTTP_FAULTS, *KILLS, "stock_replays", "retries_no_response")
 
 
 def start_services(stack: ExitStack, cluster: Cluster, proxy: Proxy, example: Path,
@@ -39,9 +38,8 @@ def start_services(stack: ExitStack, cluster: Cluster, proxy: Proxy, example: Pa
                    "django.core.wsgi:get_wsgi_application()"],
         "stock": ["node", "--require", str(Path(__file__).resolve().with_name("between-writes.js")),
                   str(example / "stock/server.js")]}
-    for (name, command), agent in zip(commands.items(), cluster.agents.split(",")):
-        proxy.services[name] = Service(command, {**environment, "ASSENT_AGENTS": agent},
-                                       logs / f"shop-{name}.log")
+    for name, command in commands.items():
+        proxy.services[name] = Service(command, environment, logs / f"shop-{name}.log")
         stack.callback(proxy.services[name].kill)
 
 

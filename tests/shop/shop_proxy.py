@@ -74,7 +74,7 @@ class _Handler(BaseHTTPRequestHandler):
             return
         if order.claim("stock_response_lost"):
             order.injected.set()
-        elif order.claim("kill_stock_after_stock"):  # The new process must replay the response.
+        elif order.claim("kill_stock_after_stock"):  # Prepared; the response is lost.
             self.server.interrupt(order)
         elif order.claim("near_commit"):
             self._respond_and_kill(order, content)

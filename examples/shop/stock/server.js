@@ -4,10 +4,10 @@ const {Client} = require('assent');
 const express = require('express');
 const {DataTypes, Sequelize} = require('sequelize');
 
-const {ASSENT_COORDINATORS, ASSENT_AGENTS, STOCK_URL, STOCK_RESOURCE = 'stock', PORT = 8001} = process.env;
-if (!ASSENT_COORDINATORS || !STOCK_URL) throw new Error('set ASSENT_COORDINATORS and STOCK_URL as in README.md');
+const {STOCK_URL, STOCK_RESOURCE = 'stock', PORT = 8001} = process.env;
+if (!STOCK_URL) throw new Error('set STOCK_URL, such as mysql://app@127.0.0.1/stock');
 
-const client = new Client({coordinators: ASSENT_COORDINATORS.split(','), agents: ASSENT_AGENTS});
+const client = new Client();  // Reads ASSENT_COORDINATORS and ASSENT_AGENTS.
 const database = client.attach(STOCK_RESOURCE, new Sequelize(STOCK_URL, {
   define: {timestamps: false, underscored: true}, logging: false, pool: {max: 16},
 }));
