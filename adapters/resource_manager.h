@@ -12,6 +12,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -343,6 +344,8 @@ struct Finding {
   std::string remedy;  // "set it to 200 and restart the server"
   // It serves all the same, but something is stuck or may get lost before a person acts.
   bool urgent = false;
+  // Statements with which an administrator applies the remedy, without semicolons.
+  std::vector<std::string> sql{};
 };
 
 struct ProbeReport {
@@ -394,6 +397,8 @@ struct ConnectOptions {
   std::chrono::milliseconds statement_timeout{0};
   std::chrono::milliseconds finish_timeout{30'000};  // Finish sessions: a verb that hangs is lost.
   std::chrono::milliseconds examine_timeout{2'000};  // For each step of Examine.
+  // DatabaseUrl::parameters: validated, and named as in libpq for all databases.
+  std::map<std::string, std::string> parameters{};
 };
 
 // What an operator wants to know of prepared branches.

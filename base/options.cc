@@ -17,6 +17,21 @@ namespace {
 
 constexpr int kExitBadConfig = 2;
 
+// Problems quote what was typed, which may be a database URL in the wrong place.
+void HideCredentials(std::string& problem) {
+  const size_t password = std::min(problem.find("password="), problem.find("passwd="));
+  if (password != std::string::npos) {
+    const size_t begin = problem.find('=', password) + 1;
+    const size_t quote = problem.rfind('"');
+    problem.replace(begin, quote < begin ? std::string::npos : quote - begin, "***");
+  }
+  const size_t scheme = problem.find("://");
+  const size_t at = problem.rfind('@');
+  if (at == std::string::npos || scheme > at) return;
+  if (problem.substr(scheme).starts_with("://USER:PASSWORD@")) return;  // The syntax, as a remedy.
+  problem.replace(scheme + 3, at - scheme - 3, "***");
+}
+
 size_t EditDistance(std::string_view a, std::string_view b) {
   std::vector<size_t> row(b.size() + 1);
   std::iota(row.begin(), row.end(), size_t{0});
@@ -168,6 +183,7 @@ ParseResult OptionSet::Parse(const std::vector<std::string>& args,
   for (OptionSet* set = given.command; set != nullptr && !unreadable; set = set->parent_) {
     set->CheckAll(&result);
   }
+  for (std::string& problem : result.problems) HideCredentials(problem);
   if (!result.problems.empty()) {
     result.exit_code = kExitBadConfig;
   } else if (given.check_config) {

@@ -110,6 +110,11 @@ struct OptionSet::FileReader {
   // The file is no TOML: what is wrong on `line`, and how its key is written.
   void Refuse(const std::string& text, size_t line, const std::string& what, OptionSet* set) {
     const TomlLine there = LineOf(text, line);
+    // Both the parser's message and the example would quote parts of a password.
+    if (there.key == "url" && what.find(';') == std::string::npos) {
+      result->problems.push_back(At(line) + "url: not valid TOML; write it like url = '...'");
+      return;
+    }
     std::string remedy;
     if (!there.key.empty()) remedy = "; write it like " + Example(there, set);
     result->problems.push_back(At(line) + (there.key.empty() ? "" : there.key + ": ") + what +

@@ -1,5 +1,7 @@
 #include "ctl/doctor_command.h"
 
+#include <set>
+
 #include "base/visible.h"
 #include "ctl/ctl.h"
 #include "ctl/json_text.h"
@@ -39,9 +41,30 @@ std::string ChecksText(const std::string& heading, const Checks& checks) {
   std::vector<Cells> rows;
   for (const v1::Check& check : checks) {
     rows.push_back({LevelText(check.level()), Visible(check.name()), Visible(check.found())});
-    if (!check.remedy().empty()) rows.push_back({"", "", "-> " + Visible(check.remedy())});
+    const std::string remedy = adapters::SplitRemedy(check.remedy()).text;
+    if (!remedy.empty()) rows.push_back({"", "", "-> " + Visible(remedy)});
   }
   return heading + "\n" + Table(rows, "  ") + "\n";
+}
+
+// The SQL of all remedies, as a block that can be pasted with its comments. "" if there is none.
+std::string RemedySql(const v1::Examination& examination) {
+  std::set<std::string> seen;
+  std::set<std::string> notes;
+  std::string block;
+  for (const v1::Check& check : examination.checks()) {
+    for (const std::string& statement : adapters::SplitRemedy(check.remedy()).sql) {
+      if (seen.insert(statement).second) block += Visible(statement) + ";\n";
+      if (check.name() == "max_prepared_transactions") notes.insert("Then restart the server.");
+      if (statement.starts_with("SET GLOBAL")) {
+        notes.insert("SET GLOBAL lasts until a restart: change the configuration file too.");
+      }
+    }
+  }
+  if (block.empty()) return "";
+  for (const std::string& note : notes) block += "-- " + note + "\n";
+  return "-- " + Visible(examination.resource()) +
+         ": run this as an administrator, in its database if that exists\n" + block + "\n";
 }
 
 }  // namespace
@@ -61,6 +84,7 @@ std::string DoctorText(const v1::ExamineReply& reply, const std::vector<NodeChec
             Visible(one.reason()) + "\n\n";
   }
   for (const NodeChecks& node : nodes) text += ChecksText(HeadingOf(node), node.checks);
+  for (const v1::Examination& one : reply.examinations()) text += RemedySql(one);
   const size_t problems = CountAll(reply, nodes);
   if (problems > 0) {
     return text + std::to_string(problems) + (problems == 1 ? " problem\n" : " problems\n");

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/common/remedy.h"
 #include "assent/v1/admin_service.pb.h"
 #include "base/options.h"
 #include "ctl/connection.h"
@@ -45,7 +46,7 @@ Json ChecksObject(const Checks& checks) {
     all.push_back({{"level", v1::Check::Level_Name(check.level())},
                    {"name", check.name()},
                    {"found", check.found()},
-                   {"remedy", check.remedy()}});
+                   {"remedy", adapters::SplitRemedy(check.remedy()).text}});
   }
   return all;
 }

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "adapters/common/remedy.h"
+
 namespace assent::adapters {
 namespace {
 
@@ -37,7 +39,7 @@ Check OfFinding(const Finding& finding) {
   return {.level = finding.fatal || finding.urgent ? Level::kProblem : Level::kAdvice,
           .name = finding.name,
           .found = finding.value,
-          .remedy = finding.remedy};
+          .remedy = JoinRemedy({finding.remedy, finding.sql})};
 }
 
 Check OfRoom(const Examination& examined) {
@@ -46,6 +48,12 @@ Check OfRoom(const Examination& examined) {
   Check check{.name = "room for prepared branches",
               .found = most == 0 ? now + " in use, no limit"
                                  : now + " of " + std::to_string(most) + " in use"};
+  for (const Finding& finding : examined.report.findings) {
+    if (most != 0 || finding.name != "max_prepared_transactions") continue;
+    check.level = Level::kAdvice;  // The finding itself counts as the problem.
+    check.found = "none";
+    check.remedy = "raise max_prepared_transactions";
+  }
   // Agents keep the last tenth free.
   if (most == 0 || examined.prepared_now < most - most / 10) return check;
   check.level = Level::kProblem;
@@ -120,6 +128,8 @@ std::vector<Check> Diagnose(const Result<Examination>& examined) {
   if (checks.size() == 1) {
     checks.push_back({.name = "rights and settings", .found = "fit for prepared branches"});
   }
+  // Without access to the database the remaining checks were not made.
+  if (checks[1].name == "database") return checks;
   checks.push_back(OfRoom(*examined));
   checks.push_back(DiagnoseClock(examined->clock_ahead, "the agent's"));
   checks.push_back(OfTrial(examined->trial));

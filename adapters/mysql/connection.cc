@@ -54,6 +54,12 @@ bool IsOnThisMachine(const ConnectOptions& options) {
          host == "[::1]";
 }
 
+// Empty if the URL does not have it.
+std::string UrlParameter(const ConnectOptions& options, const std::string& name) {
+  const auto found = options.parameters.find(name);
+  return found == options.parameters.end() ? "" : found->second;
+}
+
 // For people.
 std::string AddressOf(const ConnectOptions& options) {
   if (IsSocket(options)) return "unix://" + SocketOf(options);
@@ -170,6 +176,10 @@ std::optional<SqlError> Connection::Connect(Purpose purpose, Tls tls) {
   mysql_options(handle, MYSQL_OPT_SSL_ENFORCE, tls == Tls::kOff ? &no : &yes);
   mysql_options(handle, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, tls == Tls::kVerified ? &yes : &no);
   if (tls == Tls::kVerified) mysql_options(handle, MYSQL_OPT_SSL_CA, options_.tls_ca_file.c_str());
+  if (options_.parameters.contains("sslcert")) {
+    mysql_options(handle, MYSQL_OPT_SSL_CERT, UrlParameter(options_, "sslcert").c_str());
+    mysql_options(handle, MYSQL_OPT_SSL_KEY, UrlParameter(options_, "sslkey").c_str());
+  }
   mysql_optionsv(handle, MARIADB_OPT_STATUS_CALLBACK, reinterpret_cast<void*>(NoteChange),
                  static_cast<void*>(&tracked_));
   const unsigned protocol = IsSocket(options_) ? MYSQL_PROTOCOL_SOCKET : MYSQL_PROTOCOL_TCP;
@@ -195,7 +205,11 @@ std::optional<SqlError> Connection::Connect(Purpose purpose, Tls tls) {
 // Without a CA nothing can be verified, but whoever only listens can still be kept out: over a
 // network with TLS where the server has it, on this machine where the server insists.
 std::optional<SqlError> Connection::ConnectAsTheServerLikes(Purpose purpose) {
-  const bool near = IsOnThisMachine(options_);
+  const std::string mode = UrlParameter(options_, "sslmode");
+  if (mode == "disable") return Connect(purpose, Tls::kOff);
+  if (mode == "require") return Connect(purpose, Tls::kIfOffered);  // Open checks the result.
+  const bool near =
+      mode.empty() || IsSocket(options_) ? IsOnThisMachine(options_) : mode == "allow";
   auto first = Connect(purpose, near ? Tls::kOff : Tls::kIfOffered);
   if (!first) return std::nullopt;
   const bool offered = (handle_->server_capabilities & CLIENT_SSL) != 0;
@@ -226,10 +240,12 @@ std::variant<std::unique_ptr<Connection>, WorkError> Connection::Open(const Conn
                       HostOf(options) + "; a server without certificate needs ssl_cert and ssl_key";
   }
   if (error) return OpenError(*error, where);
-  if (verified && mysql_get_ssl_cipher(connection->handle_.get()) == nullptr) {
+  const bool required = verified || UrlParameter(options, "sslmode") == "require";
+  if (required && mysql_get_ssl_cipher(connection->handle_.get()) == nullptr) {
     return WorkError{.cause = Cause::kConfiguration,
                      .detail = "connecting to " + where +
-                               ": tls_ca_file is set but the connection is not encrypted; give the "
+                               (verified ? ": tls_ca_file" : ": sslmode=require") +
+                               " is set but the connection is not encrypted; give the "
                                "server a certificate (ssl_cert, ssl_key)",
                      .session_lost = true};
   }

@@ -19,6 +19,7 @@
 #include "adapters/mysql/primary.h"
 #include "adapters/mysql/probe.h"
 #include "adapters/mysql/rights.h"
+#include "adapters/mysql/setup.h"
 
 namespace assent::adapters::mysql {
 namespace {
@@ -56,10 +57,11 @@ void AddRights(Connection& connection, const std::string& user, ProbeReport* rep
   const auto missing = reader.Missing(connection);
   const auto* rights = std::get_if<std::string>(&missing);
   if (rights == nullptr || rights->empty()) return;
-  report->findings.push_back({.name = "rights over sessions",
-                              .value = "missing: " + *rights,
-                              .remedy = "only if applications hold their own connections: " +
-                                        RightsRemedy(*rights, user)});
+  report->findings.push_back(
+      {.name = "rights over sessions",
+       .value = "missing: " + *rights,
+       .remedy = "only if applications hold their own connections: " + RightsRemedy(*rights, user),
+       .sql = {GrantSql(connection, user, *rights + " ON *.*")}});
 }
 
 void AddSightOfLocks(Connection& connection, const std::string& user, ProbeReport* report) {
@@ -71,6 +73,12 @@ void AddSightOfLocks(Connection& connection, const std::string& user, ProbeRepor
                               .remedy = waits.status().message() +
                                         ": otherwise a deadlock with other databases lasts until a "
                                         "time-out"});
+  if (code != Code::kPermissionDenied) return;
+  std::vector<std::string>& sql = report->findings.back().sql;
+  sql = {GrantSql(connection, user, "PROCESS ON *.*")};
+  if (connection.facts().flavour == Flavour::kMysql) {
+    sql.push_back(GrantSql(connection, user, "SELECT ON performance_schema.data_lock_waits"));
+  }
 }
 
 // What a filter takes out of the binary log, a replica lacks after a failover; and a branch that is
@@ -158,11 +166,25 @@ Trial Try(std::unique_ptr<Connection> session, const ConnectOptions& options) {
 }  // namespace
 
 Result<Examination> Examine(std::unique_ptr<Connection> connection, Succession& succession,
-                            const ConnectOptions& options) {
+                            const ConnectOptions& options,
+                            const std::optional<WorkError>& refused) {
   IdentityReader identity(options);
   Result<ProbeReport> report = RunProbe(*connection, identity, succession, options);
   if (!report.ok()) return report.status();
   Examination examined{.report = *std::move(report)};
+  if (refused) {
+    std::vector<Finding>& findings = examined.report.findings;
+    Finding database = DatabaseFinding(*connection, options, *refused);
+    // The identity table is in that database, so it is no separate problem.
+    const auto table = std::ranges::find(findings, "identity", &Finding::name);
+    if (table != findings.end()) {
+      database.sql.insert(database.sql.end(), table->sql.begin(), table->sql.end());
+      findings.erase(table);
+    }
+    findings.insert(findings.begin(), std::move(database));
+  } else {
+    CheckTablePrivileges(*connection, options, &examined.report);
+  }
   AddDetach(connection->facts(), &examined.report);
   AddRights(*connection, options.user, &examined.report);
   AddSightOfLocks(*connection, options.user, &examined.report);

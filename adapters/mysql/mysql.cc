@@ -11,6 +11,7 @@
 #include "adapters/mysql/inspect.h"
 #include "adapters/mysql/position.h"
 #include "adapters/mysql/probe.h"
+#include "adapters/mysql/setup.h"
 #include "adapters/mysql/snapshot.h"
 #include "adapters/mysql/witness.h"
 #include "adapters/mysql/work_session.h"
@@ -94,9 +95,16 @@ class MysqlResourceManager final : public ResourceManager {
   Result<Examination> Examine() override {
     const ConnectOptions limited = OfOneStep();
     auto opened = Connection::Open(limited, Purpose::kFinish);
+    std::optional<WorkError> refused;
+    if (auto* error = std::get_if<WorkError>(&opened); error && mysql::IsDatabaseRefused(*error)) {
+      refused = *error;
+      ConnectOptions without_database = limited;
+      without_database.database.clear();
+      opened = Connection::Open(without_database, Purpose::kFinish);
+    }
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
     auto examined = mysql::Examine(std::get<std::unique_ptr<Connection>>(std::move(opened)),
-                                   memory_->succession, limited);
+                                   memory_->succession, limited, refused);
     if (examined.ok() && !options_.witness) {
       examined->report.findings.push_back(
           {.name = "witness",

@@ -6,6 +6,7 @@
 
 #include "adapters/mysql/finish.h"
 #include "adapters/mysql/primary.h"
+#include "adapters/mysql/setup.h"
 #include "adapters/mysql/witness.h"
 
 namespace assent::adapters::mysql {
@@ -26,10 +27,12 @@ class Prober {
     if (Value("innodb_flush_log_at_trx_commit") != "1") {
       Fatal("innodb_flush_log_at_trx_commit",
             "set it to 1: otherwise a crash loses branches that were reported as prepared");
+      FixWith("1");
     }
     // The binary log has the last word on prepared branches after a crash.
     if (On("log_bin") && Value("sync_binlog") != "1") {
       Fatal("sync_binlog", "set it to 1, or switch the binary log off (skip_log_bin)");
+      FixWith("1");
     }
     if (On("log_bin") && facts_.flavour == Flavour::kMariadb) {
       Warn(
@@ -45,11 +48,13 @@ class Prober {
       Warn("rpl_semi_sync_master_wait_point",
            "set it to AFTER_SYNC: otherwise XA PREPARE waits for no replica, and a failover can "
            "lose a branch that has voted");
+      FixWith("AFTER_SYNC");
     }
     if (On("log_bin") && Value("binlog_format") == "STATEMENT") {
       Warn("binlog_format",
            "set it to ROW: replicas may carry out the statements of prepared branches in another "
            "order, and end with other data or stop");
+      FixWith("'ROW'");
       report_->findings.back().urgent = true;
     }
     for (const char* name : {"read_only", "super_read_only"}) {
@@ -62,10 +67,12 @@ class Prober {
       Warn("default_storage_engine",
            "set it to InnoDB: tables of other engines take no part in transactions, and that is "
            "not noticed when they are written");
+      FixWith("InnoDB");
     }
     constexpr int kWaitTimeoutMin = 60;
     if (std::atoi(Value("wait_timeout").c_str()) < kWaitTimeoutMin) {
       Warn("wait_timeout", "set it to 60 s or more: sessions that think for longer are cut off");
+      FixWith("28800");
     }
     // MariaDB's "Transaction Timeouts"; in seconds, and 0 is none.
     for (const char* name : {"idle_transaction_timeout", "idle_write_transaction_timeout",
@@ -75,6 +82,7 @@ class Prober {
       Warn(name,
            "set it to 0, or to 60 s or more: branches whose service pauses for longer are rolled "
            "back, and coordinators end them at their deadline anyway");
+      FixWith("0");
     }
   }
 
@@ -113,6 +121,12 @@ class Prober {
   }
   void Warn(const std::string& name, std::string remedy) {
     report_->findings.push_back({.name = name, .value = Value(name), .remedy = std::move(remedy)});
+  }
+  // Adds the SQL that gives the variable of the last finding this value.
+  void FixWith(const std::string& value) {
+    const bool persists = facts_.flavour == Flavour::kMysql && VersionOf(facts_)[0] >= 8;
+    Finding& finding = report_->findings.back();
+    finding.sql = {(persists ? "SET PERSIST " : "SET GLOBAL ") + finding.name + " = " + value};
   }
 
   const ServerFacts& facts_;
@@ -154,10 +168,12 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
   auto listed = ListPrepared(connection);
   if (auto* error = std::get_if<SqlError>(&listed)) {
     if (connection.lost()) return Lost("XA RECOVER", *error);
-    report.findings.push_back({.fatal = true,
-                               .name = "XA RECOVER",
-                               .value = TextOf(*error),
-                               .remedy = "grant XA_RECOVER_ADMIN to \"" + options.user + "\""});
+    report.findings.push_back(
+        {.fatal = true,
+         .name = "XA RECOVER",
+         .value = TextOf(*error),
+         .remedy = "grant XA_RECOVER_ADMIN to \"" + options.user + "\"",
+         .sql = {GrantSql(connection, options.user, "XA_RECOVER_ADMIN ON *.*")}});
   }
   const Why why = WhyNotPrimary(connection);
   if (const auto* error = std::get_if<SqlError>(&why)) {
@@ -179,7 +195,8 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
            .value = TextOf(*error),
            .remedy = "grant it to \"" + options.user +
                      "\": without it a replica that is writable by mistake is "
-                     "taken for the primary"});
+                     "taken for the primary",
+           .sql = {GrantSql(connection, options.user, "REPLICATION CLIENT ON *.*")}});
     }
   }
   // Alone and word for word, as ProxySQL answers it by itself.
@@ -216,6 +233,9 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
   } else {
     report.findings.push_back(
         {.fatal = true, .name = "identity", .value = "none", .remedy = name.status().message()});
+    report.findings.back().sql = {
+        GrantSql(connection, options.user,
+                 "CREATE, SELECT, INSERT ON " + Quoted(options.database) + "." + kIdentityTable)};
   }
   if (options.witness && IsPrimary(why) && !prober.IsReadOnly()) {
     auto finding = PrepareWitnesses(connection, options);
@@ -223,9 +243,13 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
     if (finding) report.findings.push_back(*std::move(finding));
   }
   if (options.tls_ca_file.empty() && !IsLocal(options.host)) {
-    report.findings.push_back({.name = "tls_ca_file",
-                               .value = "unset",
-                               .remedy = "set it: passwords and data cross the network in clear"});
+    const auto mode = options.parameters.find("sslmode");
+    const bool encrypted = mode != options.parameters.end() && mode->second == "require";
+    report.findings.push_back(
+        {.name = "tls_ca_file",
+         .value = "unset",
+         .remedy = encrypted ? "set it: the server's certificate is not verified"
+                             : "set it: passwords and data cross the network in clear"});
   }
   return report;
 }

@@ -5,6 +5,7 @@
 
 #include "adapters/common/xid.h"
 #include "adapters/mysql/primary.h"
+#include "adapters/mysql/setup.h"
 
 namespace assent::adapters::mysql {
 namespace {
@@ -94,7 +95,9 @@ std::optional<Finding> PrepareWitnesses(Connection& connection, const ConnectOpt
                  .remedy = "run this as an administrator of the database: " +
                            Creation(options.database) + "; GRANT SELECT, INSERT, DELETE ON " +
                            table + " TO " + Account(connection, options.user) +
-                           "; or set witness = false for resource \"" + options.resource + "\""};
+                           "; or set witness = false for resource \"" + options.resource + "\"",
+                 .sql = {Creation(options.database),
+                         GrantSql(connection, options.user, "SELECT, INSERT, DELETE ON " + table)}};
 }
 
 Result<checkup::Check> InitWitnesses(Connection& connection, const ConnectOptions& options) {

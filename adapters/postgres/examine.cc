@@ -9,6 +9,7 @@
 #include "adapters/common/diagnosis.h"
 #include "adapters/common/trial.h"
 #include "adapters/postgres/probe.h"
+#include "adapters/postgres/setup.h"
 
 namespace assent::adapters::postgres {
 namespace {
@@ -69,6 +70,7 @@ Result<Examination> Examine(std::unique_ptr<Connection> connection, const Connec
   if (!report.ok()) return report.status();
   Examination examined{.report = *std::move(report)};
   if (Status looked = ReadClockAndCount(*connection, &examined); !looked.ok()) return looked;
+  if (Status s = CheckTablePrivileges(*connection, options, &examined.report); !s.ok()) return s;
   if (!IsFit(examined.report)) return examined;
   examined.trial = Try(std::move(connection), options);
   return examined;

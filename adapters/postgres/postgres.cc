@@ -4,6 +4,7 @@
 #include "adapters/postgres/finish_session.h"
 #include "adapters/postgres/inspect.h"
 #include "adapters/postgres/probe.h"
+#include "adapters/postgres/setup.h"
 #include "adapters/postgres/snapshot.h"
 #include "adapters/postgres/work_session.h"
 
@@ -93,7 +94,13 @@ class PostgresResource final : public ResourceManager {
     ConnectOptions limited = options_;
     limited.connect_timeout = limited.finish_timeout = limited.examine_timeout;
     auto opened = Connection::Open(limited, Purpose::kFinish);
-    if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
+    if (auto* error = std::get_if<WorkError>(&opened)) {
+      const bool of_database = error->detail.find(" 3D000: ") != std::string::npos ||
+                               error->detail.find(" 42501: ") != std::string::npos;
+      auto examined = of_database ? ExamineWithoutDatabase(limited) : std::nullopt;
+      if (examined) return *std::move(examined);
+      return ToStatus(*error);
+    }
     return postgres::Examine(std::get<std::unique_ptr<Connection>>(std::move(opened)), limited);
   }
 

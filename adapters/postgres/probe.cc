@@ -3,8 +3,11 @@
 #include <cstdlib>
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "adapters/postgres/owner.h"
+#include "adapters/postgres/setup.h"
 
 namespace assent::adapters::postgres {
 namespace {
@@ -20,55 +23,69 @@ void CheckSettings(const Settings& settings, const ConnectOptions& options, Prob
     auto it = settings.find(name);
     return it == settings.end() ? std::string() : it->second;
   };
-  auto add = [&](bool fatal, const std::string& name, const std::string& remedy) {
-    report.findings.push_back(
-        {.fatal = fatal, .name = name, .value = value(name), .remedy = remedy});
+  auto add = [&](bool fatal, const std::string& name, const std::string& remedy,
+                 std::vector<std::string> sql) {
+    report.findings.push_back({.fatal = fatal,
+                               .name = name,
+                               .value = value(name),
+                               .remedy = remedy,
+                               .sql = std::move(sql)});
   };
+  // What is set for a role in a database wins over all other places.
+  const std::string set_for_role = "ALTER ROLE " + QuoteIdentifier(user) + " IN DATABASE " +
+                                   QuoteIdentifier(options.database) + " SET ";
+  const std::string reload = "SELECT pg_reload_conf()";
 
   report.prepared_max =
       static_cast<uint32_t>(std::strtoul(value("max_prepared_transactions").c_str(), nullptr, 10));
   if (report.prepared_max == 0) {
     add(true, "max_prepared_transactions",
         "set it to at least max_connections (" + value("max_connections") +
-            ") and restart the server: at 0 nothing can be prepared");
+            ") and restart the server: at 0 nothing can be prepared",
+        {"ALTER SYSTEM SET max_prepared_transactions = " + value("max_connections")});
   }
   if (value("fsync") != "on") {
-    add(true, "fsync", "set it to on and reload: a crash can lose votes and commits otherwise");
+    add(true, "fsync", "set it to on and reload: a crash can lose votes and commits otherwise",
+        {"ALTER SYSTEM SET fsync = on", reload});
   }
   if (value("full_page_writes") != "on") {
     add(false, "full_page_writes",
         "set it to on and reload, unless the file system writes whole pages or nothing, as ZFS "
         "does: "
-        "a crash can leave torn pages otherwise");
+        "a crash can leave torn pages otherwise",
+        {"ALTER SYSTEM SET full_page_writes = on", reload});
   }
   // PREPARE and COMMIT PREPARED flush the log at every level, but off also drops the wait for a
   // synchronous standby, and says that its owner accepts the loss of commits. local, remote_write
   // and remote_apply are durable here; local is not after a failover.
   if (value("synchronous_commit") == "off") {
-    add(true, "synchronous_commit", "ALTER ROLE " + user + " SET synchronous_commit = on");
+    add(true, "synchronous_commit", "ALTER ROLE " + user + " SET synchronous_commit = on",
+        {set_for_role + "synchronous_commit = on"});
   } else if (value("synchronous_commit") == "local" &&
              !value("synchronous_standby_names").empty()) {
     add(false, "synchronous_commit",
         "a failover can lose votes and commits: ALTER ROLE " + user +
-            " SET synchronous_commit = on");
+            " SET synchronous_commit = on",
+        {set_for_role + "synchronous_commit = on"});
   }
   if (value("default_transaction_read_only") == "on") {
     add(false, "default_transaction_read_only",
-        "branches can't write: ALTER ROLE " + user + " SET default_transaction_read_only = off");
+        "branches can't write: ALTER ROLE " + user + " SET default_transaction_read_only = off",
+        {set_for_role + "default_transaction_read_only = off"});
   }
   // 0: none. PostgreSQL 17 added the second.
   for (const char* name : {"idle_in_transaction_session_timeout", "transaction_timeout"}) {
     const uint64_t limit_ms = std::strtoull(value(name).c_str(), nullptr, 10);
     if (limit_ms == 0 || limit_ms >= kWorkMs) continue;
-    // What is set for a role in a database wins over all other places.
     report.findings.push_back(
         {.fatal = false,
          .name = name,
          .value = std::to_string(limit_ms) + " ms",
          .remedy =
              "branches whose service pauses for longer are rolled back; coordinators end them "
-             "at their deadline anyway: ALTER ROLE \"" +
-             user + "\" IN DATABASE \"" + options.database + "\" SET " + name + " = 0"});
+             "at their deadline anyway: " +
+             set_for_role + name + " = 0",
+         .sql = {set_for_role + name + " = 0"}});
   }
 }
 
@@ -90,6 +107,7 @@ Status CheckOwners(Connection& connection, const ConnectOptions& options, ProbeR
          .remedy = grant.empty() ? "that role was dropped: a superuser must finish them"
                                  : "only that role's members can finish them: " + grant,
          .urgent = true});
+    if (!grant.empty()) report.findings.back().sql = {grant};
   }
   return Ok();
 }
@@ -132,7 +150,9 @@ Result<ProbeReport> ProbeServer(Connection& connection, const ConnectOptions& op
         {.fatal = true,
          .name = "privilege",
          .value = failure->message,
-         .remedy = "GRANT EXECUTE ON FUNCTION pg_control_system() TO " + options.user});
+         .remedy = "GRANT EXECUTE ON FUNCTION pg_control_system() TO " + options.user,
+         .sql = {"GRANT EXECUTE ON FUNCTION pg_control_system() TO " +
+                 QuoteIdentifier(options.user)}});
     return report;
   }
   const ServerFacts& server = std::get<ServerFacts>(facts);

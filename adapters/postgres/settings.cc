@@ -45,6 +45,8 @@ std::string ConnectionText(const ConnectOptions& options, Purpose purpose) {
   // may have no limit. These wait only for the other host's kernel, never for a slow statement.
   text += " keepalives_idle=10 keepalives_interval=5 keepalives_count=4";
   text += " tcp_user_timeout=" + std::to_string(options.finish_timeout.count());
+  // libpq uses the last value of a repeated keyword.
+  for (const auto& [name, value] : options.parameters) text += " " + name + "=" + Quoted(value);
   return text;
 }
 

@@ -18,6 +18,7 @@
 #include "base/serving.h"
 #include "participant-agent/server/options.h"
 #include "participant-agent/server/replica_router.h"
+#include "participant-agent/server/resource_url.h"
 #include "participant-agent/server/server.h"
 
 namespace assent {
@@ -31,8 +32,17 @@ constexpr unsigned kExitSecondsMax = 10;
 using Passwords = std::map<std::string, adapters::Password>;
 
 // Reads them again: sessions that are opened from now on use what has changed.
-void RenewPasswords(const agent::Options& options, Passwords& passwords) {
-  for (const agent::ResourceOptions& resource : options.resources) {
+void RenewPasswords(agent::Options& options, const agent::Options& reread, Passwords& passwords) {
+  for (agent::ResourceOptions& resource : options.resources) {
+    for (const agent::ResourceOptions& now : reread.resources) {
+      if (now.name != resource.name) continue;
+      if (now.url_parameters != resource.url_parameters) {
+        LogWarning("option_needs_restart", {{"name", "url"}, {"resource", resource.name}});
+      }
+      const bool same_login =
+          now.host == resource.host && now.port == resource.port && now.user == resource.user;
+      if (same_login && !now.url_password.empty()) resource.url_password = now.url_password;
+    }
     Result<std::string> text = agent::ReadPassword(resource);
     if (!text.ok()) {
       LogError("password_not_read",
@@ -59,7 +69,11 @@ std::unique_ptr<adapters::ResourceManager> MakeManager(const agent::ResourceOpti
                                    .password = password,
                                    .tls_ca_file = resource.tls_ca_file,
                                    .identity = resource.identity,
-                                   .witness = resource.witness};
+                                   .witness = resource.witness,
+                                   .parameters = resource.url_parameters};
+  if (const auto seconds = connect.parameters.extract("connect_timeout")) {
+    connect.connect_timeout = std::chrono::seconds(std::stoi(seconds.mapped()));
+  }
   // The options allow no kind without a maker.
   auto primary = *adapters::MakeResourceManager(resource.kind, connect);
   if (resource.replicas.empty()) return primary;
@@ -91,6 +105,7 @@ int main(int argc, char** argv) {
   for (const auto& [name, value] : set.Effective()) {
     LogInfo("option", {{"name", name}, {"value", value}});
   }
+  agent::LogUrlWarnings(options, argc, argv);
 
   BlockSignals();
   signal(SIGPIPE, SIG_IGN);
@@ -114,7 +129,7 @@ int main(int argc, char** argv) {
     agent::Options options_now;
     OptionSet set_now("assent-agent", "");
     agent::AddOptions(set_now, &options_now);
-    if (RereadOptions(set, set_now, argc, argv)) RenewPasswords(options, passwords);
+    if (RereadOptions(set, set_now, argc, argv)) RenewPasswords(options, options_now, passwords);
   });
   LogInfo("stopping", {{"signal", got}});
   signal(SIGALRM, [](int) { _exit(0); });

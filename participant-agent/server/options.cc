@@ -13,6 +13,7 @@
 #include "base/net/address.h"
 #include "base/read_file.h"
 #include "base/rpc/listener.h"
+#include "participant-agent/server/resource_url.h"
 
 namespace assent::agent {
 
@@ -103,6 +104,13 @@ void AddOptions(OptionSet& set, Options* options) {
       [](ResourceOptions& row, OptionSet& fields) {
         fields.Add("name", &row.name, "The resource's name, as services use it in Open.")
             .Required("orders_pg");
+        fields
+            .Add("url", &row.url,
+                 "The database as a URL, such as postgresql://assent@10.0.0.11:5432/orders "
+                 "(docs/databases.md). The keys below may supply the parts that it omits.")
+            .Secret();
+        fields.Add("url_env", &row.url_env, "Instead: the environment variable that holds the URL.")
+            .NamesEnvironment();
         fields.Add("kind", &row.kind, "Which database it is.").OneOf(adapters::KindNames());
         fields
             .Add("host", &row.host,
@@ -110,11 +118,13 @@ void AddOptions(OptionSet& set, Options* options) {
                  "take it: a directory or a file.")
             .Path();
         fields.Add("port", &row.port, "0: the database's default port.").Between(0, 65'535);
-        fields.Add("database", &row.database, "The database to work in.")
-            .Required("orders")
+        fields
+            .Add("database", &row.database,
+                 "The database to work in. Required unless the URL names it.")
             .NamesWhatOthersMade();
-        fields.Add("user", &row.user, "The database user that all branches run as.")
-            .Required("assent")
+        fields
+            .Add("user", &row.user,
+                 "The database user that all branches run as. Required without a URL.")
             .NamesWhatOthersMade();
         fields.Add("password_file", &row.password_file,
                    "A file with the password in its first line, readable by the agent alone.");
@@ -144,7 +154,17 @@ void AddOptions(OptionSet& set, Options* options) {
                  "A replica gets no work unless it is known to have all that the primary had "
                  "committed so long ago.")
             .Between(100, 600'000);
+        MarkKeysOmitted(&row);
       });
+  set.AddCheck([options] {
+    std::vector<std::string> problems;
+    for (size_t i = 0; i < options->resources.size(); ++i) {
+      if (Status resolved = ResolveUrl(&options->resources[i]); !resolved.ok()) {
+        problems.push_back("resource[" + std::to_string(i) + "]: " + resolved.message());
+      }
+    }
+    return problems;
+  });
   set.AddCheck([options] { return ValidateOptions(*options); });
 }
 
@@ -283,7 +303,7 @@ Result<std::string> ReadPassword(const ResourceOptions& resource) {
     }
     return WithoutLineEnd(value);
   }
-  if (resource.password_file.empty()) return std::string();
+  if (resource.password_file.empty()) return resource.url_password;
   Result<std::string> text = ReadPrivateFile("password_file", resource.password_file);
   if (!text.ok()) return text.status();
   // Spaces belong to it. Behind the first line there may be notes.

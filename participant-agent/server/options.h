@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,12 @@ struct ResourceOptions {
   bool queries = true;
   std::vector<std::string> replicas;  // HOST:PORT of each.
   std::chrono::milliseconds replica_lag_max{1'000};
+  std::string url{};
+  std::string url_env{};
+  // The parts of the URL that have no key. Parsing stores its other parts in the fields above.
+  std::string url_password{};
+  std::map<std::string, std::string> url_parameters{};
+  std::vector<std::string> url_unused{};
 };
 
 struct Options {

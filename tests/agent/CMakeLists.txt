@@ -15,4 +15,5 @@ if(ASSENT_GRPC)
             witness_test.cc)
   assent_test(NAME agent_replicas_test LABEL unit LIBS assent::agent_server
     SOURCES replica_options_test.cc replica_router_test.cc)
+  assent_test(NAME agent_url_test LABEL unit LIBS assent::agent_server assent::test_doc_page SOURCES url_options_test.cc)
 endif()

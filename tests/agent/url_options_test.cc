@@ -1,0 +1,84 @@
+// `url` and `url_env` in a [[resource]].
+#include <gmock/gmock.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <cstdlib>
+#include <fstream>
+#include <string>
+#include <utility>
+
+#include "participant-agent/server/options.h"
+#include "tests/support/doc_page.h"
+
+namespace assent::agent {
+namespace {
+
+class UrlOptionsTest : public testing::Test {
+ protected:
+  // Returns the problems, and checks that neither they nor the logged options show the password.
+  std::string Parse(const std::string& lines,
+                    const std::string& head = "[[resource]]\nname='r'\n") {
+    const std::string file = testing::TempDir() + "assent-url-" + std::to_string(::getpid());
+    std::ofstream(file) << "agent_id = 'a'\ndata_dir = '/var/lib/a'\n" << head << lines << "\n";
+    options_ = {};
+    OptionSet set("assent-agent", "");
+    AddOptions(set, &options_);
+    const std::string problems = set.Parse({"--config", file}, {}).status().message();
+    std::remove(file.c_str());
+    EXPECT_THAT(problems.empty() ? testing::PrintToString(set.Effective()) : problems,
+                testing::Not(testing::HasSubstr("secret")));
+    return problems;
+  }
+  std::string Resolved(size_t index = 0) const {
+    const ResourceOptions& r = options_.resources.at(index);
+    return r.kind + " " + r.user + ":" + *ReadPassword(r) + " " + r.host + ":" +
+           std::to_string(r.port) + "/" + r.database;
+  }
+
+  Options options_;
+};
+
+TEST_F(UrlOptionsTest, KeysSupplyOrRepeatParts) {
+  ASSERT_EQ(Parse("url = 'mysql://u:secret@h/d'"), "");
+  EXPECT_EQ(Resolved(), "mysql u:secret h:3306/d");
+  ASSERT_EQ(Parse("url = 'mysql://h'\nkind='mariadb'\nhost='h'\nport=7\nuser='u'\ndatabase='d'"),
+            "");
+  EXPECT_EQ(Resolved(), "mariadb u: h:7/d");
+  ASSERT_EQ(Parse("user = 'u'\ndatabase = 'd'"), "");
+  EXPECT_EQ(Resolved(), "postgresql u: localhost:0/d");
+}
+
+TEST_F(UrlOptionsTest, TheManualsExampleIsRead) {
+  setenv("STOCK_URL", "mariadb://u:secret@h/d\r", 1);
+  const auto blocks = test_support::DocBlocks("docs/databases.md");
+  ASSERT_EQ(Parse(test_support::DocBlockUnder(blocks, "Database URLs", "toml"), ""), "");
+  EXPECT_EQ(options_.resources.at(0).url_parameters.at("sslmode"), "require");
+  EXPECT_EQ(Resolved(1), "mariadb u:secret h:3306/d");
+}
+
+TEST_F(UrlOptionsTest, MistakesAreNamedWithoutThePassword) {
+  const std::string url = "url = 'mysql://u:secret@h:1/d'\n";
+  const std::pair<std::string, std::string> cases[] = {
+      {url + "kind = 'postgresql'", "kind is \"postgresql\", which contradicts"},
+      {url + "host = 'localhost'", "host is \"localhost\", which contradicts"},
+      {url + "port = 2", "port is \"2\""},
+      {url + "user = 'v'", "user is \"v\""},
+      {url + "database = 'e'", "database is \"e\""},
+      {url + "password_env = 'PATH'", "keep one"},
+      {url + "url_env = 'PATH'", "keep one"},
+      {"url_env = 'NO_SUCH_VARIABLE'", "NO_SUCH_VARIABLE is not set"},
+      {"url_env = 'mysql://u:secret@h/d'", "name of an environment variable"},
+      {"url = '${DATABASE_URL}'", "url_env"},
+      {"url = mysql://u:secret/d", "url = '...'"},
+      {"host = mysql://u:secret@h/d", "not valid TOML"},
+      {"host = 'mysql://u:secret@h/d'", "move it to the key url"},
+      {"kind = 'mysql://h/d?password=secret'", "not a choice"},
+      {"url = 'host=h password=secret'", "no scheme; write SCHEME://USER:PASSWORD@HOST"},
+      {"database = 'd'", "user is missing"},
+      {"user = 'u'", "database is missing"}};
+  for (const auto& [lines, cause] : cases) EXPECT_THAT(Parse(lines), testing::HasSubstr(cause));
+}
+
+}  // namespace
+}  // namespace assent::agent
