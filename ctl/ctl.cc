@@ -18,6 +18,7 @@
 #include "ctl/backup_point_command.h"
 #include "ctl/certs_command.h"
 #include "ctl/connection.h"
+#include "ctl/dev/command.h"
 #include "ctl/doctor_command.h"
 #include "ctl/groups.h"
 #include "ctl/in_doubt_command.h"
@@ -56,6 +57,7 @@ struct Arguments {
   LockArguments lock;
   ResourceArguments resource;
   GroupsArguments groups;
+  dev::Arguments dev;
 };
 
 // "heuristic", "HEURISTIC" -> STATE_HEURISTIC.
@@ -266,6 +268,7 @@ void Describe(OptionSet& program, Arguments& arguments) {
   DescribeBackup(program, arguments.backup);
   DescribeBackupPoint(program, arguments.backup_point);
   DescribeCerts(program, arguments.certs);
+  dev::DescribeDev(program, arguments.dev);
 }
 
 }  // namespace
@@ -300,12 +303,13 @@ int Run(int argc, const char* const* argv, std::ostream& out, std::ostream& err,
   Describe(program, arguments);
   std::vector<std::string> environment;
   for (char** line = environ; *line != nullptr; ++line) environment.emplace_back(*line);
-  const ParseResult parsed =
-      program.Parse(std::vector<std::string>(argv + 1, argv + argc), environment);
+  const std::vector<std::string> words(argv + 1, argv + argc);
+  const ParseResult parsed = program.Parse(words, environment);
   out << parsed.output;
   for (const std::string& problem : parsed.problems)
     err << "assentctl: " << Visible(problem) << "\n";
   if (parsed.exit_code) return *parsed.exit_code;
+  if (parsed.command == "dev") return dev::RunDev(arguments.dev, words, out, err);
   return RunCommand(parsed.command, arguments, in, out, err);
 }
 

@@ -1,6 +1,16 @@
 // assentctl: what is under way, what is in doubt and why, what to do by hand. docs/assentctl.md.
+#include <algorithm>
 #include <iostream>
+#include <string>
+#include <vector>
 
 #include "ctl/ctl.h"
+#include "ctl/dev/databases.h"
 
-int main(int argc, char** argv) { return assent::ctl::Run(argc, argv, std::cout, std::cerr); }
+int main(int argc, char** argv) {
+  const std::vector<std::string> words(argv, argv + argc);
+  if (std::ranges::count(words, "dev") > 0) assent::ctl::dev::HideUrls(argc, argv);
+  std::vector<const char*> copy;
+  for (const std::string& word : words) copy.push_back(word.c_str());
+  return assent::ctl::Run(argc, copy.data(), std::cout, std::cerr);
+}

@@ -1,0 +1,196 @@
+#include "ctl/dev/command.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <set>
+
+#include "base/net/address.h"
+#include "base/visible.h"
+#include "ctl/ctl.h"
+#include "ctl/dev/cluster.h"
+#include "ctl/doctor_command.h"
+
+namespace assent::ctl::dev {
+namespace {
+
+Status CheckFlags(const Arguments& arguments, const std::vector<std::string>& words) {
+  for (const std::string& word : words) {
+    for (const char* flag : {"--endpoint", "--json", "--group", "--tls-", "--timeout-ms"}) {
+      if (!word.starts_with(flag)) continue;
+      return InvalidArgument(
+          word.substr(0, word.find('=')) +
+          " does not apply to dev; its addresses are --listen and --agent-listen");
+    }
+  }
+  for (const std::string& value : {arguments.data_dir, arguments.listen, arguments.agent_listen}) {
+    if (value.find("://") == std::string::npos) continue;
+    return InvalidArgument("a URL follows --data-dir, --listen or --agent-listen; give its value");
+  }
+  for (const std::string& address : {arguments.listen, arguments.agent_listen}) {
+    if (address.empty() || (net::CheckDialAddress("", address).ok() &&
+                            net::IsLoopback(net::SplitHostPort(address)->host))) {
+      continue;
+    }
+    return InvalidArgument("cannot listen on \"" + Visible(address) +
+                           "\"; give a loopback address and a port, such as 127.0.0.1:7500");
+  }
+  return Ok();
+}
+
+std::string ClientEnvironment(const State& state) {
+  const auto line = [](const std::string& name, const std::string& address) {
+    const std::string quote = address.starts_with('[') ? "'" : "";
+    return "export " + name + "=" + quote + address + quote + "\n";
+  };
+  return line("ASSENT_ENDPOINT", state.listen) + line("ASSENT_COORDINATORS", state.listen) +
+         line("ASSENT_AGENTS", state.agent_listen) +
+         "unset ASSENT_TLS_CA_FILE ASSENT_TLS_CERT_FILE ASSENT_TLS_KEY_FILE "
+         "ASSENT_TLS_SERVER_NAME\n";
+}
+
+// One entry for each problem, without the details that change from run to run.
+std::set<std::string> ProblemsOf(const v1::ExamineReply& reply) {
+  std::set<std::string> problems;
+  for (const auto& unasked : reply.unasked()) problems.insert(unasked.resource());
+  for (const auto& examination : reply.examinations()) {
+    for (const auto& check : examination.checks()) {
+      if (check.level() != v1::Check::PROBLEM) continue;
+      problems.insert(examination.resource() + " " + check.name() + " " + check.remedy());
+    }
+  }
+  return problems;
+}
+
+// The doctor's remedies for these checks name configuration keys, which dev's user does not have.
+void AdaptRemedies(v1::ExamineReply* reply) {
+  for (auto& examination : *reply->mutable_examinations()) {
+    auto& checks = *examination.mutable_checks();
+    const auto is_witness = [](const v1::Check& check) { return check.name() == "witness"; };
+    checks.erase(std::remove_if(checks.begin(), checks.end(), is_witness), checks.end());
+    for (v1::Check& check : checks) {
+      if (check.name() == "tls_ca_file") {
+        check.set_remedy("add sslrootcert=FILE to the URL to encrypt and verify the connection");
+      } else if (check.name() == "login" && check.level() == v1::Check::PROBLEM) {
+        const bool denied = check.remedy().find("password") != std::string::npos;
+        check.set_remedy(denied ? "correct the user and password in the URL, or create that user"
+                                : "start the database, or correct the URL");
+      }
+    }
+  }
+}
+
+// Repeats the doctor until it finds no problem, and prints each new result. With `once`, returns
+// false instead of repeating it.
+Result<bool> AwaitDoctor(Cluster& cluster, Supervisor& supervisor, bool once, std::ostream& out) {
+  std::optional<std::set<std::string>> shown;
+  // The pause grows because each refused login is a line in the database's log.
+  for (int pause = 1;; pause = std::min(pause + 1, 10)) {
+    Result<v1::ExamineReply> reply = cluster.Examine();
+    if (!reply.ok()) return reply.status();
+    AdaptRemedies(&*reply);
+    const std::set<std::string> problems = ProblemsOf(*reply);
+    const bool done = problems.empty() || once;
+    if (problems != shown) {
+      out << "\n" + DoctorText(*reply, {}) +
+                 (done ? "" : "waiting: fix the problems above; the checks repeat. Ctrl-C stops.\n")
+          << std::flush;
+      shown = problems;
+    }
+    if (done) return problems.empty();
+    if (Status alive = supervisor.Watch(std::chrono::seconds(pause)); !alive.ok()) return alive;
+  }
+}
+
+// A line for each database that does not accept transactions; empty if all do.
+std::string Outages(const Result<v1::GetStatusReply>& status,
+                    const std::vector<Database>& databases) {
+  if (!status.ok()) return "waiting: the coordinator does not answer\n";
+  std::string lines;
+  for (const Database& database : databases) {
+    std::string reason = "the agent is not connected";
+    for (const auto& one : status->resources()) {
+      if (one.name() != database.name) continue;
+      if (one.agents() > 0) reason.clear();
+      if (one.troubles_size() > 0) reason = Visible(one.troubles(0).problem());
+    }
+    if (!reason.empty()) lines += "waiting: " + database.name + ": " + reason + "\n";
+  }
+  return lines;
+}
+
+// Prints each change of the databases' availability. Returns only with an error.
+Status Serve(Cluster& cluster, Supervisor& supervisor, const std::vector<Database>& databases,
+             std::ostream& out) {
+  if (auto fit = AwaitDoctor(cluster, supervisor, false, out); !fit.ok()) return fit.status();
+  // The agent retries a database that it has refused within 10 seconds.
+  const auto served = cluster.Await(
+      "the databases", std::chrono::seconds(15),
+      [&](const v1::GetStatusReply& status) { return Outages(status, databases).empty(); });
+  if (!served.ok() && served.status().code() != Code::kDeadlineExceeded) return served.status();
+  for (std::string shown;;) {
+    std::string lines = Outages(cluster.GetStatus(), databases);
+    if (lines.empty()) lines = "ready: all databases accept transactions. Ctrl-C stops.\n";
+    if (lines != shown) out << lines << std::flush;
+    shown = lines;
+    if (Status alive = supervisor.Watch(std::chrono::seconds(1)); !alive.ok()) return alive;
+  }
+}
+
+}  // namespace
+
+void DescribeDev(OptionSet& program, Arguments& arguments) {
+  OptionSet& command = program.AddCommand(
+      "dev", "Run a coordinator and an agent on this machine for your own databases");
+  command.AddArgument(
+      "database", &arguments.databases,
+      "NAME=URL or NAME=env:VARIABLE, such as orders=postgresql://localhost/orders");
+  command.Add("data_dir", &arguments.data_dir, "Keeps decisions and logs between starts");
+  command.Add("listen", &arguments.listen,
+              "The coordinator's address; by default the last one used, or 127.0.0.1:7400");
+  command.Add("agent_listen", &arguments.agent_listen,
+              "The agent's address; by default the last one used, or 127.0.0.1:7410");
+  command.Add("check", &arguments.check,
+              "Stop after the doctor; exit code 3 if it finds a problem");
+  command.Add("moved", &arguments.moved,
+              "Each changed URL leads to the same database as at the last start");
+}
+
+int RunDev(const Arguments& arguments, const std::vector<std::string>& words, std::ostream& out,
+           std::ostream& err) {
+  if (Status checked = CheckFlags(arguments, words); !checked.ok()) return Fail(checked, err);
+  const Result<std::vector<Database>> databases = ParseDatabases(arguments.databases);
+  if (!databases.ok()) return Fail(databases.status(), err);
+  Result<Directory> directory = Directory::Open(arguments.data_dir);
+  if (!directory.ok()) return Fail(directory.status(), err);
+  out << "cluster " << directory->state().cluster << ", data and logs in " << directory->path()
+      << "\n";
+  for (const Database& database : *databases) {
+    out << "  " << database.name << ": " << LocationOf(database.url) << " as "
+        << Visible(database.url.user) << std::endl;
+    for (const std::string& name : database.url.unused) {
+      err << "assentctl: warning: " << database.name << ": the agent does not use the URL's "
+          << "parameter " << name << std::endl;
+    }
+  }
+
+  Supervisor supervisor(err);
+  Cluster cluster(*directory, supervisor, err);
+  Status status = cluster.Start(arguments, *databases);
+  const std::string environment = ClientEnvironment(directory->state());
+  if (status.ok()) status = directory->Write("env", environment);
+  if (status.ok() && arguments.check) {
+    const Result<bool> fit = AwaitDoctor(cluster, supervisor, true, out);
+    cluster.Stop();
+    if (fit.ok()) return *fit ? kExitOk : kExitNeedsOperator;
+    status = fit.status();
+  } else if (status.ok()) {
+    out << "\n# The environment for clients, also in " << Visible(directory->File("env")) << "\n"
+        << environment << std::flush;
+    status = Serve(cluster, supervisor, *databases, out);
+    cluster.Stop();
+  }
+  return supervisor.interrupted() && !arguments.check ? kExitOk : Fail(status, err);
+}
+
+}  // namespace assent::ctl::dev

@@ -1,0 +1,28 @@
+// `assentctl dev`: a coordinator and an agent on loopback, for a developer's own databases.
+#pragma once
+
+#include <ostream>
+#include <string>
+#include <vector>
+
+#include "base/options.h"
+
+namespace assent::ctl::dev {
+
+struct Arguments {
+  std::vector<std::string> databases;
+  std::string data_dir = ".assent-dev";
+  std::string listen;
+  std::string agent_listen;
+  bool check = false;
+  bool moved = false;
+};
+
+// Adds the command. `arguments` outlive `program`.
+void DescribeDev(OptionSet& program, Arguments& arguments);
+
+// Runs until a signal arrives, and returns the exit code. `words` is the whole command line.
+int RunDev(const Arguments& arguments, const std::vector<std::string>& words, std::ostream& out,
+           std::ostream& err);
+
+}  // namespace assent::ctl::dev
