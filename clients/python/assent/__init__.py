@@ -16,18 +16,18 @@ from .aio import AsyncClient, AsyncTransaction
 from .client import Client, Transaction
 from .context import HEADER
 from .errors import (Aborted, AlreadyCommitted, AlreadyJoined, AtomicityViolated, Error,
-                     IncompleteAnswer, InvalidArgument, KeyInUse, KeyMismatch, LockLost,
-                     LockNotAvailable, OutcomeUnknown, StatementError, Unavailable)
+                     IncompleteAnswer, InvalidArgument, JoinTooLate, KeyInUse, KeyMismatch,
+                     LockLost, LockNotAvailable, OutcomeUnknown, StatementError, Unavailable)
 from .locks import AsyncLock, Lock
 from .outcome import Abort, AbortCause, BranchCause, Outcome, Pending, Result
 
 __all__ = [
     "HEADER", "Abort", "AbortCause", "Aborted", "AlreadyCommitted", "AlreadyJoined", "AsyncClient",
     "AsyncLock", "AsyncTransaction", "AtomicityViolated", "BranchCause", "Client", "Error",
-    "IncompleteAnswer", "InvalidArgument", "Json", "KeyInUse", "KeyMismatch", "Lock", "LockLost",
-    "LockNotAvailable", "Outcome", "OutcomeUnknown", "Patience", "Pending", "Result", "Row", "Rows",
-    "Session", "StatementError", "Tls", "Transaction", "Unavailable", "current", "detached",
-    "headers",
+    "IncompleteAnswer", "InvalidArgument", "JoinTooLate", "Json", "KeyInUse", "KeyMismatch", "Lock",
+    "LockLost", "LockNotAvailable", "Outcome", "OutcomeUnknown", "Patience", "Pending", "Result",
+    "Row", "Rows", "Session", "StatementError", "Tls", "Transaction", "Unavailable", "current",
+    "detached", "headers",
 ]
 
 # As people write them, and tracebacks should.

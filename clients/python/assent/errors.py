@@ -97,6 +97,11 @@ class AlreadyJoined(Error):
         self.result_dropped = result_dropped
 
 
+class JoinTooLate(Error):
+    """A join with a key arrived after Commit, and did not run. An earlier join with that key may
+    have been committed."""
+
+
 class KeyMismatch(InvalidArgument):
     """The key of a join was already used with another fingerprint."""
 

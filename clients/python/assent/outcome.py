@@ -99,6 +99,8 @@ class Abort:
     @property
     def retryable(self) -> bool:
         """Doing the whole work again, as a new transaction, may well succeed."""
+        if self.cause is AbortCause.BRANCH_LOST:
+            return self.branch_cause in {BranchCause.UNSPECIFIED, *_PASSING_REFUSALS}
         if self.cause is AbortCause.BRANCH_VOTED_NO:
             return self.branch_cause in _PASSING_REFUSALS
         return self.cause in _PASSING_ABORTS

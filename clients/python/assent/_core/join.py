@@ -1,5 +1,6 @@
 """Work in a transaction that another process began. The coordinator is told when the work starts
 and when it has finished, so that it counts whole or not at all."""
+import contextlib
 import json
 import os
 import sys
@@ -10,8 +11,8 @@ from typing import Any, Callable, Mapping, Optional
 from grpc import StatusCode
 
 from .. import context
-from ..errors import (Aborted, AlreadyCommitted, AlreadyJoined, Error, InvalidArgument, KeyInUse,
-                      KeyMismatch, OutcomeUnknown, Unavailable)
+from ..errors import (Aborted, AlreadyCommitted, AlreadyJoined, Error, InvalidArgument,
+                      JoinTooLate, KeyInUse, KeyMismatch, OutcomeUnknown, Unavailable)
 from ..outcome import Abort, AbortCause, BranchCause, Result
 from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
@@ -79,6 +80,8 @@ class JoinCore(Unit):
         try:
             await self._register()
         except CallFailed as failed:
+            if failed.failure.reason == common_pb2.REASON_NOT_ACTIVE:
+                raise await self._too_late(failed.failure.message) from failed
             if failed.failure.code is not StatusCode.UNIMPLEMENTED:
                 raise self._not_started(failed.failure) from failed
             self._start_untracked()
@@ -140,12 +143,21 @@ class JoinCore(Unit):
             log.warning("the coordinator is too old to track joins, so a caller can commit part "
                         "of this service's work: upgrade the coordinators")
 
+    async def _too_late(self, message: str) -> Error:
+        with contextlib.suppress(CallFailed):
+            result = replies.from_get(await self._call("Get", api.GetRequest(gtrid=self.gtrid),
+                                                       self.shared.patience.rollback))
+            if result.aborted:
+                return self._aborted(result)
+        if self._request.key:
+            return JoinTooLate(message, gtrid=self.gtrid)
+        # Released programs expect Aborted, which is true of this join's work.
+        return Aborted(message, gtrid=self.gtrid, retryable=False,
+                       abort=Abort(AbortCause.BRANCH_LOST, message=message))
+
     def _not_started(self, failure: Failure) -> Error:
         if failure.code is StatusCode.ALREADY_EXISTS:
             return KeyInUse(failure.message, gtrid=self.gtrid)
-        if failure.reason == common_pb2.REASON_NOT_ACTIVE:
-            return Aborted(failure.message, gtrid=self.gtrid,
-                           abort=Abort(AbortCause.BRANCH_LOST, message=failure.message))
         if failure.code in (StatusCode.INVALID_ARGUMENT, StatusCode.FAILED_PRECONDITION):
             mismatch = self._request.key and "fingerprint" in failure.message
             return (KeyMismatch if mismatch else InvalidArgument)(failure.message, gtrid=self.gtrid)

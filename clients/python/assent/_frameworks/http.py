@@ -6,12 +6,13 @@ from typing import Any, Awaitable, Callable, List, NamedTuple, Optional, Tuple
 
 from .._core.handle import Handle
 from .._core.options import truncated
-from ..errors import (Aborted, AlreadyJoined, Error, InvalidArgument, KeyInUse, KeyMismatch,
-                      OutcomeUnknown, Unavailable)
+from ..errors import (Aborted, AlreadyJoined, Error, InvalidArgument, JoinTooLate, KeyInUse,
+                      KeyMismatch, OutcomeUnknown, Unavailable)
 from ..outcome import AbortCause, BranchCause
 
 _STATUSES = ((KeyMismatch, 422), (Unavailable, 503), (OutcomeUnknown, 503), (Aborted, 409),
-             (KeyInUse, 409), (AlreadyJoined, 409), (InvalidArgument, 400), (Error, 500))
+             (KeyInUse, 409), (AlreadyJoined, 409), (JoinTooLate, 409), (InvalidArgument, 400),
+             (Error, 500))
 
 
 class Request(NamedTuple):

@@ -144,6 +144,8 @@ class Cluster:
         """Returns the function that resumes it."""
         pid, _ = wait_until("a coordinator that runs is the leader", self._find_leader)
         os.kill(pid, signal.SIGSTOP)
+        wait_until("the leader has stopped",
+                   lambda: "State:\tT" in Path(f"/proc/{pid}/status").read_text())
         return lambda: os.kill(pid, signal.SIGCONT)
 
     def kill_coordinators(self) -> List[List[str]]:

@@ -36,6 +36,8 @@ class Joins(EntriesTest):
                 self.assertEqual(self.client.run_joined(tx.headers(), work, key="k"), {"rows": 1})
             with self.assertRaises(assent.AlreadyJoined), self.client.join(tx.headers(), key="k"):
                 self.fail("the body ran twice")
+        with self.assertRaises(assent.JoinTooLate):
+            self.client.run_joined(tx.headers(), work, key="k")
         self.assert_kept("", "a")
 
     def test_join_without_an_end(self) -> None:
