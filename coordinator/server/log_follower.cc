@@ -271,6 +271,7 @@ Status LogFollower::BecomeReady() {
     return Ok();
   }
   node_.own_entry_applied = true;
+  node_.ready_at = node_.now;
   LogInfo("leading", {{"term", node_.term},
                       {"applied_index", node_.applied_index},
                       {"unfinished", node_.table.state().unfinished.size()}});

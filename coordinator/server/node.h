@@ -42,6 +42,7 @@ struct Node {
   Term term = 0;
   bool leader = false;
   bool own_entry_applied = false;
+  MonotonicTime ready_at{};  // When the own entry was applied.
   uint64_t next_seq = 0;
   txlog::Group group{};
 

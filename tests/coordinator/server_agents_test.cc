@@ -474,5 +474,13 @@ TEST_F(AgentsTest, AllThatWasHandledTogetherIsSentTogether) {
   EXPECT_EQ(agent->batches, before + 1);
 }
 
+TEST_F(DriverTest, AnUnknownResourceIsATransientErrorJustAfterARestart) {
+  Boot();
+  Restart();
+  EXPECT_EQ(TryBeginWith({{"pg"}}).code(), Code::kResourceExhausted);
+  Pass(std::chrono::seconds(5));
+  EXPECT_EQ(TryBeginWith({{"pg"}}).code(), Code::kNotFound);
+}
+
 }  // namespace
 }  // namespace assent::coordinator
