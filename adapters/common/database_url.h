@@ -11,6 +11,9 @@
 
 namespace assent::adapters {
 
+// For help texts and error messages.
+inline constexpr char kExampleUrl[] = "postgresql://assent@10.0.0.11:5432/orders";
+
 // All parts are percent-decoded. A part that the URL omits is empty or 0.
 struct DatabaseUrl {
   std::string kind;  // A Kind::name.
@@ -28,6 +31,11 @@ struct DatabaseUrl {
 
 // Errors are INVALID_ARGUMENT, and quote nothing that could be part of a password.
 Result<DatabaseUrl> ParseDatabaseUrl(std::string_view text);
+
+// MariaDB and MySQL share an adapter, which asks the server what it is: either scheme fits both.
+inline bool FitsKind(const DatabaseUrl& url, std::string_view kind) {
+  return (url.kind == "postgresql") == (kind == "postgresql");
+}
 
 // The value of an environment variable that should hold a URL.
 Result<std::string> ReadUrlVariable(const std::string& name);

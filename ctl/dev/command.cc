@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "adapters/common/database_url.h"
 #include "base/net/address.h"
 #include "base/visible.h"
 #include "ctl/ctl.h"
@@ -144,7 +145,7 @@ void DescribeDev(OptionSet& program, Arguments& arguments) {
       "dev", "Run a coordinator and an agent on this machine for your own databases");
   command.AddArgument(
       "database", &arguments.databases,
-      "NAME=URL or NAME=env:VARIABLE, such as orders=postgresql://localhost/orders");
+      std::string("NAME=URL or NAME=env:VARIABLE, such as orders=") + adapters::kExampleUrl);
   command.Add("data_dir", &arguments.data_dir, "Keeps decisions and logs between starts");
   command.Add("listen", &arguments.listen,
               "The coordinator's address; by default the last one used, or 127.0.0.1:7400");

@@ -39,8 +39,8 @@ Result<std::vector<Database>> ParseDatabases(const std::vector<std::string>& arg
     const size_t prefix = NamePrefixLength(argument);
     if (prefix == 0) {
       return InvalidArgument("database number " + std::to_string(databases.size() + 1) +
-                             " has no name; write NAME=URL or NAME=env:VARIABLE, such as "
-                             "orders=postgresql://app@localhost/orders");
+                             " has no name; write NAME=URL or NAME=env:VARIABLE, such as orders=" +
+                             adapters::kExampleUrl);
     }
     Database database{argument.substr(0, prefix - 1), argument.substr(prefix), {}};
     if (!IsResourceName(database.name)) {

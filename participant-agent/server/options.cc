@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 
+#include "adapters/common/database_url.h"
 #include "base/http/http_server.h"
 #include "base/ids.h"
 #include "base/net/address.h"
@@ -106,8 +107,8 @@ void AddOptions(OptionSet& set, Options* options) {
             .Required("orders_pg");
         fields
             .Add("url", &row.url,
-                 "The database as a URL, such as postgresql://assent@10.0.0.11:5432/orders "
-                 "(docs/databases.md). The keys below may supply the parts that it omits.")
+                 std::string("The database as a URL, such as ") + adapters::kExampleUrl +
+                     " (docs/databases.md). The keys below may supply the parts that it omits.")
             .Secret();
         fields.Add("url_env", &row.url_env, "Instead: the environment variable that holds the URL.")
             .NamesEnvironment();

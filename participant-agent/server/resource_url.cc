@@ -20,9 +20,7 @@ Status UrlConflict(const std::string& key, const std::string& value) {
 
 // A key may supply a part that the URL omits, or repeat it.
 Status MergeKeys(const ResourceOptions& resource, adapters::DatabaseUrl* url) {
-  // MariaDB and MySQL share an adapter, which asks the server what it is.
-  if (resource.kind != kOmittedKey &&
-      (resource.kind == "postgresql") != (url->kind == "postgresql")) {
+  if (resource.kind != kOmittedKey && !adapters::FitsKind(*url, resource.kind)) {
     return UrlConflict("kind", resource.kind);
   }
   for (const auto& [key, value, part] :
