@@ -11,10 +11,12 @@ constexpr uint32_t kKeysRetryMs = 60'000;
 constexpr uint32_t kPausedRetryMs = 500;
 // A restarted node may lead before the agents have reconnected and named their resources.
 constexpr std::chrono::seconds kAgentsReconnect{5};
+constexpr Term kFirstLeaderTerm = 2;  // Bootstrap writes term 1.
 
 std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
   const ServedResource* known = node.agents.Known(asked.resource);
-  if (known == nullptr && node.term > 1 && node.now - node.ready_at < kAgentsReconnect) {
+  if (known == nullptr && node.term > kFirstLeaderTerm &&
+      node.now - node.ready_at < kAgentsReconnect) {
     return Refusal{
         ResourceExhausted("resource '" + asked.resource +
                           "': no agent has connected to the new leader for it yet; retry"),
