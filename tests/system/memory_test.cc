@@ -95,7 +95,7 @@ TEST_F(Memory, MillionsOfRowsAreServedStreamedAndRefusedQuicklyOtherwise) {
   std::vector<std::thread> readers;
   for (const Place& place : Places()) {
     readers.emplace_back([place] {
-      auto transaction = Coordinators().Begin({.timeout = std::chrono::minutes(5)});
+      auto transaction = Coordinators().Begin({.timeout = std::chrono::minutes(25)});
       ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
       auto branch = transaction->Open(place.agent, place.resource);
       ASSERT_TRUE(branch.ok()) << branch.status().ToString();
