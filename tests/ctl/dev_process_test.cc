@@ -1,4 +1,6 @@
 // Arguments, directory and processes of `assentctl dev`. Its database is down in all of these.
+#include <fstream>
+
 #include "tests/ctl/dev_process.h"
 
 #include <gmock/gmock.h>
@@ -92,7 +94,12 @@ TEST_F(DevProcessTest, GivesUpOnAServerThatKeepsDying) {
   dev_.Start({down_});
   ASSERT_TRUE(dev_.Prints("waiting: "));
   ASSERT_TRUE(WaitUntil([&] {
-    KillAllAndWait(ChildrenOf(dev_.process->pid()));
+    // Only servers: at exit LeakSanitizer starts a child of its own, and waits for it forever.
+    for (const pid_t child : ChildrenOf(dev_.process->pid())) {
+      std::string name;
+      std::ifstream("/proc/" + std::to_string(child) + "/comm") >> name;
+      if (name == "assentd" || name == "assent-agent") KillAllAndWait({child});
+    }
     return !dev_.process->Running();
   }));
   EXPECT_EQ(dev_.ExitCode(), 1);
