@@ -36,6 +36,7 @@ struct ServedResource {
   std::string kind;
   std::string identity;
   std::string server;
+  std::string user{};  // The agent's database user. Older agents leave it empty.
 
   bool operator==(const ServedResource&) const = default;
 };

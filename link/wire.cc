@@ -116,7 +116,8 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
     made.resources.push_back({.name = served.name(),
                               .kind = served.kind(),
                               .identity = served.identity(),
-                              .server = served.server()});
+                              .server = served.server(),
+                              .user = served.user()});
   }
   made.configured.assign(hello.configured().begin(), hello.configured().end());
   made.queries = hello.queries();
@@ -401,6 +402,7 @@ v1::Hello ToProto(const AgentHello& hello) {
     served->set_kind(resource.kind);
     served->set_identity(resource.identity);
     served->set_server(resource.server);
+    served->set_user(resource.user);
   }
   for (const std::string& name : hello.configured) made.add_configured(name);
   return made;

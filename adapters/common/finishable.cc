@@ -8,7 +8,10 @@ namespace assent::adapters {
 namespace {
 
 // Independent of the session's encoding and string syntax, and of a driver's placeholders.
-std::string HexTextSql(const std::string& text) {
+std::string PortableTextSql(const std::string& text) {
+  if (text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos) {
+    return "'" + text + "'";
+  }
   constexpr std::string_view kHexDigits = "0123456789abcdef";
   std::string hex;
   for (const char c : text) {
@@ -35,22 +38,27 @@ void RequireFinishableOnPostgres(const std::string& user, const std::string& ide
   const size_t key = identity.find(kDatabaseKey);
   if (key == std::string::npos) return;
   const std::string oid = identity.substr(key + kDatabaseKey.size());
+  if (oid.empty() || oid.find_first_not_of("0123456789") != std::string::npos) return;
   // The cast raises the error. It needs neither PL/pgSQL nor a privilege on a catalog. A user name
-  // that only a pooler knows is no role; the vote remains the only check then. Through a cursor,
-  // since programs may expect that these statements return no rows.
+  // that only a pooler knows is no role; the vote remains the only check then.
+  const std::string agent = "quote_ident(" + PortableTextSql(user) + ")";
+  const std::string check =
+      "(CASE WHEN (pg_identify_object('pg_database'::regclass, '" + oid +
+      "', 0)).identity IS DISTINCT FROM quote_ident(current_database())"
+      " THEN concat('assent: the agent could not finish a branch in database ', current_database(),"
+      " ': connect to the server and database of the resource') WHEN NOT " +
+      MaySetRoleSql("to_regrole(" + agent + ")::oid", "current_user") +
+      " THEN concat('assent: the agent could not finish a branch of this role: GRANT ',"
+      " quote_ident(current_user), ' TO ', " +
+      agent + ") ELSE '0' END)::int";
+  if (to->prepare_tells) {
+    to->prepare.front() += ", " + check;
+    return;
+  }
+  // Through a cursor, since programs may expect that these statements return no rows.
   to->prepare.insert(
       to->prepare.begin(),
-      {"DECLARE assent_finishable NO SCROLL CURSOR FOR SELECT (CASE WHEN db.identity IS DISTINCT "
-       "FROM quote_ident(current_database())"
-       " THEN concat('assent: the agent could not finish a branch in database ', "
-       "current_database(),"
-       " ': connect to the server and database of the resource') WHEN NOT " +
-           MaySetRoleSql("to_regrole(agent)::oid", "current_user") +
-           " THEN concat('assent: the agent could not finish a branch of this role: GRANT ',"
-           " quote_ident(current_user), ' TO ', agent) ELSE '0' END)::int FROM quote_ident(" +
-           HexTextSql(user) + ") agent, pg_identify_object('pg_database'::regclass, '" + oid +
-           "', 0) db",
-       "MOVE assent_finishable"});
+      {"DECLARE assent_finishable NO SCROLL CURSOR FOR SELECT " + check, "MOVE assent_finishable"});
 }
 
 }  // namespace assent::adapters

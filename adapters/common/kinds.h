@@ -55,6 +55,7 @@ struct Kind {
   BranchStatements (*statements)(const Gid& gid) = nullptr;
   // Makes `prepare` fail before it prepares a branch that an agent with this user and this
   // ProbeReport.identity could not finish. Null: neither decides who can finish a branch.
+  // Call it after vote_itself.
   void (*require_finishable)(const std::string& user, const std::string& identity,
                              BranchStatements* to) = nullptr;
   // Changes them, as `statements` made them, for a session that votes for itself. Null: none of

@@ -224,6 +224,13 @@ const ServedResource* AgentRegistry::Known(const std::string& resource) const {
   return it == known_.end() ? nullptr : &it->second;
 }
 
+const ServedResource* AgentRegistry::AsServed(const std::string& resource) const {
+  const std::vector<LinkId>& serving = ServingLinks(resource);
+  if (serving.empty()) return Known(resource);
+  return &*std::ranges::find(links_.at(serving.front()).hello.resources, resource,
+                             &ServedResource::name);
+}
+
 std::set<std::string> AgentRegistry::EverServing(const std::string& resource) const {
   auto it = ever_serving_.find(resource);
   return it == ever_serving_.end() ? std::set<std::string>() : it->second;

@@ -60,6 +60,8 @@ class AgentRegistry {
 
   // What any agent has said of the resource since the start; null if none did.
   const ServedResource* Known(const std::string& resource) const;
+  // As described by the agent that Serving() picks, or else as Known().
+  const ServedResource* AsServed(const std::string& resource) const;
   const std::map<std::string, ServedResource>& known() const { return known_; }
   uint32_t AgentsOf(const std::string& resource) const;
   // The agents that have served it since the start, connected or not; at most agents_max.

@@ -200,6 +200,8 @@ std::vector<BegunBranch> LiveTransactions::RegisterAtBegin(Transaction& live,
       HeldBy(*link, holder);
       branch.holder = link->hello.incarnation;
       begun.back().holder = branch.holder;
+    } else if (const ServedResource* served = node_.agents.AsServed(asked.resource)) {
+      begun.back().served = *served;
     }
     registered.push_back(begun.size() - 1);
     live.holders.push_back(std::move(holder));

@@ -58,6 +58,7 @@ struct BegunBranch {
   bool app_held = false;
   uint64_t holder = 0;  // Incarnation of the agent that is to open it.
   SessionMark mark{};
+  link::ServedResource served{};  // App-held: as described by the agent that has to finish it.
 };
 struct BeginAnswer {
   Gtrid gtrid;

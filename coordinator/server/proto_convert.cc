@@ -154,6 +154,9 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
           (mark.tells || !kind->vote_needs_answer)) {
         kind->vote_itself(*branch.gid, {mark.text, mark.connection_id}, &statements);
       }
+      if (kind->require_finishable != nullptr && !branch.served.user.empty()) {
+        kind->require_finishable(branch.served.user, branch.served.identity, &statements);
+      }
       link::Fill(std::move(statements), one->mutable_statements());
     }
   }

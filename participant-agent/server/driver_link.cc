@@ -120,7 +120,8 @@ void Driver::SayHello() {
     hello_.resources.push_back({.name = name,
                                 .kind = std::string(KindOf(resource).name),
                                 .identity = resource.report->identity,
-                                .server = resource.report->server});
+                                .server = resource.report->server,
+                                .user = resource.options.user});
   }
   for (Peer& peer : peers_) {
     peer.accepted = false;

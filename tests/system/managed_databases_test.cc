@@ -19,6 +19,8 @@ using testing::HasSubstr;
 class ManagedDatabasesTest : public testing::Test {
  protected:
   static constexpr char kInsert[] = "INSERT INTO t (v) VALUES (1)";
+  // Raised in the application's session. The agent's vote has another text.
+  static constexpr char kRefusedBeforePrepare[] = "branch of this role: GRANT shop TO assent";
 
   void SetUp() override {
     auto mysqld = kind_.Create({});
@@ -121,7 +123,7 @@ class ManagedDatabasesTest : public testing::Test {
 
 TEST_F(ManagedDatabasesTest, NothingStaysPreparedAndTheRemediesWorkWithoutARestart) {
   for (const bool joined : {true, false}) {
-    EXPECT_THAT(Insert("pg", joined), HasSubstr("GRANT shop TO assent"));
+    EXPECT_THAT(Insert("pg", joined), HasSubstr(kRefusedBeforePrepare));
     if (kind_.attaches) {
       EXPECT_THAT(Insert("my", joined), HasSubstr("EXECUTE ON PROCEDURE mysql.rds_kill"));
     }
@@ -134,7 +136,9 @@ TEST_F(ManagedDatabasesTest, NothingStaysPreparedAndTheRemediesWorkWithoutAResta
     EXPECT_EQ(Insert("my", joined), "");
   }
   Admin(*postgres_, {"REVOKE shop FROM assent"});
-  EXPECT_THAT(Insert("pg", /*joined=*/true), HasSubstr("GRANT shop TO assent"));
+  for (const bool joined : {true, false}) {
+    EXPECT_THAT(Insert("pg", joined), HasSubstr(kRefusedBeforePrepare));
+  }
   EXPECT_EQ(postgres_->Query("SELECT v FROM t").value().size(), 2U);
   EXPECT_EQ(mysqld_->Query("SELECT v FROM t").value().size(), 2U);
 }
