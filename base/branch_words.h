@@ -51,6 +51,10 @@ enum class Finish : uint8_t {
 };
 std::string_view FinishName(Finish finish);
 
+// The detail of a kDone for which the database has no evidence, not even a witness row.
+inline constexpr std::string_view kCommittedByJournal =
+    "not listed any more; by our journal it was committed by us";
+
 // Ends the detail of a kHazard whose only cause is that this agent did not finish the branch itself
 // (docs/protocols.md 10.2). Part of the protocol: released agents send it, and logs store it.
 inline constexpr std::string_view kUnexplainedAbsence =

@@ -168,7 +168,7 @@ FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request
   }
   if (request.decision == Decision::kCommit) {
     if (request.journal != JournalWord::kNothing) {
-      answer.detail = "not listed any more; by our journal it was committed by us";
+      answer.detail = branch::kCommittedByJournal;
       return answer;
     }
     if (evidence.holder == Holder::kAppFinishes) {

@@ -122,6 +122,12 @@ std::vector<PhaseTwoAction> PhaseTwo::On(const BranchEnded& event) {
       actions = Acknowledge(*branch);
       break;
     case BranchPhase::kDone:
+      // Another agent contradicts the report, or the branch was prepared again. If END is already
+      // ahead in the log, the record is kept as a stray.
+      if (commit_ && event.end != BranchEnd::kCommitted) {
+        branch->phase = BranchPhase::kPending;
+        return On(event);
+      }
       break;
   }
   return actions;

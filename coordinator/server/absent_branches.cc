@@ -35,6 +35,7 @@ bool AbsentBranches::Takes(const std::string& agent, const FinishReported& repor
     entry->core.Contradicted();
     if (!entry->on_record) return false;
     // The log holds one outcome per branch. Unacknowledged, this one is repeated to each leader.
+    entry->contradicting.insert(agent);
     LogWarning("hazard_confirmed",
                {{"gid", ToString(gid)}, {"agent", agent}, {"detail", report.detail}});
     return true;
@@ -85,6 +86,7 @@ void AbsentBranches::Forgotten(const Gtrid& gtrid) {
       continue;
     }
     entry.unacknowledged.insert(entry.core.finisher());
+    entry.unacknowledged.merge(entry.contradicting);
     Acknowledge(gid, entry);
     it = entries_.erase(it);
   }

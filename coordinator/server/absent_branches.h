@@ -44,6 +44,7 @@ class AbsentBranches {
     std::string detail;  // For HEUR.
     MonotonicTime wait_until;
     std::set<std::string> unacknowledged{};  // Agents that keep their report until a forget.
+    std::set<std::string> contradicting{};   // These keep it until an operator forgets the hazard.
     bool on_record = false;
     bool proposed = false;  // Since the timer last fired.
   };

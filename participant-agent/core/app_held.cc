@@ -272,6 +272,7 @@ AppHeld::Actions AppHeld::On(const StillListed&) {
 AppHeld::Actions AppHeld::On(const Vanished&) {
   Actions actions;
   if (phase() != BranchPhase::kPrepared || listed_ != Listed::kYes) return actions;
+  ending_.NoteVanished();
   vote_.refusal = GoneFromListing();
   vote_.withdrawn = true;
   if (held_.finishes && !MutantOn(Mutant::kAppsCommitIsLoss)) {

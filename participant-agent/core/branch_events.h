@@ -80,7 +80,7 @@ struct FinishAnswered {
 struct DatabaseReached {};
 // A complete listing of the database lacks the branch, and not by this agent's doing.
 struct Vanished {};
-// A listing that began after the decision arrived shows the branch as prepared.
+// A listing that began after the last change of phase shows the branch as prepared.
 struct StillListed {};
 struct LeaderCame {};  // A leader said hello: what it may have missed is said again.
 
@@ -129,7 +129,8 @@ struct SendLost {
 };
 struct WriteWill {};
 struct WriteDone {
-  bool inferred = false;  // The branch was absent, and the journal had only WILL.
+  bool inferred = false;    // The branch was absent, and the journal had only WILL.
+  bool by_journal = false;  // The database had no evidence either.
 };
 // Our verbs surely did nothing: after a restart, WILL must not take the credit for somebody else's.
 struct EraseWill {};

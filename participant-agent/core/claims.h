@@ -18,14 +18,11 @@ class Claims {
   static constexpr size_t kRollbacksMax = 10'000;
 
   // The database confirmed this agent's rollback of the prepared branch.
-  void RolledBack(const Gid& gid) {
-    if (!rolled_back_.insert(gid).second) return;
-    oldest_first_.push_back(gid);
-    if (oldest_first_.size() <= kRollbacksMax) return;
-    rolled_back_.erase(oldest_first_.front());
-    oldest_first_.pop_front();
-  }
-  void ListedAgain(const Gid& gid) { rolled_back_.erase(gid); }
+  void RolledBack(const Gid& gid) { rolled_back_.Add(gid); }
+  void ListedAgain(const Gid& gid) { rolled_back_.gids.erase(gid); }
+  // The branch is prepared again, so the commit that was reported can't explain a later absence.
+  void CommitUndone(const Gid& gid) { undone_.Add(gid); }
+  bool WasCommitUndone(const Gid& gid) const { return undone_.gids.contains(gid); }
 
   // As link::Claim::state, or kCommitting for WILL alone.
   // `branch` may be null. No answer while the agent is finishing the branch:
@@ -34,14 +31,27 @@ class Claims {
     if (branch != nullptr && branch->phase() == Branch::Phase::kFinishing) return std::nullopt;
     // Its report may take longer than this answer, which would let the leader withdraw the hazard.
     if (branch != nullptr && branch->heuristic() && !branch->hazard()) return std::nullopt;
-    if (rolled_back_.contains(gid)) return BranchState::kRolledBack;
+    if (rolled_back_.gids.contains(gid)) return BranchState::kRolledBack;
     if (word == JournalWord::kWill) return BranchState::kCommitting;
     return word == JournalWord::kNothing ? BranchState::kHazard : BranchState::kCommitted;
   }
 
  private:
-  std::unordered_set<Gid> rolled_back_;
-  std::deque<Gid> oldest_first_;
+  struct Recent {
+    void Add(const Gid& gid) {
+      if (!gids.insert(gid).second) return;
+      oldest_first.push_back(gid);
+      if (oldest_first.size() <= kRollbacksMax) return;
+      gids.erase(oldest_first.front());
+      oldest_first.pop_front();
+    }
+
+    std::unordered_set<Gid> gids;
+    std::deque<Gid> oldest_first;
+  };
+
+  Recent rolled_back_;
+  Recent undone_;
 };
 
 }  // namespace assent::agent

@@ -32,7 +32,7 @@ void Ending::Take(const FinishAnswered& answer, Actions& actions) {
     // Model: Commit, RollBack.
     case branch::Finish::kDone:
       rolled_back_here_ = !commit && !answer.no_effect;
-      Done(answer.no_effect, actions);
+      Done(answer, actions);
       break;
     case branch::Finish::kTransient:
     case branch::Finish::kRefused:
@@ -74,9 +74,12 @@ void Ending::Take(const FinishAnswered& answer, Actions& actions) {
   }
 }
 
-void Ending::Done(bool no_effect, Actions& actions) {
+void Ending::Done(const FinishAnswered& answer, Actions& actions) {
   const bool commit = decision_ == Decision::kCommit;
-  if (commit) actions.push_back(WriteDone{.inferred = no_effect && word_ == JournalWord::kWill});
+  if (commit) {
+    actions.push_back(WriteDone{.inferred = answer.no_effect && word_ == JournalWord::kWill,
+                                .by_journal = answer.detail == branch::kCommittedByJournal});
+  }
   if (against_) {
     return End(commit ? BranchState::kHeuristicCommit : BranchState::kHeuristicRollback,
                "an operator had it ended so, against the decision", actions);

@@ -50,6 +50,7 @@ class Ending {
   void NoteVanished() { vanished_ = true; }
   // See StillListed.
   void NoteListed() {
+    vanished_ = false;
     if (under_way() && decision_ == Decision::kCommit && told_after_end_) listed_after_end_ = true;
   }
   // How it ended, to who may have missed it.
@@ -71,7 +72,7 @@ class Ending {
   void TryAgain(bool slowly, Actions& actions);
   void TurnRound(Actions& actions);
   // The database has done it.
-  void Done(bool no_effect, Actions& actions);
+  void Done(const FinishAnswered& answer, Actions& actions);
 
   Phase phase_ = Phase::kUndecided;
   Decision decision_ = Decision::kAbort;  // As it is being carried out.

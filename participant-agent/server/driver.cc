@@ -348,8 +348,8 @@ void Driver::Perform(const Gid& gid, Live&, const WriteWill&) {
 
 void Driver::Perform(const Gid& gid, Live& live, const WriteDone& action) {
   // DONE can withdraw a hazard, so WILL alone must not turn into it (protocols.md 10.2).
-  const bool proven =
-      !action.inferred || KindOf(*live.resource).remembers_ended || live.resource->options.witness;
+  const bool can_tell = KindOf(*live.resource).remembers_ended || live.resource->options.witness;
+  const bool proven = !action.inferred || (can_tell && !action.by_journal);
   if (proven) journal_.Done(gid);
   live.resource->database->Committed(gid, live.core.evidence());
 }
@@ -407,6 +407,9 @@ void Driver::Perform(const Gid& gid, Live& live, const SendFinished& action) {
     report.detail +=
         ", unless its transaction had ended, which deletes the row and which the group can't tell "
         "any more: look at the data";
+  }
+  if (live.core.hazard() && claims_.WasCommitUndone(gid)) {
+    report.detail += "; it was prepared again after this agent had committed it";
   }
   if (live.core.hazard() && report.detail.ends_with(branch::kUnexplainedAbsence)) {
     // The leader logs `heuristic` unless another agent has finished the branch.

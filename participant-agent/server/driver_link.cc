@@ -631,6 +631,9 @@ void Driver::On(ResourceListed& event) {
   }
   auto know = [this](const Gid& gid) -> Known {
     const Live* live = Find(gid);
+    if (live == nullptr && journal_.WordOn(gid) == JournalWord::kDone) {
+      return {.knowledge = Knowledge::kOver};  // Before a restart.
+    }
     if (live == nullptr || live->core.unclaimed()) return {};
     switch (live->core.phase()) {
       case Branch::Phase::kOpen:
@@ -662,6 +665,7 @@ void Driver::On(ResourceListed& event) {
       if (live->core.remembers_session()) app = live->app;
     }
     live_.erase(gid);
+    if (journal_.WordOn(gid) != JournalWord::kNothing) claims_.CommitUndone(gid);
     journal_.EraseWord(gid);  // What was done is undone.
     claims_.ListedAgain(gid);
     if (app.has_value()) {

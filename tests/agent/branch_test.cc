@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "link/absence_words.h"
 #include "participant-agent/core/claims.h"
+#include "participant-agent/core/ending.h"
 #include "tests/support/transcript.h"
 
 namespace assent::agent {
@@ -261,6 +262,34 @@ TEST(Claims, WillAloneIsNoConfirmedCommit) {
   const auto actions =
       adopted.Step(FinishAnswered{.finish = branch::Finish::kDone, .no_effect = true});
   EXPECT_TRUE(std::get<WriteDone>(actions.front()).inferred);
+}
+
+TEST(Claims, AnAnswerThatRestsOnTheJournalIsMarked) {
+  Branch adopted = Branch::Adopted("e", JournalWord::kWill, "");
+  (void)adopted.Step(CommitTold{.evidence = "e"});
+  const auto actions =
+      adopted.Step(FinishAnswered{.finish = branch::Finish::kDone,
+                                  .detail = std::string(branch::kCommittedByJournal),
+                                  .no_effect = true});
+  EXPECT_TRUE(std::get<WriteDone>(actions.front()).by_journal);
+}
+
+TEST(Claims, EndDoesNotExplainABranchThatVanishedAndReturned) {
+  for (const bool returned : {false, true}) {
+    Ending ending;
+    Ending::Actions actions;
+    ending.TakeVote("e");
+    ending.NoteVanished();
+    if (returned) ending.NoteListed();
+    ending.TakeDecision("");
+    ending.Start(Decision::kCommit, /*on_session=*/false, actions);
+    ending.Take(FinishAnswered{.finish = branch::Finish::kHazard,
+                               .detail = std::string(branch::kUnexplainedAbsence),
+                               .no_effect = true},
+                actions);
+    EXPECT_NE(std::get<SendFinished>(actions.back()).detail.starts_with(link::kKnownBeforeEnd),
+              returned);
+  }
 }
 
 TEST(Claims, AnAgentWithAnotherOutcomeDoesNotAnswer) {

@@ -418,6 +418,28 @@ TEST_F(RecoveryTest, AFinishedBranchThatIsListedAgainIsAskedAboutAgain) {
   EXPECT_THAT(database_.Prepared(), IsEmpty());
 }
 
+TEST_F(RecoveryTest, ACommitThatTheDatabaseLostIsNoEvidenceAfterARestart) {
+  StartServing();
+  const std::string gid = PreparedBranch("a");
+  coordinator_->Finish(gid, true, "fake=1");
+  ASSERT_EQ(coordinator_->NextFinished()->state(), v1::BRANCH_STATE_COMMITTED);
+  StopAgent();
+  coordinator_->Disregard();
+  database_.PutPrepared(GidOf(gid));
+  StartAgent();
+  ASSERT_TRUE(coordinator_->WaitServed(1));
+  ASSERT_EQ(coordinator_->NextInquiry()->gid(), gid);
+  database_.TakePrepared(GidOf(gid));
+  coordinator_->Finish(gid, true, "fake=1");
+  auto report = coordinator_->NextFinished();
+  // DONE may have been repeated before the first listing.
+  while (report && report->state() == v1::BRANCH_STATE_COMMITTED)
+    report = coordinator_->NextFinished();
+  ASSERT_TRUE(report.has_value());
+  EXPECT_EQ(report->state(), v1::BRANCH_STATE_HAZARD);
+  EXPECT_THAT(report->detail(), testing::HasSubstr("prepared again"));
+}
+
 TEST_F(RecoveryTest, StoppingRollsBackWhatIsOpenAndKeepsWhatIsPrepared) {
   StartServing();
   const std::string prepared = PreparedBranch("a");

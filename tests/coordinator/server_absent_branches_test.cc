@@ -178,6 +178,28 @@ TEST_F(AbsentBranchTest, ALaterLeaderWaitsForTheAgentThatContradicts) {
   EXPECT_FALSE(third->ToldToForget(pair_.my));
 }
 
+TEST_F(AbsentBranchTest, ForgetAcknowledgesAContradiction) {
+  CommitButForOneBranch();
+  RecordHazard();
+  const auto third = Connect("third", {"my"});
+  Report(*third, pair_.my, BranchState::kHeuristicRollback);
+  EXPECT_FALSE(Forget(pair_.gtrid).refused());
+  EXPECT_TRUE(third->ToldToForget(pair_.my));
+}
+
+TEST_F(AbsentBranchTest, AContradictionOfAFinishedBranchIsRecorded) {
+  for (const bool end_queued : {false, true}) {
+    if (end_queued) pair_ = BeginPair();
+    CommitPair(pair_);
+    Report(*my_, pair_.my);
+    if (end_queued) Report(*pg_, pair_.pg);
+    Report(*spare_, pair_.my, BranchState::kHazard, "the commit failed");
+    Report(*pg_, pair_.pg);
+    Pass(limits_.resend);
+    EXPECT_TRUE(IsHeuristic()) << end_queued;
+  }
+}
+
 TEST_F(AbsentBranchTest, ARollbackNeedsAClaimAndRefusedRecordsAreRetried) {
   Rollback(pair_.gtrid);
   ReportAbsent(*my_, pair_.my);
