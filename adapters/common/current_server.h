@@ -5,9 +5,12 @@
 #include <atomic>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
+#include "base/ids.h"
 #include "base/mutex.h"
 
 namespace assent::adapters {
@@ -23,6 +26,10 @@ class CurrentServer {
   // When the address was found to lead to another server, if it ever was. Instances that differ
   // only behind their last '@' are starts of the same server.
   std::optional<MonotonicTime> moved_at() EXCLUDES(mutex_);
+  // The primary that took over at `moved_at` lists these branches. Only those of its first listing
+  // can have been prepared on the server before.
+  void NoteListing(MonotonicTime moved_at, const std::vector<Gid>& prepared) EXCLUDES(mutex_);
+  bool MayBeInherited(const Gid& gid) EXCLUDES(mutex_);
   // Once false, it stays false, even if the address returns to that server.
   bool IsCurrent(uint64_t generation) const { return generation == generation_; }
 
@@ -39,6 +46,7 @@ class CurrentServer {
   std::string instance_ GUARDED_BY(mutex_);
   MonotonicTime latest_ GUARDED_BY(mutex_){};  // Of the attempts that reached instance_.
   std::optional<MonotonicTime> moved_at_ GUARDED_BY(mutex_);
+  std::optional<std::set<Gid>> inherited_ GUARDED_BY(mutex_);  // Nothing: not listed yet.
   std::atomic<uint64_t> generation_ = 1;
   std::atomic<uint64_t> demotions_ = 0;
   std::atomic<bool> refuses_logins_ = false;

@@ -72,6 +72,20 @@ void MysqlFinishSession::KeepOurs(std::vector<Gid>* gids) const {
       *gids, [this](const Gid& gid) { return !IsOurs(gid, options_.cluster, options_.resource); });
 }
 
+void MysqlFinishSession::NoteListing(const std::vector<Gid>& prepared) const {
+  if (const auto& moved_at = connection_->facts().took_over_at) {
+    options_.current_server->NoteListing(*moved_at, prepared);
+  }
+}
+
+// An application may have connected to the new primary before the agent noticed the switchover.
+ServerFacts MysqlFinishSession::FactsFor(const Gid& gid) const {
+  ServerFacts facts = connection_->facts();
+  if (facts.took_over_at && !options_.current_server->MayBeInherited(gid))
+    facts.took_over_at.reset();
+  return facts;
+}
+
 void MysqlFinishSession::EndTrials(std::vector<std::string> listed) {
   std::erase_if(listed, [this](const std::string& trial) {
     return !IsTrialOf(trial, options_.cluster, options_.resource);
@@ -95,6 +109,7 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
   if (!evidence.ok()) return evidence.status();
   EndTrials(std::move(listing.trials));
   KeepOurs(&listing.gids);
+  NoteListing(listing.gids);
   // To end a branch MariaDB goes through all transactions (trx_get_trx_by_xid in trx0trx.cc), which
   // was measured to be faster in the order in which they began than in that of its listing.
   std::ranges::sort(listing.gids);
@@ -112,6 +127,7 @@ Result<std::vector<PrepareAnswer>> MysqlFinishSession::LookUp(
   auto& listing = std::get<Listing>(answer);
   if (Status primary = Proven(listing.why_not_primary); !primary.ok()) return primary;
   KeepOurs(&listing.gids);
+  NoteListing(listing.gids);
   for (Gid& gid : listing.gids) look.listed[gid.gtrid].push_back(gid);
   auto server = identity_.ReadEvidence(*connection_);
   if (!server.ok()) return server.status();
@@ -126,7 +142,9 @@ Result<std::vector<PrepareAnswer>> MysqlFinishSession::LookUp(
     }
   }
   std::vector<PrepareAnswer> votes;
-  for (const AppHeldBranch& branch : branches) votes.push_back(VoteOf(branch, look, facts));
+  for (const AppHeldBranch& branch : branches) {
+    votes.push_back(VoteOf(branch, look, FactsFor(branch.gid)));
+  }
   // Only the applications have heard the GTIDs of these branches.
   memory_->succession.Executed(facts, listing.executed);
   if (std::any_of(votes.begin(), votes.end(),
@@ -137,7 +155,7 @@ Result<std::vector<PrepareAnswer>> MysqlFinishSession::LookUp(
 }
 
 Evidence MysqlFinishSession::SessionEvidence(const AppHeldBranch& branch) {
-  return SessionPart(branch, connection_->facts());
+  return SessionPart(branch, FactsFor(branch.gid));
 }
 
 Status MysqlFinishSession::CheckRole(const std::string& role) {

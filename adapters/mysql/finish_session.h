@@ -43,6 +43,8 @@ class MysqlFinishSession final : public FinishSession {
   FinishTools Tools();
   FinishAnswer End(const FinishRequest& request);
   void KeepOurs(std::vector<Gid>* gids) const;
+  void NoteListing(const std::vector<Gid>& prepared) const;
+  ServerFacts FactsFor(const Gid& gid) const;
   // Rolls back what an examination left behind.
   void EndTrials(std::vector<std::string> listed);
 

@@ -1,5 +1,6 @@
 #include "client/internal/session_watch.h"
 
+#include <atomic>
 #include <set>
 #include <utility>
 
@@ -12,6 +13,13 @@ namespace {
 
 // A branch begins without check_primary if its connection has passed that check this recently.
 constexpr std::chrono::seconds kPrimaryCheckInterval{1};
+
+// Until then every connection is checked: one has found its server demoted, and its branch may
+// keep locks there for which the others would wait.
+std::atomic<std::chrono::steady_clock::time_point>& CheckAllUntil() {
+  static std::atomic<std::chrono::steady_clock::time_point> until;
+  return until;
+}
 
 // The connections of this process that are working in a branch.
 struct Claims {
@@ -59,7 +67,8 @@ std::optional<WorkError> SessionWatch::Admit() {
   }
   claimed_ = connection;
   const auto now = std::chrono::steady_clock::now();
-  checks_at_begin_ = !statements_.check_primary().empty() && now >= session_.vote().next_check;
+  checks_at_begin_ = !statements_.check_primary().empty() &&
+                     (now >= session_.vote().next_check || now < CheckAllUntil().load());
   if (checks_at_begin_) session_.vote().next_check = now + kPrimaryCheckInterval;
   std::optional<WorkError> refusal = CallGuard(guard, &SessionGuard::Admit);
   admitted_ = !refusal;
@@ -125,7 +134,7 @@ void SessionWatch::CheckBeforeLast(std::vector<std::string>* statements) const {
 void SessionWatch::NoteDemotion(const Status& status) {
   if (status.ok() || TransientCauseIn(status.message()) != BranchCause::kNotPrimary) return;
   demoted_ = true;
-  session_.vote().next_check = {};
+  CheckAllUntil() = std::chrono::steady_clock::now() + kPrimaryCheckInterval;
 }
 
 void SessionWatch::Check(const std::string& sql) {

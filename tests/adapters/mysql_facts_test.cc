@@ -1,6 +1,7 @@
 // What is concluded from a server's words about itself.
 #include <gtest/gtest.h>
 
+#include "adapters/common/current_server.h"
 #include "adapters/mysql/detached.h"
 #include "adapters/mysql/primary.h"
 #include "adapters/mysql/server_facts.h"
@@ -83,6 +84,22 @@ TEST(MysqlFacts, WithoutThePrivilegeTheCountTells) {
   EXPECT_FALSE(IsPrimary(WhyNotPrimaryBy(facts, {std::vector<Row>{{"0", "1"}}, denied})));
   EXPECT_FALSE(IsPrimary(WhyNotPrimaryBy(facts, {denied})));
   EXPECT_FALSE(IsPrimary(WhyNotPrimaryBy(facts, {})));
+}
+
+TEST(CurrentServer, OnlyTheFirstListingAfterASwitchoverIsInherited) {
+  const Gid before{.gtrid = {.seq = 1}};
+  const Gid after{.gtrid = {.seq = 2}};
+  const MonotonicTime moved(seconds(1));
+  CurrentServer server;
+  server.Reached("old@1", /*writable=*/true, {});
+  server.Reached("new@1", /*writable=*/true, moved);
+  server.NoteListing(moved, {before});
+  server.NoteListing(moved, {before, after});
+  EXPECT_TRUE(server.MayBeInherited(before));
+  EXPECT_FALSE(server.MayBeInherited(after));
+  server.Reached("old@1", /*writable=*/true, moved + seconds(1));
+  server.NoteListing(moved, {});
+  EXPECT_TRUE(server.MayBeInherited(after)) << "that listing was of the other server";
 }
 
 }  // namespace

@@ -5,11 +5,15 @@ import os
 import time
 import unittest
 from contextlib import ExitStack, closing
+from functools import partial
 from typing import Dict, List, Type
+from unittest.mock import patch
 
 import assent
+import pymysql
 from address import HOST, Address
 from application import VARIANTS, Application, insert
+from assent.v1 import common_pb2
 from cluster import HANG_TIMEOUT, wait_until
 from deployments import Deployment
 from servers import Mariadb, Mysql, Postgresql, Server
@@ -60,6 +64,41 @@ class Switchover(unittest.TestCase):
 
     def test_mysql_privileged(self) -> None:
         self.there_and_back(Mysql, "privileged")
+
+    @patch("assent._core.own_branch._CHECK_INTERVAL", 3600)
+    def test_a_demotion_seen_on_one_connection_stops_the_others(self) -> None:
+        cleanup = self.enterContext(ExitStack())
+        ledger, bank = Postgresql(cleanup), Mariadb(cleanup)
+        servers = self.enterContext(closing(
+            Assent(*(_url(one, "privileged", one.port) for one in (bank, ledger)))))
+        client = self.enterContext(assent.Client(servers.coordinators, agents=servers.agent))
+        pool = [pymysql.connect(host=HOST, port=bank.port, user="privileged", database="bank")
+                for _ in range(2)]
+        for connection in pool:
+            client.run(lambda _: None, connections={"bank": connection})
+        bank.demote()
+        worked = []
+        for connection in pool:
+            with self.assertRaisesRegex(assent.Aborted, "not the primary|read-only server"):
+                with client.transaction(connections={"bank": connection}):
+                    worked.append(connection)
+        self.assertEqual(worked, pool[:1])
+
+    def test_a_connection_opened_before_the_promotion_works(self) -> None:
+        cleanup = self.enterContext(ExitStack())
+        self.ledger, old = Postgresql(cleanup), Mariadb(cleanup)
+        new = Mariadb(cleanup, old)
+        self.deploy(old, "ordinary")
+        self.switch(old, new, 0)
+        # This client sends no age. Report that of a connection from the replica's start.
+        age_ms = 1000 * (int(new.run("SHOW STATUS LIKE 'Uptime'")[0][1]) - 1)
+        connection = pymysql.connect(host=HOST, port=new.port, user="ordinary", database="bank")
+        aged = partial(common_pb2.AppHeld, age_ms=age_ms)
+        with patch.object(common_pb2, "AppHeld", wraps=aged) as held:
+            with self.client.transaction(connections={"bank": connection}):
+                connection.cursor().execute(insert("early"))
+        held.assert_called()
+        self.assertEqual(new.value("SELECT COUNT(*) FROM entries WHERE id = 'early'"), 1)
 
     def there_and_back(self, kind: Type[Server], user: str) -> None:
         if kind is Mysql and not os.getenv("ASSENT_MYSQL"):

@@ -15,7 +15,7 @@ const describe = (held, finisher) => ({ connectionId: held.id, finisher, ageMs: 
 exports.describe = describe;
 // A connection that has passed checkPrimary begins branches without it for this long.
 const CHECK_INTERVAL_MS = 1000;
-const nextCheck = new WeakMap();
+let nextCheck = new WeakMap();
 class OwnBranch {
     fate;
     resource;
@@ -190,8 +190,16 @@ class OwnBranch {
         return this.held.driver.family === 'pg' ? [statements.join('; ')] : statements;
     }
     async #runAll(statements) {
-        for (const sql of this.#combine(statements))
-            await this.run(sql);
+        try {
+            for (const sql of this.#combine(statements))
+                await this.run(sql);
+        }
+        catch (error) {
+            // The branch may keep its locks on the demoted server, where other connections would wait for them.
+            if ((0, driver_errors_js_1.isNotPrimary)(error))
+                nextCheck = new WeakMap();
+            throw error;
+        }
     }
     /** Ends it as the outcome says. True: it was committed here. */
     async finish(outcome) {

@@ -30,7 +30,7 @@ export const describe = (held: Held, finisher: Finisher): AppHeld =>
 
 // A connection that has passed checkPrimary begins branches without it for this long.
 const CHECK_INTERVAL_MS = 1000;
-const nextCheck = new WeakMap<object, number>();
+let nextCheck = new WeakMap<object, number>();
 
 export class OwnBranch {
   state: State = 'working';
@@ -197,7 +197,13 @@ export class OwnBranch {
   }
 
   async #runAll(statements: readonly string[]): Promise<void> {
-    for (const sql of this.#combine(statements)) await this.run(sql);
+    try {
+      for (const sql of this.#combine(statements)) await this.run(sql);
+    } catch (error) {
+      // The branch may keep its locks on the demoted server, where other connections would wait for them.
+      if (isNotPrimary(error)) nextCheck = new WeakMap();
+      throw error;
+    }
   }
 
   /** Ends it as the outcome says. True: it was committed here. */

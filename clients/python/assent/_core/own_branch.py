@@ -239,6 +239,8 @@ class OwnBranch:
 
     async def _close(self) -> None:
         self.state, self.discarded = State.OVER, True
+        # Its server may be demoted, where other connections would wait for this branch's locks.
+        _next_check.clear()
         try:
             with exempt(self.driver.connection):
                 await self.driver.close(self._io)
