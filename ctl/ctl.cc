@@ -24,7 +24,6 @@
 #include "ctl/in_doubt_command.h"
 #include "ctl/lock_command.h"
 #include "ctl/member_command.h"
-#include "ctl/node_checks.h"
 #include "ctl/past_command.h"
 #include "ctl/quiet_command.h"
 #include "ctl/render.h"
@@ -73,29 +72,10 @@ Result<v1::State> ParseState(const std::string& text) {
 
 int DoStatus(const Arguments& arguments, Connection& connection, std::ostream& out,
              std::ostream& err) {
-  auto status = connection.GetStatus();
-  if (!status.ok()) return Fail(status.status(), err);
-  v1::GetStatusReply& told = status->status;
-  const std::string answered_by = connection.answered_by();
-  std::vector<GroupLine> groups;
-  if (arguments.group.empty()) groups = AskGroups(connection, told.groups());
-  if (!groups.empty()) SumUp(groups, &told);
-  std::vector<NodeChecks> nodes;
-  constexpr std::chrono::seconds kPatience{1};
-  // Older coordinators have nothing to say of themselves.
-  if (told.clock_ms() != 0) nodes = CheckNodes(connection, kPatience);
-  // Who is silent stands in `member list`.
-  std::erase_if(nodes, [](const NodeChecks& node) { return node.node.empty(); });
-  out << (arguments.json ? StatusJson(told, status->by_leader, groups, nodes)
-                         : StatusText(told, answered_by, status->by_leader) +
-                               NodeTroublesText(nodes) + GroupsText(groups));
-  const bool operator_wanted =
-      told.heuristic_transactions() > 0 || told.log().no_space() || told.log().alarms_size() > 0 ||
-      !status->by_leader || std::ranges::any_of(told.resources(), WantsOperator) ||
-      std::ranges::any_of(nodes,
-                          [](const NodeChecks& node) { return CountProblems(node.checks) > 0; }) ||
-      std::ranges::any_of(groups, [](const GroupLine& one) { return one.leader == 0; });
-  return operator_wanted ? kExitNeedsOperator : kExitOk;
+  const auto survey = TakeSurvey(connection, std::chrono::seconds(1));
+  if (!survey.ok()) return Fail(survey.status(), err);
+  out << (arguments.json ? StatusJson(*survey) : StatusText(*survey));
+  return health::NeedsOperator(survey->report.state()) ? kExitNeedsOperator : kExitOk;
 }
 
 int DoList(const Arguments& arguments, Connection& connection, std::ostream& out,
@@ -110,15 +90,6 @@ int DoList(const Arguments& arguments, Connection& connection, std::ostream& out
   if (!list.ok()) return Fail(list.status(), err);
   out << (arguments.json ? ListJson(*list) : ListText(*list));
   return kExitOk;
-}
-
-int DoShow(const Arguments& arguments, Connection& connection, std::ostream& out,
-           std::ostream& err) {
-  if (Status status = CheckGtrid(arguments.gtrid); !status.ok()) return Fail(status, err);
-  auto transaction = connection.Get(arguments.gtrid);
-  if (!transaction.ok()) return Fail(transaction.status(), err);
-  out << (arguments.json ? TransactionJson(*transaction) : TransactionText(*transaction));
-  return transaction->state() == v1::STATE_HEURISTIC ? kExitNeedsOperator : kExitOk;
 }
 
 int DoForget(const Arguments& arguments, Connection& connection, std::ostream& out,
@@ -175,7 +146,9 @@ int RunCommand(const std::string& command, const Arguments& arguments, std::istr
   }
   if (command == "status") return DoStatus(arguments, *connection, out, err);
   if (command == "list") return DoList(arguments, *connection, out, err);
-  if (command == "show") return DoShow(arguments, *connection, out, err);
+  if (command == "show") {
+    return RunShow(arguments.gtrid, arguments.json, *connection, {in, out, err});
+  }
   if (command == "forget") return DoForget(arguments, *connection, out, err);
   if (command == "rollback") return DoRollback(arguments, *connection, out, err);
   if (command == "slow" || command == "aborted") {
@@ -207,8 +180,8 @@ int RunCommand(const std::string& command, const Arguments& arguments, std::istr
   }
   if (command == "groups")
     return RunGroups(arguments.groups, arguments.json, *connection, out, err);
-  if (command == "resource init") {
-    return RunResource(arguments.resource, arguments.json, *connection, out, err);
+  if (command.starts_with("resource ")) {
+    return RunResource(command, arguments.resource, arguments.json, *connection, {in, out, err});
   }
   return RunMember(command, arguments.member, arguments.json, *connection, out, err);
 }

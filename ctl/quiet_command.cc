@@ -37,6 +37,11 @@ Result<v1::DrainAgentReply> Ask(const QuietArguments& arguments, milliseconds ke
 int DrainAgent(const QuietArguments& arguments, bool json, Connection& connection,
                const Streams& streams) {
   const std::string who = "agent " + Visible(arguments.agent);
+  if (arguments.cancel) {
+    const auto cancelled = Ask(arguments, milliseconds(0), connection);
+    if (!cancelled.ok()) return Fail(cancelled.status(), streams.err);
+    return Done(who + " takes new work", json, streams);
+  }
   const auto until = steady_clock::now() + arguments.wait;
   std::string told;
   while (true) {
@@ -62,8 +67,8 @@ int DrainAgent(const QuietArguments& arguments, bool json, Connection& connectio
     return Fail(kept.status(), streams.err);
   }
   return Done(who +
-                  " has nothing left to end: stop it within 10 minutes. Started again, it takes "
-                  "new work at once",
+                  " has nothing left to end: stop it within 10 minutes. A restart or --cancel ends "
+                  "the drain",
               json, streams);
 }
 
@@ -138,6 +143,7 @@ void DescribeQuiet(OptionSet& program, QuietArguments& arguments) {
   OptionSet& agent = drain.AddCommand(
       "agent", "Keep new work from an agent, and wait until it has nothing left to end");
   agent.AddArgument("agent_id", &arguments.agent, "The agent");
+  agent.Add("cancel", &arguments.cancel, "End the drain without a restart of the agent");
   OptionSet& node = drain.AddCommand(
       "node", "Hand the lead over if this node has it, and say whether the others are enough");
   node.AddArgument("id", &arguments.node, "Its node_id").Between(1, 1'000'000);

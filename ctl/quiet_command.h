@@ -16,6 +16,7 @@ namespace assent::ctl {
 struct QuietArguments {
   std::string resource;
   std::string agent;
+  bool cancel = false;
   uint64_t node = 0;
   std::chrono::milliseconds wait{60'000};
   std::string reason;

@@ -1,24 +1,116 @@
 #include "ctl/resource_command.h"
 
+#include <algorithm>
+#include <vector>
+
+#include "base/visible.h"
 #include "ctl/ctl.h"
 #include "ctl/doctor_command.h"
+#include "ctl/json_text.h"
+#include "ctl/render.h"
+#include "ctl/table.h"
 
 namespace assent::ctl {
+namespace {
 
-void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
-  OptionSet& init =
-      program.AddCommand("resource", "What agents keep in a database")
-          .AddCommand("init", "Make the table of `witness = true` now, or say which SQL to run");
-  init.AddArgument("resource", &arguments.resource, "The resource");
-  init.Add("reason", &arguments.reason, "Why, for the record");
+std::string CatalogText(const v1::ListResourcesReply& reply) {
+  std::vector<Cells> rows = {{"RESOURCE", "SERVER", "SERVED BY", "ABSENT AGENTS"}};
+  std::string notes;
+  for (const v1::ListedResource& one : reply.resources()) {
+    std::string connected;
+    std::string absent;
+    for (const std::string& agent : one.agents()) {
+      std::string& list =
+          std::count(one.connected_agents().begin(), one.connected_agents().end(), agent) > 0
+              ? connected
+              : absent;
+      list += (list.empty() ? "" : ",") + agent;
+    }
+    rows.push_back({Visible(one.name()), OrDash(one.server()), OrDash(connected), OrDash(absent)});
+    if (!connected.empty()) continue;
+    notes += "no agent serves " + Visible(one.name()) +
+             ": start one or, if the database is retired, run `assentctl resource remove`\n";
+  }
+  if (!reply.incomplete().empty()) notes += Visible(reply.incomplete()) + "\n";
+  return Table(rows) + notes;
 }
 
-int RunResource(const ResourceArguments& arguments, bool json, Connection& connection,
-                std::ostream& out, std::ostream& err) {
-  if (Status named = CheckResource(arguments.resource); !named.ok()) return Fail(named, err);
+std::string CatalogJson(const v1::ListResourcesReply& reply) {
+  const auto names = [](const auto& list) {
+    return std::vector<std::string>(list.begin(), list.end());
+  };
+  Json resources = Json::array();
+  for (const v1::ListedResource& one : reply.resources()) {
+    resources.push_back({{"name", one.name()},
+                         {"kind", one.kind()},
+                         {"identity", one.identity()},
+                         {"server", one.server()},
+                         {"agents", names(one.agents())},
+                         {"connected_agents", names(one.connected_agents())}});
+  }
+  return Dump({{"resources", std::move(resources)}, {"incomplete", reply.incomplete()}});
+}
+
+int FailCatalog(const Status& status, std::ostream& err) {
+  if (status.code() != Code::kUnimplemented) return Fail(status, err);
+  return Fail(FailedPrecondition("this coordinator has no resource catalog: upgrade it"), err);
+}
+
+int ListCatalog(bool json, Connection& connection, const Streams& streams) {
+  const auto reply = connection.ListResources();
+  if (!reply.ok()) return FailCatalog(reply.status(), streams.err);
+  streams.out << (json ? CatalogJson(*reply) : CatalogText(*reply));
+  const bool unserved = std::ranges::any_of(reply->resources(), [](const v1::ListedResource& one) {
+    return one.connected_agents().empty();
+  });
+  return unserved || !reply->incomplete().empty() ? kExitNeedsOperator : kExitOk;
+}
+
+}  // namespace
+
+void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
+  OptionSet& resource = program.AddCommand(
+      "resource", "The catalog of databases, and the tables that agents keep in them");
+  resource.AddCommand("list", "Every resource and its agents, connected or not");
+  OptionSet& remove =
+      resource.AddCommand("remove", "Remove a retired database or agent from the catalog");
+  remove.Add("agent", &arguments.agent, "Remove only this agent of the resource");
+  remove.Add("force", &arguments.force, "Even if transactions may still depend on it");
+  OptionSet& confirm = resource.AddCommand("confirm", "After a restore: declare the list complete");
+  OptionSet& init = resource.AddCommand(
+      "init", "Make the table of `witness = true` now, or say which SQL to run");
+  for (OptionSet* command : {&remove, &init})
+    command->AddArgument("resource", &arguments.resource, "The resource");
+  for (OptionSet* command : {&remove, &confirm, &init})
+    command->Add("reason", &arguments.reason, "Why, for the record");
+}
+
+int RunResource(std::string_view command, const ResourceArguments& arguments, bool json,
+                Connection& connection, const Streams& streams) {
+  const auto report = [&](const Status& status, const std::string& text) -> int {
+    if (!status.ok()) return FailCatalog(status, streams.err);
+    streams.out << (json ? DoneJson() : text + "\n");
+    return kExitOk;
+  };
+  if (command == "resource list") return ListCatalog(json, connection, streams);
+  if (command == "resource confirm")
+    return report(connection.ConfirmResources(arguments.reason), "the catalog is confirmed");
+  if (Status named = CheckResource(arguments.resource); !named.ok())
+    return Fail(named, streams.err);
+  if (command == "resource remove") {
+    v1::RemoveResourceRequest request;
+    request.set_resource(arguments.resource);
+    request.set_agent_id(arguments.agent);
+    request.set_force(arguments.force);
+    request.set_reason(arguments.reason);
+    const std::string agent =
+        arguments.agent.empty() ? "" : "agent " + Visible(arguments.agent) + " of ";
+    return report(connection.RemoveResource(request),
+                  "removed " + agent + "resource " + arguments.resource);
+  }
   const auto reply = connection.InitResource(arguments.resource, arguments.reason);
-  if (!reply.ok()) return Fail(reply.status(), err);
-  return TellExamined(*reply, {}, json, out);
+  if (!reply.ok()) return Fail(reply.status(), streams.err);
+  return TellExamined(*reply, {}, json, streams.out);
 }
 
 }  // namespace assent::ctl

@@ -1,23 +1,26 @@
-// `assentctl resource`: what agents keep in the databases of their resources.
+// `assentctl resource`: the catalog, and the tables that agents keep in their databases.
 #pragma once
 
-#include <iostream>
 #include <string>
+#include <string_view>
 
 #include "base/options.h"
 #include "ctl/connection.h"
+#include "ctl/streams.h"
 
 namespace assent::ctl {
 
 struct ResourceArguments {
   std::string resource;
+  std::string agent;
+  bool force = false;
   std::string reason;
 };
 
 // Adds the command. `arguments` outlive `program`.
 void DescribeResource(OptionSet& program, ResourceArguments& arguments);
-// `resource init`. Answers the exit code.
-int RunResource(const ResourceArguments& arguments, bool json, Connection& connection,
-                std::ostream& out, std::ostream& err);
+// Answers the exit code.
+int RunResource(std::string_view command, const ResourceArguments& arguments, bool json,
+                Connection& connection, const Streams& streams);
 
 }  // namespace assent::ctl

@@ -77,6 +77,7 @@ struct GroupProgress {
   Index last_index = 0;
   Index commit_index = 0;
   std::vector<MemberProgress> members;
+  bool complete = true;  // False if the engine could not list the other members.
 };
 
 // One step of single-server membership change (Ongaro's thesis, section 4.1): the next is refused

@@ -23,6 +23,8 @@ enum class Kind : uint32_t {
   kBackupPoint = 12,
   kInitResource = 13,
   kSetGroups = 14,
+  kRemoveResource = 15,
+  kConfirmResources = 16,
 };
 
 // The result of an act that was carried out.
@@ -47,6 +49,10 @@ constexpr std::string_view NameOf(Kind kind) {
       return "resource init";
     case Kind::kSetGroups:
       return "groups";
+    case Kind::kRemoveResource:
+      return "resource remove";
+    case Kind::kConfirmResources:
+      return "resource confirm";
     case Kind::kForget:
       return "forget";
     case Kind::kPause:
@@ -78,6 +84,8 @@ constexpr bool NeedsName(Kind kind) {
     case Kind::kBackupPoint:
     case Kind::kInitResource:
     case Kind::kSetGroups:
+    case Kind::kRemoveResource:
+    case Kind::kConfirmResources:
     case Kind::kPause:
     case Kind::kResume:
     case Kind::kDrainAgent:

@@ -146,9 +146,9 @@ bool CommitProtocol::MayVote(const Branch& branch, uint64_t agent_incarnation) {
   return branch.app_held || branch.holder == agent_incarnation || MutantOn(Mutant::kStrangerVotes);
 }
 
-std::vector<Action> CommitProtocol::On(const RollbackAsked&) {
+std::vector<Action> CommitProtocol::On(const RollbackAsked& event) {
   if (!MayStillAbort()) return {};
-  return Abort({.cause = AbortCause::kClientRollback});
+  return Abort({.cause = AbortCause::kClientRollback, .failure = {.message = event.message}});
 }
 
 std::vector<Action> CommitProtocol::On(const DeadlinePassed&) {

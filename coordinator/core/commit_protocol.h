@@ -58,7 +58,9 @@ struct Register {
 struct CommitAsked {
   std::vector<Ticket> tickets;
 };
-struct RollbackAsked {};
+struct RollbackAsked {
+  std::string message{};  // Names the operator, if the client did not ask for it.
+};
 // The transaction's own deadline, for which Commit must arrive in time.
 struct DeadlinePassed {};
 // Who began it has vanished, and nobody else can know what is still to be done.

@@ -132,6 +132,28 @@ ApplyAnswer DecisionTable::On(Term, const acts::Act& record) {
   return state_.acts.Add(record) ? ApplyAnswer::kAccepted : ApplyAnswer::kAlreadyDecided;
 }
 
+ApplyAnswer DecisionTable::On(Term, const RecordSetRaised& record) {
+  if (!state_.group) return ApplyAnswer::kForeign;
+  if (record.record_set <= state_.group->record_set) return ApplyAnswer::kAlreadyDecided;
+  state_.group->record_set = record.record_set;
+  return ApplyAnswer::kAccepted;
+}
+
+ApplyAnswer DecisionTable::On(Term, const CatalogChange& record) {
+  state_.catalog.Apply(record);
+  return ApplyAnswer::kAccepted;
+}
+
+ApplyAnswer DecisionTable::On(Term, const AgentDrained& record) {
+  state_.maintenance.Apply(record);
+  return ApplyAnswer::kAccepted;
+}
+
+ApplyAnswer DecisionTable::On(Term, const BackupTaken& record) {
+  state_.maintenance.last_backup_ms = record.at_ms;
+  return ApplyAnswer::kAccepted;
+}
+
 // ---- Locks --------------------------------------------------------------------------------------
 
 ApplyAnswer DecisionTable::On(Term, const LockChanges& record) {

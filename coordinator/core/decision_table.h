@@ -17,8 +17,11 @@
 #include "base/acts/act.h"
 #include "coordinator/core/ended_transactions.h"
 #include "coordinator/core/group_records.h"
+#include "coordinator/core/log_features.h"
+#include "coordinator/core/maintenance.h"
 #include "coordinator/core/named_locks.h"
 #include "coordinator/core/operator_acts.h"
+#include "coordinator/core/resource_catalog.h"
 #include "coordinator/core/types.h"
 #include "quorum/ballot.h"
 #include "quorum/voter.h"
@@ -27,9 +30,6 @@ namespace assent::coordinator {
 
 // ---- Records, decoded ---------------------------------------------------------------------------
 
-// What `record_set` is in a group that begins now. 1: acts of operators, labels, named locks.
-inline constexpr uint32_t kRecordSet = 1;
-
 struct GroupStart {
   std::string cluster;
   std::string cluster_uuid;
@@ -37,7 +37,7 @@ struct GroupStart {
   // 0: not drawn yet. The first members of a group each write its first record, and must write the
   // same, so they name no incarnation; the first that leads draws one and puts it on record.
   uint64_t incarnation = 0;
-  // The records that every node can read, since none was older when the group began.
+  // The records that every node can read (log_features.h).
   uint32_t record_set = 0;
 
   bool operator==(const GroupStart&) const = default;
@@ -77,6 +77,7 @@ struct QuorumBegin {
   std::vector<QuorumVoter> voters;
   std::string client_key;  // Empty: none.
   std::string label{};     // As of Decision.
+  uint64_t at_ms = 0;      // As of Decision.
 
   bool operator==(const QuorumBegin&) const = default;
 };
@@ -98,9 +99,10 @@ struct LockChanges {
   std::vector<LockChange> changes;
 };
 
-using Record = std::variant<GroupStart, Decision, End, Heuristic, ForgetHeuristic, Tick,
-                            QuorumBegin, QuorumAsked, AbortDecision, acts::Act, LockChanges,
-                            MoreGroups, OpenGroups, KeysMoved, GroupNote>;
+using Record =
+    std::variant<GroupStart, Decision, End, Heuristic, ForgetHeuristic, Tick, QuorumBegin,
+                 QuorumAsked, AbortDecision, acts::Act, LockChanges, MoreGroups, OpenGroups,
+                 KeysMoved, GroupNote, RecordSetRaised, CatalogChange, AgentDrained, BackupTaken>;
 
 // What applying a record did. The driver acts on this, never on durability alone.
 enum class ApplyAnswer {
@@ -163,6 +165,8 @@ class DecisionTable {
     std::vector<MoreGroups> more_groups;  // In the order of their counts.
     GroupLayout layout;                   // The newest; only in group 0.
     KeysMoved moved;                      // By which this group takes client keys.
+    ResourceCatalog catalog;
+    Maintenance maintenance;
 
     bool operator==(const State&) const = default;
   };
@@ -230,6 +234,10 @@ class DecisionTable {
   ApplyAnswer On(Term term, const OpenGroups& record);
   ApplyAnswer On(Term term, const KeysMoved& record);
   static ApplyAnswer On(Term, const GroupNote&) { return ApplyAnswer::kAccepted; }
+  ApplyAnswer On(Term term, const RecordSetRaised& record);
+  ApplyAnswer On(Term term, const CatalogChange& record);
+  ApplyAnswer On(Term term, const AgentDrained& record);
+  ApplyAnswer On(Term term, const BackupTaken& record);
   ApplyAnswer Learn(const Decision& record);
 
   bool IsOurs(const Gtrid& gtrid) const;

@@ -26,7 +26,11 @@ Result<DecisionTable::State> RestoredState(DecisionTable::State backup, uint64_t
   backup.begun.clear();
   backup.locks.GoOnFromBackup();
   backup.group->incarnation = incarnation;
+  // A resource or an agent may have been added after the backup.
+  backup.catalog.unconfirmed = true;
+  backup.catalog.shrunk = false;
   backup.group->record_set = kRecordSet;
+  backup.maintenance = {};
   // The backups of the groups are not of one moment: each takes the layout of group 0 anew.
   backup.moved = {};
   // All of them go on from backups, or none does.

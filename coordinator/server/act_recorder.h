@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "coordinator/server/messages.h"
@@ -68,7 +69,13 @@ class ActRecorder {
   template <typename T>
   static std::string ResultOf(const Answer<T>& answer) {
     const auto* refusal = std::get_if<Refusal>(&answer);
-    return refusal == nullptr ? acts::kDone : refusal->status.message();
+    if (refusal != nullptr) return refusal->status.message();
+    if constexpr (std::is_same_v<T, RollbackAnswer>) {
+      const Outcome outcome = std::get<T>(answer).outcome;
+      if (outcome == Outcome::kCommitted) return "not rolled back: it is committed";
+      if (outcome != Outcome::kAborted) return "not rolled back: its outcome is not known";
+    }
+    return acts::kDone;
   }
 
   void Enqueue(Waiting waiting);

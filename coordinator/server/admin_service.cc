@@ -4,6 +4,7 @@
 #include "base/options.h"
 #include "base/rpc/caller.h"
 #include "coordinator/server/call.h"
+#include "coordinator/server/catalog_proto.h"
 #include "coordinator/server/operator_proto.h"
 
 namespace assent::coordinator {
@@ -218,6 +219,32 @@ grpc::ServerUnaryReactor* AdminService::InitResource(grpc::CallbackServerContext
                                                      const v1::InitResourceRequest* request,
                                                      v1::ExamineReply* reply) {
   return ReadAndForward<ExamineAnswer>(drivers_, context, *request, reply);
+}
+
+grpc::ServerUnaryReactor* AdminService::ListResources(grpc::CallbackServerContext* context,
+                                                      const v1::ListResourcesRequest*,
+                                                      v1::ListResourcesReply* reply) {
+  auto* reactor = context->DefaultReactor();
+  return Forward(drivers_, *context, reactor,
+                 ResourcesCall{Finisher<ResourcesAnswer>(reactor, reply)});
+}
+
+grpc::ServerUnaryReactor* AdminService::RemoveResource(grpc::CallbackServerContext* context,
+                                                       const v1::RemoveResourceRequest* request,
+                                                       v1::RemoveResourceReply* reply) {
+  if (!NamesGroup(drivers_, *context)) {
+    return Refuse(context->DefaultReactor(), Unnamed(drivers_));
+  }
+  return ReadAndForward<CatalogAnswer>(drivers_, context, *request, reply);
+}
+
+grpc::ServerUnaryReactor* AdminService::ConfirmResources(grpc::CallbackServerContext* context,
+                                                         const v1::ConfirmResourcesRequest* request,
+                                                         v1::ConfirmResourcesReply* reply) {
+  if (!NamesGroup(drivers_, *context)) {
+    return Refuse(context->DefaultReactor(), Unnamed(drivers_));
+  }
+  return ReadAndForward<CatalogAnswer>(drivers_, context, *request, reply);
 }
 
 grpc::ServerUnaryReactor* AdminService::ListMembers(grpc::CallbackServerContext* context,

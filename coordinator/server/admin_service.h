@@ -66,6 +66,15 @@ class AdminService final : public v1::AdminService::CallbackService {
   grpc::ServerUnaryReactor* InitResource(grpc::CallbackServerContext* context,
                                          const v1::InitResourceRequest* request,
                                          v1::ExamineReply* reply) override;
+  grpc::ServerUnaryReactor* ListResources(grpc::CallbackServerContext* context,
+                                          const v1::ListResourcesRequest* request,
+                                          v1::ListResourcesReply* reply) override;
+  grpc::ServerUnaryReactor* RemoveResource(grpc::CallbackServerContext* context,
+                                           const v1::RemoveResourceRequest* request,
+                                           v1::RemoveResourceReply* reply) override;
+  grpc::ServerUnaryReactor* ConfirmResources(grpc::CallbackServerContext* context,
+                                             const v1::ConfirmResourcesRequest* request,
+                                             v1::ConfirmResourcesReply* reply) override;
   grpc::ServerUnaryReactor* ListMembers(grpc::CallbackServerContext* context,
                                         const v1::ListMembersRequest* request,
                                         v1::ListMembersReply* reply) override;

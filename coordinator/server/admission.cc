@@ -11,34 +11,27 @@ namespace {
 constexpr uint32_t kFullRetryMs = 200;
 constexpr uint32_t kKeysRetryMs = 60'000;
 constexpr uint32_t kPausedRetryMs = 500;
-// A restarted node may lead before the agents have reconnected and named their resources.
+// Without a complete catalog, a new leader knows a resource only once its agent has reconnected.
 constexpr std::chrono::seconds kAgentsReconnect{5};
-constexpr Term kFirstLeaderTerm = 2;  // Bootstrap writes term 1.
+
+// For a resource that no agent has served at this node.
+Refusal WhyUnserved(const Node& node, const std::string& resource) {
+  const bool may_return =
+      node.now - node.ready_at < kAgentsReconnect && !node.WhyCatalogIncomplete().empty();
+  if (!node.HasResource(resource) && !may_return) return node.UnknownResource(resource);
+  std::string why = "no agent has connected to this leader for it yet";
+  for (const auto& [id, link] : node.agents.links()) {
+    if (std::ranges::count(link.hello.configured, resource) == 0) continue;
+    why = "agent " + link.hello.agent_id + " can't serve it yet";
+  }
+  return {ResourceExhausted("resource '" + resource + "': " + why +
+                            "; retry, or run `assentctl doctor`"),
+          Reason::kLimit, kFullRetryMs};
+}
 
 std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
   const ServedResource* known = node.agents.Known(asked.resource);
-  if (known == nullptr && node.term > kFirstLeaderTerm &&
-      node.now - node.ready_at < kAgentsReconnect) {
-    return Refusal{
-        ResourceExhausted("resource '" + asked.resource +
-                          "': no agent has connected to the new leader for it yet; retry"),
-        Reason::kLimit, kFullRetryMs};
-  }
-  if (known == nullptr) {
-    for (const auto& [id, link] : node.agents.links()) {
-      if (std::ranges::count(link.hello.configured, asked.resource) == 0) continue;
-      return Refusal{
-          ResourceExhausted("resource '" + asked.resource + "': agent " + link.hello.agent_id +
-                            " can't serve it yet; retry, or run `assentctl doctor`"),
-          Reason::kLimit, kPausedRetryMs};
-    }
-    return Refusal{NotFound("resource '" + asked.resource +
-                            "': no agent has served it since this coordinator started; mend the "
-                            "name, or start its agent"),
-                   Reason::kUnknownResource,
-                   0,
-                   {}};
-  }
+  if (known == nullptr) return WhyUnserved(node, asked.resource);
   if (auto refusal =
           WhyNotNewBranch(node, asked.resource, node.agents.OnlyOneServing(asked.resource))) {
     return refusal;

@@ -7,6 +7,7 @@
 
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "base/utf8_prefix.h"
 
 namespace assent::coordinator {
 namespace {
@@ -109,6 +110,10 @@ std::optional<Refusal> AgentRegistry::CheckIdentities(const AgentHello& hello) c
 std::optional<Refusal> AgentRegistry::Open(const LinkOpened& opened, const GroupStart& group,
                                            MonotonicTime now) {
   const AgentHello& hello = opened.hello;
+  // An agent that waits to be repinned may name a resource that the restored backup lacks.
+  if (hello.cluster_uuid == group.cluster_uuid && hello.group_incarnation != group.incarnation &&
+      IsAgentId(hello.agent_id))
+    Sight(hello);
   if (auto refusal = CheckHello(hello, group)) return refusal;
   if (auto refusal = CheckIdentities(hello)) return refusal;
   Link* older = FindAgent(hello.agent_id);
@@ -133,6 +138,7 @@ std::optional<Refusal> AgentRegistry::Open(const LinkOpened& opened, const Group
                                     ") agents are connected"),
                   10'000, Reason::kLimit);
   }
+  Sight(hello);
   Link link;
   link.id = opened.link;
   link.hello = hello;
@@ -202,14 +208,14 @@ AgentRegistry::Link* AgentRegistry::FindIncarnation(const std::string& resource,
   return nullptr;
 }
 
-void AgentRegistry::Drain(const Link& link, MonotonicTime until) {
+void AgentRegistry::Drain(uint64_t incarnation, MonotonicTime until) {
   constexpr size_t kDrainedMax = 1'000;
   if (drained_.size() >= kDrainedMax) drained_.clear();  // Of agents that are long gone.
-  drained_[link.hello.incarnation] = until;
+  drained_[incarnation] = until;
 }
 
-bool AgentRegistry::IsDrained(const Link& link, MonotonicTime now) const {
-  auto it = drained_.find(link.hello.incarnation);
+bool AgentRegistry::IsDrained(uint64_t incarnation, MonotonicTime now) const {
+  auto it = drained_.find(incarnation);
   return it != drained_.end() && it->second > now;
 }
 
@@ -242,23 +248,43 @@ const std::string& AgentRegistry::LastAgentOf(const std::string& resource) const
   return it == served_by_.end() ? kNone : it->second;
 }
 
-std::set<std::string> AgentRegistry::Wanted() const {
-  std::set<std::string> wanted;
-  for (const auto& [id, link] : links_) {
-    wanted.insert(link.hello.configured.begin(), link.hello.configured.end());
-    for (const ServedResource& served : link.hello.resources) wanted.insert(served.name);
+void AgentRegistry::Sight(const AgentHello& hello) {
+  constexpr size_t kDescriptionBytesMax = 1'000;
+  for (const std::string& name : hello.configured) {
+    if (IsResourceName(name)) unrecorded_.Add({.name = name, .agents = {hello.agent_id}});
   }
-  for (const auto& [name, agent] : served_by_) {
-    const auto link = by_agent_.find(agent);
-    // One that is back without it has had it taken from its configuration. Older ones don't tell.
-    const bool taken = link != by_agent_.end() && !links_.at(link->second).hello.configured.empty();
-    if (!taken) wanted.insert(name);
+  for (const ServedResource& served : hello.resources) {
+    if (!IsResourceName(served.name)) continue;
+    unrecorded_.Add({.name = served.name,
+                     .kind = Utf8Prefix(served.kind, kDescriptionBytesMax),
+                     .identity = Utf8Prefix(served.identity, kDescriptionBytesMax),
+                     .server = Utf8Prefix(served.server, kDescriptionBytesMax),
+                     .agents = {hello.agent_id}});
   }
-  return wanted;
+}
+
+void AgentRegistry::Removed(const CatalogChange& change) {
+  unrecorded_.Apply(change);
+  const std::string& name = change.resource.name;
+  if (change.kind == CatalogChange::Kind::kRemove && AgentsOf(name) == 0) {
+    known_.erase(name);
+    served_by_.erase(name);
+    ever_serving_.erase(name);
+  }
+  for (const auto& [id, link] : links_) Sight(link.hello);
 }
 
 uint32_t AgentRegistry::AgentsOf(const std::string& resource) const {
   return static_cast<uint32_t>(ServingLinks(resource).size());
+}
+
+void AgentRegistry::NoteAppFinished(const std::string& resource) {
+  for (const LinkId id : ServingLinks(resource)) {
+    Link& link = links_.at(id);
+    if (link.hello.reports_journal && link.app_finished.insert(resource).second) {
+      link.gathered.app_finished.push_back(resource);
+    }
+  }
 }
 
 void AgentRegistry::Flush() {

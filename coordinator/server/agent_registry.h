@@ -27,6 +27,7 @@ class AgentRegistry {
     MonotonicTime since{};
     AgentOutput gathered;
     std::map<std::string, std::string> troubles{};  // By resource: what keeps the agent from it.
+    std::set<std::string> app_finished{};           // Already sent as AgentOutput::app_finished.
 
     bool Serves(const std::string& resource) const;
     void Hear(const link::ResourceTrouble& trouble);
@@ -62,25 +63,34 @@ class AgentRegistry {
   const ServedResource* Known(const std::string& resource) const;
   // As described by the agent that Serving() picks, or else as Known().
   const ServedResource* AsServed(const std::string& resource) const;
-  const std::map<std::string, ServedResource>& known() const { return known_; }
   uint32_t AgentsOf(const std::string& resource) const;
   // The agents that have served it since the start, connected or not; at most agents_max.
   std::set<std::string> EverServing(const std::string& resource) const;
   // Who served it last; empty: nobody since the start.
   const std::string& LastAgentOf(const std::string& resource) const;
-  // Resources that somebody should serve: agents that are connected have them in their
-  // configuration, or those that served them last are away.
-  std::set<std::string> Wanted() const;
+  // What agents have named, until CatalogKeeper finds it in the replicated catalog.
+  ResourceCatalog& unrecorded() { return unrecorded_; }
+  const ResourceCatalog& unrecorded() const { return unrecorded_; }
+  // Forgets what an operator has removed from the catalog, unless its agent is connected.
+  void Removed(const CatalogChange& change);
 
   // Keeps new branches from the agent until then, unless it starts anew.
-  void Drain(const Link& link, MonotonicTime until);
-  bool IsDrained(const Link& link, MonotonicTime now) const;
+  void Drain(uint64_t incarnation, MonotonicTime until);
+  void ClearDrains() { drained_.clear(); }
+  bool IsDrained(uint64_t incarnation, MonotonicTime now) const;
+  bool IsDrained(const Link& link, MonotonicTime now) const {
+    return IsDrained(link.hello.incarnation, now);
+  }
+
+  // Tells the agents of the resource, once each, that applications commit branches there.
+  void NoteAppFinished(const std::string& resource);
 
   // Sends what has gathered.
   void Flush();
 
  private:
   std::optional<Refusal> CheckHello(const AgentHello& hello, const GroupStart& group) const;
+  void Sight(const AgentHello& hello);
   std::optional<Refusal> CheckIdentities(const AgentHello& hello) const;
 
   const Limits& limits_;
@@ -88,6 +98,7 @@ class AgentRegistry {
   std::unordered_map<std::string, LinkId> by_agent_;
   std::unordered_map<std::string, std::vector<LinkId>> by_resource_;
   std::map<std::string, ServedResource> known_;
+  ResourceCatalog unrecorded_;
   std::map<std::string, std::set<std::string>> ever_serving_;
   std::map<std::string, std::string> served_by_;  // The last agent of each that is known.
   std::map<uint64_t, MonotonicTime> drained_;     // By the agent's incarnation.

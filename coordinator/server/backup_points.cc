@@ -10,7 +10,8 @@ namespace {
 
 // For the record of what operators did.
 std::string Summary(const BackupPointAnswer& answer) {
-  std::string text = acts::kDone;
+  std::string text = answer.unasked.empty() ? acts::kDone : "incomplete";
+  for (const UnaskedResource& one : answer.unasked) text += "; " + one.resource + " is missing";
   for (const DatabasePosition& one : answer.positions) {
     text += "; " + one.resource + " " + one.position;
   }
@@ -47,7 +48,7 @@ void BackupPoints::Begin(BackupPointCall& call, uint64_t act) {
 
 void BackupPoints::Told(Inspections::Findings findings, BackupPointAnswer* answer) const {
   answer->unasked = std::move(findings.unasked);
-  for (const auto& [name, served] : node_.agents.known()) {
+  for (const auto& [name, served] : node_.Resources()) {
     const auto told = findings.positions.find(name);
     if (told != findings.positions.end()) {
       answer->positions.push_back({name, served.kind, served.server, told->second});
@@ -57,13 +58,8 @@ void BackupPoints::Told(Inspections::Findings findings, BackupPointAnswer* answe
           {.resource = name, .reason = "its agent is of an older version, which can't be asked"});
     }
   }
-  for (const auto& [id, link] : node_.agents.links()) {
-    for (const std::string& name : link.hello.configured) {
-      if (node_.agents.Known(name) != nullptr) continue;
-      answer->unasked.push_back({.resource = name,
-                                 .agent = link.hello.agent_id,
-                                 .reason = "its agent has not served it yet"});
-    }
+  if (std::ranges::count(answer->unasked, std::string("*"), &UnaskedResource::resource) == 0) {
+    node_.NoteCatalogGap(&answer->unasked);
   }
 }
 

@@ -2,11 +2,12 @@
 
 #include <grpcpp/server_context.h>
 
-#include <ctime>
+#include <chrono>
 #include <utility>
 #include <variant>
 
 #include "base/backup/backup_file.h"
+#include "base/backup/backup_time.h"
 #include "base/crc32c.h"
 #include "base/options.h"
 #include "coordinator/server/call.h"
@@ -16,15 +17,6 @@ namespace {
 
 constexpr size_t kChunkBytes = 256 << 10;
 
-std::string WallTime() {
-  const std::time_t now = std::time(nullptr);
-  std::tm utc{};
-  gmtime_r(&now, &utc);
-  char text[32];
-  std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &utc);
-  return text;
-}
-
 std::string HeaderOf(const BackupAnswer& answer) {
   return EncodeBackupHeader({.program = std::string(Version()),
                              .cluster = answer.group.cluster,
@@ -33,7 +25,7 @@ std::string HeaderOf(const BackupAnswer& answer) {
                              .group_incarnation = answer.group.incarnation,
                              .term = answer.term,
                              .index = answer.index,
-                             .taken = WallTime(),
+                             .taken = BackupTimeNow(),
                              .decisions = answer.decisions,
                              .unfinished = answer.unfinished,
                              .state_bytes = answer.state.size()});
@@ -79,6 +71,7 @@ grpc::ServerWriteReactor<v1::BackupChunk>* BackupStream::Start(grpc::CallbackSer
                    {}});
   }
   auto* stream = new BackupStream(&slot);
+  stream->driver_ = &driver;
   const bool taken = driver.TryPost(
       BackupCall{[stream](Answer<BackupAnswer> answer) { stream->Begin(std::move(answer)); }});
   if (!taken) stream->End(ToGrpc(NotTaken(driver)));
@@ -105,6 +98,8 @@ void BackupStream::OnWriteDone(bool ok) {
   }
   slot_->NoteProgress();
   if (ended_) {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    driver_->PostAndWake(BackupTaken{static_cast<uint64_t>(now / std::chrono::milliseconds(1))});
     End(grpc::Status::OK);
     return;
   }

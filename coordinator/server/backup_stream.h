@@ -47,6 +47,7 @@ class BackupStream final : public grpc::ServerWriteReactor<v1::BackupChunk> {
   void OnDone() override;
 
   BackupSlot* const slot_;  // Null if it was refused.
+  Driver* driver_ = nullptr;
   std::string state_;
   size_t sent_ = 0;  // Of the state.
   uint32_t crc_ = 0;

@@ -1,5 +1,6 @@
 #include "coordinator/server/driver.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/failpoint.h"
@@ -84,6 +85,7 @@ void Driver::HandleEach(std::vector<DriverEvent>& events) {
   deadlocks_.GoOn();
   locks_.GoOn();
   share_.GoOn();
+  catalog_.GoOn();
   node_.agents.Flush();
   PublishGauges();
 }
@@ -145,6 +147,9 @@ void Driver::Fire(const Timer& timer) {
     case TimerKind::kQuietMoment:
       moments_.TimeIsUp();
       break;
+    case TimerKind::kUpkeep:
+      operators_.ExpireDrains();
+      break;
     case TimerKind::kAppHeldWork:
       deadlocks_.LookAtApplications();
       break;
@@ -161,6 +166,7 @@ void Driver::Fire(const Timer& timer) {
 }
 
 void Driver::PublishGauges() {
+  awaits_record_set_ = node_.Ready() && node_.RecordSet() < kRecordSet;
   metrics_.live.Set(static_cast<int64_t>(live_.all().size()));
   metrics_.unfinished.Set(static_cast<int64_t>(finishing_.all().size()));
   metrics_.strays.Set(static_cast<int64_t>(node_.table.state().strays.size()));
@@ -185,6 +191,7 @@ void Driver::ShutDown() {
   finishing_.AnswerAllWaiters();
   recorded_.AnswerForgetters(stopping);
   groups_.LeadLost(stopping);
+  catalog_.Fail(stopping);
   acts_.LeadLost(stopping);
   backups_.AnswerWaiting(stopping);
   node_.agents.CloseAll(Unavailable("this coordinator is stopping"));
@@ -315,6 +322,9 @@ void Driver::On(EndCall& call) {
   acts_.Around<EndCall>(call, acts::Kind::kRollback, ToString(call.gtrid), Found(call.gtrid),
                         [this](EndCall& recorded) {
                           RollbackCall rollback{recorded.gtrid, std::move(recorded.reply)};
+                          rollback.message = "rolled back by operator " + recorded.by.who;
+                          if (!recorded.by.reason.empty())
+                            rollback.message += ": " + recorded.by.reason;
                           On(rollback);
                         });
 }
@@ -339,6 +349,19 @@ void Driver::On(MembersCall& call) {
   node_.log->ListMembers([reply = std::move(call.reply)](txlog::GroupProgress progress) {
     reply(std::move(progress));
   });
+}
+
+void Driver::On(MembersRead& event) {
+  const bool all = std::ranges::all_of(node_.group.members, [&](const txlog::Member& member) {
+    return event.members.contains(member.id);
+  });
+  if (!all || !node_.Ready() || node_.RecordSet() >= event.record_set) return;
+  node_.Propose(RecordSetRaised{event.record_set}, node_.term, NoteProposal{});
+}
+
+void Driver::On(BackupTaken& event) {
+  if (node_.Ready() && node_.Has(LogFeature::kMaintenance))
+    node_.Propose(event, node_.term, NoteProposal{});
 }
 
 void Driver::On(ChangeCall& call) {
@@ -429,6 +452,7 @@ void Driver::On(LinkOpened& event) {
                         {}});
     return;
   }
+  catalog_.Sighted();
   if (auto refusal = node_.agents.Open(event, *group, node_.now)) {
     metrics_.agents_refused[static_cast<size_t>(refusal->status.code())].Add();
     LogWarning("agent_refused", {{"agent", event.hello.agent_id},
@@ -445,12 +469,12 @@ void Driver::On(LinkOpened& event) {
                               {"link", event.link},
                               {"peer", event.hello.peer},
                               {"resources", resources}});
-  CountAgents();
+  catalog_.CountAgents();
   event.reply(AgentWelcome{.group = {.cluster = group->cluster,
                                      .cluster_uuid = group->cluster_uuid,
                                      .group = group->group,
                                      .incarnation = group->incarnation},
-                           .leadership = {node_.term, node_.Ready()},
+                           .leadership = {node_.term, node_.Ready(), node_.next_seq},
                            .members = node_.NodesToDial(),
                            .takes_lock_waits = true});
   if (AgentRegistry::Link* link = node_.agents.Find(event.link)) {
@@ -459,17 +483,11 @@ void Driver::On(LinkOpened& event) {
   }
 }
 
-void Driver::CountAgents() {
-  for (const auto& [resource, served] : node_.agents.known()) {
-    metrics_.agents_of.Of(resource).Set(node_.agents.AgentsOf(resource));
-  }
-}
-
 void Driver::On(LinkClosed& event) {
   deadlocks_.Close(event.link);
   if (std::optional<AgentHello> hello = node_.agents.Close(event.link)) {
     LogWarning("agent_disconnected", {{"agent", hello->agent_id}, {"peer", hello->peer}});
-    CountAgents();
+    catalog_.CountAgents();
     live_.AskOthers(hello->agent_id);
   }
 }

@@ -17,6 +17,7 @@
 #include "coordinator/server/attending_clients.h"
 #include "coordinator/server/backup_points.h"
 #include "coordinator/server/backups.h"
+#include "coordinator/server/catalog_keeper.h"
 #include "coordinator/server/codec.h"
 #include "coordinator/server/deadlock_breaker.h"
 #include "coordinator/server/driver_metrics.h"
@@ -74,6 +75,8 @@ class Driver final : public txlog::Listener {
   bool stopping() { return inbox_.closed(); }
   const DriverMetrics& metrics() const { return metrics_; }
   const LeftKeys& left_keys() const { return share_.left(); }
+  // It leads a group that does not write the newest record set yet.
+  bool awaits_record_set() const { return awaits_record_set_; }
   size_t queue_depth() const { return inbox_.size(); }
 
   // txlog::Listener: called on the log thread, posts.
@@ -134,10 +137,13 @@ class Driver final : public txlog::Listener {
   void On(CheckLockCall& call) { locks_.Check(call); }
   void On(WatchLockCall& call) { locks_.Watch(call); }
   void On(ListLocksCall& call) { locks_.List(call); }
+  void On(LockCallerGone& event) { locks_.CallerGone(event.caller); }
 
   // Operators.
   void On(ForgetCall& call);
   void On(EndCall& call);
+  void On(ResourcesCall& call) { catalog_.List(call); }
+  void On(CatalogCall& call) { catalog_.Change(call); }
   void On(PauseCall& call) { operators_.Pause(call); }
   void On(DrainCall& call) { operators_.Drain(call); }
   void On(ActsCall& call) { operators_.Show(call); }
@@ -153,6 +159,8 @@ class Driver final : public txlog::Listener {
 
   // The group.
   void On(MembersCall& call);
+  void On(MembersRead& event);
+  void On(BackupTaken& event);
   void On(ChangeCall& call);
   // What there is of it, for the record.
   std::string Found(const Gtrid& gtrid) const;
@@ -174,7 +182,6 @@ class Driver final : public txlog::Listener {
   void On(LinkOpened& event);
   void On(LinkInput& event);
   void On(LinkClosed& event);
-  void CountAgents();
   void OnRegister(AgentRegistry::Link& link, const RegisterAsked& asked);
 
   // The log.
@@ -188,6 +195,7 @@ class Driver final : public txlog::Listener {
   const std::function<void(Status)> on_fatal_;
   HelpedInbox<DriverEvent> inbox_;
   std::atomic<uint64_t> connections_ = 0;
+  std::atomic<bool> awaits_record_set_ = false;
   DriverMetrics metrics_;  // Outlives the transactions, whose shares it holds.
 
   // Below: of the thread that handles only.
@@ -202,6 +210,7 @@ class Driver final : public txlog::Listener {
   Handover handover_{node_, live_};
   Backups backups_{node_, finishing_};
   ActRecorder acts_{node_};
+  CatalogKeeper catalog_{node_, acts_};
   AttendingClients clients_{node_, live_};
   Joins joins_{node_, live_, recorded_, clients_, [this](CommitCall& call) { On(call); }};
   Locks locks_{node_, live_};
@@ -210,7 +219,7 @@ class Driver final : public txlog::Listener {
   GroupShare share_{node_, live_};
   LogFollower log_{node_,
                    {live_, finishing_, recorded_, handover_, backups_, acts_, clients_, joins_,
-                    locks_, groups_, share_, absent_}};
+                    locks_, groups_, share_, absent_, catalog_, operators_}};
   Views views_{node_, live_, finishing_};
   Inspections inspections_{node_};
   Examinations examinations_{node_};

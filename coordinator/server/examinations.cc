@@ -26,7 +26,11 @@ void Examinations::Ask(std::set<std::string> wanted, bool make_tables, Reply<Exa
               .make_tables = make_tables};
   for (auto& [id, link] : node_.agents.links()) Ask(link, round);
 
-  for (const std::string& name : round.wanted.empty() ? node_.agents.Wanted() : round.wanted) {
+  if (round.wanted.empty()) {
+    for (const auto& [name, resource] : node_.Resources()) round.wanted.insert(name);
+    node_.NoteCatalogGap(&questions_.FindingsOf(round.id).unasked);
+  }
+  for (const std::string& name : round.wanted) {
     if (round.found.contains(name)) continue;
     questions_.FindingsOf(round.id).unasked.push_back(
         {.resource = name, .reason = "no agent that is connected has it in its configuration"});

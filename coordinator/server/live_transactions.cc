@@ -9,6 +9,7 @@
 #include "coordinator/core/three_phase.h"
 #include "coordinator/core/two_phase.h"
 #include "coordinator/server/admission.h"
+#include "coordinator/server/log_time.h"
 #include "coordinator/server/transaction_views.h"
 
 namespace assent::coordinator {
@@ -255,7 +256,7 @@ void LiveTransactions::NoteWhoLooked(Transaction& live, const std::vector<Ticket
 
 void LiveTransactions::Rollback(RollbackCall& call) {
   all_.at(call.gtrid).rollbackers.push_back(std::move(call.reply));
-  Deliver(call.gtrid, RollbackAsked{});
+  Deliver(call.gtrid, RollbackAsked{std::move(call.message)});
   auto it = all_.find(call.gtrid);
   if (it == all_.end()) return;  // Settled, and answered.
   // A decision is under way, and nothing but the log can tell it.
@@ -366,6 +367,7 @@ void LiveTransactions::Perform(Transaction& live, const ProposeCommit& action, L
   finishing_.ends().LetRide();
   Decision decision = action.decision;
   if (node_.KeepsActs()) decision.label = live.label;
+  decision.at_ms = LogTimeNow(node_);
   node_.Propose(decision, term, DecisionProposal{action.decision.gtrid});
 }
 
@@ -416,6 +418,7 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
         const bool yours = branch.app_held && branch.app_held->finisher == Finisher::kApp;
         answer.pending.push_back(
             {branch.gid, yours ? "left to the application" : "told to commit", yours});
+        if (yours) node_.agents.NoteAppFinished(branch.gid.bqual.resource);
         if (yours && !branch.voted_itself) {
           answer.pending.back().later_evidence = node_.LaterEvidenceOf(branch.gid, branch.evidence);
         }
@@ -646,6 +649,7 @@ void LiveTransactions::Perform(Transaction& live, const ProposeBegin&, LinkId) {
     record.voters.push_back({branch.gid.bqual, holder.agent_id, holder.incarnation});
   }
   if (node_.KeepsActs()) record.label = live.label;
+  record.at_ms = LogTimeNow(node_);
   finishing_.ends().LetRide();
   SetOnce(live.times.proposed, node_.now);
   ASSENT_FAILPOINT("coord.propose.before");
@@ -722,6 +726,7 @@ void LiveTransactions::Resume(const DecisionTable::Begun& begun) {
   if (begun.aborted) {
     Decision voters{.gtrid = gtrid};
     voters.label = begun.begin.label;
+    voters.at_ms = begun.begin.at_ms;
     for (const QuorumVoter& voter : begun.begin.voters) {
       voters.branches.push_back({voter.bqual, "", voter.agent});
     }
@@ -729,7 +734,7 @@ void LiveTransactions::Resume(const DecisionTable::Begun& begun) {
     return;
   }
   Transaction live{.core = std::make_unique<ThreePhase>(begun.begin, node_.term),
-                   .times = {.begun = node_.now}};
+                   .times = {.begun = node_.now - AgeOfLogTime(node_, begun.begin.at_ms)}};
   for (const QuorumVoter& voter : begun.begin.voters) {
     live.holders.push_back({.agent_id = voter.agent, .incarnation = voter.incarnation});
   }

@@ -43,6 +43,8 @@ Status LogFollower::Take(const LogSnapshot& event) {
   }
   node_.table.Restore(std::move(*state));
   node_.applied_index = event.index;
+  node_.applied_term = event.term;
+  parts_.catalog.CountAgents();
   parts_.share.left().Rebuild(node_.table);
   parts_.groups.Applied();
   parts_.live.LookIntoSnapshot();
@@ -59,7 +61,7 @@ Status LogFollower::Take(const LogApplied& event) {
 
 Status LogFollower::Apply(const txlog::Applied& entry) {
   node_.applied_index = entry.index;
-  applied_term_ = entry.term;
+  node_.applied_term = entry.term;
   if (entry.record.empty()) {
     parts_.live.SettleOlderThan(entry.term);
     const bool own = node_.leader && entry.term == node_.term && !node_.own_entry_applied;
@@ -92,6 +94,12 @@ Status LogFollower::AfterApply(const GroupStart& record, ApplyAnswer answer) {
 
 Status LogFollower::AfterApply(const Decision& record, ApplyAnswer answer) {
   const bool accepted = answer == ApplyAnswer::kAccepted;
+  if (!node_.Has(LogFeature::kCatalog)) {
+    // Finds a resource whose agent is down throughout the upgrade.
+    for (const DecidedBranch& branch : record.branches) {
+      node_.agents.unrecorded().Add({.name = branch.bqual.resource});
+    }
+  }
   if (accepted) parts_.share.left().Committed(node_.table, record.client_key);
   parts_.finishing.Recorded(record.gtrid);
   if (parts_.live.contains(record.gtrid)) {
@@ -134,7 +142,7 @@ Status LogFollower::AfterApply(const Heuristic& record, ApplyAnswer answer) {
                  node_.agents.Serving(record.gid.bqual.resource, /*preferred=*/"")) {
     // It is on record: whoever reported it need not repeat it. If another agent did, its next
     // report is answered so.
-    link->gathered.forget.push_back(record.gid);
+    if (!record.detail.starts_with(kListedAsPrepared)) link->gathered.forget.push_back(record.gid);
   }
   node_.unapplied_heuristics.erase(record.gid);
   parts_.absent.Recorded(record.gid);
@@ -210,9 +218,22 @@ Status LogFollower::AfterApply(const KeysMoved&, ApplyAnswer) {
 Status LogFollower::AfterApply(const GroupNote& record, ApplyAnswer) {
   if (node_.others != nullptr && node_.table.group()) {
     node_.others->Pass(
-        {.group = node_.table.group()->group, .term = applied_term_, .note = record});
+        {.group = node_.table.group()->group, .term = node_.applied_term, .note = record});
   }
   TellFollowersNow();
+  return Ok();
+}
+
+Status LogFollower::AfterApply(const CatalogChange& record, ApplyAnswer) {
+  parts_.catalog.Applied(record);
+  return Ok();
+}
+
+Status LogFollower::AfterApply(const RecordSetRaised& record, ApplyAnswer answer) {
+  if (answer == ApplyAnswer::kAccepted && node_.Ready()) {
+    LogInfo("record_set_raised",
+            {{"group", node_.table.group()->group}, {"record_set", record.record_set}});
+  }
   return Ok();
 }
 
@@ -257,6 +278,7 @@ void LogFollower::LoseLeadership() {
   parts_.handover.LeadLost();
   parts_.recorded.AnswerForgetters(lost);
   parts_.groups.LeadLost(lost);
+  parts_.catalog.Fail(lost);
   parts_.acts.LeadLost(lost);
   parts_.clients.Dismiss(lost);
   parts_.joins.LeadLost(lost);
@@ -289,6 +311,8 @@ Status LogFollower::BecomeReady() {
   for (const auto& [gtrid, begun] : node_.table.state().begun) parts_.live.Resume(begun);
   parts_.locks.LeadTaken();
   parts_.absent.LeadTaken();
+  parts_.catalog.LeadTaken();
+  parts_.operators.ResumeDrains();
   if (!std::exchange(tick_set_, true)) {
     node_.timers.Add(node_.now + node_.limits.tick, {TimerKind::kTick, {}});
   }
@@ -302,7 +326,7 @@ void LogFollower::DrawIncarnation() {
   drawing_ = true;
   GroupStart start = *node_.table.state().group;
   while (start.incarnation == 0) start.incarnation = node_.limits.draw();
-  start.record_set = kRecordSet;
+  start.record_set = kInitialRecordSet;
   node_.Propose(start, node_.term, StartProposal{});
 }
 
@@ -312,7 +336,7 @@ void LogFollower::DrawAgain() {
 
 void LogFollower::AnnounceLeadership() {
   for (auto& [id, link] : node_.agents.links()) {
-    link.gathered.leadership = LeadershipNews{node_.term, node_.Ready()};
+    link.gathered.leadership = LeadershipNews{node_.term, node_.Ready(), node_.next_seq};
   }
 }
 
@@ -380,6 +404,11 @@ void LogFollower::Answered(const LockProposal& about, txlog::Fate fate) {
 
 void LogFollower::Answered(const GroupsProposal&, txlog::Fate fate) {
   if (fate == txlog::Fate::kRefused) parts_.groups.Refused();
+}
+
+void LogFollower::Answered(const CatalogProposal&, txlog::Fate fate) {
+  if (fate != txlog::Fate::kRefused) return;
+  parts_.catalog.Fail({Unavailable("the log refused the record, and nothing was done: retry")});
 }
 
 void LogFollower::Answered(const KeysProposal&, txlog::Fate fate) {

@@ -8,6 +8,7 @@
 #include "coordinator/server/act_recorder.h"
 #include "coordinator/server/attending_clients.h"
 #include "coordinator/server/backups.h"
+#include "coordinator/server/catalog_keeper.h"
 #include "coordinator/server/finishing_transactions.h"
 #include "coordinator/server/group_count.h"
 #include "coordinator/server/group_share.h"
@@ -16,6 +17,7 @@
 #include "coordinator/server/live_transactions.h"
 #include "coordinator/server/locks.h"
 #include "coordinator/server/node.h"
+#include "coordinator/server/operator_calls.h"
 #include "coordinator/server/recorded_transactions.h"
 
 namespace assent::coordinator {
@@ -37,6 +39,8 @@ class LogFollower {
     GroupCount& groups;
     GroupShare& share;
     AbsentBranches& absent;
+    CatalogKeeper& catalog;
+    OperatorCalls& operators;
   };
 
   LogFollower(Node& node, Parts parts) : node_(node), parts_(parts) {}
@@ -70,6 +74,10 @@ class LogFollower {
   Status AfterApply(const MoreGroups& record, ApplyAnswer answer);
   Status AfterApply(const OpenGroups& record, ApplyAnswer answer);
   Status AfterApply(const KeysMoved& record, ApplyAnswer answer);
+  Status AfterApply(const CatalogChange& record, ApplyAnswer answer);
+  Status AfterApply(const RecordSetRaised& record, ApplyAnswer answer);
+  static Status AfterApply(const AgentDrained&, ApplyAnswer) { return Ok(); }
+  static Status AfterApply(const BackupTaken&, ApplyAnswer) { return Ok(); }
   Status AfterApply(const GroupNote& record, ApplyAnswer answer);
 
   void Answered(const DecisionProposal& about, txlog::Fate fate);
@@ -84,6 +92,7 @@ class LogFollower {
   void Answered(const ActProposal& about, txlog::Fate fate);
   void Answered(const LockProposal& about, txlog::Fate fate);
   void Answered(const GroupsProposal& about, txlog::Fate fate);
+  void Answered(const CatalogProposal& about, txlog::Fate fate);
   void Answered(const KeysProposal& about, txlog::Fate fate);
   static void Answered(const NoteProposal&, txlog::Fate) {}
   void TellFollowersNow();
@@ -98,7 +107,6 @@ class LogFollower {
   std::function<void(bool)> tell_serving_ = [](bool) {};
   bool drawing_ = false;  // The group has no incarnation, and gets one from this leader.
   bool tick_set_ = false;
-  Term applied_term_ = 0;  // Of the entry that is being applied.
 };
 
 }  // namespace assent::coordinator

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -137,6 +138,7 @@ struct RollbackAnswer {
 struct RollbackCall {
   Gtrid gtrid;
   Reply<RollbackAnswer> reply{};
+  std::string message{};  // As in RollbackAsked.
 };
 
 // The numbers are those of assent.v1.State.
@@ -209,6 +211,7 @@ struct AgentStatusView {
   std::string version;
   Duration connected{};
   std::vector<std::string> resources;
+  bool drained = false;
 };
 struct AgentTroubleView {
   std::string agent_id;
@@ -223,6 +226,9 @@ struct ResourceStatusView {
   uint64_t pending_branches = 0;
   std::optional<acts::Act> paused{};  // By whom, and why.
   std::vector<AgentTroubleView> troubles{};
+  Duration oldest_pending{};
+  Duration oldest_undecided{};
+  std::vector<std::string> absent_agents{};
 };
 struct StatusAnswer {
   std::string cluster;
@@ -239,6 +245,8 @@ struct StatusAnswer {
   uint64_t heuristic = 0;
   bool retired = false;
   uint32_t groups = 1;  // As its log has it.
+  std::string catalog_incomplete{};
+  uint64_t last_backup_ms = 0;
 };
 struct StatusCall {
   Reply<StatusAnswer> reply;
@@ -274,6 +282,26 @@ struct PauseCall {
   std::string resource;
   bool pause = true;  // Otherwise it takes new branches again.
   Reply<PauseAnswer> reply;
+  Operator by{};
+};
+
+struct ListedResource {
+  CatalogResource entry;
+  std::vector<std::string> connected{};  // The agents that serve it now.
+};
+struct ResourcesAnswer {
+  std::vector<ListedResource> resources{};
+  std::string incomplete;  // As Node::WhyCatalogIncomplete.
+};
+struct ResourcesCall {
+  Reply<ResourcesAnswer> reply;
+};
+
+struct CatalogAnswer {};
+struct CatalogCall {
+  CatalogChange change;
+  bool force = false;
+  Reply<CatalogAnswer> reply{};
   Operator by{};
 };
 
@@ -319,6 +347,7 @@ struct InDoubtView {
   TransactionView transaction;
   Duration decided{};  // So long ago; zero: not known.
   std::vector<branch::Inspection> inspections;
+  Advice advice{};
 };
 struct InDoubtAnswer {
   std::vector<InDoubtView> transactions;
@@ -342,6 +371,7 @@ struct Orphan {
   std::string kind;       // Of its database.
   std::optional<std::chrono::milliseconds> prepared_for;
   std::string reason;
+  Advice advice{};
 };
 struct OrphansAnswer {
   std::vector<Orphan> orphans;
@@ -364,6 +394,7 @@ struct ResolveAnswer {
   // As in assent.v1.ResolveReply.
   std::string asked_by{};
   Duration approve_within{};
+  Advice advice{};
 };
 struct ResolveCall {
   Gtrid gtrid;
@@ -439,6 +470,12 @@ struct AskCall {
 // Who belongs to the group.
 struct MembersCall {
   Reply<txlog::GroupProgress> reply;
+};
+
+// These members have said that they read the record set.
+struct MembersRead {
+  uint32_t record_set = 0;
+  std::set<uint64_t> members{};
 };
 
 struct MembershipAnswer {};
@@ -606,11 +643,12 @@ struct LockProposal {
 };
 struct GroupsProposal {};
 struct KeysProposal {};
-struct NoteProposal {};
+struct CatalogProposal {};
+struct NoteProposal {};  // Nothing depends on its fate.
 using Proposal =
     std::variant<DecisionProposal, HeuristicProposal, EndProposal, ForgetProposal, TickProposal,
                  StartProposal, BeginProposal, AskProposal, OutcomeProposal, ActProposal,
-                 LockProposal, GroupsProposal, KeysProposal, NoteProposal>;
+                 LockProposal, GroupsProposal, KeysProposal, CatalogProposal, NoteProposal>;
 struct ProposalAnswered {
   Proposal about;
   txlog::Fate fate = txlog::Fate::kInDoubt;
@@ -619,14 +657,15 @@ struct ProposalAnswered {
 // ---- All of it ----------------------------------------------------------------------------------
 
 using DriverEvent =
-    std::variant<BeginCall, CommitCall, ReportCall, RollbackCall, GetCall, ListCall, PastCall,
-                 StatusCall, ForgetCall, EndCall, PauseCall, DrainCall, ActsCall, ActEnded,
-                 InDoubtCall, OrphansCall, ResolveCall, ExamineCall, InitResourceCall,
-                 BackupPointCall, QuietMomentProved, AskCall, MembersCall, ChangeCall, TransferCall,
-                 BackupCall, BackupProved, LinkOpened, LinkInput, LinkClosed, LogSnapshot,
-                 LogApplied, LogLeadership, SnapshotWanted, LogGroup, TransferAnswered,
-                 ProposalAnswered, ClientCame, ClientWent, AcquireLockCall, ReleaseLockCall,
-                 RenewLeaseCall, CheckLockCall, WatchLockCall, ListLocksCall, SetGroupsCall,
-                 LayoutTold, NoteHeard, StartJoinCall, FinishJoinCall>;
+    std::variant<BeginCall, ResourcesCall, CatalogCall, MembersRead, BackupTaken, CommitCall,
+                 ReportCall, RollbackCall, GetCall, ListCall, PastCall, StatusCall, ForgetCall,
+                 EndCall, PauseCall, DrainCall, ActsCall, ActEnded, InDoubtCall, OrphansCall,
+                 ResolveCall, ExamineCall, InitResourceCall, BackupPointCall, QuietMomentProved,
+                 AskCall, MembersCall, ChangeCall, TransferCall, BackupCall, BackupProved,
+                 LinkOpened, LinkInput, LinkClosed, LogSnapshot, LogApplied, LogLeadership,
+                 SnapshotWanted, LogGroup, TransferAnswered, ProposalAnswered, ClientCame,
+                 ClientWent, AcquireLockCall, ReleaseLockCall, RenewLeaseCall, CheckLockCall,
+                 WatchLockCall, ListLocksCall, LockCallerGone, SetGroupsCall, LayoutTold, NoteHeard,
+                 StartJoinCall, FinishJoinCall>;
 
 }  // namespace assent::coordinator

@@ -47,9 +47,49 @@ void Node::Note(GroupNote::Kind kind, const std::vector<Gtrid>& gtrids) {
   }
 }
 
+std::map<std::string, CatalogResource> Node::Resources() const {
+  ResourceCatalog all = table.state().catalog;
+  for (const auto& [name, resource] : agents.unrecorded().resources) all.Add(resource);
+  return std::move(all.resources);
+}
+
+bool Node::HasResource(const std::string& name) const {
+  return table.state().catalog.Find(name) != nullptr || agents.unrecorded().Find(name) != nullptr;
+}
+
+std::string Node::WhyCatalogIncomplete() const {
+  constexpr Term kFirstLeaderTerm = 2;  // Bootstrap writes term 1.
+  const std::string prefix = "databases may be missing: ";
+  if (!Ready() && (group.leader == 0 || applied_term < group.term)) {
+    return prefix + "this coordinator has not caught up with a leader; see `assentctl member list`";
+  }
+  // The first leader has seen every agent that took part in a transaction.
+  if (!Has(LogFeature::kCatalog) && !(leader && term <= kFirstLeaderTerm))
+    return prefix + kCatalogNotStored;
+  if (!table.state().catalog.unconfirmed) return "";
+  return prefix +
+         "the catalog is from a backup (or has overflowed); start every agent, check `assentctl "
+         "resource list`, then run `assentctl resource confirm`";
+}
+
+void Node::NoteCatalogGap(std::vector<UnaskedResource>* unasked) const {
+  std::string why = WhyCatalogIncomplete();
+  if (!why.empty()) unasked->push_back({.resource = "*", .reason = std::move(why)});
+}
+
+Refusal Node::UnknownResource(const std::string& name) const {
+  const std::string gap = WhyCatalogIncomplete();
+  return {NotFound("resource '" + name +
+                   "': no agent has served it; check the name with `assentctl resource list`, or "
+                   "start its agent" +
+                   (gap.empty() ? "" : " (" + gap + ")")),
+          Reason::kUnknownResource};
+}
+
 std::string Node::KindOf(const std::string& resource) const {
-  const ServedResource* known = agents.Known(resource);
-  return known == nullptr ? "" : known->kind;
+  if (const ServedResource* known = agents.Known(resource)) return known->kind;
+  const CatalogResource* entry = table.state().catalog.Find(resource);
+  return entry == nullptr ? "" : entry->kind;
 }
 
 std::vector<link::GroupNode> Node::NodesToDial() const {

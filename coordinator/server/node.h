@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -23,6 +24,10 @@
 #include "txlog/decision_log.h"
 
 namespace assent::coordinator {
+
+inline constexpr char kCatalogNotStored[] =
+    "the resource catalog is not stored until every coordinator is upgraded and reachable; see "
+    "record_set_waits in the leader's log";
 
 // Not thread-safe: the driver thread only.
 struct Node {
@@ -50,6 +55,7 @@ struct Node {
   // ---- What is known of transactions that are not alive ----
   DecisionTable table{limits.table};
   txlog::Index applied_index = 0;
+  Term applied_term = 0;
   std::set<Gid> unapplied_heuristics{};  // HEUR was proposed in this term.
   AbortMemory aborts{limits.remembered_aborts_max};
   PastTransactions past{};
@@ -63,14 +69,13 @@ struct Node {
   // It leads, and knows every decision of older terms.
   bool Ready() const { return leader && own_entry_applied; }
   // Whether the group keeps what operators do, and labels: every node can read such records.
-  bool KeepsActs() const { return limits.audit || BeganWithTheseRecords(); }
+  bool KeepsActs() const { return limits.audit || Has(LogFeature::kAudit); }
   // Named ones. Group 0 has them for all.
   bool HasLocks() const {
-    return limits.locks || (BeganWithTheseRecords() && table.group()->group == 0);
+    return limits.locks || (Has(LogFeature::kLocks) && table.group()->group == 0);
   }
-  bool BeganWithTheseRecords() const {
-    return table.group() && table.group()->record_set >= kRecordSet;
-  }
+  bool Has(LogFeature feature) const { return RecordSet() >= MinimumRecordSet(feature); }
+  uint32_t RecordSet() const { return table.group() ? table.group()->record_set : 0; }
   Tick NextTick() const;
   NodeView View() const;
   // `with_next`: not alone, but behind the next record that is.
@@ -85,6 +90,15 @@ struct Node {
            gtrid.cluster == table.group()->cluster;
   }
 
+  // ---- Resources ----
+  // The catalog, with the entries that are not in the log yet.
+  std::map<std::string, CatalogResource> Resources() const;
+  bool HasResource(const std::string& name) const;
+  // Why Resources() may lack some, with the remedy; empty: it is complete.
+  std::string WhyCatalogIncomplete() const;
+  // Appends that reason, if any, as resource "*".
+  void NoteCatalogGap(std::vector<UnaskedResource>* unasked) const;
+  Refusal UnknownResource(const std::string& name) const;
   std::string KindOf(const std::string& resource) const;
   // Of a session whose first branch had this evidence; empty if its agent has to look each time.
   std::string LaterEvidenceOf(const Gid& gid, const std::string& evidence) const;

@@ -34,6 +34,10 @@ void OperatorCalls::Pause(PauseCall& call) {
     return;
   }
   const bool paused = node_.table.state().acts.FindPause(call.resource) != nullptr;
+  if (!paused && !node_.HasResource(call.resource)) {
+    // Group 0 is asked first, and knows the resources from before a further group was added.
+    if (node_.table.group()->group == 0) return call.reply(node_.UnknownResource(call.resource));
+  }
   if (paused == call.pause) {
     call.reply(PauseAnswer{});
     return;
@@ -43,12 +47,6 @@ void OperatorCalls::Pause(PauseCall& call) {
         "resource " + call.resource +
         ": whether it is paused stands in the log with what operators do, which is off here: set "
         "audit = true on every node of the group, once all of them know it")});
-    return;
-  }
-  if (call.pause && node_.agents.Known(call.resource) == nullptr) {
-    call.reply(Refusal{NotFound("resource '" + call.resource +
-                                "': no agent has served it since this coordinator started; "
-                                "assentctl status lists those that are known")});
     return;
   }
   // It takes effect with its record.
@@ -75,22 +73,43 @@ void OperatorCalls::Drain(DrainCall& call) {
     call.reply(*std::move(no));
     return;
   }
-  if (node_.agents.IsDrained(*link, node_.now)) {  // Asked again how far it is.
-    node_.agents.Drain(*link, node_.now + call.keep);
+  const bool cancel = call.keep == Duration::zero();
+  const uint64_t incarnation = link->hello.incarnation;
+  if (node_.agents.IsDrained(*link, node_.now) != cancel) {  // A repeated call.
+    SetDrain(incarnation, call.keep);
     call.reply(LeftAt(call.agent));
     return;
   }
-  acts_.Begin(call.by, acts::Kind::kDrainAgent, call.agent, "",
-              [this, agent = call.agent, keep = call.keep, reply = std::move(call.reply)](
-                  std::optional<Refusal> no, uint64_t act) {
-                if (no) return reply(*std::move(no));
-                // It may have gone while this went on record, and is then asked for nothing.
-                if (AgentRegistry::Link* there = node_.agents.FindAgent(agent)) {
-                  node_.agents.Drain(*there, node_.now + keep);
-                }
-                acts_.End({.number = act, .result = acts::kDone});
-                reply(LeftAt(agent));
-              });
+  acts_.Around<DrainCall>(call, acts::Kind::kDrainAgent, call.agent, cancel ? "--cancel" : "",
+                          [this, incarnation](DrainCall& recorded) {
+                            SetDrain(incarnation, recorded.keep);
+                            recorded.reply(LeftAt(recorded.agent));
+                          });
+}
+
+void OperatorCalls::SetDrain(uint64_t incarnation, Duration keep) {
+  node_.agents.Drain(incarnation, node_.now + keep);
+  if (!node_.Has(LogFeature::kMaintenance)) return;
+  node_.timers.Add(node_.now + keep, {TimerKind::kUpkeep, {}});
+  const auto keep_ms = static_cast<uint64_t>(keep / std::chrono::milliseconds(1));
+  const auto& drains = node_.table.state().maintenance.drains;
+  if (drains.contains(incarnation) && drains.at(incarnation) == keep_ms) return;
+  node_.Propose(AgentDrained{incarnation, keep_ms}, node_.term, NoteProposal{});
+}
+
+void OperatorCalls::ResumeDrains() {
+  node_.agents.ClearDrains();  // Another leader may have cancelled them.
+  for (const auto& [incarnation, keep_ms] : node_.table.state().maintenance.drains) {
+    SetDrain(incarnation, std::chrono::milliseconds(keep_ms));
+  }
+}
+
+void OperatorCalls::ExpireDrains() {
+  if (!node_.Ready()) return;
+  for (const auto& [incarnation, keep_ms] : node_.table.state().maintenance.drains) {
+    if (node_.agents.IsDrained(incarnation, node_.now)) continue;
+    node_.Propose(AgentDrained{.incarnation = incarnation}, node_.term, NoteProposal{});
+  }
 }
 
 DrainAnswer OperatorCalls::LeftAt(const std::string& agent) {

@@ -24,7 +24,13 @@ class OperatorCalls {
   void Init(InitResourceCall& call);
   void Show(ActsCall& call) const;
 
+  // This node has taken the lead.
+  void ResumeDrains();
+  // kUpkeep.
+  void ExpireDrains();
+
  private:
+  void SetDrain(uint64_t incarnation, Duration keep);
   DrainAnswer LeftAt(const std::string& agent);
 
   Node& node_;

@@ -5,7 +5,6 @@
 #include "base/rpc/listener.h"
 #include "coordinator/server/drivers.h"
 #include "coordinator/server/first_members.h"
-#include "coordinator/tracing/collector.h"
 
 namespace assent::coordinator {
 namespace {
@@ -65,6 +64,12 @@ void DescribeIdentity(OptionSet& set, Options& o) {
   set.Add("locks", &o.locks,
           "Lets services take named locks. As for audit: only a group that an older version set up "
           "needs it.");
+  set.Add(
+         "record_set", &o.record_set,
+         "Which log records the group may write. 0: the newest, once every member has said that it "
+         "reads them. 1: only those of the previous release, so that a downgrade stays possible; "
+         "the resource catalog is not stored. 2: the newest, even if a member can't be asked.")
+      .Between(0, kRecordSet);
   set.Add("named_operators", &o.named_operators,
           "Operators without a name may not use assentctl forget or change members either. Off, so "
           "that scripts of older versions work, which have none.");
@@ -110,14 +115,7 @@ void DescribeIdentity(OptionSet& set, Options& o) {
           "How lines are logged to standard error: \"text\" for people, \"json\" (one object a "
           "line) for programs that collect logs.")
       .OneOf({"text", "json"});
-  set.Add(
-      "otlp_endpoint", &o.otlp_endpoint,
-      "Collector of OpenTelemetry that gets the spans of each transaction once it has ended "
-      "(OTLP over HTTP, docs/metrics.md), such as http://127.0.0.1:4318. Beyond this machine it "
-      "must be https://. Empty: no spans are made.");
-  set.Add("otlp_tls_ca_file", &o.otlp_tls_ca_file,
-          "PEM file with the certificates of the authorities that the collector's must come from. "
-          "Empty: those that this machine trusts.");
+  DescribeTracingOptions(set, o.tracing);
 }
 
 void DescribeLimits(OptionSet& set, Options& o) {
@@ -222,28 +220,6 @@ void DescribeLog(OptionSet& set, Options& o) {
       .Unit("bytes");
 }
 
-void CheckCollector(const Options& o, std::vector<std::string>* problems) {
-  if (o.otlp_endpoint.empty()) {
-    if (!o.otlp_tls_ca_file.empty()) {
-      problems->push_back(
-          "otlp_tls_ca_file is given, and otlp_endpoint is empty: name the "
-          "collector, too");
-    }
-    return;
-  }
-  const auto url = ParseCollectorUrl(o.otlp_endpoint);
-  if (!url.ok()) problems->push_back(url.status().message());
-  if (o.otlp_tls_ca_file.empty()) return;
-  if (url.ok() && !url->tls) {
-    problems->push_back("otlp_tls_ca_file is given, and otlp_endpoint = \"" + o.otlp_endpoint +
-                        "\" has no TLS: write https://, or leave the file out");
-  }
-  const tls::TlsFiles files{.ca_file = o.otlp_tls_ca_file};
-  for (const std::string& problem : tls::CheckTlsFiles(files, tls::Side::kClient)) {
-    problems->push_back("otlp_" + problem);
-  }
-}
-
 }  // namespace
 
 void DescribeOptions(OptionSet& set, Options& options) {
@@ -285,7 +261,7 @@ std::vector<std::string> ValidateOptions(const Options& o) {
     problems.push_back("groups = " + std::to_string(o.groups) +
                        ": with three_phase = true there is one; leave it at 1");
   }
-  CheckCollector(o, &problems);
+  for (auto& problem : CheckTracingOptions(o.tracing)) problems.push_back(std::move(problem));
   for (std::string& problem : CheckGroupOptions(o)) problems.push_back(std::move(problem));
   if (o.transaction_timeout > o.transaction_timeout_max) {
     problems.push_back("transaction_timeout_ms = " + std::to_string(o.transaction_timeout.count()) +
@@ -315,6 +291,10 @@ std::vector<std::string> ValidateOptions(const Options& o) {
 
 Limits LimitsOf(const Options& o) {
   Limits limits;
+  limits.wall_ms = [] {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    return static_cast<uint64_t>(now / std::chrono::milliseconds(1));
+  };
   limits.link_takeover = o.link_takeover;
   limits.three_phase = o.three_phase;
   limits.audit = o.audit;

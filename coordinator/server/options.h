@@ -10,6 +10,7 @@
 #include "base/rpc/credentials.h"
 #include "coordinator/server/etcd_options.h"
 #include "coordinator/server/limits.h"
+#include "coordinator/tracing/tracing_options.h"
 
 namespace assent::coordinator {
 
@@ -38,6 +39,7 @@ struct Options {
   bool three_phase = false;
   bool audit = false;
   bool locks = false;
+  uint32_t record_set = 0;  // 0: automatic.
   bool named_operators = false;
   bool two_person = false;
   uint64_t groups = 1;
@@ -71,8 +73,7 @@ struct Options {
   uint64_t snapshot_log_bytes = 64 << 20;
   std::string log_level = "info";
   std::string log_format = "text";
-  std::string otlp_endpoint;     // Empty: no spans.
-  std::string otlp_tls_ca_file;  // Empty: the machine's authorities.
+  TracingOptions tracing;
 };
 
 // Describes `options` to `set`, with the checks of ValidateOptions. Both must live as long as the

@@ -1,5 +1,6 @@
 #include "coordinator/server/queries.h"
 
+#include <algorithm>
 #include <iterator>
 #include <optional>
 #include <string_view>
@@ -50,7 +51,7 @@ size_t BytesOf(const query::Rows& rows) {
 void Queries::Ask(AskCall& call) {
   std::vector<std::string> resources;
   std::string names;
-  for (const auto& [name, served] : node_.agents.known()) {
+  for (const auto& [name, served] : node_.Resources()) {
     names += (names.empty() ? "" : ", ") + name;
     bool wanted = call.resources.empty();
     for (const std::string& pattern : call.resources) wanted = wanted || Matches(pattern, name);
@@ -96,6 +97,9 @@ void Queries::Ask(AskCall& call) {
 void Queries::AskAll(const AskCall& call, const std::vector<std::string>& resources,
                      const std::function<void()>& all_begun, std::function<void(Findings)> done) {
   const uint64_t round = questions_.Begin(std::move(done), call.limit + kAfterLimit);
+  if (call.resources.empty() || !std::ranges::all_of(call.resources, IsResourceName)) {
+    node_.NoteCatalogGap(&questions_.FindingsOf(round).unasked);
+  }
   std::shared_ptr<WhenAllLetGo> all;
   if (all_begun) all = std::make_shared<WhenAllLetGo>(all_begun);
   for (const std::string& resource : resources) {

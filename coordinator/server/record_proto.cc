@@ -28,6 +28,7 @@ void Fill(const Decision& from, v1::DecideCommit* to) {
     one->set_agent_id(branch.agent);
   }
   for (uint32_t branch : from.voided_readers) to->add_voided_readers(branch);
+  to->set_at_ms(from.at_ms);
   to->set_label(from.label);
 }
 
@@ -39,6 +40,7 @@ void Fill(const Heuristic& from, v1::Heuristic* to) {
 }
 
 void Fill(const QuorumBegin& from, v1::QuorumBegin* to) {
+  to->set_at_ms(from.at_ms);
   to->set_gtrid(ToString(from.gtrid));
   to->set_client_key(from.client_key);
   to->set_label(from.label);
@@ -88,6 +90,7 @@ Result<Decision> Read(const v1::DecideCommit& from) {
   }
   decision.voided_readers.assign(from.voided_readers().begin(), from.voided_readers().end());
   decision.label = from.label();
+  decision.at_ms = from.at_ms();
   return decision;
 }
 
@@ -127,7 +130,8 @@ Result<QuorumBegin> Read(const v1::QuorumBegin& from) {
   QuorumBegin begin{.gtrid = std::move(*gtrid),
                     .voters = {},
                     .client_key = from.client_key(),
-                    .label = from.label()};
+                    .label = from.label(),
+                    .at_ms = from.at_ms()};
   for (const v1::QuorumVoter& voter : from.voters()) {
     Result<Bqual> bqual = ParseBqual(voter.bqual());
     if (!bqual.ok()) return DataLoss(bqual.status().message());
@@ -486,6 +490,15 @@ Result<Record> FromProto(const v1::LogRecord& proto) {
       return AsRecord(group_proto::Read(proto.keys_moved()));
     case v1::LogRecord::kGroupNote:
       return AsRecord(group_proto::Read(proto.group_note()));
+    case v1::LogRecord::kRecordSetRaised:
+      return Record{RecordSetRaised{proto.record_set_raised().record_set()}};
+    case v1::LogRecord::kCatalogChange:
+      return AsRecord(FromProto(proto.catalog_change()));
+    case v1::LogRecord::kAgentDrained:
+      return Record{
+          AgentDrained{proto.agent_drained().incarnation(), proto.agent_drained().keep_ms()}};
+    case v1::LogRecord::kBackupTaken:
+      return Record{BackupTaken{proto.backup_taken().at_ms()}};
     case v1::LogRecord::KIND_NOT_SET:
       break;
   }
@@ -547,6 +560,7 @@ v1::TableSnapshot ToProto(const DecisionTable::State& state) {
   }
   proto.set_last_lock_token(state.locks.last_token());
   for (const MoreGroups& more : state.more_groups) group_proto::Fill(more, proto.add_more_groups());
+  WriteCatalog(state, &proto);
   // With one group they are left out, so that older versions can read the snapshot.
   if (state.layout.number != 0) group_proto::Fill(state.layout, proto.mutable_layout());
   if (state.moved.layout.number != 0) group_proto::Fill(state.moved, proto.mutable_keys_moved());
@@ -576,6 +590,7 @@ Result<DecisionTable::State> FromProto(const v1::TableSnapshot& proto) {
   if (Status read = ReadActs(proto, &state.acts); !read.ok()) return read;
   if (Status read = ReadLocks(proto, &state); !read.ok()) return read;
   if (Status read = ReadGroups(proto, &state); !read.ok()) return read;
+  ReadCatalog(proto, &state);
   return state;
 }
 

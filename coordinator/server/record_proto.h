@@ -5,6 +5,7 @@
 #include "assent/v1/log_records.pb.h"
 #include "base/status.h"
 #include "coordinator/core/decision_table.h"
+#include "coordinator/server/catalog_proto.h"
 
 namespace assent::coordinator {
 

@@ -19,6 +19,7 @@
 #include "coordinator/server/first_members.h"
 #include "coordinator/server/http_calls.h"
 #include "coordinator/server/metrics_page.h"
+#include "coordinator/tracing/export_settings.h"
 #include "link/inspection_wire.h"
 #include "txlog/etcd/group.h"
 #include "txlog/storage/files.h"
@@ -38,6 +39,10 @@ constexpr char kPeerCertificateName[] = "assent-node";
 }  // namespace
 
 namespace {
+
+uint32_t ReadableRecordSet(const Options& options) {
+  return options.record_set == 0 ? kRecordSet : options.record_set;
+}
 
 txlog::NodeIdentity IdentityOf(const Options& options, std::string uuid) {
   return {.cluster = options.cluster,
@@ -67,7 +72,7 @@ Result<std::string> BootstrapNode(const Options& options) {
                          .cluster_uuid = uuid,
                          .group = 0,
                          .incarnation = alone ? SystemRandom64() : 0,
-                         .record_set = alone ? kRecordSet : 0};
+                         .record_set = alone ? ReadableRecordSet(options) : 0};
   if (UsesEtcd(options)) {
     auto log = EtcdLogOptionsOf(options);
     if (!log.ok()) return log.status();
@@ -156,6 +161,12 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options,
   if (Status tracing = server->OpenTracing(); !tracing.ok()) return tracing;
   if (Status opened = server->OpenLog(); !opened.ok()) return opened;
   if (Status listening = server->Listen(); !listening.ok()) return listening;
+  if (ReadableRecordSet(own) == kRecordSet) {
+    server->versions_ = std::make_unique<MemberVersions>(
+        server->drivers_,
+        MemberVersions::Settings{
+            .node_id = own.node_id, .tls = own.tls, .vouched = own.record_set != 0});
+  }
   LogInfo("ready",
           {{"address", server->address_}, {"cluster", own.cluster}, {"node", own.node_id}});
   return server;
@@ -167,6 +178,7 @@ Status Server::OpenPages() {
     process_.Look();
     if (!UsesEtcd(options_)) snapshot_bytes_.Set(SnapshotBytes(options_.data_dir));
     if (peer_metrics_.load() != nullptr) LookAtGroup();
+    health_metrics_.Sample(drivers_, peer_metrics_.load() != nullptr);
   });
   if (http::IsOff(options_.http_listen)) return Ok();
   auto health = [this] {
@@ -198,6 +210,10 @@ std::string Server::MetricsText() const {
   Expose(RefusedCalls::OfProcess(), page);
   Expose(span_metrics_, page);
   process_.Expose(page);
+  v1::GetStatusReply own;
+  own.set_node(std::to_string(options_.node_id));
+  TellNode(&own);
+  health_metrics_.Expose(own, page);
   if (const auto* peers = peer_metrics_.load()) {
     txlog::Expose(*peers, page);
     Expose(group_metrics_, page);
@@ -208,17 +224,15 @@ std::string Server::MetricsText() const {
 }
 
 Status Server::OpenTracing() {
-  if (options_.otlp_endpoint.empty()) return Ok();
-  auto spans =
-      SpanExporter::Start({.endpoint = options_.otlp_endpoint,
-                           .ca_file = options_.otlp_tls_ca_file,
-                           .resource = {{"service.name", "assentd"},
-                                        {"service.namespace", options_.cluster},
-                                        {"service.instance.id", std::to_string(options_.node_id)},
-                                        {"service.version", std::string(Version())}}},
-                          span_metrics_);
+  auto spans = StartTracing(options_.tracing,
+                            {{"service.name", "assentd"},
+                             {"service.namespace", options_.cluster},
+                             {"service.instance.id", std::to_string(options_.node_id)},
+                             {"service.version", std::string(Version())}},
+                            span_metrics_);
   if (!spans.ok()) return spans.status();
   spans_ = *std::move(spans);
+  if (spans_ == nullptr) return Ok();
   driver_.OnTraced([this](TransactionView ended) { spans_->Take(std::move(ended)); });
   return Ok();
 }
@@ -332,9 +346,9 @@ Status Server::Listen() {
   auto credentials = rpc::ServerCredentials(options_.tls);
   if (!credentials.ok()) return credentials.status();
   grpc::ServerBuilder builder;
-  builder.RegisterService(&transactions_);
-  builder.RegisterService(&admin_);
-  builder.RegisterService(&locks_);
+  builder.RegisterService(checked_.Wrap<v1::TransactionService>(transactions_));
+  builder.RegisterService(checked_.Wrap<v1::AdminService>(admin_));
+  builder.RegisterService(checked_.Wrap<v1::LockService>(locks_));
   builder.RegisterService(&links_);
   builder.SetMaxReceiveMessageSize(static_cast<int>(options_.message_bytes_max));
   const bool local = options_.listen.starts_with(net::kUnixScheme);
@@ -349,7 +363,7 @@ Status Server::Listen() {
   if (!direct_server.ok()) return direct_server.status();
   direct_ = *std::move(direct_server);
   direct_metrics_.store(direct_.get());
-  builder.RegisterService(direct_.get());
+  builder.RegisterService(checked_.Wrap<v1::DirectService>(*direct_));
   auto port = rpc::Port::Open({.option = "listen",
                                .address = options_.listen,
                                .credentials = *credentials,
@@ -378,6 +392,7 @@ Status Server::Listen() {
 
 void Server::TellNode(v1::GetStatusReply* status) const {
   status->mutable_log()->set_engine(options_.engine);
+  status->set_readable_record_set(ReadableRecordSet(options_));
   if (const auto* etcd = etcd_log_.load()) Fill(etcd->health(), status->mutable_log());
   const std::chrono::milliseconds now = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::system_clock::now().time_since_epoch());
@@ -413,6 +428,7 @@ void Server::OnFurtherServing(bool serving) {
 }
 
 Server::~Server() {
+  versions_.reset();
   sampler_.reset();
   pages_.reset();
   {

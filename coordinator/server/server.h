@@ -16,6 +16,7 @@
 #include "base/metrics/process.h"
 #include "base/metrics/sampler.h"
 #include "base/mutex.h"
+#include "base/rpc/checked_services.h"
 #include "base/rpc/keep_awake.h"
 #include "base/rpc/port.h"
 #include "base/status.h"
@@ -25,8 +26,10 @@
 #include "coordinator/server/drivers.h"
 #include "coordinator/server/further_groups.h"
 #include "coordinator/server/group_metrics.h"
+#include "coordinator/server/health_metrics.h"
 #include "coordinator/server/lock_service.h"
 #include "coordinator/server/log_metrics.h"
+#include "coordinator/server/member_versions.h"
 #include "coordinator/server/options.h"
 #include "coordinator/server/record_codec.h"
 #include "coordinator/server/transaction_service.h"
@@ -100,7 +103,8 @@ class Server {
   grpc::Server* health_ GUARDED_BY(mutex_) = nullptr;
 
   SpanMetrics span_metrics_;
-  std::unique_ptr<SpanExporter> spans_;  // Null: otlp_endpoint is empty.
+  std::unique_ptr<SpanExporter> spans_;  // Null: tracing is off.
+  HealthMetrics health_metrics_{clock_};
   Driver driver_;
   Drivers drivers_{driver_};
   LogMetrics log_metrics_;
@@ -123,8 +127,10 @@ class Server {
   rpc::KeepAwake keep_awake_;
   std::unique_ptr<direct::Server> direct_;
   std::atomic<const direct::Server*> direct_metrics_ = nullptr;  // The same, for other threads.
+  rpc::CheckedServices checked_;
   std::unique_ptr<grpc::Server> grpc_;
   std::unique_ptr<rpc::Port> port_;
+  std::unique_ptr<MemberVersions> versions_;
   std::unique_ptr<http_api::Server> http_calls_;  // Null: api_listen is off.
   std::unique_ptr<http::Server> pages_;           // Only reads what the others count.
   std::unique_ptr<metrics::Sampler> sampler_;     // Looks for them.

@@ -33,13 +33,14 @@ enum class TimerKind {
   kLockWaits,       // Transactions may wait for named locks in a circle.
   kLocks,           // Somebody waits for a lock no longer, or a lease ends.
   kOtherGroups,     // Something is to be told to other groups again.
+  kUpkeep,          // A catalog record is retried, or a drain expires.
   kTick,            // The group's clock for retention.
 };
 
 struct Timer {
   TimerKind kind = TimerKind::kTick;
   // Unless kFlushEnds, kDrained, kDrawAgain, kClientGrace, kOperatorWaits, kQuietMoment,
-  // kAppHeldWork, kLockWaits, kLocks, kOtherGroups, kAbsentBranches or kTick.
+  // kAppHeldWork, kLockWaits, kLocks, kOtherGroups, kAbsentBranches, kUpkeep or kTick.
   Gtrid gtrid;
 };
 

@@ -75,6 +75,17 @@ Result<std::string> ChooseAddress(const std::string& flag, const std::string& wa
   return FailedPrecondition("no free port was found on 127.0.0.1; give one with " + flag);
 }
 
+// The coordinator refuses where transactions are unfinished; `status` then goes on naming it.
+void Cluster::RemoveOmitted(const v1::GetStatusReply& status) {
+  for (const auto& resource : status.resources()) {
+    if (directory_.state().locations.contains(resource.name())) continue;
+    v1::RemoveResourceRequest request;
+    request.set_resource(resource.name());
+    request.set_reason("not given to assentctl dev");
+    (void)connection_->RemoveResource(request);
+  }
+}
+
 Status Cluster::Start(const Arguments& arguments, const std::vector<Database>& databases) {
   State& state = directory_.state();
   const auto listen = ChooseAddress(
@@ -92,6 +103,8 @@ Status Cluster::Start(const Arguments& arguments, const std::vector<Database>& d
   if (step.ok()) step = directory_.SaveState();
   if (step.ok()) step = StartAgent(*listen, *agent_listen, databases);
   if (!step.ok()) return step;
+  for (const Database& database : databases) given_.add_resources(database.name);
+  RemoveOmitted(*status);
   // The agent reconnects after its first look at the databases, which would cut off the doctor.
   status = Await("the agent to start", kStartTimeout, [&](const v1::GetStatusReply& reply) {
     size_t probed = 0;
@@ -193,8 +206,8 @@ Result<v1::GetStatusReply> Cluster::Await(
 
 Result<v1::ExamineReply> Cluster::Examine() {
   // On another thread, so that Ctrl-C need not wait for a database that does not answer.
-  auto call = std::async(std::launch::async, [connection = connection_->Another()]() mutable {
-    return connection.Examine(v1::ExamineRequest());
+  auto call = std::async(std::launch::async, [this, connection = connection_->Another()]() mutable {
+    return connection.Examine(given_);
   });
   while (call.wait_for(kPollInterval) != std::future_status::ready) {
     if (Status alive = supervisor_.Watch({}); !alive.ok()) {

@@ -40,6 +40,7 @@ class Cluster {
 
  private:
   Status Connect();
+  void RemoveOmitted(const v1::GetStatusReply& status);
   Status StartCoordinator(const std::string& listen);
   Status StartAgent(const std::string& coordinator, const std::string& listen,
                     const std::vector<Database>& databases);
@@ -48,6 +49,7 @@ class Cluster {
   Supervisor& supervisor_;
   std::ostream& err_;
   std::string endpoint_;
+  v1::ExamineRequest given_;  // The databases of this start.
   std::optional<Connection> connection_;
 };
 

@@ -102,6 +102,20 @@ TEST(RecordCodecTest, EveryKindComesBackAsItWas) {
   EXPECT_EQ(RoundTrip(act), act);
 }
 
+TEST(RecordCodecTest, RecordSetTwoComesBackAsItWas) {
+  const CatalogChange change{.resource = {"pg", "kind", "id", "server", {"a", "b"}}};
+  EXPECT_EQ(RoundTrip(change), change);
+  EXPECT_EQ(RoundTrip(RecordSetRaised{2}).record_set, 2U);
+  EXPECT_EQ(RoundTrip(AgentDrained{7, 9}).keep_ms, 9U);
+  EXPECT_EQ(RoundTrip(BackupTaken{5}).at_ms, 5U);
+  const RecordCodec codec;
+  DecisionTable::State state;
+  EXPECT_EQ(codec.EncodeState(state), "") << "older versions refuse unknown fields";
+  state.catalog = {.resources = {{"pg", change.resource}}, .unconfirmed = true, .shrunk = true};
+  state.maintenance = {.drains = {{7, 9}}, .last_backup_ms = 5};
+  EXPECT_EQ(codec.DecodeState(codec.EncodeState(state)).value(), state);
+}
+
 // Kept for ever: a change here makes logs of older versions unreadable.
 TEST(RecordCodecTest, GoldenBytes) {
   RecordCodec codec;

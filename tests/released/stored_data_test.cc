@@ -46,6 +46,8 @@ class PrivateNetwork : public testing::Environment {
 [[maybe_unused]] auto* const kPrivateNetwork =
     testing::AddGlobalTestEnvironment(new PrivateNetwork);
 
+constexpr int kNeedsOperator = 3;  // Exit code of assentctl.
+
 struct Release {
   std::string commit;
   bool has_locks_and_audit;
@@ -119,13 +121,13 @@ class StoredData : public testing::TestWithParam<Release> {
     EXPECT_EQ(Ctl(endpoint, {"audit", "list"})["acts"], Told(group + "/audit-list.json")["acts"]);
   }
 
-  json Ctl(const std::string& endpoint, test_support::Argv command) {
+  json Ctl(const std::string& endpoint, test_support::Argv command, int exit_code = 0) {
     command.insert(command.begin(), {test_support::OwnBinDir() + "/assentctl", "--endpoint",
                                      endpoint, "--json", "--timeout-ms=60000"});
     const TempDir output;
     auto ran = test_support::Run(command, {}, {.inherit_environment = false}, output.File("json"),
                                  kHangTimeout);
-    if (ran.ok() && ran->status.ok()) return json::parse(ran->output);
+    if (ran.ok() && ran->status.code == exit_code) return json::parse(ran->output);
     ADD_FAILURE() << (ran.ok() ? ran->output : ran.status().ToString());
     return {{"transactions", json::array()}};
   }
@@ -257,8 +259,33 @@ class StoredThreePhaseData : public StoredData {};
 
 TEST_P(StoredThreePhaseData, Opens) { ExpectOneNodeOpens("three-phase"); }
 
+// Three groups on one node. The agent of bank_my is down, and that resource is paused.
+class StoredGroups : public StoredData {};
+
+TEST_P(StoredGroups, OpenWithTheirPausesAndGetACatalog) {
+  Unpack("groups");
+  StartNode("assentd", SettingsOf("assentd"));
+  WaitReady();
+  const std::string endpoint = Told("groups/member-list.json")["members"][0]["address"];
+  ExpectOutcomes("groups", {endpoint});
+  ExpectListed("groups", endpoint);
+  ExpectJournals("groups");
+  for (const char* group : {"0", "1", "2"}) {
+    json catalog;
+    ASSERT_TRUE(test_support::WaitUntil([&] {
+      catalog = Ctl(endpoint, {"--group", group, "resource", "list"}, kNeedsOperator);
+      return catalog["incomplete"] == "";
+    })) << catalog;
+    EXPECT_EQ(catalog["resources"].size(), 2U);
+    json status = Ctl(endpoint, {"--group", group, "status"}, kNeedsOperator);
+    EXPECT_EQ(status["resources"][0]["paused"]["reason"], "maintenance") << status;
+  }
+}
+
 const Release kFirst{"af61e5c", false, {"one", "three", "etcd"}};
-const Release kSecond{"f5977cc", true, {"one", "three", "etcd", "three-phase"}};
+const Release kSecond{"f5977cc", true, {"one", "three", "etcd", "three-phase", "groups"}};
+INSTANTIATE_TEST_SUITE_P(Released, StoredGroups, testing::Values(kSecond),
+                         testing::PrintToStringParamName());
 INSTANTIATE_TEST_SUITE_P(Released, StoredData, testing::Values(kFirst, kSecond),
                          testing::PrintToStringParamName());
 INSTANTIATE_TEST_SUITE_P(Released, StoredThreePhaseData, testing::Values(kSecond),

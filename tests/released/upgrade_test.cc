@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 
@@ -28,7 +29,8 @@ Status WriteChooser(const std::string& path, const std::string& released) {
   return s;
 }
 
-class UpgradeTest : public testing::Test {
+// The parameter is the number of etcd servers; 0 selects Raft.
+class UpgradeTest : public testing::TestWithParam<size_t> {
  protected:
   void SetUp() override {
     const char* released = std::getenv("ASSENT_RELEASED_BIN");
@@ -36,7 +38,9 @@ class UpgradeTest : public testing::Test {
     for (const char* program : {"assentd", "assent-agent"}) {
       ASSERT_TRUE(WriteChooser(bin_.File(program), released).ok());
     }
-    auto house = Deployment::Start({.coordinators = 3, .bin_dir = bin_.path()});
+    if (GetParam() > 0 && !test_support::NoEtcd().empty()) GTEST_SKIP() << test_support::NoEtcd();
+    auto house =
+        Deployment::Start({.coordinators = 3, .etcd_servers = GetParam(), .bin_dir = bin_.path()});
     ASSERT_TRUE(house.ok()) << house.status().ToString();
     house_ = std::move(*house);
   }
@@ -66,11 +70,24 @@ class UpgradeTest : public testing::Test {
     return coordinators->Begin(begin);
   }
 
+  std::string Ctl(test_support::Argv command) {
+    command.insert(command.begin(), {test_support::OwnBinDir() + "/assentctl", "--json",
+                                     "--endpoint", house_->coordinator().endpoint()});
+    const auto ran = test_support::Run(command, {}, {.inherit_environment = false},
+                                       bin_.File("out"), test_support::kHangTimeout);
+    return ran.ok() ? ran->output : ran.status().ToString();
+  }
+  bool SomeNodeLogged(const std::string& text) {
+    return std::ranges::any_of(house_->coordinators(), [&](const auto& node) {
+      return node->Log().find(text) != std::string::npos;
+    });
+  }
+
   test_support::TempDir bin_;
   std::unique_ptr<Deployment> house_;
 };
 
-TEST_F(UpgradeTest, TransfersGoOnWithTwoPhaseCommit) {
+TEST_P(UpgradeTest, TransfersGoOnWithTwoPhaseCommit) {
   Bank bank(*house_, {.concurrency = 4});
   ASSERT_TRUE(bank.Open().ok());
   ASSERT_TRUE(bank.Start().ok());
@@ -80,6 +97,16 @@ TEST_F(UpgradeTest, TransfersGoOnWithTwoPhaseCommit) {
   };
   EXPECT_TRUE(goes_on());
   for (ServerProcess* program : Programs()) {
+    if (program == house_->coordinators().back().get()) {
+      // An upgraded leader must not write what the last node can't read.
+      EXPECT_TRUE(WaitUntil([&] {
+        if (SomeNodeLogged(house_->endpoints().back() + " runs an older version")) return true;
+        Ctl({"member", "transfer"});
+        goes_on();
+        return false;
+      }));
+      EXPECT_FALSE(SomeNodeLogged("record_set_raised"));
+    }
     Status upgraded = Upgrade(*program);
     ASSERT_TRUE(upgraded.ok()) << upgraded.ToString();
     EXPECT_TRUE(goes_on()) << "no more commits with a new " << program->name();
@@ -93,6 +120,13 @@ TEST_F(UpgradeTest, TransfersGoOnWithTwoPhaseCommit) {
   const test_support::BankReport report = bank.Check(test_support::kHangTimeout);
   EXPECT_THAT(report.problems, testing::IsEmpty());
   EXPECT_EQ(report.unknown, 0u);
+
+  std::string catalog;
+  EXPECT_TRUE(WaitUntil([&] {
+    catalog = Ctl({"resource", "list"});
+    return catalog.find(R"("incomplete": "")") != std::string::npos;
+  })) << catalog;
+  EXPECT_THAT(catalog, testing::HasSubstr(Deployment::kMariadbResource));
 
   // Once all are new, three-phase commit can be switched on.
   for (ServerProcess* program : Programs()) {
@@ -108,6 +142,8 @@ TEST_F(UpgradeTest, TransfersGoOnWithTwoPhaseCommit) {
   ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
   EXPECT_TRUE(transaction->Rollback().aborted());
 }
+
+INSTANTIATE_TEST_SUITE_P(Engines, UpgradeTest, testing::Values(0, 1));
 
 }  // namespace
 }  // namespace assent::released

@@ -316,6 +316,7 @@ class EtcdLog::Impl {
     GroupProgress progress{.group = group_,
                            .last_index = member_.applied_index(),
                            .commit_index = member_.applied_index()};
+    progress.complete = std::ranges::count(processes, id_, &etcd::PresenceValue::id) > 0;
     for (const etcd::PresenceValue& process : processes) {
       const auto& known = progress.group.members;
       const bool listed = std::any_of(known.begin(), known.end(),

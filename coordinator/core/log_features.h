@@ -1,0 +1,34 @@
+// Which records a group may write. A node stops at a record that it can't read, so each feature
+// waits until the group's record set includes it (docs/log-format.md).
+#pragma once
+
+#include <cstdint>
+
+namespace assent::coordinator {
+
+// The newest record set that this version reads. Each set includes the earlier ones.
+inline constexpr uint32_t kRecordSet = 2;
+// A new group of several nodes starts with this set, until its members have been asked.
+inline constexpr uint32_t kInitialRecordSet = 1;
+
+enum class LogFeature : uint8_t { kAudit, kLocks, kCatalog, kMaintenance };
+
+// Stored groups depend on these numbers.
+constexpr uint32_t MinimumRecordSet(LogFeature feature) {
+  switch (feature) {
+    case LogFeature::kAudit:
+    case LogFeature::kLocks:
+      return 1;
+    case LogFeature::kCatalog:
+    case LogFeature::kMaintenance:
+      break;
+  }
+  return 2;
+}
+
+// The record that every member reads this set.
+struct RecordSetRaised {
+  uint32_t record_set = 0;
+};
+
+}  // namespace assent::coordinator

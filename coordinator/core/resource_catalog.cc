@@ -1,0 +1,63 @@
+#include "coordinator/core/resource_catalog.h"
+
+#include <algorithm>
+
+namespace assent::coordinator {
+
+void ResourceCatalog::Apply(const CatalogChange& change) {
+  switch (change.kind) {
+    case CatalogChange::Kind::kAdd:
+      Add(change.resource);
+      break;
+    case CatalogChange::Kind::kRemove:
+      shrunk = true;
+      resources.erase(change.resource.name);
+      break;
+    case CatalogChange::Kind::kRemoveAgents:
+      shrunk = true;
+      if (const auto entry = resources.find(change.resource.name); entry != resources.end()) {
+        for (const std::string& agent : change.resource.agents) entry->second.agents.erase(agent);
+      }
+      break;
+    case CatalogChange::Kind::kConfirm:
+      unconfirmed = false;
+      break;
+  }
+}
+
+void ResourceCatalog::Add(const CatalogResource& resource) {
+  if (resources.size() >= kResourcesMax && !resources.contains(resource.name)) {
+    unconfirmed = true;
+    return;
+  }
+  CatalogResource& entry = resources[resource.name];
+  entry.name = resource.name;
+  if (!resource.kind.empty()) {
+    entry.kind = resource.kind;
+    entry.identity = resource.identity;
+    entry.server = resource.server;
+  }
+  for (const std::string& agent : resource.agents) {
+    if (entry.agents.size() < kAgentsMax) entry.agents.insert(agent);
+    if (!entry.agents.contains(agent)) unconfirmed = true;
+  }
+}
+
+bool ResourceCatalog::Covers(const CatalogResource& resource) const {
+  const CatalogResource* entry = Find(resource.name);
+  if (entry == nullptr) return unconfirmed && resources.size() >= kResourcesMax;
+  if (!resource.kind.empty() &&
+      (entry->kind != resource.kind || entry->identity != resource.identity ||
+       entry->server != resource.server)) {
+    return false;
+  }
+  return (unconfirmed && entry->agents.size() >= kAgentsMax) ||
+         std::ranges::includes(entry->agents, resource.agents);
+}
+
+const CatalogResource* ResourceCatalog::Find(const std::string& name) const {
+  const auto entry = resources.find(name);
+  return entry == resources.end() ? nullptr : &entry->second;
+}
+
+}  // namespace assent::coordinator
