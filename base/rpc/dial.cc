@@ -16,6 +16,9 @@ grpc::ChannelArguments DialArguments(const std::string& target) {
   // Between two tries gRPC resolves the name anew, by default at most once in 30 s: an endpoint
   // that came back at once would be missed for that long.
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, 100);
+  // The retry filter of gRPC 1.51 can block a call forever, beyond cancellation and deadline, if a
+  // proxy's HTTP error arrives before the write of the request has completed. Callers retry.
+  arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   if (!UsesProxy(target)) arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   return arguments;
 }

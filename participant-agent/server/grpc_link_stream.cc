@@ -37,8 +37,8 @@ void GrpcLinkStream::OnReadDone(bool ok) {
     StartRead(&incoming_);
     return;
   }
-  // A write that blocks must not outlive what it writes to. Who is refused shall hear why.
-  if (ok || welcomed()) context_.TryCancel();
+  // Cancelling after a failed read would replace the status that says why. See KeepAlive.
+  if (ok) context_.TryCancel();
   HeardAll();
   MutexLock lock(mutex_);
   open_ = false;
@@ -70,6 +70,8 @@ MonotonicTime GrpcLinkStream::KeepAlive(Duration heartbeat) {
   const MonotonicTime now = std::chrono::steady_clock::now();
   {
     MutexLock lock(mutex_);
+    // A stream may not end by itself: a write blocks, or a message could not be parsed.
+    if (read_all_ && !end_.has_value() && std::exchange(overdue_, true)) context_.TryCancel();
     if (!open_) return now + heartbeat;
     if (said_ + heartbeat > now) return said_ + heartbeat;
     if (std::exchange(writing_, true)) return now + heartbeat;

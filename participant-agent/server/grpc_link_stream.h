@@ -59,6 +59,7 @@ class GrpcLinkStream final
   bool writing_ GUARDED_BY(mutex_) = true;
   bool open_ GUARDED_BY(mutex_) = false;  // Between the welcome and the end of reading.
   bool read_all_ GUARDED_BY(mutex_) = false;
+  bool overdue_ GUARDED_BY(mutex_) = false;  // KeepAlive has seen read_all_.
   v1::AgentMessage gathered_ GUARDED_BY(mutex_);
   size_t gathered_items_ GUARDED_BY(mutex_) = 0;
   MonotonicTime said_ GUARDED_BY(mutex_){};

@@ -78,7 +78,7 @@ void Link::Send(link::AgentInput said) {
 void Link::CheckSilence(MonotonicTime now) {
   MutexLock lock(mutex_);
   if (stream_ == nullptr || now - stream_->LastHeard() < kSilenceMax) return;
-  LogWarning("link_silent", {{"coordinator", target_}});
+  if (!std::exchange(silent_, true)) LogWarning("link_silent", {{"coordinator", target_}});
   stream_->Cancel();
 }
 
@@ -99,16 +99,15 @@ void Link::BackOff(bool long_wait) {
 }
 
 void Link::Run() {
-  std::string complained;
   while (WaitForHello()) {
     const grpc::Status status = Converse();
     const bool refused = status.error_code() == grpc::StatusCode::FAILED_PRECONDITION ||
                          status.error_code() == grpc::StatusCode::ALREADY_EXISTS ||
                          status.error_code() == grpc::StatusCode::INVALID_ARGUMENT ||
                          status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
-    if (status.error_code() != grpc::StatusCode::CANCELLED &&
-        status.error_message() != complained) {
-      complained = status.error_message();
+    if (!status.ok() && status.error_code() != grpc::StatusCode::CANCELLED &&
+        status.error_message() != complained_) {
+      complained_ = status.error_message();
       Log(refused ? LogLevel::kError : LogLevel::kWarning, refused ? "link_refused" : "link_lost",
           {{"coordinator", target_},
            {"error", rpc::FromGrpc(status).ToString() + rpc::ConnectHint(status.error_message())}});
@@ -149,8 +148,9 @@ Result<std::shared_ptr<direct::Connection>> Link::DialDirectly(direct::Dial& dia
     return connection;
   }
   if (dial.offer_status().ok()) {
-    LogInfo("link_not_direct",
-            {{"coordinator", target_}, {"error", connection.status().message()}});
+    LogInfo("link_not_direct", {{"coordinator", target_},
+                                {"error", connection.status().message()},
+                                {"hint", "the link uses gRPC; this is expected behind a proxy"}});
     direct_tries_.Failed(std::chrono::steady_clock::now());
     return none;
   }
@@ -185,11 +185,19 @@ grpc::Status Link::Converse() {
   // From here on a newer hello cancels the stream.
   std::optional<grpc::Status> end;
   while (!end.has_value()) end = stream->WaitEnd(stream->KeepAlive(kHeartbeat));
-  // Each try costs the coordinator new connections, with their handshakes.
-  const bool in_vain = direct && !stream->welcomed();
+  if (stream->welcomed()) complained_.clear();
+  // gRPC backs off only while it cannot connect, and a proxy always accepts the connection.
+  const bool connected =
+      direct || channel_->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY;
+  const bool in_vain = connected && !stream->welcomed();
   dial_again_ = in_vain ? std::min<Duration>(2 * dial_again_, kDialAgainMax) : kDialAgainMin;
   MutexLock lock(mutex_);
   stream_ = nullptr;
+  if (std::exchange(silent_, false)) {
+    // The connection itself may be dead, and TCP takes minutes to notice that.
+    stub_ = nullptr;
+    channel_ = nullptr;
+  }
   return *end;
 }
 

@@ -78,6 +78,7 @@ class Link final : public CoordinatorLink {
   std::unique_ptr<v1::AgentLink::Stub> stub_;
   direct::Tries direct_tries_;
   Duration dial_again_ = kDialAgainMin;
+  std::string complained_;  // The last error that was logged since the link was up.
   rpc::LinkMetrics metrics_;
 
   Mutex mutex_;
@@ -87,6 +88,7 @@ class Link final : public CoordinatorLink {
   uint64_t said_version_ GUARDED_BY(mutex_) = 0;   // On the present stream, or the last.
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool refused_ GUARDED_BY(mutex_) = false;
+  bool silent_ GUARDED_BY(mutex_) = false;  // The present stream was cancelled for its silence.
   direct::Dial* dial_ GUARDED_BY(mutex_) = nullptr;  // While it runs.
   // The present stream, with whoever speaks on it just now.
   std::shared_ptr<LinkStream> stream_ GUARDED_BY(mutex_);

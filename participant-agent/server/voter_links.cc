@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/rpc/dial.h"
 #include "link/voter_wire.h"
 
 namespace assent::agent {
@@ -40,7 +41,7 @@ void VoterLinks::Ask(const std::string& address, std::vector<link::VoterAsked> a
   }
   std::unique_ptr<v1::VoterService::Stub>& stub = stubs_[address];
   if (stub == nullptr) {
-    grpc::ChannelArguments arguments;
+    grpc::ChannelArguments arguments = rpc::DialArguments(address);
     if (!security_.server_name.empty()) {
       arguments.SetSslTargetNameOverride(security_.server_name);
     }

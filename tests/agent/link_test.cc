@@ -86,6 +86,10 @@ class Coordinator final : public v1::AgentLink::Service {
     MutexLock lock(mutex_);
     return messages_;
   }
+  std::string last_peer() EXCLUDES(mutex_) {
+    MutexLock lock(mutex_);
+    return last_peer_;
+  }
   std::string last_hello() EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
     return hellos_.back();
@@ -98,6 +102,7 @@ class Coordinator final : public v1::AgentLink::Service {
     if (!stream->Read(&said)) return grpc::Status::OK;
     {
       MutexLock lock(mutex_);
+      last_peer_ = context->peer();
       hellos_.push_back(said.hello().agent_id());
       changed_.NotifyAll();
       if (!refusal_.ok()) return refusal_;
@@ -143,6 +148,7 @@ class Coordinator final : public v1::AgentLink::Service {
   std::vector<grpc::ServerContext*> contexts_ GUARDED_BY(mutex_);
   std::vector<std::string> hellos_ GUARDED_BY(mutex_);
   std::vector<uint64_t> requests_ GUARDED_BY(mutex_);
+  std::string last_peer_ GUARDED_BY(mutex_);
   size_t messages_ GUARDED_BY(mutex_) = 0;
   int lock_waits_ GUARDED_BY(mutex_) = 0;
   int port_ = 0;
@@ -243,6 +249,17 @@ TEST_F(LinkTest, TellsTheDriverOfEachStreamInOrder) {
   }
   EXPECT_EQ(NextEvent(), "welcomed");
   EXPECT_EQ(coordinator.last_hello(), "b");
+}
+
+TEST_F(LinkTest, ASilentConnectionIsReplaced) {
+  Coordinator coordinator;
+  Link link(coordinator.address(), Plain(), inbox_);
+  link.SetHello(HelloOf("a"));
+  ASSERT_EQ(NextEvent(), "welcomed");
+  const std::string first = coordinator.last_peer();
+  link.CheckSilence(std::chrono::steady_clock::now() + Link::kSilenceMax);
+  ASSERT_TRUE(coordinator.WaitHellos(2));
+  EXPECT_NE(coordinator.last_peer(), first);
 }
 
 TEST_F(LinkTest, ACoordinatorFarAwayIsReached) {
