@@ -7,6 +7,8 @@
 #include "base/clock.h"
 #include "base/mutex.h"
 #include "base/status.h"
+#include "base/tls/files.h"
+#include "coordinator/tracing/key_values.h"
 
 namespace httplib {
 class ClientImpl;
@@ -18,27 +20,40 @@ struct CollectorUrl {
   bool tls = false;
   std::string host;  // IPv6 without its brackets.
   std::string port;
-  std::string path;  // Ends with /v1/traces.
+  std::string path;
 };
-// `text` is the value of otlp_endpoint: http://HOST:PORT or https://HOST:PORT, with or without a
+
+enum class UrlPath {
+  kCompleted,  // /v1/traces is appended unless the path ends with it.
+  kAsGiven,
+};
+
+// `text` is the value of `setting`: http://HOST:PORT or https://HOST:PORT, with or without a
 // path. INVALID_ARGUMENT: it is none; FAILED_PRECONDITION: http beyond this machine. The message
 // names option, value and remedy.
-Result<CollectorUrl> ParseCollectorUrl(const std::string& text);
+Result<CollectorUrl> ParseCollectorUrl(const std::string& text, UrlPath path = UrlPath::kCompleted,
+                                       const std::string& setting = "otlp_endpoint");
+
+// The files are read for each request, so they can be renewed at any time.
+struct ExportRequestOptions {
+  tls::TlsFiles tls{};  // Without ca_file, the system's CA certificates are used.
+  KeyValues headers{};
+  std::string headers_file{};  // Replaces `headers`.
+  bool gzip = false;
+};
 
 // What a collector answered.
 struct CollectorAnswer {
   int status = 0;         // Of HTTP.
   int retry_after_s = 0;  // 0: it does not say.
-  uint64_t rejected = 0;  // Spans that it did not take although it answers 200.
+  uint64_t rejected = 0;  // Spans that it did not take although it answers 2xx.
   std::string message{};  // Its reason, if it gives one.
 };
 
 // Not thread-safe, except for GiveUp.
 class Collector {
  public:
-  // `ca_file`: PEM file with the authorities that its certificate must come from, read at each
-  // Post; empty: those that this machine trusts.
-  Collector(CollectorUrl at, std::string ca_file);
+  Collector(CollectorUrl at, ExportRequestOptions options);
 
   // UNAVAILABLE: nothing came for so long, with the reason.
   Result<CollectorAnswer> Post(const std::string& body, Duration patience) EXCLUDES(mutex_);
@@ -48,7 +63,7 @@ class Collector {
 
  private:
   const CollectorUrl at_;
-  const std::string ca_file_;
+  const ExportRequestOptions options_;
   mutable Mutex mutex_;
   httplib::ClientImpl* asking_ GUARDED_BY(mutex_) = nullptr;
   bool given_up_ GUARDED_BY(mutex_) = false;

@@ -16,10 +16,20 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kRetryMin{500};
+// A wrong Retry-After must not stop tracing until the next restart.
+constexpr std::chrono::hours kRetryAfterMax{1};
 
 // Of the HTTP status codes: "Retryable Response Codes" of the specification.
 bool MayRepeat(int status) {
   return status == 429 || status == 502 || status == 503 || status == 504;
+}
+
+std::string RemedyFor(int status) {
+  if (status == 401 || status == 403)
+    return "; check otlp_headers_file or OTEL_EXPORTER_OTLP_HEADERS";
+  if (status == 415) return "; the collector must accept OTLP as JSON";
+  if (status / 100 == 3) return "; redirects are not followed, so configure the final URL";
+  return "";
 }
 
 // The clocks of two moments can't be read at once; nobody sees the difference.
@@ -46,7 +56,7 @@ void CutTexts(TransactionView& ended) {
 
 Result<std::unique_ptr<SpanExporter>> SpanExporter::Start(SpanExporterOptions options,
                                                           SpanMetrics& metrics) {
-  auto at = ParseCollectorUrl(options.endpoint);
+  auto at = ParseCollectorUrl(options.endpoint, options.path);
   if (!at.ok()) return at.status();
   return std::unique_ptr<SpanExporter>(
       new SpanExporter(std::move(options), *std::move(at), metrics));
@@ -54,7 +64,7 @@ Result<std::unique_ptr<SpanExporter>> SpanExporter::Start(SpanExporterOptions op
 
 SpanExporter::SpanExporter(SpanExporterOptions options, CollectorUrl at, SpanMetrics& metrics)
     : options_(std::move(options)),
-      collector_(std::move(at), options_.ca_file),
+      collector_(std::move(at), options_.request),
       metrics_(metrics),
       thread_([this] { Run(); }) {}
 
@@ -142,16 +152,21 @@ std::optional<Duration> SpanExporter::Try(const std::string& body, size_t spans)
     return Duration::zero();
   }
   const std::string said = answer->message.empty() ? "" : ": " + answer->message;
-  if (answer->status == 200) {
+  if (answer->status / 100 == 2) {
     const size_t rejected = std::min<size_t>(answer->rejected, spans);
     metrics_.sent.Add(spans - rejected);
     metrics_.dropped.Add(rejected);
     NoteTrouble(rejected == 0 ? "" : "it refuses some of the spans" + said);
+    if (rejected == 0 && !said.empty() && std::exchange(warning_, said) != said) {
+      LogWarning("collector_warning",
+                 {{"otlp_endpoint", options_.endpoint}, {"warning", answer->message}});
+    }
     return std::nullopt;
   }
-  NoteTrouble("it answers HTTP " + std::to_string(answer->status) + said);
+  NoteTrouble("it answers HTTP " + std::to_string(answer->status) + said +
+              RemedyFor(answer->status));
   if (MayRepeat(answer->status)) {
-    return std::min<Duration>(std::chrono::seconds(answer->retry_after_s), options_.retry_max);
+    return std::min<Duration>(std::chrono::seconds(answer->retry_after_s), kRetryAfterMax);
   }
   metrics_.dropped.Add(spans);
   return std::nullopt;

@@ -27,7 +27,8 @@ struct SpanMetrics {
 
 struct SpanExporterOptions {
   std::string endpoint;  // As otlp_endpoint.
-  std::string ca_file;
+  UrlPath path = UrlPath::kCompleted;
+  ExportRequestOptions request{};
   ResourceAttributes resource;
   // Spans that may wait; those of a transaction that finds no room are dropped.
   size_t waiting_max = 65'536;
@@ -73,6 +74,7 @@ class SpanExporter {
   Collector collector_;
   SpanMetrics& metrics_;
   std::string trouble_;  // What was logged last; empty: all is well.
+  std::string warning_;  // The collector's latest warning.
 
   Mutex mutex_;
   CondVar changed_;

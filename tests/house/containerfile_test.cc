@@ -54,7 +54,7 @@ TEST(ContainerfileTest, InstallsWhatTheProgramsLoad) {
   std::set<std::string> needed = NeededPackages();
   ASSERT_GT(needed.size(), 8u);
   // In every image of Debian.
-  for (const char* base : {"libc6", "libgcc-s1", "libstdc++6"}) needed.erase(base);
+  for (const char* base : {"libc6", "libgcc-s1", "libstdc++6", "zlib1g"}) needed.erase(base);
   const std::string file = test_support::ReadFile(tests::SourceDir() + "/deploy/Containerfile");
   std::set<std::string> installed;
   const std::regex line("\n {6}(lib\\S+) ");
@@ -63,6 +63,12 @@ TEST(ContainerfileTest, InstallsWhatTheProgramsLoad) {
     installed.insert((*it)[1]);
   }
   EXPECT_EQ(installed, needed);
+}
+
+// curl only recommends the package, and the trace exporter needs it for a public collector.
+TEST(ContainerfileTest, InstallsCaCertificates) {
+  const std::string file = test_support::ReadFile(tests::SourceDir() + "/deploy/Containerfile");
+  EXPECT_NE(file.find(" ca-certificates ", file.rfind("\nFROM ")), std::string::npos);
 }
 
 // `COPY . .` would take this machine's build directory along, whose cache CMake refuses elsewhere.

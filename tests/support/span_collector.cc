@@ -31,6 +31,8 @@ struct SpanCollector::State {
   mutable CondVar changed;
   int status GUARDED_BY(mutex) = 200;
   std::string body GUARDED_BY(mutex) = "{}";
+  std::string retry_after GUARDED_BY(mutex);
+  httplib::Headers headers GUARDED_BY(mutex);
   size_t requests GUARDED_BY(mutex) = 0;
   std::vector<std::string> complaints GUARDED_BY(mutex);
   std::vector<json> spans GUARDED_BY(mutex);
@@ -39,6 +41,8 @@ struct SpanCollector::State {
   void Take(const httplib::Request& request, httplib::Response* response) {
     MutexLock lock(mutex);
     ++requests;
+    headers = request.headers;
+    if (!retry_after.empty()) response->set_header("Retry-After", retry_after);
     response->status = status;
     response->set_content(body, "application/json");
     if (request.get_header_value("Content-Type") != "application/json") {
@@ -62,11 +66,13 @@ struct SpanCollector::State {
   }
 };
 
-SpanCollector::SpanCollector(const TlsPaths& tls) : state_(std::make_unique<State>()) {
+SpanCollector::SpanCollector(const TlsPaths& tls, bool require_client_certificate)
+    : state_(std::make_unique<State>()) {
   const bool has_tls = !tls.cert_file.empty();
   if (has_tls) {
-    state_->server =
-        std::make_unique<httplib::SSLServer>(tls.cert_file.c_str(), tls.key_file.c_str());
+    state_->server = std::make_unique<httplib::SSLServer>(
+        tls.cert_file.c_str(), tls.key_file.c_str(),
+        require_client_certificate ? tls.ca_file.c_str() : nullptr);
   } else {
     state_->server = std::make_unique<httplib::Server>();
   }
@@ -87,10 +93,17 @@ SpanCollector::~SpanCollector() {
 
 std::string SpanCollector::url() const { return state_->url; }
 
-void SpanCollector::Answer(int status, std::string body) {
+void SpanCollector::Answer(int status, std::string body, std::string retry_after) {
   MutexLock lock(state_->mutex);
   state_->status = status;
   state_->body = std::move(body);
+  state_->retry_after = std::move(retry_after);
+}
+
+std::string SpanCollector::header(const std::string& name) const {
+  MutexLock lock(state_->mutex);
+  const auto found = state_->headers.find(name);
+  return found == state_->headers.end() ? "" : found->second;
 }
 
 size_t SpanCollector::requests() const {

@@ -17,7 +17,7 @@ namespace assent::test_support {
 class SpanCollector {
  public:
   // With `tls`: over HTTPS.
-  explicit SpanCollector(const TlsPaths& tls = {});
+  explicit SpanCollector(const TlsPaths& tls = {}, bool require_client_certificate = false);
   ~SpanCollector();
   SpanCollector(const SpanCollector&) = delete;
   SpanCollector& operator=(const SpanCollector&) = delete;
@@ -25,9 +25,11 @@ class SpanCollector {
   // "http://127.0.0.1:PORT"
   std::string url() const;
   // What it answers from now on. Spans that come with another status than 200 are not kept.
-  void Answer(int status, std::string body = "{}");
+  void Answer(int status, std::string body = "{}", std::string retry_after = "");
 
   size_t requests() const;
+  // A header of the latest request.
+  std::string header(const std::string& name) const;
   // What was wrong with requests: content types, bodies.
   std::vector<std::string> complaints() const;
   // Every span, as it came, with its attributes as one object beside: "is".

@@ -2,6 +2,7 @@
 #include "coordinator/tracing/span_exporter.h"
 
 #include <gmock/gmock.h>
+#include <sys/stat.h>
 
 #include "tests/coordinator/tracing/ended_transactions.h"
 #include "tests/support/process.h"
@@ -25,7 +26,7 @@ class SpanExporterTest : public testing::Test {
   std::unique_ptr<SpanExporter> To(const std::string& url, const std::string& ca_file = "",
                                    size_t waiting_max = 1'000) {
     auto started = SpanExporter::Start({.endpoint = url,
-                                        .ca_file = ca_file,
+                                        .request = {.tls = {ca_file, "", ""}},
                                         .resource = {{"service.name", "assentd"}},
                                         .waiting_max = waiting_max,
                                         .batch_max = 200,
@@ -147,6 +148,87 @@ TEST_F(SpanExporterTest, WhatIsRefusedIsNotRepeated) {
   EXPECT_THAT(testing::internal::GetCapturedStderr(),
               testing::AllOf(testing::HasSubstr("HTTP 400: no such tenant"),
                              testing::HasSubstr("refuses some of the spans")));
+}
+
+TEST_F(SpanExporterTest, EverySuccessStatusCountsAsSent) {
+  SpanCollector collector;
+  auto exporter = To(collector.url());
+  size_t batches = 0;
+  for (const auto& [status, body] : std::vector<std::pair<int, std::string>>{
+           {202, "Accepted"}, {204, ""}, {200, std::string(100'000, ' ')}}) {
+    collector.Answer(status, body);
+    exporter->Take(CommittedOfThree());
+    ASSERT_TRUE(Sent(++batches * kSpans)) << status;
+  }
+  EXPECT_EQ(collector.requests(), batches);
+  EXPECT_EQ(metrics_.dropped.value(), 0u);
+}
+
+TEST_F(SpanExporterTest, AWarningOfTheCollectorIsLogged) {
+  SpanCollector collector;
+  collector.Answer(200, R"({"partialSuccess":{"errorMessage":"near the quota"}})");
+  auto exporter = To(collector.url());
+  testing::internal::CaptureStderr();
+  exporter->Take(CommittedOfThree());
+  EXPECT_TRUE(Sent(kSpans));
+  exporter.reset();
+  EXPECT_THAT(testing::internal::GetCapturedStderr(), testing::HasSubstr("near the quota"));
+}
+
+TEST_F(SpanExporterTest, RetryAfterOverridesTheBackoff) {
+  SpanCollector collector;
+  collector.Answer(429, "{}", "1");
+  auto exporter = To(collector.url());
+  const auto before = steady_clock::now();
+  exporter->Take(CommittedOfThree());
+  ASSERT_TRUE(collector.WaitFor([&] { return collector.requests() >= 2; }));
+  EXPECT_GE(steady_clock::now() - before, 1s);
+}
+
+Result<CollectorAnswer> PostNoSpans(Collector& client) {
+  return client.Post(OtlpBody({}, {}, {}), test_support::kHangTimeout);
+}
+
+TEST(CollectorRequestTest, RetryAfterMayBeADate) {
+  SpanCollector collector;
+  Collector client(ParseCollectorUrl(collector.url()).value(), {});
+  collector.Answer(503, "{}", "Fri, 01 Jan 2100 00:00:00 GMT");
+  EXPECT_GT(PostNoSpans(client).value().retry_after_s, 3600);
+  collector.Answer(503, "{}", "Sat, 01 Jan 2000 00:00:00 GMT");
+  EXPECT_EQ(PostNoSpans(client).value().retry_after_s, 0);
+}
+
+TEST(CollectorRequestTest, HeadersAreRereadAndMaskedInErrors) {
+  SpanCollector collector;
+  const test_support::TempDir dir;
+  const std::string file = dir.File("headers");
+  Collector client(ParseCollectorUrl(collector.url()).value(), {.headers_file = file});
+  EXPECT_FALSE(PostNoSpans(client).ok());
+  EXPECT_EQ(collector.requests(), 0u);
+  for (const std::string token : {"old", "new"}) {
+    ASSERT_TRUE(test_support::WriteFile(file, "Authorization: Bearer " + token).ok());
+    ASSERT_EQ(::chmod(file.c_str(), 0600), 0);
+    collector.Answer(401, nlohmann::json{{"message", "bad token " + token}}.dump());
+    EXPECT_EQ(PostNoSpans(client).value().message, "bad token ***");
+    EXPECT_EQ(collector.header("Authorization"), "Bearer " + token);
+  }
+}
+
+TEST(CollectorRequestTest, ClientCertificateHeadersAndGzip) {
+  const auto ours = test_support::PathsOf(test_support::TestCertificates(), "client");
+  const SpanCollector collector(test_support::PathsOf(test_support::TestCertificates(), "node"),
+                                /*require_client_certificate=*/true);
+  const CollectorUrl url = ParseCollectorUrl(collector.url()).value();
+  Collector anonymous(url, {.tls = {ours.ca_file, "", ""}});
+  EXPECT_THAT(PostNoSpans(anonymous).status().message(), testing::HasSubstr("otlp_tls_cert_file"));
+  const std::string token(5'000, 't');
+  Collector client(url, {.tls = {ours.ca_file, ours.cert_file, ours.key_file},
+                         .headers = {{"key", token}},
+                         .gzip = true});
+  EXPECT_EQ(PostNoSpans(client).value().status, 200);
+  EXPECT_EQ(collector.header("key"), token);
+  EXPECT_EQ(collector.header("Content-Encoding"), "gzip");
+  EXPECT_THAT(collector.complaints(), testing::IsEmpty());
 }
 
 TEST_F(SpanExporterTest, StoppingFlushesQueuedSpans) { FlushOnStop(); }
