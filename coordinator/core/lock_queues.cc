@@ -85,6 +85,11 @@ void LockQueues::Watch(Call call, const std::string& name, uint64_t seen, Monoto
   due_.insert({{until, call}, name});
 }
 
+void LockQueues::Cancel(Call call, const std::string& name) {
+  const auto found = queues_.find(name);
+  if (found != queues_.end()) Remove(name, &found->second, call, Result::kCancelled);
+}
+
 uint64_t LockQueues::StateOf(const std::string& name) const {
   const NamedLocks::Holders* holders = locks_.Find(name);
   if (holders == nullptr) return 0;
@@ -117,11 +122,12 @@ void LockQueues::Go(const std::string& name, Queue* queue) {
   });
   bool open = true;
   for (InQueue& one : queue->waiters) {
+    if (std::exchange(one.overdue, false)) RearmTimeouts(one);
     const Wish& wish = one.waiter.wish;
-    const bool holds =
-        std::any_of(after.begin(), after.end(),
-                    [&](const NamedLocks::Holder& holder) { return holder.owner == wish.owner; });
-    if (!holds) {
+    one.held = std::any_of(after.begin(), after.end(), [&](const NamedLocks::Holder& holder) {
+      return holder.owner == wish.owner;
+    });
+    if (!one.held) {
       open = (open || MutantOn(Mutant::kLockWaiterPassed)) &&
              (NamedLocks::MayShare(after, wish.shared) || MutantOn(Mutant::kLockGrantedUnseen));
       if (!open) continue;
@@ -173,13 +179,13 @@ void LockQueues::Settle(const std::string& name, Queue* queue, MonotonicTime now
     const NamedLocks::Holder* holder = locks_.FindHolder(name, owner);
     if (holder == nullptr || IsEnding(owner)) {
       // Those whose time was up while the log had their grant have to hear that now.
-      for (const Asked& asked : it->calls) due_.insert({{asked.until, asked.call}, name});
+      RearmTimeouts(*it);
       it = it->calls.empty() ? queue->waiters.erase(it) : std::next(it);
       continue;
     }
     if (owner.client != 0) Keep(owner.client, now + lease_);
     // Whoever asked for it has given up meanwhile.
-    if (it->calls.empty()) queue->leavers.push_back({.owner = owner, .calls = {}});
+    if (it->calls.empty() && !it->held) queue->leavers.push_back({.owner = owner, .calls = {}});
     for (const Asked& asked : it->calls) Say(asked, name, Result::kHeld, holder->token);
     it = queue->waiters.erase(it);
   }
@@ -270,25 +276,53 @@ void LockQueues::GiveUp(const std::string& name, Call call) {
   const auto found = queues_.find(name);
   if (found == queues_.end()) return;
   Queue& queue = found->second;
-  const auto is_it = [&](const Asked& asked) { return asked.call == call; };
   for (InQueue& one : queue.waiters) {
-    const auto asked = std::find_if(one.calls.begin(), one.calls.end(), is_it);
-    if (asked == one.calls.end()) continue;
+    if (std::ranges::find(one.calls, call, &Asked::call) == one.calls.end()) continue;
     if (one.proposed) return;  // Its grant is on its way to the log, whose answer comes soon.
-    Say(*asked, name, Result::kTimeUp);
-    one.calls.erase(asked);
+    // Waiting for the log is not waiting for the lock.
+    if (queue.busy && !IsBlocked(queue, one)) {
+      one.overdue = true;
+      return;
+    }
     break;
   }
-  std::erase_if(queue.waiters,
+  Remove(name, &queue, call, Result::kTimeUp);
+}
+
+void LockQueues::Remove(const std::string& name, Queue* queue, Call call, Result result) {
+  const auto answer = [&](const Asked& asked) {
+    if (asked.call == call) Say(asked, name, result);
+    return asked.call == call;
+  };
+  for (InQueue& one : queue->waiters) std::erase_if(one.calls, answer);
+  std::erase_if(queue->waiters,
                 [](const InQueue& one) { return one.calls.empty() && !one.proposed; });
-  std::erase_if(queue.watchers, [&](const Watcher& watcher) {
-    if (!is_it(watcher.asked)) return false;
-    Say(watcher.asked, name, Result::kTimeUp);
-    return true;
-  });
+  std::erase_if(queue->watchers, [&](const Watcher& watcher) { return answer(watcher.asked); });
   // Others may have waited behind it alone.
-  Go(name, &queue);
+  Go(name, queue);
   EraseIfIdle(name);
+}
+
+bool LockQueues::IsBlocked(const Queue& queue, const InQueue& waiter) const {
+  const Wish& wish = waiter.waiter.wish;
+  const auto stays = [&](const LockOwner& owner) {
+    return !IsEnding(owner) &&
+           std::ranges::find(queue.leavers, owner, &Leaver::owner) == queue.leavers.end();
+  };
+  if (locks_.FindHolder(wish.name, wish.owner) != nullptr && stays(wish.owner)) return false;
+  for (const InQueue& earlier : queue.waiters) {
+    if (&earlier == &waiter) break;
+    if (!earlier.calls.empty() && !(wish.shared && earlier.waiter.wish.shared)) return true;
+  }
+  const NamedLocks::Holders* holders = locks_.Find(wish.name);
+  return holders != nullptr && !NamedLocks::MayShare(*holders, wish.shared) &&
+         std::ranges::any_of(*holders, stays, &NamedLocks::Holder::owner);
+}
+
+void LockQueues::RearmTimeouts(const InQueue& waiter) {
+  for (const Asked& asked : waiter.calls) {
+    due_.insert({{asked.until, asked.call}, waiter.waiter.wish.name});
+  }
 }
 
 void LockQueues::HasEnded(const LockOwner& owner) {

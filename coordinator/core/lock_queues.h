@@ -34,6 +34,7 @@ class LockQueues {
     kShared,    // The owner has it, or waits for it, as one of several, and wants it alone.
     kRefused,   // The log did not take the record: nothing was done.
     kLeadLost,  // Only the next leader can tell.
+    kCancelled,
   };
   struct Answer {
     Call call = 0;
@@ -76,6 +77,9 @@ class LockQueues {
   bool Renew(uint64_t client, MonotonicTime now);
   // Waits until StateOf(name) is not `seen` any more.
   void Watch(Call call, const std::string& name, uint64_t seen, MonotonicTime until);
+  // Ends a waiting Acquire or Watch. A grant in flight is released once it is applied, unless
+  // another call waits for it or the owner held the lock before.
+  void Cancel(Call call, const std::string& name);
   // A number for who holds it now; 0: nobody.
   uint64_t StateOf(const std::string& name) const;
 
@@ -116,6 +120,8 @@ class LockQueues {
     Waiter waiter;
     std::vector<Asked> calls;  // Empty: all have given up, and the grant is on its way to the log.
     bool proposed = false;
+    bool held = false;     // The owner already held the lock when the grant was proposed.
+    bool overdue = false;  // A call's timeout is deferred until the record in flight is applied.
   };
   struct Leaver {
     LockOwner owner;
@@ -136,6 +142,10 @@ class LockQueues {
   void Go(const std::string& name, Queue* queue);
   void Settle(const std::string& name, Queue* queue, MonotonicTime now);
   void GiveUp(const std::string& name, Call call);
+  void Remove(const std::string& name, Queue* queue, Call call, Result result);
+  // Whether a holder that stays, or an earlier waiter, conflicts with `waiter`.
+  bool IsBlocked(const Queue& queue, const InQueue& waiter) const;
+  void RearmTimeouts(const InQueue& waiter);
   void EraseIfIdle(const std::string& name);
   void Keep(uint64_t client, MonotonicTime until);
   // What it holds is its own only until the record that takes it away, which is on its way.

@@ -48,6 +48,7 @@ void Conversation::Introduce(uint64_t client) {
 }
 
 void Conversation::Leave() {
+  if (lock_caller_ != 0) drivers_.first().Post(LockCallerGone{std::exchange(lock_caller_, 0)});
   if (connection_ != 0) drivers_.Went(std::exchange(connection_, 0));
 }
 
@@ -90,6 +91,10 @@ void Conversation::Read(uint64_t id, const Request& request) {
   answer_to(&call->reply);
   NoteClient(*call, [this] { return client_; });
   if constexpr (std::is_same_v<Request, v1::BeginRequest>) call->came = SystemClock().Now();
+  if constexpr (std::is_same_v<Request, v1::AcquireLockRequest>) {
+    if (lock_caller_ == 0) lock_caller_ = driver.NextConnection();
+    call->caller = lock_caller_;
+  }
   auto batch = std::ranges::find(batches_, &driver, &Batch::driver);
   if (batch == batches_.end()) {
     batches_.push_back({.driver = &driver, .events = {}, .ids = {}});

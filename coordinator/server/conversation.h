@@ -23,6 +23,7 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
 
   // The connection is also an Attend of this client, until Leave. Only the first counts, and not 0.
   void Introduce(uint64_t client);
+  // Also cancels the calls that wait for a lock.
   void Leave();
   // Keeps the call for Post, or gathers why not.
   void Read(const v1::ClientCall& call);
@@ -56,7 +57,8 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
 
   Drivers& drivers_;
   const std::string client_;
-  uint64_t connection_ = 0;  // As in ClientCame; 0: nobody was introduced.
+  uint64_t connection_ = 0;   // As in ClientCame; 0: nobody was introduced.
+  uint64_t lock_caller_ = 0;  // As in LockCallerGone; 0: no lock was requested.
   std::vector<Batch> batches_;
   std::atomic<bool> flush_due_ = false;  // A driver will call Flush.
 };

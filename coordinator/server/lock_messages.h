@@ -23,6 +23,7 @@ struct AcquireLockCall {
   Duration wait{};
   std::string label{};
   Reply<AcquireLockAnswer> reply{};
+  uint64_t caller = 0;  // See LockCallerGone. 0: the call cannot be cancelled.
 };
 
 struct ReleaseLockAnswer {};
@@ -72,6 +73,12 @@ struct WatchLockCall {
   uint64_t seen = 0;
   Duration wait{};
   Reply<WatchLockAnswer> reply{};
+  uint64_t caller = 0;  // As in AcquireLockCall.
+};
+
+// A unary call was cancelled, or a connection has closed. Posted after the caller's last call.
+struct LockCallerGone {
+  uint64_t caller = 0;  // From Driver::NextConnection.
 };
 
 struct ListLocksAnswer {

@@ -18,12 +18,37 @@ grpc::ServerUnaryReactor* Serve(Driver& driver, grpc::CallbackServerContext* con
   return Forward(driver, reactor, *std::move(call));
 }
 
+// Reports a cancelled call to the driver, which then finishes it. Deletes itself.
+class LockWaitReactor final : public grpc::ServerUnaryReactor {
+ public:
+  LockWaitReactor(Driver& driver, uint64_t caller) : driver_(driver), caller_(caller) {}
+
+ private:
+  // gRPC calls this only after the method has returned, so the event follows the call.
+  void OnCancel() override { driver_.Post(LockCallerGone{caller_}); }
+  void OnDone() override { delete this; }
+
+  Driver& driver_;
+  const uint64_t caller_;
+};
+
+template <typename Request, typename Proto>
+grpc::ServerUnaryReactor* ServeCancellable(Driver& driver, grpc::CallbackServerContext* context,
+                                           const Request& request, Proto* reply) {
+  auto call = FromProto(request);
+  if (!call.ok()) return Refuse(context->DefaultReactor(), call.status());
+  call->caller = driver.NextConnection();
+  auto* reactor = new LockWaitReactor(driver, call->caller);
+  FinishWith(reactor, reply, &call->reply);
+  return Forward(driver, reactor, *std::move(call));
+}
+
 }  // namespace
 
 grpc::ServerUnaryReactor* LockService::AcquireLock(grpc::CallbackServerContext* context,
                                                    const v1::AcquireLockRequest* request,
                                                    v1::AcquireLockReply* reply) {
-  return Serve(driver_, context, *request, reply);
+  return ServeCancellable(driver_, context, *request, reply);
 }
 
 grpc::ServerUnaryReactor* LockService::ReleaseLock(grpc::CallbackServerContext* context,
@@ -47,7 +72,7 @@ grpc::ServerUnaryReactor* LockService::CheckLock(grpc::CallbackServerContext* co
 grpc::ServerUnaryReactor* LockService::WatchLock(grpc::CallbackServerContext* context,
                                                  const v1::WatchLockRequest* request,
                                                  v1::WatchLockReply* reply) {
-  return Serve(driver_, context, *request, reply);
+  return ServeCancellable(driver_, context, *request, reply);
 }
 
 grpc::ServerUnaryReactor* LockService::ListLocks(grpc::CallbackServerContext* context,

@@ -1,6 +1,7 @@
 #include "coordinator/server/locks.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <variant>
@@ -58,6 +59,15 @@ LockQueues::Call Locks::Await(Heard heard) {
   return last_call_;
 }
 
+LockQueues::Call Locks::AwaitFor(uint64_t caller, const std::string& name, Heard heard) {
+  const LockQueues::Call call = Await([this, caller, heard = std::move(heard)](const auto& answer) {
+    cancellable_.erase({caller, answer.call});
+    heard(answer);
+  });
+  if (caller != 0) cancellable_.emplace(std::pair(caller, call), name);
+  return call;
+}
+
 Refusal Locks::RefusalFor(LockQueues::Result result) const {
   switch (result) {
     case LockQueues::Result::kOver:
@@ -75,6 +85,12 @@ Refusal Locks::RefusalFor(LockQueues::Result result) const {
               {}};
     case LockQueues::Result::kLeadLost:
       return lost_;
+    case LockQueues::Result::kCancelled:
+      return {Unavailable("the call was cancelled while it waited for the lock: retry"),
+              Reason::kNone,
+              0,
+              {},
+              {}};
     case LockQueues::Result::kHeld:
     case LockQueues::Result::kReleased:
     case LockQueues::Result::kTimeUp:
@@ -115,19 +131,20 @@ void Locks::Acquire(AcquireLockCall& call) {
   if (node_.IsOfFurtherGroup(call.owner.transaction)) watched_.Watch(call.owner.transaction);
   const Duration lease = call.owner.client == 0 ? Duration{} : Duration(node_.limits.lock_lease);
   const LockQueues::Call number =
-      Await([this, lease, name = call.name, reply = std::move(call.reply)](const auto& heard) {
-        if (heard.result == LockQueues::Result::kHeld) {
-          return reply(AcquireLockAnswer{.token = heard.token, .lease = lease});
-        }
-        if (heard.result != LockQueues::Result::kTimeUp &&
-            heard.result != LockQueues::Result::kReleased) {
-          return reply(RefusalFor(heard.result));
-        }
-        AcquireLockAnswer answer;
-        const NamedLocks::Holders* holders = node_.table.state().locks.Find(name);
-        if (holders != nullptr) answer.holders = *holders;
-        reply(std::move(answer));
-      });
+      AwaitFor(call.caller, call.name,
+               [this, lease, name = call.name, reply = std::move(call.reply)](const auto& heard) {
+                 if (heard.result == LockQueues::Result::kHeld) {
+                   return reply(AcquireLockAnswer{.token = heard.token, .lease = lease});
+                 }
+                 if (heard.result != LockQueues::Result::kTimeUp &&
+                     heard.result != LockQueues::Result::kReleased) {
+                   return reply(RefusalFor(heard.result));
+                 }
+                 AcquireLockAnswer answer;
+                 const NamedLocks::Holders* holders = node_.table.state().locks.Find(name);
+                 if (holders != nullptr) answer.holders = *holders;
+                 reply(std::move(answer));
+               });
   queues_.Acquire(number,
                   {.name = std::move(call.name),
                    .owner = std::move(call.owner),
@@ -199,10 +216,11 @@ void Locks::Watch(WatchLockCall& call) {
   if (auto refusal = WhyNot()) return call.reply(*std::move(refusal));
   if (queues_.waiting() >= kWaitingMax) call.wait = {};
   const LockQueues::Call number =
-      Await([this, name = call.name, reply = std::move(call.reply)](const auto& heard) {
-        if (heard.result == LockQueues::Result::kLeadLost) return reply(lost_);
-        reply(WatchLockAnswer{.lock = ViewOf(name), .state = queues_.StateOf(name)});
-      });
+      AwaitFor(call.caller, call.name,
+               [this, name = call.name, reply = std::move(call.reply)](const auto& heard) {
+                 if (heard.result == LockQueues::Result::kLeadLost) return reply(lost_);
+                 reply(WatchLockAnswer{.lock = ViewOf(name), .state = queues_.StateOf(name)});
+               });
   queues_.Watch(number, call.name, call.seen, node_.now + call.wait);
 }
 
@@ -247,6 +265,14 @@ void Locks::Applied(const std::vector<LockChange>& own) {
 void Locks::TransactionOver(const Gtrid& gtrid, bool committed) {
   watched_.Changed(gtrid);
   if (node_.HasLocks()) queues_.TransactionOver(gtrid, committed);
+}
+
+void Locks::CallerGone(uint64_t caller) {
+  // Newest first, so that no call of this caller moves up and is granted.
+  for (auto it = std::make_reverse_iterator(cancellable_.lower_bound({caller + 1, 0}));
+       it != cancellable_.rend() && it->first.first == caller; ++it) {
+    queues_.Cancel(it->first.second, it->second);
+  }
 }
 
 void Locks::Hear(const GroupNote& note) {

@@ -3,8 +3,11 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <optional>
+#include <string>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "coordinator/core/lock_queues.h"
@@ -45,6 +48,8 @@ class Locks {
   void TransactionOver(const Gtrid& gtrid, bool committed);
   // Its END was applied.
   void TransactionEnded(const Gtrid& gtrid) { watched_.Changed(gtrid); }
+  // Cancels the waiting calls of `caller`. The locks that it holds are unaffected.
+  void CallerGone(uint64_t caller);
   // kWatch and kOver.
   void Hear(const GroupNote& note);
   void LeadTaken();
@@ -62,6 +67,8 @@ class Locks {
   std::optional<Refusal> WhyNot() const;
   std::optional<Refusal> WhyNotFor(const LockOwner& owner) const;
   LockQueues::Call Await(Heard heard);
+  // As Await, for a call that CallerGone can cancel.
+  LockQueues::Call AwaitFor(uint64_t caller, const std::string& name, Heard heard);
   // The call comes again once this node has proved that it leads. A leader that was replaced just
   // now does not know who got a lock since, and can't keep anybody's.
   template <typename Call>
@@ -75,6 +82,8 @@ class Locks {
   LockQueues queues_;
   LockQueues::Call last_call_ = 0;
   std::unordered_map<LockQueues::Call, Heard> waiting_;
+  // The lock that each call waits for, by caller.
+  std::map<std::pair<uint64_t, LockQueues::Call>, std::string> cancellable_;
   std::optional<TimerQueue::Id> timer_;
   Refusal lost_;  // Why the lead was lost.
 };

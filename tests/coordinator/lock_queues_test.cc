@@ -107,6 +107,58 @@ TEST_F(Locks, WhoeverDoesNotWaitHearsAtOnceThatItIsHeld) {
   EXPECT_FALSE(queues_.Next() && *queues_.Next() <= now_) << "nothing is due any more";
 }
 
+TEST_F(Locks, SharedRequestsDoNotTimeOutOnEachOthersRecords) {
+  Acquire("a", Client(1), {}, /*shared=*/true);
+  const auto writer = Acquire("a", Client(2));
+  const auto reader = Acquire("a", Client(3), {}, /*shared=*/true);
+  Pass({});
+  EXPECT_EQ(ResultOf(writer), Result::kTimeUp);
+  Settle();
+  EXPECT_EQ(ResultOf(reader), Result::kHeld);
+  Release("a", Client(1));
+  const auto during_release = Acquire("a", Client(4), {}, /*shared=*/true);
+  Pass({});
+  Settle();
+  EXPECT_EQ(ResultOf(during_release), Result::kHeld);
+}
+
+TEST_F(Locks, ACancelledWaiterUnblocksThoseBehindIt) {
+  Acquire("a", Client(1), {}, /*shared=*/true);
+  const auto writer = Acquire("a", Client(2), seconds(5));
+  const auto reader = Acquire("a", Client(3), seconds(5), /*shared=*/true);
+  Settle();
+  queues_.Cancel(writer, "a");
+  Settle();
+  EXPECT_EQ(ResultOf(writer), Result::kCancelled);
+  EXPECT_EQ(ResultOf(reader), Result::kHeld);
+  EXPECT_EQ(queues_.waiting(), 0u);
+}
+
+TEST_F(Locks, AGrantThatIsCancelledInFlightIsReleased) {
+  queues_.Cancel(Acquire("a", Client(1)), "a");
+  Settle();
+  EXPECT_EQ(locks_.Find("a"), nullptr);
+}
+
+TEST_F(Locks, ARetryOfACancelledCallKeepsItsGrant) {
+  queues_.Cancel(Acquire("a", Client(1)), "a");
+  const auto retry = Acquire("a", Client(1));
+  Pass({});
+  Settle();
+  ASSERT_NE(locks_.Find("a"), nullptr);
+  EXPECT_EQ(Heard(retry),
+            (LockQueues::Answer{retry, Result::kHeld, locks_.Find("a")->at(0).token}));
+}
+
+TEST_F(Locks, CancellingARepeatedCallKeepsTheLockThatIsHeld) {
+  const LockOwner owner = Of(Transaction(1));
+  Acquire("a", owner);
+  Settle();
+  queues_.Cancel(Acquire("a", owner), "a");
+  Settle();
+  EXPECT_NE(locks_.FindHolder("a", owner), nullptr);
+}
+
 TEST_F(Locks, SeveralMayShareOneAndWhoeverWantsItAloneIsNotPassed) {
   const auto reader = Acquire("a", Client(1), {}, /*shared=*/true);
   Settle();
@@ -362,7 +414,7 @@ std::string Shuffle(uint64_t seed) {
     const std::string name(1, static_cast<char>('a' + random() % 3));
     const LockOwner owner =
         random() % 4 == 0 ? Of(Transaction(random() % 4)) : Client(1 + random() % 4, random() % 2);
-    switch (random() % 9) {
+    switch (random() % 10) {
       case 0:
       case 1:
       case 2:
@@ -382,6 +434,9 @@ std::string Shuffle(uint64_t seed) {
         break;
       case 6:
         if (queues.Renew(owner.client, now)) referee.Renewed(owner.client, now);
+        break;
+      case 7:
+        queues.Cancel(call - 1 - random() % 8, name);
         break;
       default:
         if (under_way.empty()) break;

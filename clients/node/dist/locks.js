@@ -48,7 +48,17 @@ class NamedLock {
     static async acquire(links, name, options) {
         // Each lock has a lease of its own, so one whose grant or release was lost expires despite other locks.
         const owner = { client: (0, node_crypto_1.randomInt)(1, 2 ** 48 - 1), number: 1 };
-        const lock = new NamedLock(links, owner, name, await acquire(links, name, owner, options));
+        // Closing a gRPC channel does not cancel its calls, so `client.close` must take the waiter out of the queue.
+        const cancel = new AbortController();
+        const waiter = {
+            release: () => {
+                cancel.abort(new errors_js_1.AssentError('UNAVAILABLE', `the client was closed while waiting for lock ${JSON.stringify(name)}`));
+                return Promise.resolve();
+            },
+        };
+        links.locks.add(waiter);
+        const token = await acquire(links, name, owner, options, cancel.signal).finally(() => links.locks.delete(waiter));
+        const lock = new NamedLock(links, owner, name, token);
         links.locks.add(lock);
         // The lease counts from the sending of a call, and AcquireLock may have waited for longer than it lasts.
         await lock.#renew();

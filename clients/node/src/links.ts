@@ -14,7 +14,7 @@ export interface Links {
   readonly kinds: Kinds;
   readonly reports: Reports;
   readonly attendance: Attendance;
-  /** The named locks that this client has not released. */
+  /** The named locks that this client waits for or has not released. */
   readonly locks: Set<{release(): Promise<void>}>;
   /** Commits that continue after their callers were cancelled. */
   readonly commits: Set<Promise<unknown>>;

@@ -134,6 +134,15 @@ test('a lock renews its lease, and reports its loss', {timeout: HANG_TIMEOUT_MS}
   assert.deepEqual([lock.held, lock.signal.reason.code], [false, 'LOCK_LOST']);
 });
 
+test('closing the client cancels a wait for a lock', {timeout: HANG_TIMEOUT_MS}, async () => {
+  const asked = new AbortController();
+  const {client} = await cluster([{AcquireLock: () => new Promise(() => { asked.abort(); })}]);
+  const cancelled = assert.rejects(client.lock('a', {waitMs: 3_600_000}), {code: 'UNAVAILABLE', message: /closed/});
+  await once(asked.signal, 'abort');
+  await client.close();
+  await cancelled;
+});
+
 test('transaction control is recognized in any spelling, and never inside quoted text', () => {
   const cases = [
     [true, '/* a /* b */ c */ -- d\n end work;', 'commit'], [true, 'abort', 'rollback'],
