@@ -1,56 +1,64 @@
 #include "ctl/child.h"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <array>
 #include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <string_view>
+#include <utility>
 
-#include "base/visible.h"
+#include "ctl/descendants.h"
 
 namespace assent::ctl {
 namespace {
 
-constexpr int kSignalled = 128;
+std::atomic<int> guard_channel = -1;  // For the signal handler.
 
-// Of the child; 0: there is none yet, and who was to hear this signal.
-std::atomic<pid_t> child_to_tell = 0;
-std::atomic<int> early = 0;
+void SendOrder(int channel, const GuardOrder& order) {
+  send(channel, &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
 
-void PassOn(int signal) {
-  const pid_t child = child_to_tell.load();
-  if (child == 0) {
-    early.store(signal);
-  } else {
-    kill(child, signal);
+void ForwardToGuard(int number, siginfo_t* info, void*) {
+  const int saved = errno;
+  SendOrder(guard_channel,
+            {.signal = number, .from_keyboard = info->si_code == SI_KERNEL && number != SIGHUP});
+  errno = saved;
+}
+
+void ForwardSignalsTo(int channel) {
+  guard_channel = channel;
+  struct sigaction forward {};
+  forward.sa_sigaction = ForwardToGuard;
+  forward.sa_flags = SA_RESTART | SA_SIGINFO;
+  for (const int number : kForwardedSignals) {
+    struct sigaction before {};
+    sigaction(number, nullptr, &before);
+    const bool nohup = number == SIGHUP && before.sa_handler == SIG_IGN;
+    if (!nohup) sigaction(number, &forward, nullptr);
   }
 }
 
-// Runs the program in place of this process; what went wrong is written to `failure`. Nothing here
-// allocates: other threads of the parent may have held the locks of that.
-[[noreturn]] void Become(char* const* arguments, char* const* environment, pid_t parent,
-                         int failure) {
-  // It must not go on without the lock that nobody keeps for it any more.
-  prctl(PR_SET_PDEATHSIG, SIGTERM);
-  if (getppid() != parent) _exit(kSignalled + SIGTERM);
-  execvpe(arguments[0], arguments, environment);
-  const int error = errno;
-  const ssize_t written = write(failure, &error, sizeof(error));
-  _exit(written > 0 ? 127 : 126);
+Status CannotStartChild(int error) {
+  return Internal(std::string("no program can be started: ") + std::strerror(error));
 }
 
 }  // namespace
 
-Result<Child> Child::Start(const std::vector<std::string>& command, const std::string& name,
-                           const std::string& value) {
+Child::~Child() {
+  guard_channel = -1;
+  if (channel_ >= 0) close(channel_);
+  if (guard_ != 0) waitpid(guard_, nullptr, 0);
+}
+
+Status Child::Start(const std::vector<std::string>& command, const std::string& name,
+                    const std::string& value, const ChildDeadlines& deadlines,
+                    std::chrono::milliseconds kill_after) {
   std::vector<char*> arguments;
   for (const std::string& one : command) arguments.push_back(const_cast<char*>(one.c_str()));
   arguments.push_back(nullptr);
@@ -60,41 +68,65 @@ Result<Child> Child::Start(const std::vector<std::string>& command, const std::s
     if (!std::string_view(*line).starts_with(name + "=")) environment.push_back(*line);
   }
   environment.push_back(nullptr);
+  GuardPlan plan{.arguments = arguments.data(),
+                 .environment = environment.data(),
+                 .deadlines = deadlines,
+                 .kill_after = kill_after};
 
-  std::array<int, 2> failure{};
-  if (pipe2(failure.data(), O_CLOEXEC) != 0) {
-    return Internal(std::string("no program can be started: ") + std::strerror(errno));
+  int ends[2];
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
+    return CannotStartChild(errno);
   }
-  struct sigaction pass_on {};
-  pass_on.sa_handler = PassOn;
-  pass_on.sa_flags = SA_RESTART;
-  for (const int signal : {SIGHUP, SIGINT, SIGTERM}) sigaction(signal, &pass_on, nullptr);
-  const pid_t parent = getpid();
-  const pid_t pid = fork();
-  if (pid == 0) Become(arguments.data(), environment.data(), parent, failure[1]);
-  close(failure[1]);
-  int error = pid < 0 ? errno : 0;
-  // Ends without a word as soon as the program runs.
-  if (pid > 0 && read(failure[0], &error, sizeof(error)) > 0) waitpid(pid, nullptr, 0);
-  close(failure[0]);
-  if (error == 0) {
-    child_to_tell.store(pid);
-    if (const int signal = early.exchange(0); signal != 0) kill(pid, signal);
-    return Child(pid);
+  channel_ = ends[0];
+  const auto inherited = FindDescendants();
+  inherited_.assign(inherited.begin(), inherited.end());
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  ForwardSignalsTo(channel_);
+  sigset_t all;
+  sigfillset(&all);
+  pthread_sigmask(SIG_SETMASK, &all, &plan.signal_mask);
+  const pid_t guard = fork();
+  if (guard == 0) {
+    close(channel_);
+    RunGuard(plan, ends[1]);
   }
-  return NotFound("'" + Visible(command.front()) + "' can't be run: " + std::strerror(error));
+  const int error = errno;
+  pthread_sigmask(SIG_SETMASK, &plan.signal_mask, nullptr);
+  close(ends[1]);
+  if (guard < 0) return CannotStartChild(error);
+  guard_ = guard;
+  return Ok();
 }
 
-std::optional<int> Child::WaitFor(std::chrono::milliseconds time) {
-  const int child = static_cast<int>(syscall(SYS_pidfd_open, pid_, 0));
-  pollfd ended{.fd = child, .events = POLLIN, .revents = 0};
-  poll(&ended, 1, static_cast<int>(time.count()));
-  if (child >= 0) close(child);
-  int status = 0;
-  if (waitpid(pid_, &status, WNOHANG) != pid_) return std::nullopt;
-  return WIFSIGNALED(status) ? kSignalled + WTERMSIG(status) : WEXITSTATUS(status);
+void Child::SetDeadlines(const ChildDeadlines& deadlines) const {
+  SendOrder(channel_, {.deadlines = deadlines});
 }
 
-void Child::Stop() const { kill(pid_, SIGTERM); }
+std::optional<ChildOutcome> Child::WaitFor(std::chrono::milliseconds time) {
+  if (guard_ != 0) {
+    pollfd report{.fd = channel_, .events = POLLIN, .revents = 0};
+    poll(&report, 1, static_cast<int>(time.count()));
+    ChildOutcome outcome;
+    ssize_t size = 0;
+    do {  // If the guard has left orders unread, ECONNRESET precedes its report.
+      size = recv(channel_, &outcome, sizeof outcome, MSG_DONTWAIT);
+    } while (size < 0 && errno == ECONNRESET);
+    if (size < 0) return std::nullopt;
+    waitpid(std::exchange(guard_, 0), nullptr, 0);
+    if (size > 0) return outcome;
+  }
+  if (!KillOrphans()) return ChildOutcome{.exit_code = 128 + SIGKILL};
+  poll(nullptr, 0, 20);
+  return std::nullopt;
+}
+
+bool Child::KillOrphans() const {
+  const auto orphans = FindDescendants(inherited_);
+  for (const pid_t pid : orphans) {
+    kill(pid, SIGKILL);
+    waitpid(pid, nullptr, WNOHANG);
+  }
+  return !orphans.empty();
+}
 
 }  // namespace assent::ctl

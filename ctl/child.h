@@ -1,4 +1,4 @@
-// A program that assentctl runs, and that does not outlive it.
+// A program that assentctl runs under a guard process (child_guard.h).
 #pragma once
 
 #include <sys/types.h>
@@ -9,25 +9,34 @@
 #include <vector>
 
 #include "base/status.h"
+#include "ctl/child_guard.h"
 
 namespace assent::ctl {
 
+// One at a time in a process, because it takes over kForwardedSignals.
 class Child {
  public:
-  // Found along PATH; `name` = `value` is in its environment. From now on SIGHUP, SIGINT and
-  // SIGTERM go to it. NOT_FOUND: there is no such program.
-  static Result<Child> Start(const std::vector<std::string>& command, const std::string& name,
-                             const std::string& value);
+  Child() = default;
+  ~Child();
+  Child(const Child&) = delete;
+  Child& operator=(const Child&) = delete;
 
-  // How it ended, as a shell says it: 128 and the signal, if one ended it. Nothing: it runs on.
-  std::optional<int> WaitFor(std::chrono::milliseconds time);
-  // Asks it to end.
-  void Stop() const;
+  // Searches PATH for the program, and sets `name` to `value` in its environment. WaitFor reports a
+  // program that cannot be executed.
+  Status Start(const std::vector<std::string>& command, const std::string& name,
+               const std::string& value, const ChildDeadlines& deadlines,
+               std::chrono::milliseconds kill_after);
+  void SetDeadlines(const ChildDeadlines& deadlines) const;
+  // Nothing: the program or one of its descendants is still running.
+  std::optional<ChildOutcome> WaitFor(std::chrono::milliseconds time);
 
  private:
-  explicit Child(pid_t pid) : pid_(pid) {}
+  // For when the guard itself was killed. False: no process is left.
+  bool KillOrphans() const;
 
-  pid_t pid_;
+  pid_t guard_ = 0;  // 0: not running.
+  int channel_ = -1;
+  std::vector<pid_t> inherited_;  // Started by a shell that then executed assentctl.
 };
 
 }  // namespace assent::ctl

@@ -3,7 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstring>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "base/random.h"
@@ -108,11 +110,15 @@ class Holder {
     if (!reply.ok() || reply->token() == 0) return reply;
     lasts_ = milliseconds(reply->lease_ms());
     until_ = steady_clock::now() + lasts_;
-    // After a long wait all that is known is when it was asked for.
-    if (!Renew()) return FailedPrecondition("the lock was lost at once: try again");
-    return reply;
+    // The grant came at an unknown time in the wait, so only a renewal dates the lease.
+    while (left() > milliseconds(0)) {
+      if (Renew() && steady_clock::now() < deadlines().terminate) return reply;
+      std::this_thread::sleep_for(pause());
+    }
+    GiveBack();
+    return FailedPrecondition("the lock was lost at once: try again");
   }
-  // False: it has ended, or may have.
+  // Whether the lease was extended.
   bool Renew() {
     const auto sent = steady_clock::now();
     if (sent >= until_) return false;
@@ -121,10 +127,17 @@ class Holder {
     // So that there is time for another try.
     const Status renewed = connection_.RenewLease(request, left() / 2);
     if (renewed.ok()) until_ = sent + lasts_;
-    return renewed.code() != Code::kFailedPrecondition && steady_clock::now() < until_;
+    if (renewed.code() == Code::kFailedPrecondition) until_ = sent;
+    return renewed.ok();
   }
   // Until the next time that it is to be renewed.
-  milliseconds pause() const { return std::min(lasts_ / 4, left() / 4 + milliseconds(1)); }
+  milliseconds pause() const {
+    return (left() > milliseconds(0) ? left() : lasts_) / 10 + milliseconds(1);
+  }
+  // The command must be gone when the lease expires.
+  ChildDeadlines deadlines() const {
+    return {.terminate = until_ - lasts_ / 5, .kill = until_ - lasts_ / 20};
+  }
   void GiveBack() {
     v1::ReleaseLockRequest release;
     release.set_name(request_.name());
@@ -144,6 +157,24 @@ class Holder {
   steady_clock::time_point until_{};
 };
 
+int ReportOutcome(const LockArguments& arguments, const ChildOutcome& outcome, std::ostream& err) {
+  if (outcome.start_error != 0) {
+    return Fail(NotFound("'" + Visible(arguments.command.front()) +
+                         "' can't be run: " + std::strerror(outcome.start_error)),
+                err);
+  }
+  if (outcome.expired) {
+    err << "assentctl: lock '" << Visible(arguments.name)
+        << "' is lost: its lease could not be renewed in time. The command was terminated.\n";
+    return kExitLost;
+  }
+  if (outcome.left_jobs) {
+    err << "assentctl: the command left background jobs, which were terminated. End the script "
+           "with `wait` to let them finish.\n";
+  }
+  return outcome.exit_code;
+}
+
 int RunWith(const LockArguments& arguments, Connection& connection, const Streams& streams) {
   Holder holder(connection, arguments);
   const auto taken = holder.Take();
@@ -156,24 +187,21 @@ int RunWith(const LockArguments& arguments, Connection& connection, const Stream
                 << "; --wait-ms waits for it\n";
     return kExitNotHad;
   }
-  auto child = Child::Start(arguments.command, "ASSENT_LOCK_TOKEN", std::to_string(taken->token()));
-  if (!child.ok()) {
+  Child child;
+  const Status started =
+      child.Start(arguments.command, "ASSENT_LOCK_TOKEN", std::to_string(taken->token()),
+                  holder.deadlines(), arguments.kill_after);
+  if (!started.ok()) {
     holder.GiveBack();
-    return Fail(child.status(), streams.err);
+    return Fail(started, streams.err);
   }
-  bool lost = false;
-  for (;;) {
-    const std::optional<int> ended = child->WaitFor(holder.pause());
-    if (ended) {
+  while (true) {
+    if (const std::optional<ChildOutcome> outcome = child.WaitFor(holder.pause())) {
       holder.GiveBack();
-      return lost ? kExitLost : *ended;
+      return ReportOutcome(arguments, *outcome, streams.err);
     }
-    if (lost || holder.Renew()) continue;
-    lost = true;
-    streams.err << "assentctl: lock '" << Visible(arguments.name)
-                << "' is lost: the coordinators could not be asked in time. The command is told to "
-                   "end.\n";
-    child->Stop();
+    holder.Renew();
+    child.SetDeadlines(holder.deadlines());
   }
 }
 
@@ -193,6 +221,9 @@ void DescribeLock(OptionSet& program, LockArguments& arguments) {
                   "The program and its arguments, behind --; the lock's token is in "
                   "ASSENT_LOCK_TOKEN");
   run.Add("wait_ms", &arguments.wait, "How long to wait for the lock").Between(0, 3'600'000);
+  run.Add("kill_after_ms", &arguments.kill_after,
+          "Time from SIGTERM to SIGKILL for processes that the program leaves behind")
+      .Between(0, 3'600'000);
   run.Add("shared", &arguments.shared, "Together with others who share it");
 }
 

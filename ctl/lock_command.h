@@ -17,6 +17,7 @@ struct LockArguments {
   std::string prefix;
   std::vector<std::string> command;
   std::chrono::milliseconds wait{0};
+  std::chrono::milliseconds kill_after{5'000};
   bool shared = false;
 };
 
