@@ -14,7 +14,8 @@ using Row = std::vector<Value>;
 
 struct Column {
   std::string name;
-  std::string type;  // The database's own name for it.
+  std::string type;            // The database's own name for it.
+  std::string time_zone = {};  // Of instants that are printed without an offset. Empty: unknown.
 
   bool operator==(const Column&) const = default;
 };

@@ -65,6 +65,7 @@ void Fill(const QueryTold& from, v1::DatabaseQueried* to) {
   to->set_request_id(from.request);
   to->set_begun(from.begun);
   Fill(from.rows, to->mutable_columns(), to->mutable_rows());
+  if (!from.rows.columns.empty()) to->set_time_zone(Words(from.rows.columns.front().time_zone));
   to->set_more(from.more);
   to->set_rows_in_all(from.rows_in_all);
   to->set_problem(Words(from.problem));
@@ -89,9 +90,11 @@ QueryAsked FromProto(const v1::QueryDatabase& from) {
 }
 
 QueryTold FromProto(const v1::DatabaseQueried& from) {
+  query::Rows rows = FromProto(from.columns(), from.rows());
+  for (query::Column& column : rows.columns) column.time_zone = from.time_zone();
   return {.request = from.request_id(),
           .begun = from.begun(),
-          .rows = FromProto(from.columns(), from.rows()),
+          .rows = std::move(rows),
           .more = from.more(),
           .rows_in_all = from.rows_in_all(),
           .problem = from.problem()};

@@ -4,10 +4,10 @@
 #include <charconv>
 #include <iterator>
 #include <numeric>
-#include <optional>
+#include <span>
 #include <utility>
 
-#include "coordinator/core/exact_number.h"
+#include "coordinator/core/typed_column.h"
 
 namespace assent::coordinator {
 namespace {
@@ -18,94 +18,60 @@ using query::Value;
 
 constexpr size_t kTopMax = 10'000;
 
-std::string TextOf(const Value& value) {
-  if (const auto* truth = std::get_if<bool>(&value)) return *truth ? "true" : "false";
-  if (const auto* integer = std::get_if<int64_t>(&value)) return std::to_string(*integer);
-  if (const auto* text = std::get_if<std::string>(&value)) return *text;
-  if (const auto* real = std::get_if<double>(&value)) {
-    char shortest[32];
-    return {shortest, std::to_chars(shortest, std::end(shortest), *real).ptr};
-  }
-  return "";
-}
+using RowNumbers = std::vector<size_t>;
 
-bool IsNull(const Value& value) { return std::holds_alternative<std::monostate>(value); }
-
-// Nothing: it is inexact, or no number.
-std::optional<ExactNumber> ExactOf(const Value& value) {
-  if (std::holds_alternative<double>(value)) return std::nullopt;
-  return ExactNumber::Parse(TextOf(value));
-}
-
-std::optional<double> RealOf(const Value& value) {
-  if (const auto* real = std::get_if<double>(&value)) return *real;
-  if (!ExactOf(value)) return std::nullopt;
-  const std::string text = TextOf(value);
-  double real = 0;
-  std::from_chars(text.data(), text.data() + text.size(), real);
-  return real;
-}
-
-// Below 0: `a` is less. Numbers go by their size, all else by its text; NULL is less than anything.
-int Compare(const Value& a, const Value& b) {
-  if (IsNull(a) || IsNull(b)) return static_cast<int>(IsNull(b)) - static_cast<int>(IsNull(a));
-  const auto exact_a = ExactOf(a);
-  const auto exact_b = ExactOf(b);
-  if (exact_a && exact_b) return exact_a->Compare(*exact_b);
-  const auto real_a = RealOf(a);
-  const auto real_b = RealOf(b);
-  // Numbers before texts, and what is no number at all (NaN) among those.
-  const bool number_a = real_a && *real_a == *real_a;
-  const bool number_b = real_b && *real_b == *real_b;
-  if (number_a != number_b) return number_a ? -1 : 1;
-  if (number_a) return *real_a < *real_b ? -1 : (*real_a > *real_b ? 1 : 0);
-  return TextOf(a).compare(TextOf(b));
-}
-
-// False: one of them is no number.
-bool AddTo(Value* sum, const Value& value) {
-  if (IsNull(value)) return true;
-  if (!RealOf(value)) return false;
-  if (IsNull(*sum)) {
-    *sum = value;
-    return true;
-  }
-  auto exact = ExactOf(*sum);
-  const auto more = ExactOf(value);
-  if (!exact || !more) {
-    *sum = *RealOf(*sum) + *RealOf(value);
-    return true;
-  }
-  exact->Add(*more);
-  const std::string text = exact->Text();
-  int64_t integer = 0;
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), integer);
-  const bool fits = read.ec == std::errc() && read.ptr == text.data() + text.size();
-  const bool both_integers =
-      std::holds_alternative<int64_t>(*sum) && std::holds_alternative<int64_t>(value);
-  *sum = fits && both_integers ? Value(integer) : Value(text);
-  return true;
-}
-
-// Rows with equal ones are alike, whichever databases they come from.
-std::string KeyOf(const Row& row, size_t columns) {
-  std::string key;
-  for (size_t i = 0; i < columns; ++i) {
-    const std::string text = TextOf(row[i]);
-    key += IsNull(row[i]) ? "-" : std::to_string(text.size()) + ":" + text;
-  }
-  return key;
+std::vector<std::string> ColumnNames(const Rows& answer) {
+  std::vector<std::string> names;
+  for (const query::Column& column : answer.columns) names.push_back(column.name);
+  return names;
 }
 
 Status CheckColumns(const std::map<std::string, Rows>& answers) {
-  const auto& [first, rows] = *answers.begin();
+  const std::string& first = answers.begin()->first;
+  const std::vector<std::string> expected = ColumnNames(answers.begin()->second);
   for (const auto& [name, answer] : answers) {
-    if (answer.columns.size() == rows.columns.size()) continue;
-    return InvalidArgument(name + " answers with " + std::to_string(answer.columns.size()) +
-                           " columns and " + first + " with " +
-                           std::to_string(rows.columns.size()) + ": name the columns in the query");
+    const std::vector<std::string> names = ColumnNames(answer);
+    if (names.size() != expected.size()) {
+      return InvalidArgument(name + " answers with " + std::to_string(names.size()) +
+                             " columns and " + first + " with " + std::to_string(expected.size()) +
+                             ": name the columns in the query");
+    }
+    if (names != expected && std::ranges::is_permutation(names, expected)) {
+      return InvalidArgument(
+          name + " and " + first +
+          " return their columns in different orders: name the columns in the query");
+    }
   }
   return Ok();
+}
+
+RowNumbers AllRowNumbers(const std::map<std::string, Rows>& answers) {
+  RowNumbers rows;
+  for (const auto& [name, answer] : answers) rows.resize(rows.size() + answer.rows.size());
+  std::iota(rows.begin(), rows.end(), size_t{0});
+  return rows;
+}
+
+// The rows that are equal in all `keys`, in the order of each group's first row.
+Result<std::vector<RowNumbers>> GroupRows(RowNumbers rows, std::span<const TypedColumn> keys) {
+  std::vector<RowNumbers> groups;
+  if (!rows.empty()) groups.push_back(std::move(rows));
+  for (const TypedColumn& key : keys) {
+    for (const RowNumbers& group : std::exchange(groups, {})) {
+      auto parts = key.Group(group);
+      if (!parts.ok()) return parts.status();
+      std::ranges::move(*parts, std::back_inserter(groups));
+    }
+  }
+  std::ranges::sort(groups);
+  return groups;
+}
+
+Result<Value> ExtremeOf(const TypedColumn& column, const RowNumbers& rows, bool greatest) {
+  using enum TypedColumn::Direction;
+  const auto first = column.First(rows, 1, greatest ? kDescending : kAscending);
+  if (!first.ok()) return first.status();
+  return column.at(first->front());
 }
 
 }  // namespace
@@ -157,20 +123,16 @@ Result<AnswerFold> AnswerFold::Make(std::string_view how) {
 Result<Rows> AnswerFold::Fold(std::map<std::string, Rows> answers) const {
   if (answers.empty()) return Rows();
   if (Status same = CheckColumns(answers); !same.ok()) return same;
-  if (kind_ == Kind::kCount || kind_ == Kind::kSteps) return FoldColumns(std::move(answers));
+  if (kind_ == Kind::kCount || kind_ == Kind::kSteps) return FoldColumns(answers);
+  if (kind_ == Kind::kUnion) return Union(std::move(answers));
+  const size_t columns = answers.begin()->second.columns.size();
+  if (columns == 0) return InvalidArgument("reduce top: select a column to order by");
+  const auto order = TypedColumn(answers, columns - 1)
+                         .First(AllRowNumbers(answers), top_, TypedColumn::Direction::kDescending);
+  if (!order.ok()) return order.status();
   Result<Rows> all = Union(std::move(answers));
-  if (kind_ == Kind::kUnion) return all;
-  // Of equal ones those of the first database come first.
-  std::vector<size_t> order(all->rows.size());
-  std::iota(order.begin(), order.end(), size_t{0});
-  const auto end = order.begin() + static_cast<ptrdiff_t>(std::min(top_, order.size()));
-  std::partial_sort(order.begin(), end, order.end(), [&](size_t a, size_t b) {
-    const int compared = Compare(all->rows[a].back(), all->rows[b].back());
-    return compared != 0 ? compared > 0 : a < b;
-  });
-  order.erase(end, order.end());
   std::vector<Row> top;
-  for (const size_t place : order) top.push_back(std::move(all->rows[place]));
+  for (const size_t place : *order) top.push_back(std::move(all->rows[place]));
   all->rows = std::move(top);
   return all;
 }
@@ -188,7 +150,7 @@ Result<Rows> AnswerFold::Union(std::map<std::string, Rows> answers) {
   return all;
 }
 
-Result<Rows> AnswerFold::FoldColumns(std::map<std::string, Rows> answers) const {
+Result<Rows> AnswerFold::FoldColumns(const std::map<std::string, Rows>& answers) const {
   Rows folded{.columns = answers.begin()->second.columns, .rows = {}};
   const size_t columns = folded.columns.size();
   if (steps_.size() > columns) {
@@ -198,29 +160,20 @@ Result<Rows> AnswerFold::FoldColumns(std::map<std::string, Rows> answers) const 
   const size_t key_columns = columns - steps_.size();
   const bool counts = kind_ == Kind::kCount;
   if (counts) folded.columns.push_back({.name = "count", .type = ""});
-  std::map<std::string, size_t> place;  // Of each key, in folded.rows.
-  for (auto& [name, answer] : answers) {
-    for (Row& row : answer.rows) {
-      const auto [at, is_new] = place.emplace(KeyOf(row, key_columns), folded.rows.size());
-      if (is_new) {
-        folded.rows.emplace_back(row.begin(), row.begin() + static_cast<ptrdiff_t>(key_columns));
-        folded.rows.back().resize(folded.columns.size());
-      }
-      Row& to = folded.rows[at->second];
-      if (counts) AddTo(&to.back(), int64_t{1});
-      for (size_t i = 0; i < steps_.size(); ++i) {
-        Value& value = to[key_columns + i];
-        const Value& more = row[key_columns + i];
-        if (steps_[i] == Step::kSum) {
-          if (AddTo(&value, more)) continue;
-          return InvalidArgument("reduce sum: column " + folded.columns[key_columns + i].name +
-                                 " of " + name + " holds '" + TextOf(more).substr(0, 100) +
-                                 "', which is no number");
-        }
-        const int order = Compare(more, value);
-        const bool better = steps_[i] == Step::kMin ? order < 0 : order > 0;
-        if (!IsNull(more) && (IsNull(value) || better)) value = more;
-      }
+  std::vector<TypedColumn> typed;
+  for (size_t i = 0; i < columns; ++i) typed.emplace_back(answers, i);
+  const auto groups = GroupRows(AllRowNumbers(answers), std::span(typed).first(key_columns));
+  if (!groups.ok()) return groups.status();
+  for (const RowNumbers& group : *groups) {
+    Row& row = folded.rows.emplace_back();
+    for (size_t i = 0; i < key_columns; ++i) row.push_back(typed[i].at(group.front()));
+    if (counts) row.emplace_back(static_cast<int64_t>(group.size()));
+    for (const Step step : steps_) {
+      const TypedColumn& column = typed[row.size()];
+      Result<Value> value =
+          step == Step::kSum ? column.Sum(group) : ExtremeOf(column, group, step == Step::kMax);
+      if (!value.ok()) return value.status();
+      row.push_back(*std::move(value));
     }
   }
   return folded;

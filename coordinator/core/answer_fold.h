@@ -21,7 +21,7 @@ class AnswerFold {
   static Result<AnswerFold> Make(std::string_view how);
 
   // The answers by name of their database. INVALID_ARGUMENT: they have different numbers of
-  // columns, or something to be summed is no number.
+  // columns, something to be summed is no number, or values cannot be compared (typed_column.h).
   Result<query::Rows> Fold(std::map<std::string, query::Rows> answers) const;
 
  private:
@@ -29,7 +29,7 @@ class AnswerFold {
   enum class Kind { kUnion, kTop, kCount, kSteps };
 
   static Result<query::Rows> Union(std::map<std::string, query::Rows> answers);
-  Result<query::Rows> FoldColumns(std::map<std::string, query::Rows> answers) const;
+  Result<query::Rows> FoldColumns(const std::map<std::string, query::Rows>& answers) const;
 
   Kind kind_ = Kind::kUnion;
   std::vector<Step> steps_;  // Of the last columns.

@@ -132,13 +132,13 @@ void QueryDesk::Answer(const Query& query) {
   if (const auto* error = std::get_if<WorkError>(&answer)) {
     return Tell(query, {.problem = Why(*error)});
   }
-  TellRows(query, std::get<ResultSet>(std::move(answer)));
+  TellRows(query, std::get<ResultSet>(std::move(answer)), snapshot->TimeZone());
 }
 
-void QueryDesk::TellRows(const Query& query, ResultSet result) {
+void QueryDesk::TellRows(const Query& query, ResultSet result, const std::string& time_zone) {
   link::QueryTold part;
   for (adapters::Column& column : result.columns) {
-    part.rows.columns.push_back({std::move(column.name), std::move(column.type)});
+    part.rows.columns.push_back({std::move(column.name), std::move(column.type), time_zone});
   }
   part.rows_in_all = result.rows.size();
   size_t bytes = 0;

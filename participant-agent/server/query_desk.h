@@ -45,7 +45,7 @@ class QueryDesk {
   void Run() EXCLUDES(mutex_);
   void Answer(const Query& query) EXCLUDES(mutex_);
   void Tell(const Query& query, link::QueryTold told);
-  void TellRows(const Query& query, adapters::ResultSet result);
+  void TellRows(const Query& query, adapters::ResultSet result, const std::string& time_zone);
 
   adapters::ResourceManager& manager_;
   EventInbox& driver_;

@@ -20,7 +20,9 @@ using testing::HasSubstr;
 Rows Of(std::vector<Row> rows) {
   Rows made;
   for (size_t i = 0; i < rows.at(0).size(); ++i) {
-    made.columns.push_back({.name = "c" + std::to_string(i), .type = ""});
+    const auto* text = std::get_if<std::string>(&rows[0][i]);
+    const bool number = text == nullptr || ExactNumber::Parse(*text);
+    made.columns.push_back({.name = "c" + std::to_string(i), .type = number ? "numeric" : "text"});
   }
   made.rows = std::move(rows);
   return made;
