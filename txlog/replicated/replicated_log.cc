@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <map>
+#include <optional>
 #include <set>
 #include <thread>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "base/inbox.h"
 #include "base/log.h"
 #include "base/mutex.h"
+#include "txlog/replicated/commit_marker.h"
 #include "txlog/replicated/engine.h"
 #include "txlog/replicated/members.h"
 #include "txlog/replicated/wire.h"
@@ -182,8 +184,11 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
     impl->self_ = options.node_id;
     impl->directory_ = options.directory;
     impl->tick_ = options.election_timeout / kTicksInElectionTimeout;
+    // Offline recovery reads real directories only.
+    Listener& told =
+        options.disk == nullptr ? impl->marker_.emplace(options.directory, listener) : listener;
     auto engine = ReplicatedEngine::Open(
-        options, listener, *impl, *impl->spares_, *impl->slow_,
+        options, told, *impl, *impl->spares_, *impl->slow_,
         [raw = impl.get()](EngineInput input) { raw->Post(std::move(input)); });
     if (!engine.ok()) return engine.status();
     impl->engine_ = std::move(*engine);
@@ -367,6 +372,7 @@ class ReplicatedLog::Impl final : public PeerLinks, public TransportHandler {
   std::unique_ptr<BackgroundThread> spares_ = std::make_unique<BackgroundThread>();
   // Apart from the spares: a large snapshot must not delay the next segment.
   std::unique_ptr<BackgroundThread> slow_ = std::make_unique<BackgroundThread>();
+  std::optional<CommitMarker> marker_;
   std::unique_ptr<ReplicatedEngine> engine_;
   std::unique_ptr<Transport> transport_;  // Null: alone, or beside another.
   Transport* carrier_ = nullptr;          // Of its messages; null: alone.

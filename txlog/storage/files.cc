@@ -11,6 +11,9 @@ constexpr std::string_view kSnapshotPrefix = "snapshot-";
 constexpr std::string_view kIncomingPrefix = "incoming-";
 constexpr std::string_view kInstallPrefix = "install-";
 constexpr std::string_view kTemporarySuffix = ".tmp";
+constexpr char kDamageRemedy[] =
+    ". Nothing was changed. Bring the whole directory back from a backup, with a new "
+    "incarnation (docs/log-format.md, \"When a file is damaged\")";
 constexpr size_t kDigits = 20;
 // A large snapshot is forced in pieces: one flush of everything would hold up the log's own.
 constexpr size_t kPieceBytes = 128 << 10;
@@ -117,8 +120,11 @@ Status ReplaceFile(Disk& disk, const std::string& directory, const std::string& 
 
 Status DamagedFile(const std::string& path, uint64_t offset, const std::string& what) {
   return DataLoss(path + " is damaged at offset " + std::to_string(offset) + ": " + what +
-                  ". Nothing was changed. Bring the whole directory back from a backup, with a new "
-                  "incarnation (docs/log-format.md, \"When a file is damaged\")");
+                  kDamageRemedy);
+}
+
+std::string WithoutRemedy(const Status& damage) {
+  return damage.message().substr(0, damage.message().find(kDamageRemedy));
 }
 
 }  // namespace assent::txlog

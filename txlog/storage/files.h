@@ -49,5 +49,7 @@ Status RemoveInSteps(Disk& disk, const std::string& path);
 
 // DATA_LOSS with file, offset, reason and remedy.
 Status DamagedFile(const std::string& path, uint64_t offset, const std::string& what);
+// The message of such a status, for a caller that has another remedy.
+std::string WithoutRemedy(const Status& damage);
 
 }  // namespace assent::txlog

@@ -228,6 +228,8 @@ Status LogStore::LoadSegments(const std::vector<std::string>& names, Recovered* 
   }
   if (Status s = CheckLoaded(); !s.ok()) return s;
 
+  recovered->torn_tail = torn_ || !half_made.empty();
+
   // All is read and well: only now may anything be changed.
   if (!half_made.empty()) {
     LogWarning("log_tail_cut", {{"file", half_made}, {"offset", 0}});

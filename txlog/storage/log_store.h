@@ -43,6 +43,7 @@ struct Recovered {
   HardState hard_state;
   std::optional<Snapshot> snapshot;
   std::vector<Entry> entries;  // Behind the snapshot, without gap. Durable.
+  bool torn_tail = false;      // An incomplete last batch was cut off.
 };
 
 class LogStore {
