@@ -65,7 +65,7 @@ foreach(room IN ITEMS base txlog txlog/raft txlog/etcd/core adapters quorum coor
   endif()
 endforeach()
 if(ASSENT_GRPC)
-  foreach(room IN ITEMS proto link base/rpc base/direct base/http http-api txlog/etcd client ctl examples)
+  foreach(room IN ITEMS proto link base/health base/rpc base/direct base/http http-api txlog/etcd coordinator/offline client ctl examples)
     if(EXISTS ${PROJECT_SOURCE_DIR}/${room}/CMakeLists.txt)
       add_subdirectory(${room})
     endif()

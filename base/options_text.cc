@@ -47,6 +47,10 @@ std::string OptionSet::HelpText() const {
   for (const Tables& tables : tables_) {
     out += "\nThe file may also hold [[" + tables.name + "]] tables; --sample-config shows them.\n";
   }
+  if (!footer_.empty()) {
+    out += "\n";
+    AppendWrapped(footer_, "", &out);
+  }
   return out;
 }
 

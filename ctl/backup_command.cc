@@ -157,7 +157,16 @@ void DescribeBackup(OptionSet& program, BackupArguments& arguments) {
 int RunBackup(const BackupArguments& arguments, bool json, const ConnectionOptions& connection,
               std::ostream& out, std::ostream& err) {
   auto backup = arguments.show ? Show(arguments.file) : Save(arguments, connection, err);
-  if (!backup.ok()) return Fail(backup.status(), err);
+  if (!backup.ok()) {
+    const int exit_code = Fail(backup.status(), err);
+    const Code code = backup.status().code();
+    if (!arguments.show && (code == Code::kUnavailable || code == Code::kDeadlineExceeded)) {
+      err << "A backup needs a leader. If most nodes are lost for good, stop a surviving node and "
+             "run `assentd backup DATA_DIR FILE` on its host (docs/runbook.md, \"A majority is "
+             "lost for good\").\n";
+    }
+    return exit_code;
+  }
   out << (json ? BackupJson(*backup, arguments.file) : Text(*backup, arguments.file));
   return kExitOk;
 }

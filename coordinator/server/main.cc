@@ -12,6 +12,7 @@
 #include "base/rpc/log_format.h"
 #include "base/rpc/process.h"
 #include "base/serving.h"
+#include "coordinator/offline/commands.h"
 #include "coordinator/server/options.h"
 #include "coordinator/server/restore_node.h"
 #include "coordinator/server/server.h"
@@ -74,7 +75,9 @@ int Restore(const assent::coordinator::Options& options) {
   std::printf(
       "%s is now the home of cluster %s (%s)%s, restored from %s of %s with %llu decisions. Its "
       "group incarnation is %llu. %s with the same options, without --restore; start each agent "
-      "once with --repin%s. %s of the group before must stay stopped.\n",
+      "once with --repin%s. %s of the group before must stay stopped. Then check `assentctl "
+      "resource list`, run `assentctl resource confirm`, and resolve what `assentctl orphans` "
+      "shows (docs/operations.md, \"Restore\").\n",
       home.c_str(), restored->backup.cluster.c_str(), restored->backup.cluster_uuid.c_str(),
       node.c_str(), options.restore.c_str(), restored->backup.taken.c_str(),
       static_cast<unsigned long long>(restored->backup.decisions),
@@ -95,10 +98,12 @@ void LogOptions(const assent::OptionSet& set) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  if (const auto exit_code = assent::coordinator::RunOfflineCommand(argc, argv)) return *exit_code;
   assent::rpc::PrepareProcess();
   assent::coordinator::Options options;
   assent::OptionSet set("assentd", "coordinator node of Assent");
   assent::coordinator::DescribeOptions(set, options);
+  set.AddFooter(assent::coordinator::kOfflineCommandsHelp);
   if (std::optional<int> exit_code = set.ParseMain(argc, argv)) return *exit_code;
   assent::LogLevel level = assent::LogLevel::kInfo;
   if (assent::ParseLogLevel(options.log_level, &level)) assent::SetLogLevel(level);

@@ -1,9 +1,11 @@
 #include "coordinator/server/restore_node.h"
 
+#include <chrono>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/backup/backup_time.h"
 #include "base/random.h"
 #include "coordinator/core/restore.h"
 #include "coordinator/server/first_members.h"
@@ -74,6 +76,17 @@ struct Restored {
   DecisionTable::State state;
 };
 
+// A fixed step would give out the same fencing tokens again if one backup were restored twice. So
+// they continue from the clock in microseconds, which no group outruns. The step remains for a
+// clock that is evidently wrong.
+void ContinueTokensFromClock(const BackupHeader& backup, uint64_t last_token, NamedLocks* locks) {
+  constexpr uint64_t kExactInEveryLanguage = uint64_t{1} << 53;
+  const auto now = static_cast<uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
+                                         std::chrono::microseconds(1));
+  if (now <= last_token || now >= kExactInEveryLanguage || BackupTimeNow() < backup.taken) return;
+  *locks = NamedLocks(locks->all(), now);
+}
+
 Result<Restored> ReadGroup(const Options& options, const std::string& path, uint64_t incarnation) {
   Restored restored;
   std::string bytes;
@@ -86,9 +99,11 @@ Result<Restored> ReadGroup(const Options& options, const std::string& path, uint
     return Status(backup.status().code(), "backup " + path + ": " + backup.status().message());
   }
   if (Status s = CheckState(options, restored.header, *backup); !s.ok()) return s;
+  const uint64_t last_token = backup->locks.last_token();
   Result<DecisionTable::State> state = RestoredState(std::move(*backup), incarnation);
   if (!state.ok()) return state.status();
   restored.state = *std::move(state);
+  ContinueTokensFromClock(restored.header, last_token, &restored.state.locks);
   return restored;
 }
 
@@ -118,6 +133,11 @@ Result<RestoredNode> RestoreNode(const Options& options) {
   const uint64_t incarnation = SystemRandom64();
   Result<Restored> first = ReadGroup(options, options.restore, incarnation);
   if (!first.ok()) return first.status();
+  if (first->header.group != 0) {
+    return FailedPrecondition("backup " + options.restore + " holds only group " +
+                              std::to_string(first->header.group) +
+                              ": name the file of group 0, which has no .group-N suffix");
+  }
   const Result<std::vector<Restored>> further = ReadFurther(options, *first, incarnation);
   if (!further.ok()) return further.status();
   const txlog::Member member = OnlyMember(options);

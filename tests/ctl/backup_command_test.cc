@@ -148,6 +148,15 @@ TEST_F(BackupCommand, SavesWhatTheLeaderSends) {
   EXPECT_EQ(header["state_bytes"], 700'000);
 }
 
+TEST_F(BackupCommand, WithoutALeaderItNamesTheOfflineBackup) {
+  leader_.bytes.clear();
+  leader_.end = grpc::Status(grpc::StatusCode::UNAVAILABLE, "no leader");
+  const Answer saved = Run({file_, "--timeout-ms", "500"});
+  EXPECT_EQ(saved.code, kExitError);
+  EXPECT_THAT(saved.err, HasSubstr("assentd backup DATA_DIR FILE"));
+  ExpectNoFile();
+}
+
 TEST_F(BackupCommand, OneGroupOfSeveralIsNoBackup) {
   leader_.groups = 4;
   const Answer saved = Run({file_});
