@@ -97,6 +97,17 @@ TEST(TreeTest, EveryScriptCanBeRun) {
   }
 }
 
+// PosixDisk::CacheLife reads /proc/sys/kernel/random/boot_id, and so does the agent's journal.
+TEST(TreeTest, NoSystemdUnitHidesTheBootId) {
+  int units = 0;
+  for (const File& file : AllFiles()) {
+    if (!file.name.ends_with(".service")) continue;
+    ++units;
+    EXPECT_EQ(file.text.find("\nProcSubset=pid"), std::string::npos) << file.name;
+  }
+  EXPECT_GE(units, 2);
+}
+
 TEST(TreeTest, BrokenRulesAreNoticed) {
   auto lines = [](size_t count) { return std::string(count, '\n'); };
   EXPECT_EQ(Complaint({"a.cc", lines(800)}), "");
