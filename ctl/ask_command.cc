@@ -1,9 +1,12 @@
 #include "ctl/ask_command.h"
 
 #include <charconv>
+#include <cmath>
 #include <iterator>
 
+#include "base/column_kind.h"
 #include "base/visible.h"
+#include "ctl/csv.h"
 #include "ctl/ctl.h"
 #include "ctl/json_text.h"
 #include "ctl/table.h"
@@ -38,25 +41,30 @@ std::string ToText(const v1::AskReply& reply) {
   return reply.columns().empty() ? "" : Table(rows);
 }
 
-// As RFC 4180 has it. NULL is nothing, and an empty text is "".
-std::string CsvCell(const std::string& text) {
-  if (!text.empty() && text.find_first_of(",\"\r\n") == std::string::npos) return text;
-  std::string quoted = "\"";
-  for (const char c : text) quoted += c == '"' ? std::string("\"\"") : std::string(1, c);
-  return quoted + "\"";
+// Decimals arrive as text. Their form is checked as well as the type, because the column has the
+// type that the first database reported.
+bool IsNumberCell(const v1::Value& value, query::ColumnKind kind) {
+  if (value.kind_case() != v1::Value::kText) return true;
+  const std::string& text = value.text();
+  return !query::IsText(kind) && text.starts_with('-') &&
+         (text == "-Infinity" || text.find_first_not_of("0123456789.,:$", 1) == std::string::npos);
 }
 
-std::string ToCsv(const v1::AskReply& reply) {
+std::string ToCsv(const v1::AskReply& reply, bool raw) {
   std::string text;
+  std::vector<query::ColumnKind> kinds;
   for (const v1::Column& column : reply.columns()) {
-    text += (text.empty() ? "" : ",") + CsvCell(column.name());
+    text += (text.empty() ? "" : ",") + CsvCell(raw ? column.name() : InertText(column.name()));
+    kinds.push_back(query::KindOfType(column.type()));
   }
   text += "\r\n";
   for (const v1::Row& row : reply.rows()) {
     for (int i = 0; i < row.values_size(); ++i) {
+      if (i > 0) text += ',';
       const v1::Value& value = row.values(i);
-      const bool null = value.kind_case() == v1::Value::KIND_NOT_SET;
-      text += (i == 0 ? "" : ",") + (null ? "" : CsvCell(TextOf(value, "")));
+      if (value.kind_case() == v1::Value::KIND_NOT_SET) continue;
+      const bool verbatim = raw || (i < reply.columns_size() && IsNumberCell(value, kinds[i]));
+      text += CsvCell(verbatim ? TextOf(value, "") : InertText(TextOf(value, "")));
     }
     text += "\r\n";
   }
@@ -70,6 +78,9 @@ Json JsonOf(const v1::Value& value) {
     case v1::Value::kInteger:
       return value.integer();
     case v1::Value::kReal:
+      // JSON has no such numbers, and null would mean NULL.
+      if (std::isnan(value.real())) return "NaN";
+      if (std::isinf(value.real())) return value.real() > 0 ? "Infinity" : "-Infinity";
       return value.real();
     case v1::Value::kText:
       return value.text();
@@ -115,12 +126,18 @@ void DescribeAsk(OptionSet& program, AskArguments& arguments) {
   command.Add("consistent", &arguments.consistent,
               "See each transaction in all databases or in none; commits wait for a moment");
   command.Add("csv", &arguments.csv, "Answer as comma-separated values");
+  command.Add(
+      "raw", &arguments.raw,
+      "With --csv: leave formulas and control characters unescaped, for import by a program");
 }
 
 int RunAsk(const AskArguments& arguments, bool json, Connection& connection,
            const Streams& streams) {
   if (json && arguments.csv) {
     return Fail(InvalidArgument("--json and --csv: give one of them"), streams.err);
+  }
+  if (arguments.raw && !arguments.csv) {
+    return Fail(InvalidArgument("--raw applies only to CSV: add --csv"), streams.err);
   }
   v1::AskRequest request;
   request.set_sql(arguments.sql);
@@ -129,8 +146,12 @@ int RunAsk(const AskArguments& arguments, bool json, Connection& connection,
   request.set_limit_ms(static_cast<uint32_t>(arguments.limit.count()));
   request.set_consistent(arguments.consistent);
   const auto reply = connection.Ask(request);
-  if (!reply.ok()) return Fail(reply.status(), streams.err);
-  streams.out << (json ? ToJson(*reply) : arguments.csv ? ToCsv(*reply) : ToText(*reply));
+  if (!reply.ok()) {  // The message may quote values and column names.
+    return Fail(Status(reply.status().code(), Visible(reply.status().message())), streams.err);
+  }
+  streams.out << (json            ? ToJson(*reply)
+                  : arguments.csv ? ToCsv(*reply, arguments.raw)
+                                  : ToText(*reply));
   for (const v1::UnaskedResource& one : reply->unasked()) {
     if (json) break;
     streams.err << "assentctl: " << Visible(one.resource())

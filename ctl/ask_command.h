@@ -18,6 +18,7 @@ struct AskArguments {
   std::chrono::milliseconds limit{10'000};
   bool consistent = false;
   bool csv = false;
+  bool raw = false;
 };
 
 void DescribeAsk(OptionSet& program, AskArguments& arguments);

@@ -1,16 +1,30 @@
 // JSON as assentctl writes it.
 #pragma once
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <string_view>
+
+#include "base/visible.h"
 
 namespace assent::ctl {
 
 using Json = nlohmann::ordered_json;
 
 // What comes from databases need not be UTF-8: replaced, never thrown at.
+// The library escapes only controls below U+0020; terminals act on others too.
 inline std::string Dump(const Json& json) {
-  return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  const std::string dumped = json.dump(2, ' ', false, Json::error_handler_t::replace);
+  std::string text;
+  for (std::string_view rest = dumped; !rest.empty();) {
+    const size_t end = std::min(rest.find_first_of("\n\x7f"), rest.size());
+    AppendVisible(rest.substr(0, end), &text);
+    if (end == rest.size()) break;
+    text += rest[end] == '\n' ? "\n" : "\\u007f";
+    rest.remove_prefix(end + 1);
+  }
+  return text + "\n";
 }
 
 }  // namespace assent::ctl

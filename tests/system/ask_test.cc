@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "tests/support/bank.h"
+#include "tests/support/mariadb_server.h"
 #include "tests/system/ctl_fixture.h"
 #include "tests/system/timeouts.h"
 
@@ -61,6 +62,30 @@ TEST_F(AskTestTiming, PerfAConsistentQuestionHoldsCommitsForAtMostTwoSeconds) {
   EXPECT_LE(held_ms, 2'000);
 }
 
+// A separate suite, because it adds a resource to the catalog.
+using AskTestTimeZones = AskTest;
+TEST_F(AskTestTimeZones, TimestampsAreComparedOnlyWithinOneZone) {
+  auto second = test_support::MariadbServer::Create().value();
+  const test_support::TempDir dir;
+  const auto agent =
+      test_support::AgentProcess::Create(
+          dir,
+          {.name = "agent-second",
+           .coordinators = House().endpoints(),
+           .resources = {{"mysql", second->ConnectOptions(Deployment::kCluster, "second_my"), {}}}})
+          .value();
+  ASSERT_TRUE(agent->Start().ok());
+  ASSERT_TRUE(test_support::WaitUntil([&] { return agent->IsKnownToServe(1); }));
+  const std::string table = "CREATE TABLE events (at TIMESTAMP) SELECT ";
+  ASSERT_TRUE(House().mariadb().Execute(table + "'2026-03-01 20:00' AS at").ok());
+  ASSERT_TRUE(second->Execute(table + "'2026-03-01 15:00' AS at").ok());
+  const std::string latest =
+      "ask 'SELECT max(at) AS at FROM events' --resources '*_my' --reduce max";
+  EXPECT_EQ(Ctl(latest).output, "at\n2026-03-01 20:00:00\n");
+  ASSERT_TRUE(second->Execute("SET GLOBAL time_zone = '+09:00'").ok());
+  EXPECT_THAT(Ctl(latest).output, HasSubstr("the time zones differ"));
+}
+
 TEST_F(AskTest, AnswersAsTableCsvAndJson) {
   const std::string count = "ask 'SELECT count(*) AS accounts FROM accounts' ";
   EXPECT_EQ(Ctl(count + "--reduce sum").output, "accounts\n200\n");
@@ -68,6 +93,32 @@ TEST_F(AskTest, AnswersAsTableCsvAndJson) {
   const nlohmann::json one = CtlJson(count + "--resources 'bank_p*'");
   EXPECT_EQ(one["resources"], nlohmann::json({"bank_pg"}));
   EXPECT_EQ(one["rows"], nlohmann::json::parse(R"([["bank_pg",100]])"));
+}
+
+TEST_F(AskTest, FoldsByTypeAcrossDatabaseKinds) {
+  // The databases print each of these values differently.
+  const Ran same =
+      Ctl(R"(ask "SELECT true AS b, 1 / 2.0 AS n, TIME '01:00:00.50' AS t" --reduce count --csv)");
+  EXPECT_EQ(same.output, "b,n,t,count\r\n1,0.5000,01:00:00.50,2\r\n");
+  const Ran longest =
+      Ctl(R"(ask "VALUES ('9 days'::interval), ('30 days') " --resources bank_pg --reduce max)");
+  EXPECT_EQ(longest.output, "column1\n30 days\n");
+  const Ran unsure = Ctl(R"(ask "SELECT 'eur' UNION ALL SELECT 'EUR'" --reduce count)");
+  EXPECT_EQ(unsure.exit_code, 2);
+  EXPECT_THAT(unsure.output, HasSubstr("collation"));
+}
+
+TEST_F(AskTest, TextStaysTextAndNumbersStayNumbers) {
+  const std::string cells =
+      R"(ask "SELECT '=1' AS \"@a\", '-5' AS b, -5 AS c, -1.50 AS d" --reduce count --csv)";
+  EXPECT_EQ(Ctl(cells).output, "'@a,b,c,d,count\r\n'=1,'-5,-5,-1.50,2\r\n");
+  EXPECT_EQ(Ctl(cells + " --raw").output, "@a,b,c,d,count\r\n=1,-5,-5,-1.50,2\r\n");
+  const std::string controls = "ask 'SELECT chr(27) || chr(127) || chr(155)' --resources bank_pg ";
+  for (const char* form : {"", "--csv", "--reduce sum"}) {
+    EXPECT_THAT(Ctl(controls + form).output, HasSubstr(R"(\x1b\x7f\u009b)")) << form;
+  }
+  EXPECT_THAT(Ctl(controls + "--json").output, HasSubstr(R"("\u001b\u007f\u009b")"));
+  EXPECT_EQ(CtlJson(R"(ask "SELECT 'NaN'::float8" --resources bank_pg)")["rows"][0][1], "NaN");
 }
 
 TEST_F(AskTest, AServiceAsksByACall) {
