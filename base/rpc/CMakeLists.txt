@@ -1,7 +1,7 @@
 # base/rpc: what every gRPC shell needs; nothing of transactions but the error details.
 find_package(absl REQUIRED)
-add_library(assent_rpc STATIC caller.cc connect_hint.cc credentials.cc dial.cc error_details.cc
-  keep_awake.cc listener.cc log_format.cc port.cc process.cc proxy.cc renewed_credentials.cc services.cc status.cc
+add_library(assent_rpc STATIC caller.cc checked_services.cc connect_hint.cc credentials.cc dial.cc error_details.cc
+  keep_awake.cc list_limits.cc listener.cc log_format.cc port.cc process.cc proxy.cc renewed_credentials.cc services.cc status.cc
   steady_waits.cc)
 add_library(assent::rpc ALIAS assent_rpc)
 target_link_libraries(assent_rpc PUBLIC assent::base assent::net assent::proto assent::socket assent::tls gRPC::grpc++

@@ -15,7 +15,9 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/log.h"
 #include "base/net/address.h"
+#include "base/socket/descriptors.h"
 #include "base/socket/sockets.h"
 
 namespace assent::rpc {
@@ -23,6 +25,10 @@ namespace {
 
 // Who says nothing for so long may wait for the server's first word, which is gRPC's to say.
 constexpr std::chrono::seconds kFirstByteWithin{1};
+// Every client sends this much without waiting for the server: the HTTP/2 preface and a frame
+// header. A TLS ClientHello and the hello of a direct connection are longer.
+constexpr size_t kOpeningBytes = 33;
+constexpr std::chrono::seconds kOpeningWithin{10};
 // While descriptors or memory are used up.
 constexpr int kAcceptPauseMs = 100;
 // As on gRPC's own ports (grpc_set_socket_tcp_user_timeout in its source).
@@ -133,10 +139,10 @@ void Port::Run() {
     for (const epoll_event& event : epoll_.Wait(room, next_look)) {
       const int fd = static_cast<int>(event.data.u64);
       if (fd == stop_.get()) return;
-      if (const auto it = unsorted_.find(fd); it == unsorted_.end()) {
+      if (const auto it = unsorted_.find(fd); it != unsorted_.end()) {
+        if (Sort(it->second)) unsorted_.erase(it);
+      } else if (std::ranges::count(listeners_, fd, &net::Fd::get) > 0) {
         Accept(fd);
-      } else if (Sort(it->second.socket)) {
-        unsorted_.erase(it);
       }
     }
     const MonotonicTime now = std::chrono::steady_clock::now();
@@ -157,22 +163,50 @@ void Port::Accept(int listener) {
   const int fd = socket.get();
   if (fd < 0) return;
   if (path_.empty()) SetOption(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, kUnacknowledgedMs);
-  if (!others_.take || !epoll_.Add(fd, EPOLLIN, static_cast<uint64_t>(fd))) {
+  const MonotonicTime now = std::chrono::steady_clock::now();
+  const net::DescriptorBudget budget = net::BudgetAt(fd);
+  if (!MakeRoom(budget.waiting_max) && budget.reserved) {
+    if (now < next_warning_) return;
+    next_warning_ = now + std::chrono::minutes(1);
+    LogWarning("connection_refused",
+               {{"problem", "too many open files: raise LimitNOFILE or ulimit -n"}});
+    return;
+  }
+  // Edge-triggered, because Sort leaves the bytes in the socket.
+  if ((budget.plentiful && !others_.take) ||
+      !epoll_.Add(fd, EPOLLIN | EPOLLET, static_cast<uint64_t>(fd))) {
     return HandToGrpc(std::move(socket));
   }
-  unsorted_[fd] = {std::move(socket), std::chrono::steady_clock::now() + kFirstByteWithin};
+  unsorted_[fd] = {.socket = std::move(socket),
+                   .until = now + (budget.plentiful ? kFirstByteWithin : kOpeningWithin),
+                   .on_probation = !budget.plentiful};
 }
 
-bool Port::Sort(net::Fd& socket) {
-  char first = 0;
-  const ssize_t bytes = ::recv(socket.get(), &first, 1, MSG_PEEK);
+bool Port::MakeRoom(size_t limit) {
+  bool closed = false;
+  while (unsorted_.size() >= limit) {
+    const auto oldest =
+        std::ranges::min_element(unsorted_, {}, [](const auto& one) { return one.second.until; });
+    if (!Sort(oldest->second)) {
+      epoll_.Remove(oldest->first);
+      closed = true;
+    }
+    unsorted_.erase(oldest);
+  }
+  return closed;
+}
+
+bool Port::Sort(Unsorted& connection) {
+  net::Fd& socket = connection.socket;
+  std::array<char, kOpeningBytes> opening{};
+  const ssize_t bytes = ::recv(socket.get(), opening.data(), opening.size(), MSG_PEEK);
   if (bytes < 0 && (errno == EAGAIN || errno == EINTR)) return false;
+  if (connection.on_probation && bytes > 0 && bytes < std::ssize(opening)) return false;
   epoll_.Remove(socket.get());
   if (bytes <= 0) return true;  // Somebody has looked whether the port is open.
-  if (first != others_.first_byte) {
+  if (!others_.take || opening[0] != others_.first_byte) {
     HandToGrpc(std::move(socket));
-  } else if (::recv(socket.get(), &first, 1, 0) == 1) {
-    SetOption(socket.get(), SOL_SOCKET, SO_KEEPALIVE, 1);
+  } else if (::recv(socket.get(), opening.data(), 1, 0) == 1) {
     others_.take(std::move(socket));
   }
   return true;
@@ -184,9 +218,9 @@ void Port::HandOnSilent(MonotonicTime now) {
       ++it;
       continue;
     }
-    if (net::Fd& socket = it->second.socket; !Sort(socket)) {
-      epoll_.Remove(socket.get());
-      HandToGrpc(std::move(socket));
+    if (Unsorted& connection = it->second; !Sort(connection)) {
+      epoll_.Remove(connection.socket.get());
+      if (!connection.on_probation) HandToGrpc(std::move(connection.socket));
     }
     it = unsorted_.erase(it);
   }

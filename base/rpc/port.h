@@ -47,13 +47,17 @@ class Port {
   struct Unsorted {
     net::Fd socket;
     MonotonicTime until;
+    // Descriptors are scarce: the connection is handed on only once it has sent a whole opening.
+    bool on_probation = false;
   };
 
   Port() = default;
   void Run();
   void Accept(int listener);
-  // False: its first byte has not come.
-  bool Sort(net::Fd& socket);
+  // Closes the oldest unsorted connections until fewer than `limit` remain. False: it closed none.
+  bool MakeRoom(size_t limit);
+  // False: too few bytes have arrived.
+  bool Sort(Unsorted& connection);
   void HandOnSilent(MonotonicTime now);
   void HandToGrpc(net::Fd socket);
 
@@ -66,6 +70,7 @@ class Port {
   net::Epoll epoll_;
   net::Fd stop_;
   std::map<int, Unsorted> unsorted_;  // Of the thread; by their descriptors.
+  MonotonicTime next_warning_{};
   std::thread thread_;
 };
 

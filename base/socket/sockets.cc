@@ -14,13 +14,22 @@
 namespace assent::net {
 namespace {
 
-constexpr int kBacklog = 64;
-
 using AddressList = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
 
 void SetUp(int fd) {
   const int yes = 1;
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+}
+
+// A client whose host fails sends no FIN. The kernel's defaults would notice that after two hours.
+void DetectDeadPeer(int fd) {
+  const auto set = [fd](int level, int option, int value) {
+    setsockopt(fd, level, option, &value, sizeof value);
+  };
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, 5);  // Seconds, as is the interval.
+  set(IPPROTO_TCP, TCP_KEEPINTVL, 2);
+  set(IPPROTO_TCP, TCP_KEEPCNT, 5);
 }
 
 }  // namespace
@@ -84,7 +93,7 @@ Result<ListeningSocket> Listen(const std::string& option, const std::string& add
   const int yes = 1;
   setsockopt(out.fd.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   if (bind(out.fd.get(), reinterpret_cast<const sockaddr*>(&first.storage), first.length) != 0 ||
-      listen(out.fd.get(), kBacklog) != 0) {
+      listen(out.fd.get(), SOMAXCONN) != 0) {
     return fail(strerror(errno));
   }
   SocketAddress bound;
@@ -121,6 +130,7 @@ Fd Accept(int listener, SocketAddress* from, bool* exhausted) {
                   SOCK_CLOEXEC | SOCK_NONBLOCK));
     if (fd.valid()) {
       SetUp(fd.get());
+      DetectDeadPeer(fd.get());
       return fd;
     }
     if (errno == EINTR || errno == ECONNABORTED) continue;

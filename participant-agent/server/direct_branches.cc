@@ -4,6 +4,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/rpc/list_limits.h"
 #include "base/rpc/status.h"
 #include "participant-agent/server/branch_service.h"
 #include "participant-agent/server/proto_convert.h"
@@ -19,7 +20,11 @@ class DirectCaller final : public direct::Handler {
 
   void Take(std::span<const direct::Frame> frames) override {
     for (const direct::Frame& frame : frames) {
-      if (frame.kind == direct::Kind::kOpen && Parse(frame, &open_)) {
+      const auto* type = frame.kind == direct::Kind::kOpen ? v1::OpenRequest::descriptor()
+                                                           : v1::ExecuteRequest::descriptor();
+      if (Status lists = rpc::CheckLists(frame.payload, *type); !lists.ok()) {
+        Refuse(frame.id, rpc::ToGrpc(lists));
+      } else if (frame.kind == direct::Kind::kOpen && Parse(frame, &open_)) {
         Result<OpenAsked> asked = ReadOpen(open_);
         if (asked.ok()) asked->client = client_;
         Keep<OpenAnswer, v1::OpenReply>(frame.id, std::move(asked));

@@ -95,7 +95,7 @@ Status Server::Listen(std::shared_ptr<grpc::ServerCredentials> credentials) {
   rpc::EnableHealthAndReflection();
   grpc::ServerBuilder builder;
   builder.SetMaxReceiveMessageSize(static_cast<int>(kRequestBytesMax));
-  builder.RegisterService(&service_);
+  builder.RegisterService(checked_.Wrap<v1::BranchService>(service_));
   const bool local = options_.listen.starts_with(net::kUnixScheme);
   direct::ServerOptions direct{.tls = local ? tls::TlsFiles{} : options_.tls,
                                .payload_bytes_max = kRequestBytesMax,
@@ -106,7 +106,7 @@ Status Server::Listen(std::shared_ptr<grpc::ServerCredentials> credentials) {
   auto direct_server = direct::Server::Start(std::move(direct));
   if (!direct_server.ok()) return direct_server.status();
   direct_ = *std::move(direct_server);
-  builder.RegisterService(direct_.get());
+  builder.RegisterService(checked_.Wrap<v1::DirectService>(*direct_));
   auto port = rpc::Port::Open({.option = "listen",
                                .address = options_.listen,
                                .credentials = std::move(credentials),
@@ -124,14 +124,18 @@ Status Server::Listen(std::shared_ptr<grpc::ServerCredentials> credentials) {
 Status Server::ListenForVoters(std::shared_ptr<grpc::ServerCredentials> credentials) {
   if (options_.voter_listen.empty()) return Ok();
   grpc::ServerBuilder builder;
-  builder.RegisterService(&voter_service_);
-  std::vector<rpc::Listener> listeners{{.option = "voter_listen",
-                                        .address = options_.voter_listen,
-                                        .credentials = std::move(credentials),
-                                        .has_tls = !options_.tls.empty()}};
-  auto voters = rpc::StartServer(builder, listeners);
+  builder.RegisterService(checked_.Wrap<v1::VoterService>(voter_service_));
+  auto port = rpc::Port::Open({.option = "voter_listen",
+                               .address = options_.voter_listen,
+                               .credentials = std::move(credentials),
+                               .has_tls = !options_.tls.empty()},
+                              builder);
+  if (!port.ok()) return port.status();
+  voter_port_ = *std::move(port);
+  auto voters = rpc::StartServer(builder, /*bare_error_details=*/false);
   if (!voters.ok()) return voters.status();
   voters_ = *std::move(voters);
+  voter_port_->Start(*voters_, {});
   return Ok();
 }
 
@@ -198,6 +202,7 @@ Server::~Server() {
   voter_links_.reset();
   if (http_calls_) http_calls_->RefuseCalls();
   port_.reset();
+  voter_port_.reset();
   if (direct_) direct_->Stop({grpc::UNAVAILABLE, "this agent is stopping: retry"});
   for (grpc::Server* listening : {grpc_.get(), voters_.get()}) {
     if (listening == nullptr) continue;

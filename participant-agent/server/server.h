@@ -12,6 +12,7 @@
 #include "base/http/http_server.h"
 #include "base/metrics/process.h"
 #include "base/metrics/sampler.h"
+#include "base/rpc/checked_services.h"
 #include "base/rpc/keep_awake.h"
 #include "base/rpc/port.h"
 #include "http-api/server.h"
@@ -63,9 +64,11 @@ class Server {
   VoterServiceImpl voter_service_{inbox_};
   rpc::KeepAwake keep_awake_;
   std::unique_ptr<direct::Server> direct_;
+  rpc::CheckedServices checked_;
   std::unique_ptr<grpc::Server> grpc_;
   std::unique_ptr<rpc::Port> port_;
   std::unique_ptr<grpc::Server> voters_;  // On a port of its own. Null: no three-phase commits.
+  std::unique_ptr<rpc::Port> voter_port_;
   std::unique_ptr<http_api::Server> http_calls_;  // Null: api_listen is off.
   std::thread driver_thread_;
   metrics::Process process_;
