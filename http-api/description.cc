@@ -55,15 +55,17 @@ class Schemas {
       case FieldDescriptor::CPPTYPE_BOOL:
         return {{"type", "boolean"}};
       case FieldDescriptor::CPPTYPE_INT32:
+        return {{"type", "integer"}, {"format", "int32"}};
       case FieldDescriptor::CPPTYPE_INT64:
-        return {{"type", "integer"}};
+        return {{"type", "integer"}, {"format", "int64"}};
       case FieldDescriptor::CPPTYPE_UINT32:
       case FieldDescriptor::CPPTYPE_UINT64:
         if (IsId(field)) return {{"type", "string"}, {"pattern", "^[0-9]+$"}};
-        return {{"type", "integer"}, {"minimum", 0}};
+        // Without a format, code generators choose a signed 32-bit type, too small even for uint32.
+        return {{"type", "integer"}, {"format", "int64"}, {"minimum", 0}};
       case FieldDescriptor::CPPTYPE_FLOAT:
       case FieldDescriptor::CPPTYPE_DOUBLE:
-        return {{"type", "number"}};
+        return {{"type", "number"}, {"format", "double"}};
       case FieldDescriptor::CPPTYPE_STRING:
         if (field.type() != FieldDescriptor::TYPE_BYTES) return {{"type", "string"}};
         return {{"type", "string"}, {"format", "byte"}};

@@ -32,7 +32,12 @@ class Forward {
   // Who calls, for rpc::CallerOf: before Send.
   void PassCaller(const std::string& peer);
   // Before Send.
+  void PassMetadata(const std::string& key, const std::string& value) {
+    context_.AddMetadata(key, value);
+  }
   void EndBy(std::chrono::system_clock::time_point deadline) { context_.set_deadline(deadline); }
+  // Cancels the call, also before Send. Unlike the other methods, any thread may call it.
+  void Cancel() { context_.TryCancel(); }
   // What came back with the first answer, once there is one; empty: nothing did.
   std::string Traceparent() const;
 

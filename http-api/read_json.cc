@@ -1,8 +1,12 @@
+#include <algorithm>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "base/rpc/list_limits.h"
+#include "base/utf8_prefix.h"
 #include "http-api/json.h"
 #include "http-api/scalar.h"
 
@@ -26,7 +30,8 @@ std::string Fields(const Descriptor& type) {
 // no other form in between, and can't be nested deeper than its message.
 class Reader final : public nlohmann::json_sax<nlohmann::json> {
  public:
-  explicit Reader(Message* message) : root_(message) {}
+  // A dry run enforces the limits on lists, and keeps only the latest entry of each.
+  Reader(Message* message, bool dry_run) : root_(message), dry_run_(dry_run) {}
 
   Status status() const { return status_; }
 
@@ -54,6 +59,7 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
     Place& at = places_.back();
     if (at.field->cpp_type() != FieldDescriptor::CPPTYPE_MESSAGE) return Refuse("an object");
     if (at.field->is_repeated() != at.in_list) return Refuse("an object");
+    if (!AdmitEntry(at)) return false;
     const Reflection& of = *at.message->GetReflection();
     Message* inner =
         at.in_list ? of.AddMessage(at.message, at.field) : of.MutableMessage(at.message, at.field);
@@ -67,7 +73,8 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
     // protobuf's own mapping knows this name, too.
     if (at.field == nullptr) at.field = type.FindFieldByCamelcaseName(name);
     if (at.field == nullptr) {
-      return Fail(Where(places_.size() - 1) + " has no field \"" + name + "\": " + Fields(type));
+      return Fail(Where(places_.size() - 1) + " has no field " +
+                  Shown({Scalar::Kind::kText, std::move(name)}) + ": " + Fields(type));
     }
     const bool set =
         !at.field->is_repeated() && at.message->GetReflection()->HasField(*at.message, at.field);
@@ -87,6 +94,7 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
     if (!at.field->is_repeated() || at.in_list) return Refuse("a list");
     at.in_list = true;
     at.index = 0;
+    at.entries_max = rpc::EntriesMax(*at.field);
     return true;
   }
   bool end_array() override {
@@ -95,8 +103,11 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
   }
   bool parse_error(size_t, const std::string&, const nlohmann::json::exception& error) override {
     // Behind "[json.exception.parse_error.101] ".
-    const std::string what = error.what();
-    return Fail("the body is no JSON: " + what.substr(what.find("] ") + 2));
+    std::string_view what = error.what();
+    what.remove_prefix(what.find("] ") + 2);
+    constexpr size_t kBytesMax = 300;  // The message quotes the last token, whatever its size.
+    return Fail("the body is no JSON: " + Utf8Prefix(what, kBytesMax) +
+                (what.size() > kBytesMax ? "..." : ""));
   }
 
  private:
@@ -105,8 +116,17 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
     const FieldDescriptor* field = nullptr;  // Whose value comes.
     bool in_list = false;                    // Behind its "[".
     size_t index = 0;
+    size_t entries_max = 0;
     std::set<const FieldDescriptor*> given{};
   };
+
+  bool AdmitEntry(Place& at) {
+    if (!dry_run_ || !at.in_list) return true;
+    at.message->GetReflection()->ClearField(at.message, at.field);
+    if (at.index < at.entries_max) return true;
+    at.in_list = false;
+    return Fail(rpc::TooManyEntries(Where(), *at.field).message());
+  }
 
   bool Take(const Scalar& scalar) {
     if (places_.empty()) return Refuse(Shown(scalar));
@@ -117,6 +137,7 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
     if (scalar.kind == Scalar::Kind::kNull && !at.in_list) return true;
     if (at.field->is_repeated() != at.in_list) return Refuse(Shown(scalar));
     if (scalar.kind == Scalar::Kind::kNull && !value) return Refuse(Shown(scalar));
+    if (!AdmitEntry(at)) return false;
     if (!Set(scalar, *at.field, at.message)) return Refuse(Shown(scalar));
     ++at.index;
     return true;
@@ -149,16 +170,64 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
   }
 
   Message* const root_;
+  const bool dry_run_;
   std::vector<Place> places_;
   Status status_;
 };
 
+Status RunReader(std::string_view text, Message* message, bool dry_run) {
+  Reader reader(message, dry_run);
+  if (nlohmann::json::sax_parse(text.begin(), text.end(), &reader)) return Ok();
+  return reader.status();
+}
+
+// A syntax error of nlohmann::json quotes all input since the last string or number, in several
+// copies and with eight bytes for each tab or line break. If there are many, this returns the text
+// with spaces in their place; otherwise nothing, so that errors keep their line numbers.
+std::string WithoutExcessBreaks(std::string_view text) {
+  const auto is_break = [](char c) { return c == '\n' || c == '\r' || c == '\t'; };
+  constexpr int kBreaksMax = 4'096;
+  if (std::count_if(text.begin(), text.end(), is_break) <= kBreaksMax) return {};
+  std::string flat(text);
+  bool in_string = false;
+  for (size_t i = 0; i < flat.size(); ++i) {
+    if (flat[i] == '"') in_string = !in_string;
+    if (!in_string && is_break(flat[i])) flat[i] = ' ';
+    if (in_string && flat[i] == '\\') ++i;
+  }
+  return flat;
+}
+
+// Finds every error without building the message, which can be a hundred times as large as the
+// text.
+Status DryRun(std::string_view text, const Message& message) {
+  const std::unique_ptr<Message> scratch(message.New());
+  scratch->CopyFrom(message);
+  const std::string flat = WithoutExcessBreaks(text);
+  return RunReader(flat.empty() ? text : std::string_view(flat), scratch.get(), /*dry_run=*/true);
+}
+
+// Text with few commas and breaks has neither long lists nor costly errors, and is parsed only
+// once.
+bool NeedsDryRun(std::string_view text) {
+  if (text.size() <= rpc::kUncheckedBytesMax) return false;
+  constexpr size_t kHarmless = 1'000;
+  size_t found = 0;
+  for (const char c : {',', '\n', '\r', '\t'}) {
+    for (size_t at = text.find(c); at != std::string_view::npos; at = text.find(c, at + 1)) {
+      if (++found > kHarmless) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 Status ReadJson(std::string_view text, Message* message) {
-  Reader reader(message);
-  if (nlohmann::json::sax_parse(text.begin(), text.end(), &reader)) return Ok();
-  return reader.status();
+  if (NeedsDryRun(text)) {
+    if (Status checked = DryRun(text, *message); !checked.ok()) return checked;
+  }
+  return RunReader(text, message, /*dry_run=*/false);
 }
 
 }  // namespace assent::http_api

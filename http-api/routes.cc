@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "base/check.h"
+#include "base/http/message.h"
 #include "http-api/json.h"
 
 namespace assent::http_api {
@@ -33,7 +34,8 @@ bool Fits(const Call& call, const std::vector<std::string_view>& path) {
   const std::vector<std::string_view> parts = Parts(call.route.path);
   if (parts.size() != path.size()) return false;
   for (size_t i = 0; i < parts.size(); ++i) {
-    if (FieldName(parts[i]).empty() ? parts[i] != path[i] : path[i].empty()) return false;
+    if (FieldName(parts[i]).empty() ? parts[i] != http::PercentDecode(path[i]) : path[i].empty())
+      return false;
   }
   return true;
 }
@@ -70,7 +72,7 @@ std::variant<Routes::Match, Problem> Routes::Find(const std::string& method,
   const std::vector<std::string_view> parts = Parts(path);
   const std::string allowed = Allowed(path);
   if (allowed.empty()) {
-    return ProblemOf(404, NotFound("there is no " + path.substr(0, 200) +
+    return ProblemOf(404, NotFound("there is no " + http::Excerpt(path) +
                                    " here: GET /v1/openapi.json lists what there is"));
   }
   for (const Call& call : calls_) {
@@ -81,14 +83,15 @@ std::variant<Routes::Match, Problem> Routes::Find(const std::string& method,
       const std::string name = FieldName(names[i]);
       if (name.empty()) continue;
       const FieldDescriptor& field = *call.method->input_type()->FindFieldByName(name);
-      if (Status set = SetField(std::string(parts[i]), field, match.request.get()); !set.ok()) {
+      if (Status set = SetField(http::PercentDecode(parts[i]), field, match.request.get());
+          !set.ok()) {
         return ProblemOf(400, set);
       }
     }
     return match;
   }
-  return ProblemOf(405,
-                   Unimplemented(path.substr(0, 200) + " takes no " + method + ": use " + allowed));
+  return ProblemOf(405, Unimplemented(http::Excerpt(path) + " takes no " + http::Excerpt(method) +
+                                      ": use " + allowed));
 }
 
 std::string Routes::Allowed(const std::string& path) const {

@@ -44,6 +44,7 @@ class Routes {
     // Of the call's own type, with the fields that the path holds.
     std::unique_ptr<google::protobuf::Message> request;
   };
+  // `path` is percent-encoded, so that a field in it can contain a slash.
   // A problem for a path that there is not (404), or not with this method (405). HEAD is as GET.
   std::variant<Match, Problem> Find(const std::string& method, const std::string& path) const;
   // The methods that a path takes, "GET, POST", for the header Allow.

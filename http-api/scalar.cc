@@ -4,6 +4,7 @@
 
 #include <charconv>
 #include <cstdlib>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "assent/v1/common.pb.h"
@@ -64,6 +65,14 @@ void SetValue(const Scalar& scalar, v1::Value* value) {
   } else {
     value->set_real(
         std::strtod(scalar.text.c_str(), nullptr));  // The parser has seen that it fits.
+  }
+}
+
+bool IsUtf8Text(const std::string& text) {
+  try {
+    return !nlohmann::json(text).dump().empty();
+  } catch (const nlohmann::json::type_error&) {
+    return false;
   }
 }
 
@@ -153,6 +162,10 @@ bool Set(const Scalar& scalar, const FieldDescriptor& field, Message* message) {
 }
 
 Status SetField(const std::string& text, const FieldDescriptor& field, Message* message) {
+  if (!IsUtf8Text(text)) {
+    return InvalidArgument(std::string(field.name()) + " is " + Shown({Scalar::Kind::kText, text}) +
+                           ": give percent-encoded UTF-8");
+  }
   const bool flag = field.cpp_type() == FieldDescriptor::CPPTYPE_BOOL;
   const Scalar scalar{flag ? Scalar::Kind::kBoolean : Scalar::Kind::kText, text};
   const bool known = !flag || text == "true" || text == "false";

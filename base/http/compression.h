@@ -1,12 +1,18 @@
-// How answers are compressed.
+// Compression of request and response bodies.
 #pragma once
 
-#include <httplib.h>
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "base/status.h"
 
 namespace assent::http {
 
-// Has the answer sent with gzip if the request accepts that, and else as it is. The library would
-// prefer Brotli, at its slowest setting: under load an answer to the console would take a second.
-void CompressByGzipOnly(httplib::Request& request);
+std::string Gzip(std::string_view text);
+
+// Decodes the content codings gzip and deflate.
+// OUT_OF_RANGE: the result is larger than `bytes_max`. INVALID_ARGUMENT: the data is corrupt.
+Result<std::string> Inflate(std::string_view data, size_t bytes_max);
 
 }  // namespace assent::http

@@ -1,41 +1,27 @@
 #include "base/http/http_server.h"
 
-#include <httplib.h>
-#include <openssl/ssl.h>
-
-#include <optional>
 #include <utility>
 
-#include "base/http/compression.h"
 #include "base/http/listener.h"
-#include "base/http/task_queue.h"
+#include "base/http/request_reader.h"
 #include "base/net/address.h"
-#include "base/tls/renewed_context.h"
 
 namespace assent::http {
 namespace {
 
-// For the handshake that begins: the library keeps one context for all.
-int TakeRenewed(SSL* connection, void* renewed) {
-  return SSL_set_SSL_CTX(connection, static_cast<tls::RenewedContext*>(renewed)->Current().get()) !=
-         nullptr;
+Response ShowPage(const std::map<std::string, Handler>& pages, const Request& request) {
+  const std::string wanted = request.IsRead() ? PercentDecode(request.EncodedPath()) : "";
+  if (const auto page = pages.find(wanted); page != pages.end()) {
+    Reply reply = page->second();
+    return {reply.status, std::move(reply.content_type), std::move(reply.body)};
+  }
+  std::string index;
+  for (const auto& [path, handler] : pages) index += path + "\n";
+  if (wanted == "/") return {200, "text/plain", index};
+  return {404, "text/plain", "Pages:\n" + index};
 }
 
-std::unique_ptr<httplib::Server> MakeServer(tls::RenewedContext* tls) {
-  if (tls == nullptr) return std::make_unique<httplib::Server>();
-  return std::make_unique<httplib::SSLServer>([tls](SSL_CTX& context) {
-    SSL_CTX_set_min_proto_version(&context, TLS1_2_VERSION);
-    SSL_CTX_set_verify(&context, SSL_CTX_get_verify_mode(tls->Current().get()), nullptr);
-    SSL_CTX_set_cert_cb(&context, TakeRenewed, tls);
-    return true;
-  });
-}
-
-std::string Index(const std::map<std::string, Handler>& pages) {
-  std::string text;
-  for (const auto& [path, handler] : pages) text += path + "\n";
-  return text;
-}
+Response RefusePage(int status) { return {status, "text/plain", ReasonPhrase(status) + "\n"}; }
 
 }  // namespace
 
@@ -55,61 +41,7 @@ Status CheckAddress(const std::string& option, const std::string& address, bool 
                          "[IPv6]:PORT, or nothing to turn it off");
 }
 
-class Server::Impl {
- public:
-  Impl(const ServerOptions& options, std::map<std::string, Handler> pages)
-      : options_(options), pages_(std::move(pages)) {}
-
-  Status Start() {
-    if (!options_.tls.empty()) {
-      auto tls = tls::RenewedContext::Make(options_.tls, tls::Side::kServer, nullptr);
-      if (!tls.ok()) return tls.status();
-      tls_ = *std::move(tls);
-    }
-    std::unique_ptr<httplib::Server> server = MakeServer(tls_.get());
-    SetUp(*server);
-    listener_.emplace(options_.option, options_.address, std::move(server));
-    return listener_->Start();
-  }
-
- private:
-  void SetUp(httplib::Server& server) {
-    server.new_task_queue = [] { return new BoundedQueue(kThreads); };
-    // A connection that stays open would hold a thread.
-    server.set_keep_alive_max_count(1);
-    server.set_keep_alive_timeout(kSilenceSecondsMax);
-    server.set_read_timeout(kSilenceSecondsMax);
-    server.set_write_timeout(kSilenceSecondsMax);
-    server.set_payload_max_length(1024);
-    server.set_pre_routing_handler([](const httplib::Request& request, httplib::Response&) {
-      // The library's own object is not const.
-      CompressByGzipOnly(const_cast<httplib::Request&>(request));
-      return httplib::Server::HandlerResponse::Unhandled;
-    });
-    for (const auto& page : pages_) {
-      server.Get(page.first,
-                 [&handler = page.second](const httplib::Request&, httplib::Response& answer) {
-                   Reply reply = handler();
-                   answer.status = reply.status;
-                   answer.set_content(reply.body, reply.content_type);
-                   answer.set_header("Cache-Control", "no-store");
-                 });
-    }
-    server.Get("/", [this](const httplib::Request&, httplib::Response& answer) {
-      answer.set_content(Index(pages_), "text/plain");
-    });
-    server.set_error_handler([this](const httplib::Request&, httplib::Response& answer) {
-      if (answer.status == 404) answer.set_content("Pages:\n" + Index(pages_), "text/plain");
-    });
-  }
-
-  const ServerOptions options_;
-  const std::map<std::string, Handler> pages_;
-  std::unique_ptr<tls::RenewedContext> tls_;  // Null: clear text.
-  std::optional<Listener> listener_;
-};
-
-Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Server::Server(std::unique_ptr<Listener> listener) : listener_(std::move(listener)) {}
 Server::~Server() = default;
 
 Result<std::unique_ptr<Server>> Server::Start(const ServerOptions& options,
@@ -117,13 +49,17 @@ Result<std::unique_ptr<Server>> Server::Start(const ServerOptions& options,
   if (Status s = CheckAddress(options.option, options.address, !options.tls.empty()); !s.ok()) {
     return s;
   }
-  if (Status s = net::CheckCanListen(options.option, options.address, !options.tls.empty());
-      !s.ok()) {
-    return s;
-  }
-  auto impl = std::make_unique<Impl>(options, std::move(pages));
-  if (Status started = impl->Start(); !started.ok()) return started;
-  return std::unique_ptr<Server>(new Server(std::move(impl)));
+  auto listener = Listener::Start({.option = options.option,
+                                   .address = options.address,
+                                   .tls = options.tls,
+                                   .body_bytes_max = 1024,
+                                   .requests_max = kThreads,
+                                   .read_only = true,
+                                   .idle_timeout = std::chrono::seconds(kSilenceSecondsMax),
+                                   .handle = std::bind_front(ShowPage, std::move(pages)),
+                                   .refuse = RefusePage});
+  if (!listener.ok()) return listener.status();
+  return std::unique_ptr<Server>(new Server(*std::move(listener)));
 }
 
 }  // namespace assent::http

@@ -21,7 +21,7 @@ struct Reply {
 // Answers GET of one path. Runs on a thread of the server, several at once; must not block.
 using Handler = std::function<Reply()>;
 
-// Connections that are answered at the same time; those beyond wait in the kernel's queue.
+// Handlers that run at the same time. A connection needs no thread while it sends or receives.
 inline constexpr size_t kThreads = 4;
 // How long a client may stay silent, in seconds, before its connection is closed. One answer to a
 // connection.
@@ -42,6 +42,8 @@ struct ServerOptions {
   tls::TlsFiles tls;
 };
 
+class Listener;
+
 class Server {
  public:
   // Listens and answers until destroyed. "/" lists the pages.
@@ -49,16 +51,15 @@ class Server {
   // Errors: those of net::CheckCanListen; FAILED_PRECONDITION: the TLS files are no good.
   static Result<std::unique_ptr<Server>> Start(const ServerOptions& options,
                                                std::map<std::string, Handler> pages);
-  // Lets answers that are being given end: at most kSilenceSecondsMax for a client that is slow.
+  // Closes all connections, and waits for running handlers.
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
  private:
-  class Impl;
-  explicit Server(std::unique_ptr<Impl> impl);
+  explicit Server(std::unique_ptr<Listener> listener);
 
-  std::unique_ptr<Impl> impl_;
+  std::unique_ptr<Listener> listener_;
 };
 
 }  // namespace assent::http

@@ -1,12 +1,9 @@
 #include "tests/http-api/server_fixture.h"
 
-#include <arpa/inet.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
 #include <utility>
 
 #include "participant-agent/server/http_calls.h"
+#include "tests/support/raw_connection.h"
 #include "tests/support/wait.h"
 
 namespace assent::http_api {
@@ -51,20 +48,9 @@ httplib::Result ServerTest::Execute(const std::string& body) const {
 }
 
 std::string ServerTest::Say(const std::string& text) const {
-  const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in to{};
-  to.sin_family = AF_INET;
-  to.sin_port = htons(port_);
-  to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  EXPECT_EQ(connect(socket, reinterpret_cast<sockaddr*>(&to), sizeof to), 0);
-  (void)!send(socket, text.data(), text.size(), MSG_NOSIGNAL);  // It may close before the end.
-  std::string all;
-  char buffer[4096];
-  for (ssize_t got = 0; (got = recv(socket, buffer, sizeof buffer, 0)) > 0;) {
-    all.append(buffer, static_cast<size_t>(got));
-  }
-  close(socket);
-  return all;
+  test_support::RawConnection connection(port_);
+  connection.Say(text);  // It may close before the end.
+  return connection.ReadAll();
 }
 
 nlohmann::json ServerTest::JsonOf(const httplib::Result& answer) {

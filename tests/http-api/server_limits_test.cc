@@ -38,7 +38,6 @@ TEST_F(ServerTest, BodiesAreBoundedHoweverTheyCome) {
               AllOf(HasSubstr("HTTP/1.1 413"), HasSubstr("larger than 100000 bytes")));
 }
 
-// cpp-httplib 0.11 rejects trailers; later versions add them to the request's headers.
 TEST_F(ServerTest, TrailerCannotSetTheCaller) {
   branches_.before_execute = [](const grpc::ServerContext& context) {
     const auto caller = context.client_metadata().find(rpc::kCallerKey);

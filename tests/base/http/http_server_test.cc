@@ -1,10 +1,7 @@
 #include "base/http/http_server.h"
 
-#include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <atomic>
 #include <chrono>
@@ -15,6 +12,7 @@
 
 #include "tests/support/certificates.h"
 #include "tests/support/process.h"
+#include "tests/support/raw_connection.h"
 #include "tests/support/scrape.h"
 #include "tests/support/temp_dir.h"
 
@@ -22,40 +20,10 @@ namespace assent::http {
 namespace {
 
 using test_support::HttpGet;
+using test_support::RawConnection;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
-
-// A connection that says what it is told, and nothing more.
-class RawConnection {
- public:
-  explicit RawConnection(uint16_t port) : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    sockaddr_in to{};
-    to.sin_family = AF_INET;
-    to.sin_port = htons(port);
-    to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    EXPECT_EQ(connect(fd_, reinterpret_cast<sockaddr*>(&to), sizeof to), 0);
-  }
-  ~RawConnection() { close(fd_); }
-  RawConnection(const RawConnection&) = delete;
-  RawConnection& operator=(const RawConnection&) = delete;
-
-  void Say(const std::string& text) {
-    EXPECT_EQ(send(fd_, text.data(), text.size(), MSG_NOSIGNAL), static_cast<ssize_t>(text.size()));
-  }
-  // Everything until the server closes the connection.
-  std::string ReadAll() {
-    std::string all;
-    char buffer[4096];
-    for (ssize_t got = 0; (got = recv(fd_, buffer, sizeof buffer, 0)) > 0;) {
-      all.append(buffer, static_cast<size_t>(got));
-    }
-    return all;
-  }
-
- private:
-  const int fd_;
-};
 
 class HttpServerTest : public ::testing::Test {
  protected:
@@ -151,8 +119,6 @@ TEST_F(HttpServerTest, OneAnswerToAConnection) {
   EXPECT_EQ(scrapes_, 1);
 }
 
-// All threads and the queue are taken by clients that say nothing; they are given up, and who asks
-// is answered.
 TEST_F(HttpServerTest, SilentClientsDoNotKeepOthersOut) {
   Serve();
   std::vector<std::unique_ptr<RawConnection>> silent;
