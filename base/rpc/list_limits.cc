@@ -123,8 +123,8 @@ size_t EntriesMax(const google::protobuf::FieldDescriptor& list) {
 }
 
 Status TooManyEntries(const std::string& where, const google::protobuf::FieldDescriptor& list) {
-  return InvalidArgument(where + " has too many entries: send at most " +
-                         std::to_string(EntriesMax(list)));
+  return InvalidArgument(where + " has too many entries, " + std::to_string(EntriesMax(list) + 1) +
+                         " or more: send at most " + std::to_string(EntriesMax(list)));
 }
 
 Status CheckLists(std::string_view encoded, const google::protobuf::Descriptor& type) {

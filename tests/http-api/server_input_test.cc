@@ -89,7 +89,7 @@ TEST_F(ServerTest, ListsAreCountedWhileTheyAreParsed) {
   EXPECT_EQ(Execute(body + "]}]}")->status, 200);
   EXPECT_EQ(parameters, 65'535);
   EXPECT_EQ(JsonOf(Execute(body + ",1,"))["detail"],
-            "statements[1].parameters has too many entries: send at most 65535");
+            "statements[1].parameters has too many entries, 65536 or more: send at most 65535");
 }
 
 TEST(ListLimitsTest, EqualThoseOfTheServices) {

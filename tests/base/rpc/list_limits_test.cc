@@ -23,7 +23,7 @@ TEST(CheckListsTest, EachNestedListHasItsOwnCount) {
   EXPECT_TRUE(CheckCopies(request, 2).ok());
   statement.add_parameters();
   EXPECT_EQ(CheckCopies(request, 1).message(),
-            "parameters has too many entries: send at most 65535");
+            "parameters has too many entries, 65536 or more: send at most 65535");
 }
 
 TEST(CheckListsTest, CountsAcrossMergedMessages) {
