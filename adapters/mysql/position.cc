@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "adapters/mysql/errors.h"
 #include "adapters/mysql/finish.h"
 #include "adapters/mysql/primary.h"
 
@@ -28,6 +29,13 @@ std::variant<std::vector<Row>, SqlError> AskForFile(Connection& connection) {
   return connection.Query("SHOW BINARY LOG STATUS");
 }
 
+// The end of the last transaction in MariaDB's log. Unlike SHOW MASTER STATUS it needs no
+// privilege.
+constexpr char kMariadbLogEnd[] =
+    "SELECT MAX(IF(variable_name = 'BINLOG_SNAPSHOT_FILE', variable_value, NULL)),"
+    " MAX(IF(variable_name = 'BINLOG_SNAPSHOT_POSITION', variable_value, NULL))"
+    " FROM information_schema.session_status";
+
 }  // namespace
 
 Result<std::string> ReadPosition(Connection& connection) {
@@ -47,6 +55,11 @@ Result<std::string> ReadPosition(Connection& connection) {
     if (!value.empty()) position += (position.empty() ? "" : " ") + name + "=" + value;
   };
   auto file = AskForFile(connection);
+  if (mariadb && std::holds_alternative<SqlError>(file)) file = connection.Query(kMariadbLogEnd);
+  if (const auto* error = std::get_if<SqlError>(&file);
+      error && error->number != kErSpecificAccessDenied) {
+    return Unavailable(TextOf(*error));
+  }
   if (const auto* rows = std::get_if<std::vector<Row>>(&file)) {
     add("file", TextAt(*rows, 0));
     add("position", TextAt(*rows, 1));

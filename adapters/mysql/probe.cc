@@ -31,15 +31,14 @@ class Prober {
     }
     // The binary log has the last word on prepared branches after a crash.
     if (On("log_bin") && Value("sync_binlog") != "1") {
-      Fatal("sync_binlog", "set it to 1, or switch the binary log off (skip_log_bin)");
+      Fatal("sync_binlog", "set it to 1: otherwise a crash can lose prepared branches and commits");
       FixWith("1");
     }
     if (On("log_bin") && facts_.flavour == Flavour::kMariadb) {
       Warn(
           "log_bin",
-          "switch it off (skip_log_bin) if nobody replicates from this server: MariaDB keeps XA "
-          "and "
-          "its binary log apart in a crash (MDEV-21469), and may then log a commit twice. If a "
+          "keep it on for replicas and backup points. After a crash MariaDB may log an XA COMMIT "
+          "twice (MDEV-21469). If a "
           "replica has stopped with error 1397 at an XA COMMIT, skip that event: STOP REPLICA; SET "
           "GLOBAL sql_slave_skip_counter = 1; START REPLICA");
     }

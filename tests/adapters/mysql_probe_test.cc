@@ -30,6 +30,7 @@ TEST_P(MysqlProbe, TheBinaryLogOfMariadbIsWarnedOf) {
   if (finding == nullptr) return;
   EXPECT_FALSE(finding->fatal);
   EXPECT_NE(finding->remedy.find("sql_slave_skip_counter = 1"), std::string::npos);
+  EXPECT_EQ(finding->remedy.find("skip_log_bin"), std::string::npos) << "a restore needs the log";
 }
 
 TEST_P(MysqlProbe, SettingsThatAreNotDurableAreFatal) {

@@ -93,6 +93,16 @@ TEST_P(MysqlReplication, DoctorSaysWhatItCouldNotCheck) {
   EXPECT_EQ(Examined(options, "binary log filters").value, "");
 }
 
+TEST_P(MysqlReplication, MariadbGivesItsLogPositionWithoutAPrivilege) {
+  if (!GetParam().log_bin || !GetParam().is_mariadb) GTEST_SKIP() << "no binary log of MariaDB";
+  const auto unprivileged = MakeMysql(As("no_monitor", "SELECT, INSERT, UPDATE, DELETE"));
+  RunOn(server(), {"CREATE TABLE positions (id INT AUTO_INCREMENT PRIMARY KEY)"});
+  CommitRepeatedly(resource(), {{"INSERT INTO positions VALUES (NULL)"}});
+  const std::string position = unprivileged->Position(test_support::kHangTimeout).value();
+  EXPECT_THAT(position, StartsWith("file="));
+  EXPECT_EQ(position, resource().Position(test_support::kHangTimeout).value());
+}
+
 TEST_P(MysqlReplication, DoctorNamesStatementLogging) {
   const std::string before = server().Query("SELECT @@binlog_format")->at(0).at(0);
   for (const std::string format : {"STATEMENT", "MIXED", "ROW"}) {
