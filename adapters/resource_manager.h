@@ -326,6 +326,9 @@ class FinishSession {
   //    stay tied to their sessions and this user may not see and close those. Otherwise OK.
   virtual Status CheckRole(const std::string& role) = 0;
 
+  // Whether new transactions are read-only by default, as the server last reported. Sends nothing.
+  virtual bool DefaultsToReadOnly() const { return false; }
+
   // The rows of ConnectOptions::witness; unless overridden there are none.
   // Deletes those of branches of which nobody will ask any more how they ended.
   virtual Status Forget(const std::vector<Gid>& gids) {
@@ -445,6 +448,8 @@ class Snapshot {
   virtual ~Snapshot() = default;
   // One statement that reads, within the limits of Execute.
   virtual std::variant<ResultSet, WorkError> Read(const std::string& sql) = 0;
+  // Identifies the time zone of instants that Read prints without an offset. Empty: unknown.
+  virtual std::string TimeZone() { return ""; }
   // Ends the statement that runs, from another thread. Best effort.
   virtual void Cancel() = 0;
 };

@@ -48,6 +48,16 @@ class MysqlSnapshot final : public Snapshot {
     }
     return rows.Take();
   }
+  std::string TimeZone() override {
+    // With the offset, because abbreviations such as CST are ambiguous.
+    const auto answer = Read(
+        "SELECT CONCAT(REPLACE(IF(@@time_zone = 'SYSTEM', @@system_time_zone, @@time_zone),"
+        " '+00:00', 'UTC'), ', offset ', TIMEDIFF(NOW(), UTC_TIMESTAMP()))");
+    const auto* result = std::get_if<ResultSet>(&answer);
+    if (result == nullptr || result->rows.empty()) return "";
+    const auto* zone = std::get_if<std::string>(&result->rows[0][0]);
+    return zone == nullptr ? "" : *zone;
+  }
 
  private:
   const std::unique_ptr<Connection> connection_;

@@ -370,6 +370,11 @@ bool Connection::has_news() const {
   return ::poll(&socket, 1, 0) != 0;
 }
 
+bool Connection::defaults_to_read_only() const {
+  const char* value = PQparameterStatus(connection_.get(), "default_transaction_read_only");
+  return value != nullptr && std::string_view(value) == "on";
+}
+
 bool Connection::text_is_utf8() const {
   const char* encoding = PQparameterStatus(connection_.get(), "client_encoding");
   return encoding == nullptr || std::string_view(encoding) == "UTF8";

@@ -131,6 +131,8 @@ class Connection {
 
   // Nothing but SET client_encoding makes it otherwise.
   bool text_is_utf8() const;
+  // Servers report it from version 14 on.
+  bool defaults_to_read_only() const;
 
   // What the server has reported beside its answers since the last ForgetReports(). Known by the
   // function that reports it, since the texts are translated.

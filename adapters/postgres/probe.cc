@@ -73,6 +73,8 @@ void CheckSettings(const Settings& settings, const ConnectOptions& options, Prob
     add(false, "default_transaction_read_only",
         "branches can't write: ALTER ROLE " + user + " SET default_transaction_read_only = off",
         {set_for_role + "default_transaction_read_only = off"});
+    // Set for the role, it may be meant for a resource that is only read.
+    report.findings.back().urgent = !value("read_only_source").ends_with("user");
   }
   // 0: none. PostgreSQL 17 added the second.
   for (const char* name : {"idle_in_transaction_session_timeout", "transaction_timeout"}) {
@@ -202,7 +204,9 @@ Result<ProbeReport> ProbeServer(Connection& connection, const ConnectOptions& op
       "SELECT name, setting FROM pg_settings WHERE name IN ('max_prepared_transactions',"
       " 'max_connections', 'fsync', 'full_page_writes', 'synchronous_commit',"
       " 'synchronous_standby_names', 'default_transaction_read_only',"
-      " 'idle_in_transaction_session_timeout', 'transaction_timeout')");
+      " 'idle_in_transaction_session_timeout', 'transaction_timeout')"
+      " UNION ALL SELECT 'read_only_source', source FROM pg_settings"
+      " WHERE name = 'default_transaction_read_only'");
   if (auto* failure = std::get_if<Failure>(&answer))
     return Unavailable("probe: " + failure->Text());
   Settings settings;
