@@ -179,6 +179,24 @@ TEST_F(Doctor, ANewPasswordIsTakenUpOnReload) {
   EXPECT_THAT((*agent)->Log(), Not(HasSubstr("second"))) << "no password is logged";
 }
 
+// A separate suite, because it destroys the database.
+using DoctorOfReplacedDatabase = Doctor;
+TEST_F(DoctorOfReplacedDatabase, ReportsItUntilTheAgentIsRestarted) {
+  for (const char* sql : {"DROP DATABASE bank WITH (FORCE)", "CREATE DATABASE bank"}) {
+    ASSERT_TRUE(House().postgres().Execute(sql, "postgres").ok()) << sql;
+  }
+  Ran ran;
+  EXPECT_TRUE(WaitUntil([&] {  // The agent reconnects when it withdraws the resource.
+    ran = Ctl("doctor bank_pg");
+    return ran.output.find("trial branch") != std::string::npos;
+  }));
+  EXPECT_EQ(ran.exit_code, 3);
+  EXPECT_THAT(ran.output, HasSubstr("restart the agent if the database was replaced"));
+  House().postgres_agent().Terminate();
+  ASSERT_TRUE(House().postgres_agent().Start().ok());
+  EXPECT_TRUE(WaitUntil([] { return Ctl("doctor bank_pg").exit_code == 0; }));
+}
+
 class DoctorUnderTls : public Doctor {
  protected:
   static void SetUpTestSuite() { StartHouse({.tls = true}); }
