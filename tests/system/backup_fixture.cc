@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "tests/support/connect.h"
 #include "tests/support/doc_page.h"
 #include "tests/support/doors_under_test.h"
 #include "tests/system/timeouts.h"
@@ -142,6 +143,10 @@ void BackupTest::Repin() {
               ElementsAre("assent-agent --config assent-agent.toml --repin"));
   StartAgents({{"ASSENT_REPIN", "true"}});
   EXPECT_TRUE(WaitUntil([] { return BothAgentsLogged("pinned"); }));
+  for (const std::string& command : CommandsUnder("Confirm the resources")) {
+    const CtlAnswer answer = Shell(command);
+    EXPECT_EQ(answer.code, command.ends_with(" list") ? 3 : 0) << command << ": " << answer.output;
+  }
 }
 
 bool BackupTest::BothAgentsLogged(const std::string& event) {
@@ -156,17 +161,42 @@ std::vector<std::string> BackupTest::Hazards() {
   return gtrids;
 }
 
-void BackupTest::EndByHand(const std::string& gtrid, const std::string& verb) {
-  const json shown = Ask({"show", gtrid});
-  ASSERT_TRUE(shown.is_object()) << gtrid;
-  for (const json& branch : shown["branches"]) {
-    if (branch["state"] != "HAZARD") continue;  // Its agent says that it is committed.
-    const std::string sql = branch["hand_sql"][0][verb];
-    const bool in_postgres = branch["resource"] == Deployment::kPostgresResource;
-    Status done = in_postgres ? House().postgres().Execute(sql) : House().mariadb().Execute(sql);
-    EXPECT_TRUE(done.ok()) << sql << ": " << done.ToString();
+Result<client::Transaction> BackupTest::Prepared(client::Client& coordinators) {
+  auto transaction = coordinators.Begin();
+  if (!transaction.ok()) return transaction.status();
+  struct Work {
+    const AgentProcess& agent;
+    const char* resource;
+    const char* sql;
+  };
+  for (const Work& work : {Work{House().postgres_agent(), Deployment::kPostgresResource,
+                                "INSERT INTO probe VALUES ($1)"},
+                           Work{House().mariadb_agent(), Deployment::kMariadbResource,
+                                "INSERT INTO probe VALUES (?)"}}) {
+    auto agent = client::Agent::Connect(ToAgent(House(), work.agent));
+    if (!agent.ok()) return agent.status();
+    auto branch =
+        transaction->Open(*agent, work.resource,
+                          {.statements = {{work.sql, {transaction->gtrid()}}}, .prepare = true});
+    if (!branch.ok()) return branch.error().status;
   }
-  EXPECT_EQ(CtlAtFirst({"forget", gtrid}).code, 0);
+  return std::move(*transaction);
+}
+
+static std::set<std::string> ProbeIds(const Result<test_support::Rows>& rows) {
+  EXPECT_TRUE(rows.ok()) << rows.status().ToString();
+  std::set<std::string> ids;
+  if (!rows.ok()) return ids;
+  for (const auto& row : *rows) ids.insert(row.at(0));
+  return ids;
+}
+
+std::set<std::string> BackupTest::InPostgres() {
+  return ProbeIds(House().postgres().Query("SELECT id FROM probe"));
+}
+
+std::set<std::string> BackupTest::InMariadb() {
+  return ProbeIds(House().mariadb().Query("SELECT id FROM probe"));
 }
 
 int BackupTest::PreparedNow() {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,16 +48,18 @@ class BackupTest : public GroupTest {
   // Starts both agents anew.
   static void StartAgents(const test_support::Environment& env = {});
   static void KillAgents();
-  // "Restore": lets each agent in.
+  // "Restore": lets each agent in, and confirms the resources.
   static void Repin();
   // Since the last start.
   static bool BothAgentsLogged(const std::string& event);
 
   // What `list --state heuristic` shows.
   static std::vector<std::string> Hazards();
-  // What `show` prints for the branches that stand prepared, by a person in the databases; then
-  // `forget`.
-  static void EndByHand(const std::string& gtrid, const std::string& verb);
+  // A transaction that is prepared in both databases. The client holds the votes.
+  static Result<client::Transaction> Prepared(client::Client& coordinators);
+  // The ids in the table `probe`.
+  static std::set<std::string> InPostgres();
+  static std::set<std::string> InMariadb();
   // Prepared branches in both databases; -1: one can't be asked.
   static int PreparedNow();
 };

@@ -3,93 +3,21 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <atomic>
-#include <mutex>
 #include <set>
-#include <thread>
 
-#include "tests/support/connect.h"
 #include "tests/support/doors_under_test.h"
 #include "tests/system/backup_fixture.h"
+#include "tests/system/probe_load.h"
 #include "tests/system/timeouts.h"
 
 namespace assent::system_tests {
 namespace {
 
 using nlohmann::json;
-using std::chrono::milliseconds;
-using std::chrono::seconds;
 using test_support::WaitUntil;
 
 class GroupBackupUnderLoad : public BackupTest {
  protected:
-  // Inserts gtrids in both databases until told to stop.
-  class Workers {
-   public:
-    explicit Workers(int count) {
-      for (int i = 0; i < count; ++i) threads_.emplace_back([this] { Run(); });
-    }
-    ~Workers() { Stop(); }
-    void Stop() {
-      stop_ = true;
-      for (std::thread& thread : threads_) {
-        if (thread.joinable()) thread.join();
-      }
-    }
-    // Those whose client was told COMMITTED.
-    std::set<std::string> Committed() {
-      std::lock_guard lock(mutex_);
-      return committed_;
-    }
-
-   private:
-    void Run() {
-      client::ClientOptions options = ToCoordinator(House());
-      options.begin_retry_for = milliseconds(500);
-      auto coordinators = client::Client::Connect(options);
-      auto postgres = client::Agent::Connect(ToAgent(House(), House().postgres_agent()));
-      auto mariadb = client::Agent::Connect(ToAgent(House(), House().mariadb_agent()));
-      ASSERT_TRUE(coordinators.ok() && postgres.ok() && mariadb.ok());
-      while (!stop_) {
-        auto transaction = coordinators->Begin();
-        if (!transaction.ok()) continue;
-        const std::string gtrid = transaction->gtrid();
-        auto first =
-            transaction->Open(*postgres, Deployment::kPostgresResource,
-                              {.statements = {{"INSERT INTO probe VALUES ($1)", {gtrid}}}});
-        if (!first.ok()) continue;
-        auto second =
-            transaction->Open(*mariadb, Deployment::kMariadbResource,
-                              {.statements = {{"INSERT INTO probe VALUES (?)", {gtrid}}}});
-        if (!second.ok()) continue;
-        if (transaction->Commit({.retry_for = seconds(1)}).outcome != client::Outcome::kCommitted) {
-          continue;
-        }
-        std::lock_guard lock(mutex_);
-        committed_.insert(gtrid);
-      }
-    }
-
-    std::atomic<bool> stop_{false};
-    std::mutex mutex_;
-    std::set<std::string> committed_;
-    std::vector<std::thread> threads_;
-  };
-
-  static std::set<std::string> Ids(const Result<test_support::Rows>& rows) {
-    EXPECT_TRUE(rows.ok()) << rows.status().ToString();
-    std::set<std::string> ids;
-    if (!rows.ok()) return ids;
-    for (const auto& row : *rows) ids.insert(row.at(0));
-    return ids;
-  }
-  static std::set<std::string> InPostgres() {
-    return Ids(House().postgres().Query("SELECT id FROM probe"));
-  }
-  static std::set<std::string> InMariadb() {
-    return Ids(House().mariadb().Query("SELECT id FROM probe"));
-  }
-
   // The operator's rule of docs/operations.md, with no records of services at hand.
   static void Settle(const std::string& gtrid) {
     const json shown = Ask({"show", gtrid});
@@ -100,8 +28,13 @@ class GroupBackupUnderLoad : public BackupTest {
       EXPECT_EQ(CtlAtFirst({"forget", gtrid}).code, 0);
       return;
     }
-    const bool changed = InPostgres().contains(gtrid) || InMariadb().contains(gtrid);
-    EndByHand(gtrid, changed ? "commit" : "rollback");
+    // Rollback first: it must be refused for a transaction with a committed branch.
+    CtlAnswer answer;
+    for (const char* outcome : {"--rollback", "--commit"}) {
+      answer = CtlAtFirst({"resolve", gtrid, outcome, "--yes", "--reason", "restore"});
+      if (answer.code == 0) return;
+    }
+    ADD_FAILURE() << answer.output;
   }
 
   void LoseAndRestoreUnderLoad(const std::string& refusal);
@@ -116,14 +49,11 @@ class GroupBackupUnderLoadOnEtcd : public GroupBackupUnderLoad {
 };
 
 void GroupBackupUnderLoad::LoseAndRestoreUnderLoad(const std::string& refusal) {
-  Workers workers(4);
-  auto wait_for = [&](size_t count) {
-    return WaitUntil([&] { return workers.Committed().size() >= count; });
-  };
-  ASSERT_TRUE(wait_for(50));
+  ProbeLoad workers(House(), 4);
+  ASSERT_TRUE(workers.WaitForMore(50));
   const std::set<std::string> before = workers.Committed();
   SaveBackup();
-  ASSERT_TRUE(wait_for(workers.Committed().size() + 50)) << "the backup is in their way";
+  ASSERT_TRUE(workers.WaitForMore(50)) << "the backup is in their way";
   LoseTheGroup();
   workers.Stop();
   Restore(refusal);

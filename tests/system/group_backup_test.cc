@@ -14,7 +14,6 @@ namespace assent::system_tests {
 namespace {
 
 using client::Outcome;
-using test_support::AgentProcess;
 using test_support::ReplaceAll;
 using test_support::WaitUntil;
 using testing::AllOf;
@@ -23,30 +22,6 @@ using testing::UnorderedElementsAre;
 
 class GroupBackup : public BackupTest {
  protected:
-  // A transaction that is prepared in both databases, by work that was its last; the client holds
-  // the votes.
-  static Result<client::Transaction> Prepared(client::Client& coordinators) {
-    auto transaction = coordinators.Begin();
-    if (!transaction.ok()) return transaction.status();
-    struct Work {
-      const AgentProcess& agent;
-      const char* resource;
-      const char* sql;
-    };
-    for (const Work& work : {Work{House().postgres_agent(), Deployment::kPostgresResource,
-                                  "INSERT INTO probe VALUES ($1)"},
-                             Work{House().mariadb_agent(), Deployment::kMariadbResource,
-                                  "INSERT INTO probe VALUES (?)"}}) {
-      auto agent = client::Agent::Connect(ToAgent(House(), work.agent));
-      if (!agent.ok()) return agent.status();
-      auto branch =
-          transaction->Open(*agent, work.resource,
-                            {.statements = {{work.sql, {transaction->gtrid()}}}, .prepare = true});
-      if (!branch.ok()) return branch.error().status;
-    }
-    return std::move(*transaction);
-  }
-
   bool IsApplied(const client::Transaction& transaction) {
     auto applied = TheProbe().IsApplied(transaction.gtrid());
     return applied.ok() && *applied;
@@ -98,13 +73,17 @@ TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
   ASSERT_TRUE(fresh.ok()) << fresh.status().ToString();
 
   // The operator, with the services' records at hand.
-  const CtlAnswer list = Shell(CommandsUnder("Settle what nobody can tell").at(0));
-  EXPECT_THAT(list.output, AllOf(HasSubstr(open->gtrid()), HasSubstr(later->gtrid())));
-  const CtlAnswer shown = CtlAtFirst({"show", later->gtrid()});
-  EXPECT_THAT(shown.output, AllOf(HasSubstr("COMMIT PREPARED"), HasSubstr("ROLLBACK PREPARED"),
-                                  HasSubstr("end alike")));
-  EndByHand(later->gtrid(), "commit");
-  EndByHand(open->gtrid(), "rollback");
+  const auto commands = CommandsUnder("Resolve unknown transactions");
+  ASSERT_EQ(commands.size(), 4u);
+  EXPECT_THAT(Shell(commands[0]).output,
+              AllOf(HasSubstr(open->gtrid()), HasSubstr(later->gtrid())));
+  EXPECT_NE(Shell(commands[1]).code, 0);
+  EXPECT_EQ(PreparedNow(), 4) << "no branch proves a commit";
+  for (std::string command : {commands[2], commands[3]}) {
+    ReplaceAll("GTRID", later->gtrid(), &command);
+    const CtlAnswer resolved = Shell(command);
+    EXPECT_EQ(resolved.code, 0) << command << ": " << resolved.output;
+  }
   EXPECT_TRUE(WaitUntil([] { return PreparedNow() == 0; }));
   EXPECT_TRUE(IsApplied(*later));
   EXPECT_FALSE(IsApplied(*open));

@@ -48,7 +48,8 @@ const std::set<std::string>& MarksThatTestsRun() {
       "Back up",
       "Make the first node",
       "Let each agent in",
-      "Settle what nobody can tell",
+      "Confirm the resources",
+      "Resolve unknown transactions",
       "Grow again",
       // BackupPointTest, in backup_point_test.cc.
       "Back up the databases for one moment",

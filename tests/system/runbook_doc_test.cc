@@ -103,6 +103,7 @@ TEST_F(RunbookDocTest, ItsCommandsRun) {
 
   test_support::Environment exported;
   for (const DocBlock& block : Blocks("sh")) {
+    if (std::isdigit(block.mark.front()) != 0) continue;  // Run by lost_majority_test.cc.
     // One that is alive; a block may end it.
     auto work = TheProbe().Work();
     ASSERT_TRUE(work.ok()) << work.status().ToString();
@@ -140,8 +141,8 @@ TEST_F(RunbookDocTest, TheCommandsWithinItsTextRun) {
   const std::vector<std::string> commands =
       test_support::DocPhrases("docs/runbook.md", "assentctl ");
   EXPECT_THAT(commands,
-              testing::IsSupersetOf({"assentctl resolve GTRID --commit", "assentctl forget GTRID",
-                                     "assentctl member transfer"}));
+              testing::IsSupersetOf({"assentctl resolve GTRID --commit --known-outcome",
+                                     "assentctl forget GTRID", "assentctl member transfer"}));
   int number = 0;
   for (std::string command : commands) {
     SCOPED_TRACE(command);
@@ -152,7 +153,7 @@ TEST_F(RunbookDocTest, TheCommandsWithinItsTextRun) {
       ReplaceAll("GTRID", *gtrid, &command);
       ASSERT_TRUE(WaitUntil(kRunbookPatience, [&] {
         return Ctl({"orphans"}).output.find("bank_my.002") != std::string::npos &&
-               Ctl({"show", *gtrid}).code == 3;
+               Ctl({"list", "--state", "heuristic"}).output.find(*gtrid) != std::string::npos;
       })) << Ctl({"orphans"}).output;
       // It is for a transaction that a person has settled.
       if (command.find(" forget ") != std::string::npos) RollBackByHand(*gtrid);
@@ -170,7 +171,8 @@ TEST_F(RunbookDocTest, TheCommandsWithinItsTextRun) {
     })) << answer.output;
     // It does nothing while a database is slow to answer.
     EXPECT_TRUE(WaitUntil(kRunbookPatience, [&] {
-      answer = Ctl({"resolve", "--all", "--rollback", "--yes", "--reason", "for the next command"});
+      answer = Ctl({"resolve", "--all", "--rollback", "--known-outcome", "--yes", "--reason",
+                    "for the next command"});
       const Result<int> left = House().PreparedBranches();
       return left.ok() && *left == 0;
     })) << answer.output;
