@@ -2,6 +2,7 @@
 add_library(assent_system_simulation STATIC
   agent_database.cc agent_link.cc join_user.cc lock_checker.cc lock_user.cc node_link.cc operator.cc sim_agent.cc sim_client.cc
   sim_client_work.cc sim_database.cc sim_groups.cc sim_node.cc system_checker.cc system_faults.cc system_story.cc timeline.cc
+  recovery_operator.cc survivor.cc system_checker_restore.cc system_disasters.cc
   ${PROJECT_SOURCE_DIR}/tests/txlog/sim_disk.cc)
 add_library(assent::system_simulation ALIAS assent_system_simulation)
 target_include_directories(assent_system_simulation PUBLIC ${PROJECT_SOURCE_DIR})

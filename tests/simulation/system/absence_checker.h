@@ -22,6 +22,9 @@ class AbsenceChecker {
   void OnAnswerLost(const Gid& gid) { unanswered_.insert(gid); }
   void OnFinishConfirmed(const Gid& gid, Alive agent) { finishers_[gid] = std::move(agent); }
 
+  // `journal`: whether the record is certain to have survived.
+  void OnDoneWritten(const Gid& gid, Alive journal) { journals_[gid] = std::move(journal); }
+
   bool EndedByHand(const Gid& gid) const { return by_hand_.contains(gid); }
   // A person ended it, and no journal can have a WILL that takes the credit.
   bool MustStayHazard(const Gid& gid) const {
@@ -29,6 +32,7 @@ class AbsenceChecker {
     return std::ranges::all_of(wills_.at(gid), [](const Alive& alive) { return alive(); });
   }
   bool IsFinishRemembered(const Gid& gid) const {
+    if (journals_.contains(gid) && journals_.at(gid)()) return true;
     const auto known = finishers_.find(gid);
     return known != finishers_.end() && known->second();
   }
@@ -38,6 +42,7 @@ class AbsenceChecker {
   std::set<Gid> unanswered_;
   std::map<Gid, std::vector<Alive>> wills_;
   std::map<Gid, Alive> finishers_;
+  std::map<Gid, Alive> journals_;
 };
 
 }  // namespace assent::simulation

@@ -264,9 +264,10 @@ void AgentDatabase::Inspect(agent::CoordinatorLink* from, uint64_t id,
         if (!listed) return Unavailable("away");
         std::vector<branch::Inspection> answer;
         for (const adapters::InspectedBranch& one : request.branches) {
-          answer.push_back({.gid = one.gid});
-          if (database.Find(one.gid)) answer.back().found = branch::Found::kPrepared;
+          const std::string vote = one.evidence.substr(0, one.evidence.find(kApps));
+          answer.push_back({.gid = one.gid, .found = database.Inspect(one.gid, vote, one.journal)});
         }
+        if (!request.list_all) return answer;
         for (const agent::ListedBranch& one : *listed) {
           answer.push_back({.gid = one.gid, .found = branch::Found::kPrepared});
         }

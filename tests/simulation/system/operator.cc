@@ -14,6 +14,11 @@ void Operator::Run(uint64_t first_free_id, bool restless, std::function<void(uin
   Loop();
 }
 
+void Operator::Regrow(std::set<uint64_t> ids) {
+  to_add_ = std::move(ids);
+  joining_ = 0;
+}
+
 void Operator::Loop() {
   Step();
   world_.timeline.After(world_.timeline.Between(100 * kMilli, 400 * kMilli), [this] { Loop(); });
@@ -55,7 +60,7 @@ bool Operator::HaveFollowed() {
 
 bool Operator::content() {
   const txlog::raft::Config* now = config();
-  if (now == nullptr || joining_ != 0 || leaving_ != 0) return false;
+  if (now == nullptr || !to_add_.empty() || joining_ != 0 || leaving_ != 0) return false;
   return std::none_of(now->members.begin(), now->members.end(),
                       [&](const auto& member) { return nodes_.at(member.id)->lost(); });
 }
@@ -85,6 +90,7 @@ void Operator::Step() {
     }
     return nullptr;
   };
+  if (joining_ == 0 && !to_add_.empty()) joining_ = to_add_.extract(to_add_.begin()).value();
   if (joining_ != 0) {
     const auto* one = member(joining_);
     if (one == nullptr) return Change(Kind::kAddLearner, joining_);

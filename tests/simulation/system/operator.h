@@ -20,6 +20,8 @@ class Operator {
 
   // `add` makes and starts an empty node of that id.
   void Run(uint64_t first_free_id, bool restless, std::function<void(uint64_t)> add);
+  // The group was restored on one node. Adds these empty nodes to it.
+  void Regrow(std::set<uint64_t> ids);
   // From now on only what must be done.
   void CalmDown() { restless_ = false; }
   // The leader of the highest term, or null.
@@ -54,6 +56,7 @@ class Operator {
   uint64_t joining_ = 0;     // Is to become a voter.
   uint64_t leaving_ = 0;     // A healthy voter that is to go, once another has joined.
   std::set<uint64_t> gone_;  // Removed for certain: may be switched off.
+  std::set<uint64_t> to_add_;
   Micros busy_until_ = 0;
   size_t changes_ = 0;
   size_t points_ = 0;  // That were made.

@@ -13,18 +13,39 @@ SimAgent::SimAgent(World& world, Place place, SimDatabase& database,
       database_(database),
       nodes_(nodes),
       find_(std::move(find)),
-      clock_(world.timeline) {}
+      clock_(world.timeline) {
+  if (database.forgets())
+    journal_disk_.Observe([this](std::string_view bytes) { Appended(bytes); });
+}
+
+void SimAgent::Appended(std::string_view bytes) {
+  for (const agent::JournalRecord& record : agent::DecodeJournal(bytes).records) {
+    if (record.type != agent::RecordType::kDone) continue;
+    world_.checker.absences().OnDoneWritten(*ParseGid(record.payload),
+                                            [this, before = journal_disk_.power_losses()] {
+                                              return journal_disk_.power_losses() == before;
+                                            });
+  }
+}
+
+std::string SimAgent::id() const { return "agent-" + resource() + "-" + std::to_string(place_); }
+
+uint64_t SimAgent::pinned() const {
+  return up() && life_->journal->pin() ? life_->journal->pin()->group_incarnation : 0;
+}
 
 // ---- Lives --------------------------------------------------------------------------------------
 
-void SimAgent::Start() {
+void SimAgent::Start(bool repin) {
   if (up()) return;
-  world_.timeline.Trace([&] { return "agent " + resource() + ": starts"; });
+  world_.timeline.Trace(
+      [&] { return "agent " + resource() + (repin ? ": starts with --repin" : ": starts"); });
   life_ = std::make_unique<Life>();
   Life& life = *life_;
   life.number = ++lives_;
   agent::Options& options = life.options;
-  options.agent_id = "agent-" + resource() + "-" + std::to_string(place_);
+  options.agent_id = id();
+  options.repin = repin;
   options.coordinators.clear();
   for (const auto& [id, node] : nodes_) options.coordinators.push_back(std::to_string(id));
   options.inquiry_age = std::chrono::milliseconds(700);
@@ -39,6 +60,7 @@ void SimAgent::Start() {
                                 " refuses its own journal: " + journal.status().ToString());
   }
   life.journal = *std::move(journal);
+  life.first_pin = pinned();
   life.dialler = std::make_unique<NodeDialler>(world_, *this, nodes_);
   life.peers = std::make_unique<SimPeers>(world_, *this, find_);
   auto reach = [this](const agent::ResourceOptions&, const std::string&, agent::ResourceMetrics&) {
@@ -56,13 +78,19 @@ void SimAgent::Start() {
 
 void SimAgent::Crash(bool machine) {
   if (!up()) return;
-  world_.timeline.Trace([&] { return "agent " + resource() + ": dies"; });
+  world_.timeline.Trace([&] { return id() + (machine ? ": loses power" : ": dies"); });
   if (life_->database != nullptr) life_->database->Abandon();
   for (const auto& link : life_->dialler->links()) link->Break();
   dead_.push_back(std::move(life_));
   world_.timeline.After(0, [this] { dead_.clear(); });
   frozen_until_ = 0;
   if (machine) journal_disk_.LosePower(world_.timeline);
+}
+
+void SimAgent::LoseJournal() {
+  world_.timeline.Trace([&] { return id() + ": loses its journal"; });
+  journal_disk_.Erase();
+  world_.checker.OnJournalLost(resource());
 }
 
 void SimAgent::CutOneLink() {

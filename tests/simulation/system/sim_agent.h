@@ -32,7 +32,14 @@ class SimAgent final : public AgentLife {
 
   const std::string& resource() const { return database_.name(); }
   SimDatabase& database() { return database_; }
-  void Start();
+  std::string id() const;
+  // The group incarnation in its journal. 0: there is none, or the agent is down.
+  uint64_t pinned() const;
+  bool awaits_repin() const { return up() && life_->options.repin && pinned() == life_->first_pin; }
+  bool has_coverage() const { return up() && !life_->journal->coverage().complete_from().empty(); }
+  // While it is down. It restarts under the same id with an empty data directory.
+  void LoseJournal();
+  void Start(bool repin = false);
   // With `machine` its journal loses what was not forced.
   void Crash(bool machine);
   void CutOneLink();
@@ -70,6 +77,7 @@ class SimAgent final : public AgentLife {
   // Everything that a crash ends, in the order in which it is used.
   struct Life {
     uint64_t number = 0;
+    uint64_t first_pin = 0;
     agent::Options options;
     agent::EventInbox inbox{agent::kInboxMax};
     std::unique_ptr<agent::Journal> journal;
@@ -82,6 +90,7 @@ class SimAgent final : public AgentLife {
     std::deque<std::function<void()>> gathered;  // While it stands still.
   };
 
+  void Appended(std::string_view bytes);
   void Enlist(const OpenCall& call);
   // The driver thread wakes then at the latest.
   void HandleAt(Micros time);

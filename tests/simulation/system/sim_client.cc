@@ -138,7 +138,7 @@ void SimClient::Plan() {
     Branch branch{.agent = agents_[timeline.Draw(agents_.size())].get()};
     branch.writes = i == 0 || timeline.Chance(800);
     branch.held = branch.writes && !now_.three_phase && timeline.Chance(300);
-    branch.finishes = branch.held && timeline.Chance(500);
+    branch.finishes = branch.held && timeline.Chance(world_.habits.app_finishes);
     branch.early = !branch.held && timeline.Chance(300);
     now_.branches.push_back(branch);
   }

@@ -125,8 +125,10 @@ agent::FinishAnswered SimDatabase::JudgeAbsence(const Gid& gid, bool commit, Jou
   };
   const bool done =
       commit ? word != JournalWord::kNothing || ended_by(0) : via.kills_apps || ended_by(via.agent);
+  const std::string_view why_done =
+      commit && word != JournalWord::kNothing ? branch::kCommittedByJournal : "not listed";
   return {.finish = done ? branch::Finish::kDone : branch::Finish::kHazard,
-          .detail = std::string(done ? "not listed" : branch::kUnexplainedAbsence),
+          .detail = std::string(done ? why_done : branch::kUnexplainedAbsence),
           .on_session = via.session.has_value(),
           .no_effect = true};
 }
@@ -136,6 +138,15 @@ std::optional<std::vector<agent::ListedBranch>> SimDatabase::List() const {
   std::vector<agent::ListedBranch> listed;
   for (const auto& [gid, evidence] : prepared_) listed.push_back({gid, evidence});
   return listed;
+}
+
+branch::Found SimDatabase::Inspect(const Gid& gid, const std::string& evidence,
+                                   JournalWord word) const {
+  if (prepared_.contains(gid)) return branch::Found::kPrepared;
+  if (const auto ended = xids_.find(evidence); ended != xids_.end() && !forgets_) {
+    return ended->second ? branch::Found::kCommitted : branch::Found::kRolledBack;
+  }
+  return word == JournalWord::kNothing ? branch::Found::kUnknown : branch::Found::kCommitted;
 }
 
 std::optional<std::string> SimDatabase::Find(const Gid& gid) const {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/inspection.h"
 #include "participant-agent/core/branch.h"
 #include "participant-agent/core/recovery_scan.h"
 #include "tests/simulation/system/system_checker.h"
@@ -33,6 +34,7 @@ class SimDatabase {
     forgets_ = true;
     by_hand_ = by_hand;
   }
+  bool forgets() const { return forgets_; }
   void Crash();
   void Start() { up_ = true; }
   // Checkpoints, locks, a slow disk: what agents ask of it takes so much longer.
@@ -62,6 +64,8 @@ class SimDatabase {
   // Nothing: it is away.
   std::optional<std::vector<agent::ListedBranch>> List() const;
   std::optional<std::string> Find(const Gid& gid) const;
+  // What the adapters tell an operator about a branch.
+  branch::Found Inspect(const Gid& gid, const std::string& evidence, agent::JournalWord word) const;
 
   const std::map<Gid, std::string>& prepared() const { return prepared_; }
 

@@ -19,12 +19,23 @@ class JournalDisk {
   // The machine dies: of what was not forced some first bytes have reached the disk.
   void LosePower(Timeline& timeline) {
     bytes_.resize(forced_ + timeline.Draw(bytes_.size() - forced_ + 1));
+    ++power_losses_;
   }
+  void Erase() {
+    bytes_.clear();
+    forced_ = 0;
+    ++power_losses_;
+  }
+  uint64_t power_losses() const { return power_losses_; }
+  // `observer` sees each appended record.
+  void Observe(std::function<void(std::string_view)> observer) { observer_ = std::move(observer); }
 
  private:
   friend class SimJournalStore;
   std::string bytes_;
   size_t forced_ = 0;
+  uint64_t power_losses_ = 0;
+  std::function<void(std::string_view)> observer_;
   uint64_t files_ = 0;  // That have replaced each other.
 };
 
@@ -42,9 +53,11 @@ class SimJournalStore final : public agent::JournalStore {
     disk_.forced_ = bytes.size();
     return Ok();
   }
+  std::string BootId() const override { return "boot-" + std::to_string(disk_.power_losses_); }
   bool unsure() const override { return false; }
   Status Append(std::string_view bytes) override {
     disk_.bytes_ += bytes;
+    if (disk_.observer_) disk_.observer_(bytes);
     return Ok();
   }
   Status Reserve() override { return Ok(); }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/simulation/system/survivor.h"
 #include "txlog/replicated/replicated_log.h"
 #include "txlog/replicated/wire.h"
 
@@ -12,6 +13,7 @@ namespace {
 const std::string kDirectory = "/log";
 const std::string kCluster = "bank";
 const std::string kUuid = "3f0c2f4e-7a51-4d0b-9d7e-1c2b3a495867";
+constexpr uint64_t kSegmentBytes = 4096;
 constexpr Micros kTick = 40 * kMilli;  // A tenth of the election timeout.
 constexpr int kTakesBeforeFlush = 8;   // As the log's thread.
 
@@ -41,7 +43,7 @@ SimNode::SimNode(World& world, uint64_t id, ToPeer to_peer)
     : world_(world),
       id_(id),
       to_peer_(std::move(to_peer)),
-      checker_(world.checker),
+      checker_(world.checker.Of(0)),
       disk_(world.timeline.Draw(1u << 30)),
       clock_(world.timeline),
       groups_(std::make_unique<SimGroups>(world, *this)) {}
@@ -71,9 +73,26 @@ void SimNode::Bootstrap(const std::vector<txlog::Member>& first, const std::stri
   if (!s.ok()) checker_.Wrong("bootstrap: " + s.ToString());
 }
 
+void SimNode::Restore(const std::string& state) {
+  Status s = txlog::RestoreGroup(disk_, kDirectory, {kCluster, kUuid, id_}, state, MemberOf(id_));
+  if (!s.ok()) checker_.Wrong("restore: " + s.ToString());
+}
+
 void SimNode::BootstrapJoining() {
   Status s = txlog::BootstrapJoining(disk_, kDirectory, {kCluster, kUuid, id_});
   if (!s.ok()) checker_.Wrong("bootstrap: " + s.ToString());
+}
+
+std::optional<coordinator::DecisionTable::State> SimNode::BackUpOffline() {
+  Crash(world_.timeline.Chance(500));
+  StopFaults();
+  FreeDisk();
+  txlog::LogStoreOptions options;
+  options.directory = kDirectory;
+  options.cluster = kCluster;
+  options.node_id = id_;
+  options.segment_bytes = kSegmentBytes;
+  return ReadSurvivor(world_, disk_, options);
 }
 
 // ---- Lives --------------------------------------------------------------------------------------
@@ -101,7 +120,7 @@ void SimNode::Start() {
   options.directory = kDirectory;
   options.cluster = kCluster;
   options.node_id = id_;
-  options.segment_bytes = 4096;
+  options.segment_bytes = kSegmentBytes;
   options.snapshot_after_bytes = world_.snapshot_after_bytes;
   options.limits = world_.log_limits;
   options.seed = world_.timeline.Draw(1u << 30) + 1;
@@ -388,8 +407,7 @@ void SimNode::PumpDriver() {
     effect();
   }
   if (crash) return Crash(world_.timeline.Chance(700));
-  if (life.events.empty()) return;
-  life.driver_due = true;
+  if (life.events.empty() || std::exchange(life.driver_due, true)) return;
   Later(world_.timeline.Between(10, 500) + slow_, [this] { PumpDriver(); });
 }
 

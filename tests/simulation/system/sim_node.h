@@ -35,6 +35,7 @@ struct Habits {
   unsigned shared_keys = 0;     // Of client keys: others use them at the same time.
   unsigned three_phase = 300;   // Of transactions.
   unsigned keyed = 300;         // Of transactions: they have a client key.
+  unsigned app_finishes = 500;  // Of app-held branches: the application commits them.
   Micros shared_for = 3 * kSecond;  // Then all go on to the next key.
 };
 
@@ -93,6 +94,10 @@ class SimNode final : private txlog::PeerLinks,
   static txlog::Member MemberOf(uint64_t id);
   void Bootstrap(const std::vector<txlog::Member>& first, const std::string& first_record);
   void BootstrapJoining();
+  // As the only member of a group that starts from `state`.
+  void Restore(const std::string& state);
+  // Stops the node and reads its disk, as `assentd backup` does. Nothing: it has no usable state.
+  std::optional<coordinator::DecisionTable::State> BackUpOffline();
 
   uint64_t id() const { return id_; }
   // Those of its machine.

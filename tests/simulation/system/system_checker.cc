@@ -12,7 +12,10 @@ using coordinator::Outcome;
 
 std::string Short(const Gtrid& gtrid) {
   const std::string group = gtrid.group == 0 ? "" : "g" + std::to_string(gtrid.group);
-  return group + "t" + std::to_string(gtrid.epoch) + "." + std::to_string(gtrid.seq);
+  const std::string restores = gtrid.incarnation > kRestoredIncarnations
+                                   ? "r" + std::to_string(gtrid.incarnation - kRestoredIncarnations)
+                                   : "";
+  return restores + group + "t" + std::to_string(gtrid.epoch) + "." + std::to_string(gtrid.seq);
 }
 
 std::string Short(const Gid& gid) {
@@ -28,7 +31,7 @@ void SystemChecker::Wrong(const std::string& what) {
 // ---- Several groups -----------------------------------------------------------------------------
 
 SystemChecker& SystemChecker::Of(uint32_t group) {
-  if (group == 0) return *this;
+  if (group == 0) return restored_.empty() ? *this : *restored_.rbegin()->second;
   std::unique_ptr<SystemChecker>& one = further_[group];
   if (one == nullptr) {
     one = std::make_unique<SystemChecker>(codec_, limits_);
@@ -41,6 +44,7 @@ SystemChecker& SystemChecker::Of(uint32_t group) {
 std::vector<const SystemChecker*> SystemChecker::All() const {
   std::vector<const SystemChecker*> all = {this};
   for (const auto& [group, one] : further_) all.push_back(one.get());
+  for (const auto& [incarnation, one] : restored_) all.push_back(one.get());
   return all;
 }
 
@@ -136,7 +140,7 @@ void SystemChecker::OnStateGiven(uint64_t node, txlog::Index index, const std::s
 
 void SystemChecker::ModelUpTo(txlog::Index index) {
   if (index < modelled_) {
-    model_.Restore({});
+    model_.Restore(initial_state_);
     modelled_ = 0;
   }
   while (modelled_ < index) {
@@ -209,16 +213,17 @@ void SystemChecker::Decide(txlog::Index index, const Entry& entry) {
   if (std::holds_alternative<coordinator::Tick>(*record)) Tick();
   if (auto* decision = std::get_if<coordinator::Decision>(&*record)) Decide(*decision, entry.term);
   if (auto* end = std::get_if<coordinator::End>(&*record)) {
-    for (const Gtrid& gtrid : end->gtrids) CheckEnd(gtrid);
+    for (const Gtrid& gtrid : end->gtrids) first_->Of(gtrid).CheckEnd(gtrid);
     for (const Gtrid& gtrid : end->gtrids) first_->locks_.OnEnd(gtrid);
   }
   if (auto* changes = std::get_if<coordinator::LockChanges>(&*record)) {
     if (std::string wrong = locks_.OnRecord(*changes); !wrong.empty()) Wrong(wrong);
   }
   if (auto* forget = std::get_if<coordinator::ForgetHeuristic>(&*record)) {
-    CheckWithdrawal(index, forget->gtrid);
+    if (!IsInherited(forget->gtrid)) CheckWithdrawal(index, forget->gtrid);
   }
   if (auto* heuristic = std::get_if<coordinator::Heuristic>(&*record)) {
+    if (IsInherited(heuristic->gid.gtrid)) return;
     // WhyNotEnded checks those that are never withdrawn.
     if (heuristic->detail.find(branch::kUnexplainedAbsence) != std::string::npos) return;
     // Nothing else is done by hand here. But what is forgotten before all have heard it, or just
@@ -235,6 +240,16 @@ void SystemChecker::Decide(txlog::Index index, const Entry& entry) {
 
 void SystemChecker::CheckWithdrawal(txlog::Index index, const Gtrid& gtrid) {
   ++first_->withdrawals_;
+  ModelUpTo(index - 1);
+  std::vector<coordinator::Heuristic> withdrawn;
+  if (const auto* entry = model_.Find(gtrid)) withdrawn = entry->heuristics;
+  if (const auto* strays = model_.FindStrays(gtrid)) {
+    withdrawn.insert(withdrawn.end(), strays->begin(), strays->end());
+  }
+  for (const coordinator::Heuristic& one : withdrawn) {
+    if (absences().EndedByHand(one.gid))
+      Wrong("10.2: a true hazard is withdrawn: " + Short(one.gid));
+  }
   ModelUpTo(index);
   if (model_.Look(gtrid) != coordinator::DecisionTable::Word::kEnded) return;
   CheckEnd(gtrid);
@@ -263,18 +278,21 @@ void SystemChecker::OnOutcome(const Gtrid& gtrid, bool committed, const std::str
     return Wrong("7: " + Short(gtrid) + (committed ? " is committed" : " is aborted") +
                  " and was not before: " + who);
   }
-  if (!fresh || !committed) return;
-  for (const auto& [branch, attempt] : registered_[gtrid]) {
-    const auto voted = [&, number = branch](const auto& gid) {
-      return gid.gtrid == gtrid && gid.bqual.branch == number;
-    };
-    const bool yes =
-        std::any_of(yes_.begin(), yes_.end(), [&](const auto& one) { return voted(one.first); });
-    if (!yes && std::none_of(read_only_.begin(), read_only_.end(), voted)) {
-      Wrong("AC3: committed without the vote of branch " + std::to_string(branch) + ": " +
-            Short(gtrid));
-    }
+  if (fresh && committed && !HasAllVotes(gtrid)) {
+    Wrong("AC3: committed without the vote of every branch: " + Short(gtrid));
   }
+}
+
+bool SystemChecker::HasAllVotes(const Gtrid& gtrid) const {
+  const auto branches = registered_.find(gtrid);
+  if (branches == registered_.end()) return true;
+  return std::ranges::all_of(branches->second, [&](const auto& branch) {
+    const auto voted = [&](const Gid& gid) {
+      return gid.gtrid == gtrid && gid.bqual.branch == branch.first;
+    };
+    return std::ranges::any_of(yes_, [&](const auto& one) { return voted(one.first); }) ||
+           std::ranges::any_of(read_only_, voted);
+  });
 }
 
 void SystemChecker::DecideByVoters(const coordinator::Decision& decision) {
@@ -392,6 +410,7 @@ void SystemChecker::OnRegistered(const Gid& gid, const Asker& asker) {
 
 // 4.3 and 14.1: only who leads in that epoch or a later one, and has applied its own entry.
 void SystemChecker::OnEndSaid(uint64_t node, const LeadViews& views, const Gtrid& gtrid) {
+  if (destroyed_) return;
   if (std::any_of(views.begin(), views.end(), [&](const LeadView& view) {
         return view.leads && view.own_entry_applied && view.term >= gtrid.epoch;
       })) {
@@ -404,6 +423,7 @@ void SystemChecker::OnEndSaid(uint64_t node, const LeadViews& views, const Gtrid
 
 // 14.10: what is alive ends with the lead of the term that issued it.
 void SystemChecker::OnPendingSaid(uint64_t node, const LeadViews& views, const Gtrid& gtrid) {
+  if (destroyed_) return;
   // What only its voters can tell is open for later leaders, too.
   const bool later = IsThreePhase(gtrid);
   if (std::any_of(views.begin(), views.end(), [&](const LeadView& view) {
@@ -446,6 +466,7 @@ std::string SystemChecker::WhyOwnUnfinished() {
 
 std::string SystemChecker::WhyNotEnded() {
   for (const auto& [gtrid, strays] : model_.state().strays) {
+    if (IsInherited(gtrid)) continue;
     const bool refuted = std::ranges::all_of(strays, [&](const coordinator::Heuristic& one) {
       if (Lists(one.gid)) return one.detail.starts_with(link::kKnownBeforeEnd) && !Forgotten(gtrid);
       return one.detail.starts_with(branch::kUnexplainedAbsence) &&
@@ -455,7 +476,9 @@ std::string SystemChecker::WhyNotEnded() {
   }
   for (const auto& [gtrid, entry] : model_.state().unfinished) {
     const bool real = std::ranges::any_of(entry.heuristics, [&](const coordinator::Heuristic& one) {
-      // A finisher that crashed or lost the answer may have WILL alone.
+      // After the backup, the destroyed group may have told the finisher to forget the branch.
+      if (IsInherited(one.gid.gtrid)) return true;
+      // A finisher that lost the answer, or crashed before it wrote DONE, has WILL alone.
       return one.detail.find(branch::kUnexplainedAbsence) != std::string::npos &&
              !absences().IsFinishRemembered(one.gid);
     });
@@ -539,6 +562,7 @@ void SystemChecker::OnPrepared(const Gid& gid) {
 
 void SystemChecker::OnEnded(const Gid& gid, bool committed) {
   ended_[gid] = committed;
+  if (destroyed_) return CheckAtomic(gid, committed, "the database");
   if (IsThreePhase(gid.gtrid)) {
     return OnOutcome(gid.gtrid, committed, "the database of " + Short(gid));
   }

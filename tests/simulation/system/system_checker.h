@@ -22,7 +22,11 @@
 
 namespace assent::simulation {
 
-// "g<group>" unless that is 0, "t<epoch>.<seq>", and "/<resource>.<branch>#<attempt>" behind it.
+// Restored groups count their incarnations up from here. Drawn incarnations are lower.
+inline constexpr uint64_t kRestoredIncarnations = 1 << 20;
+
+// "r<restores>" and "g<group>" unless that is 0, "t<epoch>.<seq>", and
+// "/<resource>.<branch>#<attempt>" behind it.
 std::string Short(const Gtrid& gtrid);
 std::string Short(const Gid& gid);
 
@@ -49,8 +53,11 @@ class SystemChecker {
 
   // ---- Of group 0 ----
   SystemChecker& Of(uint32_t group);
-  SystemChecker& Of(const Gtrid& gtrid) { return Of(gtrid.group); }
-  SystemChecker& Of(const Gid& gid) { return Of(gid.gtrid.group); }
+  // The checker of the group incarnation that began the transaction.
+  SystemChecker& Of(const Gtrid& gtrid);
+  SystemChecker& Of(const Gid& gid) { return Of(gid.gtrid); }
+  // Group 0 is destroyed and continues from `state`. Of(0) then returns a new checker.
+  void OnRestored(const coordinator::DecisionTable::State& state);
   // As its log has it.
   const coordinator::GroupLayout& layout() const { return layout_; }
   // Times that a client was told of a key's commit in a group that the key has left.
@@ -78,6 +85,9 @@ class SystemChecker {
   txlog::Index decided_index() const { return entries_.size(); }
   void OnBarrier(uint64_t node, txlog::Index when_asked);
   txlog::Index applied(uint64_t node) const;
+  bool IsApplied(txlog::Index index, txlog::Term term) const {
+    return index <= entries_.size() && entries_[index - 1].term == term;
+  }
 
   // ---- Transactions ----
   // `behind`: whose Commit has begun it, at some time before its answer.
@@ -123,6 +133,12 @@ class SystemChecker {
   // An operator heard that these belong together.
   void OnBackupPoint(const std::vector<std::string>& positions);
 
+  // ---- A destroyed incarnation, whose transactions an operator resolves ----
+  bool destroyed() const { return destroyed_; }
+  void OnJournalLost(const std::string& resource) { lost_journals_.insert(resource); }
+  // Fails if ending the branch this way tears its transaction. `who` does it, or advises it.
+  void CheckAtomic(const Gid& gid, bool commit, const std::string& who);
+
   bool Committed(const Gtrid& gtrid) const { return decisions_.contains(gtrid); }
   size_t committed() const;
   size_t terms() const { return leaders_.size(); }
@@ -154,6 +170,8 @@ class SystemChecker {
   void Tick();
   bool Forgotten(const Gtrid& gtrid) const;
   void CheckVote(const Gid& gid);
+  bool IsInherited(const Gtrid& gtrid) const { return &first_->Of(gtrid) != this; }
+  bool HasAllVotes(const Gtrid& gtrid) const;
   void CheckEnd(const Gtrid& gtrid);
   bool Lists(const Gid& gid) const;
   void ModelUpTo(txlog::Index index);
@@ -166,6 +184,10 @@ class SystemChecker {
   SystemChecker* first_ = this;
   uint32_t group_ = 0;
   std::map<uint32_t, std::unique_ptr<SystemChecker>> further_;
+  std::map<uint64_t, std::unique_ptr<SystemChecker>> restored_;  // By incarnation.
+  coordinator::DecisionTable::State initial_state_;
+  bool destroyed_ = false;
+  std::set<std::string> lost_journals_;  // By resource.
   coordinator::GroupLayout layout_;
   std::optional<txlog::Term> retired_in_;  // Its log says so, and has not taken it back.
   std::set<Gtrid> told_since_retired_;

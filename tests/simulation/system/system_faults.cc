@@ -232,8 +232,7 @@ void SystemStory::CrashAgent() { CrashAgent(*agents_[timeline_.Draw(agents_.size
 
 void SystemStory::CrashAgent(SimAgent& agent) {
   ++met_.agent_crashes;
-  // A power failure may take the only evidence of a commit.
-  agent.Crash(Chance(300) && !has_absences_);
+  agent.Crash(Chance(has_restores_ ? 700 : 300) && agents_lose_power_);
   timeline_.After(timeline_.Between(10 * kMilli, 3 * kSecond), [&agent] { agent.Start(); });
 }
 

@@ -47,12 +47,14 @@ SystemStory::SystemStory(uint64_t seed, Tracing tracing, const coordinator::Code
       checker_(codec_, limits_.table),
       world_{timeline_, network_, checker_, codec_, limits_},
       operator_(world_, nodes_),
-      makes_points_(seed % (seed >= kWithGroups ? 3 : 5) == 0),
+      has_restores_(seed >= kWithRestores),
+      loses_evidence_(has_restores_ && seed % 2 == 1),
+      makes_points_(!has_restores_ && seed % (seed >= kWithGroups ? 3 : 5) == 0),
       takes_locks_(seed >= kWithGroups ? seed % 3 == 1 && seed < kWithAbsences : seed % 7 == 3),
-      has_groups_(seed >= kWithJoins ? seed % 7 == 0 : seed >= kWithGroups),
+      has_groups_(seed >= kWithJoins ? seed % 7 == 0 && !has_restores_ : seed >= kWithGroups),
       moves_groups_(has_groups_ && seed % 4 == 2),
       has_joins_(seed >= kWithJoins && seed < kWithAbsences),
-      has_absences_(seed >= kWithAbsences),
+      has_absences_(seed >= kWithAbsences && !has_restores_),
       ends_by_hand_(has_absences_ && seed % 3 == 2),
       lock_user_(world_, operator_, nodes_, seed) {
   SetLogLevel(LogLevel::kError);
@@ -116,6 +118,7 @@ void SystemStory::Draw() {
   if (Chance(350)) world_.snapshot_after_bytes = 100 + timeline_.Draw(400);
   if (Chance(700)) DrawLogLimits();
   if (has_groups_) DrawGroups();
+  if (has_restores_) DrawDisasters();
 }
 
 void SystemStory::DrawGroups() {
@@ -151,31 +154,37 @@ void SystemStory::DrawLogLimits() {
   limits.snapshot_chunks_in_flight_max = static_cast<uint32_t>(timeline_.Between(1, 3));
 }
 
-void SystemStory::Build() {
-  const uint64_t sizes[] = {1, 3, 3, 3, 3, 5};
-  const uint64_t count = sizes[timeline_.Draw(6)];
+std::unique_ptr<SimNode> SystemStory::NewNode(uint64_t id) {
   auto to_peer = [this](uint32_t group, uint64_t from, uint64_t to, const std::string& bytes) {
-    network_.Send(from, to, [this, group, from, to, bytes] {
+    network_.Send(from, to, [this, group, from, to, bytes, restores = met_.restores] {
+      if (restores != met_.restores) return;  // The transport refuses another incarnation.
       auto it = nodes_.find(to);
       SimNode* node = it == nodes_.end() ? nullptr : it->second->groups().Find(group);
       if (node != nullptr) node->FromPeer(from, bytes);
     });
   };
+  return std::make_unique<SimNode>(world_, id, to_peer);
+}
+
+void SystemStory::Build() {
+  const uint64_t sizes[] = {1, 3, 3, 3, 3, 5};
+  const uint64_t count = sizes[timeline_.Draw(6)];
   std::vector<txlog::Member> first;
   for (uint64_t id = 1; id <= count; ++id) first.push_back(SimNode::MemberOf(id));
   const coordinator::GroupStart group{
       .cluster = "bank", .cluster_uuid = "uuid", .group = 0, .incarnation = 0};
   const std::string first_record = codec_.Encode(group);
   for (uint64_t id = 1; id <= count; ++id) {
-    nodes_[id] = std::make_unique<SimNode>(world_, id, to_peer);
+    nodes_[id] = NewNode(id);
     nodes_[id]->Bootstrap(first, first_record);
     nodes_[id]->Start();
   }
-  const size_t databases = 1 + timeline_.Draw(3);
+  const size_t databases = has_restores_ ? 2 + timeline_.Draw(2) : 1 + timeline_.Draw(3);
   for (size_t i = 0; i < databases; ++i) {
     databases_.push_back(
         std::make_unique<SimDatabase>("db" + std::to_string(i), Chance(350), timeline_, checker_));
     if (has_absences_) databases_.back()->ForgetOutcomes(ends_by_hand_ ? 200 : 0);
+    if (has_restores_ && databases_.back()->ties()) databases_.back()->ForgetOutcomes(0);
     // Where there are several, each stands in for the others.
     for (size_t n = (Chance(400) ? 2 : 1) + (has_absences_ ? 1 : 0); n > 0; --n) {
       auto find = [this](Place place) -> AgentLife* {
@@ -183,10 +192,15 @@ void SystemStory::Build() {
       };
       agents_.push_back(std::make_unique<SimAgent>(world_, kFirstAgent + agents_.size(),
                                                    *databases_.back(), nodes_, find));
-      agents_.back()->Start();
+      SimAgent& agent = *agents_.back();
+      if (loses_evidence_ && Chance(100)) {  // Early backups do not know this agent.
+        timeline_.After(timeline_.Between(2 * kSecond, 4 * kSecond), [&agent] { agent.Start(); });
+      } else {
+        agent.Start();
+      }
     }
   }
-  const bool busy = Chance(250);
+  const bool busy = Chance(has_restores_ ? 500 : 250);
   if (busy) world_.habits.pause_max = timeline_.Between(2 * kMilli, 50 * kMilli);
   const size_t clients = 1 + timeline_.Draw(4) + (busy ? 4 : 0);
   for (size_t i = 0; i < clients; ++i) {
@@ -210,9 +224,9 @@ void SystemStory::Build() {
   for (uint64_t id = 1; towns_ && id <= count; ++id) {
     if (Chance(700)) network_.PutFarAway(id, timeline_.Between(5 * kMilli, 50 * kMilli));
   }
-  const bool restless = has_groups_ ? moves_groups_ : count > 1 && Chance(350);
-  operator_.Run(count + 1, restless, [this, to_peer](uint64_t id) {
-    nodes_[id] = std::make_unique<SimNode>(world_, id, to_peer);
+  const bool restless = has_groups_ ? moves_groups_ : count > 1 && !has_restores_ && Chance(350);
+  operator_.Run(count + 1, restless, [this](uint64_t id) {
+    nodes_[id] = NewNode(id);
     nodes_[id]->BootstrapJoining();
     nodes_[id]->Start();
   });
@@ -222,6 +236,7 @@ void SystemStory::Build() {
 
 std::string SystemStory::Run() {
   RunFor(2 * kSecond);
+  if (has_restores_ && (!loses_evidence_ || Chance(500))) EstablishJournals();
   for (auto& client : clients_) client->Run();
   WatchLoop();
   FaultLoop();
@@ -230,7 +245,9 @@ std::string SystemStory::Run() {
   if (takes_locks_) lock_user_.Run();
   if (has_joins_) join_user_.Run();
   if (has_groups_) GroupsLoop();
-  RunFor(timeline_.Between(6 * kSecond, 20 * kSecond));
+  if (has_restores_) RunDisasters();
+  RunFor(has_restores_ ? timeline_.Between(2 * kSecond, 7 * kSecond)
+                       : timeline_.Between(6 * kSecond, 20 * kSecond));
   faulty_ = false;
   for (auto& client : clients_) client->Stop();
   lock_user_.Stop();
@@ -273,11 +290,12 @@ void SystemStory::Mend() {
   network_.loss_permille = network_.double_permille = network_.late_permille = 0;
   network_.PutTogether();
   world_.answers_lost = world_.statements_fail = world_.takes_more = 0;
-  world_.habits = {};
+  world_.habits = {.app_finishes = world_.habits.app_finishes};
   if (has_groups_) world_.habits.three_phase = 0;
   world_.slow_work_max = 5 * kMilli;
   world_.state_takes_max = 0;
   operator_.CalmDown();
+  recovery_.CalmDown();
   long_dead_.clear();
   for (auto& [id, first] : nodes_) {
     for (SimNode* node : first->groups().all()) {
@@ -294,6 +312,7 @@ std::string SystemStory::WhyNotCalm() {
   for (uint32_t group = 0; group < checker_.layout().count; ++group) {
     if (operator_.Leader(group) == nullptr) return "no node leads group " + std::to_string(group);
   }
+  if (!AllRepinned()) return "an agent is not repinned";
   if (!operator_.content()) return "members are not as they should be";
   for (auto& client : clients_) {
     if (!client->idle()) return "an application still waits for an answer";
@@ -310,6 +329,7 @@ std::string SystemStory::WhyNotOver() {
   }
   for (auto& database : databases_) {
     for (const auto& [gid, evidence] : database->prepared()) {
+      if (MayStayUnresolved(gid.gtrid)) continue;
       if (!checker_.Of(gid).IsHazard(gid)) return database->name() + " still holds " + Short(gid);
     }
   }
@@ -347,6 +367,11 @@ SystemStory::Met& SystemStory::Met::operator+=(const Met& other) {
   joins += other.joins;
   join_replays += other.join_replays;
   withdrawals += other.withdrawals;
+  restores += other.restores;
+  survivor_restores += other.survivor_restores;
+  resolved_commits += other.resolved_commits;
+  resolved_rollbacks += other.resolved_rollbacks;
+  refused_resolves += other.refused_resolves;
   return *this;
 }
 
@@ -362,6 +387,9 @@ SystemStory::Met SystemStory::met() const {
   met.joins = join_user_.committed();
   met.join_replays = join_user_.replayed();
   met.withdrawals = checker_.withdrawals();
+  met.resolved_commits = recovery_.counts().committed;
+  met.resolved_rollbacks = recovery_.counts().rolled_back;
+  met.refused_resolves = recovery_.counts().refused;
   met.lock_grants = checker_.lock_grants();
   for (const auto& client : clients_) met.told += client->told();
   for (const auto& [id, node] : nodes_) {

@@ -13,6 +13,7 @@
 #include "tests/simulation/system/join_user.h"
 #include "tests/simulation/system/lock_user.h"
 #include "tests/simulation/system/operator.h"
+#include "tests/simulation/system/recovery_operator.h"
 #include "tests/simulation/system/sim_client.h"
 
 namespace assent::simulation {
@@ -32,6 +33,9 @@ class SystemStory {
   // From this seed on, in place of joins, databases can't tell how a branch ended and have two or
   // three agents each. In every third seed a person ends some branches.
   static constexpr uint64_t kWithAbsences = 3'000'000'000;
+  // From this seed on, instead, the only group is destroyed and restored once or twice. Odd seeds
+  // also lose evidence. In even seeds with one restore, every transaction must be resolved.
+  static constexpr uint64_t kWithRestores = 4'000'000'000;
 
   // `codec`: the real one, or null.
   explicit SystemStory(uint64_t seed, Tracing tracing = Tracing::kNone,
@@ -64,6 +68,11 @@ class SystemStory {
     size_t joins = 0;
     size_t join_replays = 0;
     size_t withdrawals = 0;
+    size_t restores = 0;
+    size_t survivor_restores = 0;
+    size_t resolved_commits = 0;
+    size_t resolved_rollbacks = 0;
+    size_t refused_resolves = 0;
 
     Met& operator+=(const Met& other);
   };
@@ -76,6 +85,7 @@ class SystemStory {
   void DrawLogLimits();
   void DrawGroups();
   void Build();
+  std::unique_ptr<SimNode> NewNode(uint64_t id);
   void RunFor(Micros time);
   bool Fine() const { return checker_.wrong().empty(); }
 
@@ -116,6 +126,16 @@ class SystemStory {
   // Everything that happened to die by itself is started again.
   void WatchLoop();
 
+  void DrawDisasters();
+  void EstablishJournals();
+  void InterruptPhaseTwo();
+  void RunDisasters();
+  void DestroyGroup(SimNode& survivor);
+  void ReplaceNodes(const std::string& state);
+  void RepinLoop();
+  bool MayStayUnresolved(const Gtrid& gtrid) const;
+  bool AllRepinned() const;
+
   void Mend();
   std::string WhyNotCalm();
   std::string WhyNotOver();
@@ -129,9 +149,12 @@ class SystemStory {
   World world_;
   std::vector<std::unique_ptr<SimDatabase>> databases_;
   std::map<uint64_t, std::unique_ptr<SimNode>> nodes_;
+  std::vector<std::unique_ptr<SimNode>> destroyed_nodes_;  // Pending events refer to them.
   std::vector<std::unique_ptr<SimAgent>> agents_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   Operator operator_;
+  const bool has_restores_;
+  const bool loses_evidence_;
   const bool makes_points_;  // For backups. Not drawn, so that all else is as without it.
   const bool takes_locks_;   // Likewise.
   const bool has_groups_;
@@ -141,6 +164,10 @@ class SystemStory {
   const bool ends_by_hand_;
   LockUser lock_user_;
   JoinUser join_user_{world_, nodes_, agents_};
+  RecoveryOperator recovery_{world_, operator_, agents_};
+  std::map<Place, Micros> repin_at_;
+  // A power failure may take the only evidence of a commit.
+  bool agents_lose_power_ = !has_absences_;
   std::vector<Fault> faults_;
   Micros between_faults_ = 0;
   bool towns_ = false;           // Nodes stand far from each other.

@@ -78,6 +78,20 @@ TEST(SystemStoryTest, HazardsStayOnlyWhereNoAgentHasEvidence) {
   EXPECT_GT(met.withdrawals, 0u);
 }
 
+TEST(SystemStoryTest, ResolvingAfterARestoreTearsNothing) {
+  SystemStory::Met met;
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    SystemStory story(SystemStory::kWithRestores + seed);
+    EXPECT_EQ(story.Run(), "") << "seed " << SystemStory::kWithRestores + seed;
+    met += story.met();
+  }
+  EXPECT_GT(met.survivor_restores, 0u);
+  EXPECT_GT(met.restores, met.survivor_restores);
+  EXPECT_GT(met.resolved_commits, 0u);
+  EXPECT_GT(met.resolved_rollbacks, 0u);
+  EXPECT_GT(met.refused_resolves, 0u);
+}
+
 TEST(SystemStoryTest, ASeedIsOneStory) {
   for (uint64_t seed : {3, 14, 15}) {
     SystemStory one(seed, Tracing::kTail);
