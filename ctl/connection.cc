@@ -65,7 +65,10 @@ Result<Connection::GroupStatus> Connection::GetStatus() {
   v1::GetStatusReply& own = group.status;
   if (Status s = Read(&Admin::GetStatus, v1::GetStatusRequest(), &own); !s.ok()) return s;
   group.by_leader = own.leader();
-  if (group.by_leader) return group;
+  if (group.by_leader) {
+    group.of_leader = own;
+    return group;
+  }
   const size_t asked = nodes_.current();
   v1::GetStatusReply of_leader;
   // Where a leader can be reached, this goes on to it.
@@ -76,6 +79,8 @@ Result<Connection::GroupStatus> Connection::GetStatus() {
   }
   nodes_.AskFirst(asked);
   if (!group.by_leader) return group;
+  group.of_leader = of_leader;
+  own.set_groups(std::max(own.groups(), of_leader.groups()));
   own.set_live_transactions(of_leader.live_transactions());
   own.set_unfinished_transactions(of_leader.unfinished_transactions());
   own.set_heuristic_transactions(of_leader.heuristic_transactions());
@@ -312,6 +317,35 @@ Result<v1::ExamineReply> Connection::InitResource(const std::string& resource,
   }
   if (!s.ok()) return s;
   return reply;
+}
+
+Result<v1::ListResourcesReply> Connection::ListResources() {
+  v1::ListResourcesReply reply;
+  if (Status s = Read(&Admin::ListResources, v1::ListResourcesRequest(), &reply); !s.ok()) return s;
+  return reply;
+}
+
+Status Connection::RemoveResource(const v1::RemoveResourceRequest& request) {
+  // A group lacks the entry if it was added later, or if an earlier attempt was interrupted.
+  Status not_found;
+  bool removed = false;
+  const Status status = AskEach([&] {
+    v1::RemoveResourceReply reply;
+    Status asked = Call(&Admin::RemoveResource, request, &reply);
+    removed = removed || asked.ok();
+    if (asked.code() == Code::kNotFound) not_found = std::exchange(asked, Ok());
+    return asked;
+  });
+  return status.ok() && !removed ? not_found : status;
+}
+
+Status Connection::ConfirmResources(const std::string& reason) {
+  v1::ConfirmResourcesRequest request;
+  request.set_reason(reason);
+  return AskEach([&] {
+    v1::ConfirmResourcesReply reply;
+    return Call(&Admin::ConfirmResources, request, &reply);
+  });
 }
 
 Status Connection::Pause(const std::string& resource, const std::string& reason) {

@@ -27,6 +27,7 @@ class Connection {
   // what names a gtrid. Nothing: all of them are, in List, ListInDoubt, ListOrphans, Pause, Resume
   // and DrainAgent; elsewhere group 0.
   void Choose(std::optional<uint32_t> group) { group_ = group; }
+  bool has_chosen() const { return group_.has_value(); }
 
   // To the same coordinators, for another thread.
   Connection Another() const {
@@ -44,6 +45,7 @@ class Connection {
   struct GroupStatus {
     v1::GetStatusReply status;
     bool by_leader = false;
+    std::optional<v1::GetStatusReply> of_leader{};  // The leader's own reply, if by_leader.
   };
   Result<GroupStatus> GetStatus();
   // How each node of the group is; each may take `limit`.
@@ -64,6 +66,9 @@ class Connection {
   Result<v1::ResolveReply> Resolve(const v1::ResolveRequest& request);
   Result<v1::ExamineReply> Examine(const v1::ExamineRequest& request);
   Result<v1::ExamineReply> InitResource(const std::string& resource, const std::string& reason);
+  Result<v1::ListResourcesReply> ListResources();
+  Status RemoveResource(const v1::RemoveResourceRequest& request);
+  Status ConfirmResources(const std::string& reason);
   Status Pause(const std::string& resource, const std::string& reason);
   Status Resume(const std::string& resource, const std::string& reason);
   Result<v1::DrainAgentReply> DrainAgent(const v1::DrainAgentRequest& request);

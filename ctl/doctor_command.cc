@@ -4,16 +4,53 @@
 
 #include "base/visible.h"
 #include "ctl/ctl.h"
+#include "ctl/health_report.h"
 #include "ctl/json_text.h"
 #include "ctl/table.h"
 
 namespace assent::ctl {
 namespace {
 
-size_t CountAll(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes) {
+// Whether a failed check reports the same fault, which then counts once.
+bool RepeatsCheck(const health::Finding& finding, const v1::ExamineReply& reply,
+                  const std::vector<NodeChecks>& nodes) {
+  if (finding.kind == health::kNodeProblem) return true;
+  if (finding.kind == health::kNodeDown) {
+    return std::ranges::count(nodes, finding.subject, &NodeChecks::node) == 0 &&
+           std::ranges::count(nodes, std::string(), &NodeChecks::node) > 0;
+  }
+  const bool catalog = finding.kind == health::kCatalogIncomplete;
+  if (!catalog && finding.kind != health::kNoAgent && finding.kind != health::kResourceProblem)
+    return false;
+  const std::string name = catalog ? "*" : finding.subject;
+  return std::ranges::any_of(reply.unasked(),
+                             [&](const auto& one) { return one.resource() == name; }) ||
+         std::ranges::any_of(reply.examinations(), [&](const auto& one) {
+           return one.resource() == name && CountProblems(one.checks()) > 0;
+         });
+}
+
+// Keeps the findings about these resources, and those that say why some may be missing.
+void NarrowTo(const std::vector<std::string>& resources, Survey* survey) {
+  survey->nodes.clear();
+  std::erase_if(survey->report.findings, [&](const health::Finding& finding) {
+    if (finding.kind.scope == health::Scope::kResource)
+      return std::ranges::count(resources, finding.subject) == 0;
+    return finding.kind != health::kNoLeader && finding.kind != health::kStateUnknown &&
+           finding.kind != health::kOldVersion;
+  });
+}
+
+size_t CountAll(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes,
+                const std::optional<health::Report>& report) {
   size_t problems = static_cast<size_t>(reply.unasked_size());
   for (const v1::Examination& one : reply.examinations()) problems += CountProblems(one.checks());
   for (const NodeChecks& node : nodes) problems += CountProblems(node.checks);
+  if (!report) return problems;
+  for (const health::Finding& finding : report->findings) {
+    if (health::NeedsOperator(finding.kind.state) && !RepeatsCheck(finding, reply, nodes))
+      ++problems;
+  }
   return problems;
 }
 
@@ -76,7 +113,8 @@ std::string RemedySql(const v1::Examination& examination) {
 
 }  // namespace
 
-std::string DoctorText(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes) {
+std::string DoctorText(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes,
+                       const std::optional<health::Report>& report) {
   std::string text;
   for (const v1::Examination& one : reply.examinations()) {
     text += ChecksText(Heading(one), one.checks());
@@ -91,15 +129,20 @@ std::string DoctorText(const v1::ExamineReply& reply, const std::vector<NodeChec
             Visible(one.reason()) + "\n\n";
   }
   for (const NodeChecks& node : nodes) text += ChecksText(HeadingOf(node), node.checks);
+  const size_t findings = report ? report->findings.size() : 0;
+  if (findings > 0) text += FindingsText(*report) + "\n";
   for (const v1::Examination& one : reply.examinations()) text += RemedySql(one);
-  const size_t problems = CountAll(reply, nodes);
+  const size_t problems = CountAll(reply, nodes, report);
   if (problems > 0) {
     return text + std::to_string(problems) + (problems == 1 ? " problem\n" : " problems\n");
   }
+  if (findings > 0)
+    return text + std::to_string(findings) + (findings == 1 ? " warning\n" : " warnings\n");
   return text + (text.empty() ? "there is no resource to examine\n" : "no problems\n");
 }
 
-std::string DoctorJson(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes) {
+std::string DoctorJson(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes,
+                       const std::optional<health::Report>& report) {
   Json examinations = Json::array();
   for (const v1::Examination& one : reply.examinations()) {
     examinations.push_back({{"resource", one.resource()},
@@ -112,10 +155,12 @@ std::string DoctorJson(const v1::ExamineReply& reply, const std::vector<NodeChec
     unasked.push_back(
         {{"resource", one.resource()}, {"agent_id", one.agent_id()}, {"reason", one.reason()}});
   }
-  return Dump({{"problems", CountAll(reply, nodes)},
-               {"examinations", std::move(examinations)},
-               {"nodes", NodesObject(nodes)},
-               {"unasked", std::move(unasked)}});
+  Json object = {{"problems", CountAll(reply, nodes, report)},
+                 {"examinations", std::move(examinations)},
+                 {"nodes", NodesObject(nodes)},
+                 {"unasked", std::move(unasked)}};
+  if (report) object["health"] = Json::parse(health::ToJson(*report));
+  return Dump(object);
 }
 
 void DescribeDoctor(OptionSet& program, DoctorArguments& arguments) {
@@ -138,18 +183,17 @@ int RunDoctor(const DoctorArguments& arguments, bool json, Connection& connectio
   if (!json) err << "trying the databases: up to 10 s\n" << std::flush;
   auto reply = connection.Examine(request);
   if (!reply.ok()) return Fail(reply.status(), err);
-  // Whoever names resources wants to know of those.
-  constexpr std::chrono::seconds kPatience{2};
-  return TellExamined(
-      *reply,
-      arguments.resources.empty() ? CheckNodes(connection, kPatience) : std::vector<NodeChecks>(),
-      json, out);
+  // After the examination, which updates what the agents report.
+  auto survey = TakeSurvey(connection, std::chrono::seconds(2));
+  if (!survey.ok()) return Fail(survey.status(), err);
+  if (!arguments.resources.empty()) NarrowTo(arguments.resources, &*survey);
+  return TellExamined(*reply, survey->nodes, json, out, survey->report);
 }
 
 int TellExamined(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes, bool json,
-                 std::ostream& out) {
-  out << (json ? DoctorJson(reply, nodes) : DoctorText(reply, nodes));
-  return CountAll(reply, nodes) > 0 ? kExitNeedsOperator : kExitOk;
+                 std::ostream& out, const std::optional<health::Report>& report) {
+  out << (json ? DoctorJson(reply, nodes, report) : DoctorText(reply, nodes, report));
+  return CountAll(reply, nodes, report) > 0 ? kExitNeedsOperator : kExitOk;
 }
 
 }  // namespace assent::ctl

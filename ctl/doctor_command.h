@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <iostream>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "adapters/common/remedy.h"
 #include "assent/v1/admin_service.pb.h"
+#include "base/health/report.h"
 #include "base/options.h"
 #include "ctl/connection.h"
 #include "ctl/json_text.h"
@@ -28,9 +30,11 @@ int RunDoctor(const DoctorArguments& arguments, bool json, Connection& connectio
 
 // Prints what was found. Answers the exit code.
 int TellExamined(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes, bool json,
-                 std::ostream& out);
-std::string DoctorText(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes);
-std::string DoctorJson(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes);
+                 std::ostream& out, const std::optional<health::Report>& report = {});
+std::string DoctorText(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes,
+                       const std::optional<health::Report>& report = {});
+std::string DoctorJson(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes,
+                       const std::optional<health::Report>& report = {});
 
 // Of a range of v1::Check.
 template <typename Checks>

@@ -11,10 +11,11 @@ std::vector<GroupLine> AskGroups(Connection& connection, uint32_t count) {
   std::vector<GroupLine> groups;
   if (count <= 1) return groups;
   for (uint32_t group = 0; group < count; ++group) {
-    GroupLine line{.group = group};
+    GroupLine line{.group = group, .state = {.group = group}};
     connection.Choose(group);
     if (auto members = connection.ListMembers(); members.ok()) {
       line.term = members->term();
+      line.state.members = *members;
       for (const v1::Member& member : members->members()) {
         if (!member.leader()) continue;
         line.leader = member.id();
@@ -25,6 +26,7 @@ std::vector<GroupLine> AskGroups(Connection& connection, uint32_t count) {
     if (!status.ok() || !status->by_leader) {
       line.leader = 0;
     } else {
+      line.state.status = status->of_leader;
       line.live = status->status.live_transactions();
       line.unfinished = status->status.unfinished_transactions();
       line.retired = status->status.retired();
@@ -36,28 +38,14 @@ std::vector<GroupLine> AskGroups(Connection& connection, uint32_t count) {
   return groups;
 }
 
-void SumUp(const std::vector<GroupLine>& groups, v1::GetStatusReply* status) {
-  uint64_t live = 0;
-  uint64_t unfinished = 0;
-  uint64_t heuristic = 0;
-  for (const GroupLine& one : groups) {
-    live += one.live;
-    unfinished += one.unfinished;
-    heuristic += one.heuristic;
-  }
-  status->set_live_transactions(live);
-  status->set_unfinished_transactions(unfinished);
-  status->set_heuristic_transactions(heuristic);
-}
-
 std::string GroupsText(const std::vector<GroupLine>& groups) {
   if (groups.empty()) return "";
   std::vector<Cells> rows = {
       {"GROUP", "LEADER", "ADDRESS", "TERM", "LIVE", "UNFINISHED", "HEURISTIC", "STATE"}};
   for (const GroupLine& one : groups) {
     if (one.leader == 0) {
-      rows.push_back(
-          {std::to_string(one.group), "none", "-", std::to_string(one.term), "-", "-", "-", "-"});
+      rows.push_back({std::to_string(one.group), "none", "-", std::to_string(one.term), "?", "?",
+                      "?", "unknown"});
       continue;
     }
     const char* retired = one.live + one.unfinished > 0 ? "draining" : "retired";

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/health/cluster_state.h"
 #include "base/options.h"
 #include "ctl/connection.h"
 
@@ -21,13 +22,11 @@ struct GroupLine {
   uint64_t unfinished = 0;
   uint64_t heuristic = 0;
   bool retired = false;
+  health::GroupState state{};
 };
 
 // Asks the leader of each; `count` as replies tell it.
 std::vector<GroupLine> AskGroups(Connection& connection, uint32_t count);
-
-// Has the counts of `status` tell of all groups.
-void SumUp(const std::vector<GroupLine>& groups, v1::GetStatusReply* status);
 
 // Empty where there is one group.
 std::string GroupsText(const std::vector<GroupLine>& groups);

@@ -43,7 +43,7 @@ std::vector<NodeChecks> CheckNodes(const std::vector<Nodes::Told>& told) {
   const milliseconds usual = UsuallyAhead(told);
   std::vector<NodeChecks> nodes;
   for (const Nodes::Told& one : told) {
-    NodeChecks node{.node = one.reply.node(), .address = one.endpoint};
+    NodeChecks node = health::NodeStateOf(one.reply, one.endpoint);
     if (!one.status.ok()) {
       node.checks.push_back(ToProto({.level = checkup::Level::kProblem,
                                      .name = "answer",
@@ -56,12 +56,9 @@ std::vector<NodeChecks> CheckNodes(const std::vector<Nodes::Told>& told) {
            .name = "version",
            .found = one.reply.version() + ", which says nothing of its disk and certificates",
            .remedy = "upgrade it"}));
-    } else {
-      node.checks.assign(one.reply.checks().begin(), one.reply.checks().end());
-      if (told.size() > 1) {
-        node.checks.push_back(
-            ToProto(adapters::DiagnoseClock(one.clock_ahead - usual, "the other nodes'")));
-      }
+    } else if (told.size() > 1) {
+      node.checks.push_back(
+          ToProto(adapters::DiagnoseClock(one.clock_ahead - usual, "the other nodes'")));
     }
     nodes.push_back(std::move(node));
   }
@@ -77,18 +74,6 @@ std::vector<NodeChecks> CheckNodes(const std::vector<Nodes::Told>& told) {
 std::string HeadingOf(const NodeChecks& node) {
   return (node.node.empty() ? "coordinator" : "node " + Visible(node.node)) + " at " +
          Visible(node.address);
-}
-
-std::string NodeTroublesText(const std::vector<NodeChecks>& nodes) {
-  std::string text;
-  for (const NodeChecks& node : nodes) {
-    for (const v1::Check& check : node.checks) {
-      if (check.level() == v1::Check::OK) continue;
-      text += HeadingOf(node) + ": " + Visible(check.name()) + ": " + Visible(check.found()) +
-              "\n  -> " + Visible(check.remedy()) + "\n";
-    }
-  }
-  return text.empty() ? "" : "\n" + text;
 }
 
 Json NodesObject(const std::vector<NodeChecks>& nodes) {

@@ -10,7 +10,7 @@
 #include "assent/v1/admin_service.pb.h"
 #include "assent/v1/transaction_service.pb.h"
 #include "ctl/groups.h"
-#include "ctl/node_checks.h"
+#include "ctl/health_report.h"
 
 namespace assent::ctl {
 
@@ -32,23 +32,17 @@ inline bool IsStandby(const v1::Member& member) {
   return !member.leader() && member.peer_address().empty();
 }
 
-// A resource that nobody serves, or that an agent can't use.
-bool WantsOperator(const v1::ResourceStatus& resource);
-
-// `by_leader`: the leader has told what the group has in common; otherwise it may be missing.
-std::string StatusText(const v1::GetStatusReply& status, const std::string& endpoint,
-                       bool by_leader);
+std::string StatusText(const Survey& survey);
 std::string ListText(const v1::ListReply& list);
-std::string TransactionText(const v1::Transaction& transaction);
+std::string TransactionText(const v1::Transaction& transaction, const v1::Advice& advice = {});
 
 std::string MembersText(const v1::ListMembersReply& members);
 
 // `groups`: of a cluster that has several.
 std::string MembersJson(const v1::ListMembersReply& members, const std::vector<GroupLine>& groups);
-std::string StatusJson(const v1::GetStatusReply& status, bool by_leader,
-                       const std::vector<GroupLine>& groups, const std::vector<NodeChecks>& nodes);
+std::string StatusJson(const Survey& survey);
 std::string ListJson(const v1::ListReply& list);
-std::string TransactionJson(const v1::Transaction& transaction);
+std::string TransactionJson(const v1::Transaction& transaction, const v1::Advice& advice = {});
 std::string RollbackJson(std::string_view gtrid, v1::Outcome outcome);
 std::string ForgetJson(std::string_view gtrid);
 std::string DoneJson();

@@ -14,7 +14,11 @@ Json AbortObject(const v1::Abort& abort) {
           {"message", abort.message()}};
 }
 
-Json BranchObject(const v1::Branch& branch) {
+// With `advice`, a statement that it does not advise is empty.
+Json BranchObject(const v1::Branch& branch, const v1::Advice* advice) {
+  auto allows = [&](v1::Outcome outcome) {
+    return advice == nullptr || AdvisedOutcome(*advice, branch.gid()) == outcome;
+  };
   Json object = {{"gid", branch.gid()},          {"resource", branch.resource()},
                  {"kind", branch.kind()},        {"state", Name(branch.state())},
                  {"agent", branch.agent()},      {"detail", branch.detail()},
@@ -24,8 +28,8 @@ Json BranchObject(const v1::Branch& branch) {
     for (const HandSql& sql : HandSqlFor(branch)) {
       sqls.push_back({{"kind", sql.kind},
                       {"inspect", sql.inspect},
-                      {"commit", sql.commit},
-                      {"rollback", sql.rollback}});
+                      {"commit", allows(v1::OUTCOME_COMMITTED) ? sql.commit : ""},
+                      {"rollback", allows(v1::OUTCOME_ABORTED) ? sql.rollback : ""}});
     }
   }
   return object;
@@ -45,7 +49,7 @@ Json TimingObject(const v1::Timing& timing) {
   return object;
 }
 
-Json TransactionObject(const v1::Transaction& transaction) {
+Json TransactionObject(const v1::Transaction& transaction, const v1::Advice& advice = {}) {
   Json object = {{"gtrid", transaction.gtrid()},
                  {"state", Name(transaction.state())},
                  {"outcome", Name(transaction.outcome())},
@@ -59,7 +63,15 @@ Json TransactionObject(const v1::Transaction& transaction) {
   object["abort"] = transaction.has_abort() ? AbortObject(transaction.abort()) : Json(nullptr);
   object["timing"] = transaction.has_timing() ? TimingObject(transaction.timing()) : Json(nullptr);
   Json& branches = object["branches"] = Json::array();
-  for (const v1::Branch& branch : transaction.branches()) branches.push_back(BranchObject(branch));
+  const bool has_advice = advice.action() != v1::Advice::ACTION_UNSPECIFIED;
+  const v1::Advice* limit = has_advice || DecisionIsLost(transaction) ? &advice : nullptr;
+  for (const v1::Branch& branch : transaction.branches()) {
+    branches.push_back(BranchObject(branch, limit));
+  }
+  if (has_advice) {
+    object["advice"] = {{"action", v1::Advice::Action_Name(advice.action())},
+                        {"reason", advice.reason()}};
+  }
   return object;
 }
 
@@ -99,8 +111,8 @@ Json GroupObjects(const std::vector<GroupLine>& groups) {
 
 }  // namespace
 
-std::string StatusJson(const v1::GetStatusReply& status, bool by_leader,
-                       const std::vector<GroupLine>& groups, const std::vector<NodeChecks>& nodes) {
+std::string StatusJson(const Survey& survey) {
+  const v1::GetStatusReply& status = survey.status;
   Json object = {{"version", status.version()},
                  {"cluster", status.cluster()},
                  {"cluster_uuid", status.cluster_uuid()},
@@ -112,11 +124,15 @@ std::string StatusJson(const v1::GetStatusReply& status, bool by_leader,
                  {"term", status.term()},
                  {"applied_index", status.applied_index()},
                  {"uptime_ms", status.uptime_ms()},
-                 {"by_leader", by_leader},
+                 {"by_leader", survey.by_leader},
                  {"live_transactions", status.live_transactions()},
                  {"unfinished_transactions", status.unfinished_transactions()},
                  {"heuristic_transactions", status.heuristic_transactions()}};
   object["log"] = LogObject(status.log());
+  object["health"] = Json::parse(health::ToJson(survey.report));
+  object["last_backup_ms"] = status.last_backup_ms();
+  std::vector<NodeChecks> nodes = survey.nodes;
+  std::erase_if(nodes, [](const NodeChecks& node) { return node.node.empty(); });
   object["nodes"] = NodesObject(nodes);
   Json& agents = object["agents"] = Json::array();
   for (const v1::AgentStatus& agent : status.agents()) {
@@ -126,6 +142,7 @@ std::string StatusJson(const v1::GetStatusReply& status, bool by_leader,
                       {"peer", agent.peer()},
                       {"version", agent.version()},
                       {"connected_ms", agent.connected_ms()},
+                      {"drained", agent.drained()},
                       {"resources", resources}});
   }
   Json& resources = object["resources"] = Json::array();
@@ -145,7 +162,7 @@ std::string StatusJson(const v1::GetStatusReply& status, bool by_leader,
                                   {"reason", resource.pause_reason()},
                                   {"at_ms", resource.paused_at_ms()}};
   }
-  if (!groups.empty()) object["groups"] = GroupObjects(groups);
+  if (!survey.groups.empty()) object["groups"] = GroupObjects(survey.groups);
   return Dump(object);
 }
 
@@ -157,8 +174,8 @@ std::string ListJson(const v1::ListReply& list) {
   return Dump(object);
 }
 
-std::string TransactionJson(const v1::Transaction& transaction) {
-  return Dump(TransactionObject(transaction));
+std::string TransactionJson(const v1::Transaction& transaction, const v1::Advice& advice) {
+  return Dump(TransactionObject(transaction, advice));
 }
 
 std::string RollbackJson(std::string_view gtrid, v1::Outcome outcome) {

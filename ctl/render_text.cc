@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <vector>
 
 #include "base/visible.h"
@@ -17,26 +18,22 @@ std::string Strip(const std::string& name, std::string_view prefix, Enum value) 
 
 // What a person may do about one branch. The verb that contradicts the outcome is not shown: it
 // would make the transaction mixed.
-std::string HandText(const v1::Branch& branch, v1::Outcome outcome) {
+std::string HandText(const v1::Branch& branch, v1::Outcome outcome, bool by_advice) {
   std::vector<HandSql> sqls = HandSqlFor(branch);
   if (!MayBePrepared(branch.state()) || sqls.empty()) return "";
   // What somebody has ended can't be ended again; it can only be looked for.
   bool ended = branch.state() == v1::BRANCH_STATE_HEURISTIC_ROLLBACK ||
                branch.state() == v1::BRANCH_STATE_HEURISTIC_COMMIT;
-  // Nobody can tell the outcome: a person must, and may need either verb.
-  const bool untold = branch.state() == v1::BRANCH_STATE_HAZARD &&
-                      (outcome == v1::OUTCOME_UNKNOWN || outcome == v1::OUTCOME_EXPIRED);
   std::string text;
   for (const HandSql& sql : sqls) {
     text += "  by hand in " + Visible(branch.resource()) +
             (sqls.size() == 1 ? "" : ", if it is " + sql.kind) + ":\n";
     std::vector<Cells> rows = {{"inspect", sql.inspect}};
-    if (!ended && (untold || outcome == v1::OUTCOME_COMMITTED))
-      rows.push_back({"commit", sql.commit});
-    if (!ended && (untold || outcome == v1::OUTCOME_ABORTED))
-      rows.push_back({"rollback", sql.rollback});
+    if (!ended && outcome == v1::OUTCOME_COMMITTED) rows.push_back({"commit", sql.commit});
+    if (!ended && outcome == v1::OUTCOME_ABORTED) rows.push_back({"rollback", sql.rollback});
     text += Table(rows, "    ");
   }
+  if (by_advice) return text;
   switch (branch.state()) {
     case v1::BRANCH_STATE_HEURISTIC_ROLLBACK:
       return text +
@@ -47,12 +44,6 @@ std::string HandText(const v1::Branch& branch, v1::Outcome outcome) {
              "  The database committed this branch although the transaction aborted: undo "
              "its change by hand.\n";
     case v1::BRANCH_STATE_HAZARD:
-      if (untold) {
-        return text +
-               "  Nobody can tell whether it was decided: commit it if the service's records or a "
-               "change in another database of this transaction say so, else roll it back. All of "
-               "its branches must end alike.\n";
-      }
       return text +
              "  The branch is gone or can't be accounted for: look whether its change is in "
              "the data before you act.\n";
@@ -105,42 +96,32 @@ namespace {
 
 // Of a log that is kept elsewhere; "" of one of the node's own.
 std::string LogText(const v1::LogStatus& log) {
-  if (log.servers().empty() && log.trouble().empty()) return "";
-  std::string text;
-  if (!log.servers().empty()) {
-    std::vector<Cells> rows = {{"ETCD", "UP", "ASKED", "VERSION", "BYTES", "PROBLEM"}};
-    for (const v1::LogServer& server : log.servers()) {
-      rows.push_back({OrDash(server.address()), server.up() ? "yes" : "no",
-                      server.asked() ? "yes" : "-", OrDash(server.version()),
-                      std::to_string(server.database_bytes()), OrDash(server.problem())});
-    }
-    text += "\n" + Table(rows);
+  if (log.servers().empty()) return "";
+  std::vector<Cells> rows = {{"ETCD", "UP", "ASKED", "VERSION", "BYTES", "PROBLEM"}};
+  for (const v1::LogServer& server : log.servers()) {
+    rows.push_back({OrDash(server.address()), server.up() ? "yes" : "no",
+                    server.asked() ? "yes" : "-", OrDash(server.version()),
+                    std::to_string(server.database_bytes()), OrDash(server.problem())});
   }
-  if (!log.trouble().empty()) text += "\nthe log: " + Visible(log.trouble()) + "\n";
-  if (log.no_space()) {
-    text +=
-        "\netcd has raised the alarm NOSPACE, so nothing can be decided: compact and defragment "
-        "it or raise its --quota-backend-bytes, then etcdctl alarm disarm\n";
-  }
-  return text;
+  return "\n" + Table(rows);
 }
 
-// What is wrong with a resource, and what to do about it; "" where nothing is.
-std::string TroubleText(const v1::ResourceStatus& resource) {
-  const std::string name = Visible(resource.name());
-  std::string text;
-  for (const v1::AgentTrouble& trouble : resource.troubles()) {
-    text += name + ", by agent " + Visible(trouble.agent_id()) + ": " + Visible(trouble.problem()) +
-            "\n";
-  }
-  if (!text.empty()) {
-    return text + "  -> assentctl doctor " + name + " tries it, and says how to mend it\n";
-  }
-  if (resource.agents() > 0) return "";
-  return name +
-         ": no agent serves it\n  -> start one that has it in its configuration; if it runs, see "
-         "assentctl doctor " +
-         name + "\n";
+std::string CountsText(const v1::GetStatusReply& status) {
+  return std::to_string(status.live_transactions()) + " live, " +
+         std::to_string(status.unfinished_transactions()) + " unfinished, " +
+         std::to_string(status.heuristic_transactions()) + " heuristic";
+}
+
+std::string LastBackupText(const Survey& survey) {
+  const uint64_t at_ms = survey.status.last_backup_ms();
+  if (!survey.report.counts_known) return "unknown";
+  if (at_ms == 0) return "not recorded";
+  return Duration(std::max(survey.status.clock_ms(), at_ms) - at_ms) + " ago";
+}
+
+std::string ServingAgentsText(const v1::ResourceStatus& resource) {
+  if (resource.agents() > 0) return std::to_string(resource.agents());
+  return resource.troubles().empty() ? "none" : "0 of " + std::to_string(resource.troubles_size());
 }
 
 // "" where there is none.
@@ -152,14 +133,11 @@ std::string LeaseText(const v1::LogStatus& log) {
 
 }  // namespace
 
-bool WantsOperator(const v1::ResourceStatus& resource) {
-  return resource.agents() == 0 || !resource.troubles().empty();
-}
-
-std::string StatusText(const v1::GetStatusReply& status, const std::string& endpoint,
-                       bool by_leader) {
+std::string StatusText(const Survey& survey) {
+  const v1::GetStatusReply& status = survey.status;
+  const bool counted = survey.report.counts_known;
   std::string text = Table({
-      {"coordinator", OrDash(status.node()) + " at " + endpoint + ", version " +
+      {"coordinator", OrDash(status.node()) + " at " + survey.endpoint + ", version " +
                           OrDash(status.version()) + (status.leader() ? ", leader" : ", follower") +
                           ", up " + Duration(status.uptime_ms())},
       {"cluster", OrDash(status.cluster()) + ", uuid " + OrDash(status.cluster_uuid()) +
@@ -169,27 +147,20 @@ std::string StatusText(const v1::GetStatusReply& status, const std::string& endp
                   std::to_string(status.applied_index()) +
                   (status.log().engine().empty() ? "" : ", " + Visible(status.log().engine())) +
                   LeaseText(status.log())},
-      {"transactions", std::to_string(status.live_transactions()) + " live, " +
-                           std::to_string(status.unfinished_transactions()) + " unfinished, " +
-                           std::to_string(status.heuristic_transactions()) + " heuristic"},
+      {"transactions", counted ? CountsText(status) : "unknown"},
+      {"last backup", LastBackupText(survey)},
+      {"health", health::StateName(survey.report.state())},
   });
   text += LogText(status.log());
   if (!status.resources().empty()) {
     std::vector<Cells> rows = {{"RESOURCE", "KIND", "AGENTS", "PENDING", "SERVER", "IDENTITY"}};
     for (const v1::ResourceStatus& resource : status.resources()) {
       rows.push_back({OrDash(resource.name()), OrDash(resource.kind()),
-                      resource.agents() == 0 ? "none" : std::to_string(resource.agents()),
-                      std::to_string(resource.pending_branches()), OrDash(resource.server()),
-                      OrDash(resource.identity())});
+                      survey.by_leader ? ServingAgentsText(resource) : "unknown",
+                      counted ? std::to_string(resource.pending_branches()) : "unknown",
+                      OrDash(resource.server()), OrDash(resource.identity())});
     }
     text += "\n" + Table(rows);
-    for (const v1::ResourceStatus& resource : status.resources()) {
-      if (resource.paused_by().empty()) continue;
-      text += Visible(resource.name()) + " is paused by " + Visible(resource.paused_by()) +
-              (resource.pause_reason().empty() ? "" : ": " + Visible(resource.pause_reason())) +
-              "\n";
-    }
-    for (const v1::ResourceStatus& resource : status.resources()) text += TroubleText(resource);
   }
   std::vector<Cells> rows = {{"AGENT", "VERSION", "CONNECTED", "PEER", "RESOURCES"}};
   for (const v1::AgentStatus& agent : status.agents()) {
@@ -198,14 +169,13 @@ std::string StatusText(const v1::GetStatusReply& status, const std::string& endp
     rows.push_back({OrDash(agent.agent_id()), OrDash(agent.version()),
                     Duration(agent.connected_ms()), OrDash(agent.peer()), OrDash(resources)});
   }
-  text += "\n" + (status.agents().empty() ? "no agent is connected\n" : Table(rows));
-  if (!by_leader) {
-    text += "\nno leader could be asked: a follower does not know what is live, nor every agent\n";
+  if (!status.agents().empty()) {
+    text += "\n" + Table(rows);
+  } else if (survey.by_leader) {
+    text += "\nno agent is connected\n";
   }
-  if (status.heuristic_transactions() > 0) {
-    text += "\nheuristic outcomes need an operator: assentctl list --state heuristic\n";
-  }
-  return text;
+  text += GroupsText(survey.groups);
+  return survey.report.findings.empty() ? text : text + "\n" + FindingsText(survey.report);
 }
 
 std::string ListText(const v1::ListReply& list) {
@@ -228,7 +198,9 @@ std::string ListText(const v1::ListReply& list) {
   return text;
 }
 
-std::string TransactionText(const v1::Transaction& transaction) {
+std::string TransactionText(const v1::Transaction& transaction, const v1::Advice& advice) {
+  const bool lost = DecisionIsLost(transaction);
+  const bool advised = lost || advice.action() != v1::Advice::ACTION_UNSPECIFIED;
   std::vector<Cells> head = {{"gtrid", Visible(transaction.gtrid())},
                              {"state", Name(transaction.state())},
                              {"outcome", Name(transaction.outcome())}};
@@ -250,6 +222,7 @@ std::string TransactionText(const v1::Transaction& transaction) {
   if (transaction.state() == v1::STATE_ACTIVE) {
     head.push_back({"time left", Duration(transaction.remaining_ms())});
   }
+  if (advised) head.push_back({"advice", AdviceText(advice)});
   std::string text = Table(head) + TimingText(transaction);
   for (const v1::Branch& branch : transaction.branches()) {
     text += "\nbranch " + Visible(branch.resource()) + " (" +
@@ -259,7 +232,9 @@ std::string TransactionText(const v1::Transaction& transaction) {
     if (!branch.agent().empty()) rows.push_back({"agent", Visible(branch.agent())});
     if (!branch.detail().empty()) rows.push_back({"detail", Visible(branch.detail())});
     if (!branch.evidence().empty()) rows.push_back({"evidence", Visible(branch.evidence())});
-    text += Table(rows, "  ") + HandText(branch, transaction.outcome());
+    const v1::Outcome outcome =
+        advised ? AdvisedOutcome(advice, branch.gid()) : transaction.outcome();
+    text += Table(rows, "  ") + HandText(branch, outcome, lost);
   }
   if (transaction.state() == v1::STATE_HEURISTIC) {
     text +=

@@ -59,52 +59,28 @@ function noteAgents(status) {
 
 const isGone = (status, id) => !status.agents.some((agent) => agent.agent_id === id);
 
-/** Sentences that stay as they are while nothing changes: each new one is read aloud. */
-function problemsOf(seen) {
-  const problems = [];
-  const error = (text) => problems.push({ text, kind: 'error' });
-  const warn = (text) => problems.push({ text, kind: 'warning' });
-  const members = seen.members ? seen.members.members : [];
-  if (!seen.leader) {
-    const led = members.find((member) => member.leader);
-    error(
-      led
-        ? `Node ${led.id}, the last leader, does not answer. Nothing is decided until a node leads.`
-        : 'No coordinator leads: nothing is decided.',
-    );
-    return problems;
-  }
-  const status = seen.leader;
-  for (const member of members) {
-    if (!member.reachable && !member.leader && member.peer_address) {
-      warn(`Node ${member.id} at ${member.peer_address} does not answer the leader.`);
-    }
-  }
-  for (const resource of status.resources) {
-    if (resource.agents === 0) error(`No agent serves ${resource.name}.`);
-  }
-  for (const [id, { at }] of agentsSeen) {
-    if (isGone(status, id)) warn(`Agent ${id} has had no connection since ${time(at)}.`);
-  }
-  if (status.heuristic_transactions > 0) {
-    error(`${status.heuristic_transactions} transactions have a heuristic outcome: an operator must look.`);
-  }
-  const doubt = seen.deciding ? seen.deciding.transactions.filter(isInDoubt) : [];
-  const where = [...new Set(doubt.flatMap((one) => one.branches)
-    .filter((branch) => branch.state === 'COMMITTING')
-    .map((branch) => branch.resource))].sort();
-  if (where.length) warn(`Branches are in doubt on ${where.join(', ')}: they keep their locks.`);
-  if (status.log && status.log.trouble) error(`The log: ${status.log.trouble}`);
-  if (seen.problem) warn(seen.problem.message);
-  return problems;
+const classOfState = { warning: 'warning', unknown: 'unknown', problem: 'error' };
+const markOfState = { ok: '', warning: '! ', unknown: '? ', problem: '✖ ' };
+const unknown = 'Unknown: a leader did not answer.';
+
+/** Leaves out the age, because a screen reader announces every change. */
+function sentenceOf({ code, subject, message, remedy, groups }) {
+  const what = code === 'no_agent' ? `no agent serves ${subject}` : message;
+  const beginsWithName = what.split(/[ ,:]/)[0] === subject;
+  const where = groups.length ? ` (group ${groups.join(', ')})` : '';
+  return `${beginsWithName ? what : what[0].toUpperCase() + what.slice(1)}${where} → ${remedy}`;
 }
 
-function showState(seen) {
-  const problems = problemsOf(seen);
-  const well = seen.leader && `Node ${seen.leader.node} leads, and every database is served.`;
-  fillList('state', problems.length ? problems : [{ text: well }]);
-  const worst = problems.some((one) => one.kind === 'error') ? '✖ ' : problems.length ? '! ' : '';
-  document.title = `${worst}Assent ${seen.node ? seen.node.cluster : ''}`;
+/** Shows the coordinator's findings; this page makes none of its own. */
+function showState({ health, leader, node, problem }) {
+  const lines = health.findings.map((one) => ({ text: sentenceOf(one), kind: classOfState[one.state] }));
+  if (problem && health.counts_known) lines.push({ text: problem.message, kind: 'unknown' });
+  if (!lines.length) {
+    const databases = leader.resources.length ? 'every database is served' : 'no database is registered';
+    lines.push({ text: `Node ${leader.node} leads, and ${databases}.` });
+  }
+  fillList('state', lines);
+  document.title = `${markOfState[health.state]}Assent ${node.cluster}`;
 }
 
 // ---- Figures ----------------------------------------------------------------------------------
@@ -118,17 +94,20 @@ function committedPerSecond(ms, end) {
   );
 }
 
-function showFigures() {
+function showFigures({ health, leader, metrics }) {
   const commits = history.distribution('assent_commit_seconds', {}, lately);
   const aborted = (ms, end) => history.rate(transactions, { outcome: 'aborted' }, ms, end);
+  const measured = (text) => (metrics ? text : 'unknown');
+  const counted = (count) => (health.counts_known ? String(count()) : 'unknown');
   fillFacts('tiles', [
-    ['committed a second', perSecond(committedPerSecond(lately))],
-    ['aborted a second', perSecond(aborted(lately))],
-    ['Commit, median', commits.count ? duration(commits.quantile(0.5) * 1000) : '-'],
-    ['Commit, 99 of 100', commits.count ? duration(commits.quantile(0.99) * 1000) : '-'],
-    ['in flight', String(history.value('assent_transactions_in_flight'))],
-    ['branches in doubt', String(history.value('assent_in_doubt_branches'))],
+    ['committed a second', measured(perSecond(committedPerSecond(lately)))],
+    ['aborted a second', measured(perSecond(aborted(lately)))],
+    ['Commit, median', measured(commits.count ? duration(commits.quantile(0.5) * 1000) : '-')],
+    ['Commit, 99 of 100', measured(commits.count ? duration(commits.quantile(0.99) * 1000) : '-')],
+    ['in flight', counted(() => leader.live_transactions)],
+    ['branches in doubt', counted(() => leader.resources.reduce((sum, one) => sum + one.pending_branches, 0))],
   ]);
+  if (!metrics) return;
   const line = (name, color, value) => ({
     name,
     color,
@@ -199,7 +178,7 @@ function showPhases() {
 
 function showTransactions(seen) {
   const find = byId('find').value.trim().toLowerCase();
-  const none = find ? 'None has this text.' : 'None.';
+  const none = (list) => (!list || seen.problem ? unknown : find ? 'None has this text.' : 'None.');
   const gtrid = { title: 'Transaction' };
   const label = { title: 'Label' };
   const databases = { title: 'Databases', kind: 'wide' };
@@ -214,7 +193,7 @@ function showTransactions(seen) {
       key: one.gtrid,
       cells: [linkTo(one.gtrid), one.label || '-', one.timing ? ms(one.timing.apply_us) : '-', waitsFor(one)],
     })),
-    none,
+    none(seen.deciding),
   );
   fillTable(
     'live',
@@ -223,20 +202,21 @@ function showTransactions(seen) {
       key: one.gtrid,
       cells: [linkTo(one.gtrid), one.label || '-', resourcesOf(one), words(one.state), duration(one.age_ms)],
     })),
-    none,
+    none(seen.live),
   );
   const past = (list) =>
     (list || []).filter((one) => !find || `${one.gtrid} ${one.label}`.toLowerCase().includes(find));
+  const took = ({ timing }) => timing.prepare_us + timing.decide_us + timing.apply_us;
   const ago = (one) => (one.timing.ended_ms < 1000 ? 'now' : `${duration(one.timing.ended_ms)} ago`);
   fillTable(
     'slowest',
     [gtrid, label, number('Commit'), number('Prepare', 'wide'), number('Decide', 'wide'), number('Apply', 'wide'), number('Ended')],
-    past(seen.past && seen.past.slowest).slice(0, 20).map((one) => {
+    past(seen.past && seen.past.slowest).sort((a, b) => took(b) - took(a)).slice(0, 20).map((one) => {
       const { prepare_us: prepare, decide_us: decide, apply_us: apply } = one.timing;
-      const whole = ms(prepare + decide + apply);
+      const whole = ms(took(one));
       return { key: one.gtrid, cells: [linkTo(one.gtrid), one.label || '-', whole, ms(prepare), ms(decide), ms(apply), ago(one)] };
     }),
-    none,
+    none(seen.past),
   );
   fillTable(
     'aborted',
@@ -245,7 +225,7 @@ function showTransactions(seen) {
       key: one.gtrid,
       cells: [linkTo(one.gtrid), one.label || '-', whyAborted(one.abort), ago(one)],
     })),
-    none,
+    none(seen.past),
   );
 }
 
@@ -303,36 +283,43 @@ function refusalsOf(resource, aborted) {
   return `${mine.length} of the last aborts; ${duration(timing.ended_ms)} ago: ${what}`;
 }
 
+function stateOf(resource, { findings, counts_known: known }) {
+  const codes = new Set(findings.filter((one) => one.subject === resource).map((one) => words(one.code)));
+  if (!codes.size) return known ? 'ok' : 'unknown';
+  return { text: [...codes].join(', '), kind: 'bad' };
+}
+
 function showDatabases(seen) {
-  const status = seen.leader;
+  const status = seen.leader || seen.node;
   const aborted = (seen.past && seen.past.aborted) || [];
   fillTable(
     'resources',
-    [{ title: 'Database' }, { title: 'Kind', kind: 'wide' }, { title: 'Agents', kind: 'number' }, { title: 'In doubt', kind: 'number' }, { title: 'Refused' }],
+    [{ title: 'Database' }, { title: 'State', kind: 'wide' }, { title: 'Kind', kind: 'wide' }, { title: 'Agents', kind: 'number' }, { title: 'In doubt', kind: 'number' }, { title: 'Refused' }],
     status.resources.map((one) => ({
       key: one.name,
       cells: [
         one.name,
+        stateOf(one.name, seen.health),
         one.kind || '-',
-        one.agents ? one.agents : { text: 'none', kind: 'bad' },
-        one.pending_branches,
+        !seen.leader ? 'unknown' : one.agents || { text: one.troubles.length ? `0 of ${one.troubles.length}` : 'none', kind: 'bad' },
+        seen.health.counts_known ? one.pending_branches : 'unknown',
         refusalsOf(one.name, aborted),
       ],
     })),
-    'No agent has said what it serves.',
+    !seen.leader ? unknown : 'No agent has said what it serves.',
   );
   fillTable(
     'agents',
     [{ title: 'Agent' }, { title: 'Serves' }, { title: 'Connected' }, { title: 'Version', kind: 'wide' }, { title: 'From', kind: 'wide' }],
-    [...agentsSeen.values()].map(({ agent, at }) => {
+    (seen.leader ? [...agentsSeen.values()] : []).map(({ agent, at }) => {
       const gone = isGone(status, agent.agent_id);
-      const since = gone ? { text: `gone since ${time(at)}`, kind: 'bad' } : `for ${duration(agent.connected_ms)}`;
+      const since = gone ? { text: `gone since ${time(at)}`, kind: 'bad' } : `for ${duration(agent.connected_ms)}${agent.drained ? ', drained' : ''}`;
       return {
         key: agent.agent_id,
         cells: [agent.agent_id, agent.resources.join(', '), since, agent.version, agent.peer],
       };
     }),
-    'No agent is connected.',
+    !seen.leader ? unknown : 'No agent is connected.',
   );
 }
 
@@ -360,7 +347,9 @@ function showMembers(seen) {
 // ---- The loop ---------------------------------------------------------------------------------
 
 function show(seen) {
+  if (seen.past) seen.past.aborted.sort((a, b) => a.timing.ended_ms - b.timing.ended_ms);
   document.body.classList.remove('stale');
+  showState(seen);
   if (seen.node) {
     say('cluster', seen.node.cluster);
     say('fresh', `As node ${seen.node.node} saw it at ${time(new Date())}, version ${seen.node.version}.`);
@@ -368,15 +357,14 @@ function show(seen) {
   if (seen.leader) {
     noteAgents(seen.leader);
     leaderPage = seen.leader.api_address;
-    showDatabases(seen);
   }
+  showDatabases(seen);
   if (seen.metrics) {
     history.add({ at: performance.now(), node: seen.leader.node, series: parse(seen.metrics.text) });
-    showFigures();
     showPhases();
   }
+  showFigures(seen);
   if (seen.members) showMembers(seen);
-  showState(seen);
   showTransactions(seen);
   showOne(seen);
 }
@@ -388,6 +376,8 @@ function showSilence() {
     { text: `This coordinator does not answer: open the page of another node.${other}`, kind: 'error' },
   ]);
   document.title = '✖ Assent';
+  showFigures({ health: { counts_known: false } });
+  for (const cell of document.querySelectorAll('td.empty')) cell.textContent = 'Unknown.';
 }
 
 /** What the coordinator says; null if it does not answer. */
@@ -416,7 +406,7 @@ async function run() {
     const begun = performance.now();
     const seen = await ask();
     try {
-      if (seen) show(seen);
+      if (seen && seen.health) show(seen);
       else showSilence();
     } catch (error) {
       reportError(error);  // A mistake of this page: the next second may do better.

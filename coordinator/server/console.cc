@@ -2,23 +2,20 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <string_view>
 #include <utility>
 
 #include "assent/v1/admin_service.pb.h"
 #include "assent/v1/transaction_service.pb.h"
-#include "base/check.h"
-#include "base/mutex.h"
+#include "base/health/assess.h"
+#include "base/ids.h"
 #include "coordinator/server/console_files.h"
-#include "http-api/forward.h"
+#include "coordinator/server/console_survey.h"
 #include "http-api/json.h"
 
 namespace assent::coordinator {
 namespace {
 
-// Whoever looks at the page shall see within two seconds that a leader is gone.
-constexpr std::chrono::milliseconds kAnswerMax{700};
 // Of transactions in one table.
 constexpr uint32_t kRows = 50;
 
@@ -45,9 +42,12 @@ std::string Drawn(const std::string& text) {
 class Object {
  public:
   void Add(std::string_view name, const google::protobuf::Message& message) {
+    AddJson(name, http_api::WriteJson(message));
+  }
+  void AddJson(std::string_view name, const std::string& json) {
     text_ += text_.empty() ? "{\"" : ",\"";
     text_ += name;
-    text_ += "\":" + http_api::WriteJson(message);
+    text_ += "\":" + json;
   }
   void AddProblem(std::string_view name, const std::string& why) {
     v1::CallError problem;
@@ -60,80 +60,54 @@ class Object {
   std::string text_;
 };
 
-// One coordinator, asked for everything.
-class AskedNode {
- public:
-  explicit AskedNode(std::shared_ptr<http_api::ClosableChannel> channel)
-      : channel_(std::move(channel)) {}
-
-  grpc::Status AskAdmin(const std::string& method, google::protobuf::Message* reply) const {
-    const std::string name = "assent.v1.AdminService." + method;
-    const auto& described = Described(name);
-    const std::unique_ptr<google::protobuf::Message> request(
-        google::protobuf::MessageFactory::generated_factory()
-            ->GetPrototype(described.input_type())
-            ->New());
-    return Ask(described, *request, reply);
+// Merges the replies of all groups. False if one is missing.
+template <typename Listing>
+bool AskLeaders(const std::vector<AskedNode>& leaders, const std::string& method,
+                const google::protobuf::Message& request, Listing* all) {
+  bool complete = true;
+  for (const AskedNode& leader : leaders) {
+    Listing reply;
+    if (!leader.Ask("TransactionService." + method, request, &reply).ok()) complete = false;
+    all->MergeFrom(reply);
   }
-  grpc::Status AskTransactions(const std::string& method, const google::protobuf::Message& request,
-                               google::protobuf::Message* reply) const {
-    return Ask(Described("assent.v1.TransactionService." + method), request, reply);
-  }
+  return complete;
+}
 
- private:
-  static const google::protobuf::MethodDescriptor& Described(const std::string& name) {
-    const auto* pool = google::protobuf::DescriptorPool::generated_pool();
-    const auto* method = pool->FindMethodByName(name);
-    ASSENT_CHECK(method != nullptr);
-    return *method;
-  }
-  grpc::Status Ask(const google::protobuf::MethodDescriptor& method,
-                   const google::protobuf::Message& request,
-                   google::protobuf::Message* reply) const {
-    http_api::Forward call(channel_);
-    call.EndBy(std::chrono::system_clock::now() + kAnswerMax);
-    return call.Ask(method, request, reply);
-  }
-
-  const std::shared_ptr<http_api::ClosableChannel> channel_;
-};
-
-grpc::Status AddList(const AskedNode& leader, std::string_view name, const std::string& find,
-                     std::initializer_list<v1::State> states, Object* to) {
+bool AddList(const std::vector<AskedNode>& leaders, std::string_view name, const std::string& find,
+             std::initializer_list<v1::State> states, Object* to) {
   v1::ListRequest request;
   request.set_limit(kRows);
   request.set_find(find);
   for (const v1::State state : states) request.add_states(state);
   v1::ListReply reply;
-  grpc::Status status = leader.AskTransactions("List", request, &reply);
-  if (status.ok()) to->Add(name, reply);
-  return status;
+  const bool complete = AskLeaders(leaders, "List", request, &reply);
+  if (complete || !reply.transactions().empty()) to->Add(name, reply);
+  return complete;
 }
 
-void AddTransactions(const AskedNode& leader, const http_api::Query& query, Object* to) {
+void AddTransactions(const std::vector<AskedNode>& leaders, const http_api::Query& query,
+                     Object* to) {
   auto value = [&](const char* name) {
     auto it = query.find(name);
     return it == query.end() ? std::string() : it->second;
   };
   const std::string find = value("find");
-  const grpc::Status live = AddList(
-      leader, "live", find, {v1::STATE_ACTIVE, v1::STATE_PREPARING, v1::STATE_PROPOSED}, to);
-  const grpc::Status deciding =
-      AddList(leader, "deciding", find, {v1::STATE_COMMITTED, v1::STATE_HEURISTIC}, to);
-  if (!live.ok() || !deciding.ok()) {
-    to->AddProblem("problem", live.ok() ? deciding.error_message() : live.error_message());
-  }
+  const bool live = AddList(leaders, "live", find,
+                            {v1::STATE_ACTIVE, v1::STATE_PREPARING, v1::STATE_PROPOSED}, to);
+  const bool deciding =
+      AddList(leaders, "deciding", find, {v1::STATE_COMMITTED, v1::STATE_HEURISTIC}, to);
+  if (!live || !deciding) to->AddProblem("problem", "The lists of transactions are incomplete.");
   v1::ListPastReply past;
   v1::ListPastRequest past_request;
   past_request.set_limit(kRows);
-  if (leader.AskTransactions("ListPast", past_request, &past).ok()) {
-    to->Add("past", past);
-  }
+  if (AskLeaders(leaders, "ListPast", past_request, &past)) to->Add("past", past);
   v1::GetRequest one;
   one.set_gtrid(value("gtrid"));
   if (one.gtrid().empty()) return;
+  const Result<Gtrid> gtrid = ParseGtrid(one.gtrid());
+  const AskedNode& leader = leaders[gtrid.ok() && gtrid->group < leaders.size() ? gtrid->group : 0];
   v1::GetReply found;
-  const grpc::Status status = leader.AskTransactions("Get", one, &found);
+  const grpc::Status status = leader.Ask("TransactionService.Get", one, &found);
   if (status.ok()) {
     to->Add("shown", found.transaction());
   } else {
@@ -147,71 +121,38 @@ http_api::Page File(std::string path, std::string type, std::string_view text) {
           }};
 }
 
-// Thread-safe.
-class Console {
- public:
-  Console(std::shared_ptr<http_api::ClosableChannel> own, DialNode dial)
-      : own_(std::move(own)), dial_(std::move(dial)) {}
-
-  // Where things stand, as JSON.
-  std::string Now(const http_api::Query& query) EXCLUDES(mutex_);
-
- private:
-  std::shared_ptr<http_api::ClosableChannel> ChannelTo(const std::string& leader) EXCLUDES(mutex_);
-
-  const std::shared_ptr<http_api::ClosableChannel> own_;
-  const DialNode dial_;
-  Mutex mutex_;
-  std::string leader_ GUARDED_BY(mutex_);
-  std::shared_ptr<http_api::ClosableChannel> to_leader_ GUARDED_BY(mutex_);  // As gRPC has it.
-};
-
-// Whatever node the page comes from, transactions are the leader's to tell.
-std::string Console::Now(const http_api::Query& query) {
-  const AskedNode own(own_);
+// The state of the cluster, as JSON. What is unknown is left out.
+std::string ConsoleJson(ConsoleSurvey& survey, const http_api::Query& query) {
   Object answer;
   v1::GetStatusReply status;
-  if (grpc::Status asked = own.AskAdmin("GetStatus", &status); !asked.ok()) {
+  if (grpc::Status asked =
+          survey.own().Ask("AdminService.GetStatus", v1::GetStatusRequest(), &status);
+      !asked.ok()) {
     answer.AddProblem("problem", asked.error_message());
     return std::move(answer).Text();
   }
   answer.Add("node", status);
-  v1::ListMembersReply members;
-  own.AskAdmin("ListMembers", &members);
-  std::string address;
-  for (const v1::Member& member : members.members()) {
-    if (member.leader() && member.id() != members.node()) address = member.address();
+  const ConsoleSurvey::Seen seen = survey.Take(status);
+  answer.AddJson("health", health::ToJson(health::Assess(seen.cluster)));
+  const health::GroupState& first = seen.cluster.groups.front();
+  if (first.status) {
+    status = *first.status;
+    health::SumGroups(seen.cluster.groups, &status);
+    answer.Add("leader", status);
+    if (first.members) answer.Add("members", *first.members);
+  } else if (v1::ListMembersReply members;
+             survey.own()
+                 .Ask("AdminService.ListMembers", v1::ListMembersRequest(), &members)
+                 .ok()) {
+    answer.Add("members", members);
   }
-  const std::shared_ptr<http_api::ClosableChannel> channel =
-      status.leader() ? own_ : ChannelTo(address);
-  const AskedNode leader(channel != nullptr ? channel : own_);
-  if (!status.leader()) {
-    const bool told = channel != nullptr && leader.AskAdmin("GetStatus", &status).ok();
-    if (!told || !status.leader()) {
-      answer.Add("members", members);
-      return std::move(answer).Text();
-    }
-    leader.AskAdmin("ListMembers", &members);
-  }
-  answer.Add("leader", status);
-  answer.Add("members", members);
   v1::GetMetricsReply metrics;
-  if (leader.AskAdmin("GetMetrics", &metrics).ok()) {
+  if (seen.leaders.front().Ask("AdminService.GetMetrics", v1::GetMetricsRequest(), &metrics).ok()) {
     metrics.set_text(Drawn(metrics.text()));
     answer.Add("metrics", metrics);
   }
-  AddTransactions(leader, query, &answer);
+  AddTransactions(seen.leaders, query, &answer);
   return std::move(answer).Text();
-}
-
-std::shared_ptr<http_api::ClosableChannel> Console::ChannelTo(const std::string& leader) {
-  if (leader.empty() || dial_ == nullptr) return nullptr;
-  MutexLock lock(mutex_);
-  if (leader_ != leader) {
-    to_leader_ = std::make_shared<http_api::ClosableChannel>(dial_(leader));
-    leader_ = leader;
-  }
-  return to_leader_;
 }
 
 }  // namespace
@@ -219,7 +160,7 @@ std::shared_ptr<http_api::ClosableChannel> Console::ChannelTo(const std::string&
 std::vector<http_api::Page> ConsolePages(std::shared_ptr<http_api::ClosableChannel> own,
                                          DialNode dial) {
   // Shared: the function of a page can be copied.
-  auto console = std::make_shared<Console>(std::move(own), std::move(dial));
+  auto survey = std::make_shared<ConsoleSurvey>(std::move(own), std::move(dial));
   const std::string script = "text/javascript; charset=utf-8";
   return {
       File("/", "text/html; charset=utf-8", kIndexHtml),
@@ -231,8 +172,9 @@ std::vector<http_api::Page> ConsolePages(std::shared_ptr<http_api::ClosableChann
       File("/console/icon.svg", "image/svg+xml", kIconSvg),
       {.path = "/console/now",
        .answer =
-           [console](const http_api::Query& query) {
-             return http::Reply{.content_type = "application/json", .body = console->Now(query)};
+           [survey](const http_api::Query& query) {
+             return http::Reply{.content_type = "application/json",
+                                .body = ConsoleJson(*survey, query)};
            }},
   };
 }

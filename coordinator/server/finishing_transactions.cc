@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "coordinator/core/commit_protocol.h"
+#include "coordinator/server/log_time.h"
 #include "coordinator/server/transaction_views.h"
 
 namespace assent::coordinator {
@@ -41,7 +42,10 @@ void FinishingTransactions::Start(Transaction& transaction, const std::vector<He
   const Gtrid gtrid = transaction.core.decision().gtrid;
   transaction.told_since = transaction.times.decided = node_.now;
   if (!origin.has_value()) {
-    transaction.times.decided -= node_.limits.tick * node_.table.TicksSince(gtrid).value_or(0);
+    // Records of older versions have no time, and the ticks give a lower bound.
+    const Duration recorded = AgeOfLogTime(node_, transaction.core.decision().at_ms);
+    const Duration ticked = node_.limits.tick * node_.table.TicksSince(gtrid).value_or(0);
+    transaction.times.decided -= recorded > Duration::zero() ? recorded : ticked;
   }
   transaction.times.begun = transaction.times.decided;
   transaction.resend = node_.limits.resend;
@@ -71,7 +75,8 @@ void FinishingTransactions::Start(Transaction& transaction, const std::vector<He
 
 // Nobody waits for this record: it only spares a later leader the question.
 void FinishingTransactions::ProposeOutcome(const Transaction& transaction, bool with_next) {
-  const Decision& decision = transaction.core.decision();
+  Decision decision = transaction.core.decision();
+  decision.at_ms = LogTimeNow(node_);
   const Record record =
       transaction.core.commits() ? Record(decision) : Record(AbortDecision{decision.gtrid});
   node_.Propose(record, node_.term, OutcomeProposal{decision.gtrid}, with_next);
@@ -113,7 +118,7 @@ void FinishingTransactions::Deliver(const Gtrid& gtrid, const PhaseTwoEvent& eve
   for (const PhaseTwoAction& action : actions) {
     std::visit([&](const auto& a) { Perform(*transaction, a); }, action);
   }
-  transaction->share.Update(transaction->core, transaction->told_since, node_.metrics);
+  transaction->share.Update(transaction->core, transaction->times.decided, node_.metrics);
 }
 
 void FinishingTransactions::NoteEnds(Transaction& transaction) {
@@ -305,6 +310,11 @@ std::string FinishingTransactions::WaitsFor(const Transaction& transaction,
   }
   const std::string& resource = branch.decided.bqual.resource;
   if (node_.agents.AgentsOf(resource) == 0) {
+    for (const auto& [id, link] : node_.agents.links()) {
+      const auto trouble = link.troubles.find(resource);
+      if (trouble != link.troubles.end())
+        return "agent " + link.hello.agent_id + ": " + trouble->second;
+    }
     return "no agent of resource " + resource + " is connected";
   }
   return branch.detail.empty() ? "told to commit, not answered yet" : branch.detail;

@@ -14,7 +14,8 @@ namespace {
 constexpr const char* kRecordKinds[] = {
     "group_start",  "decision",     "end",          "heuristic",  "forget",
     "tick",         "quorum_begin", "quorum_asked", "abort",      "operator_act",
-    "lock_changes", "more_groups",  "open_groups",  "keys_moved", "group_note"};
+    "lock_changes", "more_groups",  "open_groups",  "keys_moved", "group_note",
+    "record_set",   "catalog",      "drain",        "backup"};
 static_assert(std::size(kRecordKinds) == std::variant_size_v<Record>);
 
 std::string LowerCase(std::string_view text) {
@@ -51,7 +52,7 @@ void ExposeInDoubt(const DriverMetrics& metrics, metrics::Page& page) {
               "Branches of committed transactions that their database has not confirmed.")
       .Series("resource", metrics.in_doubt);
   auto oldest = page.Gauges("assent_in_doubt_oldest_seconds",
-                            "How long the oldest of them has waited, since this node leads.");
+                            "How long the oldest of them has waited since its decision.");
   const MonotonicTime now = SystemClock().Now();
   metrics.in_doubt_since.ForEach([&](const std::string& resource, int64_t since) {
     const Duration age = since == 0 ? Duration{} : now.time_since_epoch() - Duration(since);
@@ -64,8 +65,12 @@ void ExposeInDoubt(const DriverMetrics& metrics, metrics::Page& page) {
 void ExposeAgents(const DriverMetrics& metrics, metrics::Page& page) {
   page.Gauges("assent_agents_connected", "Agents that have a link to this node.")
       .Series({}, metrics.agents);
-  page.Gauges("assent_resource_agents", "Agents that have a link to this node, by resource.")
-      .Series("resource", metrics.agents_of);
+  auto serving =
+      page.Gauges("assent_resource_agents", "Agents that have a link to this node, by resource.");
+  metrics.agents_of.ForEach([&](const std::string& resource, int64_t agents) {
+    const bool removed = agents < 0;
+    if (!removed) serving.Series({{"resource", resource}}, static_cast<double>(agents));
+  });
   auto refused = page.Counters("assent_agents_refused_total",
                                "Links of agents that this node has refused, by code.");
   for (const Code code : {Code::kInvalidArgument, Code::kAlreadyExists, Code::kResourceExhausted,

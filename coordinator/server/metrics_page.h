@@ -24,8 +24,8 @@ void Expose(const SpanMetrics& metrics, metrics::Page& page);
 // `driver_queue`: what waits for the driver now.
 void ExposeQueues(const DriverMetrics& metrics, size_t driver_queue, metrics::Page& page);
 
-// Why this node does not serve, a sentence each; empty: it leads, and has applied its own term's
-// entry.
+// Why this node does not serve, a sentence each; empty: it leads and has read its log, or it
+// knows the leader. Probes depend on this, so it says nothing about agents and databases.
 std::vector<std::string> WhyNotServing(const DriverMetrics& metrics);
 
 }  // namespace assent::coordinator

@@ -214,6 +214,7 @@ void Fill(const StatusAnswer& from, v1::GetStatusReply* to) {
     one->set_peer(agent.peer);
     one->set_version(agent.version);
     one->set_connected_ms(Milliseconds(agent.connected));
+    one->set_drained(agent.drained);
     for (const std::string& resource : agent.resources) one->add_resources(resource);
   }
   for (const ResourceStatusView& resource : from.resources) {
@@ -224,6 +225,9 @@ void Fill(const StatusAnswer& from, v1::GetStatusReply* to) {
     one->set_server(resource.server);
     one->set_agents(resource.agents);
     one->set_pending_branches(resource.pending_branches);
+    one->set_oldest_pending_ms(Milliseconds(resource.oldest_pending));
+    one->set_oldest_undecided_ms(Milliseconds(resource.oldest_undecided));
+    for (const std::string& agent : resource.absent_agents) one->add_absent_agents(agent);
     if (resource.paused) {
       one->set_paused_by(resource.paused->who);
       one->set_pause_reason(resource.paused->reason);
@@ -239,6 +243,8 @@ void Fill(const StatusAnswer& from, v1::GetStatusReply* to) {
   to->set_unfinished_transactions(from.unfinished);
   to->set_heuristic_transactions(from.heuristic);
   to->set_retired(from.retired);
+  to->set_catalog_incomplete(from.catalog_incomplete);
+  to->set_last_backup_ms(from.last_backup_ms);
   if (from.groups > 1) to->set_groups(from.groups);
 }
 

@@ -39,6 +39,19 @@ void AddPast(const TransactionView& past, TransactionView* view) {
   view->times = past.times;
 }
 
+void NoteUndecided(const LiveTransactions::Transaction& live, MonotonicTime now,
+                   std::map<std::string, ResourceStatusView>* resources) {
+  for (const CommitProtocol::Branch& branch : live.core->branches()) {
+    const Bqual& bqual = branch.gid.bqual;
+    MonotonicTime since = live.times.begun;
+    if (bqual.branch < live.holders.size() && IsSet(live.holders[bqual.branch].times.registered)) {
+      since = live.holders[bqual.branch].times.registered;
+    }
+    Duration& oldest = (*resources)[bqual.resource].oldest_undecided;
+    oldest = std::max(oldest, now - since);
+  }
+}
+
 }  // namespace
 
 TransactionView Views::ViewOfStrays(const Gtrid& gtrid,
@@ -179,7 +192,9 @@ void Views::Show(StatusCall& call) const {
                       .applied_index = node_.applied_index,
                       .agents = Agents(),
                       .resources = Resources(),
-                      .live = live_.all().size()};
+                      .live = live_.all().size(),
+                      .catalog_incomplete = node_.WhyCatalogIncomplete(),
+                      .last_backup_ms = node_.table.state().maintenance.last_backup_ms};
   if (const std::optional<GroupStart>& group = node_.table.group()) {
     answer.cluster = group->cluster;
     answer.cluster_uuid = group->cluster_uuid;
@@ -201,7 +216,8 @@ std::vector<AgentStatusView> Views::Agents() const {
     AgentStatusView agent{.agent_id = link.hello.agent_id,
                           .peer = link.hello.peer,
                           .version = link.hello.version,
-                          .connected = node_.now - link.since};
+                          .connected = node_.now - link.since,
+                          .drained = node_.agents.IsDrained(link, node_.now)};
     for (const ServedResource& served : link.hello.resources) {
       agent.resources.push_back(served.name);
     }
@@ -212,14 +228,14 @@ std::vector<AgentStatusView> Views::Agents() const {
 
 std::vector<ResourceStatusView> Views::Resources() const {
   std::map<std::string, ResourceStatusView> resources;
-  for (const std::string& name : node_.agents.Wanted()) {
+  for (const auto& [name, entry] : node_.Resources()) {
     ResourceStatusView& resource = resources[name];
-    resource.name = name;
     resource.agents = node_.agents.AgentsOf(name);
-    if (const ServedResource* known = node_.agents.Known(name)) {
-      resource.kind = known->kind;
-      resource.identity = known->identity;
-      resource.server = known->server;
+    resource.kind = entry.kind;
+    resource.identity = entry.identity;
+    resource.server = entry.server;
+    for (const std::string& agent : entry.agents) {
+      if (!node_.agents.IsLinked(agent)) resource.absent_agents.push_back(agent);
     }
   }
   for (const auto& [id, link] : node_.agents.links()) {
@@ -228,20 +244,26 @@ std::vector<ResourceStatusView> Views::Resources() const {
     }
   }
   for (const auto& [name, act] : node_.table.state().acts.paused) {
-    resources[name].name = name;
     resources[name].paused = act;
   }
   for (const auto& [gtrid, finishing] : finishing_.all()) {
     for (const PhaseTwo::Branch& branch : finishing.core.branches()) {
       if (branch.phase != PhaseTwo::BranchPhase::kPending) continue;
       ResourceStatusView& resource = resources[branch.decided.bqual.resource];
-      resource.name = branch.decided.bqual.resource;
       ++resource.pending_branches;
+      // An application reports its commit late. After finish_grace the branch passes to an agent.
+      if (branch.left_to_app) continue;
+      resource.oldest_pending =
+          std::max(resource.oldest_pending, node_.now - finishing.times.decided);
     }
   }
+  for (const auto& [gtrid, live] : live_.all()) NoteUndecided(live, node_.now, &resources);
   std::vector<ResourceStatusView> views;
   views.reserve(resources.size());
-  for (auto& [name, view] : resources) views.push_back(std::move(view));
+  for (auto& [name, view] : resources) {
+    view.name = name;
+    views.push_back(std::move(view));
+  }
   return views;
 }
 

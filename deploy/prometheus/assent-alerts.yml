@@ -5,6 +5,9 @@
 # The rules find the programs by the jobs `assentd` and `assent-agent`, and tell clusters apart by
 # the label `cluster` of their targets, as prometheus.yml beside this file has them. They compare
 # what there is with what Prometheus was told to scrape, since a dead program shows nothing at all.
+#
+# assent_health_findings is what `assentctl status` shows (docs/health.md). Only leaders report most
+# findings, so max_over_time keeps an alert firing through an election.
 groups:
   - name: assent
     rules:
@@ -60,11 +63,14 @@ groups:
           summary: "The server {{ $labels.server }} of etcd answers no coordinator."
           runbook_url: docs/runbook.md#a-node-is-gone
 
-      # Whoever has been away for a day was taken out of service on purpose.
+      # Fires until the resource is removed from the catalog. The second part covers elections, and
+      # coordinators of older versions, for a day.
       - alert: AssentAgentAway
         expr: >
-          (max by (cluster, resource) (assent_resource_agents) == 0)
-          and (max by (cluster, resource) (max_over_time(assent_resource_agents[1d])) > 0)
+          max by (cluster, resource) (label_replace(assent_health_findings{code="no_agent"}, "resource", "$1", "subject", "(.*)"))
+          or ((max by (cluster, resource) (assent_resource_agents) == 0)
+              and (max by (cluster, resource) (max_over_time(assent_resource_agents[1d])) > 0)
+              unless on (cluster, resource) label_replace(assent_health_findings{code="resource_problem"}, "resource", "$1", "subject", "(.*)"))
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -88,7 +94,7 @@ groups:
           runbook_url: docs/runbook.md#a-database-is-not-served
 
       - alert: AssentBranchesInDoubt
-        expr: max by (cluster, resource) (assent_in_doubt_oldest_seconds) > 10
+        expr: max by (cluster, resource) (max_over_time(assent_in_doubt_oldest_seconds[1m])) > 10
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -96,7 +102,7 @@ groups:
           runbook_url: docs/runbook.md#rows-are-locked
 
       - alert: AssentHeuristicOutcome
-        expr: max by (cluster) (assent_heuristic_transactions) > 0
+        expr: max by (cluster) (max_over_time(assent_heuristic_transactions[1m])) > 0
         labels: {severity: critical}
         annotations:
           summary: Databases may disagree about a transaction; a person must compare them.
@@ -109,6 +115,70 @@ groups:
         annotations:
           summary: "{{ $labels.resource }} has lost {{ $value }} branches of committed transactions; a person must make their changes again."
           runbook_url: docs/runbook.md#a-database-has-lost-commits
+
+      - alert: AssentGroupWithoutLeader
+        expr: max by (cluster) (max_over_time(assent_health_findings{code="no_leader"}[1m])) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A coordinator of cluster '{{ $labels.cluster }}' knows no leader for one of its groups."
+          runbook_url: docs/runbook.md#nobody-can-commit
+
+      - alert: AssentNodeDown
+        expr: max by (cluster, subject) (max_over_time(assent_health_findings{code="node_down"}[1m])) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.subject }} does not answer its leader."
+          runbook_url: docs/runbook.md#a-node-is-gone
+
+      - alert: AssentResourceProblem
+        expr: max by (cluster, subject) (max_over_time(assent_health_findings{code="resource_problem"}[1m])) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "An agent reports a problem with {{ $labels.subject }}; assentctl status has the reason."
+          runbook_url: docs/runbook.md#a-database-is-not-served
+
+      - alert: AssentBranchUndecided
+        expr: max by (cluster, subject) (max_over_time(assent_health_findings{code="branch_undecided"}[1m])) > 0
+        for: 4m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.subject }} has an old branch of an undecided transaction; it may hold locks."
+          runbook_url: docs/runbook.md#rows-are-locked
+
+      - alert: AssentHealthUnknown
+        expr: max by (cluster, code) (max_over_time(assent_health_findings{state="unknown"}[1m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The health of cluster '{{ $labels.cluster }}' is unknown ({{ $labels.code }}); other alerts may be missing."
+          runbook_url: docs/runbook.md#the-health-is-unknown
+
+      - alert: AssentPauseForgotten
+        expr: max by (cluster, subject) (max_over_time(assent_health_findings{code="paused_long"}[1m])) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.subject }} has been paused for over an hour."
+          runbook_url: docs/runbook.md#maintenance-is-overdue
+
+      - alert: AssentBackupOld
+        expr: max by (cluster) (max_over_time(assent_health_findings{code="backup_old"}[1m])) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup of cluster '{{ $labels.cluster }}' is more than a day old."
+          runbook_url: docs/runbook.md#maintenance-is-overdue
+
+      - alert: AssentBackupMissing
+        expr: max by (cluster) (max_over_time(assent_last_backup_timestamp_seconds[1m])) == 0
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "No backup of cluster '{{ $labels.cluster }}' is recorded."
+          runbook_url: docs/runbook.md#maintenance-is-overdue
 
       - alert: AssentCommitSlow
         expr: histogram_quantile(0.99, sum by (cluster, le) (rate(assent_commit_seconds_bucket[5m]))) > 1

@@ -87,6 +87,7 @@ void ResourceWatcher::Run() {
   Trouble trouble = Trouble::kNone;
   Duration next{};
   int left_out = 0;
+  bool read_only = false;
   do {
     owed = owed || ask_all;
     if (finishers_.WorksOffBacklog() && fit && !owed && ++left_out <= kLeftOutMax) continue;
@@ -98,6 +99,11 @@ void ResourceWatcher::Run() {
       const Trouble listing = List(owed);
       if (listing != Trouble::kNone) trouble = listing;
       owed = owed && listing != Trouble::kNone;
+    }
+    // Such a server still lists and ends branches, so only a probe reports it.
+    if (trouble == Trouble::kNone && session_ && session_->DefaultsToReadOnly() != read_only) {
+      read_only = !read_only;
+      trouble = Probe(&reached);
     }
     fit = trouble == Trouble::kNone;
     if (fit) pause.Reset();

@@ -151,6 +151,7 @@ class StatusAdmin final : public v1::AdminService::Service {
     status.set_group_incarnation(9'876'543'210'123'456'789u);
     status.set_node("node-1");
     status.set_term(42);
+    status.set_readable_record_set(2);
     status.set_leader(true);
     status.set_applied_index(1'234);
     status.set_uptime_ms(7'260'000);

@@ -6,6 +6,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/health/assess.h"
+#include "ctl/health_report.h"
+
 namespace assent::ctl {
 namespace {
 
@@ -98,7 +101,8 @@ TEST(NodeChecks, ACoordinatorsClockIsComparedWithThoseOfMost) {
   EXPECT_EQ(nodes[1].checks.at(0).level(), v1::Check::ADVICE);
   EXPECT_EQ(nodes[1].checks[0].found(), "41.0 s behind the other nodes'");
   EXPECT_EQ(nodes[2].checks.at(0).level(), v1::Check::OK);
-  EXPECT_THAT(NodeTroublesText(nodes), testing::StartsWith("\nnode 2 at host-2: clock: 41.0 s"));
+  EXPECT_THAT(FindingsText(health::Assess({{}, nodes})),
+              testing::StartsWith("warning: node 2 at host-2: clock: 41.0 s"));
 }
 
 TEST(NodeChecks, OneThatIsSilentOrOldIsNamed) {

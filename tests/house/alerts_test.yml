@@ -24,6 +24,8 @@ tests:
       - {series: 'assent_resource_agents{cluster="a", instance="1", resource="pg"}', values: '1x120'}
       - {series: 'assent_in_doubt_oldest_seconds{cluster="a", instance="1", resource="pg"}', values: '0 0.01 0 0.2 0x115'}
       - {series: 'assent_heuristic_transactions{cluster="a", instance="1"}', values: '0x120'}
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="state_unknown", state="unknown"}', values: '0x120'}
+      - {series: 'assent_last_backup_timestamp_seconds{cluster="a", instance="1"}', values: '1x120'}
       - {series: 'assent_commit_seconds_bucket{cluster="a", instance="1", le="0.01"}', values: '0+1000x120'}
       - {series: 'assent_commit_seconds_bucket{cluster="a", instance="1", le="+Inf"}', values: '0+1001x120'}
       - {series: 'assent_log_fsync_seconds_bucket{cluster="a", instance="1", le="0.01"}', values: '0+500x120'}
@@ -242,3 +244,101 @@ tests:
       - {eval_time: 20m, expr: 'count(ALERTS{alertname="AssentSessionsUsedUp", alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 20m, expr: 'count(ALERTS{alertname="AssentPreparedSlotsUsedUp", alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 20m, expr: 'count(ALERTS{alertname="AssentOpenFilesUsedUp", alertstate="firing"})', exp_samples: [{value: 1}]}
+
+  - name: no_leader lasts through a leader change at minute 20
+    interval: 30s
+    input_series:
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="no_leader"}', values: '_x20 1x19 stale'}
+      - {series: 'assent_health_findings{cluster="a", instance="2", code="no_leader"}', values: '_x41 1x10 stale'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentGroupWithoutLeader"})', exp_samples: []}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentGroupWithoutLeader", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentGroupWithoutLeader"})', exp_samples: []}
+
+  - name: node_down lasts through a leader change at minute 20
+    interval: 30s
+    input_series:
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="node_down", subject="x"}', values: '_x20 1x19 stale'}
+      - {series: 'assent_health_findings{cluster="a", instance="2", code="node_down", subject="x"}', values: '_x41 1x10 stale'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentNodeDown"})', exp_samples: []}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentNodeDown", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentNodeDown"})', exp_samples: []}
+
+  - name: resource_problem lasts through a leader change at minute 20
+    interval: 30s
+    input_series:
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="resource_problem", subject="x"}', values: '_x20 1x19 stale'}
+      - {series: 'assent_health_findings{cluster="a", instance="2", code="resource_problem", subject="x"}', values: '_x41 1x10 stale'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentResourceProblem"})', exp_samples: []}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentResourceProblem", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentResourceProblem"})', exp_samples: []}
+
+  - name: branch_undecided lasts through a leader change at minute 20
+    interval: 30s
+    input_series:
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="branch_undecided", subject="x"}', values: '_x20 1x19 stale'}
+      - {series: 'assent_health_findings{cluster="a", instance="2", code="branch_undecided", subject="x"}', values: '_x41 1x10 stale'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentBranchUndecided"})', exp_samples: []}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentBranchUndecided", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentBranchUndecided"})', exp_samples: []}
+
+  - name: catalog_incomplete lasts through a leader change at minute 20
+    interval: 30s
+    input_series:
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="catalog_incomplete", state="unknown"}', values: '_x20 1x19 stale'}
+      - {series: 'assent_health_findings{cluster="a", instance="2", code="catalog_incomplete", state="unknown"}', values: '_x41 1x10 stale'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentHealthUnknown"})', exp_samples: []}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentHealthUnknown", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentHealthUnknown"})', exp_samples: []}
+
+  - name: paused_long lasts through a leader change at minute 20
+    interval: 30s
+    input_series:
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="paused_long", subject="x"}', values: '_x20 1x19 stale'}
+      - {series: 'assent_health_findings{cluster="a", instance="2", code="paused_long", subject="x"}', values: '_x41 1x10 stale'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentPauseForgotten"})', exp_samples: []}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentPauseForgotten", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentPauseForgotten"})', exp_samples: []}
+
+  - name: backup_old lasts through a leader change at minute 20
+    interval: 30s
+    input_series:
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="backup_old"}', values: '_x20 1x19 stale'}
+      - {series: 'assent_health_findings{cluster="a", instance="2", code="backup_old"}', values: '_x41 1x10 stale'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentBackupOld"})', exp_samples: []}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentBackupOld", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentBackupOld"})', exp_samples: []}
+
+  - name: a branch stays in doubt through a leader change at minute 20
+    interval: 30s
+    input_series:
+      - {series: 'assent_in_doubt_oldest_seconds{cluster="a", instance="1", resource="pg"}', values: '0+30x39 stale'}
+      - {series: 'assent_in_doubt_oldest_seconds{cluster="a", instance="2", resource="pg"}', values: '_x41 1230+30x10'}
+    promql_expr_test:
+      - {eval_time: 20m, expr: 'count(ALERTS{alertname="AssentBranchesInDoubt", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentBranchesInDoubt", alertstate="firing"})', exp_samples: [{value: 1}]}
+
+  - name: a resource in the catalog has no agent, and the agent of another reports a read-only database
+    interval: 30s
+    input_series:
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="no_agent", subject="pg"}', values: '1x40'}
+      - {series: 'assent_health_findings{cluster="a", instance="1", code="resource_problem", subject="my"}', values: '1x40'}
+      - {series: 'assent_resource_agents{cluster="a", instance="1", resource="my"}', values: '1x5 0x35'}
+    promql_expr_test:
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname="AssentAgentAway", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname="AssentAgentAway", alertstate="firing", resource="pg"})', exp_samples: [{value: 1}]}
+
+  - name: a new cluster gets its first backup after 25 hours
+    interval: 30s
+    input_series:
+      - {series: 'assent_last_backup_timestamp_seconds{cluster="a", instance="1"}', values: '0x3000 90000x20'}
+    promql_expr_test:
+      - {eval_time: 23h, expr: 'count(ALERTS{alertname="AssentBackupMissing", alertstate="pending"})', exp_samples: [{value: 1}]}
+      - {eval_time: 25h, expr: 'count(ALERTS{alertname="AssentBackupMissing", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 25h5m, expr: 'count(ALERTS{alertname="AssentBackupMissing"})', exp_samples: []}

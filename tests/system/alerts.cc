@@ -21,6 +21,7 @@ constexpr std::chrono::seconds kAMinute{60};
 std::string ShortAlerts() {
   std::string rules = test_support::ShippedAlerts();
   rules = std::regex_replace(rules, std::regex("for: [0-9]+[smh]"), "for: 3s");
+  rules = std::regex_replace(rules, std::regex("\\[1m\\]"), "[2s]");
   return std::regex_replace(rules, std::regex("\\[5m\\]"), "[10s]");
 }
 

@@ -68,7 +68,8 @@ void FrozenNode::RunEveryCommand() {
   // The END record is written after Commit returns.
   ASSERT_TRUE(
       WaitUntil([] { return Ctl({"list"}).output.find("no transactions") != std::string::npos; }));
-  Expect({"status"}, 0, "bank_pg");
+  ASSERT_TRUE(WaitUntil([] { return Ctl({"status"}).code == 3; }));
+  Expect({"status"}, 3, "bank_pg");
   Expect({"list"}, 0, "no transactions");
   Expect({"show", gtrid}, 0, "COMMITTED");
   Expect({"slow"}, 0, gtrid);
@@ -106,10 +107,12 @@ void FrozenNode::RunEveryCommand() {
     const auto told = nlohmann::json::parse(orphans.output, nullptr, /*allow_exceptions=*/false);
     return told.is_object() && told.contains("orphans") && told["orphans"].size() == 4;
   })) << orphans.output;
-  Expect({"resolve", *whole, "--rollback", "--yes", "--reason", "test"}, 0, "bank_my");
+  Expect({"resolve", *whole, "--rollback", "--known-outcome", "--yes", "--reason", "test"}, 0,
+         "bank_my");
   for (const char* branch : {":A.bank_pg.001.0001", ":A.bank_my.002.0001"}) {
-    Expect({"orphans", "--rollback", "assent:" + *half + branch, "--yes", "--reason", "test"}, 0,
-           "rolled back");
+    Expect({"orphans", "--rollback", "assent:" + *half + branch, "--known-outcome", "--yes",
+            "--reason", "test"},
+           0, "rolled back");
   }
   Expect({"resource", "init", "bank_pg"}, 0, "no table is needed");
 
