@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "adapters/common/kinds.h"
+#include "assent/v1/inspection.pb.h"
 #include "assent/v1/transaction_service.pb.h"
 
 namespace assent::ctl {
@@ -16,6 +17,18 @@ struct HandSql : adapters::HandSql {
 // One entry, or one for each kind of database if the branch's is not known. None for a gid that is
 // not ours.
 std::vector<HandSql> HandSqlFor(const v1::Branch& branch);
+
+// How `advice` says to end the branch: COMMITTED, ABORTED, or UNKNOWN.
+v1::Outcome AdvisedOutcome(const v1::Advice& advice, const std::string& gid);
+
+// Whether the group has lost the decision, as opposed to not having made it yet.
+bool DecisionIsLost(const v1::Transaction& transaction);
+
+// "commit: REASON", "roll back: REASON" or "unknown: REASON".
+std::string AdviceText(const v1::Advice& advice);
+
+// What to do next about the transaction.
+std::string NextStep(const v1::Advice& advice, const std::string& gtrid);
 
 // Whether a database may list the branch as prepared, or did when somebody ended it.
 bool MayBePrepared(v1::BranchState state);

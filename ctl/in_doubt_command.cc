@@ -1,9 +1,12 @@
 #include "ctl/in_doubt_command.h"
 
+#include <algorithm>
 #include <cctype>
 
 #include "base/ids.h"
 #include "ctl/ctl.h"
+#include "ctl/hand_sql.h"
+#include "ctl/render.h"
 #include "ctl/render_in_doubt.h"
 #include "ctl/resolve_command.h"
 
@@ -13,6 +16,8 @@ namespace {
 bool WantsPerson(const v1::ListInDoubtReply& reply) {
   for (const v1::InDoubtTransaction& one : reply.transactions()) {
     if (one.transaction().state() == v1::STATE_HEURISTIC) return true;
+    const bool aborted = one.transaction().outcome() == v1::OUTCOME_ABORTED;
+    if ((aborted || one.has_advice()) && HasPreparedBranch(one)) return true;
   }
   return !reply.unasked().empty();
 }
@@ -59,6 +64,7 @@ int DoOrphans(const InDoubtArguments& arguments, bool json, Connection& connecti
     }
     v1::ResolveRequest request;
     request.set_gid(arguments.orphan);
+    request.set_known_outcome(arguments.known_outcome);
     return Resolve(request, ToString(gid->gtrid), {arguments.yes, arguments.reason}, json,
                    connection, streams);
   }
@@ -69,6 +75,37 @@ int DoOrphans(const InDoubtArguments& arguments, bool json, Connection& connecti
 }
 
 }  // namespace
+
+int RunShow(const std::string& gtrid, bool json, Connection& connection, const Streams& streams) {
+  if (Status s = CheckGtrid(gtrid); !s.ok()) return Fail(s, streams.err);
+  auto transaction = connection.Get(gtrid);
+  if (!transaction.ok()) return Fail(transaction.status(), streams.err);
+  bool needs_operator = transaction->state() == v1::STATE_HEURISTIC;
+  v1::InDoubtTransaction inspected;
+  if (DecisionIsLost(*transaction) ||
+      std::ranges::count(transaction->branches(), v1::BRANCH_STATE_HAZARD, &v1::Branch::state) >
+          0) {
+    v1::ListInDoubtRequest request;
+    request.set_gtrid(gtrid);
+    request.set_inspect(true);
+    const auto reply = connection.ListInDoubt(request);
+    if (!reply.ok() && reply.status().code() != Code::kUnimplemented) {
+      return Fail(reply.status(), streams.err);
+    }
+    if (reply.ok() && !reply->transactions().empty() && reply->transactions(0).has_advice()) {
+      inspected = reply->transactions(0);
+      *transaction = inspected.transaction();
+      needs_operator = WantsPerson(*reply);
+    }
+  }
+  const v1::Advice& advice = inspected.advice();
+  streams.out << (json ? TransactionJson(*transaction, advice)
+                       : TransactionText(*transaction, advice));
+  if (!json && DecisionIsLost(*transaction) && HasPreparedBranch(inspected)) {
+    streams.out << "Next: " << NextStep(advice, gtrid) << "\n";
+  }
+  return needs_operator ? kExitNeedsOperator : kExitOk;
+}
 
 Result<uint64_t> ParseAge(const std::string& text) {
   const Status wrong = InvalidArgument("--older-than '" + text +
@@ -120,6 +157,7 @@ void DescribeInDoubt(OptionSet& program, InDoubtArguments& arguments) {
   OptionSet& orphans = program.AddCommand(
       "orphans", "Prepared branches of this cluster that nobody will end by himself");
   orphans.Add("rollback", &arguments.orphan, "Roll this branch back; its gid, as listed");
+  orphans.Add("known_outcome", &arguments.known_outcome, kKnownOutcomeHelp);
   orphans.Add("yes", &arguments.yes, "Don't ask; needs --reason");
   orphans.Add("reason", &arguments.reason, "Why, for the record");
 }

@@ -19,6 +19,7 @@ struct InDoubtArguments {
   uint32_t limit = 100;
   std::string after;
   std::string orphan;  // Its gid, to be rolled back.
+  bool known_outcome = false;
   bool yes = false;
   std::string reason;
 };
@@ -29,6 +30,9 @@ bool IsInDoubt(std::string_view command);
 // Answers the exit code.
 int RunInDoubt(std::string_view command, const InDoubtArguments& arguments, bool json,
                Connection& connection, const Streams& streams);
+
+// `assentctl show`. Asks databases and agents where the log alone can't say how to end a branch.
+int RunShow(const std::string& gtrid, bool json, Connection& connection, const Streams& streams);
 
 // "90s", "10m", "1h30m", "2d": milliseconds. INVALID_ARGUMENT names the text.
 Result<uint64_t> ParseAge(const std::string& text);

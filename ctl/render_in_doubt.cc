@@ -1,5 +1,7 @@
 #include "ctl/render_in_doubt.h"
 
+#include <algorithm>
+
 #include "base/ids.h"
 #include "base/visible.h"
 #include "ctl/hand_sql.h"
@@ -82,11 +84,22 @@ template <typename Unasked>
 std::string UnaskedText(const Unasked& unasked) {
   std::string text;
   for (const v1::UnaskedResource& one : unasked) {
+    if (one.resource() == "*") {
+      text += Visible(one.reason()) + "\n";
+      continue;
+    }
     text += "resource " + Visible(one.resource()) + " could not be asked" +
             (one.agent_id().empty() ? "" : " (agent " + Visible(one.agent_id()) + ")") + ": " +
             Visible(one.reason()) + "\n";
   }
   return text.empty() ? "" : "\n" + text;
+}
+
+template <typename Unasked>
+std::string EmptyListText(const char* all_clear, const Unasked& unasked) {
+  if (unasked.empty()) return all_clear;
+  return "unknown: a database that was not asked may hold prepared branches\n" +
+         UnaskedText(unasked);
 }
 
 void AddDatabase(const v1::BranchInspection& inspection, std::vector<Cells>* rows) {
@@ -157,6 +170,13 @@ Json UnaskedArray(const Unasked& unasked) {
   return array;
 }
 
+template <typename Message>
+void AddAdvice(const Message& message, Json* object) {
+  if (!message.has_advice()) return;
+  (*object)["advice"] = {{"action", v1::Advice::Action_Name(message.advice().action())},
+                         {"reason", message.advice().reason()}};
+}
+
 Json InspectionObject(const v1::BranchInspection& inspection) {
   Json object = {{"found", FoundName(inspection.found())},
                  {"evidence", inspection.evidence()},
@@ -186,8 +206,15 @@ Json InspectionObject(const v1::BranchInspection& inspection) {
 
 // ---- In doubt -----------------------------------------------------------------------------------
 
+bool HasPreparedBranch(const v1::InDoubtTransaction& transaction) {
+  return std::ranges::any_of(transaction.inspections(), [](const v1::BranchInspection& one) {
+    return one.found() == v1::BranchInspection::PREPARED ||
+           one.found() == v1::BranchInspection::ATTACHED;
+  });
+}
+
 std::string InDoubtText(const v1::ListInDoubtReply& reply) {
-  if (reply.transactions().empty()) return "nothing is in doubt\n" + UnaskedText(reply.unasked());
+  if (reply.transactions().empty()) return EmptyListText("nothing is in doubt\n", reply.unasked());
   std::vector<Cells> rows = {
       {"GTRID", "RESOURCE", "DECIDED", "STATE", "DATABASE", "LOCKS", "KEEPS WAITING"}};
   for (const v1::InDoubtTransaction& one : reply.transactions()) {
@@ -217,6 +244,7 @@ std::string InDoubtDetails(const v1::ListInDoubtReply& reply) {
                                {"outcome", Name(transaction.outcome())}};
     if (!transaction.label().empty()) head.push_back({"label", Visible(transaction.label())});
     if (one.decided_ms() > 0) head.push_back({"decided", Ago(one.decided_ms())});
+    if (one.has_advice()) head.push_back({"advice", AdviceText(one.advice())});
     text += Table(head);
     for (const v1::Branch& branch : transaction.branches()) {
       text += "\nbranch " + Visible(branch.resource()) + "  " + Name(branch.state()) + "\n";
@@ -227,7 +255,9 @@ std::string InDoubtDetails(const v1::ListInDoubtReply& reply) {
       text += Table(rows, "  ");
       if (inspection != nullptr) text += WaitersTable(*inspection);
     }
-    if (transaction.state() == v1::STATE_HEURISTIC) {
+    if (one.has_advice() && DecisionIsLost(transaction) && HasPreparedBranch(one)) {
+      text += "\nNext: " + NextStep(one.advice(), transaction.gtrid()) + "\n";
+    } else if (transaction.state() == v1::STATE_HEURISTIC) {
       text += "\nA person has to settle it: assentctl show " + Visible(transaction.gtrid()) +
               " has the SQL\n";
     }
@@ -257,6 +287,7 @@ std::string InDoubtJson(const v1::ListInDoubtReply& reply) {
            {"evidence", branch.evidence()},
            {"database", inspection == nullptr ? Json(nullptr) : InspectionObject(*inspection)}});
     }
+    AddAdvice(one, &item);
     transactions.push_back(std::move(item));
   }
   object["more"] = reply.more();
@@ -267,7 +298,7 @@ std::string InDoubtJson(const v1::ListInDoubtReply& reply) {
 // ---- Orphans ------------------------------------------------------------------------------------
 
 std::string OrphansText(const v1::ListOrphansReply& reply) {
-  if (reply.orphans().empty()) return "no orphans\n" + UnaskedText(reply.unasked());
+  if (reply.orphans().empty()) return EmptyListText("no orphans\n", reply.unasked());
   std::string text;
   for (const v1::Orphan& orphan : reply.orphans()) {
     std::vector<Cells> rows = {{"listed by", OrDash(orphan.listed_by())}};
@@ -276,10 +307,22 @@ std::string OrphansText(const v1::ListOrphansReply& reply) {
     v1::Branch branch;
     branch.set_gid(orphan.gid());
     branch.set_kind(orphan.kind());
-    for (const HandSql& sql : HandSqlFor(branch)) rows.push_back({"by hand", sql.rollback});
+    rows.push_back({"advice", AdviceText(orphan.advice())});
+    if (std::ranges::count(orphan.advice().replaced(), orphan.gid()) > 0) {
+      rows.push_back(
+          {"", "this attempt was replaced, so committing the transaction rolls it back"});
+    }
+    if (const Result<Gid> gid = ParseGid(orphan.gid()); gid.ok()) {
+      rows.push_back({"next", NextStep(orphan.advice(), ToString(gid->gtrid))});
+    }
+    const v1::Outcome advised = AdvisedOutcome(orphan.advice(), orphan.gid());
+    for (const HandSql& sql : HandSqlFor(branch)) {
+      if (advised == v1::OUTCOME_UNKNOWN) break;
+      rows.push_back({"by hand", advised == v1::OUTCOME_COMMITTED ? sql.commit : sql.rollback});
+    }
     text += Visible(orphan.gid()) + "\n" + Table(rows, "  ");
   }
-  return text + "\nassentctl orphans --rollback GID ends one\n" + UnaskedText(reply.unasked());
+  return text + UnaskedText(reply.unasked());
 }
 
 std::string OrphansJson(const v1::ListOrphansReply& reply) {
@@ -291,6 +334,7 @@ std::string OrphansJson(const v1::ListOrphansReply& reply) {
                        {"kind", orphan.kind()},
                        {"prepared_ms", orphan.prepared_ms()},
                        {"reason", orphan.reason()}});
+    AddAdvice(orphan, &orphans.back());
   }
   object["unasked"] = UnaskedArray(reply.unasked());
   return Dump(object);
@@ -305,7 +349,9 @@ std::string ResolveText(const v1::ResolveReply& reply) {
   }
   const std::string breaks =
       reply.breaks().empty() ? "" : "AGAINST ATOMICITY: " + Visible(reply.breaks()) + "\n";
-  return Table(rows) + breaks + UnaskedText(reply.unasked());
+  const std::string advice =
+      reply.has_advice() ? "advice  " + AdviceText(reply.advice()) + "\n" : "";
+  return Table(rows) + advice + breaks + UnaskedText(reply.unasked());
 }
 
 std::string ResolvedText(const v1::ResolveReply& reply) {
@@ -329,6 +375,7 @@ std::string ResolveJson(const v1::ResolveReply& reply) {
                         {"state", Name(branch.state())},
                         {"detail", branch.detail()}});
   }
+  AddAdvice(reply, &object);
   object["plan"] = reply.plan();
   object["breaks"] = reply.breaks();
   object["asked_by"] = reply.asked_by();

@@ -7,6 +7,9 @@
 
 namespace assent::ctl {
 
+// Whether a database has confirmed one.
+bool HasPreparedBranch(const v1::InDoubtTransaction& transaction);
+
 // A line for each branch that has not ended.
 std::string InDoubtText(const v1::ListInDoubtReply& reply);
 // All that is known of each.

@@ -38,14 +38,13 @@ bool Confirm(const std::string& word, const Streams& streams) {
 
 Status NotConfirmed() { return {Code::kCancelled, "not confirmed: nothing was done"}; }
 
-// Whether it has ended as it was ordered to. `whole`: all of the transaction. Then a database that
-// could not be asked may still hold a branch.
-bool HasEnded(const v1::ResolveReply& done, bool commit, bool whole) {
-  if (whole && !done.unasked().empty()) return false;
+// Whether it has ended as it was ordered to. `whole`: all known branches of the transaction.
+bool HasEnded(const v1::ResolveReply& done, bool whole) {
   return std::ranges::all_of(done.branches(), [&](const v1::ResolvedBranch& branch) {
     if (branch.act() == v1::ResolvedBranch::NOTHING) {
       return !whole || branch.state() != v1::BRANCH_STATE_UNSPECIFIED;
     }
+    const bool commit = branch.act() == v1::ResolvedBranch::COMMIT;
     return branch.state() == (commit ? v1::BRANCH_STATE_COMMITTED : v1::BRANCH_STATE_ROLLED_BACK);
   });
 }
@@ -83,17 +82,35 @@ std::string WaitsForAnother(const v1::ResolveReply& reply) {
          Duration(reply.approve_within_ms()) + "\n";
 }
 
+// A mistyped name must not look like a resource without orphans.
+Status CheckResourceFilter(const std::string& resource, const v1::ListOrphansReply& orphans,
+                           Connection& connection) {
+  if (resource.empty() ||
+      std::ranges::count(orphans.orphans(), resource, &v1::Orphan::listed_by) > 0) {
+    return Ok();
+  }
+  v1::ListInDoubtRequest request;
+  request.set_resource(resource);
+  request.set_limit(1);
+  return connection.ListInDoubt(request).status();
+}
+
 // The transactions of orphans that `arguments` name, each with the branches that make it one.
 Result<std::vector<std::string>> Undecided(const ResolveArguments& arguments,
                                            uint64_t older_than_ms, Connection& connection) {
   auto orphans = connection.ListOrphans();
   if (!orphans.ok()) return orphans.status();
   if (!orphans->unasked().empty()) {
-    const v1::UnaskedResource& silent = orphans->unasked(0);
-    return Unavailable("resource " + Visible(silent.resource()) + ": " + Visible(silent.reason()) +
-                       ". It may hold branches of the same transactions: wait for it, or end each "
-                       "transaction by its name");
+    std::string missing;
+    for (const v1::UnaskedResource& one : orphans->unasked()) {
+      if (one.resource() != "*") missing += "resource " + Visible(one.resource()) + ": ";
+      missing += Visible(one.reason()) + ". ";
+    }
+    return Unavailable(missing +
+                       "Nothing was done, because a missing database may hold branches of the same "
+                       "transactions. After a restore, each agent needs --repin");
   }
+  if (Status s = CheckResourceFilter(arguments.resource, *orphans, connection); !s.ok()) return s;
   std::set<std::string> gtrids;
   std::set<std::string> aged;  // A transaction is as old as its oldest branch.
   for (const v1::Orphan& orphan : orphans->orphans()) {
@@ -196,6 +213,12 @@ void Plan(const std::string& label, Connection& connection, Planned* one) {
     one->again = true;
     one->refusal = "left alone: " + gtrid + ": resource " + Visible(plan->unasked(0).resource()) +
                    ": " + Visible(plan->unasked(0).reason()) + "\n";
+  } else if (plan->advice().action() == v1::Advice::INCOMPLETE) {
+    one->refusal = "left alone: " + gtrid + ": " + Visible(plan->advice().reason()) + "\n";
+  } else if (!plan->advice().withheld().empty() ||
+             (plan->plan().empty() && !plan->has_advice() && IsUnclear(*plan))) {
+    one->refusal = "left alone: " + gtrid +
+                   ": a branch waits for its agent; see assentctl in-doubt show " + gtrid + "\n";
   } else if (IsUnclear(*plan)) {
     one->refusal = "left alone: " + gtrid + ": nothing tells how one of its branches ended; see " +
                    "assentctl resolve " + gtrid + "\n";
@@ -256,7 +279,7 @@ void CarryOut(Connection& connection, Planned* one) {
     one->waits = WaitsForAnother(*done);
     return;
   }
-  one->ended = HasEnded(*done, one->request.commit(), /*whole=*/true);
+  one->ended = done->unasked().empty() && HasEnded(*done, /*whole=*/true);
   one->late = !one->ended;
   if (one->ended) Forget(connection, *one);
 }
@@ -346,11 +369,11 @@ int ResolveAll(const ResolveArguments& arguments, const v1::ResolveRequest& requ
   for (size_t i = 0; i < all.size(); ++i) all[i].request.set_gtrid(gtrids->at(i));
   const size_t at_once =
       PlanAll(arguments.label, json ? nullptr : "looked at", connection, streams.err, &all);
-  bool refused = false;
+  Json refused = Json::array();
   for (const Planned& one : all) {
     if (!json) streams.out << one.line;
     streams.err << one.refusal;
-    refused = refused || !one.refusal.empty();
+    if (!one.refusal.empty()) refused.push_back(one.request.gtrid());
   }
   std::erase_if(all, [](const Planned& one) { return one.line.empty(); });
   const std::string word = request.commit() ? "commit" : "rollback";
@@ -366,7 +389,7 @@ int ResolveAll(const ResolveArguments& arguments, const v1::ResolveRequest& requ
     WaitForLate(connection, at_once, !json, streams.err, &all);
   }
   Json ended = Json::array();
-  Json left = Json::array();
+  Json left = refused;
   std::string waits;
   for (const Planned& one : all) {
     (one.ended ? ended : left).push_back(one.request.gtrid());
@@ -380,10 +403,10 @@ int ResolveAll(const ResolveArguments& arguments, const v1::ResolveRequest& requ
   streams.err << waits;  // Once for all.
   if (json) {
     streams.out << Dump({{"ended", ended}, {"left", left}});
-  } else if (!all.empty()) {
+  } else if (!all.empty() || !left.empty()) {
     streams.out << ended.size() << " ended, " << left.size() << " left\n";
   }
-  return left.empty() && !refused ? kExitOk : kExitNeedsOperator;
+  return left.empty() ? kExitOk : kExitNeedsOperator;
 }
 
 }  // namespace
@@ -395,7 +418,8 @@ int Resolve(v1::ResolveRequest request, const std::string& gtrid, const Confirme
   auto plan = connection.Resolve(request);
   if (!plan.ok()) return Fail(plan.status(), streams.err);
   // A database that did not answer may hold a branch.
-  const int looked = plan->unasked().empty() ? kExitOk : kExitNeedsOperator;
+  const int looked =
+      plan->unasked().empty() && plan->advice().withheld().empty() ? kExitOk : kExitNeedsOperator;
   // A program can't be asked: it looks, and comes back with --yes.
   if (json && (!confirmed.yes || plan->plan().empty())) {
     streams.out << ResolveJson(*plan);
@@ -418,14 +442,17 @@ int Resolve(v1::ResolveRequest request, const std::string& gtrid, const Confirme
     return kExitNeedsOperator;
   }
   streams.out << (json ? ResolveJson(*done) : ResolvedText(*done));
-  if (!HasEnded(*done, request.commit(), !request.gtrid().empty())) return kExitNeedsOperator;
+  if (!HasEnded(*done, !request.gtrid().empty())) return kExitNeedsOperator;
+  // A database that was not asked may still hold a branch. It gets the same advice later.
+  const bool all_asked = request.gtrid().empty() || done->unasked().empty();
+  if (!all_asked && !done->has_advice()) return kExitNeedsOperator;
   // A hazard that a person has settled needs no more reminders. The coordinator refuses if there is
   // anything left of it, and knows nothing of what it never had on record.
   if (Status forgotten = connection.Forget(gtrid, /*force=*/false, confirmed.reason);
-      forgotten.ok() && !json) {
+      forgotten.ok() && !json && all_asked) {
     streams.out << "settled, and forgotten\n";
   }
-  return kExitOk;
+  return all_asked ? kExitOk : kExitNeedsOperator;
 }
 
 void DescribeResolve(OptionSet& program, ResolveArguments& arguments) {
@@ -443,6 +470,7 @@ void DescribeResolve(OptionSet& program, ResolveArguments& arguments) {
   resolve.Add(
       "break_atomicity", &arguments.break_atomicity,
       "Also where another branch has ended the other way: databases then disagree for good");
+  resolve.Add("known_outcome", &arguments.known_outcome, kKnownOutcomeHelp);
   resolve.Add("yes", &arguments.confirmed.yes, "Don't ask; needs --reason");
   resolve.Add("reason", &arguments.confirmed.reason, "Why, for the record");
 }
@@ -466,6 +494,7 @@ int RunResolve(const ResolveArguments& arguments, bool json, Connection& connect
   if (Status s = CheckConfirmed(arguments.confirmed); !s.ok()) return Fail(s, streams.err);
   v1::ResolveRequest request;
   request.set_commit(arguments.commit);
+  request.set_known_outcome(arguments.known_outcome);
   request.set_break_atomicity(arguments.break_atomicity);
   request.set_reason(arguments.confirmed.reason);
   if (arguments.all) return ResolveAll(arguments, request, json, connection, streams);

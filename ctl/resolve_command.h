@@ -10,6 +10,10 @@
 
 namespace assent::ctl {
 
+inline constexpr char kKnownOutcomeHelp[] =
+    "You know the outcome from the data or the service, and the evidence does not prove it; needs "
+    "--reason";
+
 // In place of the question at the terminal.
 struct Confirmed {
   bool yes = false;
@@ -25,6 +29,7 @@ struct ResolveArguments {
   bool commit = false;
   bool rollback = false;
   bool break_atomicity = false;
+  bool known_outcome = false;
   Confirmed confirmed;
 };
 

@@ -48,6 +48,42 @@ Result<branch::Inspection> Read(const v1::BranchInspection& from) {
   return to;
 }
 
+void FillJournal(const JournalReport& from, v1::JournalReport* to) {
+  for (const BranchFact& one : from.facts) {
+    v1::BranchFact* fact = to->add_facts();
+    fact->set_gid(ToString(one.gid));
+    fact->set_kind(static_cast<v1::BranchFact::Kind>(one.kind));
+    fact->set_ballot_round(one.ballot.round);
+    fact->set_ballot_proposer(one.ballot.proposer);
+    fact->set_detail(Words(one.detail, kStatementBytesMax));
+  }
+  for (const Gtrid& first : from.complete_from) to->add_complete_from(ToString(first));
+  for (const std::string& name : from.app_finished) to->add_app_finished(name);
+}
+
+Status ReadJournal(const v1::JournalReport& from, JournalReport* to) {
+  for (const v1::BranchFact& one : from.facts()) {
+    Result<Gid> gid = ParseGid(one.gid());
+    if (!gid.ok()) return gid.status();
+    if (one.kind() < v1::BranchFact::EXISTS || one.kind() > v1::BranchFact::ROLLBACK_FAILS) {
+      return InvalidArgument("unknown kind of fact " + std::to_string(one.kind()) +
+                             " (upgrade the coordinator)");
+    }
+    to->facts.push_back(
+        {.gid = *std::move(gid),
+         .kind = static_cast<BranchFact::Kind>(one.kind()),
+         .ballot = {static_cast<uint32_t>(one.ballot_round()), one.ballot_proposer()},
+         .detail = one.detail()});
+  }
+  for (const std::string& one : from.complete_from()) {
+    Result<Gtrid> first = ParseGtrid(one);
+    if (!first.ok()) return first.status();
+    to->complete_from.push_back(*std::move(first));
+  }
+  to->app_finished.assign(from.app_finished().begin(), from.app_finished().end());
+  return Ok();
+}
+
 }  // namespace
 
 void Fill(const branch::Inspection& from, v1::BranchInspection* to) {
@@ -88,12 +124,14 @@ void Fill(const InspectAsked& from, v1::InspectDatabase* to) {
     branch->set_evidence(one.evidence);
   }
   to->set_list_all(from.list_all);
+  to->set_journal(from.journal);
   to->set_position(from.position);
 }
 
 void Fill(const Inspected& from, v1::DatabaseInspected* to) {
   to->set_request_id(from.request);
   for (const branch::Inspection& one : from.branches) Fill(one, to->add_branches());
+  if (from.journal != JournalReport{}) FillJournal(from.journal, to->mutable_journal());
   to->set_more(from.more);
   to->set_problem(Words(from.problem));
   to->set_position(from.position);
@@ -103,7 +141,8 @@ Result<InspectAsked> FromProto(const v1::InspectDatabase& from) {
   InspectAsked to{.request = from.request_id(),
                   .resource = from.resource(),
                   .list_all = from.list_all(),
-                  .position = from.position()};
+                  .position = from.position(),
+                  .journal = from.journal()};
   for (const v1::InspectedBranch& one : from.branches()) {
     Result<Gid> gid = ParseGid(one.gid());
     if (!gid.ok()) return gid.status();
@@ -117,6 +156,10 @@ Result<Inspected> FromProto(const v1::DatabaseInspected& from) {
                .more = from.more(),
                .problem = from.problem(),
                .position = from.position()};
+  if (const Status read = ReadJournal(from.journal(), &to.journal); !read.ok()) {
+    // A report with a part missing must not count as an answer.
+    return Inspected{.request = to.request, .problem = "unreadable report: " + read.message()};
+  }
   for (const v1::BranchInspection& one : from.branches()) {
     Result<branch::Inspection> read = Read(one);
     if (!read.ok()) return read.status();

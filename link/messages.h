@@ -14,6 +14,7 @@
 #include "base/ids.h"
 #include "base/inspection.h"
 #include "base/query_rows.h"
+#include "link/journal_report.h"
 #include "link/words.h"
 #include "quorum/ballot.h"
 #include "quorum/voter_place.h"
@@ -53,10 +54,11 @@ struct AgentHello {
   bool inspects = false;  // It answers InspectAsked.
   // Every resource of its configuration, served or not. Empty: it answers no ExamineAsked.
   std::vector<std::string> configured{};
-  bool queries = false;       // It answers QueryAsked.
-  bool overrules = false;     // It knows FinishOrder::overrule.
-  bool makes_tables = false;  // And ExamineAsked::make_tables.
-  uint32_t group = 0;         // Whose driver it is for.
+  bool queries = false;          // It answers QueryAsked.
+  bool overrules = false;        // It knows FinishOrder::overrule.
+  bool makes_tables = false;     // And ExamineAsked::make_tables.
+  uint32_t group = 0;            // Whose driver it is for.
+  bool reports_journal = false;  // It answers InspectAsked::journal.
 };
 
 struct GroupIdentity {
@@ -68,8 +70,12 @@ struct GroupIdentity {
 struct LeadershipNews {
   Term term = 0;
   bool leader = false;
+  std::optional<uint64_t> next_seq{};  // Of the leader's next gtrid. Older leaders send none.
 
-  bool operator==(const LeadershipNews&) const = default;
+  // Whether it is the same leadership, at whatever moment.
+  bool operator==(const LeadershipNews& other) const {
+    return term == other.term && leader == other.leader;
+  }
 };
 // A node of the group, and where agents find it.
 struct GroupNode {
@@ -127,6 +133,7 @@ struct Inspected {
   bool more = false;      // Others follow.
   std::string problem{};  // Why the database could not be asked.
   std::string position{};
+  JournalReport journal{};
 };
 // The answer to ExamineAsked.
 struct Examined {
@@ -239,6 +246,8 @@ struct InspectAsked {
   std::vector<InspectedBranch> branches{};
   bool list_all = false;  // And which branches of the cluster, whatever their resource, it lists.
   bool position = false;  // Only where the database's log stands.
+  // Asks the agent instead, about the transactions of `branches` and those of other incarnations.
+  bool journal = false;
 };
 // "Try this database for real." For an operator.
 struct ExamineAsked {
@@ -278,12 +287,14 @@ struct AgentOutput {
   std::vector<ExamineAsked> examines{};
   std::vector<QueryAsked> queries{};
   std::vector<LocksAsked> lock_looks{};
-  std::vector<Gid> absent{};  // "Did you finish these branches?"
+  std::vector<Gid> absent{};                // "Did you finish these branches?"
+  std::vector<std::string> app_finished{};  // As in JournalReport.
 
   bool empty() const {
     return !leadership && !members && registered.empty() && prepares.empty() && finishes.empty() &&
            answers.empty() && forget.empty() && voter_asks.empty() && inspects.empty() &&
-           examines.empty() && queries.empty() && lock_looks.empty() && absent.empty();
+           examines.empty() && queries.empty() && lock_looks.empty() && absent.empty() &&
+           app_finished.empty();
   }
 };
 

@@ -35,6 +35,7 @@ namespace {
 std::string ForRecord(std::string_view words) { return Words(words, 2000); }
 
 void FillLeadership(const LeadershipNews& from, v1::Leadership* to) {
+  if (from.next_seq) to->set_next_seq_plus_one(*from.next_seq + 1);
   to->set_term(from.term);
   to->set_leader(from.leader);
 }
@@ -123,6 +124,7 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
   made.queries = hello.queries();
   made.overrules = hello.overrules();
   made.makes_tables = hello.makes_tables();
+  made.reports_journal = hello.reports_journal();
   made.group = hello.group();
   return made;
 }
@@ -360,6 +362,7 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
     }
     for (const Gid& gid : batch.forget) packer.Next().add_forget(ToString(gid));
     for (const Gid& gid : batch.absent) packer.Next().add_absent(ToString(gid));
+    for (const std::string& name : batch.app_finished) packer.Next().add_app_finished(name);
     for (const VoterAsked& one : batch.voter_asks) Fill(one, packer.Next().add_voter_requests());
     for (const InspectAsked& one : batch.inspects) {
       Fill(one, packer.Next(1 + one.branches.size()).add_inspects());
@@ -393,6 +396,7 @@ v1::Hello ToProto(const AgentHello& hello) {
   made.set_queries(hello.queries);
   made.set_overrules(hello.overrules);
   made.set_makes_tables(hello.makes_tables);
+  made.set_reports_journal(hello.reports_journal);
   made.set_group(hello.group);
   made.set_cluster_uuid(hello.cluster_uuid);
   made.set_group_incarnation(hello.group_incarnation);
@@ -411,7 +415,9 @@ v1::Hello ToProto(const AgentHello& hello) {
 namespace {
 
 LeadershipNews Read(const v1::Leadership& from) {
-  return {.term = from.term(), .leader = from.leader()};
+  LeadershipNews news{.term = from.term(), .leader = from.leader()};
+  if (from.next_seq_plus_one() > 0) news.next_seq = from.next_seq_plus_one() - 1;
+  return news;
 }
 
 std::vector<GroupNode> Read(const v1::GroupMembers& from) {
@@ -603,6 +609,7 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
   for (const std::string& one : message.forget()) {
     if (Result<Gid> gid = gid_of(one); gid.ok()) output.forget.push_back(*std::move(gid));
   }
+  output.app_finished.assign(message.app_finished().begin(), message.app_finished().end());
   for (const std::string& one : message.absent()) {
     if (Result<Gid> gid = gid_of(one); gid.ok()) output.absent.push_back(*std::move(gid));
   }

@@ -3,33 +3,17 @@
 namespace assent::coordinator {
 namespace {
 
-using branch::Found;
 using link::AgentAnswer;
 
-// What the database can't tell, the record may.
-bool DatabaseTells(const KnownBranch& known) {
-  return known.found && *known.found != Found::kUnknown;
-}
-
-bool Committed(const KnownBranch& known) {
-  if (DatabaseTells(known)) return *known.found == Found::kCommitted;
-  return known.end == BranchEnd::kCommitted || known.end == BranchEnd::kHeuristicCommit;
-}
-
-bool RolledBack(const KnownBranch& known) {
-  if (DatabaseTells(known)) return *known.found == Found::kRolledBack;
-  return known.end == BranchEnd::kRolledBack || known.end == BranchEnd::kHeuristicRollback;
-}
-
 std::optional<BranchEnd> EndOf(const KnownBranch& known) {
-  if (Committed(known)) return BranchEnd::kCommitted;
-  if (RolledBack(known)) return BranchEnd::kRolledBack;
+  if (known.Committed()) return BranchEnd::kCommitted;
+  if (known.RolledBack()) return BranchEnd::kRolledBack;
   return known.found ? std::optional(BranchEnd::kHazard) : std::nullopt;
 }
 
 std::string WhyNothing(const KnownBranch& known) {
-  if (Committed(known)) return "it is committed already";
-  if (RolledBack(known)) return "it is rolled back already";
+  if (known.Committed()) return "it is committed already";
+  if (known.RolledBack()) return "it is rolled back already";
   if (!known.found) return "its database could not be asked: resolve it again later";
   return "its database does not list it, and nothing tells how it ended: look at the data";
 }
@@ -46,8 +30,50 @@ Result<BranchPlan> Overrule(const KnownBranch& known, const Wish& wish,
                     .overrules = true};
 }
 
+bool Follows(const Wish& wish, const Advice& advice) {
+  return advice.kind == (wish.commit ? Advice::Kind::kCommit : Advice::Kind::kRollBack);
+}
+
+// Of a prepared branch whose decision is unknown.
+BranchPlan PlanByAdvice(const KnownBranch& known, const Wish& wish, const Advice& advice) {
+  if (known.replaced) {
+    return {.gid = known.gid, .act = Act::kRollBack, .why = "a later attempt has replaced it"};
+  }
+  const bool unsure = wish.commit && !known.silent_agent.empty();
+  if (unsure && Follows(wish, advice) && !wish.known_outcome && !wish.break_atomicity) {
+    return {.gid = known.gid,
+            .why = "agent " + known.silent_agent +
+                   " has not answered, and may know a later attempt of this branch: start it, or "
+                   "check the data and add --known-outcome"};
+  }
+  return {.gid = known.gid,
+          .act = wish.commit ? Act::kCommit : Act::kRollBack,
+          .why = Follows(wish, advice) && !unsure ? advice.reason
+                                                  : "not proven: the operator states the outcome"};
+}
+
+// The refusal of a wish that the evidence neither supports nor disproves.
+Status NotProven(const Advice& advice) {
+  const std::string remedy = "add --known-outcome --reason TEXT";
+  if (advice.kind == Advice::Kind::kRollBack) {
+    return FailedPrecondition(
+        "the advice is to roll back: " + advice.reason +
+        ". Another branch may never have been prepared. Only if the service was told COMMITTED, " +
+        remedy);
+  }
+  if (advice.kind == Advice::Kind::kIncomplete) {
+    return FailedPrecondition(advice.reason +
+                              ". Try again when that is fixed. If it can't be, and the data or the "
+                              "service shows the outcome, " +
+                              remedy);
+  }
+  return FailedPrecondition("nothing proves its outcome: " + advice.reason +
+                            ". Find the outcome in the data or the service's records, then " +
+                            remedy);
+}
+
 // Of a prepared branch.
-Result<BranchPlan> PlanBranch(const KnownBranch& known, const Wish& wish) {
+Result<BranchPlan> PlanBranch(const KnownBranch& known, const Wish& wish, const Advice& advice) {
   const std::string decided = "this is what was decided: its agent does it without help";
   switch (known.answer) {
     case AgentAnswer::kLeftToApp:
@@ -67,6 +93,7 @@ Result<BranchPlan> PlanBranch(const KnownBranch& known, const Wish& wish) {
     case AgentAnswer::kHazard:
       break;
   }
+  if (advice.kind != Advice::Kind::kNone) return PlanByAdvice(known, wish, advice);
   if (!known.replaced) {
     return BranchPlan{.gid = known.gid,
                       .act = wish.commit ? Act::kCommit : Act::kRollBack,
@@ -85,7 +112,8 @@ Result<BranchPlan> PlanBranch(const KnownBranch& known, const Wish& wish) {
 
 }  // namespace
 
-Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, const Wish& wish) {
+Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, const Wish& wish,
+                                      const Advice& advice) {
   const bool contrary = wish.committed_before.value_or(wish.commit) != wish.commit;
   const std::string ordered =
       std::string("an operator has had it ") + (wish.commit ? "rolled back" : "committed");
@@ -99,24 +127,36 @@ Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, 
   std::string other_way;
   bool acts = false;
   for (const KnownBranch& known : branches) {
-    if (known.found && IsPrepared(*known.found)) {
-      Result<BranchPlan> branch = PlanBranch(known, wish);
+    if (known.Prepared()) {
+      Result<BranchPlan> branch = PlanBranch(known, wish, advice);
       if (!branch.ok()) return branch.status();
-      acts = acts || branch->act != Act::kNothing;
+      // Rolling back an attempt that the logged decision excludes contradicts nothing.
+      const bool excluded =
+          known.replaced && advice.kind == Advice::Kind::kNone && branch->act == Act::kRollBack;
+      acts = acts || (branch->act != Act::kNothing && !excluded);
       if (branch->overrules) other_way = branch->why;
       plan.branches.push_back(*std::move(branch));
       continue;
     }
     plan.branches.push_back({.gid = known.gid, .why = WhyNothing(known), .ended = EndOf(known)});
-    if (wish.commit ? RolledBack(known) : Committed(known)) {
+    if (wish.commit ? known.RolledBack() && !known.replaced : known.Committed()) {
       other_way = "branch " + ToString(known.gid.bqual) + " is " +
                   (wish.commit ? "rolled back" : "committed") + " already";
     }
   }
   if (contrary) other_way = ordered + " before, which may still be under way";
-  if (!acts || other_way.empty()) return plan;
-  plan.breaks = other_way + kDisagree;
-  if (!wish.break_atomicity) return FailedPrecondition(plan.breaks);
+  if (!acts) return plan;
+  const bool against_commit = advice.kind == Advice::Kind::kCommit && !wish.commit;
+  if (against_commit && other_way.empty()) other_way = advice.reason;
+  if (!other_way.empty()) {
+    plan.breaks = other_way + kDisagree;
+    if (wish.break_atomicity) return plan;
+    return FailedPrecondition(plan.breaks +
+                              (against_commit ? ". Use assentctl resolve --commit" : ""));
+  }
+  const bool allowed = advice.kind == Advice::Kind::kNone || Follows(wish, advice) ||
+                       wish.known_outcome || wish.break_atomicity;
+  if (!allowed) return NotProven(advice);
   return plan;
 }
 

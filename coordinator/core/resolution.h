@@ -10,20 +10,11 @@
 #include "base/ids.h"
 #include "base/inspection.h"
 #include "base/status.h"
+#include "coordinator/core/advice.h"
 #include "coordinator/core/types.h"
 #include "link/words.h"
 
 namespace assent::coordinator {
-
-// One branch, by all that is known of it.
-struct KnownBranch {
-  Gid gid;
-  link::AgentAnswer answer = link::AgentAnswer::kRetry;  // What this group tells its agent.
-  std::optional<branch::Found> found;                    // Nothing: its database was not asked.
-  std::optional<BranchEnd> end;                          // How it ended, by the record.
-  // The transaction is on record as committed, with another attempt of this branch, or without it.
-  bool replaced = false;
-};
 
 // The numbers are those of assent.v1.ResolvedBranch.Act.
 enum class Act : uint32_t { kNothing = 1, kRollBack = 2, kCommit = 3 };
@@ -42,6 +33,8 @@ struct Wish {
   bool break_atomicity = false;
   // What an operator has ordered before; an agent may still be about to carry it out.
   std::optional<bool> committed_before{};
+  // The operator knows the outcome from the service or the data. It never overrides a proof.
+  bool known_outcome = false;
 };
 
 struct ResolutionPlan {
@@ -51,7 +44,8 @@ struct ResolutionPlan {
 
 // What to do where a person wants prepared branches ended. He decides only what this group can't,
 // and not against a decision, unless he breaks atomicity: FAILED_PRECONDITION says why. NOT_FOUND:
-// there is no branch.
-Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, const Wish& wish);
+// there is no branch. Where the decision is unknown, the wish must agree with `advice`.
+Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, const Wish& wish,
+                                      const Advice& advice = {});
 
 }  // namespace assent::coordinator

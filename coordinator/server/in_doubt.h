@@ -29,12 +29,17 @@ class InDoubt {
 
  private:
   // Those of the page, oldest first.
-  std::vector<Gtrid> Find(const InDoubtCall& call, bool* more) const;
+  std::vector<Gtrid> Find(const InDoubtCall& call, const Inspections::Findings& findings,
+                          bool* more) const;
+  // `findings`: of all databases and agents, or empty if the call does not need them.
+  void Respond(InDoubtCall& call, const Inspections::Findings& findings);
+  void AddFindings(const Inspections::Findings& findings, InDoubtView* view) const;
+  OrphansAnswer OrphansOf(const Inspections::Findings& findings) const;
   std::optional<InDoubtView> ViewOf(const Gtrid& gtrid, std::optional<Refusal>* refusal) const;
   // So long ago. Nothing: nobody knows.
   std::optional<Duration> Decided(const Gtrid& gtrid) const;
   // Nothing: somebody will end it.
-  std::optional<std::string> WhyOrphan(const Gid& gid) const;
+  std::optional<std::string> WhyOrphan(const Gid& gid, const Inspections::Findings& findings) const;
 
   Node& node_;
   const Parts parts_;

@@ -19,6 +19,7 @@ namespace assent::coordinator {
 class Inspections {
  public:
   static constexpr std::chrono::seconds kPatience{2};
+  static constexpr char kOlderAgent[] = "its version can't report its journal (upgrade it)";
 
   // A branch that a database lists.
   struct Listed {
@@ -26,11 +27,21 @@ class Inspections {
     std::string resource;  // Whose agent said so.
     std::optional<std::chrono::milliseconds> prepared_for;
   };
+  struct ReportedFact {
+    std::string agent;
+    link::BranchFact fact;
+  };
   struct Findings {
     std::unordered_map<Gid, branch::Inspection> of;  // The branches that were asked about.
-    std::vector<Listed> listed;                      // Of AskAll; a server may serve two resources.
+    std::multimap<Gtrid, Listed> listed;             // Of AskAll; a server may serve two resources.
     std::map<std::string, std::string> positions;    // Of AskPositions, by resource.
     std::vector<UnaskedResource> unasked;
+    // Of AskAll: the journals by agent, their facts, and the agents whose journals were not read.
+    std::map<std::string, link::JournalReport> journals;
+    std::multimap<Gtrid, ReportedFact> facts;
+    std::vector<UnaskedResource> unread;
+
+    bool Answered(const std::string& resource) const;
   };
   using Done = std::function<void(Findings)>;
 
@@ -38,7 +49,8 @@ class Inspections {
 
   // `done` runs once, on the driver thread: now, if there is nobody to ask, or within kPatience.
   void Ask(const std::vector<link::InspectedBranch>& branches, Done done);
-  // Asks every resource, also for what else it lists of this cluster.
+  // Asks every resource of the catalog, also for what else it lists of this cluster, and every
+  // agent of the catalog for its journal.
   void AskAll(const std::vector<link::InspectedBranch>& branches, Done done);
 
   // Asks every resource where its database's log stands.
@@ -58,6 +70,7 @@ class Inspections {
 
   // `form`: what is to be asked of each.
   void Ask(ByResource by_resource, const link::InspectAsked& form, Done done);
+  void AskJournals(uint64_t round, const ByResource& by_resource);
 
   Node& node_;
   AgentQuestions<Findings, Asked> questions_{node_, kPatience};

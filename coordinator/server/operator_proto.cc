@@ -28,6 +28,16 @@ void FillUnasked(const std::vector<UnaskedResource>& from,
   }
 }
 
+template <typename Message>
+void FillAdvice(const Advice& from, Message* message) {
+  if (from.kind == Advice::Kind::kNone) return;
+  v1::Advice* to = message->mutable_advice();
+  to->set_action(static_cast<v1::Advice::Action>(from.kind));
+  to->set_reason(from.reason);
+  for (const Gid& gid : from.replaced) to->add_replaced(ToString(gid));
+  for (const Gid& gid : from.withheld) to->add_withheld(ToString(gid));
+}
+
 Status CheckResource(const std::string& name) {
   if (IsResourceName(name)) return Ok();
   return InvalidArgument("resource name '" + name + "': must match [a-z][a-z0-9_]{0,31}");
@@ -42,6 +52,7 @@ void Fill(const InDoubtAnswer& from, v1::ListInDoubtReply* to) {
     Fill(one.transaction, &view);
     transaction->mutable_transaction()->Swap(view.mutable_transaction());
     transaction->set_decided_ms(LongMilliseconds(one.decided));
+    FillAdvice(one.advice, transaction);
     for (const branch::Inspection& inspection : one.inspections) {
       link::Fill(inspection, transaction->add_inspections());
     }
@@ -58,6 +69,7 @@ void Fill(const OrphansAnswer& from, v1::ListOrphansReply* to) {
     orphan->set_kind(one.kind);
     if (one.prepared_for) orphan->set_prepared_ms(static_cast<uint64_t>(one.prepared_for->count()));
     orphan->set_reason(one.reason);
+    FillAdvice(one.advice, orphan);
   }
   FillUnasked(from.unasked, to->mutable_unasked());
 }
@@ -71,6 +83,7 @@ void Fill(const ResolveAnswer& from, v1::ResolveReply* to) {
     if (one.state) branch->set_state(static_cast<v1::BranchState>(*one.state));
     branch->set_detail(one.detail);
   }
+  FillAdvice(from.advice, to);
   to->set_plan(from.plan);
   to->set_breaks(from.breaks);
   to->set_asked_by(from.asked_by);
@@ -153,9 +166,14 @@ Status CheckReason(const std::string& reason) {
 }
 
 Result<ResolveCall> FromProto(const v1::ResolveRequest& request) {
-  ResolveCall call{
-      .wish = {.commit = request.commit(), .break_atomicity = request.break_atomicity()},
-      .plan = request.plan()};
+  if (request.known_outcome() && request.reason().empty()) {
+    return InvalidArgument(
+        "--known-outcome needs --reason TEXT: say how you know the outcome, for the audit log");
+  }
+  ResolveCall call{.wish = {.commit = request.commit(),
+                            .break_atomicity = request.break_atomicity(),
+                            .known_outcome = request.known_outcome()},
+                   .plan = request.plan()};
   if (!request.gtrid().empty()) {
     if (!request.gid().empty()) {
       return InvalidArgument("gid and gtrid are both given: name one branch, or the transaction");

@@ -5,11 +5,14 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/mutant.h"
+#include "coordinator/server/evidence.h"
 
 namespace assent::coordinator {
 namespace {
 
 constexpr uint32_t kHeuristicRetryMs = 1'000;
+constexpr size_t kReportedCommitsMax = 100'000;
 
 RegisterAnswer RefuseRegister(uint64_t request, Refusal refusal) {
   RegisterAnswer answer;
@@ -238,17 +241,12 @@ void RecordedTransactions::Finished(AgentRegistry::Link& link, const FinishRepor
   if (!node_.Ready()) return;
   const DecisionTable::Word word = node_.table.Look(gid.gtrid);
   const bool committed = report.state == BranchState::kCommitted;
-  if (word == DecisionTable::Word::kForgotten && committed &&
-      gid.gtrid.incarnation != node_.table.group()->incarnation &&
-      node_.table.FindStrays(gid.gtrid) != nullptr) {
-    // Its decision came after the backup, and another branch is still prepared: the operator sees
-    // beside that one that there was a decision.
-    if (!RecordStray({gid, BranchEnd::kHeuristicCommit,
-                      "its agent committed it for the group before the restore, whose backup does "
-                      "not have the decision: commit the others too"})) {
-      link.gathered.forget.push_back(gid);
+  if (word == DecisionTable::Word::kForgotten && !MutantOn(Mutant::kRestoreForgetsCommits)) {
+    if (committed && reported_commits_.size() < kReportedCommitsMax) {
+      reported_commits_[gid.gtrid][gid] = link.hello.agent_id;
     }
-    return;
+    // The agent's record may be the only proof of the decision: see ReleaseEvidence.
+    if (DecisionStatus(node_, gid.gtrid) == Evidence::Decision::kLost) return;
   }
   // An aborted three-phase commit leaves no record when it has ended.
   const bool aborted =
@@ -256,9 +254,15 @@ void RecordedTransactions::Finished(AgentRegistry::Link& link, const FinishRepor
       gid.bqual.mode == Mode::kQuorum && report.state == BranchState::kRolledBack &&
       !live_.contains(gid.gtrid);
   if (word == DecisionTable::Word::kEnded || aborted ||
-      (word == DecisionTable::Word::kForgotten && committed)) {
+      (word == DecisionTable::Word::kForgotten &&
+       (committed || report.state == BranchState::kCommitting))) {
     link.gathered.forget.push_back(gid);
   }
+}
+
+std::map<Gid, std::string> RecordedTransactions::ReportedCommits(const Gtrid& gtrid) const {
+  const auto found = reported_commits_.find(gtrid);
+  return found == reported_commits_.end() ? std::map<Gid, std::string>() : found->second;
 }
 
 bool RecordedTransactions::RecordStray(const Heuristic& record) {
@@ -292,13 +296,14 @@ void RecordedTransactions::Inquire(AgentRegistry::Link& link, const Inquiry& inq
   if (answer == AgentAnswer::kCommit) reply.evidence = node_.table.EvidenceOf(gid);
   // A vote in a journal holds nothing: the scan tells of what a database lists.
   if (answer == AgentAnswer::kHazard && !inquiry.voter) {
-    LogWarning("hazard", {{"gtrid", ToString(gid.gtrid)},
-                          {"branch", ToString(gid.bqual)},
-                          {"agent", link.hello.agent_id},
-                          {"remedy", "nobody can tell its outcome any more: settle it by hand"}});
-    RecordStray({gid, BranchEnd::kHazard,
-                 "listed as prepared at agent " + link.hello.agent_id +
-                     ", and nobody can tell its outcome any more"});
+    LogWarning("hazard",
+               {{"gtrid", ToString(gid.gtrid)},
+                {"branch", ToString(gid.bqual)},
+                {"agent", link.hello.agent_id},
+                {"remedy", "its decision is unknown: see the advice of assentctl orphans"}});
+    RecordStray(
+        {gid, BranchEnd::kHazard,
+         kListedAsPrepared + link.hello.agent_id + ", and nobody can tell its outcome any more"});
   }
   link.gathered.answers.push_back(std::move(reply));
 }

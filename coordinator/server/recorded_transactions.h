@@ -12,6 +12,9 @@
 
 namespace assent::coordinator {
 
+// Begins the detail of a hazard that the leader found itself. No agent awaits a forget for it.
+inline constexpr char kListedAsPrepared[] = "listed as prepared at agent ";
+
 // Not thread-safe: the driver thread only.
 class RecordedTransactions {
  public:
@@ -36,6 +39,9 @@ class RecordedTransactions {
   AgentAnswer AnswerFor(const Gid& gid) const {
     return AnswerAgent(gid, node_.View(), LiveOf(gid), node_.table);
   }
+  // Commits that agents have reported of a transaction whose decision is lost, with the agent.
+  // Older agents give no other evidence.
+  std::map<Gid, std::string> ReportedCommits(const Gtrid& gtrid) const;
 
  private:
   Live LiveOf(const Gid& gid) const;
@@ -49,6 +55,7 @@ class RecordedTransactions {
   const LiveTransactions& live_;
   FinishingTransactions& finishing_;
   std::map<Gtrid, std::vector<Reply<ForgetAnswer>>> forgetters_;
+  std::map<Gtrid, std::map<Gid, std::string>> reported_commits_;
 };
 
 }  // namespace assent::coordinator

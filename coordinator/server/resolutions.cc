@@ -6,6 +6,7 @@
 
 #include "base/crc32c.h"
 #include "base/log.h"
+#include "coordinator/server/evidence.h"
 #include "coordinator/server/quiet_moments.h"
 
 namespace assent::coordinator {
@@ -58,58 +59,23 @@ std::string ResultText(const ResolveAnswer& answer) {
   return text;
 }
 
+// The plan leaves aborted branches to their agents. That is no success if an agent can't end one.
+Status CheckAgentsCanAbort(const Node& node, const Evidence& evidence,
+                           const Inspections::Findings& findings) {
+  for (const KnownBranch& known : evidence.branches) {
+    if (!known.Prepared() || known.answer != AgentAnswer::kAbort) continue;
+    const std::string error = node.agents.AgentsOf(known.gid.bqual.resource) == 0
+                                  ? "no agent of its resource is connected"
+                                  : RollbackError(known.gid, findings);
+    if (error.empty()) continue;
+    return FailedPrecondition("branch " + ToString(known.gid.bqual) +
+                              " is aborted and still prepared: " + error +
+                              ". Fix that, or run the SQL that assentctl orphans prints");
+  }
+  return Ok();
+}
+
 }  // namespace
-
-// ---- What is known ------------------------------------------------------------------------------
-
-std::vector<link::InspectedBranch> Resolutions::OnRecord(const Gtrid& gtrid) const {
-  std::vector<link::InspectedBranch> branches;
-  if (const auto* finishing = finishing_.Find(gtrid)) {
-    for (const PhaseTwo::Branch& branch : finishing->core.branches()) {
-      branches.push_back({{gtrid, branch.decided.bqual}, branch.decided.evidence});
-    }
-  }
-  if (const std::vector<Heuristic>* strays = node_.table.FindStrays(gtrid)) {
-    for (const Heuristic& stray : *strays) branches.push_back({stray.gid});
-  }
-  return branches;
-}
-
-std::vector<KnownBranch> Resolutions::Known(const Gtrid& gtrid,
-                                            const Inspections::Findings& findings) const {
-  std::map<Gid, KnownBranch> known;
-  for (const link::InspectedBranch& one : OnRecord(gtrid)) {
-    KnownBranch& branch = known[one.gid];
-    if (auto found = findings.of.find(one.gid); found != findings.of.end()) {
-      branch.found = found->second.found;
-    }
-  }
-  for (const Inspections::Listed& one : findings.listed) {
-    if (one.gid.gtrid != gtrid) continue;
-    KnownBranch& branch = known[one.gid];
-    if (!branch.found || !IsPrepared(*branch.found)) branch.found = branch::Found::kPrepared;
-  }
-  if (const auto* finishing = finishing_.Find(gtrid)) {
-    for (const PhaseTwo::Branch& branch : finishing->core.branches()) {
-      if (branch.phase == PhaseTwo::BranchPhase::kPending) continue;
-      known[{gtrid, branch.decided.bqual}].end = branch.end;
-    }
-  }
-  if (const std::vector<Heuristic>* strays = node_.table.FindStrays(gtrid)) {
-    for (const Heuristic& stray : *strays) known[stray.gid].end = stray.end;
-  }
-  const DecisionTable::Word word = node_.table.Look(gtrid);
-  const bool committed =
-      word == DecisionTable::Word::kUnfinished || word == DecisionTable::Word::kEnded;
-  std::vector<KnownBranch> branches;
-  for (auto& [gid, branch] : known) {
-    branch.gid = gid;
-    branch.answer = recorded_.AnswerFor(gid);
-    branch.replaced = committed && !node_.table.ListsCommit(gid);
-    branches.push_back(std::move(branch));
-  }
-  return branches;
-}
 
 // ---- Deciding -----------------------------------------------------------------------------------
 
@@ -118,7 +84,8 @@ void Resolutions::Resolve(ResolveCall& call) {
     call.reply(node_.NotLeading());
     return;
   }
-  std::vector<link::InspectedBranch> on_record = OnRecord(call.gtrid);
+  std::vector<link::InspectedBranch> on_record =
+      RecordedBranches({node_, finishing_, recorded_}, call.gtrid);
   looks_.Add(std::move(on_record),
              [this, call = std::make_shared<ResolveCall>(std::move(call))](
                  const Inspections::Findings& findings) { Decide(*call, findings); });
@@ -138,14 +105,20 @@ void Resolutions::Decide(ResolveCall& call, const Inspections::Findings& finding
     return;
   }
   call.wish.committed_before = OrderedBefore(call.gtrid, ~uint64_t{0}, call.wish.commit);
-  Result<ResolutionPlan> plan = PlanResolution(Known(call.gtrid, findings), call.wish);
+  const Evidence evidence = CollectEvidence({node_, finishing_, recorded_}, call.gtrid, findings);
+  const Advice advice = Advise(evidence);
+  Result<ResolutionPlan> plan = PlanResolution(evidence.branches, call.wish, advice);
   // A database that has not answered may be the one that lists it.
   if (plan.status().code() == Code::kNotFound && !findings.unasked.empty()) plan = ResolutionPlan{};
+  if (plan.ok() && !call.wish.commit) {
+    if (Status stuck = CheckAgentsCanAbort(node_, evidence, findings); !stuck.ok()) plan = stuck;
+  }
   if (!plan.ok()) {
     call.reply(Refusal{Status(plan.status().code(), who + plan.status().message())});
     return;
   }
-  ResolveAnswer answer{.unasked = findings.unasked, .breaks = std::move(plan->breaks)};
+  ResolveAnswer answer{
+      .unasked = findings.unasked, .breaks = std::move(plan->breaks), .advice = advice};
   for (BranchPlan& branch : plan->branches) {
     if (call.only && branch.gid.bqual != *call.only && branch.act != Act::kNothing) {
       branch.act = Act::kNothing;
@@ -307,13 +280,25 @@ bool Resolutions::Heard(AgentRegistry::Link& link, const FinishReported& report)
   }
   // Anything else is an outcome for the record, and phase two hears of its own.
   if (!as_told || finishing_.Find(report.gid.gtrid) != nullptr) return false;
-  link.gathered.forget.push_back(report.gid);
+  if (DecisionStatus(node_, report.gid.gtrid) != Evidence::Decision::kLost) {
+    link.gathered.forget.push_back(report.gid);
+  }
   return true;
 }
 
 // ---- Forgetting ---------------------------------------------------------------------------------
 
 void Resolutions::Forget(ForgetCall& call) {
+  if (!call.force && node_.Ready() &&
+      DecisionStatus(node_, call.gtrid) == Evidence::Decision::kLost) {
+    call.reply = [this, reply = std::move(call.reply)](Answer<ForgetAnswer> answer) {
+      if (std::holds_alternative<ForgetAnswer>(answer)) {
+        looks_.Add({},
+                   [this](const Inspections::Findings& found) { ReleaseEvidence(node_, found); });
+      }
+      reply(std::move(answer));
+    };
+  }
   std::vector<link::InspectedBranch> ended;
   if (const DecisionTable::Unfinished* entry = node_.table.Find(call.gtrid)) {
     for (const Heuristic& one : entry->heuristics) ended.push_back({one.gid});
@@ -334,7 +319,7 @@ void Resolutions::Forget(ForgetCall& call) {
       call->reply(Refusal{FailedPrecondition(
           "transaction " + gtrid + ": resource " + gid.bqual.resource + " still lists branch " +
           ToString(gid) + " as prepared, with its locks. End it first: assentctl show " + gtrid +
-          " has the SQL, and assentctl orphans --rollback rolls it back" + forced)});
+          " says how" + forced)});
       return;
     }
     for (const UnaskedResource& one : findings.unasked) {

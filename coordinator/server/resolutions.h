@@ -69,8 +69,6 @@ class Resolutions {
     MonotonicTime until{};
   };
 
-  std::vector<link::InspectedBranch> OnRecord(const Gtrid& gtrid) const;
-  std::vector<KnownBranch> Known(const Gtrid& gtrid, const Inspections::Findings& findings) const;
   void Decide(ResolveCall& call, const Inspections::Findings& findings);
   // Whether operators have had it committed (true) or rolled back (false) before that act; if both,
   // the opposite of `wish`.

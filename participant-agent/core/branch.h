@@ -76,6 +76,10 @@ class Branch {
   // It is over, and nobody can tell how it ended.
   bool hazard() const { return ending().over() && ending().state() == BranchState::kHazard; }
   bool rolled_back_here() const { return ending().rolled_back_here(); }
+  bool committing() const {
+    return ending().under_way() && ending().decision() == Decision::kCommit;
+  }
+  const std::string& rollback_error() const { return ending().rollback_error(); }
   // Why it is gone, or will be.
   const Refusal& refusal() const {
     return std::visit([](const auto& held) -> const Refusal& { return held.refusal(); }, held_);

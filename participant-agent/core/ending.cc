@@ -12,6 +12,7 @@ void Ending::Start(Decision decision, bool on_session, Actions& actions) {
   decision_ = decision;
   attempt_ = 0;
   detail_.clear();
+  rollback_error_.clear();
   // What was known before this verb; the WILL written now says nothing about the past.
   if (decision == Decision::kCommit && word_ == JournalWord::kNothing) {
     actions.push_back(WriteWill{});
@@ -44,6 +45,7 @@ void Ending::Take(const FinishAnswered& answer, Actions& actions) {
         detail_ = answer.detail;
         actions.push_back(SendFinished{.state = BranchState::kCommitting, .detail = detail_});
       }
+      if (!commit) rollback_error_ = answer.detail;
       TryAgain(answer.finish == branch::Finish::kRefused, actions);
       break;
     // Where an operator wanted that, it had ended before as it was decided.
@@ -120,6 +122,7 @@ void Ending::TryAgain(bool slowly, Actions& actions) {
 void Ending::End(BranchState state, std::string detail, Actions& actions) {
   phase_ = Phase::kOver;
   state_ = state;
+  rollback_error_.clear();
   detail_ = std::move(detail);
   if (decision_ == Decision::kCommit && heuristic() && !against_) actions.push_back(EraseWill{});
   Repeat(actions);

@@ -65,6 +65,8 @@ class Ending {
   bool heuristic() const;
   // The database confirmed this agent's own rollback. An absent branch may also end as kRolledBack.
   bool rolled_back_here() const { return rolled_back_here_; }
+  // Why the last attempt of a rollback that is still under way failed.
+  const std::string& rollback_error() const { return rollback_error_; }
 
  private:
   enum class Phase : uint8_t { kUndecided, kUnderWay, kOver };
@@ -88,6 +90,7 @@ class Ending {
   uint32_t attempt_ = 0;
   BranchState state_ = BranchState::kCommitting;
   std::string detail_;
+  std::string rollback_error_;
 };
 
 }  // namespace assent::agent

@@ -54,6 +54,10 @@ JournalRecord PreparedRecord(const Gid& gid, const std::string& evidence) {
   return {RecordType::kPrepared, ToString(gid) + ' ' + evidence};
 }
 
+JournalRecord NoteRecord(uint64_t incarnation, const std::string& note) {
+  return {RecordType::kIncarnation, Hex16(incarnation) + ' ' + note};
+}
+
 std::string Reason() { return std::strerror(errno); }
 
 // A full disk is asked so often whether it has room again.
@@ -104,6 +108,9 @@ Result<std::unique_ptr<Journal>> Journal::OpenOn(std::unique_ptr<JournalStore> s
 
 Status Journal::Start() {
   if (Status status = Load(); !status.ok()) return status;
+  coverage_.Start(store_->BootId(), bytes_lost_);
+  // Each note repeats its incarnation.
+  incarnations_.erase(std::unique(incarnations_.begin(), incarnations_.end()), incarnations_.end());
   if (incarnations_.size() > kIncarnationsMax) {
     incarnations_.erase(incarnations_.begin(), incarnations_.end() - kIncarnationsMax);
   }
@@ -153,7 +160,8 @@ Status Journal::Load() {
                               contents.records.front().payload + "\", this program reads \"" +
                               std::string(kJournalFormat) + "\": use the version that wrote it");
   }
-  if (contents.lost_bytes > 0) {
+  bytes_lost_ = contents.lost_bytes > 0;
+  if (bytes_lost_) {
     // Unforced words: at worst the proof of who committed a branch is gone.
     LogWarning("journal_bytes_lost",
                {{"file", path}, {"offset", contents.good_bytes}, {"bytes", contents.lost_bytes}});
@@ -165,6 +173,7 @@ Status Journal::Load() {
         break;
       case RecordType::kIncarnation:
         incarnations_.push_back(std::strtoull(record.payload.c_str(), nullptr, 16));
+        coverage_.Read(std::string_view(record.payload).substr(record.payload.find(' ') + 1));
         break;
       case RecordType::kAgentId:
         if (record.payload != agent_id_) {
@@ -224,7 +233,9 @@ Status Journal::Rewrite() {
   for (uint64_t before : incarnations_) {
     bytes += EncodeJournalRecord({RecordType::kIncarnation, Hex16(before)});
   }
-  bytes += EncodeJournalRecord({RecordType::kIncarnation, Hex16(incarnation_)});
+  for (const std::string& note : coverage_.Notes()) {
+    bytes += EncodeJournalRecord(NoteRecord(incarnation_, note));
+  }
   if (pin_.has_value()) bytes += EncodeJournalRecord({RecordType::kPin, PinText(*pin_)});
   for (const auto& [gid, word] : words_) {
     if (word == Word::kDone && MutantOn(Mutant::kJournalDropsDone)) continue;
@@ -260,6 +271,7 @@ void Journal::Will(const Gid& gid) {
   words_[gid] = Word::kWill;
   ++counts_.wills;
   Append({RecordType::kWill, ToString(gid)});
+  if (behind_) store_->MarkIncomplete();
 }
 
 void Journal::Done(const Gid& gid) {
@@ -286,12 +298,17 @@ Journal::Word Journal::WordOn(const Gid& gid) const {
   return it == words_.end() ? Word::kNothing : it->second;
 }
 
-std::vector<Gid> Journal::AllDone() const {
-  std::vector<Gid> gids;
-  for (const auto& [gid, word] : words_) {
-    if (word == Word::kDone) gids.push_back(gid);
-  }
-  return gids;
+void Journal::Note(const std::string& note, bool force) {
+  if (note.empty()) return;
+  Append(NoteRecord(incarnation_, note));
+  // After a failure the note is still in the file, unforced.
+  if (force && !behind_) (void)Rewrite();
+  if (force && behind_) store_->MarkIncomplete();
+}
+
+void Journal::Close() {
+  coverage_.Close();
+  if (const Status status = Rewrite(); !status.ok()) Say(status);
 }
 
 // ---- Votes in three-phase commits ---------------------------------------------------------------

@@ -19,6 +19,7 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/status.h"
+#include "participant-agent/journal/coverage.h"
 #include "participant-agent/journal/journal_file.h"
 #include "participant-agent/journal/journal_format.h"
 #include "participant-agent/journal/voter_text.h"
@@ -68,6 +69,9 @@ class Journal {
   // Whether this journal goes back to that incarnation of the agent without a gap.
   bool GoesBackTo(uint64_t incarnation) const;
   const std::optional<ClusterPin>& pin() const { return pin_; }
+  bool IsOfOtherIncarnation(const Gtrid& gtrid) const {
+    return pin_.has_value() && gtrid.incarnation != pin_->group_incarnation;
+  }
 
   // Forced: on disk when it returns OK.
   Status Pin(const ClusterPin& pin);
@@ -82,6 +86,16 @@ class Journal {
   void EraseWord(const Gid& gid);
   // The word and the vote.
   void Forget(const Gid& gid);
+
+  // ---- What a missing record proves: see Coverage ----
+  const Coverage& coverage() const { return coverage_; }
+  void LeaderSeen(const Gtrid& next) { Note(coverage_.LeaderSeen(next), /*force=*/false); }
+  void AppFinishes(const std::string& resource) {
+    Note(coverage_.AppFinishes(resource), /*force=*/true);
+  }
+  void Enlisted(const Gid& gid) { Note(coverage_.Enlisted(gid), /*force=*/true); }
+  // Forces everything, so that the coverage survives a reboot. Nothing may be written afterwards.
+  void Close();
 
   // ---- Votes in three-phase commits. Nobody may hear of them before WhenForced says so ----
   struct Seat {
@@ -115,8 +129,7 @@ class Journal {
   const std::string& Trouble() const { return trouble_; }
 
   Word WordOn(const Gid& gid) const;
-  // Those of kDone.
-  std::vector<Gid> AllDone() const;
+  const std::unordered_map<Gid, Word>& words() const { return words_; }
   size_t remembered() const { return words_.size() + seats_.size(); }
   size_t file_bytes() const { return store_->size(); }
   const Counts& counts() const { return counts_; }
@@ -136,6 +149,7 @@ class Journal {
   // Writes all that is alive to a new file, forces it, and puts it in the old one's place.
   Status Rewrite();
   void Append(const JournalRecord& record);
+  void Note(const std::string& note, bool force);
   void CompactIfLarge();
   void Remember(const VoterEntry& entry);
   void WhenForced(uint64_t writes, std::function<void()> then);
@@ -161,6 +175,8 @@ class Journal {
   bool awaited_ = false;  // Votes have been written since the last force began.
   std::multimap<uint64_t, std::function<void()>> waiting_;  // For so many writes to be forced.
   std::function<void(ForcedNews)> tell_forced_;
+  Coverage coverage_;
+  bool bytes_lost_ = false;  // In the file that was loaded.
   Counts counts_;
   size_t live_bytes_at_rewrite_ = 0;
 };

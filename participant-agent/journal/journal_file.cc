@@ -6,6 +6,8 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <filesystem>
+#include <fstream>
 #include <utility>
 
 namespace assent::agent {
@@ -26,6 +28,18 @@ FileCalls& FileCalls::OfSystem() {
 
 JournalFile::JournalFile(std::string directory, std::string name, FileCalls& calls)
     : directory_(std::move(directory)), path_(directory_ + "/" + std::move(name)), calls_(calls) {}
+
+std::string JournalFile::BootId() const {
+  std::string id;
+  std::ifstream("/proc/sys/kernel/random/boot_id") >> id;
+  return id;
+}
+
+void JournalFile::MarkIncomplete() {
+  std::error_code error;  // A file system that refuses this can't record anything.
+  const auto size = std::filesystem::file_size(path_, error);
+  if (!error) std::filesystem::resize_file(path_, size + 1, error);
+}
 
 JournalFile::~JournalFile() {
   if (fd_ >= 0) ::close(fd_);

@@ -26,11 +26,13 @@ class JournalFile final : public JournalStore {
 
   // JournalStore
   const std::string& path() const override { return path_; }
+  std::string BootId() const override;
   Result<std::string> Read() override;
   size_t size() const override { return size_; }
   Status Replace(std::string_view bytes) override;
   bool unsure() const override { return unsure_; }
   Status Append(std::string_view bytes) override;
+  void MarkIncomplete() override;
   void Force(std::function<void(Status)> done) override;
   // OK too where the file system knows no such thing.
   Status Reserve() override;

@@ -26,7 +26,7 @@ inline constexpr size_t kJournalPayloadBytesMax = 32'768;
 enum class RecordType : uint8_t {
   kFormat = 1,       // kJournalFormat
   kAgentId = 2,      // Whose directory this is.
-  kIncarnation = 3,  // INC: 16 hex digits; one at each start.
+  kIncarnation = 3,  // INC: 16 hex digits; one at each start. A note may follow (coverage.h).
   kPin = 4,          // "cluster uuid incarnation(16 hex digits)"
   kWill = 5,         // A gid: about to commit it.
   kDone = 6,         // A gid: committed.

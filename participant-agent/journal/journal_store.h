@@ -19,6 +19,9 @@ class JournalStore {
   // For messages.
   virtual const std::string& path() const = 0;
 
+  // Changes whenever unforced bytes may have been lost. Empty: unknown.
+  virtual std::string BootId() const { return {}; }
+
   // All bytes, as an earlier process left them; empty if there are none.
   virtual Result<std::string> Read() = 0;
 
@@ -32,6 +35,10 @@ class JournalStore {
 
   // Not forced. After an error a part of it may stand at the end: then it takes no more.
   virtual Status Append(std::string_view bytes) = 0;
+
+  // A record could not be appended. Leaves a torn end, which needs no free space, so that the next
+  // process knows. Only Replace may follow.
+  virtual void MarkIncomplete() {}
 
   // Forces all that was appended so far, without waiting for it. `done` hears of it on any thread,
   // once.

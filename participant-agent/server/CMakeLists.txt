@@ -1,7 +1,7 @@
 # participant-agent/server: the shell around the cores. The driver needs neither gRPC nor .proto, so
 # that ThreadSanitizer can watch it and the simulator run it; what does is below.
 add_library(assent_agent_driver STATIC
-  agent_metrics.cc convert.cc driver.cc driver_app_held.cc driver_inspect.cc driver_link.cc driver_locks.cc driver_voters.cc driver_work.cc
+  agent_metrics.cc convert.cc driver.cc driver_app_held.cc driver_evidence.cc driver_inspect.cc driver_link.cc driver_locks.cc driver_voters.cc driver_work.cc
   voter_seats.cc)
 add_library(assent::agent_driver ALIAS assent_agent_driver)
 target_link_libraries(assent_agent_driver

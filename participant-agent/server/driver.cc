@@ -186,6 +186,7 @@ void Driver::Shutdown() {
   }
   openings_.clear();
   live_.clear();
+  journal_.Close();
 }
 
 Driver::Live* Driver::Find(const Gid& gid) {

@@ -89,6 +89,7 @@ class Driver final : private VoterSeats::Branches {
     std::set<std::string> roles;  // That this agent may finish for.
     RecoveryScan scan;
     std::set<Gid> unforgotten;  // As the table of witnesses had them: the group was asked.
+    std::set<Gid> witnessed;    // Rows of that table from other incarnations: they prove commits.
     LockWatch locks;
     bool works_long = false;  // One of its branches does, as LockWatch has it.
     std::optional<adapters::ProbeReport> report;
@@ -292,6 +293,11 @@ class Driver final : private VoterSeats::Branches {
   void On(ExaminationDone& event);
   void Query(Peer& peer, const link::QueryAsked& asked);
   void On(QueryNews& event);
+
+  // driver_evidence.cc: what the journal tells a leader.
+  std::vector<link::BranchFact> FactsFor(const link::InspectAsked& asked) const;
+  void ReportJournal(Peer& peer, const link::InspectAsked& asked);
+  void RepeatJournal(Peer& peer);
 
   // driver_voters.cc: votes in three-phase commits.
   void On(JournalForced& event) { journal_.Forced(event.news); }

@@ -96,6 +96,8 @@ void Driver::Enlisted(const Gid& gid, Opening& opening, Duration remaining) {
   Live& live = Track(gid, opening, remaining);
   Opening::Enlisting& enlisting = *opening.enlisting;
   live.app = SessionOf(enlisting.app_held);
+  journal_.Enlisted(gid);
+  if (live.app->finishes) journal_.AppFinishes(gid.bqual.resource);
   live.core = Branch::HeldBy({.finishes = live.app->finishes});
   const adapters::Kind& kind = KindOf(*opening.resource);
   enlisting.answer = EnlistAnswer{.gid = gid,
@@ -127,6 +129,7 @@ Driver::Live& Driver::AdoptAppHeld(const Gid& gid, Resource& resource, const App
   Live& live = live_[gid];
   live.resource = &resource;
   live.app = app;
+  if (app.finishes) journal_.AppFinishes(gid.bqual.resource);
   live.core = Branch::HeldBy({.finishes = app.finishes}, journal_.WordOn(gid));
   live.since = clock_.Now();
   ++resource.open;
@@ -135,6 +138,7 @@ Driver::Live& Driver::AdoptAppHeld(const Gid& gid, Resource& resource, const App
 
 void Driver::NoteAppHeld(Live& live, const AppHeldNews& app_held) {
   const AppSession app = SessionOf(app_held);
+  if (app.finishes) journal_.AppFinishes(live.resource->options.name);
   live.core.Hold({.finishes = app.finishes});
   if (!live.core.app_held()) return;
   if (!live.app.has_value() || live.app->connection_id.empty()) live.app = app;

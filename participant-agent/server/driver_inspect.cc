@@ -20,6 +20,7 @@ constexpr size_t kBranchesMax = 10;
 }  // namespace
 
 void Driver::Inspect(Peer& peer, const link::InspectAsked& asked) {
+  if (asked.journal) return ReportJournal(peer, asked);
   auto resource = resources_.find(asked.resource);
   if (resource == resources_.end()) {
     peer.out.inspected.push_back(
@@ -124,6 +125,17 @@ void Driver::On(ExaminationDone& event) {
   if (!event.tried.empty()) {
     resources_.at(event.tried).problem = checkup::FirstProblem(event.answer.checks);
     TellTrouble(event.tried);
+    const auto& served = resources_.at(event.tried).report;
+    if (served && !event.identities.empty() &&
+        std::ranges::count(event.identities, served->identity) == 0) {
+      event.answer.checks.push_back(
+          {.level = checkup::Level::kProblem,
+           .name = "identity",
+           .found = "the database was " + served->identity + " and is now " +
+                    event.identities.back() + ", so the agent does not serve it",
+           .remedy = "point the resource back, or restart the agent if the database was replaced "
+                     "on purpose"});
+    }
   }
   Peer* peer = PeerOf(event.from);
   if (peer != nullptr && peer->accepted) peer->out.examined.push_back(std::move(event.answer));

@@ -18,6 +18,9 @@ constexpr auto kProbePatience = std::chrono::seconds(2);
 // The coordinator's abort after a deadline may come so long before our own clock has it.
 constexpr auto kDeadlineNear = std::chrono::milliseconds(100);
 
+// A rollback that has failed for this long is reported as a problem of its resource.
+constexpr auto kRollbackPatience = std::chrono::seconds(5);
+
 // Of the cluster's coordinators.
 constexpr uint32_t kGroupsMax = 64;
 
@@ -107,7 +110,8 @@ void Driver::SayHello() {
             .inspects = true,
             .queries = true,
             .overrules = true,
-            .makes_tables = true};
+            .makes_tables = true,
+            .reports_journal = true};
   for (const ResourceOptions& resource : options_.resources) {
     hello_.configured.push_back(resource.name);
   }
@@ -234,6 +238,14 @@ void Driver::SetLeadership(Peer& peer, const link::LeadershipNews& leadership) {
   peer.term = leadership.term;
   if (peer.leader) {
     allegiance_.LeaderCame(peer.term, peer.group);
+    // An older leader does not say what it has issued, nor that applications finish branches.
+    if (leadership.next_seq.has_value()) {
+      journal_.LeaderSeen({.cluster = journal_.pin()->cluster,
+                           .incarnation = journal_.pin()->group_incarnation,
+                           .group = peer.group,
+                           .epoch = peer.term,
+                           .seq = *leadership.next_seq});
+    }
   }
   if (came && Leader(peer.group) == &peer) LeaderCame(peer);
 }
@@ -253,13 +265,7 @@ void Driver::LeaderCame(Peer& peer) {
       peer.out.inquiries.push_back({.gid = gid});
     }
   }
-  // The forget may have been lost too: whoever has logged END says it again.
-  for (const Gid& gid : journal_.AllDone()) {
-    if (LeaderOf(gid.gtrid) != &peer) continue;
-    const Live* live = Find(gid);
-    if (live != nullptr && !live->core.over()) continue;  // Listed again: it must be done again.
-    peer.out.finished.push_back({.gid = gid, .state = link::BranchState::kCommitted, .detail = ""});
-  }
+  RepeatJournal(peer);
   TellSeats(peer);
   for (const auto& [request_id, key] : registering_) SendRegister(openings_.at(key));
   for (auto& [name, resource] : resources_) {
@@ -273,6 +279,9 @@ void Driver::On(LinkSaid& event) {
   if (!peer.accepted) return;
   const AgentOutput& said = event.said;
   if (said.leadership.has_value()) SetLeadership(peer, *said.leadership);
+  for (const std::string& name : said.app_finished) {
+    if (resources_.contains(name)) journal_.AppFinishes(name);
+  }
   for (const link::RegisterAnswer& registered : said.registered) Registered(registered);
   for (const link::PrepareOrder& order : said.prepares) Prepare(peer, order);
   // A branch that is not known here may be over and forgotten since: only the latest leader knows.
@@ -359,6 +368,12 @@ void Driver::Finish(const link::FinishOrder& order) {
   if (order.commit && order.evidence.empty() && seats_.Has(gid) &&
       !journal_.EvidenceOf(gid).empty()) {
     return FinishWithOwnEvidence(order);
+  }
+  // An operator's order is for a branch that was just listed: memory must not answer it.
+  if (const Live* ended = Find(gid);
+      ended != nullptr && order.evidence.empty() && journal_.IsOfOtherIncarnation(gid.gtrid) &&
+      ended->core.phase() == Branch::Phase::kFinished && !ended->core.heuristic()) {
+    Erase(gid);
   }
   Live* live = Find(gid);
   if (live != nullptr) {
@@ -494,6 +509,7 @@ void Driver::Forget(const Gid& gid) {
   auto resource = resources_.find(gid.bqual.resource);
   if (resource != resources_.end() && resource->second.options.witness) {
     resource->second.unforgotten.erase(gid);
+    resource->second.witnessed.erase(gid);
     resource->second.database->Forget(gid);
   }
   ASSENT_FAILPOINT("agent.forget.after");
@@ -576,6 +592,11 @@ void Driver::SayReady(const std::string& name) {
 
 void Driver::TellTrouble(const std::string& name) {
   Resource& resource = resources_.at(name);
+  const auto stuck = std::ranges::find_if(live_, [&](const auto& one) {
+    const Live& live = one.second;
+    return live.resource == &resource && !live.core.rollback_error().empty() &&
+           clock_.Now() - live.since > kRollbackPatience;
+  });
   std::string trouble;
   if (!resource.refusal.empty()) {
     trouble = "it is not served: " + resource.refusal;
@@ -591,6 +612,8 @@ void Driver::TellTrouble(const std::string& name) {
               "; the agent's log names each, as committed_branch_missing";
   } else if (resource.scan.left_count() >= PreparedLimit(resource)) {
     trouble = "the database has no room for more prepared branches: see assentctl in-doubt list";
+  } else if (stuck != live_.end()) {
+    trouble = "an aborted branch can't be rolled back, and keeps its locks: see assentctl orphans";
   } else if (!resource.problem.empty()) {
     trouble = "when it was last tried: " + resource.problem + "; assentctl doctor " + name +
               " has the remedy, and tries it again";
@@ -702,6 +725,9 @@ void Driver::On(ResourceListed& event) {
   // Of a transaction that has ended the answer is a forget. One that has not is carried out, which
   // shows that the branch has committed.
   for (const Gid& gid : event.unforgotten) {
+    if (journal_.IsOfOtherIncarnation(gid.gtrid) && resource.witnessed.size() < kUnforgottenMax) {
+      resource.witnessed.insert(gid);
+    }
     Peer* leader = LeaderOf(gid.gtrid);
     if (leader == nullptr) continue;
     leader->out.inquiries.push_back({.gid = gid, .evidence = {}, .voter = true});

@@ -229,6 +229,8 @@ struct ExaminationDone {
   CoordinatorLink* from = nullptr;
   link::Examined answer;
   std::string tried{};  // The resource, if it was tried for real.
+  // Of the database that was reached, and of those that it has taken over from.
+  std::vector<std::string> identities{};
 };
 
 // From the query desk of a resource.

@@ -61,11 +61,17 @@ void Inspector::TellPosition(const Task& task) {
 
 void Inspector::Examine(const Task& task) {
   const Result<adapters::Examination> examined = manager_.Examine();
+  std::vector<std::string> identities;
+  if (examined.ok() && adapters::IsFit(examined->report)) {
+    identities = examined->report.predecessors;
+    identities.push_back(examined->report.identity);
+  }
   driver_.Post(ExaminationDone{.from = task.from,
                                .answer = {.request = task.id,
                                           .server = examined.ok() ? examined->report.server : "",
                                           .checks = adapters::Diagnose(examined)},
-                               .tried = task.resource});
+                               .tried = task.resource,
+                               .identities = std::move(identities)});
 }
 
 void Inspector::MakeTables(const Task& task) {

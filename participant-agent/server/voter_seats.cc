@@ -40,6 +40,11 @@ void VoterSeats::Vote(const link::VoteCast& vote, std::function<void()> send) {
 
 void VoterSeats::Ask(const link::VoterAsked& asked, const Answered& answered) {
   const Gid& gid = asked.gid;
+  // After a repin an operator decides from the accepted proposals, so they must not change.
+  if (journal_.IsOfOtherIncarnation(gid.gtrid) &&
+      !std::holds_alternative<quorum::Told>(asked.request)) {
+    return answered({gid, quorum::NoWord{}});
+  }
   auto seat = seats_.find(gid);
   // Nobody was told to forget what a coordinator still asks about.
   const bool unasked =
@@ -87,7 +92,7 @@ MonotonicTime VoterSeats::Tick(MonotonicTime now, bool led) {
   if (now < unled_since_ + kPatience) return unled_since_ + kPatience;
   MonotonicTime next = MonotonicTime::max();
   for (const auto& [gid, voter] : seats_) {
-    if (!voter.bound() || voter.outcome()) continue;
+    if (!voter.bound() || voter.outcome() || journal_.IsOfOtherIncarnation(gid.gtrid)) continue;
     const auto known = journal_.seats().find(gid);
     if (known == journal_.seats().end()) continue;
     auto [it, fresh] =
@@ -96,7 +101,7 @@ MonotonicTime VoterSeats::Tick(MonotonicTime now, bool led) {
   }
   std::vector<Gtrid> open;
   for (const auto& [gtrid, termination] : terminations_) {
-    if (!termination.outcome()) open.push_back(gtrid);
+    if (!termination.outcome() && !journal_.IsOfOtherIncarnation(gtrid)) open.push_back(gtrid);
   }
   for (const Gtrid& gtrid : open) {
     Termination& termination = terminations_.at(gtrid);

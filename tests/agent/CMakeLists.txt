@@ -1,6 +1,6 @@
 # What needs no gRPC, also under ThreadSanitizer.
 assent_test(NAME agent_core_test LABEL unit unsanitized COST 35 LIBS assent::agent_core assent::agent_driver assent::agent_journal
-  SOURCES allegiance_test.cc branch_test.cc coordinator_list_test.cc journal_disk_test.cc
+  SOURCES allegiance_test.cc branch_test.cc coordinator_list_test.cc coverage_test.cc journal_disk_test.cc
           journal_test.cc lock_watch_test.cc news_test.cc opened_gids_test.cc
           recovery_scan_test.cc replica_choice_test.cc session_shares_test.cc voter_seats_test.cc)
 
@@ -10,7 +10,7 @@ if(ASSENT_GRPC)
                         PRIVATE assent::warnings)
   assent_test(NAME agent_server_test LABEL unit COST 60
     LIBS assent_agent_test_support assent::test_scrape assent::test_support PkgConfig::HTTPLIB
-    SOURCES app_held_test.cc commit_test.cc early_prepare_test.cc finish_pool_test.cc kept_session_test.cc limits_test.cc link_test.cc
+    SOURCES app_held_test.cc commit_test.cc early_prepare_test.cc evidence_test.cc finish_pool_test.cc kept_session_test.cc limits_test.cc link_test.cc
             members_test.cc metrics_test.cc recovery_test.cc stream_test.cc trouble_test.cc
             witness_test.cc)
   assent_test(NAME agent_replicas_test LABEL unit LIBS assent::agent_server

@@ -341,6 +341,9 @@ Evidence FakeDatabase::EvidenceOf(const adapters::AppHeldBranch& branch) {
 
 FinishAnswer FakeDatabase::Finish(const Gid& gid, bool commit, const void* session,
                                   const Evidence& evidence, JournalWord word) {
+  if (!commit && refuses_rollbacks_) {
+    return {.finish = adapters::Finish::kRefused, .detail = "permission denied", .no_effect = true};
+  }
   MutexLock lock(mutex_);
   if (commit && fail_commits_ > 0) {
     --fail_commits_;

@@ -38,6 +38,7 @@ class FakeDatabase {
   void FailPrepares(int count, adapters::WorkError error) EXCLUDES(mutex_);
   void FailStarts(int count, adapters::WorkError error) EXCLUDES(mutex_);
   void FailCommits(int count, adapters::FinishAnswer answer) EXCLUDES(mutex_);
+  void RefuseRollbacks(bool refuse) { refuses_rollbacks_ = refuse; }
   // The next commits reach the database, but their answers are lost with the session.
   void LoseCommitAnswers(int count) EXCLUDES(mutex_);
   // The next cancels come when no statement happens to run.
@@ -131,6 +132,7 @@ class FakeDatabase {
   adapters::WorkError prepare_error_ GUARDED_BY(mutex_);
   int fail_commits_ GUARDED_BY(mutex_) = 0;
   adapters::FinishAnswer commit_answer_ GUARDED_BY(mutex_);
+  std::atomic<bool> refuses_rollbacks_ = false;
   int lose_commit_answers_ GUARDED_BY(mutex_) = 0;
   int lose_cancels_ GUARDED_BY(mutex_) = 0;
   adapters::ProbeReport report_ GUARDED_BY(mutex_){

@@ -54,6 +54,17 @@ class JournalDiskTest : public ::testing::Test {
   std::unique_ptr<Journal> journal_;
 };
 
+TEST_F(JournalDiskTest, ACommitThatCouldNotBeRecordedEndsTheCoverage) {
+  disk_.reserves = false;
+  ASSERT_TRUE(Open().ok());
+  journal_->LeaderSeen(GidNumber(0).gtrid);
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(journal_->coverage().complete_from().size(), 1u);
+  disk_.room = 0;
+  journal_->Will(GidNumber(1));
+  EXPECT_THAT(AfterDeath()->coverage().complete_from(), IsEmpty());
+}
+
 TEST_F(JournalDiskTest, BranchesThatWereBegunHaveTheirWordsOnAFullDisk) {
   ASSERT_TRUE(Open().ok());
   EXPECT_THAT(journal_->Trouble(), IsEmpty());

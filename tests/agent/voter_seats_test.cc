@@ -95,6 +95,14 @@ class VoterSeatsTest : public testing::Test {
   const Gid gid_ = GidNumber(1);
 };
 
+TEST_F(VoterSeatsTest, ARepinnedAgentJoinsNoBallotOfTheEarlierIncarnation) {
+  Life life(disk_, 1);
+  ASSERT_TRUE(life.seats().Bind(gid_, {{gid_.bqual, ""}}));
+  ASSERT_TRUE(life.journal().Pin({.cluster = "test", .uuid = "u", .group_incarnation = 2}).ok());
+  const auto answer = life.Ask(gid_, quorum::Accept{{kBallot, Value::kCommit}});
+  EXPECT_TRUE(answer && std::holds_alternative<quorum::NoWord>(*answer));
+}
+
 // docs/protocols.md 7.1, rules 1 to 3: a power cut must not take back what somebody has heard.
 TEST_F(VoterSeatsTest, VotesAndAnswersWaitForTheDisk) {
   Life life(disk_, 1);

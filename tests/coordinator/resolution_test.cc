@@ -100,6 +100,7 @@ TEST(Resolution, APersonMayCommitInstead) {
   EXPECT_EQ(Planned({hazard, committed}, all_the_same), "commit, -") << "nothing is broken";
   EXPECT_EQ(Planned({replaced}, commit), no) << "its work would be done twice";
   EXPECT_EQ(Planned({replaced}, all_the_same), no);
+  EXPECT_EQ(Planned({replaced, committed}), "roll back, -");
   // Against a decision only where he breaks atomicity.
   const KnownBranch aborted = Branch("pg", AgentAnswer::kAbort, Found::kPrepared);
   const KnownBranch decided = Branch("pg", AgentAnswer::kCommit, Found::kPrepared);

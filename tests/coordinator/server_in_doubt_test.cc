@@ -16,6 +16,7 @@ constexpr std::chrono::milliseconds kTooLong{2'001};
 class InDoubtTest : public DriverTest {
  protected:
   InDoubtTest() {
+    log_.Append(1, codec_.Encode(RecordSetRaised{kRecordSet}));
     Boot();
     pg_ = DialAgent("agent-pg", "pg", true);
     my_ = DialAgent("agent-my", "my", true);
@@ -32,6 +33,7 @@ class InDoubtTest : public DriverTest {
   Pending<A> Post(Call call) {
     Pending<A> pending;
     call.reply = pending.reply();
+    if constexpr (requires { call.by; }) call.by = {.who = "ops", .named = true};
     driver_->Post(std::move(call));
     Pump();
     return pending;
@@ -47,7 +49,8 @@ class InDoubtTest : public DriverTest {
     return gtrids;
   }
   Pending<ResolveAnswer> Resolve(const Gid& gid, const std::string& plan = "") {
-    return Post<ResolveCall, ResolveAnswer>({.gtrid = gid.gtrid, .only = gid.bqual, .plan = plan});
+    return Post<ResolveCall, ResolveAnswer>(
+        {.gtrid = gid.gtrid, .only = gid.bqual, .wish = {.known_outcome = true}, .plan = plan});
   }
 
   // The agent's database lists these; others that are asked about are not there.
@@ -244,7 +247,7 @@ TEST_F(InDoubtTest, APersonRollsAHazardBack) {
   Report(*pg_, gid, BranchState::kRolledBack);
   ASSERT_TRUE(done.answered());
   EXPECT_EQ(done->branches[0].state, BranchState::kRolledBack);
-  EXPECT_TRUE(pg_->ToldToForget(gid));
+  EXPECT_FALSE(pg_->ToldToForget(gid)) << "another branch may still need its evidence";
 
   auto forget = Forget(gid.gtrid, /*force=*/false);
   Answer(*pg_, {});

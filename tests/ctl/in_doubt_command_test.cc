@@ -94,6 +94,8 @@ class DoubtAdmin final : public v1::AdminService::Service {
     orphan->set_listed_by("stock_my");
     orphan->set_kind("mariadb");
     orphan->set_reason("begun before this group was restored or set up anew, and not on record");
+    orphan->mutable_advice()->set_action(v1::Advice::ROLL_BACK);
+    orphan->mutable_advice()->set_reason("no branch was committed");
 
     v1::ResolvedBranch* branch = plan.add_branches();
     branch->set_gid(GidOf(kHazard, "stock_my", 1));

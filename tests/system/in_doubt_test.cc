@@ -123,8 +123,9 @@ TEST_F(InDoubt, AnOrphanOfADeadGroupIsShownAndEnded) {
   EXPECT_EQ(forget.exit_code, 1);
   EXPECT_THAT(forget.output, HasSubstr("still lists branch " + gid));
 
-  EXPECT_THAT(Ctl("orphans --rollback " + gid, "no").output, HasSubstr("nothing was done"));
-  const Ran ended = Ctl("orphans --rollback " + gid, "rollback");
+  EXPECT_THAT(Ctl("orphans --known-outcome --reason test --rollback " + gid, "no").output,
+              HasSubstr("nothing was done"));
+  const Ran ended = Ctl("orphans --known-outcome --reason test --rollback " + gid, "rollback");
   EXPECT_EQ(ended.exit_code, 0) << ended.output;
   EXPECT_THAT(ended.output, HasSubstr("settled, and forgotten"));
   EXPECT_FALSE(InPostgres("orphan"));
@@ -150,7 +151,7 @@ TEST_F(InDoubt, EachBranchOfALostTransactionIsRolledBack) {
                          xid + "; XA PREPARE " + xid + "; END")
                   .ok());
   ASSERT_TRUE(WaitHazard(gtrid, 2));
-  const std::string how = "orphans --yes --reason 'the books say so' --rollback ";
+  const std::string how = "orphans --known-outcome --yes --reason 'the books say so' --rollback ";
   const Ran first = Ctl(how + in_postgres);
   EXPECT_EQ(first.exit_code, 0) << first.output;
   EXPECT_THAT(first.output, Not(HasSubstr("forgotten"))) << "MariaDB still lists the other";
@@ -183,7 +184,8 @@ TEST_F(InDoubt, AGtridWithASlipEndsNothing) {
     EXPECT_THAT(ran.output, HasSubstr("no database lists a prepared branch of it"));
   }
   EXPECT_EQ(PreparedNow(), 1);
-  EXPECT_EQ(Ctl("resolve " + meant + " --rollback --yes --reason test").exit_code, 0);
+  EXPECT_EQ(Ctl("resolve " + meant + " --known-outcome --rollback --yes --reason test").exit_code,
+            0);
 }
 
 }  // namespace

@@ -55,8 +55,10 @@ class Operators : public CtlTest {
 TEST_F(Operators, BothBranchesOfALostTransactionAreCommittedTogether) {
   const std::string gtrid = Lost(1, "found");
   EXPECT_EQ(Ctl("resolve " + gtrid).exit_code, 2) << "neither --commit nor --rollback";
-  EXPECT_NE(Ctl("resolve " + gtrid + " --commit", "rollback").exit_code, 0) << "another word";
-  CtlUntilDone("resolve " + gtrid + " --commit", "commit");
+  EXPECT_NE(
+      Ctl("resolve " + gtrid + " --commit --known-outcome --reason test", "rollback").exit_code, 0)
+      << "another word";
+  CtlUntilDone("resolve " + gtrid + " --commit --known-outcome --reason test", "commit");
   EXPECT_TRUE(InPostgres("found"));
   EXPECT_TRUE(InMariadb("found"));
   const json acts = CtlJson("audit list")["acts"];
@@ -77,7 +79,9 @@ TEST_F(Operators, BothBranchesOfALostTransactionAreCommittedTogether) {
 
 TEST_F(Operators, WhatOnlyMariadbHoldsHasAnAgeToo) {
   const std::string gtrid = Lost(40, "aged");
-  CtlUntilDone("orphans --rollback assent:" + gtrid + ":A.bank_pg.001.0001", "rollback");
+  CtlUntilDone(
+      "orphans --rollback assent:" + gtrid + ":A.bank_pg.001.0001 --known-outcome --reason test",
+      "rollback");
   const std::string all = "resolve --all --rollback --yes --reason test --older-than ";
   EXPECT_THAT(Ctl(all + "1h").output, HasSubstr("0 transactions"));
   EXPECT_EQ(PreparedNow(), 1);
@@ -117,8 +121,8 @@ TEST_F(Operators, AllThatIsLostEndsAtOnce) {
     ASSERT_TRUE(gtrid.ok()) << gtrid.status().ToString();
   }
   EXPECT_TRUE(WaitUntil([] { return CtlJson("orphans")["orphans"].size() == 2 * kLost; }));
-  const Ran ran =
-      Ctl("resolve --all --rollback --yes --reason 'the books say so'", "", seconds(120));
+  const Ran ran = Ctl("resolve --all --rollback --known-outcome --yes --reason 'the books say so'",
+                      "", seconds(120));
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
   EXPECT_THAT(ran.output, HasSubstr("150 ended, 0 left"));
   EXPECT_FALSE(InPostgres("lost 0"));
@@ -128,7 +132,7 @@ TEST_F(Operators, AllThatIsLostEndsAtOnce) {
 
 TEST_F(Operators, WhatAnotherBranchDidIsOverruledOnlyAloud) {
   const std::string gtrid = Lost(4, "torn");
-  const std::string how = "--yes --reason 'the bank has paid'";
+  const std::string how = "--known-outcome --yes --reason 'the bank has paid'";
   CtlUntilDone("orphans --rollback assent:" + gtrid + ":A.bank_pg.001.0001 " + how);
   const std::string commit = "resolve " + gtrid + " --commit " + how;
   const Ran refused = Ctl(commit);
@@ -252,7 +256,8 @@ class TwoOperators : public Operators {
 TEST_F(TwoOperators, NothingIsEndedBeforeBothHaveAskedForIt) {
   if (geteuid() != 0) GTEST_SKIP() << "only root can be somebody else";
   Lost(1, "asked");
-  const std::string all = "resolve --all --rollback --yes --reason 'the books say so'";
+  const std::string all =
+      "resolve --all --rollback --known-outcome --yes --reason 'the books say so'";
   Ran ran;
   EXPECT_TRUE(WaitUntil([&] {
     ran = Ctl(all);

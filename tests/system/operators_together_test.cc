@@ -40,7 +40,7 @@ class OperatorsTogether : public GroupTest {
     return gtrid.ok() ? *gtrid : "";
   }
   static CtlAnswer Resolve(const std::string& gtrid, const std::string& how) {
-    return Ctl({"resolve", gtrid, how, "--yes", "--reason", "the books say so"});
+    return Ctl({"resolve", gtrid, how, "--known-outcome", "--yes", "--reason", "the books say so"});
   }
   // Again and again, since databases may be slow, or nobody leads for a moment.
   static void ResolveUntilDone(const std::string& gtrid, const std::string& how) {

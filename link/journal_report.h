@@ -1,0 +1,43 @@
+// What an agent knows about transactions whose decision the coordinator has lost
+// (docs/protocols.md 10.1).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "quorum/ballot.h"
+
+namespace assent::link {
+
+struct BranchFact {
+  // The numbers are those of assent.v1.BranchFact.Kind.
+  enum class Kind : uint8_t {
+    kExists = 1,
+    kCommitOrdered = 2,
+    kCommitted = 3,
+    kAcceptedCommit = 4,
+    kAcceptedAbort = 5,
+    kRollbackFails = 6,
+  };
+
+  Gid gid;
+  Kind kind = Kind::kExists;
+  quorum::Ballot ballot{};  // Of an accepted proposal.
+  std::string detail{};     // The database's error, with kRollbackFails.
+
+  bool operator==(const BranchFact&) const = default;
+};
+
+struct JournalReport {
+  std::vector<BranchFact> facts{};
+  // For each incarnation of a group, the first transaction from which no record is missing.
+  std::vector<Gtrid> complete_from{};
+  // Resources on which applications commit branches themselves, which no journal records.
+  std::vector<std::string> app_finished{};
+
+  bool operator==(const JournalReport&) const = default;
+};
+
+}  // namespace assent::link
