@@ -149,6 +149,12 @@ namespace assent {
   X(kRestoreNamedEarly, "restore_named_early")             /* etcd: a group before its state */    \
   X(kRestoreNamedBlindly, "restore_named_blindly")         /* etcd: whose pieces are gone */       \
   X(kRestoreSweepsLate, "restore_sweeps_late")             /* etcd: a later attempt's pieces */    \
+  /* Resolution of lost decisions: 10.1. */                                                        \
+  X(kAdviceIgnoresMissing, "advice_ignores_missing")                                               \
+  X(kAdviceIgnoresJournalGap, "advice_ignores_journal_gap")                                        \
+  X(kAdviceIgnoresApplications, "advice_ignores_applications")                                     \
+  X(kAdviceCommitsUnproven, "advice_commits_unproven")                                             \
+  X(kRestoreForgetsCommits, "restore_forgets_commits")                                             \
   /* Files: txlog/storage and what joins it to the log. */                                         \
   X(kForceSkipped, "force_skipped")                       /* written taken for durable */          \
   X(kFailedForceIgnored, "failed_force_ignored")          /* goes on after a failed fsync */       \

@@ -6,6 +6,7 @@
 #include <cctype>
 #include <charconv>
 #include <chrono>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -265,7 +266,9 @@ Status CheckResource(const std::string& name) {
 }
 
 int Fail(const Status& status, std::ostream& err) {
-  err << "assentctl: " << status.message() << "\n";
+  // A message may quote a database or a client. Some have several lines.
+  std::istringstream lines("assentctl: " + status.message());
+  for (std::string line; std::getline(lines, line);) err << Visible(line) << "\n";
   return status.code() == Code::kInvalidArgument ? kExitUsage : kExitError;
 }
 

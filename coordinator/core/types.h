@@ -77,6 +77,7 @@ struct Decision {
   // one may be prepared somewhere, and no attempt of theirs is ever to be committed.
   std::vector<uint32_t> voided_readers{};
   std::string label{};  // Empty: none, or the group keeps none.
+  uint64_t at_ms = 0;   // When it was proposed, since 1970; 0: not recorded.
 
   bool operator==(const Decision&) const = default;
 };

@@ -2,6 +2,7 @@
 // not answer in time.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -40,7 +41,12 @@ class AgentQuestions {
                               UnaskedResource* unasked) {
     unasked->reason = "no agent of it is connected";
     for (auto& [id, link] : node_.agents.links()) {
-      if (!link.Serves(resource)) continue;
+      if (!link.Serves(resource)) {
+        if (std::ranges::count(link.hello.configured, resource) == 0) continue;
+        unasked->agent = link.hello.agent_id;
+        unasked->reason = "its agent has not served it yet";
+        continue;
+      }
       if (link.hello.*able) return &link;
       unasked->agent = link.hello.agent_id;
       unasked->reason = "its agent is of an older version, which can't be asked";

@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "base/rpc/list_limits.h"
+#include "base/rpc/status.h"
+
 namespace assent::coordinator {
 
 std::shared_ptr<ClientStream> ClientStream::Make(Drivers& drivers, std::string client, Gone gone) {
@@ -11,12 +14,15 @@ std::shared_ptr<ClientStream> ClientStream::Make(Drivers& drivers, std::string c
   return stream;
 }
 
-void ClientStream::Start() { StartRead(&incoming_); }
+void ClientStream::Start() { StartRead(&encoded_); }
 
 // ---- Reading ------------------------------------------------------------------------------------
 
 void ClientStream::OnReadDone(bool ok) {
   if (!ok) return End(grpc::Status::OK);
+  const Status decoded = rpc::DecodeRequest(encoded_, &incoming_);
+  encoded_.Clear();
+  if (!decoded.ok()) return End(rpc::ToGrpc(decoded));
   Introduce(incoming_.client());
   for (const v1::ClientCall& call : incoming_.calls()) Read(call);
   Post();
@@ -26,7 +32,7 @@ void ClientStream::OnReadDone(bool ok) {
     MutexLock lock(mutex_);
     if (ended_) return;
   }
-  StartRead(&incoming_);
+  StartRead(&encoded_);
 }
 
 // ---- Writing ------------------------------------------------------------------------------------

@@ -15,7 +15,7 @@
 namespace assent::coordinator {
 
 // Owns itself, together with the calls that are still to be answered. Thread-safe.
-class ClientStream final : public grpc::ServerBidiReactor<v1::ClientCalls, v1::ClientAnswers>,
+class ClientStream final : public grpc::ServerBidiReactor<grpc::ByteBuffer, v1::ClientAnswers>,
                            public Conversation {
  public:
   // Answers that wait for a client that reads none; then its stream is ended.
@@ -45,7 +45,8 @@ class ClientStream final : public grpc::ServerBidiReactor<v1::ClientCalls, v1::C
   void End(const grpc::Status& status) EXCLUDES(mutex_);
 
   const Gone gone_;
-  v1::ClientCalls incoming_;    // Of the read that is under way, then of its callback.
+  grpc::ByteBuffer encoded_;    // Of the read that is under way.
+  v1::ClientCalls incoming_;    // Of its callback.
   v1::ClientAnswers outgoing_;  // Of the write that is under way.
 
   Mutex mutex_;

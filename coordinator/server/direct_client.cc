@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "base/rpc/list_limits.h"
 #include "base/rpc/stack_arena.h"
+#include "base/rpc/status.h"
 #include "coordinator/server/conversation.h"
 
 namespace assent::coordinator {
@@ -35,6 +37,10 @@ class DirectClient final : public direct::Handler {
 
   void Take(std::span<const direct::Frame> frames) override {
     for (const direct::Frame& frame : frames) {
+      if (Status s = rpc::CheckLists(frame.payload, *v1::ClientCall::descriptor()); !s.ok()) {
+        connection_->AddError(direct::Kind::kError, frame.id, rpc::ToGrpc(s));
+        continue;
+      }
       rpc::StackArena arena;
       auto& call = arena.Make<v1::ClientCall>();
       if (frame.kind != direct::Kind::kMessage || !Parse(frame, &call)) {

@@ -14,6 +14,8 @@ namespace assent::coordinator {
 struct Limits {
   // Random bits, for the incarnation of a new group.
   std::function<uint64_t()> draw = SystemRandom64;
+  // Milliseconds since 1970, for log_time.h. Null: records carry no time.
+  std::function<uint64_t()> wall_ms{};
   // ACTIVE, PREPARING and PROPOSED ones; beyond it Begin answers RESOURCE_EXHAUSTED.
   size_t live_transactions_max = 10'000;
   // Calls of clients that wait for the driver thread; beyond it RESOURCE_EXHAUSTED.

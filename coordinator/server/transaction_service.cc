@@ -118,8 +118,16 @@ grpc::ServerUnaryReactor* TransactionService::ListPast(grpc::CallbackServerConte
   return ServeGroup(drivers_, context, *request, reply);
 }
 
-grpc::ServerBidiReactor<v1::ClientCalls, v1::ClientAnswers>* TransactionService::Converse(
-    grpc::CallbackServerContext* context) {
+// Converse receives its messages encoded, so that their lists are counted before they are decoded.
+TransactionService::TransactionService(Drivers& drivers) : drivers_(drivers) {
+  const auto* service = v1::ClientCalls::descriptor()->file()->service(0);
+  MarkMethodRawCallback(
+      service->FindMethodByName("Converse")->index(),
+      new grpc::internal::CallbackBidiHandler<grpc::ByteBuffer, v1::ClientAnswers>(
+          [this](grpc::CallbackServerContext* context) { return OpenStream(context); }));
+}
+
+ClientStream* TransactionService::OpenStream(grpc::CallbackServerContext* context) {
   auto stream = ClientStream::Make(drivers_, rpc::ClientOf(*context),
                                    [this](const std::shared_ptr<ClientStream>& gone) {
                                      MutexLock lock(mutex_);

@@ -15,7 +15,7 @@ namespace assent::coordinator {
 class TransactionService final : public v1::TransactionService::CallbackService {
  public:
   // `drivers` must outlive this object, and it the gRPC server.
-  explicit TransactionService(Drivers& drivers) : drivers_(drivers) {}
+  explicit TransactionService(Drivers& drivers);
 
   grpc::ServerUnaryReactor* Begin(grpc::CallbackServerContext* context,
                                   const v1::BeginRequest* request, v1::BeginReply* reply) override;
@@ -41,8 +41,6 @@ class TransactionService final : public v1::TransactionService::CallbackService 
   grpc::ServerUnaryReactor* ListPast(grpc::CallbackServerContext* context,
                                      const v1::ListPastRequest* request,
                                      v1::ListPastReply* reply) override;
-  grpc::ServerBidiReactor<v1::ClientCalls, v1::ClientAnswers>* Converse(
-      grpc::CallbackServerContext* context) override EXCLUDES(mutex_);
   grpc::ServerWriteReactor<v1::AttendReply>* Attend(grpc::CallbackServerContext* context,
                                                     const v1::AttendRequest* request) override;
 
@@ -50,6 +48,9 @@ class TransactionService final : public v1::TransactionService::CallbackService 
   void CloseStreams() EXCLUDES(mutex_);
 
  private:
+  // Serves Converse.
+  ClientStream* OpenStream(grpc::CallbackServerContext* context) EXCLUDES(mutex_);
+
   Drivers& drivers_;
   Mutex mutex_;
   bool closed_ GUARDED_BY(mutex_) = false;

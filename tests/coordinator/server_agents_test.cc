@@ -101,7 +101,7 @@ TEST_F(AgentsTest, WhatAnAgentCantServeIsShown) {
   EXPECT_TRUE(GetStatus().resources.at(0).troubles.empty());
 }
 
-TEST_F(AgentsTest, AResourceIsMissedUntilItsAgentComesBackWithoutIt) {
+TEST_F(AgentsTest, AResourceIsMissedEvenIfItsAgentComesBackWithoutIt) {
   Boot();
   AgentHello hello = Hello("a");
   hello.configured = {"pg"};
@@ -112,8 +112,9 @@ TEST_F(AgentsTest, AResourceIsMissedUntilItsAgentComesBackWithoutIt) {
   hello.resources[0].name = "new";
   hello.configured = {"new"};
   agent = Dial(hello);
-  ASSERT_EQ(GetStatus().resources.size(), 1u);
+  ASSERT_EQ(GetStatus().resources.size(), 2u);
   EXPECT_EQ(GetStatus().resources[0].name, "new");
+  EXPECT_EQ(GetStatus().resources[1].agents, 0u);
 }
 
 TEST_F(AgentsTest, TheSameAgentDialsAgainAtOnce) {

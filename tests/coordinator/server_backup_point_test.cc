@@ -46,7 +46,7 @@ class BackupPointTest : public DriverTest {
   Pending<ResolveAnswer> CommitByHand(const Gid& gid, const std::string& plan) {
     Pending<ResolveAnswer> pending;
     driver_->Post(ResolveCall{.gtrid = gid.gtrid,
-                              .wish = {.commit = true},
+                              .wish = {.commit = true, .known_outcome = true},
                               .plan = plan,
                               .reply = pending.reply(),
                               .by = {.who = "anna", .named = true, .at_ms = 1'000}});
@@ -212,9 +212,10 @@ TEST_F(BackupPointTest, NamesTheDatabasesThatAreNotPartOfIt) {
   for (const UnaskedResource& one : point->unasked) {
     unasked.push_back(one.resource + ": " + one.reason);
   }
-  EXPECT_THAT(unasked, ElementsAre("my: no agent of it is connected",
-                                   "pg: its agent is of an older version, which can't be asked",
-                                   "third: its agent has not served it yet"));
+  EXPECT_THAT(unasked, testing::UnorderedElementsAre(
+                           "my: no agent of it is connected",
+                           "pg: its agent is of an older version, which can't be asked",
+                           "third: its agent has not served it yet"));
 }
 
 TEST_F(BackupPointTest, NoCommitWaitsUntilItIsTooLate) {

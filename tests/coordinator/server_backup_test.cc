@@ -184,18 +184,18 @@ TEST_F(BackupTest, ARestoredGroupFinishesWhatItsBackupDecided) {
   EXPECT_EQ(Get(fresh.gtrid)->outcome, Outcome::kCommitted);
 }
 
-TEST_F(BackupTest, AnAgentThatSaysDoneOfTheLostTimeMayForget) {
+TEST_F(BackupTest, AnAgentKeepsACommitThatTheBackupLacks) {
   Boot();
   auto backup = Backup();
   const Pair later = Committed();
   GoOnFrom(*backup);
   Report(*pg_, later.pg);
-  EXPECT_TRUE(pg_->ToldToForget(later.pg));
+  EXPECT_FALSE(pg_->ToldToForget(later.pg));
   EXPECT_NE(Get(later.gtrid)->state, ViewState::kHeuristic) << "nobody has a question";
 }
 
-// It proves to the operator how the other branch, whose outcome nobody knows, has to end.
-TEST_F(BackupTest, ADoneOfTheLostTimeStandsBesideTheHazard) {
+// A heuristic commit would tell the operator to undo the branch.
+TEST_F(BackupTest, ACommitThatTheBackupLacksIsNotRecordedAsHeuristic) {
   Boot();
   auto backup = Backup();
   const Pair later = Committed();
@@ -204,9 +204,9 @@ TEST_F(BackupTest, ADoneOfTheLostTimeStandsBesideTheHazard) {
   Report(*pg_, later.pg);
   auto view = Get(later.gtrid);
   ASSERT_EQ(view.code(), Code::kOk);
-  ASSERT_EQ(view->branches.size(), 2u);
+  ASSERT_EQ(view->branches.size(), 1u);
   Report(*pg_, later.pg);
-  EXPECT_TRUE(pg_->ToldToForget(later.pg));
+  EXPECT_FALSE(pg_->ToldToForget(later.pg));
 }
 
 TEST_F(BackupTest, AnAgentOfTheGroupBeforeIsRefused) {

@@ -41,6 +41,7 @@ class OperatorsTest : public DriverTest {
                                  const std::string& who, bool commit = false) {
     ResolveCall call{.gtrid = gid.gtrid, .wish = {.commit = commit}, .plan = plan, .by = By(who)};
     call.wish.break_atomicity = break_atomicity_;
+    call.wish.known_outcome = true;
     call.by.named = who != kUnnamed;
     auto answer = Post<ResolveAnswer>(std::move(call));
     for (const link::InspectAsked& asked : std::exchange(agent.told.inspects, {})) {
@@ -228,6 +229,7 @@ TEST_F(OperatorsTest, ServicesLeaveNoRecordNorDoesAnybodyWithoutAudit) {
   auto shown = Post<ActsAnswer>(ActsCall{});
   EXPECT_TRUE(shown->acts.empty());
   EXPECT_FALSE(shown->audit);
+  Connect("agent-pg", {"pg"});
   auto pause = Post<PauseAnswer>(PauseCall{.resource = "pg", .by = By("anna")});
   ASSERT_TRUE(pause.refused());
   EXPECT_THAT(pause.refusal().status.message(), HasSubstr("audit = true"));
@@ -320,7 +322,7 @@ TEST_F(OperatorsTest, APersonMayCommitAHazard) {
   Report(*pg, gid);
   ASSERT_TRUE(done.answered());
   EXPECT_EQ(done->branches.at(0).state, BranchState::kCommitted);
-  EXPECT_TRUE(pg->ToldToForget(gid));
+  EXPECT_FALSE(pg->ToldToForget(gid)) << "another branch may still need its evidence";
   const std::vector<acts::Act> acts = Acts();
   ASSERT_EQ(acts.size(), 2u);
   EXPECT_THAT(acts[1].found, HasSubstr("commit A.pg.001.0001"));

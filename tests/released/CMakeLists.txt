@@ -11,10 +11,10 @@ if(ASSENT_GRPC)
   assent_test(NAME api_growth_test LABEL unit SOURCES api_growth.cc api_growth_test.cc
     LIBS assent::test_support protobuf::libprotobuf)
   assent_test(NAME released_test LABEL db default COST 30
-    SOURCES offers_test.cc private_network.cc stored_data_test.cc
+    SOURCES offers_test.cc offline_backup_test.cc private_network.cc stored_data_test.cc
     LIBS assent::agent_journal assent::client assent::proto assent::test_doc_page assent::test_support
          nlohmann_json::nlohmann_json
     PROGRAMS assentd assent_agent assentctl released_programs)
   assent_test(NAME upgrade_test LABEL upgrade SOURCES upgrade_test.cc
-    LIBS assent::test_bank PROGRAMS assentd assent_agent)
+    LIBS assent::test_bank PROGRAMS assentd assent_agent assentctl)
 endif()

@@ -14,7 +14,7 @@ if(ASSENT_GRPC)
                   assent::link_metrics assent::proto assent::rpc PkgConfig::LIBPQXX mysqlcppconn
     PROGRAMS ${programs} bank_transfer)
 
-  assent_test(NAME in_doubt_test LABEL db SOURCES in_doubt_test.cc
+  assent_test(NAME in_doubt_test LABEL db SOURCES in_doubt_test.cc lost_decision_test.cc
     LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   assent_test(NAME deadlock_test LABEL db SOURCES deadlock_test.cc small_house.cc
@@ -58,8 +58,8 @@ if(ASSENT_GRPC)
     LIBS assent::test_support assent::test_doc_page assent::client PROGRAMS ${programs})
 
   # Calls over HTTP.
-  assent_test(NAME http_calls_test LABEL db SOURCES http_doc_test.cc http_group_test.cc http_locks_test.cc
-    LIBS assent::test_support assent::test_doc_page assent::client nlohmann_json::nlohmann_json
+  assent_test(NAME http_calls_test LABEL db memory SOURCES http_doc_test.cc http_group_test.cc http_locks_test.cc port_limits_test.cc
+    LIBS assent::direct assent::test_scrape assent::test_support assent::test_doc_page assent::client nlohmann_json::nlohmann_json
     PROGRAMS ${programs})
 
   # Groups of coordinators as real processes: kills, freezes, partitions, members.
@@ -71,10 +71,10 @@ if(ASSENT_GRPC)
   assent_chaos_test(NAME group_test COST 400
     SOURCES backup_fixture.cc engine_move_test.cc frozen_node_test.cc group_backup_load_test.cc group_backup_test.cc
             group_failover_test.cc
-            group_members_test.cc group_partition_test.cc group_refusals_test.cc lost_transaction.cc
+            group_members_test.cc group_partition_test.cc group_refusals_test.cc lost_majority_test.cc lost_transaction.cc
     LIBS assent_test_group assent::rpc assent::test_doc_page nlohmann_json::nlohmann_json
     PROGRAMS ${programs})
-  assent_test(NAME operators_together_test LABEL db SOURCES lost_transaction.cc operators_together_test.cc
+  assent_test(NAME operators_together_test LABEL db SOURCES catalog_test.cc lost_transaction.cc operators_together_test.cc
     LIBS assent_test_group nlohmann_json::nlohmann_json PROGRAMS ${programs})
   assent_chaos_test(NAME groups_test SOURCES backup_fixture.cc groups_test.cc
     LIBS assent_test_group assent::coordinator_core assent::test_doc_page nlohmann_json::nlohmann_json
@@ -84,10 +84,18 @@ if(ASSENT_GRPC)
   assent_test(NAME etcd_engine_test LABEL chaos COST 250
     SOURCES etcd_engine_test.cc etcd_health_test.cc etcd_partition_test.cc etcd_user_test.cc
     LIBS assent_test_group nlohmann_json::nlohmann_json PROGRAMS ${programs})
-  assent_test(NAME console_test LABEL chaos SOURCES console_test.cc
+  assent_test(NAME console_test LABEL chaos COST 400 SOURCES console_test.cc health_views_test.cc
     LIBS assent_test_group assent::test_browser PROGRAMS ${programs})
   assent_test(NAME locks_test LABEL chaos SOURCES locks_test.cc
     LIBS assent::test_scrape assent::test_support assent::client PROGRAMS ${programs})
+
+  # Behind a real nginx.
+  add_library(assent_slow_send SHARED ${PROJECT_SOURCE_DIR}/tests/support/slow_send.cc)
+  set_target_properties(assent_slow_send PROPERTIES
+    LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  target_link_libraries(assent_slow_send PRIVATE assent::warnings)
+  assent_test(NAME nginx_test LABEL chaos SOURCES nginx_test.cc
+    LIBS assent::test_support assent::test_doc_page assent::client PROGRAMS assentd assent_agent assent_slow_send)
 
   # Under a real Prometheus.
   add_library(assent_slow_disk SHARED ${PROJECT_SOURCE_DIR}/tests/support/slow_disk.cc)

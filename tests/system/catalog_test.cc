@@ -33,8 +33,8 @@ TEST_F(DurableCatalogTest, EveryCommandNamesTheDatabaseUntilItIsRemoved) {
       {"ask", "SELECT 1 AS n", "--reduce", "sum", "--consistent"}};
   for (const char* group : {"0", "1"})
     Await({"--group", group, "resource", "remove", name}, 1, "is connected");
-  House().mariadb_agent().Kill();
-  for (auto& node : House().coordinators()) node->Kill();
+  House().mariadb_agent().Kill9();
+  for (auto& node : House().coordinators()) node->Kill9();
   for (auto& node : House().coordinators()) ASSERT_TRUE(node->Start().ok());
   for (const auto& command : commands) Await(command, 3, name);
   Await({"resource", "remove", name}, 0);

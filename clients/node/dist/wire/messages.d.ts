@@ -376,6 +376,7 @@ export interface AgentStatus {
     version: string;
     connectedMs: Integer64;
     resources: string[];
+    drained: boolean;
 }
 export declare const AgentStatus: Message<AgentStatus>;
 export interface AgentTrouble {
@@ -394,6 +395,9 @@ export interface ResourceStatus {
     pauseReason: string;
     pausedAtMs: Integer64;
     troubles: AgentTrouble[];
+    oldestPendingMs: Integer64;
+    oldestUndecidedMs: Integer64;
+    absentAgents: string[];
 }
 export declare const ResourceStatus: Message<ResourceStatus>;
 export interface LogServer {
@@ -434,6 +438,7 @@ export interface GetStatusReply {
     leader: boolean;
     appliedIndex: Integer64;
     uptimeMs: Integer64;
+    readableRecordSet: number;
     agents: AgentStatus[];
     resources: ResourceStatus[];
     liveTransactions: Integer64;
@@ -445,6 +450,8 @@ export interface GetStatusReply {
     clockMs: Integer64;
     groups: number;
     retired: boolean;
+    catalogIncomplete: string;
+    lastBackupMs: Integer64;
 }
 export declare const GetStatusReply: Message<GetStatusReply>;
 export declare const GetStatus: Method<GetStatusRequest, GetStatusReply>;

@@ -446,6 +446,7 @@ exports.AgentStatus = new codec_js_1.Message('AgentStatus', [
     [3, 'version', 'string', 'single'],
     [4, 'connectedMs', 'uint64', 'single'],
     [5, 'resources', 'string', 'repeated'],
+    [6, 'drained', 'bool', 'single'],
 ]);
 exports.AgentTrouble = new codec_js_1.Message('AgentTrouble', [
     [1, 'agentId', 'string', 'single'],
@@ -462,6 +463,9 @@ exports.ResourceStatus = new codec_js_1.Message('ResourceStatus', [
     [8, 'pauseReason', 'string', 'single'],
     [9, 'pausedAtMs', 'uint64', 'single'],
     [10, 'troubles', exports.AgentTrouble, 'repeated'],
+    [11, 'oldestPendingMs', 'uint64', 'single'],
+    [12, 'oldestUndecidedMs', 'uint64', 'single'],
+    [13, 'absentAgents', 'string', 'repeated'],
 ]);
 exports.LogServer = new codec_js_1.Message('LogServer', [
     [1, 'address', 'string', 'single'],
@@ -502,6 +506,7 @@ exports.GetStatusReply = new codec_js_1.Message('GetStatusReply', [
     [8, 'leader', 'bool', 'single'],
     [9, 'appliedIndex', 'uint64', 'single'],
     [10, 'uptimeMs', 'uint64', 'single'],
+    [40, 'readableRecordSet', 'uint32', 'single'],
     [11, 'agents', exports.AgentStatus, 'repeated'],
     [12, 'resources', exports.ResourceStatus, 'repeated'],
     [13, 'liveTransactions', 'uint64', 'single'],
@@ -513,6 +518,8 @@ exports.GetStatusReply = new codec_js_1.Message('GetStatusReply', [
     [19, 'clockMs', 'uint64', 'single'],
     [20, 'groups', 'uint32', 'single'],
     [21, 'retired', 'bool', 'single'],
+    [22, 'catalogIncomplete', 'string', 'single'],
+    [23, 'lastBackupMs', 'uint64', 'single'],
 ]);
 exports.GetStatus = {
     path: '/assent.v1.AdminService/GetStatus', name: 'GetStatus', request: exports.GetStatusRequest, reply: exports.GetStatusReply,

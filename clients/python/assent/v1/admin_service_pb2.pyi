@@ -28,18 +28,20 @@ class AddMemberRequest(_message.Message):
     def __init__(self, id: _Optional[int] = ..., peer_address: _Optional[str] = ..., address: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
 
 class AgentStatus(_message.Message):
-    __slots__ = ["agent_id", "connected_ms", "peer", "resources", "version"]
+    __slots__ = ["agent_id", "connected_ms", "drained", "peer", "resources", "version"]
     AGENT_ID_FIELD_NUMBER: _ClassVar[int]
     CONNECTED_MS_FIELD_NUMBER: _ClassVar[int]
+    DRAINED_FIELD_NUMBER: _ClassVar[int]
     PEER_FIELD_NUMBER: _ClassVar[int]
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     agent_id: str
     connected_ms: int
+    drained: bool
     peer: str
     resources: _containers.RepeatedScalarFieldContainer[str]
     version: str
-    def __init__(self, agent_id: _Optional[str] = ..., peer: _Optional[str] = ..., version: _Optional[str] = ..., connected_ms: _Optional[int] = ..., resources: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, agent_id: _Optional[str] = ..., peer: _Optional[str] = ..., version: _Optional[str] = ..., connected_ms: _Optional[int] = ..., resources: _Optional[_Iterable[str]] = ..., drained: bool = ...) -> None: ...
 
 class AgentTrouble(_message.Message):
     __slots__ = ["agent_id", "problem"]
@@ -104,6 +106,16 @@ class BackupPointRequest(_message.Message):
 class BackupRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
+
+class ConfirmResourcesReply(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class ConfirmResourcesRequest(_message.Message):
+    __slots__ = ["reason"]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    reason: str
+    def __init__(self, reason: _Optional[str] = ...) -> None: ...
 
 class DatabasePosition(_message.Message):
     __slots__ = ["kind", "position", "resource", "server"]
@@ -194,10 +206,11 @@ class GetMetricsRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class GetStatusReply(_message.Message):
-    __slots__ = ["agents", "api_address", "applied_index", "checks", "clock_ms", "cluster", "cluster_uuid", "group", "group_incarnation", "groups", "heuristic_transactions", "leader", "live_transactions", "log", "node", "resources", "retired", "term", "unfinished_transactions", "uptime_ms", "version"]
+    __slots__ = ["agents", "api_address", "applied_index", "catalog_incomplete", "checks", "clock_ms", "cluster", "cluster_uuid", "group", "group_incarnation", "groups", "heuristic_transactions", "last_backup_ms", "leader", "live_transactions", "log", "node", "readable_record_set", "resources", "retired", "term", "unfinished_transactions", "uptime_ms", "version"]
     AGENTS_FIELD_NUMBER: _ClassVar[int]
     API_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     APPLIED_INDEX_FIELD_NUMBER: _ClassVar[int]
+    CATALOG_INCOMPLETE_FIELD_NUMBER: _ClassVar[int]
     CHECKS_FIELD_NUMBER: _ClassVar[int]
     CLOCK_MS_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
@@ -206,10 +219,12 @@ class GetStatusReply(_message.Message):
     GROUP_FIELD_NUMBER: _ClassVar[int]
     GROUP_INCARNATION_FIELD_NUMBER: _ClassVar[int]
     HEURISTIC_TRANSACTIONS_FIELD_NUMBER: _ClassVar[int]
+    LAST_BACKUP_MS_FIELD_NUMBER: _ClassVar[int]
     LEADER_FIELD_NUMBER: _ClassVar[int]
     LIVE_TRANSACTIONS_FIELD_NUMBER: _ClassVar[int]
     LOG_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
+    READABLE_RECORD_SET_FIELD_NUMBER: _ClassVar[int]
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
     RETIRED_FIELD_NUMBER: _ClassVar[int]
     TERM_FIELD_NUMBER: _ClassVar[int]
@@ -219,6 +234,7 @@ class GetStatusReply(_message.Message):
     agents: _containers.RepeatedCompositeFieldContainer[AgentStatus]
     api_address: str
     applied_index: int
+    catalog_incomplete: str
     checks: _containers.RepeatedCompositeFieldContainer[_inspection_pb2.Check]
     clock_ms: int
     cluster: str
@@ -227,31 +243,35 @@ class GetStatusReply(_message.Message):
     group_incarnation: int
     groups: int
     heuristic_transactions: int
+    last_backup_ms: int
     leader: bool
     live_transactions: int
     log: LogStatus
     node: str
+    readable_record_set: int
     resources: _containers.RepeatedCompositeFieldContainer[ResourceStatus]
     retired: bool
     term: int
     unfinished_transactions: int
     uptime_ms: int
     version: str
-    def __init__(self, version: _Optional[str] = ..., cluster: _Optional[str] = ..., cluster_uuid: _Optional[str] = ..., group: _Optional[int] = ..., group_incarnation: _Optional[int] = ..., node: _Optional[str] = ..., term: _Optional[int] = ..., leader: bool = ..., applied_index: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., agents: _Optional[_Iterable[_Union[AgentStatus, _Mapping]]] = ..., resources: _Optional[_Iterable[_Union[ResourceStatus, _Mapping]]] = ..., live_transactions: _Optional[int] = ..., unfinished_transactions: _Optional[int] = ..., heuristic_transactions: _Optional[int] = ..., log: _Optional[_Union[LogStatus, _Mapping]] = ..., api_address: _Optional[str] = ..., checks: _Optional[_Iterable[_Union[_inspection_pb2.Check, _Mapping]]] = ..., clock_ms: _Optional[int] = ..., groups: _Optional[int] = ..., retired: bool = ...) -> None: ...
+    def __init__(self, version: _Optional[str] = ..., cluster: _Optional[str] = ..., cluster_uuid: _Optional[str] = ..., group: _Optional[int] = ..., group_incarnation: _Optional[int] = ..., node: _Optional[str] = ..., term: _Optional[int] = ..., leader: bool = ..., applied_index: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., readable_record_set: _Optional[int] = ..., agents: _Optional[_Iterable[_Union[AgentStatus, _Mapping]]] = ..., resources: _Optional[_Iterable[_Union[ResourceStatus, _Mapping]]] = ..., live_transactions: _Optional[int] = ..., unfinished_transactions: _Optional[int] = ..., heuristic_transactions: _Optional[int] = ..., log: _Optional[_Union[LogStatus, _Mapping]] = ..., api_address: _Optional[str] = ..., checks: _Optional[_Iterable[_Union[_inspection_pb2.Check, _Mapping]]] = ..., clock_ms: _Optional[int] = ..., groups: _Optional[int] = ..., retired: bool = ..., catalog_incomplete: _Optional[str] = ..., last_backup_ms: _Optional[int] = ...) -> None: ...
 
 class GetStatusRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
 
 class InDoubtTransaction(_message.Message):
-    __slots__ = ["decided_ms", "inspections", "transaction"]
+    __slots__ = ["advice", "decided_ms", "inspections", "transaction"]
+    ADVICE_FIELD_NUMBER: _ClassVar[int]
     DECIDED_MS_FIELD_NUMBER: _ClassVar[int]
     INSPECTIONS_FIELD_NUMBER: _ClassVar[int]
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
+    advice: _inspection_pb2.Advice
     decided_ms: int
     inspections: _containers.RepeatedCompositeFieldContainer[_inspection_pb2.BranchInspection]
     transaction: _transaction_service_pb2.Transaction
-    def __init__(self, transaction: _Optional[_Union[_transaction_service_pb2.Transaction, _Mapping]] = ..., decided_ms: _Optional[int] = ..., inspections: _Optional[_Iterable[_Union[_inspection_pb2.BranchInspection, _Mapping]]] = ...) -> None: ...
+    def __init__(self, transaction: _Optional[_Union[_transaction_service_pb2.Transaction, _Mapping]] = ..., decided_ms: _Optional[int] = ..., inspections: _Optional[_Iterable[_Union[_inspection_pb2.BranchInspection, _Mapping]]] = ..., advice: _Optional[_Union[_inspection_pb2.Advice, _Mapping]] = ...) -> None: ...
 
 class InitResourceRequest(_message.Message):
     __slots__ = ["reason", "resource"]
@@ -347,6 +367,34 @@ class ListOrphansRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
 
+class ListResourcesReply(_message.Message):
+    __slots__ = ["incomplete", "resources"]
+    INCOMPLETE_FIELD_NUMBER: _ClassVar[int]
+    RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    incomplete: str
+    resources: _containers.RepeatedCompositeFieldContainer[ListedResource]
+    def __init__(self, resources: _Optional[_Iterable[_Union[ListedResource, _Mapping]]] = ..., incomplete: _Optional[str] = ...) -> None: ...
+
+class ListResourcesRequest(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class ListedResource(_message.Message):
+    __slots__ = ["agents", "connected_agents", "identity", "kind", "name", "server"]
+    AGENTS_FIELD_NUMBER: _ClassVar[int]
+    CONNECTED_AGENTS_FIELD_NUMBER: _ClassVar[int]
+    IDENTITY_FIELD_NUMBER: _ClassVar[int]
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    SERVER_FIELD_NUMBER: _ClassVar[int]
+    agents: _containers.RepeatedScalarFieldContainer[str]
+    connected_agents: _containers.RepeatedScalarFieldContainer[str]
+    identity: str
+    kind: str
+    name: str
+    server: str
+    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., identity: _Optional[str] = ..., server: _Optional[str] = ..., agents: _Optional[_Iterable[str]] = ..., connected_agents: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class LogServer(_message.Message):
     __slots__ = ["address", "asked", "database_bytes", "problem", "up", "version"]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
@@ -398,18 +446,20 @@ class Member(_message.Message):
     def __init__(self, id: _Optional[int] = ..., peer_address: _Optional[str] = ..., address: _Optional[str] = ..., voter: bool = ..., leader: bool = ..., match_index: _Optional[int] = ..., reachable: bool = ...) -> None: ...
 
 class Orphan(_message.Message):
-    __slots__ = ["gid", "kind", "listed_by", "prepared_ms", "reason"]
+    __slots__ = ["advice", "gid", "kind", "listed_by", "prepared_ms", "reason"]
+    ADVICE_FIELD_NUMBER: _ClassVar[int]
     GID_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     LISTED_BY_FIELD_NUMBER: _ClassVar[int]
     PREPARED_MS_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
+    advice: _inspection_pb2.Advice
     gid: str
     kind: str
     listed_by: str
     prepared_ms: int
     reason: str
-    def __init__(self, gid: _Optional[str] = ..., listed_by: _Optional[str] = ..., kind: _Optional[str] = ..., prepared_ms: _Optional[int] = ..., reason: _Optional[str] = ...) -> None: ...
+    def __init__(self, gid: _Optional[str] = ..., listed_by: _Optional[str] = ..., kind: _Optional[str] = ..., prepared_ms: _Optional[int] = ..., reason: _Optional[str] = ..., advice: _Optional[_Union[_inspection_pb2.Advice, _Mapping]] = ...) -> None: ...
 
 class PauseReply(_message.Message):
     __slots__ = []
@@ -449,37 +499,57 @@ class RemoveMemberRequest(_message.Message):
     reason: str
     def __init__(self, id: _Optional[int] = ..., force: bool = ..., reason: _Optional[str] = ...) -> None: ...
 
+class RemoveResourceReply(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class RemoveResourceRequest(_message.Message):
+    __slots__ = ["agent_id", "force", "reason", "resource"]
+    AGENT_ID_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    RESOURCE_FIELD_NUMBER: _ClassVar[int]
+    agent_id: str
+    force: bool
+    reason: str
+    resource: str
+    def __init__(self, resource: _Optional[str] = ..., agent_id: _Optional[str] = ..., force: bool = ..., reason: _Optional[str] = ...) -> None: ...
+
 class ResolveReply(_message.Message):
-    __slots__ = ["approve_within_ms", "asked_by", "branches", "breaks", "plan", "unasked"]
+    __slots__ = ["advice", "approve_within_ms", "asked_by", "branches", "breaks", "plan", "unasked"]
+    ADVICE_FIELD_NUMBER: _ClassVar[int]
     APPROVE_WITHIN_MS_FIELD_NUMBER: _ClassVar[int]
     ASKED_BY_FIELD_NUMBER: _ClassVar[int]
     BRANCHES_FIELD_NUMBER: _ClassVar[int]
     BREAKS_FIELD_NUMBER: _ClassVar[int]
     PLAN_FIELD_NUMBER: _ClassVar[int]
     UNASKED_FIELD_NUMBER: _ClassVar[int]
+    advice: _inspection_pb2.Advice
     approve_within_ms: int
     asked_by: str
     branches: _containers.RepeatedCompositeFieldContainer[ResolvedBranch]
     breaks: str
     plan: str
     unasked: _containers.RepeatedCompositeFieldContainer[UnaskedResource]
-    def __init__(self, branches: _Optional[_Iterable[_Union[ResolvedBranch, _Mapping]]] = ..., plan: _Optional[str] = ..., unasked: _Optional[_Iterable[_Union[UnaskedResource, _Mapping]]] = ..., breaks: _Optional[str] = ..., asked_by: _Optional[str] = ..., approve_within_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, branches: _Optional[_Iterable[_Union[ResolvedBranch, _Mapping]]] = ..., plan: _Optional[str] = ..., unasked: _Optional[_Iterable[_Union[UnaskedResource, _Mapping]]] = ..., breaks: _Optional[str] = ..., asked_by: _Optional[str] = ..., approve_within_ms: _Optional[int] = ..., advice: _Optional[_Union[_inspection_pb2.Advice, _Mapping]] = ...) -> None: ...
 
 class ResolveRequest(_message.Message):
-    __slots__ = ["break_atomicity", "commit", "gid", "gtrid", "plan", "reason"]
+    __slots__ = ["break_atomicity", "commit", "gid", "gtrid", "known_outcome", "plan", "reason"]
     BREAK_ATOMICITY_FIELD_NUMBER: _ClassVar[int]
     COMMIT_FIELD_NUMBER: _ClassVar[int]
     GID_FIELD_NUMBER: _ClassVar[int]
     GTRID_FIELD_NUMBER: _ClassVar[int]
+    KNOWN_OUTCOME_FIELD_NUMBER: _ClassVar[int]
     PLAN_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     break_atomicity: bool
     commit: bool
     gid: str
     gtrid: str
+    known_outcome: bool
     plan: str
     reason: str
-    def __init__(self, gid: _Optional[str] = ..., gtrid: _Optional[str] = ..., plan: _Optional[str] = ..., reason: _Optional[str] = ..., commit: bool = ..., break_atomicity: bool = ...) -> None: ...
+    def __init__(self, gid: _Optional[str] = ..., gtrid: _Optional[str] = ..., plan: _Optional[str] = ..., reason: _Optional[str] = ..., commit: bool = ..., break_atomicity: bool = ..., known_outcome: bool = ...) -> None: ...
 
 class ResolvedBranch(_message.Message):
     __slots__ = ["act", "detail", "gid", "state", "why"]
@@ -502,28 +572,34 @@ class ResolvedBranch(_message.Message):
     def __init__(self, gid: _Optional[str] = ..., act: _Optional[_Union[ResolvedBranch.Act, str]] = ..., why: _Optional[str] = ..., state: _Optional[_Union[_transaction_service_pb2.BranchState, str]] = ..., detail: _Optional[str] = ...) -> None: ...
 
 class ResourceStatus(_message.Message):
-    __slots__ = ["agents", "identity", "kind", "name", "pause_reason", "paused_at_ms", "paused_by", "pending_branches", "server", "troubles"]
+    __slots__ = ["absent_agents", "agents", "identity", "kind", "name", "oldest_pending_ms", "oldest_undecided_ms", "pause_reason", "paused_at_ms", "paused_by", "pending_branches", "server", "troubles"]
+    ABSENT_AGENTS_FIELD_NUMBER: _ClassVar[int]
     AGENTS_FIELD_NUMBER: _ClassVar[int]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_PENDING_MS_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_UNDECIDED_MS_FIELD_NUMBER: _ClassVar[int]
     PAUSED_AT_MS_FIELD_NUMBER: _ClassVar[int]
     PAUSED_BY_FIELD_NUMBER: _ClassVar[int]
     PAUSE_REASON_FIELD_NUMBER: _ClassVar[int]
     PENDING_BRANCHES_FIELD_NUMBER: _ClassVar[int]
     SERVER_FIELD_NUMBER: _ClassVar[int]
     TROUBLES_FIELD_NUMBER: _ClassVar[int]
+    absent_agents: _containers.RepeatedScalarFieldContainer[str]
     agents: int
     identity: str
     kind: str
     name: str
+    oldest_pending_ms: int
+    oldest_undecided_ms: int
     pause_reason: str
     paused_at_ms: int
     paused_by: str
     pending_branches: int
     server: str
     troubles: _containers.RepeatedCompositeFieldContainer[AgentTrouble]
-    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., identity: _Optional[str] = ..., server: _Optional[str] = ..., agents: _Optional[int] = ..., pending_branches: _Optional[int] = ..., paused_by: _Optional[str] = ..., pause_reason: _Optional[str] = ..., paused_at_ms: _Optional[int] = ..., troubles: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., identity: _Optional[str] = ..., server: _Optional[str] = ..., agents: _Optional[int] = ..., pending_branches: _Optional[int] = ..., paused_by: _Optional[str] = ..., pause_reason: _Optional[str] = ..., paused_at_ms: _Optional[int] = ..., troubles: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., oldest_pending_ms: _Optional[int] = ..., oldest_undecided_ms: _Optional[int] = ..., absent_agents: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ResumeReply(_message.Message):
     __slots__ = []

@@ -76,6 +76,21 @@ class AdminServiceStub(object):
                 request_serializer=assent_dot_v1_dot_admin__service__pb2.InitResourceRequest.SerializeToString,
                 response_deserializer=assent_dot_v1_dot_admin__service__pb2.ExamineReply.FromString,
                 )
+        self.ListResources = channel.unary_unary(
+                '/assent.v1.AdminService/ListResources',
+                request_serializer=assent_dot_v1_dot_admin__service__pb2.ListResourcesRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_admin__service__pb2.ListResourcesReply.FromString,
+                )
+        self.RemoveResource = channel.unary_unary(
+                '/assent.v1.AdminService/RemoveResource',
+                request_serializer=assent_dot_v1_dot_admin__service__pb2.RemoveResourceRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_admin__service__pb2.RemoveResourceReply.FromString,
+                )
+        self.ConfirmResources = channel.unary_unary(
+                '/assent.v1.AdminService/ConfirmResources',
+                request_serializer=assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesReply.FromString,
+                )
         self.BackupPoint = channel.unary_unary(
                 '/assent.v1.AdminService/BackupPoint',
                 request_serializer=assent_dot_v1_dot_admin__service__pb2.BackupPointRequest.SerializeToString,
@@ -226,6 +241,28 @@ class AdminServiceServicer(object):
         they may: that of `witness = true` (docs/databases.md). Its one check has level OK if the table is
         there, or none is needed; otherwise `remedy` says what a person has to do. FAILED_PRECONDITION: no
         agent could be asked; the message says why.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListResources(self, request, context):
+        """The catalog: every resource that an agent has named, until it is removed. Only the leader answers.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def RemoveResource(self, request, context):
+        """Removes a resource, or one of its agents, from the catalog. NOT_FOUND: no such entry.
+        FAILED_PRECONDITION: the agent is connected, or transactions may depend on it and `force` is not set.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ConfirmResources(self, request, context):
+        """Declares the catalog complete, after a restore: the backup may lack newer resources.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -383,6 +420,21 @@ def add_AdminServiceServicer_to_server(servicer, server) -> None:
                     servicer.InitResource,
                     request_deserializer=assent_dot_v1_dot_admin__service__pb2.InitResourceRequest.FromString,
                     response_serializer=assent_dot_v1_dot_admin__service__pb2.ExamineReply.SerializeToString,
+            ),
+            'ListResources': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListResources,
+                    request_deserializer=assent_dot_v1_dot_admin__service__pb2.ListResourcesRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_admin__service__pb2.ListResourcesReply.SerializeToString,
+            ),
+            'RemoveResource': grpc.unary_unary_rpc_method_handler(
+                    servicer.RemoveResource,
+                    request_deserializer=assent_dot_v1_dot_admin__service__pb2.RemoveResourceRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_admin__service__pb2.RemoveResourceReply.SerializeToString,
+            ),
+            'ConfirmResources': grpc.unary_unary_rpc_method_handler(
+                    servicer.ConfirmResources,
+                    request_deserializer=assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesReply.SerializeToString,
             ),
             'BackupPoint': grpc.unary_unary_rpc_method_handler(
                     servicer.BackupPoint,
@@ -645,6 +697,57 @@ class AdminService(object):
         return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/InitResource',
             assent_dot_v1_dot_admin__service__pb2.InitResourceRequest.SerializeToString,
             assent_dot_v1_dot_admin__service__pb2.ExamineReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListResources(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/ListResources',
+            assent_dot_v1_dot_admin__service__pb2.ListResourcesRequest.SerializeToString,
+            assent_dot_v1_dot_admin__service__pb2.ListResourcesReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def RemoveResource(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/RemoveResource',
+            assent_dot_v1_dot_admin__service__pb2.RemoveResourceRequest.SerializeToString,
+            assent_dot_v1_dot_admin__service__pb2.RemoveResourceReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ConfirmResources(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/ConfirmResources',
+            assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesRequest.SerializeToString,
+            assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesReply.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

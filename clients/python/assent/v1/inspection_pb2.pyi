@@ -7,6 +7,25 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class Advice(_message.Message):
+    __slots__ = ["action", "reason", "replaced", "withheld"]
+    class Action(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    ACTION_FIELD_NUMBER: _ClassVar[int]
+    ACTION_UNSPECIFIED: Advice.Action
+    COMMIT: Advice.Action
+    INCOMPLETE: Advice.Action
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    REPLACED_FIELD_NUMBER: _ClassVar[int]
+    ROLL_BACK: Advice.Action
+    UNPROVABLE: Advice.Action
+    WITHHELD_FIELD_NUMBER: _ClassVar[int]
+    action: Advice.Action
+    reason: str
+    replaced: _containers.RepeatedScalarFieldContainer[str]
+    withheld: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, action: _Optional[_Union[Advice.Action, str]] = ..., reason: _Optional[str] = ..., replaced: _Optional[_Iterable[str]] = ..., withheld: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class BranchInspection(_message.Message):
     __slots__ = ["among", "evidence", "found", "gid", "locks", "prepared_ms", "rows_locked", "session", "uncleaned", "untold", "waiting", "waiting_count"]
     class Found(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):

@@ -14,6 +14,7 @@ class OperatorAct(_message.Message):
     AT_MS_FIELD_NUMBER: _ClassVar[int]
     BACKUP_POINT: OperatorAct.Kind
     CHAIN_FIELD_NUMBER: _ClassVar[int]
+    CONFIRM_RESOURCES: OperatorAct.Kind
     DRAIN_AGENT: OperatorAct.Kind
     ENDS_FIELD_NUMBER: _ClassVar[int]
     FORGET: OperatorAct.Kind
@@ -26,6 +27,7 @@ class OperatorAct(_message.Message):
     PROMOTE_MEMBER: OperatorAct.Kind
     REASON_FIELD_NUMBER: _ClassVar[int]
     REMOVE_MEMBER: OperatorAct.Kind
+    REMOVE_RESOURCE: OperatorAct.Kind
     RESOLVE_COMMIT: OperatorAct.Kind
     RESOLVE_ROLLBACK: OperatorAct.Kind
     RESULT_FIELD_NUMBER: _ClassVar[int]
