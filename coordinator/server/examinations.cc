@@ -28,7 +28,10 @@ void Examinations::Ask(std::set<std::string> wanted, bool make_tables, Reply<Exa
 
   if (round.wanted.empty()) {
     for (const auto& [name, resource] : node_.Resources()) round.wanted.insert(name);
-    node_.NoteCatalogGap(&questions_.FindingsOf(round.id).unasked);
+    // During an upgrade the health model warns instead.
+    if (node_.Has(LogFeature::kCatalog)) {
+      node_.NoteCatalogGap(&questions_.FindingsOf(round.id).unasked);
+    }
   }
   for (const std::string& name : round.wanted) {
     if (round.found.contains(name)) continue;

@@ -62,8 +62,8 @@ TEST_F(CatalogTest, TheEarlierRecordSetKeepsItsAuditAndGetsNoNewRecord) {
 
 TEST_F(CatalogTest, WithoutItARestartedNodeSaysThatDatabasesMayBeMissing) {
   Restart();
-  EXPECT_THAT(Catalog().incomplete, HasSubstr("upgraded"));
-  EXPECT_EQ(Post<ExamineAnswer>(ExamineCall{})->unasked.at(0).resource, "*");
+  EXPECT_THAT(Catalog().incomplete, HasSubstr("record_set_waits"))
+      << "the health model matches this";
   EXPECT_EQ(Post<BackupPointAnswer>(BackupPointCall{.name = "n"})->unasked.at(0).resource, "*");
   EXPECT_THAT(LastResult(), testing::StartsWith("incomplete"));
 }
@@ -135,6 +135,7 @@ TEST_F(CatalogTest, ARestoredCatalogNeedsConfirmation) {
       RestoredState({.group = GroupStart{.cluster = "bank", .incarnation = 1}}, 2).value()));
   Restart();
   EXPECT_THAT(Catalog().incomplete, HasSubstr("resource confirm"));
+  EXPECT_EQ(Post<ExamineAnswer>(ExamineCall{})->unasked.at(0).resource, "*");
   Post<CatalogAnswer>(CatalogCall{{CatalogChange::Kind::kConfirm}});
   EXPECT_EQ(Catalog().incomplete, "");
 }

@@ -106,6 +106,12 @@ TEST_P(UpgradeTest, TransfersGoOnWithTwoPhaseCommit) {
         return false;
       }));
       EXPECT_FALSE(SomeNodeLogged("record_set_raised"));
+      EXPECT_TRUE(WaitUntil([&] {
+        const std::string status = Ctl({"status"});
+        return status.find("old_version") != std::string::npos &&
+               status.find("catalog_incomplete") == std::string::npos;
+      })) << "an upgrade must be a warning: "
+          << Ctl({"status"});
     }
     Status upgraded = Upgrade(*program);
     ASSERT_TRUE(upgraded.ok()) << upgraded.ToString();
