@@ -212,10 +212,12 @@ class CostTest : public SystemTest {
     return made;
   }
 
-  // Runs `flow` kTransactions times, one after the other, and expects each to cost exactly `cost`.
-  void ExpectEachCosts(const Cost& cost, const std::function<void()>& flow) {
+  // Runs `flow` kTransactions times, one after the other, and expects each to cost exactly `each`.
+  // The first one also costs `once`.
+  void ExpectEachCosts(const Cost& each, const std::function<void()>& flow, const Cost& once = {}) {
     const size_t links = LinksMade();
     for (int i = 0; i < kTransactions; ++i) {
+      const Cost cost = i == 0 ? each + once : each;
       const Pages before = ReadPages();
       flow();
       if (HasFailure()) return;
@@ -293,7 +295,7 @@ TEST_F(CostTest, TwoBranchesPreparedWithTheirLastWork) {
 TEST_F(CostTest, ABranchThatTheApplicationHoldsAndEnds) {
   pqxx::connection connection(House().postgres().Url());
   pqxx::nontransaction session(connection);
-  ExpectEachCosts(EndedByTheApplication(1), [&] {
+  const auto flow = [&] {
     const client::AppSession in_postgres(connection.backendpid(),
                                          [&](const std::string& sql) { session.exec(sql); });
     client::Transaction transaction =
@@ -303,7 +305,9 @@ TEST_F(CostTest, ABranchThatTheApplicationHoldsAndEnds) {
             .value();
     session.exec("INSERT INTO kept VALUES ('" + NextId() + "')");
     Commit(transaction);
-  });
+  };
+  // The agent notes once that applications commit on this resource (docs/protocols.md 10.1).
+  ExpectEachCosts(EndedByTheApplication(1), flow, {{"journal forced write", 1}});
 }
 
 TEST_F(CostTest, OneBranchThatWroteAndOneThatRead) {
