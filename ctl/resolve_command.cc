@@ -218,7 +218,9 @@ void Plan(const std::string& label, Connection& connection, Planned* one) {
   } else if (!plan->advice().withheld().empty() ||
              (plan->plan().empty() && !plan->has_advice() && IsUnclear(*plan))) {
     one->refusal = "left alone: " + gtrid +
-                   ": a branch waits for its agent; see assentctl in-doubt show " + gtrid + "\n";
+                   ": a branch waits for its agent, or that agent's journal has a gap; see "
+                   "assentctl resolve " +
+                   gtrid + " --commit\n";
   } else if (IsUnclear(*plan)) {
     one->refusal = "left alone: " + gtrid + ": nothing tells how one of its branches ended; see " +
                    "assentctl resolve " + gtrid + "\n";

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/mutant.h"
+#include "coordinator/core/journal_coverage.h"
 
 namespace assent::coordinator {
 namespace {
@@ -49,12 +50,6 @@ bool VotersFavorCommit(const Evidence& evidence) {
     }
   }
   return highest != nullptr && highest->kind == FactKind::kAcceptedCommit;
-}
-
-bool JournalCovers(const link::JournalReport& journal, const Gtrid& gtrid) {
-  return std::ranges::any_of(journal.complete_from, [&](const Gtrid& first) {
-    return first.incarnation == gtrid.incarnation && first.group == gtrid.group && first <= gtrid;
-  });
 }
 
 // Why a branch may have ended without a trace, although everyone has answered.

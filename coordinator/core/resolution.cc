@@ -43,7 +43,8 @@ BranchPlan PlanByAdvice(const KnownBranch& known, const Wish& wish, const Advice
   if (unsure && Follows(wish, advice) && !wish.known_outcome && !wish.break_atomicity) {
     return {.gid = known.gid,
             .why = "agent " + known.silent_agent +
-                   " has not answered, and may know a later attempt of this branch: start it, or "
+                   " has not answered, or its journal has a gap, so a later attempt may have "
+                   "replaced this branch: start the agent if it is down, or "
                    "check the data and add --known-outcome"};
   }
   return {.gid = known.gid,

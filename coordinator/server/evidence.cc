@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "coordinator/core/journal_coverage.h"
+
 namespace assent::coordinator {
 namespace {
 
@@ -59,6 +61,13 @@ void MarkReplacedAttempts(const Node& node, const Inspections::Findings& finding
     known.replaced = known.gid.bqual.attempt < newest[known.gid.bqual.branch];
     const CatalogResource* resource = node.table.state().catalog.Find(known.gid.bqual.resource);
     if (resource == nullptr || known.end == BranchEnd::kCommitted) continue;
+    for (const auto& [agent, journal] : findings.journals) {
+      // A three-phase commit has no branches of applications, and so no second attempts.
+      if (known.gid.bqual.mode != Mode::kQuorum && resource->agents.contains(agent) &&
+          !JournalCovers(journal, evidence->gtrid)) {
+        known.silent_agent = agent;
+      }
+    }
     for (const UnaskedResource& one : findings.unread) {
       // An older agent has no record of attempts, so there is nothing to wait for.
       if (one.reason != Inspections::kOlderAgent && resource->agents.contains(one.agent)) {

@@ -15,6 +15,7 @@ class EvidenceTest : public DriverTest {
     std::shared_ptr<FakeAgent> link;
     std::vector<Gid> prepared;
     std::vector<link::BranchFact> facts;
+    bool new_journal = false;
   };
 
   EvidenceTest() {
@@ -41,6 +42,7 @@ class EvidenceTest : public DriverTest {
       link::Inspected told{.request = asked.request};
       if (asked.journal) {
         told.journal = {.facts = site.facts, .complete_from = {lost_}};
+        if (site.new_journal) told.journal = link::JournalReport{};
       } else {
         for (const Gid& gid : site.prepared) {
           told.branches.push_back({.gid = gid, .found = branch::Found::kPrepared});
@@ -113,6 +115,13 @@ TEST_F(EvidenceTest, RecordingAHazardErasesNoVote) {
   FakeAgent& taker = *sites_["taker-1"].link;
   EXPECT_EQ(Ask(taker, taker_), AgentAnswer::kHazard);
   EXPECT_FALSE(taker.ToldToForget(taker_));
+}
+
+TEST_F(EvidenceTest, ALostJournalMayHaveKnownALaterAttempt) {
+  sites_["giver-1"].facts = {{giver_, Fact::kCommitted}};
+  sites_["taker-1"].new_journal = true;
+  EXPECT_EQ(Advised().withheld, std::vector{taker_});
+  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, Act::kNothing);
 }
 
 TEST_F(EvidenceTest, AReplacedAttemptIsNeverCommitted) {

@@ -129,7 +129,9 @@ void RecoveryOperator::Handle(const coordinator::Orphan& orphan) {
   const Advice::Kind advised = orphan.advice.kind;
   CheckAdvice(orphan.gid, orphan.advice);
   unprovable_.erase(orphan.gid.gtrid);
-  if (advised == Advice::Kind::kUnprovable) unprovable_.insert(orphan.gid.gtrid);
+  if (advised == Advice::Kind::kUnprovable || !orphan.advice.withheld.empty()) {
+    unprovable_.insert(orphan.gid.gtrid);
+  }
   if (!calm_ && timeline.Chance(500)) return;
   coordinator::ResolveCall call;
   call.gtrid = orphan.gid.gtrid;

@@ -90,7 +90,6 @@ void SimAgent::Crash(bool machine) {
 void SimAgent::LoseJournal() {
   world_.timeline.Trace([&] { return id() + ": loses its journal"; });
   journal_disk_.Erase();
-  world_.checker.OnJournalLost(resource());
 }
 
 void SimAgent::CutOneLink() {

@@ -135,7 +135,6 @@ class SystemChecker {
 
   // ---- A destroyed incarnation, whose transactions an operator resolves ----
   bool destroyed() const { return destroyed_; }
-  void OnJournalLost(const std::string& resource) { lost_journals_.insert(resource); }
   // Fails if ending the branch this way tears its transaction. `who` does it, or advises it.
   void CheckAtomic(const Gid& gid, bool commit, const std::string& who);
 
@@ -187,7 +186,6 @@ class SystemChecker {
   std::map<uint64_t, std::unique_ptr<SystemChecker>> restored_;  // By incarnation.
   coordinator::DecisionTable::State initial_state_;
   bool destroyed_ = false;
-  std::set<std::string> lost_journals_;  // By resource.
   coordinator::GroupLayout layout_;
   std::optional<txlog::Term> retired_in_;  // Its log says so, and has not taken it back.
   std::set<Gtrid> told_since_retired_;

@@ -29,8 +29,6 @@ void SystemChecker::CheckAtomic(const Gid& gid, bool commit, const std::string& 
     return IsThreePhase(one.gtrid) ? HasAllVotes(one.gtrid) : Lists(one);
   };
   if (!counts(gid)) {
-    // A known limit (docs/protocols.md 10.1): only that journal showed the later attempt.
-    if (Committed(gid.gtrid) && first_->lost_journals_.contains(gid.bqual.resource)) return;
     if (commit)
       Wrong(what + (Committed(gid.gtrid) ? ", a replaced attempt" : ", which is undecided"));
     return;
