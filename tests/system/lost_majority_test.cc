@@ -70,6 +70,9 @@ class LostMajority : public BackupTest, public testing::WithParamInterface<Disas
     House().mariadb_agent().Kill9();
     ASSERT_TRUE(transaction->Commit({.ack = client::Acknowledgement::kDecided}).committed());
     half_committed_ = transaction->gtrid();
+    // Makes sure that step 8a is needed.
+    if (GetParam().groups > 1)
+      std::filesystem::remove(House().mariadb_agent().data_dir() + "/agent.journal");
     ASSERT_TRUE(WaitUntil([&] { return InPostgres().contains(half_committed_); }));
   }
   static uint64_t FencingToken() {
@@ -121,6 +124,18 @@ class LostMajority : public BackupTest, public testing::WithParamInterface<Disas
     return json::parse(Shell("assentctl " + command + " --json").output, nullptr, false);
   }
 
+  void DecideFromTheData() {
+    std::set<std::string> remaining;
+    const json orphans = Query("orphans").at("orphans");
+    for (const json& one : orphans)
+      remaining.insert(ToString(ParseGid(one.at("gid").get<std::string>()).value().gtrid));
+    for (const std::string& gtrid : remaining) {
+      const bool committed = InPostgres().contains(gtrid) || InMariadb().contains(gtrid);
+      Follow(committed ? "7. Commit what was acknowledged"
+                       : "8a. Decide the remaining ones from the data",
+             *survivor_, gtrid);
+    }
+  }
   void ResolveTransactions() {
     Follow("6. Commit what is proven", *survivor_);
     const std::string orphans = Shell("assentctl orphans").output;
@@ -129,6 +144,9 @@ class LostMajority : public BackupTest, public testing::WithParamInterface<Disas
       Follow("7. Commit what was acknowledged", *survivor_, gtrid);
     }
     Follow("8. Roll back the rest", *survivor_);
+    // With one group the journals must suffice. Further groups start, and change leaders, while
+    // the agents first connect, so a journal may not cover their first transactions.
+    if (GetParam().groups > 1) DecideFromTheData();
     ASSERT_TRUE(WaitUntil([] { return PreparedNow() == 0; })) << Ctl({"orphans"}).output;
     EXPECT_TRUE(WaitUntil([&] {
       const json listed = Query("list").at("transactions");
