@@ -209,13 +209,14 @@ class Server::Impl {
     }
     const std::string coding = request.Header("content-encoding");
     Status read;
-    if (coding == "gzip" || coding == "deflate") {
-      const Result<std::string> text = http::Inflate(request.body, options_.body_bytes_max);
+    if (coding == "gzip" || coding == "deflate" || coding == "br") {
+      const auto decode = coding == "br" ? http::DecodeBrotli : http::Inflate;
+      const Result<std::string> text = decode(request.body, options_.body_bytes_max);
       read = text.ok() ? ReadJson(*text, message) : text.status();
     } else {
       // Some clients name a character set in this header, so the body is tried as it is.
       read = ReadJson(request.body, message);
-      if (!read.ok() && (coding == "br" || coding == "zstd")) {
+      if (!read.ok() && coding == "zstd") {
         return ResponseOf(415, InvalidArgument("Content-Encoding is " + coding + ": use gzip"));
       }
     }

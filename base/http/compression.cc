@@ -1,9 +1,11 @@
 #include "base/http/compression.h"
 
 #define ZLIB_CONST
+#include <brotli/decode.h>
 #include <zlib.h>
 
 #include <array>
+#include <memory>
 
 #include "base/check.h"
 
@@ -59,6 +61,28 @@ Result<std::string> Inflate(std::string_view data, size_t bytes_max) {
   if (ok) return text;
   if (size > bytes_max) return Status(Code::kOutOfRange, "the decompressed body is too large");
   return InvalidArgument("the body is not valid gzip or deflate data: check Content-Encoding");
+}
+
+Result<std::string> DecodeBrotli(std::string_view data, size_t bytes_max) {
+  const std::unique_ptr<BrotliDecoderState, void (*)(BrotliDecoderState*)> decoder(
+      BrotliDecoderCreateInstance(nullptr, nullptr, nullptr), BrotliDecoderDestroyInstance);
+  ASSENT_CHECK(decoder != nullptr);
+  const auto* input = reinterpret_cast<const uint8_t*>(data.data());
+  size_t unread = data.size();
+  std::string text;
+  std::array<char, 16 << 10> part{};
+  BrotliDecoderResult result = BROTLI_DECODER_RESULT_NEEDS_MORE_OUTPUT;
+  while (result == BROTLI_DECODER_RESULT_NEEDS_MORE_OUTPUT) {
+    auto* output = reinterpret_cast<uint8_t*>(part.data());
+    size_t room = part.size();
+    result = BrotliDecoderDecompressStream(decoder.get(), &unread, &input, &room, &output, nullptr);
+    text.append(part.data(), part.size() - room);
+    if (text.size() > bytes_max) {
+      return Status(Code::kOutOfRange, "the decompressed body is too large");
+    }
+  }
+  if (result == BROTLI_DECODER_RESULT_SUCCESS && unread == 0) return text;
+  return InvalidArgument("the body is not valid Brotli data: check Content-Encoding");
 }
 
 }  // namespace assent::http

@@ -44,6 +44,23 @@ TEST_F(ServerTest, RangeIsIgnored) {
   }
 }
 
+TEST_F(ServerTest, BrotliBodyIsBoundedByItsDecompressedSize) {
+  using std::string_literals::operator""s;
+  Serve();
+  const auto post = [this](const std::string& body) {
+    return Client().Post("/v1/branches/g/execute", {{"Content-Encoding", "br"}}, body,
+                         "application/json");
+  };
+  // {"seq":7}, padded with spaces to the limit and to one byte more.
+  const std::string fits =
+      "\x5b\x9f\x86\x81\xdf\x71\x60\xc7\xc2\x23\xac\x0e\x92\xcf\x97\x22\x7b\x7d\x0d\x72\xa3\x33\xa7\xca\xe2\x4a\x91\xdf\x02\x81\xa1\xfc\x02\xb2\x12\x03"s;
+  const std::string too_large =
+      "\x5b\xa0\x86\x81\xdf\x71\x60\xc7\xc2\x23\xac\x0e\x92\xcf\x97\x22\x7b\x7d\x0d\x72\xa3\x33\xa7\xca\xe2\x4a\x91\xdf\x02\x81\xa3\xfc\x02\xb2\x12\x03"s;
+  EXPECT_EQ(JsonOf(post(fits))["results"][0]["rows_affected"], 7);
+  EXPECT_EQ(post(too_large)->status, 413);
+  EXPECT_EQ(post(fits.substr(0, 10))->status, 400);
+}
+
 TEST_F(ServerTest, CompressedBodyIsBoundedByItsDecompressedSize) {
   Serve();
   const auto post = [this](const std::string& body) {
