@@ -27,6 +27,8 @@ std::unique_ptr<Message> NewAnswer(const Call& call) {
   return std::unique_ptr<Message>(factory->GetPrototype(call.method->output_type())->New());
 }
 
+}  // namespace
+
 // A call on behalf of an HTTP client, which is cancelled when that client disconnects.
 class ClientCall : public Forward {
  public:
@@ -44,6 +46,8 @@ class ClientCall : public Forward {
  private:
   std::optional<std::stop_callback<std::function<void()>>> cancel_;
 };
+
+namespace {
 
 // Without TLS only this machine gets here. A browser that comes by another name was sent by a page
 // from elsewhere, whose name leads here now (DNS rebinding), so that it may read what we answer.
