@@ -126,10 +126,8 @@ Findings AssessGroup(const GroupState& group) {
   if (!status.catalog_incomplete().empty()) {
     // Only the end of the upgrade clears this, and an upgrade may wait for exit code 0 between
     // nodes.
-    const bool upgrading =
-        status.catalog_incomplete().find("record_set_waits") != std::string::npos;
-    out.push_back({upgrading ? kOldVersion : kCatalogIncomplete, "", status.catalog_incomplete(),
-                   "assentctl resource list"});
+    out.push_back({status.catalog_awaits_upgrade() ? kOldVersion : kCatalogIncomplete, "",
+                   status.catalog_incomplete(), "assentctl resource list"});
   }
   if (status.heuristic_transactions() > 0) {
     out.push_back({kHeuristicOutcome, "", "heuristic outcomes need an operator",

@@ -246,6 +246,7 @@ struct StatusAnswer {
   bool retired = false;
   uint32_t groups = 1;  // As its log has it.
   std::string catalog_incomplete{};
+  bool catalog_awaits_upgrade = false;
   uint64_t last_backup_ms = 0;
 };
 struct StatusCall {

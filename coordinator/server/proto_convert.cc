@@ -244,6 +244,7 @@ void Fill(const StatusAnswer& from, v1::GetStatusReply* to) {
   to->set_heuristic_transactions(from.heuristic);
   to->set_retired(from.retired);
   to->set_catalog_incomplete(from.catalog_incomplete);
+  to->set_catalog_awaits_upgrade(from.catalog_awaits_upgrade);
   to->set_last_backup_ms(from.last_backup_ms);
   if (from.groups > 1) to->set_groups(from.groups);
 }

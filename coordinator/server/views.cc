@@ -187,14 +187,16 @@ void Views::Show(ListCall& call) const {
 }
 
 void Views::Show(StatusCall& call) const {
-  StatusAnswer answer{.term = node_.term,
-                      .leader = node_.Ready(),
-                      .applied_index = node_.applied_index,
-                      .agents = Agents(),
-                      .resources = Resources(),
-                      .live = live_.all().size(),
-                      .catalog_incomplete = node_.WhyCatalogIncomplete(),
-                      .last_backup_ms = node_.table.state().maintenance.last_backup_ms};
+  StatusAnswer answer{
+      .term = node_.term,
+      .leader = node_.Ready(),
+      .applied_index = node_.applied_index,
+      .agents = Agents(),
+      .resources = Resources(),
+      .live = live_.all().size(),
+      .catalog_incomplete = node_.WhyCatalogIncomplete(),
+      .catalog_awaits_upgrade = node_.WhyCatalogIncomplete().ends_with(kCatalogNotStored),
+      .last_backup_ms = node_.table.state().maintenance.last_backup_ms};
   if (const std::optional<GroupStart>& group = node_.table.group()) {
     answer.cluster = group->cluster;
     answer.cluster_uuid = group->cluster_uuid;

@@ -62,8 +62,8 @@ TEST_F(CatalogTest, TheEarlierRecordSetKeepsItsAuditAndGetsNoNewRecord) {
 
 TEST_F(CatalogTest, WithoutItARestartedNodeSaysThatDatabasesMayBeMissing) {
   Restart();
-  EXPECT_THAT(Catalog().incomplete, HasSubstr("record_set_waits"))
-      << "the health model matches this";
+  EXPECT_TRUE(GetStatus().catalog_awaits_upgrade);
+  EXPECT_THAT(Catalog().incomplete, HasSubstr("record_set_waits"));
   EXPECT_EQ(Post<BackupPointAnswer>(BackupPointCall{.name = "n"})->unasked.at(0).resource, "*");
   EXPECT_THAT(LastResult(), testing::StartsWith("incomplete"));
 }
