@@ -57,7 +57,10 @@ void FillJournal(const JournalReport& from, v1::JournalReport* to) {
     fact->set_ballot_proposer(one.ballot.proposer);
     fact->set_detail(Words(one.detail, kStatementBytesMax));
   }
-  for (const Gtrid& first : from.complete_from) to->add_complete_from(ToString(first));
+  for (const Gtrid& first : from.commits.from) to->add_complete_from(ToString(first));
+  for (const Gtrid& first : from.commits.terms) to->add_complete_terms(ToString(first));
+  for (const Gtrid& first : from.attempts.from) to->add_attempts_from(ToString(first));
+  for (const Gtrid& first : from.attempts.terms) to->add_attempts_terms(ToString(first));
   for (const std::string& name : from.app_finished) to->add_app_finished(name);
 }
 
@@ -75,10 +78,15 @@ Status ReadJournal(const v1::JournalReport& from, JournalReport* to) {
          .ballot = {static_cast<uint32_t>(one.ballot_round()), one.ballot_proposer()},
          .detail = one.detail()});
   }
-  for (const std::string& one : from.complete_from()) {
-    Result<Gtrid> first = ParseGtrid(one);
-    if (!first.ok()) return first.status();
-    to->complete_from.push_back(*std::move(first));
+  for (auto [texts, starts] : {std::pair(&from.complete_from(), &to->commits.from),
+                               std::pair(&from.complete_terms(), &to->commits.terms),
+                               std::pair(&from.attempts_from(), &to->attempts.from),
+                               std::pair(&from.attempts_terms(), &to->attempts.terms)}) {
+    for (const std::string& text : *texts) {
+      Result<Gtrid> first = ParseGtrid(text);
+      if (!first.ok()) return first.status();
+      starts->push_back(*std::move(first));
+    }
   }
   to->app_finished.assign(from.app_finished().begin(), from.app_finished().end());
   return Ok();

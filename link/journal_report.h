@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "link/covered_range.h"
 #include "quorum/ballot.h"
 
 namespace assent::link {
@@ -32,8 +33,8 @@ struct BranchFact {
 
 struct JournalReport {
   std::vector<BranchFact> facts{};
-  // For each incarnation of a group, the first transaction from which no record is missing.
-  std::vector<Gtrid> complete_from{};
+  CoveredRange commits{};
+  CoveredRange attempts{};  // Those that replaced another.
   // Resources on which applications commit branches themselves, which no journal records.
   std::vector<std::string> app_finished{};
 

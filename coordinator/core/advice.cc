@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/mutant.h"
-#include "coordinator/core/journal_coverage.h"
 
 namespace assent::coordinator {
 namespace {
@@ -68,7 +67,7 @@ std::string BlindSpot(const Evidence& evidence) {
     return BranchName(known.gid) + " is no longer prepared, and nothing shows how it ended";
   }
   for (const auto& [agent, journal] : evidence.journals) {
-    if (!JournalCovers(journal, evidence.gtrid) && !MutantOn(Mutant::kAdviceIgnoresJournalGap)) {
+    if (!journal.commits.Covers(evidence.gtrid) && !MutantOn(Mutant::kAdviceIgnoresJournalGap)) {
       return "the journal of agent " + agent +
              " may lack a commit (it is newer than the transaction, its host crashed, or an older "
              "version was running)";

@@ -24,7 +24,8 @@ struct KnownBranch {
   std::optional<BranchEnd> end;                          // How it ended, by the log or a journal.
   // A later attempt exists, or the transaction is on record as committed without this one.
   bool replaced = false;
-  // An agent of its resource that has not answered, and may know a later attempt.
+  // An agent of its resource that may have enlisted a later attempt: it has not answered, or its
+  // journal has a gap.
   std::string silent_agent{};
 
   bool Prepared() const { return found && IsPrepared(*found); }

@@ -5,8 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "coordinator/core/journal_coverage.h"
-
 namespace assent::coordinator {
 namespace {
 
@@ -64,7 +62,7 @@ void MarkReplacedAttempts(const Node& node, const Inspections::Findings& finding
     for (const auto& [agent, journal] : findings.journals) {
       // A three-phase commit has no branches of applications, and so no second attempts.
       if (known.gid.bqual.mode != Mode::kQuorum && resource->agents.contains(agent) &&
-          !JournalCovers(journal, evidence->gtrid)) {
+          !journal.attempts.Covers(evidence->gtrid)) {
         known.silent_agent = agent;
       }
     }

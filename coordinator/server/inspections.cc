@@ -115,7 +115,8 @@ void Inspections::Take(const link::Inspected& told) {
     findings.facts.emplace(fact.gid.gtrid, ReportedFact{question->agent, fact});
   }
   if (question->resource.empty() && !told.more && told.problem.empty()) {
-    findings.journals[question->agent] = {.complete_from = told.journal.complete_from,
+    findings.journals[question->agent] = {.commits = told.journal.commits,
+                                          .attempts = told.journal.attempts,
                                           .app_finished = told.journal.app_finished};
   }
   if (!told.position.empty()) findings.positions.emplace(question->resource, told.position);

@@ -10,12 +10,13 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "link/covered_range.h"
 
 namespace assent::agent {
 
 class Coverage {
  public:
-  // Of complete_from() and of later_attempts(). The oldest entries are dropped.
+  // Of each list. The oldest entries are dropped.
   static constexpr size_t kEntriesMax = 256;
 
   // Applies a stored note. Unknown notes are ignored.
@@ -26,27 +27,34 @@ class Coverage {
   // All notes, for a new file. There is at least one.
   std::vector<std::string> Notes() const;
 
-  // Each of these returns the note to store, or an empty string if nothing has changed.
+  // Each of these returns the notes to store; empty if nothing has changed.
   // `next`: the gtrid that a leader will issue next.
-  std::string LeaderSeen(const Gtrid& next);
+  std::vector<std::string> LeaderSeen(const Gtrid& next);
+  // Only for an order of the incarnation that began the transaction.
+  std::vector<std::string> CommitOrdered(const Gid& gid);
   std::string AppFinishes(const std::string& resource);
   std::string Enlisted(const Gid& gid);
 
-  const std::deque<Gtrid>& complete_from() const { return complete_from_; }
+  const link::CoveredRange& commits() const { return commits_.range; }
+  // Attempts are fsynced, so this range survives a power failure.
+  const link::CoveredRange& attempts() const { return attempts_.range; }
   const std::set<std::string>& app_finished() const { return app_finished_; }
   // Each has replaced the earlier attempts of its branch.
   const std::deque<Gid>& later_attempts() const { return later_attempts_; }
 
  private:
-  void SetCompleteFrom(const Gtrid& first);
+  struct Stored {
+    const char* from_key;
+    const char* term_key;
+    link::CoveredRange range{};
+  };
 
   std::string boot_id_;
   bool closed_ = false;
-  bool after_gap_ = false;  // This process began without coverage.
-  std::deque<Gtrid> complete_from_;
+  Stored commits_{"commits", "commits_term"};
+  Stored attempts_{"attempts", "attempts_term"};
   std::set<std::string> app_finished_;
   std::deque<Gid> later_attempts_;
-  std::vector<Gtrid> newest_leaders_;
 };
 
 }  // namespace assent::agent

@@ -271,7 +271,9 @@ void Journal::Will(const Gid& gid) {
   words_[gid] = Word::kWill;
   ++counts_.wills;
   Append({RecordType::kWill, ToString(gid)});
-  if (behind_) store_->MarkIncomplete();
+  if (behind_) return store_->MarkIncomplete();
+  if (IsOfOtherIncarnation(gid.gtrid)) return;
+  for (const std::string& note : coverage_.CommitOrdered(gid)) Note(note, /*force=*/false);
 }
 
 void Journal::Done(const Gid& gid) {

@@ -89,7 +89,9 @@ class Journal {
 
   // ---- What a missing record proves: see Coverage ----
   const Coverage& coverage() const { return coverage_; }
-  void LeaderSeen(const Gtrid& next) { Note(coverage_.LeaderSeen(next), /*force=*/false); }
+  void LeaderSeen(const Gtrid& next) {
+    for (const std::string& note : coverage_.LeaderSeen(next)) Note(note, /*force=*/false);
+  }
   void AppFinishes(const std::string& resource) {
     Note(coverage_.AppFinishes(resource), /*force=*/true);
   }

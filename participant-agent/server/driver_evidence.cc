@@ -62,7 +62,8 @@ void Driver::ReportJournal(Peer& peer, const link::InspectAsked& asked) {
         {.request = asked.request, .more = true, .journal = std::exchange(part, {})});
   }
   const Coverage& coverage = journal_.coverage();
-  part.complete_from.assign(coverage.complete_from().begin(), coverage.complete_from().end());
+  part.commits = coverage.commits();
+  part.attempts = coverage.attempts();
   part.app_finished.assign(coverage.app_finished().begin(), coverage.app_finished().end());
   peer.out.inspected.push_back({.request = asked.request, .journal = std::move(part)});
 }

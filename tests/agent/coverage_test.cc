@@ -20,8 +20,8 @@ class CoverageTest : public testing::Test {
     next.Start(boot_id, bytes_lost);
     coverage_ = next;
   }
-  void ExpectFrom(const Gtrid& first) {
-    EXPECT_THAT(coverage_.complete_from(), testing::ElementsAre(first));
+  bool Covers(uint64_t epoch, uint64_t seq) const {
+    return coverage_.commits().Covers(At(epoch, seq));
   }
 
   Coverage coverage_;
@@ -32,7 +32,8 @@ TEST_F(CoverageTest, SurvivesAKillAndARebootAfterACleanStop) {
   coverage_.Close();
   Restart("boot-2");
   coverage_.LeaderSeen(At(3, 9));
-  ExpectFrom(At(2, 5));
+  EXPECT_FALSE(Covers(2, 4));
+  EXPECT_TRUE(Covers(2, 5));
 }
 
 TEST_F(CoverageTest, StartsAgainAfterAPowerFailure) {
@@ -44,21 +45,36 @@ TEST_F(CoverageTest, StartsAgainAfterAPowerFailure) {
   Restart("boot-2");
   Restart("boot-2");
   coverage_.LeaderSeen(At(2, 9));
-  ExpectFrom(At(2, 9));
+  EXPECT_FALSE(Covers(2, 8));
+  EXPECT_TRUE(Covers(2, 9));
+  EXPECT_TRUE(coverage_.attempts().Covers(At(2, 5)));
   EXPECT_THAT(coverage_.app_finished(), testing::ElementsAre("db"));
   EXPECT_THAT(coverage_.later_attempts(), testing::ElementsAre(later));
 }
 
 TEST_F(CoverageTest, EndsWithLostBytes) {
   Restart("boot-1", /*bytes_lost=*/true);
-  EXPECT_TRUE(coverage_.complete_from().empty());
+  EXPECT_FALSE(Covers(2, 5));
+  EXPECT_FALSE(coverage_.attempts().Covers(At(2, 5)));
 }
 
 TEST_F(CoverageTest, ExcludesATermThatMayHaveBegunBeforeTheGap) {
-  coverage_.LeaderSeen(At(3, 40));
-  coverage_.LeaderSeen(At(3, 50));
+  coverage_.CommitOrdered({At(2, 4), {}});
+  coverage_.CommitOrdered({At(2, 6), {.mode = Mode::kQuorum}});
+  coverage_.CommitOrdered({At(3, 6), {}});
   coverage_.LeaderSeen(At(4, 0));
-  ExpectFrom(At(3, 40));
+  Restart("boot-1");
+  EXPECT_FALSE(Covers(3, 7));
+  EXPECT_FALSE(coverage_.attempts().Covers(At(3, 7)));
+  EXPECT_TRUE(Covers(4, 0));
+}
+
+TEST_F(CoverageTest, IncludesLaterTermsOnceALeaderHasLoggedACommit) {
+  coverage_.CommitOrdered({At(2, 6), {}});
+  Restart("boot-1");
+  EXPECT_TRUE(Covers(2, 5));
+  EXPECT_TRUE(Covers(3, 7));
+  EXPECT_THAT(coverage_.LeaderSeen(At(3, 40)), testing::IsEmpty());
 }
 
 }  // namespace

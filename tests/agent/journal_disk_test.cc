@@ -59,10 +59,10 @@ TEST_F(JournalDiskTest, ACommitThatCouldNotBeRecordedEndsTheCoverage) {
   ASSERT_TRUE(Open().ok());
   journal_->LeaderSeen(GidNumber(0).gtrid);
   ASSERT_TRUE(Open().ok());
-  EXPECT_EQ(journal_->coverage().complete_from().size(), 1u);
+  EXPECT_EQ(journal_->coverage().commits().terms.size(), 1u);
   disk_.room = 0;
   journal_->Will(GidNumber(1));
-  EXPECT_THAT(AfterDeath()->coverage().complete_from(), IsEmpty());
+  EXPECT_THAT(AfterDeath()->coverage().commits().terms, IsEmpty());
 }
 
 TEST_F(JournalDiskTest, BranchesThatWereBegunHaveTheirWordsOnAFullDisk) {

@@ -21,7 +21,7 @@ class AdviceTest : public testing::Test {
   void Reset() {
     evidence_ = {.gtrid = gtrid_, .decision = Evidence::Decision::kLost};
     Add(1, branch::Found::kPrepared);
-    Journal().complete_from = {gtrid_};
+    Journal().commits.from = {gtrid_};
   }
   Gid GidOf(uint32_t number) const {
     return {gtrid_, {.resource = "db", .branch = number, .attempt = 1}};
@@ -60,10 +60,9 @@ TEST_F(AdviceTest, ResolveAllowsOnlyWhatTheEvidenceProves) {
       {Kind::kCommit, "operator", [&] { evidence_.operator_committed = true; }},
       {Kind::kRollBack, "operator", [&] { evidence_.operator_rolled_back = true; }},
       {Kind::kIncomplete, "agent two", [&] { evidence_.missing = {"agent two"}; }},
-      {Kind::kUnprovable, "journal of agent one", [&] { Journal().complete_from.clear(); }},
-      {Kind::kUnprovable, "journal of agent one", [&] { ++Journal().complete_from[0].seq; }},
-      {Kind::kUnprovable, "journal of agent one",
-       [&] { --Journal().complete_from[0].incarnation; }},
+      {Kind::kUnprovable, "journal of agent one", [&] { Journal().commits.from.clear(); }},
+      {Kind::kUnprovable, "journal of agent one", [&] { ++Journal().commits.from[0].seq; }},
+      {Kind::kUnprovable, "journal of agent one", [&] { --Journal().commits.from[0].incarnation; }},
       {Kind::kUnprovable, "on resource db themselves", [&] { Journal().app_finished = {"db"}; }},
       {Kind::kUnprovable, "removed", [&] { evidence_.catalog_shrunk = true; }},
       {Kind::kUnprovable, "retention", [&] { evidence_.decision = Evidence::Decision::kExpired; }},
@@ -100,7 +99,7 @@ TEST_F(AdviceTest, ResolveAllowsOnlyWhatTheEvidenceProves) {
 
 TEST_F(AdviceTest, AKnownOutcomeFillsAGapButOverridesNoProof) {
   EXPECT_TRUE(Plan({.commit = true, .known_outcome = true}).ok());
-  Journal().complete_from.clear();
+  Journal().commits.from.clear();
   EXPECT_TRUE(Plan({.known_outcome = true}).ok());
   Report(Fact::kCommitOrdered);
   EXPECT_FALSE(Plan({.known_outcome = true}).ok());
@@ -121,7 +120,7 @@ TEST_F(AdviceTest, EachSeededBugAllowsAnUnsafeResolution) {
   allowed_with(Mutant::kAdviceCommitsUnproven, {.commit = true});
   evidence_.missing = {"agent two"};
   allowed_with(Mutant::kAdviceIgnoresMissing, {});
-  Journal().complete_from.clear();
+  Journal().commits.from.clear();
   allowed_with(Mutant::kAdviceIgnoresJournalGap, {});
   Journal().app_finished = {"db"};
   allowed_with(Mutant::kAdviceIgnoresApplications, {});

@@ -16,6 +16,7 @@ class EvidenceTest : public DriverTest {
     std::vector<Gid> prepared;
     std::vector<link::BranchFact> facts;
     bool new_journal = false;
+    bool host_crashed = false;
   };
 
   EvidenceTest() {
@@ -41,8 +42,10 @@ class EvidenceTest : public DriverTest {
     for (const link::InspectAsked& asked : std::exchange(site.link->told.inspects, {})) {
       link::Inspected told{.request = asked.request};
       if (asked.journal) {
-        told.journal = {.facts = site.facts, .complete_from = {lost_}};
+        told.journal = {
+            .facts = site.facts, .commits = {.from = {lost_}}, .attempts = {.from = {lost_}}};
         if (site.new_journal) told.journal = link::JournalReport{};
+        if (site.host_crashed) told.journal.commits = {};
       } else {
         for (const Gid& gid : site.prepared) {
           told.branches.push_back({.gid = gid, .found = branch::Found::kPrepared});
@@ -122,6 +125,13 @@ TEST_F(EvidenceTest, ALostJournalMayHaveKnownALaterAttempt) {
   sites_["taker-1"].new_journal = true;
   EXPECT_EQ(Advised().withheld, std::vector{taker_});
   EXPECT_EQ(Plan(true)->branches.at(1).plan.act, Act::kNothing);
+}
+
+TEST_F(EvidenceTest, AHostCrashLeavesACommitProvenAndARollbackUnprovable) {
+  sites_["taker-1"].host_crashed = true;
+  EXPECT_EQ(Advised().kind, Advice::Kind::kUnprovable);
+  sites_["giver-1"].facts = {{giver_, Fact::kCommitted}};
+  EXPECT_EQ(Plan(true)->branches.at(1).plan.act, Act::kCommit);
 }
 
 TEST_F(EvidenceTest, AReplacedAttemptIsNeverCommitted) {

@@ -36,7 +36,7 @@ class SimAgent final : public AgentLife {
   // The group incarnation in its journal. 0: there is none, or the agent is down.
   uint64_t pinned() const;
   bool awaits_repin() const { return up() && life_->options.repin && pinned() == life_->first_pin; }
-  bool has_coverage() const { return up() && !life_->journal->coverage().complete_from().empty(); }
+  bool has_coverage() const { return up() && !life_->journal->coverage().commits().terms.empty(); }
   // While it is down. It restarts under the same id with an empty data directory.
   void LoseJournal();
   void Start(bool repin = false);

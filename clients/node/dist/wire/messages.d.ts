@@ -452,6 +452,7 @@ export interface GetStatusReply {
     retired: boolean;
     catalogIncomplete: string;
     lastBackupMs: Integer64;
+    catalogAwaitsUpgrade: boolean;
 }
 export declare const GetStatusReply: Message<GetStatusReply>;
 export declare const GetStatus: Method<GetStatusRequest, GetStatusReply>;

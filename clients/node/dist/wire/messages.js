@@ -520,6 +520,7 @@ exports.GetStatusReply = new codec_js_1.Message('GetStatusReply', [
     [21, 'retired', 'bool', 'single'],
     [22, 'catalogIncomplete', 'string', 'single'],
     [23, 'lastBackupMs', 'uint64', 'single'],
+    [24, 'catalogAwaitsUpgrade', 'bool', 'single'],
 ]);
 exports.GetStatus = {
     path: '/assent.v1.AdminService/GetStatus', name: 'GetStatus', request: exports.GetStatusRequest, reply: exports.GetStatusReply,

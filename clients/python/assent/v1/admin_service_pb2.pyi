@@ -206,10 +206,11 @@ class GetMetricsRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class GetStatusReply(_message.Message):
-    __slots__ = ["agents", "api_address", "applied_index", "catalog_incomplete", "checks", "clock_ms", "cluster", "cluster_uuid", "group", "group_incarnation", "groups", "heuristic_transactions", "last_backup_ms", "leader", "live_transactions", "log", "node", "readable_record_set", "resources", "retired", "term", "unfinished_transactions", "uptime_ms", "version"]
+    __slots__ = ["agents", "api_address", "applied_index", "catalog_awaits_upgrade", "catalog_incomplete", "checks", "clock_ms", "cluster", "cluster_uuid", "group", "group_incarnation", "groups", "heuristic_transactions", "last_backup_ms", "leader", "live_transactions", "log", "node", "readable_record_set", "resources", "retired", "term", "unfinished_transactions", "uptime_ms", "version"]
     AGENTS_FIELD_NUMBER: _ClassVar[int]
     API_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     APPLIED_INDEX_FIELD_NUMBER: _ClassVar[int]
+    CATALOG_AWAITS_UPGRADE_FIELD_NUMBER: _ClassVar[int]
     CATALOG_INCOMPLETE_FIELD_NUMBER: _ClassVar[int]
     CHECKS_FIELD_NUMBER: _ClassVar[int]
     CLOCK_MS_FIELD_NUMBER: _ClassVar[int]
@@ -234,6 +235,7 @@ class GetStatusReply(_message.Message):
     agents: _containers.RepeatedCompositeFieldContainer[AgentStatus]
     api_address: str
     applied_index: int
+    catalog_awaits_upgrade: bool
     catalog_incomplete: str
     checks: _containers.RepeatedCompositeFieldContainer[_inspection_pb2.Check]
     clock_ms: int
@@ -255,7 +257,7 @@ class GetStatusReply(_message.Message):
     unfinished_transactions: int
     uptime_ms: int
     version: str
-    def __init__(self, version: _Optional[str] = ..., cluster: _Optional[str] = ..., cluster_uuid: _Optional[str] = ..., group: _Optional[int] = ..., group_incarnation: _Optional[int] = ..., node: _Optional[str] = ..., term: _Optional[int] = ..., leader: bool = ..., applied_index: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., readable_record_set: _Optional[int] = ..., agents: _Optional[_Iterable[_Union[AgentStatus, _Mapping]]] = ..., resources: _Optional[_Iterable[_Union[ResourceStatus, _Mapping]]] = ..., live_transactions: _Optional[int] = ..., unfinished_transactions: _Optional[int] = ..., heuristic_transactions: _Optional[int] = ..., log: _Optional[_Union[LogStatus, _Mapping]] = ..., api_address: _Optional[str] = ..., checks: _Optional[_Iterable[_Union[_inspection_pb2.Check, _Mapping]]] = ..., clock_ms: _Optional[int] = ..., groups: _Optional[int] = ..., retired: bool = ..., catalog_incomplete: _Optional[str] = ..., last_backup_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, version: _Optional[str] = ..., cluster: _Optional[str] = ..., cluster_uuid: _Optional[str] = ..., group: _Optional[int] = ..., group_incarnation: _Optional[int] = ..., node: _Optional[str] = ..., term: _Optional[int] = ..., leader: bool = ..., applied_index: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., readable_record_set: _Optional[int] = ..., agents: _Optional[_Iterable[_Union[AgentStatus, _Mapping]]] = ..., resources: _Optional[_Iterable[_Union[ResourceStatus, _Mapping]]] = ..., live_transactions: _Optional[int] = ..., unfinished_transactions: _Optional[int] = ..., heuristic_transactions: _Optional[int] = ..., log: _Optional[_Union[LogStatus, _Mapping]] = ..., api_address: _Optional[str] = ..., checks: _Optional[_Iterable[_Union[_inspection_pb2.Check, _Mapping]]] = ..., clock_ms: _Optional[int] = ..., groups: _Optional[int] = ..., retired: bool = ..., catalog_incomplete: _Optional[str] = ..., last_backup_ms: _Optional[int] = ..., catalog_awaits_upgrade: bool = ...) -> None: ...
 
 class GetStatusRequest(_message.Message):
     __slots__ = []
