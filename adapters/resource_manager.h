@@ -3,9 +3,9 @@
 // callers react to enums, and show `detail` to people.
 //
 // THE RULE FOR SQL: in a branch, SQL gives the results and leaves the data that it would on a new
-// connection of the same user to the current primary. docs/databases.md ("Sessions") lists the
-// exceptions, and the adapter contract's differential test checks the rule. An optimization that
-// can't keep it is removed.
+// connection of the same user to the current primary. docs/guides/databases.md ("Sessions") lists
+// the exceptions, and the adapter contract's differential test checks the rule. An optimization
+// that can't keep it is removed.
 //
 // A resource is one database under one name of ours (base/ids.h). A gid is given by its parts; the
 // adapter writes it in its database's form (adapters/xid.h) and reads back only gids of its own
@@ -123,14 +123,13 @@ struct StartOptions {
   bool lock_timeout_is_cap = false;
 };
 
-// Evidence that travels vote -> DECIDE-C -> COMMIT (docs/protocols.md, "Heuristic outcomes").
-// PostgreSQL: "xid=<64-bit xid> sys=<system identifier> db=<oid> tli=<timeline>",
-// where a synchronous standby has the branch with a zero before the timeline.
-// MySQL: "uuid=<server_uuid>". MariaDB: "id=<identity> conn=<connection that prepared it>@<start>".
-// With ConnectOptions::witness both say " witness=row" behind the server's name, and where there is
-// a binary log " gtid=<number of the prepare in it>".
-// Of app-held branches, behind that: " app=holds" or " app=finishes".
-// Opaque to everybody but the adapter that made it.
+// Evidence that travels vote -> DECIDE-C -> COMMIT (docs/internals/protocols.md, "Heuristic
+// outcomes"). PostgreSQL: "xid=<64-bit xid> sys=<system identifier> db=<oid> tli=<timeline>", where
+// a synchronous standby has the branch with a zero before the timeline. MySQL:
+// "uuid=<server_uuid>". MariaDB: "id=<identity> conn=<connection that prepared it>@<start>". With
+// ConnectOptions::witness both say " witness=row" behind the server's name, and where there is a
+// binary log " gtid=<number of the prepare in it>". Of app-held branches, behind that: " app=holds"
+// or " app=finishes". Opaque to everybody but the adapter that made it.
 using Evidence = std::string;
 
 struct PrepareAnswer {
@@ -246,7 +245,7 @@ struct PreparedBranch {
   std::optional<std::chrono::seconds> age;  // Where the database knows (PostgreSQL).
 };
 
-// A branch that an application prepares on a session of its own (docs/protocols.md 5).
+// A branch that an application prepares on a session of its own (docs/internals/protocols.md 5).
 struct AppHeldBranch {
   Gid gid;
   // As the server counts its sessions, decimal. Required where a prepared branch is tied to its

@@ -56,13 +56,14 @@ inline constexpr std::string_view kCommittedByJournal =
     "not listed any more; by our journal it was committed by us";
 
 // Ends the detail of a kHazard whose only cause is that this agent did not finish the branch itself
-// (docs/protocols.md 10.2). Part of the protocol: released agents send it, and logs store it.
+// (docs/internals/protocols.md 10.2). Part of the protocol: released agents send it, and logs store
+// it.
 inline constexpr std::string_view kUnexplainedAbsence =
     "prepared before, not listed any more, and neither the journal nor the server can tell "
     "whether it was committed or rolled back";
 
 // What the agent's journal knows about a branch before a verb is sent (evidence (3) of
-// docs/protocols.md, "Heuristic outcomes").
+// docs/internals/protocols.md, "Heuristic outcomes").
 enum class JournalWord : uint8_t {
   kNothing,
   kWill,  // We sent its commit, or were about to before a restart: absent means "done by us".

@@ -1,5 +1,5 @@
-// The identifiers of transactions and branches (docs/protocols.md, "Identifiers"): X/Open's gtrid
-// and bqual, with a meaning in each field.
+// The identifiers of transactions and branches (docs/internals/protocols.md, "Identifiers"):
+// X/Open's gtrid and bqual, with a meaning in each field.
 //
 //   gtrid = cluster . incarnation . group . epoch . seq        at most kGtridBytesMax bytes
 //   bqual = mode . resource . branch . attempt                 at most kBqualBytesMax bytes

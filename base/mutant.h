@@ -50,7 +50,7 @@ namespace assent {
   X(kEtcdSwitchedBack, "etcd.switched_back")          /* to a snapshot that is gone */        \
   X(kEtcdTrimsTooFar, "etcd.trims_too_far")           /* batches that no snapshot covers */
 
-// Of quorum/ and its shells: docs/protocols.md 7 and 14.6 to 14.7.
+// Of quorum/ and its shells: docs/internals/protocols.md 7 and 14.6 to 14.7.
 #define ASSENT_QUORUM_MUTANTS(X)                                                             \
   X(kQuorumPromiseIgnored, "quorum.promise_ignored")   /* accepts what it promised not to */ \
   X(kQuorumUnforcedAnswers, "quorum.unforced_answers") /* before the journal has them */     \

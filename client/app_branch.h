@@ -1,4 +1,4 @@
-// A branch that the application holds on a session of its own (docs/client.md, "Your own
+// A branch that the application holds on a session of its own (docs/guides/client.md, "Your own
 // connections").
 #pragma once
 

@@ -65,7 +65,8 @@ Status Caught(std::string* told, Call& call, const Arguments&... arguments) {
   }
 }
 
-// How a session votes for itself (docs/protocols.md 5.1). Used by one thread at a time, as it is.
+// How a session votes for itself (docs/internals/protocols.md 5.1). Used by one thread at a time,
+// as it is.
 struct SessionVote {
   std::string mark;      // By which its database knows it; drawn with the first use.
   bool marked = false;   // Its database has been told.

@@ -17,7 +17,7 @@
 //   ... work on both connections, with their own drivers ...
 //   CommitResult result = transaction->Commit();
 //
-// docs/client.md says how to write a correct service with it; examples/bank_transfer.cc and
+// docs/guides/client.md says how to write a correct service with it; examples/bank_transfer.cc and
 // examples/app_held.cc are two.
 // No exceptions; calls block; every call is bounded in time by its options.
 #pragma once

@@ -5,7 +5,7 @@
 //   ... work, while lock->held() ...       // ~NamedLock gives it back.
 //
 // For work inside of a transaction use Transaction::Lock: that lock lasts until the last database
-// has its change. docs/client.md says when to use which.
+// has its change. docs/guides/client.md says when to use which.
 #pragma once
 
 #include <chrono>

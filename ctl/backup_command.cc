@@ -162,7 +162,8 @@ int RunBackup(const BackupArguments& arguments, bool json, const ConnectionOptio
     const Code code = backup.status().code();
     if (!arguments.show && (code == Code::kUnavailable || code == Code::kDeadlineExceeded)) {
       err << "A backup needs a leader. If most nodes are lost for good, stop a surviving node and "
-             "run `assentd backup DATA_DIR FILE` on its host (docs/runbook.md, \"A majority is "
+             "run `assentd backup DATA_DIR FILE` on its host (docs/operations/runbook.md, \"A "
+             "majority is "
              "lost for good\").\n";
     }
     return exit_code;

@@ -204,7 +204,7 @@ void Describe(OptionSet& program, Arguments& arguments) {
            "Name that the coordinator's certificate must carry, if not the endpoint's host")
       .FromEnvironment();
   program.Add("group", &arguments.group,
-              "Of several groups of coordinators: ask only this one (docs/scaling.md)");
+              "Of several groups of coordinators: ask only this one (docs/operations/scaling.md)");
   program.Add("json", &arguments.json, "Answer as JSON, with stable keys");
   program.AddFooter(
       "Exit codes: 0 done; 1 failed; 2 wrong usage; 3 answered, and an operator is needed.");

@@ -8,7 +8,7 @@
 
 namespace assent::ctl {
 
-// Documented in docs/assentctl.md: scripts rely on them.
+// Documented in docs/reference/assentctl.md: scripts rely on them.
 enum ExitCode : int {
   kExitOk = 0,
   kExitError = 1,          // It could not be done; standard error says why and what to do.

@@ -1,5 +1,5 @@
-// The groups of coordinators of a cluster that has several (docs/scaling.md), one line each, and
-// `assentctl groups`.
+// The groups of coordinators of a cluster that has several (docs/operations/scaling.md), one line
+// each, and `assentctl groups`.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// assentctl: what is under way, what is in doubt and why, what to do by hand. docs/assentctl.md.
+// assentctl: what is under way, what is in doubt and why, what to do by hand.
+// docs/reference/assentctl.md.
 #include <algorithm>
 #include <iostream>
 #include <string>

@@ -49,7 +49,7 @@ std::vector<NodeChecks> CheckNodes(const std::vector<Nodes::Told>& told) {
                                      .name = "answer",
                                      .found = one.status.message(),
                                      .remedy = "start its program, or mend its machine or network: "
-                                               "docs/runbook.md, \"A node is gone\""}));
+                                               "docs/operations/runbook.md, \"A node is gone\""}));
     } else if (one.reply.clock_ms() == 0) {
       node.checks.push_back(ToProto(
           {.level = checkup::Level::kAdvice,

@@ -1,6 +1,6 @@
 // Answers as text for people and as JSON for programs. The text is aligned and plain: no colours,
-// nothing that depends on a terminal. The JSON's keys are documented in docs/assentctl.md and do
-// not change; new ones may be added.
+// nothing that depends on a terminal. The JSON's keys are documented in docs/reference/assentctl.md
+// and do not change; new ones may be added.
 #pragma once
 
 #include <string>

@@ -1,4 +1,5 @@
-// The calls of this process's gRPC services, over HTTP with JSON. docs/http.md is for its users.
+// The calls of this process's gRPC services, over HTTP with JSON. docs/guides/http.md is for its
+// users.
 #pragma once
 
 #include <functional>

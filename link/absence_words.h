@@ -1,4 +1,4 @@
-// Texts in an agent's reports that the leader acts on (docs/protocols.md 10.2).
+// Texts in an agent's reports that the leader acts on (docs/internals/protocols.md 10.2).
 #pragma once
 
 #include <string_view>

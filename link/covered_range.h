@@ -1,4 +1,5 @@
-// The transactions for which a journal has every record of one kind (docs/protocols.md 10.1).
+// The transactions for which a journal has every record of one kind
+// (docs/internals/protocols.md 10.1).
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // What an agent knows about transactions whose decision the coordinator has lost
-// (docs/protocols.md 10.1).
+// (docs/internals/protocols.md 10.1).
 #pragma once
 
 #include <cstdint>

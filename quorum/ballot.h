@@ -1,5 +1,5 @@
-// What the voters of a three-phase commit are asked, and what they answer (docs/protocols.md 7).
-// Values only.
+// What the voters of a three-phase commit are asked, and what they answer
+// (docs/internals/protocols.md 7). Values only.
 #pragma once
 
 #include <compare>

@@ -1,6 +1,6 @@
 // Who brings a three-phase commit to its outcome: the leader that began it, with ballot 0; a later
 // leader, or any agent that waits for one, with higher ballots: the steps of
-// docs/protocols.md 7.2.
+// docs/internals/protocols.md 7.2.
 //
 // Pure. A proposer keeps nothing on disk: one that dies has just stopped.
 #pragma once

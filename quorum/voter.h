@@ -1,6 +1,6 @@
 // One voter of a three-phase commit: the agent of one branch, or the group of coordinators.
-// Its rules are those of docs/protocols.md 7.1, and names in capitals are the records of its
-// journal.
+// Its rules are those of docs/internals/protocols.md 7.1, and names in capitals are the records of
+// its journal.
 //
 // Pure: the shell keeps the entries on disk, and answers when they are there.
 #pragma once

@@ -132,7 +132,7 @@ class DecisionLog {
   // The record is meant for `term`: in any other term, or when this node does not lead, it is
   // refused. kInDoubt is settled by the applied stream: once an entry or snapshot of a later term
   // is applied and this record was not among the applied ones, it never will be. Truncation here
-  // proves nothing (docs/protocols.md).
+  // proves nothing (docs/internals/protocols.md).
   //
   // Errors: none but the three fates. A full disk refuses. A failed fsync ends the process, since
   // the page cache can't be trusted afterwards.

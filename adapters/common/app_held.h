@@ -1,5 +1,5 @@
-// What is common to the votes of app-held branches (docs/protocols.md 5), whatever the database.
-// Pure.
+// What is common to the votes of app-held branches (docs/internals/protocols.md 5), whatever the
+// database. Pure.
 #pragma once
 
 #include <string>

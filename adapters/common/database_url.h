@@ -1,4 +1,4 @@
-// Database URLs as libpq, JDBC, SQLAlchemy and other drivers write them (docs/databases.md).
+// Database URLs as libpq, JDBC, SQLAlchemy and other drivers write them (docs/guides/databases.md).
 #pragma once
 
 #include <cstdint>

@@ -12,7 +12,8 @@
 namespace assent::adapters {
 
 // The SQL of each step of a branch that an application holds on a session of its own
-// (docs/protocols.md 5); as assent.v1.BranchStatements. Gids hold nothing that needs quoting.
+// (docs/internals/protocols.md 5); as assent.v1.BranchStatements. Gids hold nothing that needs
+// quoting.
 struct BranchStatements {
   std::vector<std::string> begin;    // Before the first work.
   std::vector<std::string> prepare;  // After the last.

@@ -118,7 +118,8 @@ bool IsUrlParameter(std::string_view name) { return !MeaningOf(name, kParameterN
 Status ApplyUrlParameter(std::string_view name, const std::string& value, DatabaseUrl* url) {
   const std::string meaning = MeaningOf(name, kParameterNames);
   if (meaning.empty()) {
-    return InvalidArgument("is not supported; remove it (docs/databases.md lists the parameters)");
+    return InvalidArgument(
+        "is not supported; remove it (docs/guides/databases.md lists the parameters)");
   }
   // The unit of connectTimeout differs between drivers.
   if (meaning == "unused" || (meaning == "connect_timeout" && name != meaning)) {

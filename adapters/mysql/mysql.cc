@@ -129,7 +129,8 @@ class MysqlResourceManager final : public ResourceManager {
           .name = "witness",
           .found = "the resource has no `witness = true`, so no table is used and none was made",
           .remedy =
-              "if its branches are to tell how they ended (docs/databases.md), set witness = "
+              "if its branches are to tell how they ended (docs/guides/databases.md), set witness "
+              "= "
               "true for resource \"" +
               options_.resource + "\" in the agent's configuration, and restart the agent"};
     }

@@ -476,8 +476,9 @@ PrepareAnswer MysqlWorkSession::Prepare() {
   if (auto error = timeouts_.LiftForPrepare(*connection_))
     return VoteNo(ToWorkError(*error, "SET SESSION max_statement_time"));
   if (read_only_) {
-    // Only branches that the server itself kept from writing may vote so (docs/protocols.md, 16).
-    // Not prepared at all: a read-only branch would vanish with its session or at a crash.
+    // Only branches that the server itself kept from writing may vote so
+    // (docs/internals/protocols.md, 16). Not prepared at all: a read-only branch would vanish with
+    // its session or at a crash.
     for (const char* verb : {"XA END ", "XA ROLLBACK "}) {
       if (auto error = connection_->Run(verb + LiteralOf())) {
         return VoteNo(ToWorkError(*error, verb + LiteralOf() + " of a read-only branch"));

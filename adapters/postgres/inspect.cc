@@ -92,7 +92,8 @@ std::string AllSql(const std::string& cluster) {
          cluster + ".')";
 }
 
-// The rules of docs/protocols.md, "Heuristic outcomes", for a branch that the server does not list.
+// The rules of docs/internals/protocols.md, "Heuristic outcomes", for a branch that the server does
+// not list.
 void JudgeAbsence(InspectedBranch branch, const ServerFacts& server, const VotePositions& positions,
                   const std::map<std::string, std::string>& ended, Inspection* to) {
   auto evidence = ParseEvidence(branch.evidence);

@@ -1,4 +1,4 @@
-# base/direct: the messages of gRPC's busiest calls in plain frames (docs/direct-connections.md).
+# base/direct: the messages of gRPC's busiest calls in plain frames (docs/internals/direct-connections.md).
 add_library(assent_direct STATIC calls.cc connection.cc dial.cc frame.cc route.cc)
 add_library(assent::direct ALIAS assent_direct)
 target_link_libraries(assent_direct PUBLIC assent::direct_proto assent::rpc PRIVATE assent::warnings)

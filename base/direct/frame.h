@@ -1,4 +1,4 @@
-// The frames of a direct connection (docs/direct-connections.md). Knows no socket.
+// The frames of a direct connection (docs/internals/direct-connections.md). Knows no socket.
 #pragma once
 
 #include <cstddef>

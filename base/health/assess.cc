@@ -18,7 +18,7 @@ constexpr uint64_t kHourMs = 3'600'000;
 constexpr uint64_t kBackupMs = 26 * kHourMs;  // A daily backup may run late.
 
 constexpr char kNodeRemedy[] =
-    "start it, or check its host and network: docs/runbook.md, \"A node is gone\"";
+    "start it, or check its host and network: docs/operations/runbook.md, \"A node is gone\"";
 
 uint64_t AgeOf(uint64_t at_ms, const v1::GetStatusReply& status) {
   return at_ms == 0 ? 0 : std::max(status.clock_ms(), at_ms) - at_ms;
@@ -111,7 +111,8 @@ void AssessMembers(const GroupState& group, Findings& out) {
 Findings AssessGroup(const GroupState& group) {
   if (!group.status) {
     return {{kNoLeader, "", "no leader could be asked; without one, no transaction can commit",
-             "see docs/runbook.md, \"Nobody can commit\" and \"A majority is lost for good\""},
+             "see docs/operations/runbook.md, \"Nobody can commit\" and \"A majority is lost for "
+             "good\""},
             {kStateUnknown, "", "the state of transactions, databases and agents is unknown",
              "prepared branches may hold locks until a leader is back; do not end them by hand"}};
   }
@@ -149,7 +150,7 @@ void AssessLog(const NodeState& node, Findings& out) {
   for (const std::string& alarm : alarms) {
     const std::string repair = alarm == "NOSPACE"
                                    ? "compact and defragment it or raise its --quota-backend-bytes"
-                                   : "repair it (docs/engines.md)";
+                                   : "repair it (docs/operations/engines.md)";
     out.push_back({kEtcdAlarm, alarm,
                    "etcd has raised the alarm " + alarm + ", so nothing can be decided",
                    repair + ", then etcdctl alarm disarm"});
@@ -162,7 +163,7 @@ void AssessLog(const NodeState& node, Findings& out) {
   if (!log.trouble().empty()) {
     out.push_back({kLogError, node.node,
                    NodeName(node.node, node.address) + ": the log: " + log.trouble(),
-                   "see docs/engines.md"});
+                   "see docs/operations/engines.md"});
   }
 }
 

@@ -1,4 +1,4 @@
-// The result of the health model. docs/health.md lists the findings.
+// The result of the health model. docs/operations/health.md lists the findings.
 #pragma once
 
 #include <cstdint>

@@ -25,14 +25,14 @@ std::string ConnectHint(std::string_view grpc_message) {
   auto says = [&](std::string_view words) { return grpc_message.find(words) != words.npos; };
   if (says("http2 header with status: 413")) {
     return ": a proxy limits the size of requests; for nginx set client_max_body_size 0 "
-           "(docs/proxies.md)";
+           "(docs/operations/proxies.md)";
   }
   if (says("http2 header with status: 50"))
     return ": a proxy got no response from the server behind it";
   // What nginx sends for any error once the response has begun.
   if (says("RST_STREAM with error code 2")) {
     return ": a proxy lost the server or reached one of its limits; for nginx set "
-           "client_max_body_size 0 and check grpc_read_timeout (docs/proxies.md)";
+           "client_max_body_size 0 and check grpc_read_timeout (docs/operations/proxies.md)";
   }
   // Connections that broke later have other causes.
   if (!NeverConnected(grpc_message)) return "";

@@ -1,6 +1,6 @@
 // Branches that the application holds: what is run on their sessions, and when. The rules of
-// docs/protocols.md 5 that bind the application are kept here: a branch that may be prepared is
-// never ended before the outcome is known.
+// docs/internals/protocols.md 5 that bind the application are kept here: a branch that may be
+// prepared is never ended before the outcome is known.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// The rules of docs/protocols.md 5 that bind an application whose sessions hold branches.
+// The rules of docs/internals/protocols.md 5 that bind an application whose sessions hold branches.
 #pragma once
 
 #include "base/mutant.h"

@@ -1,5 +1,5 @@
 // A prepared branch that an agent found absent, with no evidence of how it ended. Another agent of
-// the resource may have finished it (docs/protocols.md 10.2).
+// the resource may have finished it (docs/internals/protocols.md 10.2).
 #pragma once
 
 #include <set>

@@ -1,5 +1,5 @@
-// What to do with a transaction whose decision the group does not know (docs/protocols.md 10.1).
-// Pure.
+// What to do with a transaction whose decision the group does not know
+// (docs/internals/protocols.md 10.1). Pure.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // What every commit protocol has in common, from Begin to the last vote: the life of one global
-// transaction at the leader that issued it (docs/protocols.md 1.2 and 4.1). Branches are registered
-// until Commit arrives; then each is prepared and votes. What follows is the protocol's own:
-// two_phase.h, three_phase.h.
+// transaction at the leader that issued it (docs/internals/protocols.md 1.2 and 4.1). Branches are
+// registered until Commit arrives; then each is prepared and votes. What follows is the protocol's
+// own: two_phase.h, three_phase.h.
 //
 // Pure: told what happened, it answers what must happen next. It cannot wait, fail to send, or look
 // at the time.

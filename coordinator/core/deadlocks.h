@@ -1,5 +1,5 @@
 // Finds transactions that wait for each other over several databases, which no database can see
-// (docs/protocols.md 5.2).
+// (docs/internals/protocols.md 5.2).
 //
 // What is heard of two databases is not of one moment, so that a cycle of waits may never have
 // existed. So when there seems to be one, a round begins: the databases are looked at again. A wait

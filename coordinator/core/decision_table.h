@@ -1,6 +1,6 @@
-// The replicated state machine: what the group's log says about transactions (docs/protocols.md
-// sections 3, 4.3 and 11). Deterministic: the same entries in the same order make the same table on
-// every replica. No clock: retention is counted in the leader's ticks.
+// The replicated state machine: what the group's log says about transactions
+// (docs/internals/protocols.md sections 3, 4.3 and 11). Deterministic: the same entries in the same
+// order make the same table on every replica. No clock: retention is counted in the leader's ticks.
 #pragma once
 
 #include <cstdint>
@@ -62,8 +62,8 @@ struct Tick {
   std::optional<uint64_t> key_retention{};
 };
 
-// ---- Of three-phase commits (docs/protocols.md 7), whose outcome is decided by their voters.
-// There a Decision or an AbortDecision is what the group has learned.
+// ---- Of three-phase commits (docs/internals/protocols.md 7), whose outcome is decided by their
+// voters. There a Decision or an AbortDecision is what the group has learned.
 struct QuorumVoter {
   Bqual bqual;
   std::string agent;         // Whose journal has its words,

@@ -1,6 +1,6 @@
 // What is left of committed transactions once they have ended, of one incarnation of the group
-// (docs/protocols.md 4.3 and 11): one bit each, and the attempts that won where it was not the
-// first, until retention lets the watermark pass them. Plain values: a snapshot keeps them.
+// (docs/internals/protocols.md 4.3 and 11): one bit each, and the attempts that won where it was
+// not the first, until retention lets the watermark pass them. Plain values: a snapshot keeps them.
 #pragma once
 
 #include <compare>

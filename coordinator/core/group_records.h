@@ -1,5 +1,5 @@
-// The records of a cluster that has several groups of coordinators (docs/protocols.md, "Several
-// groups").
+// The records of a cluster that has several groups of coordinators (docs/internals/protocols.md,
+// "Several groups").
 #pragma once
 
 #include <compare>

@@ -1,6 +1,6 @@
 // Answers to "what became of it?", for agents and for clients: the whole safety of "presumed" in
-// presumed abort. The rows of docs/protocols.md section 4.3, first fitting line, are its test
-// table.
+// presumed abort. The rows of docs/internals/protocols.md section 4.3, first fitting line, are its
+// test table.
 #pragma once
 
 #include <cstdint>

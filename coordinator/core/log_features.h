@@ -1,5 +1,5 @@
 // Which records a group may write. A node stops at a record that it can't read, so each feature
-// waits until the group's record set includes it (docs/log-format.md).
+// waits until the group's record set includes it (docs/internals/log-format.md).
 #pragma once
 
 #include <cstdint>

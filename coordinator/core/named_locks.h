@@ -1,5 +1,6 @@
-// Who holds which lock, as the group's log says (docs/protocols.md, "Named locks"). A part of the
-// decision table: the same on every replica. No clock: a lease ends when a record says so.
+// Who holds which lock, as the group's log says (docs/internals/protocols.md, "Named locks"). A
+// part of the decision table: the same on every replica. No clock: a lease ends when a record says
+// so.
 #pragma once
 
 #include <compare>

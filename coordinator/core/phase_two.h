@@ -1,7 +1,7 @@
-// Phase two: COMMIT to every listed branch until each is done, then END (docs/protocols.md sections
-// 4.1 and 10). Begins from a decision, at the leader that brought it about or at any later one: it
-// needs nothing else. An aborted three-phase commit is ended in the same way, with ABORT (section
-// 7): until then its voters must keep what they know.
+// Phase two: COMMIT to every listed branch until each is done, then END
+// (docs/internals/protocols.md sections 4.1 and 10). Begins from a decision, at the leader that
+// brought it about or at any later one: it needs nothing else. An aborted three-phase commit is
+// ended in the same way, with ABORT (section 7): until then its voters must keep what they know.
 //
 // The leader that proposed it also knows the app-held branches. One that the application ends by
 // itself (Finisher::kApp) is left to it at first (section 5): its agent is told only when

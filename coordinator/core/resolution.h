@@ -1,5 +1,5 @@
-// How a person may end prepared branches that this group can't decide (docs/protocols.md 10.1).
-// Pure.
+// How a person may end prepared branches that this group can't decide
+// (docs/internals/protocols.md 10.1). Pure.
 #pragma once
 
 #include <cstdint>

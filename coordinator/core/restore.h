@@ -1,4 +1,5 @@
-// A group that begins anew from a backup of its state (docs/protocols.md 1.1, 4.3 and 14.9). Pure.
+// A group that begins anew from a backup of its state (docs/internals/protocols.md 1.1, 4.3
+// and 14.9). Pure.
 #pragma once
 
 #include <cstdint>

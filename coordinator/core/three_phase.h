@@ -1,6 +1,6 @@
-// Quorum three-phase commit (docs/protocols.md section 7): once all have voted yes, the voters are
-// asked to accept the commit, and a majority of them is the decision. Whoever is left of them can
-// end the transaction without any coordinator.
+// Quorum three-phase commit (docs/internals/protocols.md section 7): once all have voted yes, the
+// voters are asked to accept the commit, and a majority of them is the decision. Whoever is left of
+// them can end the transaction without any coordinator.
 #pragma once
 
 #include <optional>

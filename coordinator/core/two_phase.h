@@ -1,6 +1,6 @@
-// Two-phase commit with presumed abort (docs/protocols.md section 4.1; Mohan, Lindsay, Obermarck
-// 1986): once all have voted yes, one record in the log is the decision. What follows a commit
-// decision is phase_two.h.
+// Two-phase commit with presumed abort (docs/internals/protocols.md section 4.1; Mohan, Lindsay,
+// Obermarck 1986): once all have voted yes, one record in the log is the decision. What follows a
+// commit decision is phase_two.h.
 #pragma once
 
 #include <string>

@@ -48,8 +48,8 @@ struct AbortReason {
 };
 
 // What makes a branch app-held: the application's own session works on it and prepares it
-// (docs/protocols.md section 5). The core looks at the finisher only; the rest it carries to the
-// agent, which need not remember anything of such a branch.
+// (docs/internals/protocols.md section 5). The core looks at the finisher only; the rest it carries
+// to the agent, which need not remember anything of such a branch.
 struct AppHeld {
   std::string connection_id;  // As the database counts its sessions; may be empty.
   Finisher finisher = Finisher::kAgent;

@@ -1,4 +1,5 @@
-// The commands of assentd for a stopped node (docs/recovery.md). They need no configuration.
+// The commands of assentd for a stopped node (docs/operations/recovery.md). They need no
+// configuration.
 #pragma once
 
 #include <optional>

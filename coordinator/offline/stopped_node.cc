@@ -48,9 +48,10 @@ Result<StoredGroup> ReadStoredGroup(txlog::OverlayDisk& disk, const std::string&
 Result<StoredGroup> ReadGroupZero(txlog::OverlayDisk& disk, const std::string& directory) {
   auto group = ReadStoredGroup(disk, directory);
   if (group.status().code() == Code::kNotFound) {
-    return NotFound(directory +
-                    " is not a coordinator's data directory: give the data_dir of its "
-                    "configuration. With engine = \"etcd\" the log is in etcd (docs/engines.md)");
+    return NotFound(
+        directory +
+        " is not a coordinator's data directory: give the data_dir of its "
+        "configuration. With engine = \"etcd\" the log is in etcd (docs/operations/engines.md)");
   }
   if (!group.ok()) return group;
   const auto& start = group->proven.state.group;

@@ -1,6 +1,6 @@
 // Asks the other agents of a resource about a branch that one of them found absent, records a
 // hazard if none has finished it, and withdraws the hazard if one says so later
-// (docs/protocols.md 10.2).
+// (docs/internals/protocols.md 10.2).
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // Where the log of every database stands at one quiet moment. Databases that are restored to these
-// positions have each transaction everywhere or nowhere (docs/operations.md).
+// positions have each transaction everywhere or nowhere (docs/operations/cluster.md).
 #pragma once
 
 #include <memory>

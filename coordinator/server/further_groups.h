@@ -1,5 +1,6 @@
-// The groups of coordinators beside group 0 that this node is a member of (docs/scaling.md): opens
-// them as the log of group 0 says, runs their drivers, and has them kept in order.
+// The groups of coordinators beside group 0 that this node is a member of
+// (docs/operations/scaling.md): opens them as the log of group 0 says, runs their drivers, and has
+// them kept in order.
 #pragma once
 
 #include <functional>

@@ -20,7 +20,7 @@ std::optional<Refusal> GroupCount::WhyNot(const SetGroupsCall& call) const {
   return Refusal{FailedPrecondition(
       "the cluster has one group of coordinators, and a node of an older version would stop at the "
       "record of more: set groups = " +
-      std::to_string(std::max(call.count, 2u)) + " on every node (docs/scaling.md)")};
+      std::to_string(std::max(call.count, 2u)) + " on every node (docs/operations/scaling.md)")};
 }
 
 void GroupCount::Set(SetGroupsCall& call) {

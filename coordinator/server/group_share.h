@@ -1,5 +1,5 @@
-// Which transactions this group begins while groups are added and retired (docs/protocols.md,
-// "Several groups"). A client key commits once, in whichever group.
+// Which transactions this group begins while groups are added and retired
+// (docs/internals/protocols.md, "Several groups"). A client key commits once, in whichever group.
 #pragma once
 
 #include <optional>

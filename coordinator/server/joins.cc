@@ -112,11 +112,12 @@ void Joins::TimerFired(const Gtrid& gtrid) {
     if (reason) {
       live_.Deliver(gtrid, JoinFailed{*std::move(reason)});
     } else {
-      LogWarning("join_left_open",
-                 {{"gtrid", ToString(gtrid)},
-                  {"join", unfinished},
-                  {"effect", "its work so far is committed, whether it is complete or not"},
-                  {"remedy", "finish joins explicitly (docs/client.md), and set strict_joins"}});
+      LogWarning(
+          "join_left_open",
+          {{"gtrid", ToString(gtrid)},
+           {"join", unfinished},
+           {"effect", "its work so far is committed, whether it is complete or not"},
+           {"remedy", "finish joins explicitly (docs/guides/client.md), and set strict_joins"}});
     }
   }
   for (CommitCall& call : held) commit_(call);

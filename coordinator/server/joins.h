@@ -1,6 +1,6 @@
 // Serves StartJoin and FinishJoin, and holds Commit back while a join is unfinished
-// (docs/protocols.md 5.5). Joins are kept in memory only: an undecided transaction does not outlive
-// its leader either.
+// (docs/internals/protocols.md 5.5). Joins are kept in memory only: an undecided transaction does
+// not outlive its leader either.
 #pragma once
 
 #include <functional>

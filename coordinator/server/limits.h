@@ -1,4 +1,4 @@
-// Named maxima and waiting times of the driver (docs/protocols.md section 4.4).
+// Named maxima and waiting times of the driver (docs/internals/protocols.md section 4.4).
 #pragma once
 
 #include <chrono>

@@ -321,7 +321,8 @@ Status LogFollower::BecomeReady() {
 }
 
 // Anew for every group, also for one that is set up with the same options after all its disks were
-// lost: nothing else keeps it from answering for the one before (docs/protocols.md 1.1, 14.9).
+// lost: nothing else keeps it from answering for the one before
+// (docs/internals/protocols.md 1.1, 14.9).
 void LogFollower::DrawIncarnation() {
   drawing_ = true;
   GroupStart start = *node_.table.state().group;

@@ -77,7 +77,7 @@ int Restore(const assent::coordinator::Options& options) {
       "group incarnation is %llu. %s with the same options, without --restore; start each agent "
       "once with --repin%s. %s of the group before must stay stopped. Then check `assentctl "
       "resource list`, run `assentctl resource confirm`, and resolve what `assentctl orphans` "
-      "shows (docs/operations.md, \"Restore\").\n",
+      "shows (docs/operations/cluster.md, \"Restore\").\n",
       home.c_str(), restored->backup.cluster.c_str(), restored->backup.cluster_uuid.c_str(),
       node.c_str(), options.restore.c_str(), restored->backup.taken.c_str(),
       static_cast<unsigned long long>(restored->backup.decisions),

@@ -1,5 +1,5 @@
-// The names under which a coordinator's metrics are exposed (docs/metrics.md lists them), and what
-// its health is read from.
+// The names under which a coordinator's metrics are exposed (docs/reference/metrics.md lists them),
+// and what its health is read from.
 #pragma once
 
 #include <cstddef>

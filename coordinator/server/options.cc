@@ -23,7 +23,7 @@ void DescribeIdentity(OptionSet& set, Options& o) {
       .Between(1, 1'000'000);
   set.Add("engine", &o.engine,
           "Where the decision log is kept: \"raft\" in the data_dir of each node, \"etcd\" in an "
-          "etcd that is there already, and then nodes keep nothing (docs/engines.md).")
+          "etcd that is there already, and then nodes keep nothing (docs/operations/engines.md).")
       .OneOf({"raft", "etcd"});
   set.Add("data_dir", &o.data_dir,
           "Where the decision log lives, such as /var/lib/assent/assentd. Needs a disk that keeps "
@@ -36,15 +36,15 @@ void DescribeIdentity(OptionSet& set, Options& o) {
           "Address of /metrics and /healthz, HOST:PORT; empty or port 0: none. HTTPS if there are "
           "certificates; without them only loopback.");
   set.Add("api_listen", &o.api_listen,
-          "Address of the calls over HTTP with JSON (docs/http.md), HOST:PORT, such as "
+          "Address of the calls over HTTP with JSON (docs/guides/http.md), HOST:PORT, such as "
           "127.0.0.1:7403. HTTPS if there are certificates; without them only loopback. Empty or "
           "port 0: none.");
   set.Add("bare_error_details", &o.bare_error_details,
           "Send the details of gRPC errors as a bare ErrorDetail, not inside a google.rpc.Status: "
-          "for programs with stubs of their own that read them so (docs/client.md).");
+          "for programs with stubs of their own that read them so (docs/guides/client.md).");
   set.Add("direct_connections", &o.direct_connections,
           "Let libassent and agents send their busiest calls to `listen` without gRPC, which saves "
-          "processor time (docs/direct-connections.md).");
+          "processor time (docs/internals/direct-connections.md).");
   rpc::AddTlsOptions(set, &o.tls);
   set.Add("peer_listen", &o.peer_listen,
           "Address for the other nodes of the group, HOST:PORT, such as 127.0.0.1:7401. Anything "
@@ -78,7 +78,8 @@ void DescribeIdentity(OptionSet& set, Options& o) {
           "The same on every node of a group.");
   set.Add("groups", &o.groups,
           "Groups of coordinators on the same nodes, each with a leader and a log of its own "
-          "(docs/scaling.md). So many are made if there are fewer; assentctl groups retires some. "
+          "(docs/operations/scaling.md). So many are made if there are fewer; assentctl groups "
+          "retires some. "
           "Set "
           "it on every node once all of them, and the agents, know this option: an older one can't "
           "read the record, and stops.")

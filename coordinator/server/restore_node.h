@@ -1,4 +1,4 @@
-// A group made from a backup (docs/operations.md, "Restore").
+// A group made from a backup (docs/operations/cluster.md, "Restore").
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,6 @@
 // When transactions began, by which the youngest of a deadlock is chosen. Only its own group knows
-// that of a transaction, so group 0 asks the others (docs/protocols.md, "Several groups").
+// that of a transaction, so group 0 asks the others (docs/internals/protocols.md, "Several
+// groups").
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
 // Group 0 has the named locks of all groups' transactions. It names their owners in its log, and
-// their own groups say in theirs when each is over (docs/protocols.md, "Several groups").
+// their own groups say in theirs when each is over (docs/internals/protocols.md, "Several groups").
 #pragma once
 
 #include <chrono>

@@ -6,10 +6,11 @@
 namespace assent::coordinator {
 
 void DescribeTracingOptions(OptionSet& set, TracingOptions& options) {
-  set.Add("otlp_endpoint", &options.endpoint,
-          "OpenTelemetry collector that receives the spans of each finished transaction (OTLP over "
-          "HTTP, docs/tracing.md), such as http://127.0.0.1:4318. A remote collector needs "
-          "https://. Empty: OTEL_EXPORTER_OTLP_ENDPOINT, or no tracing.");
+  set.Add(
+      "otlp_endpoint", &options.endpoint,
+      "OpenTelemetry collector that receives the spans of each finished transaction (OTLP over "
+      "HTTP, docs/operations/tracing.md), such as http://127.0.0.1:4318. A remote collector needs "
+      "https://. Empty: OTEL_EXPORTER_OTLP_ENDPOINT, or no tracing.");
   set.Add("otlp_headers_file", &options.headers_file,
           "Private file with HTTP headers for the collector, one \"Name: value\" per line.");
   set.Add("otlp_tls_ca_file", &options.tls.ca_file,

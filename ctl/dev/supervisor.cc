@@ -34,7 +34,8 @@ Result<std::string> FindServer(const std::string& name) {
     const std::string file = place + "/" + name;
     if (!place.empty() && access(file.c_str(), X_OK) == 0) return file;
   } while (std::getline(path, place, ':'));
-  return NotFound(name + " is neither beside assentctl nor in PATH; install it (docs/install.md)");
+  return NotFound(name +
+                  " is neither beside assentctl nor in PATH; install it (docs/guides/install.md)");
 }
 
 std::vector<char*> Pointers(std::vector<std::string>& texts) {

@@ -1,7 +1,7 @@
 // Moves money from an account in PostgreSQL to one in MariaDB or MySQL, in one transaction. The agents
 // run the SQL, so that no database driver is needed. Both databases have
 // accounts(id BIGINT PRIMARY KEY, balance BIGINT). With Debian's packages ([clients-go] of
-// tests/packages.txt) it is built so; docs/client-grpc.md says how to make stubs for a module:
+// tests/packages.txt) it is built so; docs/guides/client-grpc.md says how to make stubs for a module:
 //
 //	examples/go/stubs build/go
 //	GO111MODULE=off GOPATH=$PWD/build/go:/usr/share/gocode go build -o build/transfer examples/go/transfer.go

@@ -1,5 +1,5 @@
-// A branch on a session of the application, which works in it and prepares it (docs/protocols.md
-// 5):
+// A branch on a session of the application, which works in it and prepares it
+// (docs/internals/protocols.md 5):
 //
 //   OPEN -> PREPARING (looked up) -> PREPARED -> FINISHING -> FINISHED
 //                     `-> GONE (not there: the next who asks makes it look again)

@@ -1,5 +1,6 @@
 // What an agent answers when the leader asks whether it finished a branch that another agent found
-// absent (docs/protocols.md 10.2). Commits are in the journal; rollbacks are remembered here.
+// absent (docs/internals/protocols.md 10.2). Commits are in the journal; rollbacks are remembered
+// here.
 #pragma once
 
 #include <cstddef>

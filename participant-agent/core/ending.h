@@ -1,5 +1,5 @@
 // Phase two of a branch at its agent: from the decision until its database has carried it out
-// (docs/protocols.md 4.2 and 10). The same for every branch, whoever held its session.
+// (docs/internals/protocols.md 4.2 and 10). The same for every branch, whoever held its session.
 #pragma once
 
 #include <cstdint>

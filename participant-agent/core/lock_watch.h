@@ -1,5 +1,5 @@
 // When to ask a database who waits for whose locks, and what its answer says of global transactions
-// (docs/protocols.md 5.2). One for each resource.
+// (docs/internals/protocols.md 5.2). One for each resource.
 //
 // Nobody is asked while all work goes on: only once a branch has been at work for a while, or when
 // the coordinator needs a second look.

@@ -11,11 +11,12 @@
 
 namespace assent::agent {
 
-// A gid is never prepared twice (docs/protocols.md 14.3), but a gid of Begin is opened without
-// asking the coordinator, and a request may come twice: retried by its sender, or held up for as
-// long as it likes. While the branch lives, the agent sees that by itself. Afterwards this memory
-// tells, as the anti-replay window of IPsec does (RFC 4303, section 3.4.3): the newest kRemembered
-// gids of an epoch are known one by one, and what is older than all of those is refused unseen.
+// A gid is never prepared twice (docs/internals/protocols.md 14.3), but a gid of Begin is opened
+// without asking the coordinator, and a request may come twice: retried by its sender, or held up
+// for as long as it likes. While the branch lives, the agent sees that by itself. Afterwards this
+// memory tells, as the anti-replay window of IPsec does (RFC 4303, section 3.4.3): the newest
+// kRemembered gids of an epoch are known one by one, and what is older than all of those is refused
+// unseen.
 //
 // It is lost with the process. So the coordinator names, with each gid, the incarnation of the
 // agent that may open it, and every later incarnation refuses.

@@ -1,5 +1,5 @@
-// What a listing of prepared branches means (docs/protocols.md 4.2 and 4.3): which to ask the
-// coordinator about, which to leave, which are gone. Pure: no database connection in sight.
+// What a listing of prepared branches means (docs/internals/protocols.md 4.2 and 4.3): which to ask
+// the coordinator about, which to leave, which are gone. Pure: no database connection in sight.
 //
 // Nothing is ever rolled back by age. Age only trades questions against delay.
 #pragma once

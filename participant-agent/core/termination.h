@@ -1,5 +1,5 @@
-// One three-phase commit that agents end among themselves (docs/protocols.md 7.2): whom to ask
-// what, and when again. Pure: it is told the time, and what chance has drawn.
+// One three-phase commit that agents end among themselves (docs/internals/protocols.md 7.2): whom
+// to ask what, and when again. Pure: it is told the time, and what chance has drawn.
 #pragma once
 
 #include <cstdint>

@@ -32,8 +32,8 @@ enum class RecordType : uint8_t {
   kDone = 6,         // A gid: committed.
   kForget = 7,       // A gid: the group has logged its end.
   kForced = 8,       // Empty: everything before it was forced to disk as one file.
-  // Votes in three-phase commits (docs/protocols.md 7): a gid, and what follows. Each is forced
-  // before anybody hears of it.
+  // Votes in three-phase commits (docs/internals/protocols.md 7): a gid, and what follows. Each is
+  // forced before anybody hears of it.
   kBound = 9,      // W: " bqual@address" of every voter.
   kRefused = 10,   // REFUSE
   kPromised = 11,  // PROM: " round.proposer"

@@ -1,6 +1,6 @@
 // What an agent counts for monitors. Read at any moment without delaying anybody: relaxed atomics
 // (base/metrics); the one lock is taken by the driver only when a resource ceases or begins to be
-// served. Expose gives the names under which it is shown; docs/metrics.md lists them.
+// served. Expose gives the names under which it is shown; docs/reference/metrics.md lists them.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // The driver's half that faces applications which hold their branches themselves
-// (docs/protocols.md 5).
+// (docs/internals/protocols.md 5).
 #include <utility>
 
 #include "adapters/common/kinds.h"

@@ -1,5 +1,5 @@
-// The driver's report on transactions whose decision the coordinator has lost (docs/protocols.md
-// 10.1). It needs no database.
+// The driver's report on transactions whose decision the coordinator has lost
+// (docs/internals/protocols.md 10.1). It needs no database.
 #include <set>
 #include <utility>
 #include <vector>

@@ -1,4 +1,4 @@
-// The driver's half that faces the voters of three-phase commits (docs/protocols.md 7).
+// The driver's half that faces the voters of three-phase commits (docs/internals/protocols.md 7).
 #include <memory>
 #include <utility>
 

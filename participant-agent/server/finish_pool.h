@@ -1,6 +1,6 @@
 // The sessions and threads of one resource that commit and roll back prepared branches. Never lent
 // to work: the branch that blocks the work sessions would wait for itself
-// (docs/protocols.md 14.12).
+// (docs/internals/protocols.md 14.12).
 #pragma once
 
 #include <atomic>

@@ -34,15 +34,15 @@ void AddOptions(OptionSet& set, Options* options) {
           "Address of /metrics and /healthz, HOST:PORT; empty or port 0: none. HTTPS if there are "
           "certificates; without them only loopback.");
   set.Add("api_listen", &options->api_listen,
-          "Address of the calls over HTTP with JSON (docs/http.md), HOST:PORT, such as "
+          "Address of the calls over HTTP with JSON (docs/guides/http.md), HOST:PORT, such as "
           "127.0.0.1:7413. HTTPS if there are certificates; without them only loopback. Empty or "
           "port 0: none.");
   set.Add("bare_error_details", &options->bare_error_details,
           "Send the details of gRPC errors as a bare ErrorDetail, not inside a google.rpc.Status: "
-          "for programs with stubs of their own that read them so (docs/client.md).");
+          "for programs with stubs of their own that read them so (docs/guides/client.md).");
   set.Add("direct_connections", &options->direct_connections,
           "Let libassent send their busiest calls to `listen` without gRPC, which saves processor "
-          "time (docs/direct-connections.md).");
+          "time (docs/internals/direct-connections.md).");
   set.Add(
       "voter_listen", &options->voter_listen,
       "Where other agents ask for its votes in three-phase commits while no coordinator leads, "
@@ -113,7 +113,8 @@ void AddOptions(OptionSet& set, Options* options) {
         fields
             .Add("url", &row.url,
                  std::string("The database as a URL, such as ") + adapters::kExampleUrl +
-                     " (docs/databases.md). The keys below may supply the parts that it omits.")
+                     " (docs/guides/databases.md). The keys below may supply the parts that it "
+                     "omits.")
             .Secret();
         fields.Add("url_env", &row.url_env, "Instead: the environment variable that holds the URL.")
             .NamesEnvironment();

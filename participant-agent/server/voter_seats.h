@@ -1,6 +1,6 @@
-// The votes that this agent has in three-phase commits (docs/protocols.md 7): what the journal
-// keeps of each, answers to whoever asks, and, while no coordinator leads, ending them with other
-// agents.
+// The votes that this agent has in three-phase commits (docs/internals/protocols.md 7): what the
+// journal keeps of each, answers to whoever asks, and, while no coordinator leads, ending them with
+// other agents.
 #pragma once
 
 #include <functional>

@@ -96,7 +96,7 @@ TEST_F(MariadbReplica, BranchesAreEndedOnThePrimaryAndReplicationGoesOn) {
   EXPECT_TRUE(test_support::WaitUntil([&] { return ErrorOf(*replica_) == "1397"; }))
       << ErrorOf(*replica_);
   const std::string remedy = test_support::DocBlockUnder(
-      test_support::DocBlocks("docs/databases.md"), "The binary log", "sql");
+      test_support::DocBlocks("docs/guides/databases.md"), "The binary log", "sql");
   for (size_t begin = 0, end; (end = remedy.find(";\n", begin)) != std::string::npos;
        begin = end + 2) {
     Run(*replica_, remedy.substr(begin, end - begin));

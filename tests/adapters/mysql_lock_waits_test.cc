@@ -1,5 +1,5 @@
 // Waits for GET_LOCK, for metadata locks and for prepared branches without a session, as a user
-// with the privileges of docs/databases.md sees them.
+// with the privileges of docs/guides/databases.md sees them.
 #include <gmock/gmock.h>
 
 #include <future>
@@ -21,7 +21,7 @@ class MysqlLockWaits : public ::testing::Test {
  protected:
   static bool IsMariadb() { return ServersUnderTest().front().is_mariadb; }
   static std::vector<test_support::DocBlock> Manual() {
-    return test_support::DocBlocks("docs/databases.md");
+    return test_support::DocBlocks("docs/guides/databases.md");
   }
 
   void SetUp() override {

@@ -1,5 +1,5 @@
-// Branches that applications hold (docs/protocols.md 5): enlisted, looked up, ended by either side,
-// and every race of that section that an agent can see.
+// Branches that applications hold (docs/internals/protocols.md 5): enlisted, looked up, ended by
+// either side, and every race of that section that an agent can see.
 #include <gmock/gmock.h>
 
 #include "base/mutant.h"

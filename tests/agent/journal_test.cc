@@ -110,7 +110,7 @@ TEST_F(JournalTest, KnowsTheLivesThatItGoesBackTo) {
   EXPECT_FALSE(Opened()->GoesBackTo(lives.back()));
 }
 
-// docs/protocols.md 7: promises and votes outlive restarts, until the group ends them.
+// docs/internals/protocols.md 7: promises and votes outlive restarts, until the group ends them.
 TEST_F(JournalTest, VotesOutliveAnyNumberOfStarts) {
   const Gid gid = GidNumber(1);
   const quorum::Ballot low{.round = 1, .proposer = 5};

@@ -51,7 +51,7 @@ TEST_F(UrlOptionsTest, KeysSupplyOrRepeatParts) {
 
 TEST_F(UrlOptionsTest, TheManualsExampleIsRead) {
   setenv("STOCK_URL", "mariadb://u:secret@h/d\r", 1);
-  const auto blocks = test_support::DocBlocks("docs/databases.md");
+  const auto blocks = test_support::DocBlocks("docs/guides/databases.md");
   ASSERT_EQ(Parse(test_support::DocBlockUnder(blocks, "Database URLs", "toml"), ""), "");
   EXPECT_EQ(options_.resources.at(0).url_parameters.at("sslmode"), "require");
   EXPECT_EQ(Resolved(1), "mariadb u:secret h:3306/d");

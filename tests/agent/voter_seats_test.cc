@@ -103,7 +103,8 @@ TEST_F(VoterSeatsTest, ARepinnedAgentJoinsNoBallotOfTheEarlierIncarnation) {
   EXPECT_TRUE(answer && std::holds_alternative<quorum::NoWord>(*answer));
 }
 
-// docs/protocols.md 7.1, rules 1 to 3: a power cut must not take back what somebody has heard.
+// docs/internals/protocols.md 7.1, rules 1 to 3: a power cut must not take back what somebody has
+// heard.
 TEST_F(VoterSeatsTest, VotesAndAnswersWaitForTheDisk) {
   Life life(disk_, 1);
   ASSERT_TRUE(life.seats().Bind(gid_, {{gid_.bqual, ""}}));

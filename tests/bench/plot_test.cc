@@ -1,5 +1,5 @@
-// docs/benchmarks.svg shows the table of docs/benchmarks.md. After a change of the table,
-// ASSENT_REWRITE=1 in the environment draws it anew.
+// docs/reference/benchmarks.svg shows the table of docs/reference/benchmarks.md. After a change of
+// the table, ASSENT_REWRITE=1 in the environment draws it anew.
 #include "tests/bench/plot.h"
 
 #include <gmock/gmock.h>
@@ -120,7 +120,7 @@ std::string ReadAll(const std::string& path) {
 }
 
 TEST(PlotTest, ThePageShowsItsTable) {
-  const std::string docs = tests::SourceDir() + "/docs/";
+  const std::string docs = tests::SourceDir() + "/docs/reference/";
   const std::string page = ReadAll(docs + "benchmarks.md");
   const std::vector<Line> lines = TableOf(page);
   ASSERT_FALSE(lines.empty()) << "benchmarks.md has no table of transfers";

@@ -4,8 +4,8 @@ if(ASSENT_GRPC)
             join_end_test.cc join_test.cc lock_lease_test.cc run_test.cc sessions_test.cc several_agents_test.cc value_test.cc work_test.cc)
 
   # The C++ blocks of the manual become client_sample_<number>.inc, which db/service_test.cc runs.
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/client.md)
-  file(READ ${PROJECT_SOURCE_DIR}/docs/client.md page)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/guides/client.md)
+  file(READ ${PROJECT_SOURCE_DIR}/docs/guides/client.md page)
   set(number 0)
   while(page MATCHES "```cpp\n([^`]*)```(.*)")
     set(page "${CMAKE_MATCH_2}")

@@ -1,4 +1,4 @@
-// The rows of docs/protocols.md section 4.3, as a table.
+// The rows of docs/internals/protocols.md section 4.3, as a table.
 #include "coordinator/core/inquiry.h"
 
 #include <gtest/gtest.h>

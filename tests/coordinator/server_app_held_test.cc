@@ -1,5 +1,5 @@
-// Branches that the application holds (docs/protocols.md section 5): who is asked about them, who
-// ends them, and how long the application has for it.
+// Branches that the application holds (docs/internals/protocols.md section 5): who is asked about
+// them, who ends them, and how long the application has for it.
 #include "base/mutant.h"
 #include "tests/coordinator/driver_fixture.h"
 

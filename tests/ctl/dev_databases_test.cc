@@ -105,7 +105,7 @@ TEST_F(DevDatabasesTest, PastedSqlSetsUpDefaultServersForUnprivilegedUsers) {
 
 TEST_F(DevDatabasesTest, TheManualsCommandsWorkAndDecisionsOutliveTheServers) {
   StartDatabases();
-  const auto blocks = OfLanguage(DocBlocks("docs/assentctl.md"), "sh");
+  const auto blocks = OfLanguage(DocBlocks("docs/reference/assentctl.md"), "sh");
   std::string command = blocks.at(0).text;
   ReplaceAll("app:change-me@localhost/orders",
              "postgres@127.0.0.1:" + std::to_string(postgres_->port()) + "/bank", &command);

@@ -48,7 +48,8 @@ struct Sample : ClusterState {
 using Cases = std::vector<std::pair<std::string, std::function<void(Sample&)>>>;
 
 void ExpectFindings(const Cases& cases, State state) {
-  const std::string manual = test_support::ReadFile(tests::SourceDir() + "/docs/health.md");
+  const std::string manual =
+      test_support::ReadFile(tests::SourceDir() + "/docs/operations/health.md");
   for (const auto& [expected, change] : cases) {
     Sample sample;
     change(sample);

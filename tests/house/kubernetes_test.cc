@@ -220,9 +220,10 @@ TEST_F(KubernetesTest, PortsUnderTlsSaySo) {
   }
 }
 
-// docs/kubernetes.md names objects and files that are there.
+// docs/operations/kubernetes.md names objects and files that are there.
 TEST_F(KubernetesTest, ThePageKnowsTheObjects) {
-  const std::string page = test_support::ReadFile(tests::SourceDir() + "/docs/kubernetes.md");
+  const std::string page =
+      test_support::ReadFile(tests::SourceDir() + "/docs/operations/kubernetes.md");
   auto agent = test_support::ReadManifests({"agent/orders.yaml"});
   ASSERT_TRUE(agent.ok()) << agent.status().ToString();
   std::set<std::string> objects;

@@ -1,6 +1,6 @@
-// deploy/prometheus speaks of metrics and labels that docs/metrics.md lists (and a system test
-// compares with the pages), so no alert waits for a name that nobody exposes; each alert is tried
-// by alerts_test.yml, and leads to a heading of docs/runbook.md.
+// deploy/prometheus speaks of metrics and labels that docs/reference/metrics.md lists (and a system
+// test compares with the pages), so no alert waits for a name that nobody exposes; each alert is
+// tried by alerts_test.yml, and leads to a heading of docs/operations/runbook.md.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -74,7 +74,8 @@ TEST(PrometheusTest, AlertsSpeakOfDocumentedMetricsAndLabels) {
     std::set<std::string> labels = {"cluster", "instance", "job"};
     for (const std::string& name : FirstGroups(text, "\\b((?:assent|process)_[a-z_]+)")) {
       const auto sample = samples.find(name);
-      ASSERT_NE(sample, samples.end()) << alert << ": " << name << " is not in docs/metrics.md";
+      ASSERT_NE(sample, samples.end())
+          << alert << ": " << name << " is not in docs/reference/metrics.md";
       labels.insert(sample->second.begin(), sample->second.end());
     }
     for (const std::string& group : FirstGroups(text, "(?:by|on) \\(([a-z_, ]+)\\)")) {
@@ -127,9 +128,10 @@ std::string AnchorOf(const std::string& heading) {
   return anchor;
 }
 
-// By anchor: the sections of docs/runbook.md.
+// By anchor: the sections of docs/operations/runbook.md.
 std::map<std::string, std::string> Sections() {
-  const std::string page = test_support::ReadFile(tests::SourceDir() + "/docs/runbook.md");
+  const std::string page =
+      test_support::ReadFile(tests::SourceDir() + "/docs/operations/runbook.md");
   std::map<std::string, std::string> sections;
   for (size_t at = page.find("\n## "); at != std::string::npos;) {
     const size_t next = page.find("\n## ", at + 1);
@@ -143,10 +145,11 @@ std::map<std::string, std::string> Sections() {
 TEST(PrometheusTest, EachAlertLeadsToWhatToDo) {
   const auto sections = Sections();
   for (const auto& [alert, text] : Alerts()) {
-    const auto links = FirstGroups(text, "runbook_url: docs/runbook\\.md#([a-z-]+)\n");
+    const auto links = FirstGroups(text, "runbook_url: docs/operations/runbook\\.md#([a-z-]+)\n");
     ASSERT_EQ(links.size(), 1u) << alert;
     const auto section = sections.find(links[0]);
-    ASSERT_NE(section, sections.end()) << alert << ": docs/runbook.md has no #" << links[0];
+    ASSERT_NE(section, sections.end())
+        << alert << ": docs/operations/runbook.md has no #" << links[0];
     EXPECT_THAT(section->second, HasSubstr("`" + alert + "`"));
   }
 }

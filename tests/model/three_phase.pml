@@ -1,4 +1,4 @@
-/* Quorum three-phase commit (docs/protocols.md section 7) of three databases, whose agents are the voters;
+/* Quorum three-phase commit (docs/internals/protocols.md section 7) of three databases, whose agents are the voters;
  * or, with -DGROUP, of two, where the group of coordinators is the third voter. Any two decide.
  *
  * Ballot 0 belongs to the leader that began the transaction, each higher one to whoever tries to end it

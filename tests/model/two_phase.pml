@@ -1,4 +1,4 @@
-/* Two-phase commit with presumed abort (docs/protocols.md section 4) of two databases.
+/* Two-phase commit with presumed abort (docs/internals/protocols.md section 4) of two databases.
  *
  * Term EPOCH's leader begins the transaction and alone may decide it. Leaders that are over stay, and act as
  * if they still led, until they notice it at any time or never. What the log had at the end of a term is all

@@ -213,7 +213,7 @@ TEST_P(StoredData, InEtcdOpens) {
   ASSERT_TRUE(etcd.ok()) << etcd.status().ToString();
   s = (*etcd)->RestoreSnapshot(snapshot);
   ASSERT_TRUE(s.ok()) << s.ToString();
-  // As docs/engines.md has it for a snapshot that was taken while no coordinator ran.
+  // As docs/operations/engines.md has it for a snapshot that was taken while no coordinator ran.
   auto deleted = (*etcd)->Ctl({"del", "assent/bank/group/etcd"});
   ASSERT_TRUE(deleted.ok()) << deleted.status().ToString();
   std::string settings = SettingsOf("assentd1");

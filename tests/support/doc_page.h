@@ -16,7 +16,7 @@ struct DocBlock {
   int line = 0;          // Of its fence in the page, from 1.
 };
 
-// In their order. `page`: such as "docs/security.md".
+// In their order. `page`: such as "docs/operations/security.md".
 std::vector<DocBlock> DocBlocks(const std::string& page);
 // The same, of a page's text.
 std::vector<DocBlock> DocBlocksOf(const std::string& text);

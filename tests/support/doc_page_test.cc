@@ -70,7 +70,7 @@ TEST(DocPage, ASettingIsAKeyAndItsValue) {
   EXPECT_NONFATAL_FAILURE(DocSettings("[[table]]\n"), "[[table]]");
 }
 
-TEST(DocPage, PagesAreFound) { EXPECT_FALSE(DocBlocks("docs/security.md").empty()); }
+TEST(DocPage, PagesAreFound) { EXPECT_FALSE(DocBlocks("docs/operations/security.md").empty()); }
 
 TEST(DocPage, ReplacesEverywhere) {
   std::string text = "a.b.a";

@@ -207,7 +207,7 @@ void PrintWays(const Deployment& house, const std::string& programs) {
       "  agents       %s (PostgreSQL, resource %s), %s (MariaDB, resource %s)\n"
       "  the console  http://%s/\n"
       "  by HTTP      coordinator=http://%s postgresql=http://%s mariadb=http://%s\n"
-      "               (docs/http.md goes on from here)\n"
+      "               (docs/guides/http.md goes on from here)\n"
       "  logs         %s\n"
       "Ctrl-C stops and removes all of it.\n\n",
       PostgresServer::BinDir().c_str(), house.postgres().Url().c_str(),

@@ -155,7 +155,7 @@ double Scrape::Sum(const std::string& sample, const Labels& labels) const {
 
 std::vector<DocumentedMetric> DocumentedMetrics(const std::string& program,
                                                 const std::vector<std::string>& where) {
-  std::ifstream file(tests::SourceDir() + "/docs/metrics.md");
+  std::ifstream file(tests::SourceDir() + "/docs/reference/metrics.md");
   std::vector<DocumentedMetric> metrics;
   bool here = false;
   for (std::string line; std::getline(file, line);) {

@@ -1,5 +1,5 @@
 // What a monitor sees: /metrics of a running server, read as Prometheus reads it, and compared with
-// what docs/metrics.md promises.
+// what docs/reference/metrics.md promises.
 #pragma once
 
 #include <map>
@@ -59,7 +59,7 @@ class Scrape {
   std::vector<Sample> samples_;
 };
 
-// A line of docs/metrics.md.
+// A line of docs/reference/metrics.md.
 struct DocumentedMetric {
   std::string name;
   std::string type;
@@ -73,7 +73,7 @@ struct DocumentedMetric {
 // meant.
 std::vector<DocumentedMetric> DocumentedMetrics(const std::string& program,
                                                 const std::vector<std::string>& where = {});
-// What docs/metrics.md and the page say differently, a sentence each.
+// What docs/reference/metrics.md and the page say differently, a sentence each.
 std::vector<std::string> DifferencesFromDocs(const Scrape& scrape, const std::string& program,
                                              const std::vector<std::string>& where = {});
 

@@ -118,7 +118,7 @@ if(ASSENT_GRPC)
     LIBS assent::test_manifests assent::test_scrape assent::test_doc_page assent::client
     PROGRAMS ${programs})
 
-  # docs/databases.md, with either beside PostgreSQL.
+  # docs/guides/databases.md, with either beside PostgreSQL.
   assent_test(NAME databases_doc_test LABEL db SOURCES databases_doc_test.cc managed_databases_test.cc
     LIBS assent::mariadb_under_test assent::test_doc_page assent::pqxx assent::mysqlcppconn PROGRAMS ${programs} app_held)
   assent_test(NAME databases_doc_mysql_test LABEL mysql SOURCES databases_doc_test.cc managed_databases_test.cc

@@ -1,5 +1,5 @@
 // Two agents at one MariaDB: a branch that one has finished is no hazard because the other finds it
-// absent (docs/protocols.md 10.2).
+// absent (docs/internals/protocols.md 10.2).
 #include <gtest/gtest.h>
 
 #include <csignal>

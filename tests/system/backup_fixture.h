@@ -1,5 +1,5 @@
 // What the tests of backup and restore share: a group of three that is lost and restored by the
-// commands of docs/operations.md.
+// commands of docs/operations/cluster.md.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -24,9 +24,9 @@ class BackupTest : public GroupTest {
   // What stands under a mark of a page (tests/support/doc_page.h): the block, and its commands in
   // their order, without comments.
   static std::string BlockUnder(const std::string& mark, const std::string& language,
-                                const std::string& page = "docs/operations.md");
-  static std::vector<std::string> CommandsUnder(const std::string& mark,
-                                                const std::string& page = "docs/operations.md");
+                                const std::string& page = "docs/operations/cluster.md");
+  static std::vector<std::string> CommandsUnder(
+      const std::string& mark, const std::string& page = "docs/operations/cluster.md");
   // One of them on this house: its programs, files and addresses; on the machine of the node.
   static CtlAnswer Shell(std::string command, const AssentdProcess& node = Node(1));
   // assentctl at the first node, and what it answers with --json; null: it failed.
@@ -44,7 +44,7 @@ class BackupTest : public GroupTest {
   // The commands are those under `mark`.
   static void Restore(const std::string& refusal = "start that node without",
                       const std::string& mark = "Make the first node",
-                      const std::string& page = "docs/operations.md");
+                      const std::string& page = "docs/operations/cluster.md");
   // Starts both agents anew.
   static void StartAgents(const test_support::Environment& env = {});
   static void KillAgents();

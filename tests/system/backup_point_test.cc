@@ -109,8 +109,9 @@ void BackupPointTest::BackUpAndRestore(double* held_ms) {
   };
   ASSERT_TRUE(commits(50));
   // As the page has it.
-  std::string command = test_support::DocBlockUnder(test_support::DocBlocks("docs/operations.md"),
-                                                    "Back up the databases for one moment", "sh");
+  std::string command =
+      test_support::DocBlockUnder(test_support::DocBlocks("docs/operations/cluster.md"),
+                                  "Back up the databases for one moment", "sh");
   ASSERT_TRUE(command.starts_with("assentctl ")) << command;
   command = command.substr(command.find(' ') + 1);
   std::erase(command, '\n');

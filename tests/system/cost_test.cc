@@ -1,6 +1,6 @@
 // What a transaction costs, counted by the programs themselves on real databases and compared with
-// docs/protocols.md section 9: protocol messages, records and forced writes, exactly. A flow is a
-// way to run a transaction and its row of that table; another flow is a few lines.
+// docs/internals/protocols.md section 9: protocol messages, records and forced writes, exactly. A
+// flow is a way to run a transaction and its row of that table; another flow is a few lines.
 //
 // One transaction at a time; each is over everywhere before the next begins, so that nothing is
 // batched and every forced write is somebody's.
@@ -306,7 +306,8 @@ TEST_F(CostTest, ABranchThatTheApplicationHoldsAndEnds) {
     session.exec("INSERT INTO kept VALUES ('" + NextId() + "')");
     Commit(transaction);
   };
-  // The agent notes once that applications commit on this resource (docs/protocols.md 10.1).
+  // The agent notes once that applications commit on this resource
+  // (docs/internals/protocols.md 10.1).
   ExpectEachCosts(EndedByTheApplication(1), flow, {{"journal forced write", 1}});
 }
 

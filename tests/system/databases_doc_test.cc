@@ -1,5 +1,5 @@
-// docs/databases.md word by word: its settings, SQL and configuration lead from fresh servers to a
-// committed transaction, with users that may do no more than the page gives them.
+// docs/guides/databases.md word by word: its settings, SQL and configuration lead from fresh
+// servers to a committed transaction, with users that may do no more than the page gives them.
 #include <gmock/gmock.h>
 #include <sys/stat.h>
 
@@ -26,7 +26,7 @@ constexpr char kCluster[] = "bank";
 // What a section of the page says, by kind of block.
 struct Section {
   explicit Section(const std::string& heading) {
-    for (DocBlock& block : test_support::DocBlocks("docs/databases.md")) {
+    for (DocBlock& block : test_support::DocBlocks("docs/guides/databases.md")) {
       if (block.mark.starts_with(heading)) blocks[block.language].push_back(block.text);
     }
   }

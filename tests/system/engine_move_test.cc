@@ -1,5 +1,6 @@
 // Coordinators on etcd, and a cluster that moves from one engine to the other and back, by the
-// commands of docs/engines.md. etcd is as the page has it: under TLS, whatever the other doors are.
+// commands of docs/operations/engines.md. etcd is as the page has it: under TLS, whatever the other
+// doors are.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -32,7 +33,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr char kPage[] = "docs/engines.md";
+constexpr char kPage[] = "docs/operations/engines.md";
 constexpr char kStart[] = "assentd --config assentd.toml";  // As a process of the house.
 
 // The page's etcd, with an authority of its own: who shows a certificate of the house's is refused.

@@ -18,7 +18,7 @@ using test_support::WaitUntil;
 
 class GroupBackupUnderLoad : public BackupTest {
  protected:
-  // The operator's rule of docs/operations.md, with no records of services at hand.
+  // The operator's rule of docs/operations/cluster.md, with no records of services at hand.
   static void Settle(const std::string& gtrid) {
     const json shown = Ask({"show", gtrid});
     ASSERT_TRUE(shown.is_object()) << gtrid;

@@ -1,5 +1,6 @@
 // A person ends a prepared branch by hand, against the decision or with it: nothing is silent, and
-// nothing is forgotten before an operator says so (docs/protocols.md, "Heuristic outcomes").
+// nothing is forgotten before an operator says so (docs/internals/protocols.md, "Heuristic
+// outcomes").
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>

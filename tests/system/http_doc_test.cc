@@ -1,5 +1,5 @@
-// docs/http.md: its lines of curl, run as they are printed there, answer what is printed below
-// them. Only the addresses are those of this house.
+// docs/guides/http.md: its lines of curl, run as they are printed there, answer what is printed
+// below them. Only the addresses are those of this house.
 #include <gmock/gmock.h>
 
 #include "tests/support/doc_page.h"
@@ -53,7 +53,7 @@ class HttpDocTest : public testing::TestWithParam<bool> {
 };
 
 TEST_P(HttpDocTest, ItsCommandsAnswerWhatIsPrinted) {
-  const std::vector<DocBlock> page = test_support::DocBlocks("docs/http.md");
+  const std::vector<DocBlock> page = test_support::DocBlocks("docs/guides/http.md");
   if (GetParam()) {
     std::string curlrc = test_support::DocBlockUnder(page, "With certificates", "ini");
     ReplaceAll("/etc/assent/tls/shop.pem", house_->client_tls().cert_file, &curlrc);

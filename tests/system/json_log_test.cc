@@ -59,8 +59,8 @@ TEST_F(JsonLogTest, EveryLineIsAnObjectWhateverAServiceSays) {
   const json decision = LineAbout(House().coordinator(), "decision", committed->gtrid());
   EXPECT_EQ(decision["fields"]["outcome"], "committed");
   // The page shows a line of this kind, with some of its fields.
-  const json shown = json::parse(
-      test_support::DocBlockUnder(test_support::DocBlocks("docs/operations.md"), "Logs", "json"));
+  const json shown = json::parse(test_support::DocBlockUnder(
+      test_support::DocBlocks("docs/operations/cluster.md"), "Logs", "json"));
   EXPECT_EQ(shown["message"], "decision");
   for (const auto& [key, value] : shown.items()) EXPECT_TRUE(decision.contains(key)) << key;
   for (const auto& [key, value] : shown["fields"].items()) {

@@ -62,10 +62,10 @@ class KubernetesTest : public testing::Test {
     }
   }
 
-  // As docs/kubernetes.md says: its certificates, under the names of its `--from-file`s.
+  // As docs/operations/kubernetes.md says: its certificates, under the names of its `--from-file`s.
   void MakeSecrets() {
     const auto blocks =
-        test_support::OfLanguage(test_support::DocBlocks("docs/kubernetes.md"), "sh");
+        test_support::OfLanguage(test_support::DocBlocks("docs/operations/kubernetes.md"), "sh");
     ASSERT_GE(blocks.size(), 2u);
     Finished made = RunHere({"/bin/bash", "-ec", blocks[0].text},
                             {{"PATH", test_support::OwnBinDir() + ":/usr/bin:/bin"}});

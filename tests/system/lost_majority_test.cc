@@ -1,5 +1,5 @@
-// Two of three nodes are destroyed under load, and the commands of docs/runbook.md, "A majority is
-// lost for good", bring the cluster back.
+// Two of three nodes are destroyed under load, and the commands of docs/operations/runbook.md, "A
+// majority is lost for good", bring the cluster back.
 #include <gmock/gmock.h>
 
 #include <filesystem>
@@ -96,7 +96,8 @@ class LostMajority : public BackupTest, public testing::WithParamInterface<Disas
         {"survivor.backup", House().dir() + "/survivor.backup"},
         {"GTRID", gtrid}};
     std::string output;
-    for (DocStep step : test_support::DocSteps(BlockUnder(mark, "sh", "docs/runbook.md"))) {
+    for (DocStep step :
+         test_support::DocSteps(BlockUnder(mark, "sh", "docs/operations/runbook.md"))) {
       for (const auto& [from, to] : here) ReplaceAll(from, to, &step.command);
       output += Perform(step, node);
     }
@@ -158,7 +159,8 @@ class LostMajority : public BackupTest, public testing::WithParamInterface<Disas
     })) << Ctl({"list"}).output;
   }
   void ReplaceNodes() {
-    std::string setting = BlockUnder("10. Replace the lost nodes", "toml", "docs/runbook.md");
+    std::string setting =
+        BlockUnder("10. Replace the lost nodes", "toml", "docs/operations/runbook.md");
     ReplaceAll("11400714819323198485", Query("status").at("group_incarnation"), &setting);
     for (AssentdProcess* node : Others(survivor_)) {
       const std::string config = setting + test_support::ReadFile(node->config_file());

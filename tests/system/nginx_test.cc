@@ -1,4 +1,5 @@
-// An agent and a client that reach the coordinator through a real nginx, as in docs/proxies.md.
+// An agent and a client that reach the coordinator through a real nginx, as in
+// docs/operations/proxies.md.
 #include <gmock/gmock.h>
 
 #include <memory>
@@ -51,7 +52,7 @@ class NginxTest : public testing::Test {
   }
 
   static std::string Documented(const std::string& language) {
-    return test_support::OfLanguage(test_support::DocBlocks("docs/proxies.md"), language)
+    return test_support::OfLanguage(test_support::DocBlocks("docs/operations/proxies.md"), language)
         .at(0)
         .text;
   }

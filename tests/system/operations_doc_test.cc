@@ -1,4 +1,4 @@
-// The commands of docs/operations.md, as they stand there, on three nodes and some more.
+// The commands of docs/operations/cluster.md, as they stand there, on three nodes and some more.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -31,7 +31,7 @@ using testing::Not;
 constexpr seconds kPatience{60};
 
 const std::vector<DocBlock>& Page() {
-  static const std::vector<DocBlock> page = test_support::DocBlocks("docs/operations.md");
+  static const std::vector<DocBlock> page = test_support::DocBlocks("docs/operations/cluster.md");
   return page;
 }
 
@@ -63,8 +63,8 @@ TEST(OperationsDoc, NoBlockIsThereThatNoTestRuns) {
   ASSERT_FALSE(Page().empty());
   for (const DocBlock& block : Page()) {
     EXPECT_TRUE(MarksThatTestsRun().contains(block.mark))
-        << "docs/operations.md:" << block.line << ": no test runs the block under '" << block.mark
-        << "'; write one, and list the mark in operations_doc_test.cc";
+        << "docs/operations/cluster.md:" << block.line << ": no test runs the block under '"
+        << block.mark << "'; write one, and list the mark in operations_doc_test.cc";
   }
 }
 
@@ -119,7 +119,7 @@ class OperationsDocGroup : public testing::Test {
 
   // Does what stands under the mark. `the_node`: where "on the node" is.
   void Follow(const std::string& mark, int the_node = 0) {
-    SCOPED_TRACE("docs/operations.md, " + mark);
+    SCOPED_TRACE("docs/operations/cluster.md, " + mark);
     for (const DocStep& step :
          test_support::DocSteps(test_support::DocBlockUnder(Page(), mark, "sh"))) {
       SCOPED_TRACE(step.command);

@@ -1,4 +1,5 @@
-// Sessions of an application that vote for themselves (docs/protocols.md 5.1), on real databases.
+// Sessions of an application that vote for themselves (docs/internals/protocols.md 5.1), on real
+// databases.
 #include <mysql_connection.h>
 
 #include <cppconn/driver.h>

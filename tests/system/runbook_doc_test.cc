@@ -1,5 +1,5 @@
-// The commands and queries of docs/runbook.md, as they stand there, on a group with its databases
-// and a Prometheus.
+// The commands and queries of docs/operations/runbook.md, as they stand there, on a group with its
+// databases and a Prometheus.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -43,7 +43,7 @@ class RunbookDocTest : public GroupTest {
   }
 
   static std::vector<DocBlock> Blocks(const std::string& language) {
-    auto blocks = OfLanguage(test_support::DocBlocks("docs/runbook.md"), language);
+    auto blocks = OfLanguage(test_support::DocBlocks("docs/operations/runbook.md"), language);
     EXPECT_FALSE(blocks.empty()) << language;
     return blocks;
   }
@@ -128,7 +128,7 @@ TEST_F(RunbookDocTest, ItsCommandsRun) {
       auto answer = ran(command, exported);
       ASSERT_TRUE(answer.ok()) << answer.status().ToString();
       EXPECT_TRUE(answer->status.ok())
-          << "docs/runbook.md:" << block.line << ": " << command << "\n"
+          << "docs/operations/runbook.md:" << block.line << ": " << command << "\n"
           << answer->output;
       EXPECT_NE(answer->output, "") << command;
     }
@@ -139,7 +139,7 @@ TEST_F(RunbookDocTest, ItsCommandsRun) {
 // Each on a transaction of its own, prepared by a group that is gone.
 TEST_F(RunbookDocTest, TheCommandsWithinItsTextRun) {
   const std::vector<std::string> commands =
-      test_support::DocPhrases("docs/runbook.md", "assentctl ");
+      test_support::DocPhrases("docs/operations/runbook.md", "assentctl ");
   EXPECT_THAT(commands,
               testing::IsSupersetOf({"assentctl resolve GTRID --commit --known-outcome",
                                      "assentctl forget GTRID", "assentctl member transfer"}));
@@ -191,7 +191,7 @@ TEST_F(RunbookDocTest, ItsQueriesOfMetricsHaveAnswers) {
                             EXPECT_TRUE(samples.ok()) << samples.status().ToString();
                             return samples.ok() && !samples->empty();
                           }))
-        << "docs/runbook.md:" << block.line;
+        << "docs/operations/runbook.md:" << block.line;
   }
   EndLoad();
 }

@@ -1,6 +1,6 @@
-// docs/security.md, followed word by word: its commands and files, as they stand there. The page's
-// two machines are this one, its addresses free ports, and its directories lie in one that goes
-// away.
+// docs/operations/security.md, followed word by word: its commands and files, as they stand there.
+// The page's two machines are this one, its addresses free ports, and its directories lie in one
+// that goes away.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -99,7 +99,8 @@ class SecurityDocTest : public testing::Test {
   }
   std::string Log() const { return test_support::Tail(dir_.File("programs.log")); }
 
-  const std::vector<test_support::DocBlock> page_ = test_support::DocBlocks("docs/security.md");
+  const std::vector<test_support::DocBlock> page_ =
+      test_support::DocBlocks("docs/operations/security.md");
   test_support::TempDir dir_;
   std::unique_ptr<test_support::PostgresServer> postgres_;
   std::map<std::string, uint16_t> ports_;
@@ -161,8 +162,8 @@ TEST_F(SecurityDocTest, ItsStepsLeadToARunningSystemUnderTls) {
 TEST(SecurityDoc, NoBlockIsThereThatNoTestRuns) {
   const std::set<std::string> marks = {"Make the certificates", "Start the coordinator",
                                        "Start the agent", "Connect", "Renew certificates"};
-  for (const auto& block : test_support::DocBlocks("docs/security.md")) {
-    EXPECT_TRUE(marks.contains(block.mark)) << "docs/security.md:" << block.line;
+  for (const auto& block : test_support::DocBlocks("docs/operations/security.md")) {
+    EXPECT_TRUE(marks.contains(block.mark)) << "docs/operations/security.md:" << block.line;
   }
 }
 

@@ -1,5 +1,5 @@
 // A person ends a branch of MariaDB by hand, and the row that the branch wrote tells how
-// (docs/databases.md).
+// (docs/guides/databases.md).
 #include <gmock/gmock.h>
 
 #include <thread>

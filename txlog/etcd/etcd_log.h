@@ -1,5 +1,5 @@
 // The decision log in etcd: this process keeps nothing. Any number of them serve one group; one
-// leads. docs/etcd-log.md says how.
+// leads. docs/internals/etcd-log.md says how.
 #pragma once
 
 #include <chrono>

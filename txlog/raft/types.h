@@ -1,8 +1,8 @@
 // The words of the Raft core: entries, members, what must survive a crash. Values; may be copied
 // between threads.
 //
-// The core (raft.h) is written after Ongaro's thesis (2014) and the Raft paper; docs/raft.md says
-// section by section what is done and where it differs.
+// The core (raft.h) is written after Ongaro's thesis (2014) and the Raft paper;
+// docs/internals/raft.md says section by section what is done and where it differs.
 #pragma once
 
 #include <cstdint>

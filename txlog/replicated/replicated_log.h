@@ -1,5 +1,5 @@
 // The decision log of a group of nodes: a record is durable once a majority of the voters has
-// forced it to disk (Raft; docs/raft.md). A group of one is a group.
+// forced it to disk (Raft; docs/internals/raft.md). A group of one is a group.
 #pragma once
 
 #include <functional>

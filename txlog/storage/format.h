@@ -1,5 +1,5 @@
-// The bytes of the log's files, version 1: docs/log-format.md explains them with an example. Pure
-// functions over bytes; no file is touched here. Numbers are little-endian.
+// The bytes of the log's files, version 1: docs/internals/log-format.md explains them with an
+// example. Pure functions over bytes; no file is touched here. Numbers are little-endian.
 //
 // A segment is a header and then records, one after another, each on a multiple of 8 bytes, and
 // zeroes up to the end. What decides between "torn" and "damaged" is written into each record: the

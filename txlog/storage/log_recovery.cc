@@ -316,7 +316,7 @@ void LogStore::TellCut(const std::string& path, std::string_view bytes,
         "a crash of the machine leaves this, and so does later damage to the disk: then decisions "
         "are lost, and what was committed reads ABORTED. Named in what was cut: " +
         (cut.empty() ? "nothing that can be read" : cut) +
-        ". Compare with the databases (docs/log-format.md, \"Torn or damaged?\")";
+        ". Compare with the databases (docs/internals/log-format.md, \"Torn or damaged?\")";
   }
   LogWarning("log_tail_cut", {{"file", path},
                               {"offset", scan.bad_offset},

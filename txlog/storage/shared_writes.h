@@ -1,6 +1,6 @@
-// One forced write for the logs of several groups (docs/log-format.md, "Shared writes"). Each log
-// writes its batch to its own segment without forcing it, and copies of all are forced in one file.
-// After a crash the copies are put in their places before any of the logs is read.
+// One forced write for the logs of several groups (docs/internals/log-format.md, "Shared writes").
+// Each log writes its batch to its own segment without forcing it, and copies of all are forced in
+// one file. After a crash the copies are put in their places before any of the logs is read.
 #pragma once
 
 #include <cstdint>

@@ -86,7 +86,7 @@ Status NotA(const char* what) {
 std::string Versions(uint32_t theirs, MemberId us) {
   return "protocol version " + std::to_string(theirs) + " meets version " +
          std::to_string(kTransportVersion) + " of member " + std::to_string(us) +
-         "; run the same release on both, or a pair that docs/operations.md allows";
+         "; run the same release on both, or a pair that docs/operations/cluster.md allows";
 }
 
 std::string Clusters(const std::string& theirs, const std::string& ours) {

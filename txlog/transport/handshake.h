@@ -97,9 +97,9 @@ std::optional<Refusal> JudgeWelcome(const Welcome& welcome, const LocalNode& us,
 
 // Which directory each peer has shown since this node started. A member that has forgotten how it
 // voted must not vote again (Raft, 3.8): one that was bootstrapped once more is refused. Nodes that
-// have started since the loss know of none; docs/operations.md forbids it therefore. One that was
-// told to join under its old id is let in: it votes for nobody, and ends once it hears that it was
-// a voter (ReplicatedEngine).
+// have started since the loss know of none; docs/operations/cluster.md forbids it therefore. One
+// that was told to join under its old id is let in: it votes for nobody, and ends once it hears
+// that it was a voter (ReplicatedEngine).
 class PeerDirectories {
  public:
   std::optional<Refusal> Judge(MemberId peer, const Origin& origin) const;

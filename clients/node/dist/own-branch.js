@@ -2,7 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.OwnBranches = exports.OwnBranch = exports.describe = void 0;
 // Branches that live on connections of the application's own. The rules that bind an application
-// (docs/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
+// (docs/internals/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
 // outcome is known.
 const agents_js_1 = require("./agents.js");
 const connections_js_1 = require("./connections.js");

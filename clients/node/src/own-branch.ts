@@ -1,5 +1,5 @@
 // Branches that live on connections of the application's own. The rules that bind an application
-// (docs/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
+// (docs/internals/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
 // outcome is known.
 import {DEADLINE_SLACK_MS} from './agents.js';
 import {alreadyInTransaction, type Held} from './connections.js';

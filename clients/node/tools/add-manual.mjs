@@ -3,5 +3,5 @@ import {copyFileSync} from 'node:fs';
 
 const root = new URL('../../../', import.meta.url);
 const here = new URL('../', import.meta.url);
-copyFileSync(new URL('docs/node.md', root), new URL('README.md', here));
+copyFileSync(new URL('docs/guides/node.md', root), new URL('README.md', here));
 copyFileSync(new URL('LICENSE', root), new URL('LICENSE', here));

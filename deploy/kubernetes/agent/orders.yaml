@@ -1,5 +1,5 @@
 # An example: the agent beside the database of `orders`. One replica for each agent_id, with a journal
-# that follows it (docs/operations.md); so a StatefulSet. Change the names, and the database.
+# that follows it (docs/operations/cluster.md); so a StatefulSet. Change the names, and the database.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-// Joins, Ask and row counts on a real coordinator, and the samples of docs/client.md.
+// Joins, Ask and row counts on a real coordinator, and the samples of docs/guides/client.md.
 #include <iostream>
 
 #include "tests/client/db/fixture.h"

@@ -101,9 +101,9 @@ class NodePackageTest : public testing::Test {
     return process.ok() ? std::move(*process) : nullptr;
   }
 
-  // Writes the example under that heading of docs/node.md into the project.
+  // Writes the example under that heading of docs/guides/node.md into the project.
   std::string Example(const std::string& mark, const std::string& containing) const {
-    for (const test_support::DocBlock& block : test_support::DocBlocks("docs/node.md")) {
+    for (const test_support::DocBlock& block : test_support::DocBlocks("docs/guides/node.md")) {
       if (block.mark != mark || block.language != "js" ||
           block.text.find(containing) == std::string::npos)
         continue;
@@ -111,7 +111,7 @@ class NodePackageTest : public testing::Test {
       EXPECT_TRUE(test_support::WriteFile(file, block.text).ok());
       return file;
     }
-    ADD_FAILURE() << "docs/node.md has no such example under " << mark;
+    ADD_FAILURE() << "docs/guides/node.md has no such example under " << mark;
     return "";
   }
 

@@ -66,7 +66,7 @@ TEST_F(ExportSettingsTest, EndpointPrecedenceAndPaths) {
 }
 
 TEST_F(ExportSettingsTest, TheDocumentedHeaderFormsAgree) {
-  const auto blocks = test_support::DocBlocks("docs/tracing.md");
+  const auto blocks = test_support::DocBlocks("docs/operations/tracing.md");
   const KeyValues expected{{"authorization", "Bearer c2VjcmV0=="}, {"x-scope-orgid", "shop,eu"}};
   const std::string line = test_support::OfLanguage(blocks, "ini").at(0).text;
   env_[line.substr(0, line.find('='))] = line.substr(line.find('=') + 1);

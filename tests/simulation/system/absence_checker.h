@@ -1,5 +1,5 @@
-// docs/protocols.md 10.2, for databases that can't tell how a branch ended: a hazard stays exactly
-// where no agent has evidence.
+// docs/internals/protocols.md 10.2, for databases that can't tell how a branch ended: a hazard
+// stays exactly where no agent has evidence.
 #pragma once
 
 #include <algorithm>

@@ -1,6 +1,6 @@
-// A caller and the services that it calls (docs/protocols.md 5.5). A service joins, writes twice
-// and finishes, unless it is slow, fails or dies. The caller retries with the same key, and commits
-// whatever the answers were.
+// A caller and the services that it calls (docs/internals/protocols.md 5.5). A service joins,
+// writes twice and finishes, unless it is slow, fails or dies. The caller retries with the same
+// key, and commits whatever the answers were.
 #pragma once
 
 #include <deque>

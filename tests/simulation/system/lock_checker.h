@@ -1,5 +1,6 @@
-// What must hold of named locks (docs/protocols.md 5.3), by the log and by what clients were told.
-// It keeps the rules by itself, so that a mistake of the product's table is not its own, too.
+// What must hold of named locks (docs/internals/protocols.md 5.3), by the log and by what clients
+// were told. It keeps the rules by itself, so that a mistake of the product's table is not its own,
+// too.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
-// A database as PostgreSQL is one, or MariaDB (docs/protocols.md section 13): sessions die with a
-// crash, prepared branches do not; each verb happens wholly or not at all.
+// A database as PostgreSQL is one, or MariaDB (docs/internals/protocols.md section 13): sessions
+// die with a crash, prepared branches do not; each verb happens wholly or not at all.
 #pragma once
 
 #include <algorithm>

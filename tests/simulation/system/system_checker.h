@@ -1,7 +1,7 @@
 // What must hold of the whole system, whatever happens to it. It knows observations only: what each
 // log applied, who led, what went over the wire, what each database did, what each client was told.
-// Sections are those of docs/protocols.md. Each group of coordinators has one; that of group 0 owns
-// the others, and judges what they have in common.
+// Sections are those of docs/internals/protocols.md. Each group of coordinators has one; that of
+// group 0 owns the others, and judges what they have in common.
 #pragma once
 
 #include <deque>

@@ -1,6 +1,6 @@
 // One life of a whole system, drawn from a seed: coordinators, agents, databases, applications and
 // the network between them, with a selection of faults. Then everything is mended, and must come
-// right (docs/protocols.md, AC5).
+// right (docs/internals/protocols.md, AC5).
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
-// The files of format 1, read for ever, and docs/log-format.md, whose worked example they are.
-// While format 1 is the one that is written, a group's story must give the same bytes;
+// The files of format 1, read for ever, and docs/internals/log-format.md, whose worked example they
+// are. While format 1 is the one that is written, a group's story must give the same bytes;
 // ASSENT_REWRITE=1 makes them anew (a change of format: never).
 #include <gmock/gmock.h>
 
@@ -107,9 +107,10 @@ TEST_F(Golden, HardStateSaysHowFarTheLogWasDurable) {
   EXPECT_EQ(*state, (HardState{.term = 3, .vote = 1, .log_floor = 9}));
 }
 
-// Blocks of docs/log-format.md that begin with ```hex <file>: lines of "offset  bytes  meaning".
+// Blocks of docs/internals/log-format.md that begin with ```hex <file>: lines of "offset  bytes
+// meaning".
 TEST(LogFormatPage, WorkedExampleIsTheGoldenFiles) {
-  std::ifstream page(assent::tests::SourceDir() + "/docs/log-format.md");
+  std::ifstream page(assent::tests::SourceDir() + "/docs/internals/log-format.md");
   const auto goldens = GoldenFiles();
   std::map<std::string, uint64_t> shown;
   std::string line, file;

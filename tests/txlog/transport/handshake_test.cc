@@ -29,7 +29,8 @@ TEST(HandshakeTest, WhatIsWrittenIsRead) {
   EXPECT_EQ(*DecodeRefusal(EncodeRefusal(refusal)), refusal);
 }
 
-// docs/transport.md: what every version writes alike. If this fails, old releases can't read it.
+// docs/internals/transport.md: what every version writes alike. If this fails, old releases can't
+// read it.
 TEST(HandshakeTest, TheBytesOfVersion2NeverChange) {
   using std::string_literals::operator""s;
   const std::string refusal =

@@ -2,7 +2,8 @@
 // answers what must be done. No thread, clock or socket; the same options and events give the same
 // actions.
 //
-// The rules that all safety rests on (docs/protocols.md and docs/etcd-log.md say why):
+// The rules that all safety rests on (docs/internals/protocols.md and docs/internals/etcd-log.md
+// say why):
 //  - A reign is a create revision of the leader key: no two are alike, and only the step that takes
 //    the key raises the term. Every write of a leader compares it with its own, so a reign that is
 //    over writes nothing, however late its requests arrive.

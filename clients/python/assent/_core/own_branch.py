@@ -1,4 +1,4 @@
-"""A branch on a connection of the user's own. The rules of docs/protocols.md 5 that bind the
+"""A branch on a connection of the user's own. The rules of docs/internals/protocols.md 5 that bind the
 application are kept here: what may be prepared is never ended before the outcome is known."""
 import enum
 import logging

@@ -238,7 +238,7 @@ class AdminServiceServicer(object):
 
     def InitResource(self, request, context):
         """Has agents make the tables that they keep in a resource's database, as they do by themselves where
-        they may: that of `witness = true` (docs/databases.md). Its one check has level OK if the table is
+        they may: that of `witness = true` (docs/guides/databases.md). Its one check has level OK if the table is
         there, or none is needed; otherwise `remedy` says what a person has to do. FAILED_PRECONDITION: no
         agent could be asked; the message says why.
         """
@@ -328,7 +328,7 @@ class AdminServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def SetGroups(self, request, context):
-        """From now on transactions begin in so many groups of coordinators (docs/scaling.md). Missing ones
+        """From now on transactions begin in so many groups of coordinators (docs/operations/scaling.md). Missing ones
         are made. The others are retired: they end what they have, and go on answering for it. Only the
         leader of group 0 does it. FAILED_PRECONDITION: the cluster never had several groups, or another
         change is under way.

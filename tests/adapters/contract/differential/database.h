@@ -28,7 +28,7 @@ struct Outcome {
 class PlainConnection {
  public:
   virtual ~PlainConnection() = default;
-  // Applies the settings that docs/databases.md lists as exceptions to the rule.
+  // Applies the settings that docs/guides/databases.md lists as exceptions to the rule.
   virtual Outcome ApplyExceptions() = 0;
   // Also reports a failure to connect.
   virtual Outcome Run(const Statement& statement) = 0;

@@ -1,4 +1,4 @@
-// The examples of docs/node.md that node_package_test.cc does not run, and the types, in a project of their own.
+// The examples of docs/guides/node.md that node_package_test.cc does not run, and the types, in a project of their own.
 import assert from 'node:assert/strict';
 import {execFile, spawn} from 'node:child_process';
 import {once} from 'node:events';
@@ -11,7 +11,7 @@ import {promisify} from 'node:util';
 import {assertKept, observe, test} from '../system/fixture.mjs';
 
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
-const EXAMPLES = readFileSync(here('../../../../docs/node.md'), 'utf8').match(/(?<=```js\n).*?(?=```)/gs);
+const EXAMPLES = readFileSync(here('../../../../docs/guides/node.md'), 'utf8').match(/(?<=```js\n).*?(?=```)/gs);
 
 function project(t) {
   const parent = mkdtempSync(`${tmpdir()}/assent-manual-`);

@@ -1,4 +1,4 @@
-"""The programs of docs/python.md, run as they are printed there, one after the other; and the first
+"""The programs of docs/guides/python.md, run as they are printed there, one after the other; and the first
 in Python of README.md."""
 import os
 import re
@@ -38,7 +38,7 @@ class Manual(unittest.TestCase):
                 "PGHOST": str(postgresql.hostname), "PGPORT": str(postgresql.port),
                 "PGUSER": str(postgresql.username), "PGDATABASE": postgresql.path[1:]}
             ran = subprocess.run(
-                [sys.executable, "-"], input="\n\n".join(programs("docs/python.md")), text=True,
+                [sys.executable, "-"], input="\n\n".join(programs("docs/guides/python.md")), text=True,
                 stdout=subprocess.PIPE, env=environment, check=True)
         lines = ran.stdout.splitlines()
         self.assertEqual(lines[:2], ["COMMITTED", "done"])
