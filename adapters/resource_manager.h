@@ -27,12 +27,12 @@
 #include <vector>
 
 #include "adapters/common/password.h"
-#include "base/branch_words.h"
-#include "base/checkup.h"
 #include "base/ids.h"
-#include "base/inspection.h"
-#include "base/lock_wait.h"
 #include "base/status.h"
+#include "base/types/branch_words.h"
+#include "base/types/checkup.h"
+#include "base/types/inspection.h"
+#include "base/types/lock_wait.h"
 
 namespace assent::adapters {
 

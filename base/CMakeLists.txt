@@ -1,7 +1,7 @@
 # base: what every room may use; knows nothing of transactions but their ids.
 add_library(assent_base STATIC
-  base32.cc branch_words.cc check.cc crc32c.cc failpoint.cc ids.cc log.cc log_line.cc mutant.cc random.cc read_file.cc
-  saved_text.cc self_check.cc status.cc visible.cc)
+  base32.cc types/branch_words.cc check.cc crc32c.cc failpoint.cc ids.cc log/log.cc log/log_line.cc mutant.cc random.cc read_file.cc
+  saved_text.cc types/self_check.cc status.cc visible.cc)
 add_library(assent::base ALIAS assent_base)
 target_include_directories(assent_base PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_base PUBLIC Threads::Threads PRIVATE spdlog::spdlog assent::warnings)
@@ -10,8 +10,8 @@ if(ASSENT_FAILPOINTS)
 endif()
 
 # Apart from assent_base: only programs pay for it.
-add_library(assent_options STATIC option.cc options.cc options_environment.cc options_file.cc
-  options_flags.cc options_manual.cc options_text.cc path_text.cc serving.cc toml_text.cc)
+add_library(assent_options STATIC config/option.cc config/options.cc config/options_environment.cc config/options_file.cc
+  config/options_flags.cc config/options_manual.cc config/options_text.cc config/path_text.cc config/serving.cc config/toml_text.cc)
 add_library(assent::options ALIAS assent_options)
 target_link_libraries(assent_options PUBLIC assent::base
                       PRIVATE tomlplusplus::tomlplusplus assent::warnings)
@@ -31,7 +31,7 @@ foreach(program assentd assent-agent)
     string(APPEND keys "${key}")
   endforeach()
 endforeach()
-set_source_files_properties(options_environment.cc PROPERTIES
+set_source_files_properties(config/options_environment.cc PROPERTIES
   COMPILE_DEFINITIONS "ASSENT_CONFIG_KEYS=\"${keys}\"")
 
 add_subdirectory(acts)

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <iterator>
 
-#include "base/column_kind.h"
+#include "base/types/column_kind.h"
 #include "base/visible.h"
 #include "ctl/csv.h"
 #include "ctl/ctl.h"

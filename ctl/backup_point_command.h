@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "ctl/connection.h"
 #include "ctl/streams.h"
 

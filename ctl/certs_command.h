@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "ctl/certs/plan.h"
 
 namespace assent::ctl {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "base/config/options.h"
 #include "base/ids.h"
-#include "base/options.h"
 #include "base/visible.h"
 #include "ctl/ask_command.h"
 #include "ctl/audit_command.h"

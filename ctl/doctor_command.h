@@ -10,8 +10,8 @@
 
 #include "adapters/common/remedy.h"
 #include "assent/v1/admin_service.pb.h"
+#include "base/config/options.h"
 #include "base/health/report.h"
-#include "base/options.h"
 #include "ctl/connection.h"
 #include "ctl/json_text.h"
 #include "ctl/node_checks.h"

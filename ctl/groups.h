@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "base/config/options.h"
 #include "base/health/cluster_state.h"
-#include "base/options.h"
 #include "ctl/connection.h"
 
 namespace assent::ctl {

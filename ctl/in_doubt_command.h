@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "ctl/connection.h"
 #include "ctl/streams.h"
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "ctl/connection.h"
 #include "ctl/streams.h"
 

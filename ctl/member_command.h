@@ -6,7 +6,7 @@
 #include <ostream>
 #include <string>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "ctl/connection.h"
 
 namespace assent::ctl {

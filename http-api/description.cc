@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "http-api/json.h"
 
 namespace assent::http_api {

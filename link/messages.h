@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "base/checkup.h"
 #include "base/clock.h"
 #include "base/ids.h"
-#include "base/inspection.h"
-#include "base/query_rows.h"
+#include "base/types/checkup.h"
+#include "base/types/inspection.h"
+#include "base/types/query_rows.h"
 #include "link/journal_report.h"
 #include "link/words.h"
 #include "quorum/ballot.h"

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <string>
 
-#include "base/branch_words.h"
 #include "base/ids.h"
 #include "base/status.h"
+#include "base/types/branch_words.h"
 
 namespace assent::link {
 

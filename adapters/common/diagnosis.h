@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "adapters/resource_manager.h"
-#include "base/checkup.h"
+#include "base/types/checkup.h"
 
 namespace assent::adapters {
 

@@ -17,7 +17,7 @@
 
 #include "base/http/request_reader.h"
 #include "base/http/response_writer.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/net/address.h"
 #include "base/socket/descriptors.h"
 #include "base/socket/sockets.h"

@@ -16,8 +16,8 @@
 #include <grpc/support/log.h>
 #endif
 
-#include "base/log.h"
-#include "base/log_format.h"
+#include "base/log/log.h"
+#include "base/log/log_format.h"
 
 namespace assent::rpc {
 namespace {

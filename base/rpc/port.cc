@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/net/address.h"
 #include "base/socket/descriptors.h"
 #include "base/socket/sockets.h"

@@ -1,5 +1,5 @@
 // Apart from files.cc, which clients use too: they have no options of this kind.
-#include "base/options.h"
+#include "base/config/options.h"
 
 #include "base/tls/files.h"
 

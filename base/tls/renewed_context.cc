@@ -1,7 +1,7 @@
 #include "base/tls/renewed_context.h"
 
 #include "base/check.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/tls/context.h"
 
 namespace assent::tls {

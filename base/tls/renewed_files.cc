@@ -5,7 +5,7 @@
 #include <chrono>
 #include <utility>
 
-#include "base/log.h"
+#include "base/log/log.h"
 
 namespace assent::tls {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/branch_words.h"
 #include "base/mutant.h"
+#include "base/types/branch_words.h"
 
 namespace assent::coordinator {
 namespace {

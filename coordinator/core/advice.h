@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/inspection.h"
+#include "base/types/inspection.h"
 #include "coordinator/core/types.h"
 #include "link/messages.h"
 #include "link/words.h"

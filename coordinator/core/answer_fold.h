@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/query_rows.h"
 #include "base/status.h"
+#include "base/types/query_rows.h"
 
 namespace assent::coordinator {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/inspection.h"
 #include "base/status.h"
+#include "base/types/inspection.h"
 #include "coordinator/core/advice.h"
 #include "coordinator/core/types.h"
 #include "link/words.h"

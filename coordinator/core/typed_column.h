@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "base/column_kind.h"
-#include "base/query_rows.h"
 #include "base/status.h"
+#include "base/types/column_kind.h"
+#include "base/types/query_rows.h"
 
 namespace assent::coordinator {
 

@@ -5,8 +5,8 @@
 #include <iostream>
 #include <string>
 
-#include "base/log.h"
-#include "base/options.h"
+#include "base/config/options.h"
+#include "base/log/log.h"
 #include "coordinator/offline/offline_backup.h"
 #include "coordinator/offline/report.h"
 #include "coordinator/offline/stopped_node.h"

@@ -6,10 +6,10 @@
 
 #include "base/backup/backup_file.h"
 #include "base/backup/backup_time.h"
+#include "base/config/options.h"
 #include "base/crc32c.h"
-#include "base/options.h"
 #include "coordinator/core/restore.h"
-#include "coordinator/server/record_codec.h"
+#include "coordinator/server/records/record_codec.h"
 #include "txlog/storage/files.h"
 #include "txlog/storage/posix_disk.h"
 

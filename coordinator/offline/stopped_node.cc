@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "coordinator/server/further_logs.h"
-#include "coordinator/server/record_codec.h"
+#include "coordinator/server/records/record_codec.h"
 #include "txlog/replicated/stored_log.h"
 
 namespace assent::coordinator {

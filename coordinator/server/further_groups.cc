@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "base/log.h"
-#include "coordinator/server/metrics_page.h"
+#include "base/log/log.h"
+#include "coordinator/server/monitoring/metrics_page.h"
 
 namespace assent::coordinator {
 

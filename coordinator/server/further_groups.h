@@ -15,10 +15,10 @@
 #include "base/metrics/page.h"
 #include "base/mutex.h"
 #include "base/status.h"
-#include "coordinator/server/drivers.h"
+#include "coordinator/server/driver/drivers.h"
+#include "coordinator/server/driver/group_keeper.h"
 #include "coordinator/server/further_logs.h"
-#include "coordinator/server/group_keeper.h"
-#include "coordinator/server/limits.h"
+#include "coordinator/server/state/limits.h"
 
 namespace assent::coordinator {
 

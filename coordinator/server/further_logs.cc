@@ -4,9 +4,9 @@
 #include <filesystem>
 #include <system_error>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/random.h"
-#include "coordinator/server/record_codec.h"
+#include "coordinator/server/records/record_codec.h"
 #include "txlog/etcd/group.h"
 #include "txlog/storage/files.h"
 #include "txlog/storage/posix_disk.h"

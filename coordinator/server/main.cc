@@ -7,13 +7,13 @@
 #include <optional>
 #include <string>
 
-#include "base/log.h"
-#include "base/options.h"
+#include "base/config/options.h"
+#include "base/config/serving.h"
+#include "base/log/log.h"
 #include "base/rpc/log_format.h"
 #include "base/rpc/process.h"
-#include "base/serving.h"
 #include "coordinator/offline/commands.h"
-#include "coordinator/server/options.h"
+#include "coordinator/server/config/options.h"
 #include "coordinator/server/restore_node.h"
 #include "coordinator/server/server.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/backup/backup_file.h"
 #include "base/status.h"
-#include "coordinator/server/options.h"
+#include "coordinator/server/config/options.h"
 
 namespace assent::coordinator {
 

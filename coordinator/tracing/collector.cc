@@ -12,8 +12,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/config/options.h"
 #include "base/net/address.h"
-#include "base/options.h"
 
 namespace assent::coordinator {
 namespace {

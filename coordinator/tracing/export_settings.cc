@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/read_file.h"
 #include "base/saved_text.h"
 

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/random.h"
 #include "coordinator/tracing/spans.h"
 #include "txlog/transport/backoff.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/branch_words.h"
+#include "base/types/branch_words.h"
 #include "base/visible.h"
 
 namespace assent::coordinator {

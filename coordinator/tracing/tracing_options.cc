@@ -1,6 +1,6 @@
 #include "coordinator/tracing/tracing_options.h"
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "coordinator/tracing/export_settings.h"
 
 namespace assent::coordinator {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/options.h"
+#include "base/config/options.h"
 
 namespace assent::ctl::dev {
 

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "base/branch_words.h"
+#include "base/types/branch_words.h"
 #include "link/words.h"
 
 namespace assent::agent {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "base/lock_wait.h"
+#include "base/types/lock_wait.h"
 #include "link/messages.h"
 
 namespace assent::agent {

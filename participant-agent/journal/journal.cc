@@ -15,7 +15,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/mutant.h"
 #include "base/random.h"
 

@@ -15,10 +15,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/branch_words.h"
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/status.h"
+#include "base/types/branch_words.h"
 #include "participant-agent/journal/coverage.h"
 #include "participant-agent/journal/journal_file.h"
 #include "participant-agent/journal/journal_format.h"

@@ -1,8 +1,8 @@
 # participant-agent/server: the shell around the cores. The driver needs neither gRPC nor .proto, so
 # that ThreadSanitizer can watch it and the simulator run it; what does is below.
 add_library(assent_agent_driver STATIC
-  agent_metrics.cc convert.cc driver.cc driver_app_held.cc driver_evidence.cc driver_inspect.cc driver_link.cc driver_locks.cc driver_voters.cc driver_work.cc
-  voter_seats.cc)
+  state/agent_metrics.cc state/convert.cc driver/driver.cc driver/driver_app_held.cc driver/driver_evidence.cc driver/driver_inspect.cc driver/driver_link.cc driver/driver_locks.cc driver/driver_voters.cc driver/driver_work.cc
+  driver/voter_seats.cc)
 add_library(assent::agent_driver ALIAS assent_agent_driver)
 target_link_libraries(assent_agent_driver
   PUBLIC assent::agent_core assent::agent_journal assent::adapters_common assent::metrics_page
@@ -11,12 +11,12 @@ target_link_libraries(assent_agent_driver
 
 if(ASSENT_GRPC)
   add_library(assent_agent_server STATIC
-    branch_service.cc database_threads.cc direct_branches.cc direct_link_stream.cc finish_pool.cc grpc_link_stream.cc
-    http_calls.cc inspector.cc link.cc link_stream.cc lock_reader.cc login_gate.cc looker.cc
-    loss_review.cc
-    measured_manager.cc options.cc proto_convert.cc query_desk.cc replica_router.cc replica_set.cc
-    address_watcher.cc resource_url.cc resource_watcher.cc row_writer.cc server.cc
-    voter_links.cc voter_service.cc work_session.cc)
+    api/branch_service.cc database/database_threads.cc api/direct_branches.cc links/direct_link_stream.cc database/finish_pool.cc links/grpc_link_stream.cc
+    api/http_calls.cc database/inspector.cc links/link.cc links/link_stream.cc database/lock_reader.cc database/login_gate.cc database/looker.cc
+    database/loss_review.cc
+    database/measured_manager.cc config/options.cc api/proto_convert.cc database/query_desk.cc database/replica_router.cc database/replica_set.cc
+    database/address_watcher.cc config/resource_url.cc database/resource_watcher.cc api/row_writer.cc server.cc
+    links/voter_links.cc api/voter_service.cc database/work_session.cc)
   add_library(assent::agent_server ALIAS assent_agent_server)
   target_link_libraries(assent_agent_server
     PUBLIC assent::agent_driver assent::direct_server assent::http assent::http_api assent::link assent::link_metrics assent::proto assent::rpc

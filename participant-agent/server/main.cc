@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "adapters/make_resource_manager.h"
-#include "base/log.h"
+#include "base/config/serving.h"
+#include "base/log/log.h"
 #include "base/net/address.h"
 #include "base/rpc/log_format.h"
 #include "base/rpc/process.h"
-#include "base/serving.h"
-#include "participant-agent/server/options.h"
-#include "participant-agent/server/replica_router.h"
-#include "participant-agent/server/resource_url.h"
+#include "participant-agent/server/config/options.h"
+#include "participant-agent/server/config/resource_url.h"
+#include "participant-agent/server/database/replica_router.h"
 #include "participant-agent/server/server.h"
 
 namespace assent {

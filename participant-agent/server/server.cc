@@ -5,18 +5,18 @@
 #include <utility>
 
 #include "base/http/health.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/metrics/page.h"
 #include "base/rpc/listener.h"
 #include "base/rpc/renewed_credentials.h"
 #include "base/rpc/services.h"
-#include "base/self_check.h"
 #include "base/tls/certificate_ends.h"
-#include "participant-agent/server/database_threads.h"
-#include "participant-agent/server/direct_branches.h"
-#include "participant-agent/server/http_calls.h"
-#include "participant-agent/server/login_gate.h"
-#include "participant-agent/server/measured_manager.h"
+#include "base/types/self_check.h"
+#include "participant-agent/server/api/direct_branches.h"
+#include "participant-agent/server/api/http_calls.h"
+#include "participant-agent/server/database/database_threads.h"
+#include "participant-agent/server/database/login_gate.h"
+#include "participant-agent/server/database/measured_manager.h"
 
 namespace assent::agent {
 namespace {

@@ -7,7 +7,6 @@
 #include <thread>
 #include <vector>
 
-#include "base/checkup.h"
 #include "base/direct/server.h"
 #include "base/http/http_server.h"
 #include "base/metrics/process.h"
@@ -15,12 +14,13 @@
 #include "base/rpc/checked_services.h"
 #include "base/rpc/keep_awake.h"
 #include "base/rpc/port.h"
+#include "base/types/checkup.h"
 #include "http-api/server.h"
-#include "participant-agent/server/branch_service.h"
-#include "participant-agent/server/driver.h"
-#include "participant-agent/server/links.h"
-#include "participant-agent/server/voter_links.h"
-#include "participant-agent/server/voter_service.h"
+#include "participant-agent/server/api/branch_service.h"
+#include "participant-agent/server/api/voter_service.h"
+#include "participant-agent/server/driver/driver.h"
+#include "participant-agent/server/links/links.h"
+#include "participant-agent/server/links/voter_links.h"
 
 namespace assent::agent {
 

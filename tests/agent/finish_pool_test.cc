@@ -1,5 +1,5 @@
 // Whose turn it is where many prepared branches wait to be ended.
-#include "participant-agent/server/finish_pool.h"
+#include "participant-agent/server/database/finish_pool.h"
 
 #include <gtest/gtest.h>
 

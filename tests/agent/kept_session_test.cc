@@ -1,5 +1,5 @@
 // When a kept session is given up for a fresh one.
-#include "participant-agent/server/kept_session.h"
+#include "participant-agent/server/database/kept_session.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // The agent's end of AgentLink by itself: a stream to a coordinator that hears when it is told to.
-#include "participant-agent/server/link.h"
+#include "participant-agent/server/links/link.h"
 
-#include "participant-agent/server/grpc_link_stream.h"
+#include "participant-agent/server/links/grpc_link_stream.h"
 
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "participant-agent/server/measured_manager.h"
+#include "participant-agent/server/database/measured_manager.h"
 #include "tests/agent/agent_fixture.h"
 #include "tests/support/process.h"
 #include "tests/support/scrape.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "participant-agent/server/options.h"
+#include "participant-agent/server/config/options.h"
 
 namespace assent::agent {
 namespace {

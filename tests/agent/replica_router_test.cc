@@ -1,6 +1,6 @@
 // Where the router sends each call, on servers that only take notes. tests/system/replicas_test.cc
 // has real ones.
-#include "participant-agent/server/replica_router.h"
+#include "participant-agent/server/database/replica_router.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
 // ExecuteStream: results of any size, in the memory of a few parts.
 #include <gmock/gmock.h>
 
-#include "participant-agent/server/results.h"
-#include "participant-agent/server/row_writer.h"
+#include "participant-agent/server/api/row_writer.h"
+#include "participant-agent/server/state/results.h"
 #include "tests/agent/agent_fixture.h"
 #include "tests/support/wait.h"
 

@@ -4,7 +4,7 @@
 
 #include "adapters/common/session_reuse.h"
 #include "participant-agent/core/retry_pause.h"
-#include "participant-agent/server/login_gate.h"
+#include "participant-agent/server/database/login_gate.h"
 #include "tests/agent/agent_fixture.h"
 #include "tests/support/wait.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "participant-agent/server/options.h"
+#include "participant-agent/server/config/options.h"
 #include "tests/support/doc_page.h"
 
 namespace assent::agent {

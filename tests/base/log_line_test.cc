@@ -1,4 +1,4 @@
-#include "base/log_line.h"
+#include "base/log/log_line.h"
 
 #include <gmock/gmock.h>
 
@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/ids.h"
-#include "base/log_format.h"
+#include "base/log/log_format.h"
 
 namespace assent {
 namespace {

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "base/options.h"
+#include "base/config/options.h"
 
 namespace assent {
 namespace {

@@ -1,5 +1,5 @@
 // What a program says of its own machine.
-#include "base/self_check.h"
+#include "base/types/self_check.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "base/serving.h"
+#include "base/config/serving.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,8 +14,8 @@
 #include <fstream>
 #include <thread>
 
-#include "base/log.h"
-#include "base/options.h"
+#include "base/config/options.h"
+#include "base/log/log.h"
 #include "tests/support/wait.h"
 
 namespace assent {

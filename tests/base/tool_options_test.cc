@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/options.h"
+#include "base/config/options.h"
 
 namespace assent {
 namespace {

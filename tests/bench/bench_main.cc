@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "tests/bench/bitronix.h"
 #include "tests/bench/distance.h"
 #include "tests/bench/median.h"

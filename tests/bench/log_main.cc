@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/log.h"
-#include "base/options.h"
+#include "base/config/options.h"
+#include "base/log/log.h"
 #include "tests/bench/disk_load.h"
 #include "tests/bench/log_group.h"
 #include "tests/bench/log_node.h"

@@ -5,7 +5,7 @@
 #include <csignal>
 #include <memory>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "etcd/rpc.grpc.pb.h"
 #include "log_bench.grpc.pb.h"
 #include "tests/bench/log_driver.h"

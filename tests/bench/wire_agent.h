@@ -13,7 +13,7 @@
 
 #include "base/mutex.h"
 #include "base/rpc/keep_awake.h"
-#include "participant-agent/server/link.h"
+#include "participant-agent/server/links/link.h"
 #include "tests/bench/histogram.h"
 
 namespace assent::bench {

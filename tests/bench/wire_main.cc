@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "tests/bench/median.h"
 #include "tests/bench/paired_ratio.h"
 #include "tests/bench/wire.h"

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/server/driver.h"
+#include "coordinator/server/driver/driver.h"
 #include "tests/coordinator/fake_log.h"
 
 namespace assent::coordinator {

@@ -1,5 +1,5 @@
 // Which group of a node gets a transaction without a key.
-#include "coordinator/server/drivers.h"
+#include "coordinator/server/driver/drivers.h"
 
 #include <gtest/gtest.h>
 

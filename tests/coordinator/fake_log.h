@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/server/codec.h"
+#include "coordinator/server/state/codec.h"
 #include "txlog/decision_log.h"
 
 namespace assent::coordinator {

@@ -1,5 +1,5 @@
 // What a leader's monitor shows of its group.
-#include "coordinator/server/group_metrics.h"
+#include "coordinator/server/monitoring/group_metrics.h"
 
 #include <gtest/gtest.h>
 

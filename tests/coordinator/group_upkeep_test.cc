@@ -1,4 +1,4 @@
-#include "coordinator/server/group_upkeep.h"
+#include "coordinator/server/cluster/group_upkeep.h"
 
 #include <gtest/gtest.h>
 

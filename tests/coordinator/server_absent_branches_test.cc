@@ -1,6 +1,6 @@
 // Several agents of one resource, of which one finds a branch absent
 // (docs/internals/protocols.md 10.2).
-#include "base/branch_words.h"
+#include "base/types/branch_words.h"
 #include "link/absence_words.h"
 #include "tests/coordinator/driver_fixture.h"
 

@@ -4,7 +4,7 @@
 #include <functional>
 
 #include "assent/v1/log_records.pb.h"
-#include "coordinator/server/record_codec.h"
+#include "coordinator/server/records/record_codec.h"
 
 namespace assent::coordinator {
 namespace {

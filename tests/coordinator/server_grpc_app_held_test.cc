@@ -1,6 +1,6 @@
 // Over gRPC: branches that Begin names, tickets, reports, and what is wrong with bad ones.
 #include "base/ids.h"
-#include "coordinator/server/proto_convert.h"
+#include "coordinator/server/transactions/calls.h"
 #include "link/wire.h"
 #include "tests/coordinator/grpc_fixture.h"
 

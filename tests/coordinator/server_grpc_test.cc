@@ -1,5 +1,5 @@
 // The whole node over gRPC: from Begin to END, refusals, links that come and go, start and stop.
-#include "coordinator/server/grpc_link.h"
+#include "coordinator/server/links/grpc_link.h"
 #include "tests/coordinator/grpc_fixture.h"
 
 #include <atomic>
@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "coordinator/server/proto_convert.h"
+#include "coordinator/server/transactions/calls.h"
 #include "tests/support/wait.h"
 
 namespace assent::coordinator {

@@ -1,5 +1,5 @@
 // Which members may be removed while others don't answer.
-#include "coordinator/server/member_guard.h"
+#include "coordinator/server/cluster/member_guard.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

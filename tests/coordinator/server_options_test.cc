@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "coordinator/server/options.h"
+#include "coordinator/server/config/options.h"
 
 namespace assent::coordinator {
 namespace {

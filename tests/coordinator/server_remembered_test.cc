@@ -4,7 +4,7 @@
 
 #include "base/mutant.h"
 #include "coordinator/core/decision_table.h"
-#include "coordinator/server/record_codec.h"
+#include "coordinator/server/records/record_codec.h"
 
 namespace assent::coordinator {
 namespace {

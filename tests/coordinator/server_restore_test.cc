@@ -5,8 +5,8 @@
 #include <fstream>
 
 #include "base/crc32c.h"
-#include "coordinator/server/backup_stream.h"
-#include "coordinator/server/first_members.h"
+#include "coordinator/server/api/backup_stream.h"
+#include "coordinator/server/config/first_members.h"
 #include "coordinator/server/restore_node.h"
 #include "tests/coordinator/grpc_fixture.h"
 #include "tests/support/wait.h"

@@ -9,7 +9,7 @@
 
 #include "coordinator/offline/offline_backup.h"
 #include "coordinator/offline/report.h"
-#include "coordinator/server/record_codec.h"
+#include "coordinator/server/records/record_codec.h"
 #include "coordinator/server/restore_node.h"
 #include "tests/support/temp_dir.h"
 #include "txlog/replicated/replicated_log.h"

@@ -4,8 +4,8 @@
 #include <cstdint>
 
 #include "base/check.h"
+#include "base/config/toml_text.h"
 #include "base/saved_text.h"
-#include "base/toml_text.h"
 #include "base/visible.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -10,8 +10,8 @@
 #include "assent/v1/admin_service.pb.h"
 #include "assent/v1/branch_service.pb.h"
 #include "assent/v1/lock_service.pb.h"
-#include "coordinator/server/http_calls.h"
-#include "participant-agent/server/http_calls.h"
+#include "coordinator/server/api/http_calls.h"
+#include "participant-agent/server/api/http_calls.h"
 #include "tests/support/process.h"
 #include "tests/support/temp_dir.h"
 

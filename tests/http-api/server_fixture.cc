@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "participant-agent/server/http_calls.h"
+#include "participant-agent/server/api/http_calls.h"
 #include "tests/support/raw_connection.h"
 #include "tests/support/wait.h"
 

@@ -4,7 +4,7 @@
 #include <csignal>
 #include <cstdio>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "tests/soak/outcomes.h"
 
 int main(int argc, char** argv) {

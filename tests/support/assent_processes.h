@@ -56,7 +56,7 @@ class ServerProcess {
   const std::string& log_file() const { return log_file_; }
   // What it logged since the last Launch.
   std::string Log() const;
-  // Whether it logged such an event (base/log.h) since the last Launch.
+  // Whether it logged such an event (base/log/log.h) since the last Launch.
   bool Logged(const std::string& event) const;
 
  protected:

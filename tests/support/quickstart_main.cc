@@ -16,7 +16,7 @@
 #include <thread>
 #include <vector>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "tests/support/bank.h"
 #include "tests/support/deployment.h"
 #include "tests/support/leader.h"

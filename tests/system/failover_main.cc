@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <string>
 
-#include "base/options.h"
+#include "base/config/options.h"
 #include "tests/support/bank.h"
 #include "tests/system/failover.h"
 

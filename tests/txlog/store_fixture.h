@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "tests/txlog/sim_disk.h"
 #include "txlog/storage/files.h"
 #include "txlog/storage/log_store.h"

@@ -7,7 +7,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "txlog/etcd/ask.h"
 #include "txlog/etcd/convert.h"
 #include "txlog/etcd/core/trouble.h"

@@ -7,7 +7,7 @@
 #include <tuple>
 #include <utility>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/rpc/dial.h"
 
 namespace assent::txlog::etcd {

@@ -11,7 +11,7 @@
 
 #include "base/failpoint.h"
 #include "base/helped_inbox.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/mutex.h"
 #include "base/random.h"
 #include "txlog/etcd/client.h"

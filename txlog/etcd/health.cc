@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/rpc/connect_hint.h"
 #include "etcd/rpc.grpc.pb.h"
 #include "txlog/etcd/convert.h"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/random.h"
 #include "txlog/replicated/members.h"
 #include "txlog/replicated/wire.h"

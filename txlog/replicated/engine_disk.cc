@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/mutant.h"
 #include "txlog/replicated/engine.h"
 #include "txlog/storage/files.h"

@@ -1,7 +1,7 @@
 // Snapshots: kept for the owner, sent to peers in pieces, and received from the leader.
 #include <utility>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/mutant.h"
 #include "txlog/replicated/engine.h"
 #include "txlog/replicated/members.h"

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/inbox.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/mutex.h"
 #include "txlog/replicated/commit_marker.h"
 #include "txlog/replicated/engine.h"

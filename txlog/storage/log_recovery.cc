@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "txlog/storage/files.h"
 #include "txlog/storage/log_store.h"
 

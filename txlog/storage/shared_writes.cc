@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/crc32c.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/mutant.h"
 #include "base/random.h"
 #include "txlog/storage/bytes.h"

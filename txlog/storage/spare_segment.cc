@@ -1,6 +1,6 @@
 #include "txlog/storage/spare_segment.h"
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "txlog/storage/files.h"
 
 namespace assent::txlog {

@@ -8,7 +8,7 @@
 #include <chrono>
 #include <utility>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/net/address.h"
 
 namespace assent::txlog {
@@ -63,7 +63,8 @@ void Acceptor::AcceptAll() {
     const uint64_t number = ++last_number_;
     auto accepted = std::make_unique<Accepted>(
         *this, number,
-        shared_.tls ? TlsServerStream(std::move(fd), *shared_.tls->Current()) : PlainStream(std::move(fd)),
+        shared_.tls ? TlsServerStream(std::move(fd), *shared_.tls->Current())
+                    : PlainStream(std::move(fd)),
         now);
     accepted->remote = ToString(from);
     accepted->remote_host = HostOf(accepted->remote);

@@ -1,7 +1,7 @@
 // Records of transactions that have ended, for tests of what is made of them.
 #pragma once
 
-#include "coordinator/server/messages.h"
+#include "coordinator/server/driver/events.h"
 
 namespace assent::coordinator {
 

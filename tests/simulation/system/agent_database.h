@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "participant-agent/server/database.h"
+#include "participant-agent/server/state/database.h"
 #include "tests/simulation/system/agent_life.h"
 #include "tests/simulation/system/sim_database.h"
 #include "tests/simulation/system/sim_node.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "participant-agent/server/events.h"
+#include "participant-agent/server/state/events.h"
 #include "tests/simulation/system/network.h"
 
 namespace assent::simulation {

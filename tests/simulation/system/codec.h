@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "coordinator/server/codec.h"
+#include "coordinator/server/state/codec.h"
 
 namespace assent::simulation {
 

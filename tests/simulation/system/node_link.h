@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "participant-agent/server/coordinator_link.h"
+#include "participant-agent/server/state/coordinator_link.h"
 #include "tests/simulation/system/agent_life.h"
 #include "tests/simulation/system/agent_link.h"
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "participant-agent/server/driver.h"
+#include "participant-agent/server/driver/driver.h"
 #include "tests/simulation/system/agent_database.h"
 #include "tests/simulation/system/node_link.h"
 #include "tests/simulation/system/sim_journal.h"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/inspection.h"
+#include "base/types/inspection.h"
 #include "participant-agent/core/branch.h"
 #include "participant-agent/core/recovery_scan.h"
 #include "tests/simulation/system/system_checker.h"

@@ -8,8 +8,8 @@
 #include <optional>
 #include <vector>
 
-#include "coordinator/server/drivers.h"
-#include "coordinator/server/group_keeper.h"
+#include "coordinator/server/driver/drivers.h"
+#include "coordinator/server/driver/group_keeper.h"
 
 namespace assent::simulation {
 

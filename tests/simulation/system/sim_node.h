@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/server/driver.h"
+#include "coordinator/server/driver/driver.h"
 #include "tests/simulation/system/network.h"
 #include "tests/simulation/system/sim_groups.h"
 #include "tests/simulation/system/system_checker.h"

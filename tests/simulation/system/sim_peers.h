@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "participant-agent/server/voter_peers.h"
+#include "participant-agent/server/state/voter_peers.h"
 #include "tests/simulation/system/agent_life.h"
 #include "tests/simulation/system/sim_node.h"
 

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "coordinator/server/record_codec.h"
+#include "coordinator/server/records/record_codec.h"
 #include "tests/simulation/system/system_story.h"
 
 namespace assent::simulation {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "txlog/replicated/replicated_log.h"
 
 namespace assent::txlog {

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <random>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "base/mutant.h"
 #include "tests/txlog/replicated/held_executor.h"
 #include "tests/txlog/replicated/ledger.h"

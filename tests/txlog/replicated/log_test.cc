@@ -15,7 +15,7 @@
 #include <latch>
 #include <thread>
 
-#include "base/log.h"
+#include "base/log/log.h"
 #include "tests/support/wait.h"
 #include "tests/txlog/recording_listener.h"
 #include "tests/txlog/sim_disk.h"

@@ -1,7 +1,7 @@
 #include "base/ids.h"
-#include "base/log.h"
+#include "base/log/log.h"
 #include "coordinator/core/impure.h"
-#include "coordinator/server/driver.h"
+#include "coordinator/server/driver/driver.h"
 #include <chrono>
 #include <mutex>
 #include <sys/socket.h>

@@ -1,0 +1,52 @@
+#include "base/config/path_text.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <string_view>
+
+#include "base/saved_text.h"
+
+namespace assent {
+namespace {
+
+// Where a variable begins, $NAME or ${NAME}; their names are in capitals, and a lone $ is a letter
+// like others.
+size_t FindVariable(const std::string& path) {
+  for (size_t at = path.find('$'); at != std::string::npos; at = path.find('$', at + 1)) {
+    const char next = path[at + 1];  // Behind the end stands a zero.
+    if (next == '{' || (next >= 'A' && next <= 'Z')) return at;
+  }
+  return std::string::npos;
+}
+
+// `path` with the home directory in place of its first part, if that stands for it.
+std::optional<std::string> AtHome(const std::string& path) {
+  const char* home = std::getenv("HOME");
+  if (home == nullptr || *home != '/') return std::nullopt;
+  for (std::string_view part : {"~", "$HOME", "${HOME}"}) {
+    if (path == part || path.starts_with(std::string(part) + "/")) {
+      return home + path.substr(part.size());
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::string> NotAPath(const std::string& text) {
+  const std::string scheme = text.starts_with("unix:") ? "unix:" : "";
+  const std::string path = text.substr(scheme.size());
+  if (path.empty() || access(path.c_str(), F_OK) == 0) return std::nullopt;
+  if (HasUnseenEnd(path)) return std::string(kUnseenEnd);
+  if (path[0] == '"' || path[0] == '\'') {
+    return "has quotes that belong to it here, where no shell takes them away; leave them out";
+  }
+  const bool tilde = path[0] == '~';
+  if (!tilde && FindVariable(path) == std::string::npos) return std::nullopt;
+  const std::optional<std::string> full = AtHome(path);
+  return std::string("is a path for a shell, and none replaces ") + (tilde ? "~" : "variables") +
+         " here; write " + (full ? "\"" + scheme + *full + "\"" : "the whole path");
+}
+
+}  // namespace assent

@@ -1,0 +1,30 @@
+// What a program's own machine means for an operator: its disk and certificates. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/types/checkup.h"
+
+namespace assent::checkup {
+
+struct SelfFacts {
+  std::string data_dir;
+  int64_t disk_free_bytes = 0;
+  int64_t disk_bytes = 0;                   // 0: nobody has looked yet, or it keeps nothing there.
+  int64_t disk_needed_bytes = 100'000'000;  // With less an operator must act.
+  std::string without_room;                 // What happens then: "without any, ...".
+  // In seconds since 1970, by what an operator calls the certificate: its option, or
+  // "coordinator host:port".
+  std::map<std::string, int64_t> certificate_ends;
+  int64_t now = 0;  // Likewise.
+};
+
+std::vector<Check> CheckSelf(const SelfFacts& facts);
+
+// "name: found" of the first check that wants an operator; empty if there is none.
+std::string FirstProblem(const std::vector<Check>& checks);
+
+}  // namespace assent::checkup

@@ -1,0 +1,78 @@
+#include "coordinator/server/api/attend_stream.h"
+
+#include <utility>
+#include <vector>
+
+#include "coordinator/server/api/call.h"
+
+namespace assent::coordinator {
+
+grpc::ServerWriteReactor<v1::AttendReply>* AttendStream::Start(Drivers& drivers,
+                                                               const v1::AttendRequest& request) {
+  const std::shared_ptr<AttendStream> stream(new AttendStream(drivers));
+  stream->self_ = stream;
+  if (request.client() == 0) {
+    stream->End(rpc::ToGrpc(InvalidArgument(
+        "client is 0: give this process a random number, and name it in Begin, too")));
+    return stream.get();
+  }
+  // One driver answers the call, and ends it with its lead. The others only notice the client.
+  Driver& driver = drivers.ForBegin("");
+  for (Driver* other : drivers.all()) {
+    if (other == &driver) continue;
+    other->Post(ClientCame{.connection = stream->number_, .client = request.client()});
+  }
+  stream->AttendAt(driver, request.client());
+  return stream.get();
+}
+
+void AttendStream::AttendAt(Driver& driver, uint64_t client) {
+  const bool taken = driver.Post(
+      ClientCame{.connection = number_,
+                 .client = client,
+                 .kept = [stream = shared_from_this()] { stream->SayKept(); },
+                 .end = [stream = shared_from_this(), &driver,
+                         client](const Refusal& why) { stream->Dismissed(driver, client, why); }});
+  if (!taken) End(ToGrpc(NotTaken(driver)));
+}
+
+void AttendStream::Dismissed(const Driver& by, uint64_t client, const Refusal& why) {
+  bool may_move = false;
+  {
+    MutexLock lock(mutex_);
+    may_move = !end_ && moves_left_-- > 0;
+  }
+  for (Driver* other : may_move ? drivers_.all() : std::vector<Driver*>()) {
+    if (other != &by && other->metrics().leading.value() != 0) return AttendAt(*other, client);
+  }
+  End(ToGrpc(why));
+}
+
+void AttendStream::SayKept() {
+  MutexLock lock(mutex_);
+  if (end_ || said_kept_) return;
+  said_kept_ = true;
+  writing_ = true;
+  StartWrite(&kept_);
+}
+
+void AttendStream::OnWriteDone(bool) {
+  MutexLock lock(mutex_);
+  writing_ = false;
+  if (end_) Finish(*end_);
+}
+
+void AttendStream::End(const grpc::Status& status) {
+  MutexLock lock(mutex_);
+  if (end_) return;
+  end_ = status;
+  if (!writing_) Finish(status);
+}
+
+void AttendStream::OnDone() {
+  // May be the last to hold it, once the driver has let go.
+  const std::shared_ptr<AttendStream> self = std::move(self_);
+  drivers_.Went(number_);
+}
+
+}  // namespace assent::coordinator

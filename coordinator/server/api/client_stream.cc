@@ -1,0 +1,96 @@
+#include "coordinator/server/api/client_stream.h"
+
+#include <utility>
+
+#include "base/rpc/list_limits.h"
+#include "base/rpc/status.h"
+
+namespace assent::coordinator {
+
+std::shared_ptr<ClientStream> ClientStream::Make(Drivers& drivers, std::string client, Gone gone) {
+  std::shared_ptr<ClientStream> stream(
+      new ClientStream(drivers, std::move(client), std::move(gone)));
+  stream->self_ = stream;
+  return stream;
+}
+
+void ClientStream::Start() { StartRead(&encoded_); }
+
+// ---- Reading ------------------------------------------------------------------------------------
+
+void ClientStream::OnReadDone(bool ok) {
+  if (!ok) return End(grpc::Status::OK);
+  const Status decoded = rpc::DecodeRequest(encoded_, &incoming_);
+  encoded_.Clear();
+  if (!decoded.ok()) return End(rpc::ToGrpc(decoded));
+  Introduce(incoming_.client());
+  for (const v1::ClientCall& call : incoming_.calls()) Read(call);
+  Post();
+  if (incoming_.calls().empty()) Gather({});
+  Flush();
+  {
+    MutexLock lock(mutex_);
+    if (ended_) return;
+  }
+  StartRead(&encoded_);
+}
+
+// ---- Writing ------------------------------------------------------------------------------------
+
+void ClientStream::Gather(const v1::ClientAnswer& answer) {
+  MutexLock lock(mutex_);
+  if (ended_) return;
+  *gathered_.add_answers() = answer;
+}
+
+void ClientStream::Flush() {
+  bool slow = false;
+  {
+    MutexLock lock(mutex_);
+    if (ended_) return;
+    slow = gathered_.answers_size() > kAnswersMax;
+    if (!slow) {
+      if (writing_ || gathered_.answers().empty()) return;
+      writing_ = true;
+      outgoing_.Clear();
+      outgoing_.Swap(&gathered_);
+    }
+  }
+  if (slow) {
+    return End({grpc::StatusCode::RESOURCE_EXHAUSTED, "the client reads no answers: stream ended"});
+  }
+  StartWrite(&outgoing_);
+}
+
+void ClientStream::OnWriteDone(bool ok) {
+  {
+    MutexLock lock(mutex_);
+    writing_ = false;
+    if (ended_) return Finish(end_);
+  }
+  // Where it failed, the read that is under way hears of the end.
+  if (ok) Flush();
+}
+
+// ---- The end ------------------------------------------------------------------------------------
+
+void ClientStream::Close() {
+  End({grpc::StatusCode::UNAVAILABLE, "this coordinator is stopping: retry"});
+}
+
+void ClientStream::End(const grpc::Status& status) {
+  MutexLock lock(mutex_);
+  if (std::exchange(ended_, true)) return;
+  gathered_.Clear();
+  end_ = status;
+  if (!writing_) Finish(end_);
+}
+
+void ClientStream::OnDone() {
+  // May be the last to hold it.
+  const std::shared_ptr<ClientStream> self = std::move(self_);
+  Leave();
+  gone_(self);
+}
+
+}  // namespace assent::coordinator

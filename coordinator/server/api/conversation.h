@@ -1,0 +1,66 @@
+// The calls of one client process over one connection, whatever carries them. Each is handled as a
+// call of its own would be; what many threads ask at the same time comes and goes in few messages.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "assent/v1/transaction_service.pb.h"
+#include "coordinator/server/driver/drivers.h"
+
+namespace assent::coordinator {
+
+// Shared with the calls that are still to be answered.
+class Conversation : public std::enable_shared_from_this<Conversation> {
+ public:
+  virtual ~Conversation() = default;
+
+  // ---- Of one thread at a time
+
+  // The connection is also an Attend of this client, until Leave. Only the first counts, and not 0.
+  void Introduce(uint64_t client);
+  // Also cancels the calls that wait for a lock.
+  void Leave();
+  // Keeps the call for Post, or gathers why not.
+  void Read(const v1::ClientCall& call);
+  // Each driver handles its calls together.
+  void Post();
+
+ protected:
+  // `client`: as rpc::ClientOf. `drivers` must outlive the connection.
+  Conversation(Drivers& drivers, std::string client)
+      : drivers_(drivers), client_(std::move(client)) {}
+
+  // ---- Thread-safe
+
+  // Keeps it for the next Flush.
+  virtual void Gather(const v1::ClientAnswer& answer) = 0;
+  virtual void Flush() = 0;
+
+ private:
+  struct Batch {
+    Driver* driver;
+    std::vector<DriverEvent> events;
+    std::vector<uint64_t> ids;
+  };
+
+  template <typename Request>
+  void Read(uint64_t id, const Request& request);
+  // For a call that `driver` answers.
+  template <typename T>
+  Reply<T> AnswerTo(uint64_t id, Driver& driver);
+  void Refuse(uint64_t id, const Refusal& why);
+
+  Drivers& drivers_;
+  const std::string client_;
+  uint64_t connection_ = 0;   // As in ClientCame; 0: nobody was introduced.
+  uint64_t lock_caller_ = 0;  // As in LockCallerGone; 0: no lock was requested.
+  std::vector<Batch> batches_;
+  std::atomic<bool> flush_due_ = false;  // A driver will call Flush.
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,70 @@
+#include "coordinator/server/api/direct_client.h"
+
+#include <utility>
+
+#include "base/rpc/list_limits.h"
+#include "base/rpc/stack_arena.h"
+#include "base/rpc/status.h"
+#include "coordinator/server/api/conversation.h"
+
+namespace assent::coordinator {
+namespace {
+
+class DirectConversation final : public Conversation {
+ public:
+  DirectConversation(Drivers& drivers, std::string client,
+                     std::shared_ptr<direct::Connection> connection)
+      : Conversation(drivers, std::move(client)), connection_(std::move(connection)) {}
+
+ private:
+  void Gather(const v1::ClientAnswer& answer) override {
+    connection_->Add(direct::Kind::kMessage, answer.id(), &answer);
+  }
+  void Flush() override { connection_->Flush(); }
+
+  const std::shared_ptr<direct::Connection> connection_;
+};
+
+class DirectClient final : public direct::Handler {
+ public:
+  DirectClient(Drivers& drivers, std::shared_ptr<direct::Connection> connection,
+               const direct::Origin& origin)
+      : connection_(std::move(connection)),
+        conversation_(std::make_shared<DirectConversation>(drivers, origin.client, connection_)) {
+    conversation_->Introduce(origin.request.client());
+  }
+  ~DirectClient() override { conversation_->Leave(); }
+
+  void Take(std::span<const direct::Frame> frames) override {
+    for (const direct::Frame& frame : frames) {
+      if (Status s = rpc::CheckLists(frame.payload, *v1::ClientCall::descriptor()); !s.ok()) {
+        connection_->AddError(direct::Kind::kError, frame.id, rpc::ToGrpc(s));
+        continue;
+      }
+      rpc::StackArena arena;
+      auto& call = arena.Make<v1::ClientCall>();
+      if (frame.kind != direct::Kind::kMessage || !Parse(frame, &call)) {
+        connection_->AddError(direct::Kind::kError, frame.id,
+                              {grpc::INTERNAL, "the call is unreadable: is each text UTF-8?"});
+        continue;
+      }
+      call.set_id(frame.id);
+      conversation_->Read(call);
+    }
+    conversation_->Post();
+  }
+
+ private:
+  const std::shared_ptr<direct::Connection> connection_;
+  const std::shared_ptr<Conversation> conversation_;
+};
+
+}  // namespace
+
+direct::MakeHandler DirectClients(Drivers& drivers) {
+  return [&drivers](std::shared_ptr<direct::Connection> connection, const direct::Origin& origin) {
+    return std::make_unique<DirectClient>(drivers, std::move(connection), origin);
+  };
+}
+
+}  // namespace assent::coordinator

@@ -1,0 +1,138 @@
+#include "coordinator/server/audit/audit_recorder.h"
+
+#include <string_view>
+#include <utility>
+
+#include "base/acts/chain.h"
+#include "base/log/log.h"
+#include "base/utf8_prefix.h"
+
+namespace assent::coordinator {
+namespace {
+
+// More than operators do in the time that the log takes; a script may.
+constexpr size_t kWaitingMax = 1'000;
+// Of each text in an entry. What a database says may be long.
+constexpr size_t kTextBytesMax = 2'000;
+constexpr uint32_t kRetryMs = 1'000;
+
+void Shorten(std::string* text) {
+  if (text->size() > kTextBytesMax) *text = Utf8Prefix(*text, kTextBytesMax) + "...";
+}
+
+// Takes as much of a list off the front as an entry has room for, up to the end of an item if it
+// can.
+std::string TakePart(std::string* list) {
+  constexpr std::string_view kSeparator = "; ";
+  if (list->size() <= kTextBytesMax) return std::exchange(*list, "");
+  const size_t end = list->rfind(kSeparator, kTextBytesMax);
+  const bool fits = end != std::string::npos && end > 0;
+  std::string part = list->substr(0, fits ? end : kTextBytesMax);
+  list->erase(0, fits ? end + kSeparator.size() : kTextBytesMax);
+  return part;
+}
+
+}  // namespace
+
+std::optional<Refusal> ActRecorder::WhyNot(const Operator& by, acts::Kind kind) const {
+  if (by.who.empty() || by.named) return std::nullopt;
+  if (!acts::NeedsName(kind) && !node_.limits.named_operators) return std::nullopt;
+  return Refusal{PermissionDenied(
+      std::string(acts::NameOf(kind)) + " goes on record with a name, and " + by.who +
+      " is none: show a client certificate, or call from the coordinator's machine")};
+}
+
+void ActRecorder::Begin(const Operator& by, acts::Kind kind, std::string subject, std::string found,
+                        Then then) {
+  Note(by, kind, std::move(subject), std::move(found), /*result=*/"", std::move(then));
+}
+
+void ActRecorder::Note(const Operator& by, acts::Kind kind, std::string subject, std::string found,
+                       std::string result, Then then) {
+  if (by.who.empty() || !node_.leader) return then(std::nullopt, 0);
+  if (!node_.Ready()) return then(node_.NotLeading(), 0);
+  if (auto no = WhyNot(by, kind)) return then(std::move(no), 0);
+  LogInfo(
+      "operator_act",
+      {{"who", by.who}, {"act", acts::NameOf(kind)}, {"subject", subject}, {"reason", by.reason}});
+  if (!node_.KeepsActs()) return then(std::nullopt, 0);
+  if (waiting_.size() >= kWaitingMax) {
+    return then(Refusal{ResourceExhausted(std::to_string(kWaitingMax) +
+                                          " acts of operators wait to be recorded: try again"),
+                        Reason::kLimit,
+                        kRetryMs,
+                        {}},
+                0);
+  }
+  Shorten(&found);
+  Enqueue({.act = {.at_ms = by.at_ms,
+                   .kind = kind,
+                   .who = by.who,
+                   .subject = std::move(subject),
+                   .reason = by.reason,
+                   .found = std::move(found),
+                   .result = std::move(result)},
+           .then = std::move(then)});
+}
+
+void ActRecorder::End(const ActEnded& ended) {
+  const auto since = under_way_.extract(ended.number);
+  const acts::Act* begun = node_.table.state().acts.Find(ended.number);
+  // The next leader knows of no result.
+  if (since.empty() || begun == nullptr || !node_.Ready()) return;
+  const auto took =
+      std::chrono::duration_cast<std::chrono::milliseconds>(node_.now - since.mapped());
+  acts::Act act{.ends = ended.number,
+                .at_ms = begun->at_ms + static_cast<uint64_t>(took.count()),
+                .kind = begun->kind,
+                .who = begun->who,
+                .subject = begun->subject};
+  std::string rest = ended.result;
+  if (!ended.whole) Shorten(&rest);
+  do {
+    act.result = ended.whole ? TakePart(&rest) : std::exchange(rest, "");
+    Enqueue({.act = act, .then = [](const std::optional<Refusal>&, uint64_t) {}});
+  } while (!rest.empty());
+}
+
+void ActRecorder::Enqueue(Waiting waiting) {
+  waiting_.push_back(std::move(waiting));
+  if (waiting_.size() == 1) ProposeFirst();
+}
+
+void ActRecorder::ProposeFirst() {
+  const OperatorActs& known = node_.table.state().acts;
+  acts::Act& act = waiting_.front().act;
+  act.number = known.next_number();
+  if (act.ends == 0 && !act.result.empty()) act.ends = act.number;
+  act.chain = acts::ChainOf(known.chain(), act);
+  node_.Propose(act, node_.term, ActProposal{act.chain});
+}
+
+void ActRecorder::Applied(const acts::Act& act) {
+  if (waiting_.empty() || waiting_.front().act != act) return;  // Of an earlier leader.
+  const Then then = std::move(waiting_.front().then);
+  waiting_.pop_front();
+  if (!waiting_.empty()) ProposeFirst();
+  if (act.ends == 0) under_way_.emplace(act.number, node_.now);
+  then(std::nullopt, act.number);
+}
+
+void ActRecorder::Refused(const ActProposal& act) {
+  if (waiting_.empty() || waiting_.front().act.chain != act.chain) return;  // Of an earlier term.
+  const Then then = std::move(waiting_.front().then);
+  waiting_.pop_front();
+  if (!waiting_.empty()) ProposeFirst();
+  then(Refusal{Unavailable("the log did not take the record of it, and nothing was done: repeat"),
+               Reason::kNone,
+               kRetryMs,
+               {}},
+       0);
+}
+
+void ActRecorder::LeadLost(const Refusal& why) {
+  under_way_.clear();
+  for (const Waiting& waiting : std::exchange(waiting_, {})) waiting.then(why, 0);
+}
+
+}  // namespace assent::coordinator

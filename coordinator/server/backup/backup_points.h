@@ -1,0 +1,39 @@
+// Where the log of every database stands at one quiet moment. Databases that are restored to these
+// positions have each transaction everywhere or nowhere (docs/operations/cluster.md).
+#pragma once
+
+#include <memory>
+
+#include "coordinator/server/audit/audit_recorder.h"
+#include "coordinator/server/recovery/inspections.h"
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/commit_barrier.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class BackupPoints {
+ public:
+  BackupPoints(Node& node, QuietMoments& moments, Inspections& inspections, ActRecorder& acts)
+      : node_(node), moments_(moments), inspections_(inspections), acts_(acts) {}
+
+  void Make(BackupPointCall& call);
+
+ private:
+  struct Point {
+    BackupPointCall call;
+    uint64_t act = 0;  // Its record.
+    BackupPointAnswer answer{};
+  };
+
+  void Begin(BackupPointCall& call, uint64_t act);
+  void Told(Inspections::Findings findings, BackupPointAnswer* answer) const;
+  void End(Point& point, QuietMoments::Over over);
+
+  Node& node_;
+  QuietMoments& moments_;
+  Inspections& inspections_;
+  ActRecorder& acts_;
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,50 @@
+// How many groups of coordinators the cluster has, and how many of them begin transactions. The log
+// of group 0 says so; its leader changes that when the option asks for more, or an operator does.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "coordinator/server/state/node.h"
+
+namespace assent::coordinator {
+
+// What the log of group 0 says of all.
+struct GroupsTold {
+  GroupStart first;
+  std::vector<MoreGroups> more;
+  GroupLayout layout;
+};
+
+// Not thread-safe: the driver thread only.
+class GroupCount {
+ public:
+  using Told = std::function<void(GroupsTold)>;
+
+  explicit GroupCount(Node& node) : node_(node) {}
+
+  // Called with every new layout; must not block.
+  void OnMore(Told tell) { tell_ = std::move(tell); }
+
+  // This node leads and has read its log. Again from time to time: the log may have refused.
+  void Raise();
+  std::optional<Refusal> WhyNot(const SetGroupsCall& call) const;
+  void Set(SetGroupsCall& call);
+
+  // ---- The log ----
+  void Applied();
+  void Refused();
+  void LeadLost(const Refusal& why);
+
+ private:
+  void Propose(uint32_t count);
+
+  Node& node_;
+  Told tell_ = [](const GroupsTold&) {};
+  Term changing_in_ = 0;            // A change is proposed in this term.
+  Reply<SetGroupsAnswer> waiting_;  // For it; may be null.
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,47 @@
+// Which transactions this group begins while groups are added and retired
+// (docs/internals/protocols.md, "Several groups"). A client key commits once, in whichever group.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "coordinator/server/state/left_keys.h"
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/live_transactions.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class GroupShare {
+ public:
+  GroupShare(Node& node, const LiveTransactions& live) : node_(node), live_(live) {}
+
+  void Hear(const LayoutTold& told);
+  // After each batch of events: the leader puts the newest layout on record. Also kOtherGroups.
+  void GoOn();
+  // KeysMoved was applied, or the log has refused it.
+  void Answered() { proposing_in_ = 0; }
+
+  bool IsRetired() const;
+  // What a Begin is answered instead of being begun here; nothing: it may be.
+  std::optional<Answer<BeginAnswer>> Instead(const BeginCall& call) const;
+
+  LeftKeys& left() { return left_; }
+  const LeftKeys& left() const { return left_; }
+
+ private:
+  const GroupLayout& OnRecord() const { return node_.table.state().moved.layout; }
+  const GroupLayout& Newest() const;
+  std::optional<Answer<BeginAnswer>> AskOldHomes(const BeginCall& call) const;
+  std::vector<std::string> KeysInUse(const GroupLayout& layout) const;
+
+  Node& node_;
+  const LiveTransactions& live_;
+  LeftKeys left_;
+  GroupLayout told_;
+  Term proposing_in_ = 0;  // KeysMoved is on its way to the log in this term.
+  MonotonicTime next_look_{};
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,91 @@
+#include "coordinator/server/cluster/records.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace assent::coordinator::group_proto {
+
+void Fill(const MoreGroups& from, v1::MoreGroups* to) {
+  to->set_count(from.count);
+  to->set_restored(from.restored);
+  for (const MoreGroups::Member& member : from.members) {
+    v1::FirstMember* one = to->add_members();
+    one->set_id(member.id);
+    one->set_peer_address(member.peer_address);
+    one->set_address(member.address);
+  }
+}
+
+Result<MoreGroups> Read(const v1::MoreGroups& from) {
+  if (from.count() < 2 || from.members().empty()) {
+    return DataLoss(std::to_string(from.count()) + " groups with " +
+                    std::to_string(from.members_size()) + " members");
+  }
+  MoreGroups groups{.count = from.count(), .members = {}, .restored = from.restored()};
+  for (const v1::FirstMember& one : from.members()) {
+    groups.members.push_back(
+        {.id = one.id(), .peer_address = one.peer_address(), .address = one.address()});
+  }
+  return groups;
+}
+
+void Fill(const GroupLayout& from, v1::GroupLayout* to) {
+  to->set_number(from.number);
+  to->set_count(from.count);
+  to->set_open(from.open);
+}
+
+Result<GroupLayout> Read(const v1::GroupLayout& from) {
+  if (from.open() == 0 || from.open() > from.count()) {
+    return DataLoss(std::to_string(from.open()) + " open groups of " +
+                    std::to_string(from.count()));
+  }
+  return GroupLayout{.number = from.number(), .count = from.count(), .open = from.open()};
+}
+
+void Fill(const KeysMoved& from, v1::KeysMoved* to) {
+  Fill(from.layout, to->mutable_layout());
+  for (const std::string& key : from.in_use) to->add_in_use(key);
+}
+
+Result<KeysMoved> Read(const v1::KeysMoved& from) {
+  const Result<GroupLayout> layout = Read(from.layout());
+  if (!layout.ok()) return layout.status();
+  KeysMoved moved{.layout = *layout, .in_use = {from.in_use().begin(), from.in_use().end()}};
+  if (!std::ranges::is_sorted(moved.in_use)) return DataLoss("client keys out of order");
+  return moved;
+}
+
+void Fill(const GroupNote& from, v1::GroupNote* to) {
+  to->set_kind(static_cast<v1::GroupNote::Kind>(from.kind));
+  for (const Gtrid& gtrid : from.gtrids) to->add_gtrids(ToString(gtrid));
+  to->set_hold_term(from.hold.term);
+  to->set_hold_number(from.hold.number);
+  to->set_resource(from.resource);
+  to->set_message(from.message);
+  to->mutable_ages_us()->Add(from.ages_us.begin(), from.ages_us.end());
+}
+
+Result<GroupNote> Read(const v1::GroupNote& from) {
+  if (!v1::GroupNote::Kind_IsValid(from.kind()) || from.kind() == v1::GroupNote::KIND_UNSPECIFIED) {
+    return DataLoss("a note of kind " + std::to_string(from.kind()));
+  }
+  GroupNote note{.kind = static_cast<GroupNote::Kind>(from.kind()),
+                 .hold = {.term = from.hold_term(), .number = from.hold_number()},
+                 .resource = from.resource(),
+                 .message = from.message(),
+                 .ages_us = {from.ages_us().begin(), from.ages_us().end()}};
+  if (note.kind == GroupNote::Kind::kAges && from.ages_us_size() != from.gtrids_size()) {
+    return DataLoss("a note with " + std::to_string(from.ages_us_size()) + " ages of " +
+                    std::to_string(from.gtrids_size()) + " transactions");
+  }
+  for (const std::string& text : from.gtrids()) {
+    Result<Gtrid> gtrid = ParseGtrid(text);
+    if (!gtrid.ok()) return DataLoss(gtrid.status().message());
+    note.gtrids.push_back(*std::move(gtrid));
+  }
+  return note;
+}
+
+}  // namespace assent::coordinator::group_proto

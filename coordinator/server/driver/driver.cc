@@ -1,0 +1,566 @@
+#include "coordinator/server/driver/driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/failpoint.h"
+#include "base/log/log.h"
+#include "base/mutant.h"
+#include "coordinator/server/audit/found_text.h"
+#include "coordinator/server/cluster/member_guard.h"
+
+namespace assent::coordinator {
+namespace {
+
+// How long the loop may sleep when no timer is set.
+constexpr std::chrono::hours kIdle{1};
+
+Refusal Stopping() {
+  return {Unavailable("this coordinator is stopping: retry; Commit and Rollback with the same "
+                      "gtrid"),
+          Reason::kNotLeader,
+          200,
+          {}};
+}
+
+}  // namespace
+
+Driver::Driver(const Limits& limits, const Clock& clock, const Codec& codec,
+               std::function<void(Status)> on_fatal)
+    : limits_(limits),
+      clock_(clock),
+      on_fatal_(std::move(on_fatal)),
+      inbox_(limits.queue_max),
+      node_{.limits = limits_,
+            .codec = codec,
+            .metrics = metrics_,
+            .post = [this](DriverEvent event) { return Post(std::move(event)); },
+            .post_and_wake = [this](DriverEvent event) { return PostAndWake(std::move(event)); },
+            .now = clock.Now()} {
+  node_.decided = [this](const Gtrid& gtrid, bool end_follows) {
+    locks_.TransactionOver(gtrid, end_follows);
+    joins_.TransactionDecided(gtrid);
+  };
+}
+
+Driver::~Driver() = default;
+
+// ---- The loop -----------------------------------------------------------------------------------
+
+void Driver::Run() {
+  inbox_.Run(
+      [this](std::vector<DriverEvent> events) {
+        Handle(std::move(events));
+        return node_.timers.NextOr(clock_.Now() + kIdle);
+      },
+      [this] { ShutDown(); });
+}
+
+void Driver::HandlePending() {
+  do {
+    Handle(inbox_.TakeAll());
+  } while (inbox_.size() > 0);
+}
+
+void Driver::Handle(std::vector<DriverEvent> events) {
+  HandleEach(events);
+  Flush();
+}
+
+void Driver::Flush() {
+  for (const auto& flush : std::exchange(after_batch_, {})) flush();
+}
+
+void Driver::HandleEach(std::vector<DriverEvent>& events) {
+  node_.now = clock_.Now();
+
+  for (DriverEvent& event : events) {
+    if (dead_) return;
+    std::visit([this](auto& e) { On(e); }, event);
+  }
+  if (dead_) return;
+  FireTimers();
+  handover_.GoOn(/*in_time=*/true);
+  moments_.GoOn();
+  deadlocks_.GoOn();
+  locks_.GoOn();
+  share_.GoOn();
+  catalog_.GoOn();
+  node_.agents.Flush();
+  PublishGauges();
+}
+
+void Driver::FireTimers() {
+  while (std::optional<Timer> timer = node_.timers.PopDue(node_.now)) Fire(*timer);
+}
+
+void Driver::Fire(const Timer& timer) {
+  switch (timer.kind) {
+    case TimerKind::kDeadline:
+      live_.Deliver(timer.gtrid, DeadlinePassed{});
+      break;
+    case TimerKind::kJoinWait:
+      joins_.TimerFired(timer.gtrid);
+      break;
+    case TimerKind::kPrepareTimeout:
+      live_.PrepareTimedOut(timer.gtrid);
+      break;
+    case TimerKind::kApplyWait:
+      finishing_.ApplyWaited(timer.gtrid);
+      break;
+    case TimerKind::kFinishGrace:
+      finishing_.GracePassed(timer.gtrid);
+      break;
+    case TimerKind::kResend:
+      finishing_.ResendDue(timer.gtrid);
+      break;
+    case TimerKind::kRetryHeuristic:
+      finishing_.RetryHeuristics(timer.gtrid);
+      break;
+    case TimerKind::kAbsentBranches:
+      absent_.TimerFired();
+      break;
+    case TimerKind::kFlushEnds:
+      finishing_.ends().Flush();
+      break;
+    case TimerKind::kDrained:
+      handover_.GoOn(/*in_time=*/false);
+      break;
+    case TimerKind::kDrawAgain:
+      log_.DrawAgain();
+      break;
+    case TimerKind::kAskVoters:
+      live_.AskVoters(timer.gtrid);
+      break;
+    case TimerKind::kRetryOutcome:
+      finishing_.RetryOutcome(timer.gtrid);
+      break;
+    case TimerKind::kClientGrace:
+      clients_.LookForVanished();
+      break;
+    case TimerKind::kOperatorWaits:
+      inspections_.GiveUpDue();
+      examinations_.GiveUpDue();
+      resolutions_.GiveUpDue();
+      queries_.GiveUpDue();
+      break;
+    case TimerKind::kQuietMoment:
+      moments_.TimeIsUp();
+      break;
+    case TimerKind::kUpkeep:
+      operators_.ExpireDrains();
+      break;
+    case TimerKind::kAppHeldWork:
+      deadlocks_.LookAtApplications();
+      break;
+    case TimerKind::kLockWaits:
+    case TimerKind::kLocks:
+    case TimerKind::kOtherGroups:
+      break;  // After each batch.
+    case TimerKind::kTick:
+      if (node_.Ready()) node_.Propose(node_.NextTick(), node_.term, TickProposal{});
+      if (node_.Ready()) groups_.Raise();
+      node_.timers.Add(node_.now + limits_.tick, {TimerKind::kTick, {}});
+      break;
+  }
+}
+
+void Driver::PublishGauges() {
+  awaits_record_set_ = node_.Ready() && node_.RecordSet() < kRecordSet;
+  metrics_.live.Set(static_cast<int64_t>(live_.all().size()));
+  metrics_.unfinished.Set(static_cast<int64_t>(finishing_.all().size()));
+  metrics_.strays.Set(static_cast<int64_t>(node_.table.state().strays.size()));
+  metrics_.locks_held.Set(static_cast<int64_t>(node_.table.state().locks.all().size()));
+  metrics_.lock_waiters.Set(static_cast<int64_t>(locks_.waiting()));
+  metrics_.agents.Set(static_cast<int64_t>(node_.agents.links().size()));
+  metrics_.term.Set(static_cast<int64_t>(node_.term));
+  metrics_.leading.Set(node_.Ready() && !dead_ ? 1 : 0);
+  metrics_.begins.Set(node_.Ready() && !dead_ && !handover_.under_way() && !share_.IsRetired() ? 1
+                                                                                               : 0);
+  metrics_.leader_reading.Set(node_.leader && !node_.Ready() ? 1 : 0);
+  metrics_.following.Set(!node_.leader && node_.group.leader != 0 ? 1 : 0);
+}
+
+void Driver::ShutDown() {
+  const Refusal stopping = Stopping();
+  moments_.Stop(stopping);
+  live_.Destroy(stopping);
+  joins_.LeadLost(stopping);
+  clients_.Dismiss(stopping);
+  locks_.LeadLost(stopping);
+  finishing_.AnswerAllWaiters();
+  recorded_.AnswerForgetters(stopping);
+  groups_.LeadLost(stopping);
+  catalog_.Fail(stopping);
+  acts_.LeadLost(stopping);
+  backups_.AnswerWaiting(stopping);
+  node_.agents.CloseAll(Unavailable("this coordinator is stopping"));
+  inspections_.GiveUpAll();
+  examinations_.GiveUpAll();
+  resolutions_.GiveUpAll();
+  queries_.GiveUpAll();
+  acts_.LeadLost(stopping);  // What those have begun meanwhile.
+  PublishGauges();
+  Flush();
+}
+
+void Driver::Die(Status why) {
+  dead_ = true;
+  LogError("fatal", {{"reason", why.message()}});
+  ShutDown();
+  on_fatal_(std::move(why));
+}
+
+// ---- Clients ------------------------------------------------------------------------------------
+
+void Driver::On(BeginCall& call) {
+  NoteReports(call.finished);
+  if (!node_.Ready()) {
+    call.reply(node_.NotLeading());
+    return;
+  }
+  if (auto answer = share_.Instead(call)) return call.reply(*std::move(answer));
+  if (handover_.under_way()) {
+    call.reply(node_.NotLeader(Unavailable(
+        "this coordinator is handing over the lead: retry, and the new leader answers")));
+    return;
+  }
+  live_.Begin(call);
+}
+
+void Driver::On(CommitCall& call) {
+  if (!live_.contains(call.gtrid)) {
+    // Its own branches may be among the reports, and then it is answered as applied.
+    NoteReports(call.finished);
+    return recorded_.Commit(call);
+  }
+  const std::vector<Gid> finished = std::exchange(call.finished, {});
+  live_.CommitCame(call.gtrid);
+  if (!joins_.Holds(call) && !moments_.Holds(call)) {
+    if (call.next) BeginNext(call);
+    live_.Commit(call);
+  }
+  // Last, so that the log forces the decision meanwhile.
+  NoteReports(finished);
+}
+
+// Its answer rides in that of the Commit. Where there is none, whoever needs it calls Begin.
+void Driver::BeginNext(CommitCall& call) {
+  // Once: a Commit that is repeated has begun one already.
+  if (!live_.IsActive(call.gtrid) || handover_.under_way() || share_.IsRetired()) return;
+  std::optional<BeginAnswer> begun = live_.BeginAhead(*call.next);
+  if (!begun) return;
+  call.reply = [this, reply = std::move(call.reply),
+                begun = *std::move(begun)](Answer<CommitAnswer> answer) mutable {
+    auto* told = std::get_if<CommitAnswer>(&answer);
+    // It ends with the lead.
+    if (told != nullptr && live_.contains(begun.gtrid)) told->next = std::move(begun);
+    reply(std::move(answer));
+  };
+}
+
+void Driver::On(RollbackCall& call) {
+  if (live_.contains(call.gtrid)) {
+    live_.Rollback(call);
+  } else {
+    call.reply(recorded_.OutcomeOf(call.gtrid));
+  }
+}
+
+void Driver::On(ReportCall& call) {
+  if (!node_.Ready()) {
+    call.reply(node_.NotLeading());
+    return;
+  }
+  NoteReports(call.gids);
+  for (const Gtrid& gtrid : call.unused) live_.TakeBack(gtrid);
+  if (call.leaving != 0) clients_.SaidGoodbye(call.leaving);
+  call.reply(ReportAnswer{});
+}
+
+void Driver::On(StatusCall& call) {
+  call.reply = [this, reply = std::move(call.reply)](Answer<StatusAnswer> answer) {
+    if (auto* status = std::get_if<StatusAnswer>(&answer)) {
+      status->retired = share_.IsRetired();
+      status->groups = node_.table.groups();
+    }
+    reply(std::move(answer));
+  };
+  views_.Show(call);
+}
+
+// Only what is decided can have been committed by anybody who keeps the rules: a report about
+// anything else says nothing, above all it is no vote.
+void Driver::NoteReports(const std::vector<Gid>& gids) {
+  for (const Gid& gid : gids) {
+    if (MutantOn(Mutant::kEarlyReportCounts)) {
+      live_.Deliver(gid.gtrid, VoteReceived{.gid = gid, .vote = Vote::kYes});
+    }
+    finishing_.Deliver(gid.gtrid, ApplicationReported{gid});
+  }
+}
+
+// ---- Operators ----------------------------------------------------------------------------------
+
+std::string Driver::Found(const Gtrid& gtrid) const {
+  std::string found;
+  GetCall look{gtrid, [&found](const Answer<TransactionView>& answer) {
+                 const auto* view = std::get_if<TransactionView>(&answer);
+                 if (view != nullptr) found = FoundText(*view);
+               }};
+  views_.Show(look);
+  return found;
+}
+
+void Driver::On(ForgetCall& call) {
+  acts_.Around<ForgetCall>(call, acts::Kind::kForget, ToString(call.gtrid),
+                           WithForce(call.force, Found(call.gtrid)),
+                           [this](ForgetCall& recorded) { resolutions_.Forget(recorded); });
+}
+
+void Driver::On(EndCall& call) {
+  acts_.Around<EndCall>(call, acts::Kind::kRollback, ToString(call.gtrid), Found(call.gtrid),
+                        [this](EndCall& recorded) {
+                          RollbackCall rollback{recorded.gtrid, std::move(recorded.reply)};
+                          rollback.message = "rolled back by operator " + recorded.by.who;
+                          if (!recorded.by.reason.empty())
+                            rollback.message += ": " + recorded.by.reason;
+                          On(rollback);
+                        });
+}
+
+void Driver::On(TransferCall& call) {
+  acts_.Around<TransferCall>(call, acts::Kind::kTransferLead,
+                             call.to == 0 ? "whoever is furthest" : std::to_string(call.to),
+                             FoundText(node_.group),
+                             [this](TransferCall& recorded) { handover_.Ask(recorded); });
+}
+
+// ---- The group ----------------------------------------------------------------------------------
+
+void Driver::On(LogGroup& event) {
+  const bool changed = node_.group.members != event.group.members;
+  node_.group = std::move(event.group);
+  if (!changed) return;
+  for (auto& [id, link] : node_.agents.links()) link.gathered.members = node_.NodesToDial();
+}
+
+void Driver::On(MembersCall& call) {
+  node_.log->ListMembers([reply = std::move(call.reply)](txlog::GroupProgress progress) {
+    reply(std::move(progress));
+  });
+}
+
+void Driver::On(MembersRead& event) {
+  const bool all = std::ranges::all_of(node_.group.members, [&](const txlog::Member& member) {
+    return event.members.contains(member.id);
+  });
+  if (!all || !node_.Ready() || node_.RecordSet() >= event.record_set) return;
+  node_.Propose(RecordSetRaised{event.record_set}, node_.term, NoteProposal{});
+}
+
+void Driver::On(BackupTaken& event) {
+  if (node_.Ready() && node_.Has(LogFeature::kMaintenance))
+    node_.Propose(event, node_.term, NoteProposal{});
+}
+
+void Driver::On(ChangeCall& call) {
+  if (!node_.leader) {
+    call.reply(node_.NotLeading());
+    return;
+  }
+  using Kind = txlog::MembershipChange::Kind;
+  const Kind what = call.change.kind;
+  acts_.Around<ChangeCall>(call,
+                           what == Kind::kAddLearner ? acts::Kind::kAddMember
+                           : what == Kind::kPromote  ? acts::Kind::kPromoteMember
+                                                     : acts::Kind::kRemoveMember,
+                           std::to_string(call.change.member.id),
+                           WithForce(call.force, FoundText(node_.group)),
+                           [this](ChangeCall& recorded) { Change(recorded); });
+}
+
+void Driver::Change(ChangeCall& call) {
+  if (call.change.kind == txlog::MembershipChange::Kind::kRemove && !call.force) {
+    return CheckRemoval(std::move(call));
+  }
+  // No word of another leader, even where the lead was lost meanwhile: the change may be done, and
+  // whoever follows such a word would ask for it once more.
+  node_.log->ChangeMembership(std::move(call.change),
+                              [reply = std::move(call.reply)](Status status) {
+                                if (status.ok()) {
+                                  reply(MembershipAnswer{});
+                                } else {
+                                  reply(Refusal{std::move(status), Reason::kNone, 0, {}, {}});
+                                }
+                              });
+}
+
+void Driver::CheckRemoval(ChangeCall call) {
+  const uint64_t member = call.change.member.id;
+  node_.log->ListMembers(
+      [this, member, call = std::move(call)](txlog::GroupProgress group) mutable {
+        if (std::optional<Status> why = WhyNotRemove(group, member)) {
+          return call.reply(Refusal{*std::move(why), Reason::kNone, 0, {}, {}});
+        }
+        call.force = true;
+        call.by = {};  // It is on record.
+        const Reply<MembershipAnswer> reply = call.reply;
+        if (!PostAndWake(std::move(call))) reply(Stopping());
+      });
+}
+
+// ---- Other groups -------------------------------------------------------------------------------
+
+void Driver::On(SetGroupsCall& call) {
+  // Before the act is recorded, which an older node could not read either.
+  if (auto refusal = groups_.WhyNot(call)) return call.reply(*std::move(refusal));
+  const GroupLayout& layout = node_.table.state().layout;
+  acts_.Around<SetGroupsCall>(
+      call, acts::Kind::kSetGroups, std::to_string(call.count),
+      std::to_string(layout.open) + " open of " + std::to_string(layout.count),
+      [this](SetGroupsCall& recorded) { groups_.Set(recorded); });
+}
+
+void Driver::On(NoteHeard& event) {
+  if (!node_.Ready()) return;
+  switch (event.note.kind) {
+    case GroupNote::Kind::kWatch:
+    case GroupNote::Kind::kOver:
+      return locks_.Hear(event.note);
+    case GroupNote::Kind::kDeadlock:
+    case GroupNote::Kind::kHowOld:
+    case GroupNote::Kind::kAges:
+      return deadlocks_.Hear(event.note);
+    case GroupNote::Kind::kHold:
+    case GroupNote::Kind::kHeld:
+    case GroupNote::Kind::kRelease:
+    case GroupNote::Kind::kWasHeld:
+    case GroupNote::Kind::kNotHeld:
+      return moments_.Hear(event);
+  }
+}
+
+// ---- Agents -------------------------------------------------------------------------------------
+
+void Driver::On(LinkOpened& event) {
+  const std::optional<GroupStart>& group = node_.table.group();
+  if (!group) {
+    event.reply(Refusal{Unavailable("this coordinator has not read its log yet: dial again"),
+                        Reason::kNotLeader,
+                        200,
+                        {}});
+    return;
+  }
+  catalog_.Sighted();
+  if (auto refusal = node_.agents.Open(event, *group, node_.now)) {
+    metrics_.agents_refused[static_cast<size_t>(refusal->status.code())].Add();
+    LogWarning("agent_refused", {{"agent", event.hello.agent_id},
+                                 {"peer", event.hello.peer},
+                                 {"reason", refusal->status.message()}});
+    event.reply(*std::move(refusal));
+    return;
+  }
+  std::string resources;
+  for (const ServedResource& served : event.hello.resources) {
+    resources += (resources.empty() ? "" : ",") + served.name;
+  }
+  LogInfo("agent_connected", {{"agent", event.hello.agent_id},
+                              {"link", event.link},
+                              {"peer", event.hello.peer},
+                              {"resources", resources}});
+  catalog_.CountAgents();
+  event.reply(AgentWelcome{.group = {.cluster = group->cluster,
+                                     .cluster_uuid = group->cluster_uuid,
+                                     .group = group->group,
+                                     .incarnation = group->incarnation},
+                           .leadership = {node_.term, node_.Ready(), node_.next_seq},
+                           .members = node_.NodesToDial(),
+                           .takes_lock_waits = true});
+  if (AgentRegistry::Link* link = node_.agents.Find(event.link)) {
+    live_.ResumeWith(*link);
+    if (node_.Ready()) finishing_.ResumeWith(*link);
+  }
+}
+
+void Driver::On(LinkClosed& event) {
+  deadlocks_.Close(event.link);
+  if (std::optional<AgentHello> hello = node_.agents.Close(event.link)) {
+    LogWarning("agent_disconnected", {{"agent", hello->agent_id}, {"peer", hello->peer}});
+    catalog_.CountAgents();
+    live_.AskOthers(hello->agent_id);
+  }
+}
+
+void Driver::On(LinkInput& event) {
+  AgentRegistry::Link* link = node_.agents.Find(event.link);
+  if (link == nullptr) return;  // Replaced by a newer link, or refused.
+  for (const RegisterAsked& asked : event.input.registers) OnRegister(*link, asked);
+  for (const VoteCast& vote : event.input.votes) {
+    ASSENT_FAILPOINT("coord.vote.received");
+    if (live_.contains(vote.gid.gtrid)) {
+      live_.Deliver(vote.gid.gtrid, VoteReceived{vote.gid, link->hello.incarnation, vote.vote,
+                                                 vote.evidence, vote.failure});
+    } else {
+      recorded_.Vote(*link, vote);
+    }
+  }
+  for (const LostReported& lost : event.input.lost) {
+    live_.Deliver(lost.gid.gtrid, BranchLost{lost.gid, lost.failure});
+  }
+  absent_.NoteQuestions(link->hello.agent_id, event.input);
+  for (const FinishReported& report : event.input.finished) {
+    if (resolutions_.Heard(*link, report) || absent_.Takes(link->hello.agent_id, report)) continue;
+    if (finishing_.Find(report.gid.gtrid) != nullptr) {
+      finishing_.Report(link->hello.agent_id, report);
+    } else {
+      recorded_.Finished(*link, report);
+    }
+  }
+  for (const link::Claim& claim : event.input.claims) absent_.Claimed(link->hello.agent_id, claim);
+  for (const Inquiry& inquiry : event.input.inquiries) recorded_.Inquire(*link, inquiry);
+  for (const VoterReplied& reply : event.input.voter_replies) live_.VoterReplied(reply);
+  for (const link::Inspected& told : event.input.inspected) inspections_.Take(told);
+  for (const link::Examined& told : event.input.examined) examinations_.Take(told);
+  for (link::QueryTold& told : event.input.queried) queries_.Take(told);
+  for (const link::LockWaits& seen : event.input.lock_waits) deadlocks_.Hear(*link, seen);
+  for (const link::ResourceTrouble& told : event.input.troubles) link->Hear(told);
+}
+
+void Driver::OnRegister(AgentRegistry::Link& link, const RegisterAsked& asked) {
+  if (!link.Serves(asked.resource)) {
+    RegisterAnswer refused{.request = asked.request};
+    refused.refusal = {InvalidArgument("resource '" + asked.resource +
+                                       "' is not among those of agent " + link.hello.agent_id),
+                       Reason::kUnknownResource,
+                       0,
+                       {}};
+    link.gathered.registered.push_back(std::move(refused));
+  } else if (auto refusal = live_.WhyNotHeldBy(link, asked)) {
+    link.gathered.registered.push_back({.request = asked.request, .refusal = *std::move(refusal)});
+  } else if (live_.contains(asked.gtrid)) {
+    live_.Deliver(
+        asked.gtrid,
+        Register{{link.hello.incarnation, asked.request},
+                 {asked.resource, node_.AppHeldOf(asked.app_held), link.hello.incarnation},
+                 asked.again},
+        link.id);
+  } else {
+    recorded_.Register(link, asked);
+  }
+}
+
+// ---- The log ------------------------------------------------------------------------------------
+
+void Driver::OnSnapshot(txlog::Index index, txlog::Term term, std::string state) {
+  Post(LogSnapshot{index, term, std::move(state)});
+}
+void Driver::OnApplied(std::vector<txlog::Applied> entries) {
+  Post(LogApplied{std::move(entries)});
+}
+void Driver::OnLeadership(txlog::Term term, bool leader) { Post(LogLeadership{term, leader}); }
+// Encoding a large state takes long: not on the log's thread.
+void Driver::OnSnapshotWanted() { PostAndWake(SnapshotWanted{}); }
+void Driver::OnGroup(txlog::Group group) { Post(LogGroup{std::move(group)}); }
+
+}  // namespace assent::coordinator

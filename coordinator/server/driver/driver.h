@@ -1,0 +1,235 @@
+// The driver: one thread that owns every transaction of this node (docs/architecture.md, "What
+// flows where"). Clients, agent links and the log post events; it hands each to the part that owns
+// what the event is about, which steps the pure cores and performs their actions dully. No decision
+// about the protocol is made here.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/helped_inbox.h"
+#include "coordinator/server/audit/audit_recorder.h"
+#include "coordinator/server/backup/backup_points.h"
+#include "coordinator/server/backup/backups.h"
+#include "coordinator/server/cluster/group_count.h"
+#include "coordinator/server/cluster/group_share.h"
+#include "coordinator/server/cluster/handover.h"
+#include "coordinator/server/driver/events.h"
+#include "coordinator/server/driver/log_follower.h"
+#include "coordinator/server/joins/joins.h"
+#include "coordinator/server/locks/deadlock_breaker.h"
+#include "coordinator/server/locks/locks.h"
+#include "coordinator/server/queries/queries.h"
+#include "coordinator/server/recovery/in_doubt.h"
+#include "coordinator/server/recovery/inspections.h"
+#include "coordinator/server/recovery/resolutions.h"
+#include "coordinator/server/resources/catalog_keeper.h"
+#include "coordinator/server/resources/examinations.h"
+#include "coordinator/server/resources/resource_maintenance.h"
+#include "coordinator/server/state/codec.h"
+#include "coordinator/server/state/driver_metrics.h"
+#include "coordinator/server/state/limits.h"
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/absent_branches.h"
+#include "coordinator/server/transactions/attending_clients.h"
+#include "coordinator/server/transactions/commit_barrier.h"
+#include "coordinator/server/transactions/finishing_transactions.h"
+#include "coordinator/server/transactions/live_transactions.h"
+#include "coordinator/server/transactions/recorded_transactions.h"
+#include "coordinator/server/transactions/views.h"
+#include "txlog/decision_log.h"
+
+namespace assent::coordinator {
+
+class Driver final : public txlog::Listener {
+ public:
+  // `clock` and `codec` must outlive the driver. `on_fatal` is called at most once, on the driver
+  // thread, when the node must not go on (a record of the log can't be read): it should end the
+  // process; the driver ignores everything that comes after.
+  Driver(const Limits& limits, const Clock& clock, const Codec& codec,
+         std::function<void(Status)> on_fatal);
+  ~Driver() override;
+
+  // ---- Any thread ------------------------------------------------------------------------------
+
+  // For what must not be lost: links and the log. False after Stop. As TryPost, it may handle what
+  // waits on the thread of the caller, who must hold no lock (HelpedInbox).
+  bool Post(DriverEvent event) { return inbox_.Post(std::move(event)); }
+  // As Post, for who holds one: the driver thread handles it.
+  bool PostAndWake(DriverEvent event) { return inbox_.PostAndWake(std::move(event)); }
+  // For calls of clients. False if queue_max events wait, or after Stop.
+  bool TryPost(DriverEvent event) { return inbox_.TryPost(std::move(event)); }
+  // The same for several, which are handled together. Answers how many of them were taken.
+  size_t TryPostAll(std::vector<DriverEvent> events) {
+    return inbox_.TryPostAll(std::move(events));
+  }
+  // For ClientCame.
+  uint64_t NextConnection() { return ++connections_; }
+  // Makes Run return, once what was posted before is handled; waiting clients hear UNAVAILABLE and
+  // links are closed.
+  void Stop() { inbox_.Close(); }
+  bool stopping() { return inbox_.closed(); }
+  const DriverMetrics& metrics() const { return metrics_; }
+  const LeftKeys& left_keys() const { return share_.left(); }
+  // It leads a group that does not write the newest record set yet.
+  bool awaits_record_set() const { return awaits_record_set_; }
+  size_t queue_depth() const { return inbox_.size(); }
+
+  // txlog::Listener: called on the log thread, posts.
+  void OnSnapshot(txlog::Index index, txlog::Term term, std::string state) override;
+  void OnApplied(std::vector<txlog::Applied> entries) override;
+  void OnLeadership(txlog::Term term, bool leader) override;
+  void OnSnapshotWanted() override;
+  void OnGroup(txlog::Group group) override;
+
+  // ---- The driver thread, or who handles in its place ------------------------------------------
+
+  // The log to propose to; before Run, and for as long as Run runs.
+  void Attach(txlog::DecisionLog& log) { node_.log = &log; }
+  // The same of the node's other groups.
+  void Attach(OtherGroups& others) { node_.others = &others; }
+  // Called on the driver thread when the node begins (true) or ceases to serve; set before Run.
+  void OnServing(std::function<void(bool)> tell) { log_.OnServing(std::move(tell)); }
+  // As GroupCount::OnMore; before Run.
+  void OnMoreGroups(GroupCount::Told tell) { groups_.OnMore(std::move(tell)); }
+  // As Node::take_traced; before Run.
+  void OnTraced(std::function<void(TransactionView)> take) { node_.take_traced = std::move(take); }
+  void Run();
+  // For a Reply: runs `flush` when all is handled that is handled together with what it answers.
+  void AfterBatch(std::function<void()> flush) { after_batch_.push_back(std::move(flush)); }
+  // What Run does, but returns when nothing waits: for tests that decide what time it is.
+  void HandlePending();
+
+ private:
+  void Handle(std::vector<DriverEvent> events);
+  void HandleEach(std::vector<DriverEvent>& events);
+  void Flush();
+  void FireTimers();
+  void Fire(const Timer& timer);
+  void PublishGauges();
+  void ShutDown();
+  void Die(Status why);
+
+  // Clients.
+  void On(BeginCall& call);
+  void On(CommitCall& call);
+  void BeginNext(CommitCall& call);
+  void On(ReportCall& call);
+  void On(ClientCame& event) { clients_.Take(event); }
+  void On(ClientWent& event) { clients_.Take(event); }
+  void On(RollbackCall& call);
+  void On(StartJoinCall& call) { joins_.Start(call); }
+  void On(FinishJoinCall& call) { joins_.Finish(call); }
+  void On(GetCall& call) { views_.Show(call); }
+  void On(ListCall& call) { views_.Show(call); }
+  void On(PastCall& call) { views_.Show(call); }
+  void On(StatusCall& call);
+  void NoteReports(const std::vector<Gid>& gids);
+
+  // Named locks.
+  void On(AcquireLockCall& call) { locks_.Acquire(call); }
+  void On(ReleaseLockCall& call) { locks_.Release(call); }
+  void On(RenewLeaseCall& call) { locks_.Renew(call); }
+  void On(CheckLockCall& call) { locks_.Check(call); }
+  void On(WatchLockCall& call) { locks_.Watch(call); }
+  void On(ListLocksCall& call) { locks_.List(call); }
+  void On(LockCallerGone& event) { locks_.CallerGone(event.caller); }
+
+  // Operators.
+  void On(ForgetCall& call);
+  void On(EndCall& call);
+  void On(ResourcesCall& call) { catalog_.List(call); }
+  void On(CatalogCall& call) { catalog_.Change(call); }
+  void On(PauseCall& call) { operators_.Pause(call); }
+  void On(DrainCall& call) { operators_.Drain(call); }
+  void On(ActsCall& call) { operators_.Show(call); }
+  void On(ActEnded& event) { acts_.End(event); }
+  void On(InDoubtCall& call) { in_doubt_.Show(call); }
+  void On(OrphansCall& call) { in_doubt_.Show(call); }
+  void On(ResolveCall& call) { resolutions_.Resolve(call); }
+  void On(ExamineCall& call) { examinations_.Examine(call); }
+  void On(InitResourceCall& call) { operators_.Init(call); }
+  void On(BackupPointCall& call) { backup_points_.Make(call); }
+  void On(QuietMomentProved& event) { moments_.Proved(event); }
+  void On(AskCall& call) { queries_.Ask(call); }
+
+  // The group.
+  void On(MembersCall& call);
+  void On(MembersRead& event);
+  void On(BackupTaken& event);
+  void On(ChangeCall& call);
+  // What there is of it, for the record.
+  std::string Found(const Gtrid& gtrid) const;
+  void Change(ChangeCall& call);
+  // Removes the member if enough others answer.
+  void CheckRemoval(ChangeCall call);
+  void On(TransferCall& call);
+  void On(TransferAnswered& event) { handover_.Answered(event.status); }
+  void On(BackupCall& call) { backups_.Ask(call); }
+  void On(BackupProved& event) { backups_.Proved(event); }
+  void On(LogGroup& event);
+
+  // Other groups.
+  void On(SetGroupsCall& call);
+  void On(LayoutTold& event) { share_.Hear(event); }
+  void On(NoteHeard& event);
+
+  // Agents.
+  void On(LinkOpened& event);
+  void On(LinkInput& event);
+  void On(LinkClosed& event);
+  void OnRegister(AgentRegistry::Link& link, const RegisterAsked& asked);
+
+  // The log.
+  template <typename LogEvent>
+  void On(LogEvent& event) {
+    if (Status status = log_.Take(event); !status.ok()) Die(std::move(status));
+  }
+
+  const Limits limits_;
+  const Clock& clock_;
+  const std::function<void(Status)> on_fatal_;
+  HelpedInbox<DriverEvent> inbox_;
+  std::atomic<uint64_t> connections_ = 0;
+  std::atomic<bool> awaits_record_set_ = false;
+  DriverMetrics metrics_;  // Outlives the transactions, whose shares it holds.
+
+  // Below: of the thread that handles only.
+  bool dead_ = false;
+  std::vector<std::function<void()>> after_batch_;
+
+  Node node_;
+  FinishingTransactions finishing_{node_};
+  LiveTransactions live_{node_, finishing_};
+  RecordedTransactions recorded_{node_, live_, finishing_};
+  AbsentBranches absent_{node_, finishing_, recorded_};
+  Handover handover_{node_, live_};
+  Backups backups_{node_, finishing_};
+  ActRecorder acts_{node_};
+  CatalogKeeper catalog_{node_, acts_};
+  AttendingClients clients_{node_, live_};
+  Joins joins_{node_, live_, recorded_, clients_, [this](CommitCall& call) { On(call); }};
+  Locks locks_{node_, live_};
+  DeadlockBreaker deadlocks_{node_, live_, locks_};
+  GroupCount groups_{node_};
+  GroupShare share_{node_, live_};
+  LogFollower log_{node_,
+                   {live_, finishing_, recorded_, handover_, backups_, acts_, clients_, joins_,
+                    locks_, groups_, share_, absent_, catalog_, operators_}};
+  Views views_{node_, live_, finishing_};
+  Inspections inspections_{node_};
+  Examinations examinations_{node_};
+  InDoubt in_doubt_{node_, {live_, finishing_, recorded_, views_, inspections_}};
+  Resolutions resolutions_{node_, {finishing_, recorded_, inspections_, acts_, moments_}};
+  OperatorCalls operators_{node_, live_, finishing_, acts_, examinations_};
+  QuietMoments moments_{
+      node_, {live_, finishing_, resolutions_}, [this](CommitCall& call) { On(call); }};
+  BackupPoints backup_points_{node_, moments_, inspections_, acts_};
+  Queries queries_{node_, moments_};
+};
+
+}  // namespace assent::coordinator

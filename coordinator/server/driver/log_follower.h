@@ -1,0 +1,112 @@
+// What the log says: entries that take effect, who leads, the fate of proposals, snapshots.
+#pragma once
+
+#include <functional>
+
+#include "base/status.h"
+#include "coordinator/server/audit/audit_recorder.h"
+#include "coordinator/server/backup/backups.h"
+#include "coordinator/server/cluster/group_count.h"
+#include "coordinator/server/cluster/group_share.h"
+#include "coordinator/server/cluster/handover.h"
+#include "coordinator/server/joins/joins.h"
+#include "coordinator/server/locks/locks.h"
+#include "coordinator/server/resources/catalog_keeper.h"
+#include "coordinator/server/resources/resource_maintenance.h"
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/absent_branches.h"
+#include "coordinator/server/transactions/attending_clients.h"
+#include "coordinator/server/transactions/finishing_transactions.h"
+#include "coordinator/server/transactions/live_transactions.h"
+#include "coordinator/server/transactions/recorded_transactions.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class LogFollower {
+ public:
+  // Whoever hears of it.
+  struct Parts {
+    LiveTransactions& live;
+    FinishingTransactions& finishing;
+    RecordedTransactions& recorded;
+    Handover& handover;
+    Backups& backups;
+    ActRecorder& acts;
+    AttendingClients& clients;
+    Joins& joins;
+    Locks& locks;
+    GroupCount& groups;
+    GroupShare& share;
+    AbsentBranches& absent;
+    CatalogKeeper& catalog;
+    OperatorCalls& operators;
+  };
+
+  LogFollower(Node& node, Parts parts) : node_(node), parts_(parts) {}
+
+  // Called when the node begins (true) or ceases to serve.
+  void OnServing(std::function<void(bool)> tell) { tell_serving_ = std::move(tell); }
+
+  // An error: the node must not go on.
+  Status Take(const LogSnapshot& event);
+  Status Take(const LogApplied& event);
+  Status Take(const LogLeadership& event);
+  Status Take(const SnapshotWanted& event);
+  Status Take(const ProposalAnswered& event);
+
+  // The log refused the group's incarnation a while ago.
+  void DrawAgain();
+
+ private:
+  Status Apply(const txlog::Applied& entry);
+  Status AfterApply(const GroupStart& record, ApplyAnswer answer);
+  Status AfterApply(const Decision& record, ApplyAnswer answer);
+  Status AfterApply(const End& record, ApplyAnswer answer);
+  Status AfterApply(const Heuristic& record, ApplyAnswer answer);
+  Status AfterApply(const ForgetHeuristic& record, ApplyAnswer answer);
+  Status AfterApply(const Tick& record, ApplyAnswer answer);
+  Status AfterApply(const QuorumBegin& record, ApplyAnswer answer);
+  Status AfterApply(const QuorumAsked& record, ApplyAnswer answer);
+  Status AfterApply(const AbortDecision& record, ApplyAnswer answer);
+  Status AfterApply(const acts::Act& record, ApplyAnswer answer);
+  Status AfterApply(const LockChanges& record, ApplyAnswer answer);
+  Status AfterApply(const MoreGroups& record, ApplyAnswer answer);
+  Status AfterApply(const OpenGroups& record, ApplyAnswer answer);
+  Status AfterApply(const KeysMoved& record, ApplyAnswer answer);
+  Status AfterApply(const CatalogChange& record, ApplyAnswer answer);
+  Status AfterApply(const RecordSetRaised& record, ApplyAnswer answer);
+  static Status AfterApply(const AgentDrained&, ApplyAnswer) { return Ok(); }
+  static Status AfterApply(const BackupTaken&, ApplyAnswer) { return Ok(); }
+  Status AfterApply(const GroupNote& record, ApplyAnswer answer);
+
+  void Answered(const DecisionProposal& about, txlog::Fate fate);
+  void Answered(const HeuristicProposal& about, txlog::Fate fate);
+  void Answered(const EndProposal& about, txlog::Fate fate);
+  void Answered(const ForgetProposal& about, txlog::Fate fate);
+  void Answered(const TickProposal& about, txlog::Fate fate);
+  void Answered(const StartProposal& about, txlog::Fate fate);
+  void Answered(const BeginProposal& about, txlog::Fate fate);
+  void Answered(const AskProposal& about, txlog::Fate fate);
+  void Answered(const OutcomeProposal& about, txlog::Fate fate);
+  void Answered(const ActProposal& about, txlog::Fate fate);
+  void Answered(const LockProposal& about, txlog::Fate fate);
+  void Answered(const GroupsProposal& about, txlog::Fate fate);
+  void Answered(const CatalogProposal& about, txlog::Fate fate);
+  void Answered(const KeysProposal& about, txlog::Fate fate);
+  static void Answered(const NoteProposal&, txlog::Fate) {}
+  void TellFollowersNow();
+
+  Status BecomeReady();
+  void LoseLeadership();
+  void DrawIncarnation();
+  void AnnounceLeadership();
+
+  Node& node_;
+  Parts parts_;
+  std::function<void(bool)> tell_serving_ = [](bool) {};
+  bool drawing_ = false;  // The group has no incarnation, and gets one from this leader.
+  bool tick_set_ = false;
+};
+
+}  // namespace assent::coordinator

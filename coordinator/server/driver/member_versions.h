@@ -1,0 +1,42 @@
+// Asks the other members which record set they read, for each group that this node leads and that
+// does not write the newest set yet.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/metrics/sampler.h"
+#include "base/tls/files.h"
+#include "coordinator/server/driver/drivers.h"
+
+namespace assent::coordinator {
+
+// Works on a thread of its own until it is destroyed.
+class MemberVersions {
+ public:
+  struct Settings {
+    uint64_t node_id = 0;
+    tls::TlsFiles tls;
+    bool vouched = false;  // By the operator, for members that can't be asked.
+  };
+
+  // `drivers` must outlive this object.
+  MemberVersions(const Drivers& drivers, Settings settings)
+      : drivers_(drivers), settings_(std::move(settings)) {}
+
+ private:
+  void Look();
+  // Nothing: all of them read the newest set.
+  std::optional<std::string> WhyWait(const txlog::GroupProgress& progress) const;
+  Result<uint32_t> RecordSetOf(const txlog::Member& member) const;
+
+  const Drivers& drivers_;
+  const Settings settings_;
+  uint64_t looks_in_vain_ = 0;
+  std::string logged_;
+  metrics::Sampler sampler_{[this] { Look(); }, std::chrono::milliseconds(100)};
+};
+
+}  // namespace assent::coordinator

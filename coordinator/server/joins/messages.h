@@ -1,0 +1,36 @@
+// StartJoin and FinishJoin as plain values for the driver (transaction_service.proto).
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "coordinator/core/join_table.h"
+#include "coordinator/server/state/replies.h"
+
+namespace assent::coordinator {
+
+struct StartJoinAnswer {
+  bool already_finished = false;
+  std::optional<std::string> result{};
+  Duration remaining{};
+};
+struct StartJoinCall {
+  Gtrid gtrid;
+  Join join;
+  Reply<StartJoinAnswer> reply{};
+};
+
+struct FinishJoinAnswer {
+  Outcome outcome = Outcome::kUnknown;
+  std::optional<AbortReason> abort{};
+};
+struct FinishJoinCall {
+  Gtrid gtrid;
+  std::string join_id;
+  std::optional<std::string> result{};
+  std::optional<BranchFailure> failure{};
+  std::string resource{};  // Where it failed, if known.
+  Reply<FinishJoinAnswer> reply{};
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,62 @@
+// One link of an agent, whatever carries it: translates; what a message means is the driver's
+// business.
+#pragma once
+
+#include <grpcpp/support/status.h>
+
+#include <atomic>
+#include <memory>
+#include <string>
+
+#include "assent/v1/agent_link.pb.h"
+#include "base/clock.h"
+#include "base/rpc/link_metrics.h"
+#include "coordinator/server/driver/drivers.h"
+
+namespace assent::coordinator {
+
+// What all links of a node have in common. Outlives them.
+struct LinkShared {
+  const Drivers& drivers;
+  uint64_t node_id;
+  const Clock& clock;
+  rpc::LinkMetrics& metrics;
+};
+
+// Shared with the driver, which may hold on to it longer than its connection lives. Thread-safe.
+class AgentLink : public AgentOutbox, public std::enable_shared_from_this<AgentLink> {
+ public:
+  MonotonicTime LastHeard() const override { return heard_.load(std::memory_order_relaxed); }
+
+  // Sends a heartbeat if nothing was said since `said_before`.
+  virtual void KeepAlive(MonotonicTime said_before) = 0;
+  // Ends a link on which nothing is heard any more.
+  virtual void CloseSilent() = 0;
+
+ protected:
+  AgentLink(LinkId id, std::string peer, const LinkShared& shared);
+
+  // Of the first message, null if none came: Welcome or Refuse follows, on any thread.
+  void HearHello(const v1::AgentMessage* first);
+  virtual void Welcome(v1::CoordinatorMessage welcome) = 0;
+  virtual void Refuse(grpc::Status why) = 0;
+  // Of each after the welcome. False: the driver has stopped.
+  bool Hear(const v1::AgentMessage& message);
+  // Nothing more will be heard.
+  void TellClosed() const { driver_.load()->Post(LinkClosed{id_}); }
+  // Before the connection is ended for this reason: when the agent dials again its place is free.
+  void TellDropped(const char* why) const;
+
+  const LinkShared& shared() const { return shared_; }
+
+ private:
+  void Answered(Answer<AgentWelcome> answer);
+
+  const LinkId id_;
+  const std::string peer_;
+  const LinkShared& shared_;
+  std::atomic<Driver*> driver_;  // That of the group which the hello names.
+  std::atomic<MonotonicTime> heard_;
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,137 @@
+#include "coordinator/server/locks/deadlock_breaker.h"
+
+#include <string>
+#include <utility>
+
+namespace assent::coordinator {
+namespace {
+
+// No agent's. Its name is said to people.
+const Deadlocks::Source kNamedLocks{.link = 0, .resource = "the named locks"};
+
+}  // namespace
+
+void DeadlockBreaker::Hear(const AgentRegistry::Link& link, const link::LockWaits& seen) {
+  Hear({.link = link.id, .resource = seen.resource}, seen);
+}
+
+void DeadlockBreaker::Hear(const GroupNote& note) {
+  if (note.kind != GroupNote::Kind::kDeadlock) return ages_.Hear(note);
+  for (const Gtrid& victim : note.gtrids) {
+    live_.Deliver(victim, DeadlockFound{.resource = note.resource,
+                                        .message = note.message,
+                                        .self = note.gtrids.size() > 1});
+  }
+}
+
+// One of another group that is decided waits for nobody, or only for a moment more.
+bool DeadlockBreaker::IsUndecided(const Gtrid& gtrid) const {
+  if (!node_.Ready() || !node_.IsOfFurtherGroup(gtrid)) return live_.IsUndecided(gtrid);
+  return !victims_.contains(gtrid);
+}
+
+Deadlocks::Known DeadlockBreaker::Known() {
+  std::erase_if(victims_, [this](const auto& one) { return one.second <= node_.now; });
+  return {.undecided = [this](const Gtrid& gtrid) { return IsUndecided(gtrid); },
+          .begun_at = [this](const Gtrid& gtrid) { return ages_.BegunAt(gtrid); }};
+}
+
+void DeadlockBreaker::Hear(const Deadlocks::Source& source, const link::LockWaits& seen) {
+  ActOn(deadlocks_.Hear(source, seen, Known()));
+}
+
+void DeadlockBreaker::GoOn() {
+  LookAtLocks();
+  while (ages_.GoOn()) ActOn(deadlocks_.Judge(Known()));
+}
+
+void DeadlockBreaker::ActOn(const Deadlocks::Findings& found) {
+  for (const auto& deadlock : found.deadlocks) Break(deadlock);
+  if (found.look_again.empty()) return;
+  const AppWork work = live_.AppHeldWork();
+  bool own = false;
+  for (const Deadlocks::Source& asked : found.look_again) {
+    if (AgentRegistry::Link* link = node_.agents.Find(asked.link)) Ask(*link, asked.resource, work);
+    own = own || asked == kNamedLocks;
+  }
+  if (own) HearLocks();
+}
+
+void DeadlockBreaker::LookAtLocks() {
+  if (!locks_.AnyOfTransactions() && !locks_told_) {
+    next_look_.reset();
+    return;
+  }
+  if (next_look_ && node_.now < *next_look_) return;
+  // Not at once: most wait for a moment only.
+  if (next_look_) HearLocks();
+  next_look_ = node_.now + kAgain;
+  node_.timers.Add(*next_look_, {TimerKind::kLockWaits, {}});
+}
+
+void DeadlockBreaker::HearLocks() {
+  link::LockWaits seen{.resource = kNamedLocks.resource, .round = deadlocks_.round()};
+  for (const LockQueues::Wait& wait : locks_.Waits()) {
+    seen.waits.push_back({.waiter = wait.waiter, .holder = wait.holder, .wait = wait.number});
+  }
+  locks_told_ = !seen.waits.empty();
+  Hear(kNamedLocks, seen);
+}
+
+void DeadlockBreaker::LookAtApplications() {
+  const AppWork work = live_.AppHeldWork();
+  std::set<std::string> told = std::exchange(named_in_, {});
+  // Group 0 names its sessions anew with each round. The others have to say when theirs are free.
+  if (!node_.table.group() || node_.table.group()->group == 0) told.clear();
+  for (const auto& [resource, held] : work) {
+    if (node_.now - LiveTransactions::kAppHeldPatience >= held.since) named_in_.insert(resource);
+  }
+  told.insert(named_in_.begin(), named_in_.end());
+  for (const std::string& resource : told) {
+    // Each of its agents sees all sessions, and knows whose they are only of its own and of those
+    // that it is told. The one that is to end a wait must have seen it.
+    for (const LinkId link : node_.agents.ServingLinks(resource)) {
+      Ask(*node_.agents.Find(link), resource, work);
+    }
+  }
+  live_.WatchAppHeldAgain(kAgain);
+}
+
+void DeadlockBreaker::Ask(AgentRegistry::Link& link, const std::string& resource,
+                          const AppWork& work) const {
+  link::LocksAsked asked{.resource = resource, .round = deadlocks_.round()};
+  if (auto held = work.find(resource); held != work.end()) asked.sessions = held->second.sessions;
+  link.gathered.lock_looks.push_back(std::move(asked));
+}
+
+void DeadlockBreaker::Break(const std::vector<Deadlocks::Step>& deadlock) {
+  // Long ones say no more to people than their beginning.
+  constexpr size_t kShownMax = 8;
+  std::string message = "a deadlock: it waited in " + deadlock.front().resource;
+  for (size_t i = 1; i < deadlock.size() && i < kShownMax; ++i) {
+    message += " for " + ToString(deadlock[i].waiter) + ", which waited in " + deadlock[i].resource;
+  }
+  if (deadlock.size() > kShownMax) {
+    message += " for the first of " + std::to_string(deadlock.size() - kShownMax) + " more";
+  }
+  message += deadlock.size() > kShownMax ? ", the last of which waited for it" : " for it";
+  GroupNote note{.kind = GroupNote::Kind::kDeadlock,
+                 .gtrids = {deadlock.front().waiter},
+                 .resource = deadlock.front().resource,
+                 .message = std::move(message)};
+  if (deadlock.size() == 1 && note.resource != kNamedLocks.resource) {
+    note.gtrids.push_back(deadlock.front().waiter);
+    note.message =
+        "a branch waited in " + note.resource +
+        " for a lock that another branch of the same transaction holds. A called service "
+        "has its own database session, so it can't change rows that its caller or an "
+        "earlier call has locked: change each row in one place";
+  }
+  if (!node_.IsOfFurtherGroup(note.gtrids.front())) return Hear(note);
+  // By then agents have seen it go, unless its group has not heard.
+  constexpr std::chrono::seconds kGone{2};
+  victims_[note.gtrids.front()] = node_.now + kGone;
+  node_.Note(note);
+}
+
+}  // namespace assent::coordinator

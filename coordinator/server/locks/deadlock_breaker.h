@@ -1,0 +1,69 @@
+// Hears from agents which transactions wait for which, and rolls one of each deadlock back
+// (coordinator/core/deadlocks.h). Of several groups, group 0 does so for all.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "coordinator/core/deadlocks.h"
+#include "coordinator/server/locks/locks.h"
+#include "coordinator/server/locks/transaction_ages.h"
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/live_transactions.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class DeadlockBreaker {
+ public:
+  DeadlockBreaker(Node& node, LiveTransactions& live, const Locks& locks)
+      : node_(node),
+        live_(live),
+        locks_(locks),
+        ages_(node, live),
+        deadlocks_(static_cast<uint64_t>(node.now.time_since_epoch().count())) {}
+
+  void Hear(const AgentRegistry::Link& link, const link::LockWaits& seen);
+  // kDeadlock, kHowOld and kAges.
+  void Hear(const GroupNote& note);
+  void Close(LinkId link) { deadlocks_.Close(link); }
+  // kAppHeldWork: what happens on sessions of applications no agent sees by itself.
+  void LookAtApplications();
+  // After each batch of events; also kLockWaits.
+  void GoOn();
+
+ private:
+  using AppWork = std::map<std::string, LiveTransactions::AppWork>;
+
+  // From one look to the next while applications hold branches.
+  static constexpr std::chrono::milliseconds kAgain{150};
+
+  void Hear(const Deadlocks::Source& source, const link::LockWaits& seen);
+  bool IsUndecided(const Gtrid& gtrid) const;
+  Deadlocks::Known Known();
+  void ActOn(const Deadlocks::Findings& found);
+  // At transactions that wait for named locks.
+  void LookAtLocks();
+  void HearLocks();
+  void Ask(AgentRegistry::Link& link, const std::string& resource, const AppWork& work) const;
+  void Break(const std::vector<Deadlocks::Step>& deadlock);
+
+  Node& node_;
+  LiveTransactions& live_;
+  const Locks& locks_;
+  TransactionAges ages_;
+  std::optional<MonotonicTime> next_look_;  // At the named locks.
+  bool locks_told_ = false;                 // The last look has found waits.
+  std::map<Gtrid, MonotonicTime>
+      victims_;  // Of other groups, and until when they count as aborted.
+  std::set<std::string>
+      named_in_;  // Resources whose agents were told of sessions at the last look.
+  Deadlocks deadlocks_;
+};
+
+}  // namespace assent::coordinator

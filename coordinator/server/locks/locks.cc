@@ -1,0 +1,329 @@
+#include "coordinator/server/locks/locks.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/mutant.h"
+
+namespace assent::coordinator {
+namespace {
+
+constexpr uint32_t kLockRetryMs = 200;
+// In one record, of which each change may have texts of some hundred bytes.
+constexpr size_t kChangesMax = 1'000;
+// Shown of one lock.
+constexpr size_t kWaitersShown = 100;
+
+Refusal Lost(const std::string& what) {
+  return {FailedPrecondition(what), Reason::kLockLost, 0, {}, {}};
+}
+
+}  // namespace
+
+// ---- Calls --------------------------------------------------------------------------------------
+
+std::optional<Refusal> Locks::WhyNot() const {
+  if (!node_.Ready()) return node_.NotLeading();
+  if (!node_.HasLocks()) {
+    return Refusal{FailedPrecondition("this group has no named locks: set locks = true on every "
+                                      "coordinator, once all of them know that option"),
+                   Reason::kNone,
+                   0,
+                   {},
+                   {}};
+  }
+  return std::nullopt;
+}
+
+std::optional<Refusal> Locks::WhyNotFor(const LockOwner& owner) const {
+  if (auto refusal = WhyNot()) return refusal;
+  if (owner.client != 0 || live_.IsActive(owner.transaction)) return std::nullopt;
+  // If that one is over, its group says so in a moment.
+  if (node_.IsOfFurtherGroup(owner.transaction)) return std::nullopt;
+  if (owner.transaction.group != node_.table.group()->group) {
+    return node_.RefusalFor(ClientAnswer::kForeign, owner.transaction);
+  }
+  return Refusal{FailedPrecondition("transaction " + ToString(owner.transaction) +
+                                    " takes no locks: it is being committed, or is over"),
+                 Reason::kNotActive,
+                 0,
+                 {},
+                 {}};
+}
+
+LockQueues::Call Locks::Await(Heard heard) {
+  waiting_.emplace(++last_call_, std::move(heard));
+  return last_call_;
+}
+
+LockQueues::Call Locks::AwaitFor(uint64_t caller, const std::string& name, Heard heard) {
+  const LockQueues::Call call = Await([this, caller, heard = std::move(heard)](const auto& answer) {
+    cancellable_.erase({caller, answer.call});
+    heard(answer);
+  });
+  if (caller != 0) cancellable_.emplace(std::pair(caller, call), name);
+  return call;
+}
+
+Refusal Locks::RefusalFor(LockQueues::Result result) const {
+  switch (result) {
+    case LockQueues::Result::kOver:
+      return {FailedPrecondition("the transaction takes no locks any more: it is over"),
+              Reason::kNotActive,
+              0,
+              {},
+              {}};
+    case LockQueues::Result::kShared:
+      return {FailedPrecondition("the lock is shared, and this owner is one of those who have it: "
+                                 "release it, and then take it alone"),
+              Reason::kNone,
+              0,
+              {},
+              {}};
+    case LockQueues::Result::kLeadLost:
+      return lost_;
+    case LockQueues::Result::kCancelled:
+      return {Unavailable("the call was cancelled while it waited for the lock: retry"),
+              Reason::kNone,
+              0,
+              {},
+              {}};
+    case LockQueues::Result::kHeld:
+    case LockQueues::Result::kReleased:
+    case LockQueues::Result::kTimeUp:
+    case LockQueues::Result::kChanged:
+    case LockQueues::Result::kRefused:
+      break;
+  }
+  return {Unavailable("the log did not take the record of it, and nothing was done: repeat"),
+          Reason::kNone,
+          kLockRetryMs,
+          {},
+          {}};
+}
+
+void Locks::Acquire(AcquireLockCall& call) {
+  if (auto refusal = WhyNotFor(call.owner)) return call.reply(*std::move(refusal));
+  const NamedLocks& locks = node_.table.state().locks;
+  if (queues_.waiting() >= kWaitingMax || locks.all().size() >= kHeldMax) {
+    return call.reply(
+        Refusal{ResourceExhausted(std::to_string(locks.all().size()) + " locks are held, of " +
+                                  std::to_string(kHeldMax) + ", and " +
+                                  std::to_string(queues_.waiting()) + " calls wait for one, of " +
+                                  std::to_string(kWaitingMax) + ": release some, or retry later"),
+                Reason::kLimit,
+                kLockRetryMs,
+                {},
+                {}});
+  }
+  if (queues_.LoadOf(call.name) >= kOfOneNameMax) {
+    return call.reply(Refusal{
+        ResourceExhausted(std::to_string(kOfOneNameMax) + " have lock '" + call.name +
+                          "' or wait for it, the most that may: retry later, or use more names"),
+        Reason::kLimit,
+        kLockRetryMs,
+        {},
+        {}});
+  }
+  if (node_.IsOfFurtherGroup(call.owner.transaction)) watched_.Watch(call.owner.transaction);
+  const Duration lease = call.owner.client == 0 ? Duration{} : Duration(node_.limits.lock_lease);
+  const LockQueues::Call number =
+      AwaitFor(call.caller, call.name,
+               [this, lease, name = call.name, reply = std::move(call.reply)](const auto& heard) {
+                 if (heard.result == LockQueues::Result::kHeld) {
+                   return reply(AcquireLockAnswer{.token = heard.token, .lease = lease});
+                 }
+                 if (heard.result != LockQueues::Result::kTimeUp &&
+                     heard.result != LockQueues::Result::kReleased) {
+                   return reply(RefusalFor(heard.result));
+                 }
+                 AcquireLockAnswer answer;
+                 const NamedLocks::Holders* holders = node_.table.state().locks.Find(name);
+                 if (holders != nullptr) answer.holders = *holders;
+                 reply(std::move(answer));
+               });
+  queues_.Acquire(number,
+                  {.name = std::move(call.name),
+                   .owner = std::move(call.owner),
+                   .shared = call.shared,
+                   .label = std::move(call.label)},
+                  node_.now + call.wait, node_.now);
+}
+
+void Locks::Release(ReleaseLockCall& call) {
+  if (auto refusal = WhyNot()) return call.reply(*std::move(refusal));
+  if (call.owner.client == 0) {
+    // Its branches may still have to end, and another would be let in between.
+    return call.reply(
+        Refusal{InvalidArgument("a lock of a transaction is released when its last branch has "
+                                "ended, and not before: commit it, or roll it back"),
+                Reason::kNone,
+                0,
+                {},
+                {}});
+  }
+  const LockQueues::Call number = Await([this, reply = std::move(call.reply)](const auto& heard) {
+    if (heard.result == LockQueues::Result::kReleased) return reply(ReleaseLockAnswer{});
+    reply(RefusalFor(heard.result));
+  });
+  queues_.Release(number, call.name, call.owner);
+}
+
+template <typename Call>
+void Locks::Prove(const Call& call) {
+  const Refusal refusal{Unavailable("this coordinator does not lead any more: ask the new leader"),
+                        Reason::kNotLeader,
+                        kLockRetryMs,
+                        {},
+                        {}};
+  if (call.refuted) return call.reply(refusal);
+  node_.log->ReadBarrier([this, refusal, call = call](const Status& status) mutable {
+    call.proved = status.ok();
+    call.refuted = !call.proved;
+    // Answers are given on the driver thread, unless it takes nothing any more.
+    if (!node_.post_and_wake(call)) call.reply(refusal);
+  });
+}
+
+void Locks::Renew(RenewLeaseCall& call) {
+  if (auto refusal = WhyNot()) return call.reply(*std::move(refusal));
+  if (!call.proved) return Prove(call);
+  if (queues_.Renew(call.client, node_.now)) {
+    return call.reply(RenewLeaseAnswer{node_.limits.lock_lease});
+  }
+  call.reply(Lost("client " + std::to_string(call.client) +
+                  " has no lease: it ended, and others may have its locks"));
+}
+
+void Locks::Check(CheckLockCall& call) {
+  if (auto refusal = WhyNot()) return call.reply(*std::move(refusal));
+  if (!call.proved) return Prove(call);
+  const NamedLocks::Holders* holders = node_.table.state().locks.Find(call.name);
+  const bool held = holders != nullptr &&
+                    std::any_of(holders->begin(), holders->end(),
+                                [&](const auto& holder) { return holder.token == call.token; });
+  if (held) return call.reply(CheckLockAnswer{});
+  call.reply(Lost("lock '" + call.name + "' is not held with token " + std::to_string(call.token) +
+                  (holders == nullptr
+                       ? ": nobody has it"
+                       : ": somebody has it with token " + std::to_string(holders->back().token))));
+}
+
+void Locks::Watch(WatchLockCall& call) {
+  if (auto refusal = WhyNot()) return call.reply(*std::move(refusal));
+  if (queues_.waiting() >= kWaitingMax) call.wait = {};
+  const LockQueues::Call number =
+      AwaitFor(call.caller, call.name,
+               [this, name = call.name, reply = std::move(call.reply)](const auto& heard) {
+                 if (heard.result == LockQueues::Result::kLeadLost) return reply(lost_);
+                 reply(WatchLockAnswer{.lock = ViewOf(name), .state = queues_.StateOf(name)});
+               });
+  queues_.Watch(number, call.name, call.seen, node_.now + call.wait);
+}
+
+void Locks::List(ListLocksCall& call) {
+  if (auto refusal = WhyNot()) return call.reply(*std::move(refusal));
+  ListLocksAnswer answer;
+  const auto& all = node_.table.state().locks.all();
+  for (auto it = std::max(call.after, call.prefix) == call.after ? all.upper_bound(call.after)
+                                                                 : all.lower_bound(call.prefix);
+       it != all.end() && it->first.starts_with(call.prefix); ++it) {
+    if (answer.locks.size() == call.limit) {
+      answer.more = true;
+      break;
+    }
+    answer.locks.push_back(ViewOf(it->first));
+  }
+  call.reply(std::move(answer));
+}
+
+LockView Locks::ViewOf(const std::string& name) const {
+  LockView view{.name = name, .holders = {}, .waiters = {}};
+  const NamedLocks::Holders* holders = node_.table.state().locks.Find(name);
+  if (holders != nullptr) view.holders = *holders;
+  for (const LockQueues::Waiter& waiter : queues_.WaitersOf(name)) {
+    if (view.waiters.size() == kWaitersShown) break;
+    view.waiters.push_back({.owner = waiter.wish.owner,
+                            .shared = waiter.wish.shared,
+                            .label = waiter.wish.label,
+                            .waited = node_.now - waiter.since});
+  }
+  return view;
+}
+
+// ---- What happens -------------------------------------------------------------------------------
+
+void Locks::Applied(const std::vector<LockChange>& own) {
+  const std::vector<std::string> names = node_.table.TakeChangedLocks();
+  const bool any = !names.empty() || !own.empty();
+  if (any && node_.Ready()) queues_.Applied(own, names, node_.now);
+}
+
+void Locks::TransactionOver(const Gtrid& gtrid, bool committed) {
+  watched_.Changed(gtrid);
+  if (node_.HasLocks()) queues_.TransactionOver(gtrid, committed);
+}
+
+void Locks::CallerGone(uint64_t caller) {
+  // Newest first, so that no call of this caller moves up and is granted.
+  for (auto it = std::make_reverse_iterator(cancellable_.lower_bound({caller + 1, 0}));
+       it != cancellable_.rend() && it->first.first == caller; ++it) {
+    queues_.Cancel(it->first.second, it->second);
+  }
+}
+
+void Locks::Hear(const GroupNote& note) {
+  if (note.kind == GroupNote::Kind::kWatch) return watched_.Asked(note.gtrids);
+  for (const Gtrid& gtrid : note.gtrids) {
+    watched_.Forget(gtrid);
+    queues_.TransactionOver(gtrid, /*committed=*/false);
+  }
+}
+
+void Locks::LeadTaken() {
+  queues_.LeadTaken(node_.now, [this](const Gtrid& gtrid) {
+    if (node_.IsOfFurtherGroup(gtrid)) {
+      if (!MutantOn(Mutant::kOwnerNotWatched)) watched_.Watch(gtrid);
+      return false;
+    }
+    const DecisionTable::Word word = node_.table.Look(gtrid);
+    return word == DecisionTable::Word::kNoRecord || word == DecisionTable::Word::kForgotten;
+  });
+}
+
+void Locks::LeadLost(const Refusal& why) {
+  lost_ = why;
+  watched_.LeadLost();
+  queues_.LeadLost();
+  GoOn();
+}
+
+void Locks::GoOn() {
+  watched_.GoOn();
+  if (const auto next = queues_.Next(); next && *next <= node_.now) queues_.TimePassed(node_.now);
+  std::vector<LockChange> changes = queues_.TakeChanges();
+  for (const LockChange& change : changes) {
+    const bool lease = change.kind == LockChange::Kind::kLeaseEnded && change.owner.client != 0;
+    if (lease) node_.metrics.leases_ended.Add();
+  }
+  for (size_t from = 0; from < changes.size(); from += kChangesMax) {
+    const auto begin = changes.begin() + static_cast<ptrdiff_t>(from);
+    const auto end =
+        changes.begin() + static_cast<ptrdiff_t>(std::min(changes.size(), from + kChangesMax));
+    const LockChanges record{.changes = {begin, end}};
+    node_.Propose(record, node_.term, LockProposal{record.changes});
+  }
+  for (const LockQueues::Answer& answer : queues_.TakeAnswers()) {
+    auto heard = waiting_.extract(answer.call);
+    if (!heard.empty()) heard.mapped()(answer);
+  }
+  const std::optional<MonotonicTime> next = queues_.Next();
+  if (timer_ && next && timer_->first == *next) return;
+  node_.timers.Cancel(std::exchange(timer_, std::nullopt));
+  if (next) timer_ = node_.timers.Add(*next, {TimerKind::kLocks, {}});
+}
+
+}  // namespace assent::coordinator

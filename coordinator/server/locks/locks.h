@@ -1,0 +1,91 @@
+// Named locks: what clients ask of them, and the way to the log.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "coordinator/core/lock_queues.h"
+#include "coordinator/server/driver/events.h"
+#include "coordinator/server/locks/watched_owners.h"
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/live_transactions.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class Locks {
+ public:
+  // Beyond these, Acquire answers RESOURCE_EXHAUSTED.
+  static constexpr size_t kHeldMax = 1'000'000;
+  static constexpr size_t kWaitingMax = 100'000;
+  static constexpr size_t kOfOneNameMax = 5'000;  // Who hold it or wait for it.
+
+  Locks(Node& node, const LiveTransactions& live)
+      : node_(node),
+        live_(live),
+        watched_(node, live),
+        queues_(node.table.state().locks, node.limits.lock_lease) {}
+
+  // ---- Calls ----
+  void Acquire(AcquireLockCall& call);
+  void Release(ReleaseLockCall& call);
+  void Renew(RenewLeaseCall& call);
+  void Check(CheckLockCall& call);
+  void Watch(WatchLockCall& call);
+  void List(ListLocksCall& call);
+
+  // ---- What happens ----
+  // A record took effect, whichever. `own`: as in LockQueues.
+  void Applied(const std::vector<LockChange>& own = {});
+  void Refused(const LockProposal& proposal) { queues_.Refused(proposal.changes, node_.now); }
+  // As LockQueues::TransactionOver.
+  void TransactionOver(const Gtrid& gtrid, bool committed);
+  // Its END was applied.
+  void TransactionEnded(const Gtrid& gtrid) { watched_.Changed(gtrid); }
+  // Cancels the waiting calls of `caller`. The locks that it holds are unaffected.
+  void CallerGone(uint64_t caller);
+  // kWatch and kOver.
+  void Hear(const GroupNote& note);
+  void LeadTaken();
+  void LeadLost(const Refusal& why);
+  // Says and proposes what has gathered, once the events of a batch are handled. Also kLocks.
+  void GoOn();
+
+  size_t waiting() const { return queues_.waiting(); }
+  std::vector<LockQueues::Wait> Waits() const { return queues_.Waits(); }
+  bool AnyOfTransactions() const { return queues_.AnyOfTransactions(); }
+
+ private:
+  using Heard = std::function<void(const LockQueues::Answer&)>;
+
+  std::optional<Refusal> WhyNot() const;
+  std::optional<Refusal> WhyNotFor(const LockOwner& owner) const;
+  LockQueues::Call Await(Heard heard);
+  // As Await, for a call that CallerGone can cancel.
+  LockQueues::Call AwaitFor(uint64_t caller, const std::string& name, Heard heard);
+  // The call comes again once this node has proved that it leads. A leader that was replaced just
+  // now does not know who got a lock since, and can't keep anybody's.
+  template <typename Call>
+  void Prove(const Call& call);
+  Refusal RefusalFor(LockQueues::Result result) const;
+  LockView ViewOf(const std::string& name) const;
+
+  Node& node_;
+  const LiveTransactions& live_;
+  WatchedOwners watched_;
+  LockQueues queues_;
+  LockQueues::Call last_call_ = 0;
+  std::unordered_map<LockQueues::Call, Heard> waiting_;
+  // The lock that each call waits for, by caller.
+  std::map<std::pair<uint64_t, LockQueues::Call>, std::string> cancellable_;
+  std::optional<TimerQueue::Id> timer_;
+  Refusal lost_;  // Why the lead was lost.
+};
+
+}  // namespace assent::coordinator

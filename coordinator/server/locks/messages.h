@@ -1,0 +1,95 @@
+// Calls about named locks (assent.v1.LockService), as they reach the driver.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "coordinator/core/named_locks.h"
+#include "coordinator/server/state/replies.h"
+
+namespace assent::coordinator {
+
+struct AcquireLockAnswer {
+  uint64_t token = 0;  // 0: `holders` have it.
+  Duration lease{};    // Of a client.
+  NamedLocks::Holders holders{};
+};
+struct AcquireLockCall {
+  std::string name;
+  LockOwner owner;
+  bool shared = false;
+  Duration wait{};
+  std::string label{};
+  Reply<AcquireLockAnswer> reply{};
+  uint64_t caller = 0;  // See LockCallerGone. 0: the call cannot be cancelled.
+};
+
+struct ReleaseLockAnswer {};
+struct ReleaseLockCall {
+  std::string name;
+  LockOwner owner;
+  Reply<ReleaseLockAnswer> reply{};
+};
+
+struct RenewLeaseAnswer {
+  Duration lease{};
+};
+struct RenewLeaseCall {
+  uint64_t client = 0;
+  Reply<RenewLeaseAnswer> reply{};
+  bool proved = false;  // This node led after the call had come.
+  bool refuted = false;
+};
+
+struct CheckLockAnswer {};
+struct CheckLockCall {
+  std::string name;
+  uint64_t token = 0;
+  Reply<CheckLockAnswer> reply{};
+  bool proved = false;  // As in RenewLeaseCall, and the next.
+  bool refuted = false;
+};
+
+struct LockWaiterView {
+  LockOwner owner;
+  bool shared = false;
+  std::string label;
+  Duration waited{};
+};
+struct LockView {
+  std::string name;
+  NamedLocks::Holders holders;
+  std::vector<LockWaiterView> waiters;
+};
+
+struct WatchLockAnswer {
+  LockView lock;
+  uint64_t state = 0;
+};
+struct WatchLockCall {
+  std::string name;
+  uint64_t seen = 0;
+  Duration wait{};
+  Reply<WatchLockAnswer> reply{};
+  uint64_t caller = 0;  // As in AcquireLockCall.
+};
+
+// A unary call was cancelled, or a connection has closed. Posted after the caller's last call.
+struct LockCallerGone {
+  uint64_t caller = 0;  // From Driver::NextConnection.
+};
+
+struct ListLocksAnswer {
+  std::vector<LockView> locks;
+  bool more = false;
+};
+struct ListLocksCall {
+  uint32_t limit = 100;
+  std::string after;
+  std::string prefix;
+  Reply<ListLocksAnswer> reply{};
+};
+
+}  // namespace assent::coordinator

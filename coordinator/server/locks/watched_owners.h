@@ -1,0 +1,51 @@
+// Group 0 has the named locks of all groups' transactions. It names their owners in its log, and
+// their own groups say in theirs when each is over (docs/internals/protocols.md, "Several groups").
+#pragma once
+
+#include <chrono>
+#include <set>
+#include <vector>
+
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/live_transactions.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class WatchedOwners {
+ public:
+  // All are named again so often: a note may be missed, and a new leader has read none.
+  static constexpr std::chrono::seconds kAgain{1};
+
+  WatchedOwners(Node& node, const LiveTransactions& live) : node_(node), live_(live) {}
+
+  // ---- In group 0 ----
+  // A transaction of another group holds a lock, or has asked for one.
+  void Watch(const Gtrid& gtrid);
+  void Forget(const Gtrid& gtrid) { elsewhere_.erase(gtrid); }
+
+  // ---- In the others ----
+  // Group 0 watches these, of whichever group.
+  void Asked(const std::vector<Gtrid>& gtrids);
+  // It was decided, or its END was applied.
+  void Changed(const Gtrid& gtrid) {
+    if (asked_.contains(gtrid)) changed_.push_back(gtrid);
+  }
+
+  // After each batch of events. Also kOtherGroups.
+  void GoOn();
+  void LeadLost();
+
+ private:
+  bool IsOver(const Gtrid& gtrid) const;
+
+  Node& node_;
+  const LiveTransactions& live_;
+  std::set<Gtrid> elsewhere_;
+  std::vector<Gtrid> unnamed_;  // Of those.
+  MonotonicTime again_{};
+  std::set<Gtrid> asked_;
+  std::vector<Gtrid> changed_;  // Of those.
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,72 @@
+// One question to many databases: asks their agents side by side, and folds what they answer.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/types/query_rows.h"
+#include "coordinator/server/driver/events.h"
+#include "coordinator/server/state/agent_questions.h"
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/commit_barrier.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class Queries {
+ public:
+  // Of all databases together: the driver thread folds them.
+  static constexpr size_t kRowsMax = 50'000;
+  static constexpr size_t kBytesMax = 32 << 20;
+
+  Queries(Node& node, QuietMoments& moments) : node_(node), moments_(moments) {}
+
+  void Ask(AskCall& call);
+
+  void Take(link::QueryTold& told);
+  // kOperatorWaits.
+  void GiveUpDue() { questions_.GiveUpDue(); }
+  // The node stops: nobody answers any more.
+  void GiveUpAll() { questions_.GiveUpAll(); }
+
+ private:
+  struct Findings {
+    std::map<std::string, query::Rows> answers;  // By resource.
+    size_t rows = 0;
+    size_t bytes = 0;
+    std::vector<UnaskedResource> unasked;
+  };
+  // Runs `what` when all who hold it have let go of it.
+  class WhenAllLetGo {
+   public:
+    explicit WhenAllLetGo(std::function<void()> what) : what_(std::move(what)) {}
+    ~WhenAllLetGo() { what_(); }
+    WhenAllLetGo(const WhenAllLetGo&) = delete;
+    WhenAllLetGo& operator=(const WhenAllLetGo&) = delete;
+
+   private:
+    const std::function<void()> what_;
+  };
+  struct Progress {
+    query::Rows rows;                         // So far.
+    std::shared_ptr<WhenAllLetGo> not_begun;  // Held until the database has begun to answer.
+  };
+
+  // `all_begun` runs once every database has begun to answer, or never will: what is committed
+  // later is not in the answers. May be null.
+  void AskAll(const AskCall& call, const std::vector<std::string>& resources,
+              const std::function<void()>& all_begun, std::function<void(Findings)> done);
+  static void Answer(const AskCall& call, Findings findings, Duration held);
+
+  Node& node_;
+  QuietMoments& moments_;
+  AgentQuestions<Findings, Progress> questions_{node_, std::chrono::seconds(10)};
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,79 @@
+// What databases know of prepared branches, for operators: asks their agents, and names whoever
+// does not answer in time.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "coordinator/server/driver/events.h"
+#include "coordinator/server/state/agent_questions.h"
+#include "coordinator/server/state/node.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class Inspections {
+ public:
+  static constexpr std::chrono::seconds kPatience{2};
+  static constexpr char kOlderAgent[] = "its version can't report its journal (upgrade it)";
+
+  // A branch that a database lists.
+  struct Listed {
+    Gid gid;
+    std::string resource;  // Whose agent said so.
+    std::optional<std::chrono::milliseconds> prepared_for;
+  };
+  struct ReportedFact {
+    std::string agent;
+    link::BranchFact fact;
+  };
+  struct Findings {
+    std::unordered_map<Gid, branch::Inspection> of;  // The branches that were asked about.
+    std::multimap<Gtrid, Listed> listed;             // Of AskAll; a server may serve two resources.
+    std::map<std::string, std::string> positions;    // Of AskPositions, by resource.
+    std::vector<UnaskedResource> unasked;
+    // Of AskAll: the journals by agent, their facts, and the agents whose journals were not read.
+    std::map<std::string, link::JournalReport> journals;
+    std::multimap<Gtrid, ReportedFact> facts;
+    std::vector<UnaskedResource> unread;
+
+    bool Answered(const std::string& resource) const;
+  };
+  using Done = std::function<void(Findings)>;
+
+  explicit Inspections(Node& node) : node_(node) {}
+
+  // `done` runs once, on the driver thread: now, if there is nobody to ask, or within kPatience.
+  void Ask(const std::vector<link::InspectedBranch>& branches, Done done);
+  // Asks every resource of the catalog, also for what else it lists of this cluster, and every
+  // agent of the catalog for its journal.
+  void AskAll(const std::vector<link::InspectedBranch>& branches, Done done);
+
+  // Asks every resource where its database's log stands.
+  void AskPositions(Done done);
+
+  void Take(const link::Inspected& told);
+  // kOperatorWaits.
+  void GiveUpDue() { questions_.GiveUpDue(); }
+  // The node stops: nobody answers any more.
+  void GiveUpAll() { questions_.GiveUpAll(); }
+
+ private:
+  // Of each branch that was asked about, whether it is answered.
+  using Asked = std::unordered_map<Gid, bool>;
+
+  using ByResource = std::map<std::string, std::vector<link::InspectedBranch>>;
+
+  // `form`: what is to be asked of each.
+  void Ask(ByResource by_resource, const link::InspectAsked& form, Done done);
+  void AskJournals(uint64_t round, const ByResource& by_resource);
+
+  Node& node_;
+  AgentQuestions<Findings, Asked> questions_{node_, kPatience};
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,136 @@
+// Questions to agents that an operator waits for: gathers what they answer, and names whoever does
+// not answer in time.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "coordinator/server/driver/events.h"
+#include "coordinator/server/state/node.h"
+
+namespace assent::coordinator {
+
+// `Findings` of a round have a vector `unasked`. `Note`: what is to be known when the answer comes.
+// Not thread-safe: the driver thread only.
+template <typename Findings, typename Note>
+class AgentQuestions {
+ public:
+  using Done = std::function<void(Findings)>;
+  struct Question {
+    uint64_t round = 0;
+    std::string resource;  // Empty: about the agent itself.
+    std::string agent;
+    Note note;
+  };
+
+  AgentQuestions(Node& node, std::chrono::seconds patience)
+      : node_(node),
+        patience_(patience),
+        // An answer to this program's last life must not be taken for one to this.
+        next_(static_cast<uint64_t>(node.now.time_since_epoch().count())) {}
+
+  // To an agent of the resource whose hello says that it is `able` to answer. Null: `unasked` has
+  // why.
+  AgentRegistry::Link* LinkTo(const std::string& resource, bool AgentHello::*able,
+                              UnaskedResource* unasked) {
+    unasked->reason = "no agent of it is connected";
+    for (auto& [id, link] : node_.agents.links()) {
+      if (!link.Serves(resource)) {
+        if (std::ranges::count(link.hello.configured, resource) == 0) continue;
+        unasked->agent = link.hello.agent_id;
+        unasked->reason = "its agent has not served it yet";
+        continue;
+      }
+      if (link.hello.*able) return &link;
+      unasked->agent = link.hello.agent_id;
+      unasked->reason = "its agent is of an older version, which can't be asked";
+    }
+    return nullptr;
+  }
+
+  // Begins a round. `done` runs once: at Wait, if nobody was asked, or within the time.
+  uint64_t Begin(Done done) { return Begin(std::move(done), patience_); }
+  uint64_t Begin(Done done, Duration patience) {
+    rounds_.emplace(next_, Round{.done = std::move(done), .patience = patience});
+    return next_++;
+  }
+  Findings& FindingsOf(uint64_t round) { return rounds_.at(round).findings; }
+  // The id that the agent is to echo.
+  uint64_t Add(Question question) {
+    ++rounds_.at(question.round).open;
+    questions_.emplace(next_, std::move(question));
+    return next_++;
+  }
+  // All of the round were asked.
+  void Wait(uint64_t id) {
+    auto round = rounds_.find(id);
+    if (round->second.open == 0) return End(round);
+    round->second.until = node_.now + round->second.patience;
+    node_.timers.Add(round->second.until, {TimerKind::kOperatorWaits, {}});
+  }
+
+  // Null: its answer comes too late.
+  Question* Find(uint64_t request) {
+    auto question = questions_.find(request);
+    return question == questions_.end() ? nullptr : &question->second;
+  }
+  // It is answered, or, as `problem` says, never will be.
+  void Close(uint64_t request, const std::string& problem) {
+    auto question = questions_.extract(request);
+    auto round = rounds_.find(question.mapped().round);
+    if (!problem.empty()) {
+      round->second.findings.unasked.push_back({.resource = std::move(question.mapped().resource),
+                                                .agent = std::move(question.mapped().agent),
+                                                .reason = problem});
+    }
+    if (--round->second.open == 0) End(round);
+  }
+
+  // kOperatorWaits.
+  void GiveUpDue() { GiveUp(node_.now); }
+  // The node stops: nobody answers any more.
+  void GiveUpAll() { GiveUp(MonotonicTime::max()); }
+
+ private:
+  struct Round {
+    Done done;
+    Duration patience{};
+    Findings findings{};
+    size_t open = 0;  // Questions.
+    MonotonicTime until{};
+  };
+
+  void End(typename std::map<uint64_t, Round>::iterator round) {
+    // It may ask again.
+    Round over = std::move(round->second);
+    rounds_.erase(round);
+    over.done(std::move(over.findings));
+  }
+  void GiveUp(MonotonicTime now) {
+    std::vector<uint64_t> late;
+    for (const auto& [id, question] : questions_) {
+      if (rounds_.at(question.round).until <= now) late.push_back(id);
+    }
+    for (uint64_t id : late) {
+      const Duration patience = rounds_.at(questions_.at(id).round).patience;
+      Close(id,
+            "did not answer within " +
+                std::to_string(std::chrono::duration_cast<std::chrono::seconds>(patience).count()) +
+                " s");
+    }
+  }
+
+  Node& node_;
+  const std::chrono::seconds patience_;
+  uint64_t next_;
+  std::map<uint64_t, Round> rounds_;
+  std::map<uint64_t, Question> questions_;  // By the id that agents echo.
+};
+
+}  // namespace assent::coordinator

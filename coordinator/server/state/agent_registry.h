@@ -1,0 +1,107 @@
+// The agents that are connected now: who serves which resource, and what has gathered to be said to
+// each. Belongs to the driver; knows nothing of transactions.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "base/clock.h"
+#include "coordinator/server/driver/events.h"
+#include "coordinator/server/state/limits.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class AgentRegistry {
+ public:
+  struct Link {
+    LinkId id = 0;
+    AgentHello hello;
+    std::shared_ptr<AgentOutbox> outbox;  // See LinkOpened.
+    MonotonicTime since{};
+    AgentOutput gathered;
+    std::map<std::string, std::string> troubles{};  // By resource: what keeps the agent from it.
+    std::set<std::string> app_finished{};           // Already sent as AgentOutput::app_finished.
+
+    bool Serves(const std::string& resource) const;
+    void Hear(const link::ResourceTrouble& trouble);
+  };
+
+  explicit AgentRegistry(const Limits& limits) : limits_(limits) {}
+
+  // Takes the agent in, replacing an older link of it; or says why not:
+  //   INVALID_ARGUMENT     the hello makes no sense; the message names the field.
+  //   FAILED_PRECONDITION  pinned to another cluster, or a resource has another identity elsewhere.
+  //   ALREADY_EXISTS       another live agent has this id.
+  //   RESOURCE_EXHAUSTED   agents_max, resources_per_agent_max.
+  std::optional<Refusal> Open(const LinkOpened& opened, const GroupStart& group, MonotonicTime now);
+  // The link's hello, if it was open.
+  std::optional<AgentHello> Close(LinkId link);
+  void CloseAll(const Status& why);
+
+  Link* Find(LinkId link);
+  Link* FindAgent(const std::string& agent_id);
+  bool IsLinked(const std::string& agent_id) const { return by_agent_.contains(agent_id); }
+  // A link to an agent that serves `resource`: `preferred` if it is among them.
+  Link* Serving(const std::string& resource, const std::string& preferred);
+  // Links that serve `resource`, oldest first.
+  const std::vector<LinkId>& ServingLinks(const std::string& resource) const;
+  // The one agent that serves `resource`; null if there are none or several.
+  Link* OnlyOneServing(const std::string& resource);
+  // The agent of this incarnation, if it serves `resource`.
+  Link* FindIncarnation(const std::string& resource, uint64_t incarnation);
+  std::map<LinkId, Link>& links() { return links_; }
+  const std::map<LinkId, Link>& links() const { return links_; }
+
+  // What any agent has said of the resource since the start; null if none did.
+  const ServedResource* Known(const std::string& resource) const;
+  // As described by the agent that Serving() picks, or else as Known().
+  const ServedResource* AsServed(const std::string& resource) const;
+  uint32_t AgentsOf(const std::string& resource) const;
+  // The agents that have served it since the start, connected or not; at most agents_max.
+  std::set<std::string> EverServing(const std::string& resource) const;
+  // Who served it last; empty: nobody since the start.
+  const std::string& LastAgentOf(const std::string& resource) const;
+  // What agents have named, until CatalogKeeper finds it in the replicated catalog.
+  ResourceCatalog& unrecorded() { return unrecorded_; }
+  const ResourceCatalog& unrecorded() const { return unrecorded_; }
+  // Forgets what an operator has removed from the catalog, unless its agent is connected.
+  void Removed(const CatalogChange& change);
+
+  // Keeps new branches from the agent until then, unless it starts anew.
+  void Drain(uint64_t incarnation, MonotonicTime until);
+  void ClearDrains() { drained_.clear(); }
+  bool IsDrained(uint64_t incarnation, MonotonicTime now) const;
+  bool IsDrained(const Link& link, MonotonicTime now) const {
+    return IsDrained(link.hello.incarnation, now);
+  }
+
+  // Tells the agents of the resource, once each, that applications commit branches there.
+  void NoteAppFinished(const std::string& resource);
+
+  // Sends what has gathered.
+  void Flush();
+
+ private:
+  std::optional<Refusal> CheckHello(const AgentHello& hello, const GroupStart& group) const;
+  void Sight(const AgentHello& hello);
+  std::optional<Refusal> CheckIdentities(const AgentHello& hello) const;
+
+  const Limits& limits_;
+  std::map<LinkId, Link> links_;
+  std::unordered_map<std::string, LinkId> by_agent_;
+  std::unordered_map<std::string, std::vector<LinkId>> by_resource_;
+  std::map<std::string, ServedResource> known_;
+  ResourceCatalog unrecorded_;
+  std::map<std::string, std::set<std::string>> ever_serving_;
+  std::map<std::string, std::string> served_by_;  // The last agent of each that is known.
+  std::map<uint64_t, MonotonicTime> drained_;     // By the agent's incarnation.
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,107 @@
+// What the driver counts for monitors. The driver thread writes, anybody reads at any moment: all
+// of it is relaxed atomics (base/metrics), so a scrape costs the driver nothing. metrics_page.h has
+// the names under which it is exposed.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <unordered_map>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/metrics/counter.h"
+#include "base/metrics/gauges_by_label.h"
+#include "base/metrics/histogram.h"
+#include "base/status.h"
+#include "coordinator/core/commit_protocol.h"
+#include "coordinator/core/decision_table.h"
+#include "coordinator/core/phase_two.h"
+#include "coordinator/server/state/phase_metrics.h"
+
+namespace assent::coordinator {
+
+struct DriverMetrics {
+  // ---- Transactions
+  metrics::Counter begun;
+  metrics::Counter committed;
+  metrics::Counter read_only;  // Committed without a record: no branch wrote.
+  metrics::Counter aborted;
+  metrics::Counter unused;   // Begun ahead, and given back.
+  metrics::Counter unknown;  // Alive when leadership was lost: the next leader's log tells.
+  std::array<metrics::Counter, 1 + static_cast<size_t>(AbortCause::kSelfDeadlock)> aborted_by_cause;
+  metrics::Counter ballots;  // Of three-phase commits, above the first.
+  metrics::Gauge live;
+  metrics::Gauge unfinished;
+  metrics::Gauge heuristic_unfinished;
+  metrics::Gauge strays;
+  metrics::GaugesByLabel in_doubt;  // By resource.
+  // Since when the oldest of them waits, in nanoseconds of the monotonic clock; 0: none does.
+  metrics::GaugesByLabel in_doubt_since;
+  metrics::Histogram commit_seconds;
+  metrics::Histogram apply_seconds;
+  PhaseMetrics phases;
+  std::array<metrics::Counter, 1 + static_cast<size_t>(BranchEnd::kHazard)> heuristics;
+
+  // ---- Named locks
+  metrics::Gauge locks_held;
+  metrics::Gauge lock_waiters;
+  metrics::Counter leases_ended;  // With locks that were lost.
+
+  // ---- The log
+  std::array<metrics::Counter, std::variant_size_v<Record>> proposals;  // By kind of record.
+  metrics::Gauge proposals_waiting;
+
+  // ---- The node
+  metrics::Gauge term;
+  metrics::Gauge leading;         // 1: it leads, and has applied its own term's entry.
+  metrics::Gauge begins;          // 1: it does, and takes new transactions. Not exposed.
+  metrics::Gauge leader_reading;  // 1: it leads, and has not yet.
+  metrics::Gauge following;       // 1: it does not lead, and knows who does.
+  metrics::Gauge agents;
+  metrics::GaugesByLabel agents_of;  // By resource: who are linked and serve it.
+  std::array<metrics::Counter, 1 + static_cast<size_t>(Code::kUnauthenticated)> agents_refused;
+
+  // `commit_asked`: when Commit came, if it did.
+  void Settled(const Settle& settle, std::optional<MonotonicTime> commit_asked, MonotonicTime now);
+  void Proposed(const Record& record);
+  // So many more branches wait since then, of those whose oldest `oldest` tells.
+  void Wait(metrics::Gauge& oldest, MonotonicTime since, int64_t more);
+
+ private:
+  // The driver thread only: how many wait since when.
+  std::unordered_map<const metrics::Gauge*, std::map<MonotonicTime, int64_t>> waiting_;
+};
+
+// What one transaction in phase two adds to the gauges of its kind: takes it back when it dies,
+// wherever that happens. Driver thread only.
+class PhaseTwoShare {
+ public:
+  PhaseTwoShare() = default;
+  PhaseTwoShare(PhaseTwoShare&& other) noexcept
+      : metrics_(other.metrics_), since_(other.since_), counted_(std::move(other.counted_)) {}
+  PhaseTwoShare& operator=(PhaseTwoShare&&) = delete;
+  ~PhaseTwoShare() { Count(-1); }
+
+  // After each step of `core`, whose branches wait since `since`, always the same. `metrics` must
+  // outlive this object.
+  void Update(const PhaseTwo& core, MonotonicTime since, DriverMetrics& metrics);
+
+ private:
+  struct Unit {
+    metrics::Gauge* gauge = nullptr;
+    metrics::Gauge* oldest = nullptr;  // Of DriverMetrics::in_doubt_since; null: none.
+    bool operator==(const Unit&) const = default;
+  };
+  void Count(int64_t one);
+
+  DriverMetrics* metrics_ = nullptr;
+  MonotonicTime since_{};
+  std::vector<Unit> counted_;
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,21 @@
+// What a driver can reach of the other groups of coordinators that its node is a member of.
+#pragma once
+
+#include <cstdint>
+
+#include "coordinator/server/driver/events.h"
+#include "coordinator/server/state/left_keys.h"
+
+namespace assent::coordinator {
+
+// Thread-safe; never blocks.
+class OtherGroups {
+ public:
+  virtual ~OtherGroups() = default;
+  // To the drivers that it is meant for, as far as they are open here.
+  virtual void Pass(const NoteHeard& heard) = 0;
+  // Null: that group is not open here yet.
+  virtual const LeftKeys* KeysLeftIn(uint32_t group) const = 0;
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,56 @@
+// Transactions that are over, for people who ask why one was slow or was rolled back: the slowest
+// commits of the last hour, and the last aborted transactions. In memory alone, at the node that
+// decided them.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <vector>
+
+#include "base/clock.h"
+#include "coordinator/core/timeline.h"
+#include "coordinator/server/driver/events.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe.
+class PastTransactions {
+ public:
+  // Of each kind. What is more makes room: the fastest, and the oldest.
+  static constexpr size_t kCountMax = 100;
+  static constexpr size_t kBytesMax = 512 << 10;
+  static constexpr std::chrono::hours kSlowFor{1};
+
+  // Whether a commit that is over now belongs to the slowest, counted from Commit. Asked for each,
+  // so it costs no more than a comparison.
+  bool IsSlow(const Phases& took, MonotonicTime now) const {
+    return slow_.empty() || slow_.size() < kCountMax || took.commit() > slow_.back().took ||
+           now - oldest_slow_ > kSlowFor;
+  }
+  // Their `times` tell when they ended.
+  void AddSlow(TransactionView view);
+  void AddAborted(TransactionView view);
+
+  // Null if it is not remembered.
+  const TransactionView* Find(const Gtrid& gtrid) const;
+  // At most `limit` of each, slowest first and newest first.
+  PastAnswer Show(size_t limit, MonotonicTime now) const;
+
+ private:
+  struct Kept {
+    TransactionView view;
+    Duration took{};
+    size_t bytes = 0;
+  };
+
+  static Kept Make(TransactionView view);
+  void DropOldSlow(MonotonicTime now);
+
+  std::vector<Kept> slow_;    // The slowest first.
+  std::deque<Kept> aborted_;  // The newest first.
+  size_t slow_bytes_ = 0;
+  size_t aborted_bytes_ = 0;
+  MonotonicTime oldest_slow_{};
+};
+
+}  // namespace assent::coordinator

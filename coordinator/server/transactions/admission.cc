@@ -1,0 +1,166 @@
+#include "coordinator/server/transactions/admission.h"
+
+#include <algorithm>
+
+#include "adapters/common/kinds.h"
+#include "base/mutant.h"
+
+namespace assent::coordinator {
+namespace {
+
+constexpr uint32_t kFullRetryMs = 200;
+constexpr uint32_t kKeysRetryMs = 60'000;
+constexpr uint32_t kPausedRetryMs = 500;
+// Without a complete catalog, a new leader knows a resource only once its agent has reconnected.
+constexpr std::chrono::seconds kAgentsReconnect{5};
+
+// For a resource that no agent has served at this node.
+Refusal WhyUnserved(const Node& node, const std::string& resource) {
+  const bool may_return =
+      node.now - node.ready_at < kAgentsReconnect && !node.WhyCatalogIncomplete().empty();
+  if (!node.HasResource(resource) && !may_return) return node.UnknownResource(resource);
+  std::string why = "no agent has connected to this leader for it yet";
+  for (const auto& [id, link] : node.agents.links()) {
+    if (std::ranges::count(link.hello.configured, resource) == 0) continue;
+    why = "agent " + link.hello.agent_id + " can't serve it yet";
+  }
+  return {ResourceExhausted("resource '" + resource + "': " + why +
+                            "; retry, or run `assentctl doctor`"),
+          Reason::kLimit, kFullRetryMs};
+}
+
+std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
+  const ServedResource* known = node.agents.Known(asked.resource);
+  if (known == nullptr) return WhyUnserved(node, asked.resource);
+  if (auto refusal =
+          WhyNotNewBranch(node, asked.resource, node.agents.OnlyOneServing(asked.resource))) {
+    return refusal;
+  }
+  // Where a setting ties branches to sessions, the agent looks.
+  const adapters::Kind* kind = adapters::FindKind(known->kind);
+  if (asked.app_held && asked.app_held->connection_id.empty() && kind != nullptr &&
+      kind->always_ties_prepared) {
+    return Refusal{
+        InvalidArgument("resource " + asked.resource + ": app_held needs connection_id, since " +
+                        std::string(kind->product) + " ties a prepared branch to its session: " +
+                        std::string(kind->session_id_sql) + " names it")};
+  }
+  return std::nullopt;
+}
+
+// What a branch of a three-phase commit needs beside.
+std::optional<Refusal> WhyNotVoter(const Node& node, const BranchAsked& asked) {
+  if (asked.app_held) {
+    return Refusal{InvalidArgument("resource " + asked.resource +
+                                   ": a three-phase commit takes no app-held branches: let its "
+                                   "agent hold the branch, or begin with two-phase commit")};
+  }
+  for (const auto& [id, link] : node.agents.links()) {
+    if (!link.Serves(asked.resource)) continue;
+    if (auto refusal = WhyNotVoter(link, asked.resource)) return refusal;
+  }
+  return std::nullopt;
+}
+
+std::optional<Refusal> WhyNotKey(const Node& node, const LiveLoad& live,
+                                 const std::string& client_key) {
+  if (auto it = live.client_keys.find(client_key);
+      it != live.client_keys.end() && !MutantOn(Mutant::kKeyTwice)) {
+    return Refusal{
+        AlreadyExists("client_key '" + client_key + "' is in use by the live transaction " +
+                      ToString(it->second) + ": end that one, or wait for its deadline"),
+        Reason::kKeyInUse, kFullRetryMs, ToString(it->second)};
+  }
+  // Live ones count too: each of them may become a kept key.
+  const size_t keys_max = node.limits.table.keys_max;
+  if (node.table.KeysFull() ||
+      node.table.state().keys.size() + live.client_keys.size() >= keys_max) {
+    return Refusal{ResourceExhausted("client_keys_max (" + std::to_string(keys_max) +
+                                     ") client keys are kept: retry when older ones have expired, "
+                                     "or begin without a key"),
+                   Reason::kLimit,
+                   kKeysRetryMs,
+                   {}};
+  }
+  return std::nullopt;
+}
+
+// One client that begins and never ends must not shut out all others: where it has used up the
+// limit, those that have less than their share may take a tenth more.
+std::optional<Refusal> WhyNotOneMore(const Limits& limits, const LiveLoad& live,
+                                     const std::string& client) {
+  const size_t most = limits.live_transactions_max;
+  if (live.transactions < most) return std::nullopt;
+  const size_t reserve = (most + 9) / 10;
+  if (live.transactions < most + reserve && live.shares.IsBelowShare(client, most)) {
+    return std::nullopt;
+  }
+  return Refusal{
+      ResourceExhausted("live_transactions_max (" + std::to_string(most) +
+                        ") transactions are alive, " + std::to_string(live.shares.Of(client)) +
+                        " of them begun from here: end some, or retry later"),
+      Reason::kLimit,
+      kFullRetryMs,
+      {}};
+}
+
+}  // namespace
+
+// A limit, to clients: they wait, and try again.
+std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& resource,
+                                       const AgentRegistry::Link* link) {
+  if (const acts::Act* pause = node.table.state().acts.FindPause(resource)) {
+    return Refusal{ResourceExhausted("resource " + resource + " is paused by " + pause->who +
+                                     (pause->reason.empty() ? "" : " (" + pause->reason + ")") +
+                                     ": retry later"),
+                   Reason::kLimit,
+                   kPausedRetryMs,
+                   {}};
+  }
+  if (link != nullptr && node.agents.IsDrained(*link, node.now)) {
+    return Refusal{ResourceExhausted("agent " + link->hello.agent_id + " of resource " + resource +
+                                     " is about to be stopped: retry later"),
+                   Reason::kLimit,
+                   kPausedRetryMs,
+                   {}};
+  }
+  return std::nullopt;
+}
+
+std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::string& resource) {
+  if (!link.hello.voter_address.empty()) return std::nullopt;
+  return Refusal{FailedPrecondition(
+      "agent " + link.hello.agent_id + " of resource " + resource +
+      " takes part in no three-phase commit: set voter_listen in its configuration (an older "
+      "agent has to be upgraded first), or begin with two-phase commit")};
+}
+
+std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const BeginCall& call) {
+  const Limits& limits = node.limits;
+  if (call.timeout > limits.transaction_timeout_max) {
+    auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(call.timeout).count();
+    return Refusal{InvalidArgument(
+        "timeout_ms " + std::to_string(ms) + " is more than transaction_timeout_max_ms (" +
+        std::to_string(limits.transaction_timeout_max.count()) + "): ask for less")};
+  }
+  if (auto refusal = WhyNotOneMore(limits, live, call.from)) return refusal;
+  if (call.mode == Mode::kQuorum && !limits.three_phase) {
+    return Refusal{FailedPrecondition(
+        "protocol THREE_PHASE: three_phase is false on this coordinator; set it on every node of "
+        "the group, or begin with two-phase commit")};
+  }
+  if (call.branches.size() > kBranchesMax) {
+    return Refusal{InvalidArgument("branches has " + std::to_string(call.branches.size()) +
+                                   " entries, at most " + std::to_string(kBranchesMax) +
+                                   " branches can make one transaction")};
+  }
+  for (const BranchAsked& asked : call.branches) {
+    if (auto refusal = WhyNotBranch(node, asked)) return refusal;
+    if (call.mode != Mode::kQuorum) continue;
+    if (auto refusal = WhyNotVoter(node, asked)) return refusal;
+  }
+  if (call.client_key.empty()) return std::nullopt;
+  return WhyNotKey(node, live, call.client_key);
+}
+
+}  // namespace assent::coordinator

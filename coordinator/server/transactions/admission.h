@@ -1,0 +1,28 @@
+// Whether a transaction may begin now.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <unordered_map>
+
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/client_shares.h"
+
+namespace assent::coordinator {
+
+// What is alive.
+struct LiveLoad {
+  size_t transactions = 0;
+  const std::unordered_map<std::string, Gtrid>& client_keys;
+  const ClientShares& shares;
+};
+
+// Nothing: it may.
+std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const BeginCall& call);
+// The same for a new branch at this agent; null: whichever will hold it.
+std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& resource,
+                                       const AgentRegistry::Link* link);
+// The same for a branch of a three-phase commit that this agent holds.
+std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::string& resource);
+
+}  // namespace assent::coordinator

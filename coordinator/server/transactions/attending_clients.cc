@@ -1,0 +1,37 @@
+#include "coordinator/server/transactions/attending_clients.h"
+
+#include <utility>
+
+namespace assent::coordinator {
+
+void AttendingClients::Take(ClientCame& event) {
+  if (event.end && !node_.Ready()) return event.end(node_.NotLeading());
+  // One that another group's leader of this node has kept open is known here.
+  if (!connections_.contains(event.connection)) attendance_.Came(event.client);
+  if (event.kept) event.kept();
+  connections_[event.connection] = {event.client, std::move(event.end)};
+}
+
+void AttendingClients::Take(const ClientWent& event) {
+  const auto gone = connections_.extract(event.connection);
+  if (gone.empty()) return;  // It was refused, or dismissed.
+  if (const auto due = attendance_.Went(gone.mapped().client, node_.now)) {
+    node_.timers.Add(*due, {TimerKind::kClientGrace, {}});
+  }
+}
+
+void AttendingClients::LookForVanished() {
+  for (const uint64_t client : attendance_.TakeVanished(node_.now)) live_.ClientVanished(client);
+}
+
+void AttendingClients::Dismiss(const Refusal& why) {
+  std::erase_if(connections_, [&](const auto& one) {
+    const Connection& connection = one.second;
+    if (!connection.end) return false;
+    attendance_.Dismissed(connection.client);
+    connection.end(why);
+    return true;
+  });
+}
+
+}  // namespace assent::coordinator

@@ -1,0 +1,441 @@
+#include "coordinator/server/transactions/finishing_transactions.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/failpoint.h"
+#include "base/log/log.h"
+#include "coordinator/core/commit_protocol.h"
+#include "coordinator/server/transactions/log_time.h"
+#include "coordinator/server/transactions/transaction_views.h"
+
+namespace assent::coordinator {
+
+void FinishingTransactions::Begin(const DecisionTable::Unfinished& entry,
+                                  std::optional<Origin> origin) {
+  const Gtrid gtrid = entry.decision.gtrid;
+  if (all_.contains(gtrid)) return;
+  const std::map<uint32_t, AppHeld> none;
+  PhaseTwo core(entry.decision, origin ? origin->app_held : none);
+  Start(all_.emplace(gtrid, Transaction{.core = std::move(core)}).first->second, entry.heuristics,
+        std::move(origin));
+}
+
+void FinishingTransactions::BeginDecided(const Decision& voters, bool commit, bool on_record,
+                                         std::optional<Origin> origin) {
+  if (all_.contains(voters.gtrid)) return;
+  Transaction& transaction =
+      all_.emplace(voters.gtrid, Transaction{.core = PhaseTwo(voters, {}, commit)}).first->second;
+  transaction.unrecorded = !on_record;
+  if (!on_record) {
+    // Whoever uses the client key next has to meet this record, not precede it.
+    ProposeOutcome(transaction, voters.client_key.empty());
+    // Where no next record comes, it goes alone.
+    RecordIn(voters.gtrid, node_.limits.end_delay);
+  }
+  Start(transaction, {}, std::move(origin));
+}
+
+void FinishingTransactions::Start(Transaction& transaction, const std::vector<Heuristic>& known,
+                                  std::optional<Origin> origin) {
+  const Gtrid gtrid = transaction.core.decision().gtrid;
+  transaction.told_since = transaction.times.decided = node_.now;
+  if (!origin.has_value()) {
+    // Records of older versions have no time, and the ticks give a lower bound.
+    const Duration recorded = AgeOfLogTime(node_, transaction.core.decision().at_ms);
+    const Duration ticked = node_.limits.tick * node_.table.TicksSince(gtrid).value_or(0);
+    transaction.times.decided -= recorded > Duration::zero() ? recorded : ticked;
+  }
+  transaction.times.begun = transaction.times.decided;
+  transaction.resend = node_.limits.resend;
+  transaction.recovering = !origin.has_value();
+  transaction.label = transaction.core.decision().label;
+  if (origin.has_value()) {
+    transaction.times = origin->times;
+    transaction.label = std::move(origin->label);
+    transaction.trace = origin->trace;
+    transaction.readers = std::move(origin->readers);
+    transaction.waiters = std::move(origin->waiters);
+    transaction.holders = std::move(origin->holders);
+  }
+  for (const Heuristic& record : known) {
+    Deliver(gtrid, HeuristicLogged{record.gid, record.end, record.detail});
+  }
+  Deliver(gtrid, StartPhaseTwo{});
+  if (!transaction.waiters.empty()) {
+    transaction.apply_timer =
+        node_.timers.Add(node_.now + node_.limits.apply_wait, {TimerKind::kApplyWait, gtrid});
+  }
+  if (transaction.core.AwaitsAgents()) {
+    transaction.resend_timer =
+        node_.timers.Add(node_.now + transaction.resend, {TimerKind::kResend, gtrid});
+  }
+}
+
+// Nobody waits for this record: it only spares a later leader the question.
+void FinishingTransactions::ProposeOutcome(const Transaction& transaction, bool with_next) {
+  Decision decision = transaction.core.decision();
+  decision.at_ms = LogTimeNow(node_);
+  const Record record =
+      transaction.core.commits() ? Record(decision) : Record(AbortDecision{decision.gtrid});
+  node_.Propose(record, node_.term, OutcomeProposal{decision.gtrid}, with_next);
+}
+
+void FinishingTransactions::Recorded(const Gtrid& gtrid) {
+  Transaction* transaction = Mine(gtrid);
+  if (transaction == nullptr || !std::exchange(transaction->unrecorded, false)) return;
+  if (std::exchange(transaction->end_due, false)) ends_.Add(gtrid);
+}
+
+void FinishingTransactions::RecordIn(const Gtrid& gtrid, Duration delay) {
+  if (Mine(gtrid) == nullptr) return;
+  node_.timers.Add(node_.now + delay, {TimerKind::kRetryOutcome, gtrid});
+}
+
+void FinishingTransactions::RetryOutcome(const Gtrid& gtrid) {
+  const Transaction* transaction = Mine(gtrid);
+  if (transaction != nullptr && transaction->unrecorded && node_.Ready()) {
+    ProposeOutcome(*transaction, /*with_next=*/false);
+  }
+}
+
+FinishingTransactions::Transaction* FinishingTransactions::Mine(const Gtrid& gtrid) {
+  auto it = all_.find(gtrid);
+  return it == all_.end() ? nullptr : &it->second;
+}
+
+const FinishingTransactions::Transaction* FinishingTransactions::Find(const Gtrid& gtrid) const {
+  auto it = all_.find(gtrid);
+  return it == all_.end() ? nullptr : &it->second;
+}
+
+void FinishingTransactions::Deliver(const Gtrid& gtrid, const PhaseTwoEvent& event) {
+  Transaction* transaction = Mine(gtrid);
+  if (transaction == nullptr) return;  // Ended: a late message.
+  const std::vector<PhaseTwoAction> actions = transaction->core.Step(event);
+  NoteEnds(*transaction);
+  for (const PhaseTwoAction& action : actions) {
+    std::visit([&](const auto& a) { Perform(*transaction, a); }, action);
+  }
+  transaction->share.Update(transaction->core, transaction->times.decided, node_.metrics);
+}
+
+void FinishingTransactions::NoteEnds(Transaction& transaction) {
+  for (const PhaseTwo::Branch& branch : transaction.core.branches()) {
+    const Bqual& bqual = branch.decided.bqual;
+    if (branch.phase == PhaseTwo::BranchPhase::kPending) continue;
+    if (bqual.branch >= transaction.holders.size()) continue;
+    BranchTimeline& times = transaction.holders[bqual.branch].times;
+    if (IsSet(times.ended)) continue;
+    times.ended = node_.now;
+    if (!transaction.core.commits()) continue;
+    node_.metrics.phases.apply.Of(bqual.resource).Observe(times.ended - transaction.told_since);
+  }
+}
+
+void FinishingTransactions::Perform(Transaction& transaction, const SendFinish& action) {
+  AgentRegistry::Link* link = LinkFor(transaction, action.gid.bqual);
+  // Without one, the agent is told as soon as it says hello.
+  if (link == nullptr) return;
+  link->gathered.finishes.push_back({.gid = action.gid,
+                                     .commit = action.commit,
+                                     .evidence = action.evidence,
+                                     .app_held = node_.NewsOf(action.app_held)});
+}
+
+// No agent has looked, nor been told since.
+bool FinishingTransactions::VotedItself(const Transaction& transaction, const Bqual& bqual) {
+  return bqual.branch < transaction.holders.size() &&
+         transaction.holders[bqual.branch].agent_id.empty();
+}
+
+// Whoever held the session comes first: the branch may still be tied to it.
+AgentRegistry::Link* FinishingTransactions::LinkFor(const Transaction& transaction,
+                                                    const Bqual& bqual) {
+  if (bqual.mode == Mode::kQuorum) {
+    for (const DecidedBranch& branch : transaction.core.decision().branches) {
+      if (branch.bqual == bqual) return node_.agents.FindAgent(branch.agent);
+    }
+  }
+  static const std::string kNobody;
+  const bool known = bqual.branch < transaction.holders.size();
+  return node_.agents.Serving(bqual.resource,
+                              known ? transaction.holders[bqual.branch].agent_id : kNobody);
+}
+
+void FinishingTransactions::Perform(Transaction& transaction, const AwaitApplication&) {
+  transaction.grace_timer =
+      node_.timers.Add(node_.now + node_.limits.finish_grace,
+                       {TimerKind::kFinishGrace, transaction.core.decision().gtrid});
+  AnswerWaiters(transaction);
+}
+
+void FinishingTransactions::Perform(Transaction& transaction, const ProposeHeuristic& action) {
+  // It belongs to the outcome, and counts as a stray before that.
+  if (transaction.unrecorded) ProposeOutcome(transaction, /*with_next=*/false);
+  Heuristic record{.gid = action.gid, .end = action.end, .detail = action.detail};
+  node_.Propose(record, node_.term, HeuristicProposal{record});
+}
+
+void FinishingTransactions::Perform(Transaction& transaction, const ProposeEnd&) {
+  if (transaction.unrecorded) {
+    transaction.end_due = true;
+  } else {
+    ends_.Add(transaction.core.decision().gtrid);
+  }
+}
+
+// The whole transaction, to those who draw it.
+void FinishingTransactions::GiveTraced(Transaction& transaction) {
+  TransactionView view = ViewOf(node_, *this, transaction);
+  view.state = ViewState::kEnded;
+  if (!transaction.core.commits()) view.abort = node_.aborts.Of(view.gtrid);
+  std::move(transaction.readers.begin(), transaction.readers.end(),
+            std::back_inserter(view.branches));
+  transaction.readers.clear();
+  node_.take_traced(std::move(view));
+}
+
+void FinishingTransactions::Perform(Transaction& transaction, const Applied& action) {
+  transaction.times.ended = node_.now;
+  if (transaction.trace && transaction.trace->recorded) GiveTraced(transaction);
+  if (action.applied && transaction.core.commits()) {
+    node_.metrics.apply_seconds.Observe(node_.now - transaction.told_since);
+    // Of one that this node found on record it has seen the end alone.
+    const bool whole = IsSet(transaction.times.commit_asked);
+    if (whole && node_.past.IsSlow(PhasesOf(transaction.times, node_.now), node_.now)) {
+      TransactionView view = ViewOf(node_, *this, transaction);
+      view.state = ViewState::kEnded;
+      node_.past.AddSlow(std::move(view));
+    }
+  }
+  if (transaction.recovering) {
+    LogInfo("recovered", {{"gtrid", ToString(transaction.core.decision().gtrid)},
+                          {"trace_id", TraceIdOf(transaction.trace)},
+                          {"outcome", transaction.core.commits() ? "committed" : "aborted"},
+                          {"heuristic", !action.applied}});
+  }
+  node_.timers.Cancel(std::exchange(transaction.grace_timer, std::nullopt));
+  node_.timers.Cancel(std::exchange(transaction.resend_timer, std::nullopt));
+  AnswerWaiters(transaction);
+}
+
+void FinishingTransactions::Perform(Transaction& transaction, const ForgetAtAgent& action) {
+  AgentRegistry::Link* link = LinkFor(transaction, action.gid.bqual);
+  if (link != nullptr) link->gathered.forget.push_back(action.gid);
+}
+
+// ---- What agents say ----------------------------------------------------------------------------
+
+void FinishingTransactions::Report(const std::string& agent_id, const FinishReported& report) {
+  const Gid& gid = report.gid;
+  const bool commit = Mine(gid.gtrid)->core.commits();
+  BranchEnd end = BranchEnd::kHazard;
+  switch (report.state) {
+    case BranchState::kCommitting:
+      Deliver(gid.gtrid, BranchWaits{gid, report.detail});
+      return;
+    case BranchState::kOpen:
+    case BranchState::kPreparing:
+    case BranchState::kPrepared:
+    case BranchState::kReadOnly:
+    case BranchState::kFailed:
+      return;  // Says nothing about phase two.
+    // An end that goes against the decision is never silent, whatever the agent calls it.
+    case BranchState::kCommitted:
+    case BranchState::kHeuristicCommit:
+      end = commit ? BranchEnd::kCommitted : BranchEnd::kHeuristicCommit;
+      break;
+    case BranchState::kRolledBack:
+    case BranchState::kHeuristicRollback:
+      end = commit ? BranchEnd::kHeuristicRollback : BranchEnd::kRolledBack;
+      break;
+    case BranchState::kHazard:
+      break;
+  }
+  ASSENT_FAILPOINT("coord.done.before");
+  if (Transaction* transaction = Mine(gid.gtrid); gid.bqual.branch < kBranchesMax) {
+    std::vector<BranchHolder>& holders = transaction->holders;
+    if (holders.size() <= gid.bqual.branch) holders.resize(gid.bqual.branch + 1);
+    holders[gid.bqual.branch].agent_id = agent_id;
+  }
+  Deliver(gid.gtrid, BranchEnded{gid, end, report.detail});
+  ASSENT_FAILPOINT("coord.done.after");
+}
+
+void FinishingTransactions::ResumeWith(const AgentRegistry::Link& link) {
+  std::vector<Gtrid> unfinished;
+  for (const auto& [gtrid, transaction] : all_) {
+    if (!transaction.core.Pending().empty()) unfinished.push_back(gtrid);
+  }
+  for (const Gtrid& gtrid : unfinished) {
+    for (const ServedResource& served : link.hello.resources) {
+      Deliver(gtrid, TellAgain{served.name});
+    }
+  }
+}
+
+// ---- What clients hear --------------------------------------------------------------------------
+
+CommitAnswer FinishingTransactions::AnswerOf(const Transaction& transaction) const {
+  CommitAnswer answer{.outcome = Outcome::kCommitted,
+                      .applied = transaction.core.AllDone(),
+                      .heuristic = transaction.core.HasHeuristic()};
+  if (!transaction.core.commits()) {
+    answer.outcome = Outcome::kAborted;
+    answer.applied = false;
+    answer.abort = node_.aborts.Of(transaction.core.decision().gtrid);
+    return answer;
+  }
+  for (const PhaseTwo::Branch& branch : transaction.core.branches()) {
+    if (branch.phase != PhaseTwo::BranchPhase::kPending) continue;
+    const Gid gid{transaction.core.decision().gtrid, branch.decided.bqual};
+    answer.pending.push_back({gid, WaitsFor(transaction, branch), branch.left_to_app});
+    if (branch.left_to_app && !VotedItself(transaction, gid.bqual)) {
+      answer.pending.back().later_evidence = node_.LaterEvidenceOf(gid, branch.decided.evidence);
+    }
+  }
+  return answer;
+}
+
+std::string FinishingTransactions::WaitsFor(const Transaction& transaction,
+                                            const PhaseTwo::Branch& branch) const {
+  if (branch.left_to_app) {
+    const Duration left =
+        transaction.grace_timer ? transaction.grace_timer->first - node_.now : Duration{};
+    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
+    return "left to the application, which commits and reports it, for " + std::to_string(ms) +
+           " ms more";
+  }
+  const std::string& resource = branch.decided.bqual.resource;
+  if (node_.agents.AgentsOf(resource) == 0) {
+    for (const auto& [id, link] : node_.agents.links()) {
+      const auto trouble = link.troubles.find(resource);
+      if (trouble != link.troubles.end())
+        return "agent " + link.hello.agent_id + ": " + trouble->second;
+    }
+    return "no agent of resource " + resource + " is connected";
+  }
+  return branch.detail.empty() ? "told to commit, not answered yet" : branch.detail;
+}
+
+void FinishingTransactions::Answer(CommitCall& call) {
+  Transaction& transaction = *Mine(call.gtrid);
+  if (!call.wait_for_applied || !transaction.core.commits() || transaction.core.Pending().empty() ||
+      transaction.core.AwaitsApplication() ||
+      transaction.waiters.size() >= node_.limits.waiters_max) {
+    call.reply(AnswerOf(transaction));
+    return;
+  }
+  transaction.waiters.push_back({true, std::move(call.reply)});
+  if (!transaction.apply_timer) {
+    transaction.apply_timer =
+        node_.timers.Add(node_.now + node_.limits.apply_wait, {TimerKind::kApplyWait, call.gtrid});
+  }
+}
+
+void FinishingTransactions::AnswerWaiters(Transaction& transaction) {
+  node_.timers.Cancel(std::exchange(transaction.apply_timer, std::nullopt));
+  if (transaction.waiters.empty()) return;
+  const CommitAnswer answer = AnswerOf(transaction);
+  for (const CommitWaiter& waiter : std::exchange(transaction.waiters, {})) waiter.Say(answer);
+}
+
+void FinishingTransactions::AnswerAllWaiters() {
+  for (auto& [gtrid, transaction] : all_) AnswerWaiters(transaction);
+}
+
+// ---- Timers -------------------------------------------------------------------------------------
+
+void FinishingTransactions::ApplyWaited(const Gtrid& gtrid) {
+  if (Transaction* transaction = Mine(gtrid)) AnswerWaiters(*transaction);
+}
+
+// The application was silent for finish_grace: from here on its branches are the agents', as any.
+void FinishingTransactions::GracePassed(const Gtrid& gtrid) {
+  Transaction* transaction = Mine(gtrid);
+  if (transaction == nullptr) return;
+  transaction->grace_timer.reset();
+  LogDebug("application_silent",
+           {{"gtrid", ToString(gtrid)}, {"trace_id", TraceIdOf(transaction->trace)}});
+  Deliver(gtrid, coordinator::GracePassed{});
+  // Counted anew: who was told just now is not to be told again a moment later.
+  node_.timers.Cancel(std::exchange(transaction->resend_timer, std::nullopt));
+  if (!transaction->core.AwaitsAgents()) return;
+  transaction->resend = node_.limits.resend;
+  transaction->resend_timer =
+      node_.timers.Add(node_.now + transaction->resend, {TimerKind::kResend, gtrid});
+}
+
+void FinishingTransactions::ResendDue(const Gtrid& gtrid) {
+  Transaction* transaction = Mine(gtrid);
+  if (transaction == nullptr) return;
+  transaction->resend_timer.reset();
+  // What is left to the application alone is nobody's delay yet.
+  if (!transaction->core.AwaitsAgents()) return;
+  if (!std::exchange(transaction->recovering, true) && transaction->core.commits()) {
+    CommitAnswer waits = AnswerOf(*transaction);
+    std::erase_if(waits.pending, [](const PendingBranch& branch) { return branch.yours; });
+    LogWarning("commit_pending", {{"gtrid", ToString(gtrid)},
+                                  {"trace_id", TraceIdOf(transaction->trace)},
+                                  {"branches", waits.pending.size()},
+                                  {"first", ToString(waits.pending.front().gid.bqual)},
+                                  {"reason", waits.pending.front().reason}});
+  }
+  transaction->resend = std::min<Duration>(transaction->resend * 2, node_.limits.resend_max);
+  transaction->resend_timer =
+      node_.timers.Add(node_.now + transaction->resend, {TimerKind::kResend, gtrid});
+  Deliver(gtrid, TellAgain{});
+}
+
+void FinishingTransactions::HeuristicRefused(const Gtrid& gtrid, Duration retry) {
+  Transaction* transaction = Mine(gtrid);
+  if (transaction == nullptr || transaction->heuristic_timer) return;
+  transaction->heuristic_timer =
+      node_.timers.Add(node_.now + retry, {TimerKind::kRetryHeuristic, gtrid});
+}
+
+void FinishingTransactions::RetryHeuristics(const Gtrid& gtrid) {
+  Transaction* transaction = Mine(gtrid);
+  if (transaction == nullptr) return;
+  transaction->heuristic_timer.reset();
+  // Reports that are not on record are proposed again by the core itself.
+  for (const PhaseTwo::Branch& branch : std::vector(transaction->core.branches())) {
+    if (branch.phase != PhaseTwo::BranchPhase::kHeuristicUnlogged) continue;
+    Deliver(gtrid, BranchEnded{{gtrid, branch.decided.bqual}, branch.end, branch.detail});
+  }
+}
+
+// ---- The end ------------------------------------------------------------------------------------
+
+void FinishingTransactions::Drop(const Gtrid& gtrid) {
+  auto it = all_.find(gtrid);
+  if (it == all_.end()) return;
+  Transaction& transaction = it->second;
+  for (const PhaseTwo::Branch& branch : transaction.core.branches()) {
+    // Its session has ended it as well: no agent has heard of it.
+    if (VotedItself(transaction, branch.decided.bqual)) continue;
+    Perform(transaction, ForgetAtAgent{{gtrid, branch.decided.bqual}});
+  }
+  AnswerWaiters(transaction);
+  CancelTimers(transaction);
+  all_.erase(it);
+}
+
+void FinishingTransactions::CancelTimers(const Transaction& transaction) {
+  node_.timers.Cancel(transaction.grace_timer);
+  node_.timers.Cancel(transaction.resend_timer);
+  node_.timers.Cancel(transaction.heuristic_timer);
+}
+
+void FinishingTransactions::Destroy() {
+  for (auto& [gtrid, transaction] : all_) {
+    AnswerWaiters(transaction);
+    CancelTimers(transaction);
+  }
+  all_.clear();
+  ends_.Clear();
+}
+
+}  // namespace assent::coordinator

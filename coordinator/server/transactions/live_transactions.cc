@@ -1,0 +1,794 @@
+#include "coordinator/server/transactions/live_transactions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/failpoint.h"
+#include "base/log/log.h"
+#include "base/mutant.h"
+#include "coordinator/core/three_phase.h"
+#include "coordinator/core/two_phase.h"
+#include "coordinator/server/transactions/admission.h"
+#include "coordinator/server/transactions/log_time.h"
+#include "coordinator/server/transactions/transaction_views.h"
+
+namespace assent::coordinator {
+namespace {
+
+constexpr uint32_t kLimitRetryMs = 200;
+// What is begun ahead is used within less than this, and has its whole time then.
+constexpr std::chrono::seconds kAhead{1};
+// Voters that have not answered are asked again after this, each time twice as late.
+constexpr std::chrono::milliseconds kAskAgain{100};
+constexpr std::chrono::milliseconds kAskAgainMax{2'000};
+
+std::string WhyRefused(RegistrationRefusal why, const Gtrid& gtrid) {
+  switch (why) {
+    case RegistrationRefusal::kNotActive:
+      return "transaction " + ToString(gtrid) +
+             " takes no more branches: Commit or Rollback has arrived";
+    case RegistrationRefusal::kTooManyBranches:
+      return "transaction " + ToString(gtrid) + " has " + std::to_string(kBranchesMax) +
+             " branches, the most that are allowed";
+    case RegistrationRefusal::kTooManyAttempts:
+      return "a branch of transaction " + ToString(gtrid) + " has had " +
+             std::to_string(kAttemptsMax) + " attempts, the most that are allowed";
+    case RegistrationRefusal::kUnknownBranch:
+      return "transaction " + ToString(gtrid) +
+             " has given out no such gid for this resource: `again` names the one that was to be "
+             "prepared";
+    case RegistrationRefusal::kAppHeld:
+      return "transaction " + ToString(gtrid) +
+             " is a three-phase commit, which takes no app-held branches: open the branch at its "
+             "agent, or begin with two-phase commit";
+  }
+  return "";
+}
+
+void HeldBy(const AgentRegistry::Link& link, BranchHolder& holder) {
+  holder.agent_id = link.hello.agent_id;
+  holder.incarnation = link.hello.incarnation;
+}
+
+// The round of the ballot in which its voters were asked last.
+uint32_t RoundOf(const CommitProtocol& core) {
+  const quorum::Proposer* proposer = ThreePhase::ProposerOf(core);
+  return proposer != nullptr ? proposer->ballot().round : 0;
+}
+
+// "12.3", of a phase.
+std::string Milliseconds(Duration took) {
+  const auto tenths = std::chrono::duration_cast<std::chrono::microseconds>(took).count() / 100;
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
+}
+
+// A client that does not know a cause takes the abort for one that would come again. All know the
+// refusal of a database that found a deadlock.
+std::optional<AbortReason> AsClientKnows(std::optional<AbortReason> reason, bool knows_deadlock) {
+  if (reason && reason->cause == AbortCause::kDeadlock && !knows_deadlock) {
+    reason->cause = AbortCause::kBranchVotedNo;
+  }
+  return reason;
+}
+
+void LogDecision(const LiveTransactions::Transaction& live, const Settle& settle) {
+  if (!LogEnabled(LogLevel::kInfo)) return;
+  const CommitProtocol& core = *live.core;
+  const Phases took = PhasesOf(live.times, live.times.decided);
+  if (settle.outcome == Outcome::kCommitted) {
+    LogInfo("decision", {{"gtrid", ToString(core.gtrid())},
+                         {"trace_id", TraceIdOf(live.trace)},
+                         {"outcome", "committed"},
+                         {"branches", core.branches().size()},
+                         {"read_only", settle.read_only},
+                         {"work_ms", Milliseconds(took.work)},
+                         {"prepare_ms", Milliseconds(took.prepare)},
+                         {"decide_ms", Milliseconds(took.decide)}});
+    return;
+  }
+  const AbortReason reason = settle.abort.value_or(AbortReason{});
+  LogInfo("decision", {{"gtrid", ToString(core.gtrid())},
+                       {"trace_id", TraceIdOf(live.trace)},
+                       {"outcome", "aborted"},
+                       {"cause", AbortCauseName(reason.cause)},
+                       {"branch", reason.gid ? ToString(reason.gid->bqual) : "-"},
+                       {"message", reason.failure.message},
+                       {"work_ms", Milliseconds(took.work)},
+                       {"prepare_ms", Milliseconds(took.prepare)}});
+}
+
+}  // namespace
+
+bool LiveTransactions::IsActive(const Gtrid& gtrid) const {
+  auto it = all_.find(gtrid);
+  return it != all_.end() && it->second.core->phase() == CommitProtocol::Phase::kActive;
+}
+
+bool LiveTransactions::IsUndecided(const Gtrid& gtrid) const {
+  auto it = all_.find(gtrid);
+  if (it == all_.end()) return false;
+  const CommitProtocol::Phase phase = it->second.core->phase();
+  return phase == CommitProtocol::Phase::kActive || phase == CommitProtocol::Phase::kPreparing;
+}
+
+// ---- Calls of clients ---------------------------------------------------------------------------
+
+void LiveTransactions::Begin(BeginCall& call) {
+  if (auto refusal = WhyNotBegin(node_, {all_.size(), client_keys_, shares_}, call)) {
+    call.reply(*std::move(refusal));
+    return;
+  }
+  BeginAnswer answer = Make(call, /*ahead=*/false);
+  ASSENT_FAILPOINT("coord.begin.before_reply");
+  call.reply(std::move(answer));
+}
+
+std::optional<BeginAnswer> LiveTransactions::BeginAhead(BeginCall& call) {
+  // Half of the room is for those that somebody waits for.
+  if (all_.size() >= node_.limits.live_transactions_max / 2) return std::nullopt;
+  if (WhyNotBegin(node_, {all_.size(), client_keys_, shares_}, call)) return std::nullopt;
+  return Make(call, /*ahead=*/true);
+}
+
+void LiveTransactions::TakeBack(const Gtrid& gtrid) {
+  auto it = all_.find(gtrid);
+  if (it == all_.end() || !it->second.ahead) return;
+  if (it->second.core->phase() != CommitProtocol::Phase::kActive &&
+      !MutantOn(Mutant::kUnusedWhileProposing)) {
+    return;
+  }
+  node_.timers.Cancel(it->second.prepare_timer);
+  node_.timers.Cancel(it->second.deadline_timer);
+  all_.erase(it);
+  node_.decided(gtrid, /*end_follows=*/false);
+  node_.metrics.unused.Add();
+}
+
+BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
+  const Duration timeout =
+      call.timeout == Duration::zero() ? Duration(node_.limits.transaction_timeout) : call.timeout;
+  const GroupStart& group = *node_.table.group();
+  const Gtrid gtrid{.cluster = group.cluster,
+                    .incarnation = group.incarnation,
+                    .group = group.group,
+                    .epoch = node_.term,
+                    .seq = node_.next_seq++};
+  Transaction live{.label = std::move(call.label),
+                   .ahead = ahead,
+                   .process = call.client,
+                   .knows_deadlock = call.client != 0};
+  if (call.mode == Mode::kQuorum) {
+    live.core = std::make_unique<ThreePhase>(gtrid, call.client_key);
+  } else {
+    live.core = std::make_unique<TwoPhase>(gtrid, call.client_key);
+  }
+  begins_in_ = node_.term;
+  live.times.begun = node_.now;
+  live.times.came = call.came;
+  live.trace = TraceOf(gtrid, call.caller, node_.take_traced != nullptr);
+  live.deadline = node_.now + timeout + (ahead ? Duration(kAhead) : Duration::zero());
+  live.deadline_timer = node_.timers.Add(live.deadline, {TimerKind::kDeadline, gtrid});
+  BeginAnswer answer{.gtrid = gtrid, .remaining = timeout, .mode = call.mode};
+  if (live.trace) answer.trace = live.trace->context;
+  if (!call.branches.empty()) answer.branches = RegisterAtBegin(live, call);
+  live.client = shares_.Take(call.from);
+  all_.emplace(gtrid, std::move(live));
+  if (std::any_of(call.branches.begin(), call.branches.end(),
+                  [](const BranchAsked& asked) { return asked.app_held.has_value(); })) {
+    NoteAppHeld(gtrid);
+  }
+  node_.metrics.begun.Add();
+  if (!call.client_key.empty()) client_keys_.emplace(std::move(call.client_key), gtrid);
+  return answer;
+}
+
+std::vector<BegunBranch> LiveTransactions::RegisterAtBegin(Transaction& live,
+                                                           const BeginCall& call) {
+  std::vector<BegunBranch> begun;
+  coordinator::RegisterAtBegin event;
+  std::vector<size_t> registered;  // Of `begun`, in the order of branch numbers.
+  for (const BranchAsked& asked : call.branches) {
+    begun.push_back({.resource = asked.resource,
+                     .kind = node_.KindOf(asked.resource),
+                     .app_held = asked.app_held.has_value(),
+                     .mark = asked.mark});
+    NewBranch branch{.resource = asked.resource, .app_held = node_.AppHeldOf(asked.app_held)};
+    BranchHolder holder{.times = {.registered = node_.now}};
+    if (!branch.app_held) {
+      // Nobody can tell which of several agents will be asked to open it.
+      const AgentRegistry::Link* link = node_.agents.OnlyOneServing(asked.resource);
+      if (link == nullptr) continue;
+      HeldBy(*link, holder);
+      branch.holder = link->hello.incarnation;
+      begun.back().holder = branch.holder;
+    } else if (const ServedResource* served = node_.agents.AsServed(asked.resource)) {
+      begun.back().served = *served;
+    }
+    registered.push_back(begun.size() - 1);
+    live.holders.push_back(std::move(holder));
+    event.branches.push_back(std::move(branch));
+  }
+  live.core->Step(event);
+  for (const CommitProtocol::Branch& branch : live.core->branches()) {
+    begun[registered[branch.gid.bqual.branch]].gid = branch.gid;
+  }
+  return begun;
+}
+
+void LiveTransactions::Commit(CommitCall& call) {
+  auto it = all_.find(call.gtrid);
+  Transaction& live = it->second;
+  if (live.committers.size() >= node_.limits.waiters_max) {
+    call.reply(Refusal{
+        ResourceExhausted(std::to_string(node_.limits.waiters_max) + " calls of Commit wait for " +
+                          ToString(call.gtrid) + " already: retry later"),
+        Reason::kLimit,
+        kLimitRetryMs,
+        {}});
+    return;
+  }
+  const bool first = live.core->phase() == CommitProtocol::Phase::kActive;
+  if (first) live.prepare_deadline = node_.now + node_.limits.prepare_timeout;
+  if (first) live.times.commit_asked = node_.now;
+  live.committers.push_back({call.wait_for_applied, std::move(call.reply)});
+  NoteWhoLooked(live, call.tickets);
+  Deliver(call.gtrid, CommitAsked{std::move(call.tickets)});
+  // Settled at once if nothing was written; proposed at once if every vote was among the tickets.
+  it = all_.find(call.gtrid);
+  if (!first || it == all_.end()) return;
+  if (it->second.core->phase() != CommitProtocol::Phase::kPreparing) return;
+  it->second.prepare_timer =
+      node_.timers.Add(it->second.prepare_deadline, {TimerKind::kPrepareTimeout, call.gtrid});
+}
+
+// Phase two of an app-held branch goes first to the agent that saw it prepared.
+void LiveTransactions::NoteWhoLooked(Transaction& live, const std::vector<Ticket>& tickets) {
+  for (const Ticket& ticket : tickets) {
+    const Bqual& bqual = ticket.gid.bqual;
+    if (bqual.branch >= live.core->branches().size()) continue;
+    const CommitProtocol::Branch& branch = live.core->branches()[bqual.branch];
+    if (!branch.app_held || branch.gid != ticket.gid) continue;
+    const AgentRegistry::Link* link =
+        node_.agents.FindIncarnation(bqual.resource, ticket.agent_incarnation);
+    if (link != nullptr) HeldBy(*link, live.holders[bqual.branch]);
+  }
+}
+
+void LiveTransactions::Rollback(RollbackCall& call) {
+  all_.at(call.gtrid).rollbackers.push_back(std::move(call.reply));
+  Deliver(call.gtrid, RollbackAsked{std::move(call.message)});
+  auto it = all_.find(call.gtrid);
+  if (it == all_.end()) return;  // Settled, and answered.
+  // A decision is under way, and nothing but the log can tell it.
+  for (auto& reply : std::exchange(it->second.rollbackers, {})) {
+    reply(RollbackAnswer{.outcome = Outcome::kUnknown});
+  }
+}
+
+void LiveTransactions::CommitCame(const Gtrid& gtrid) {
+  if (auto it = all_.find(gtrid); it != all_.end()) it->second.process = 0;
+}
+
+void LiveTransactions::ClientVanished(uint64_t client) {
+  std::vector<Gtrid> left;
+  for (const auto& [gtrid, live] : all_) {
+    if (live.process == client) left.push_back(gtrid);
+  }
+  for (const Gtrid& gtrid : left) Deliver(gtrid, ClientGone{});
+}
+
+// ---- Steps --------------------------------------------------------------------------------------
+
+void LiveTransactions::Deliver(const Gtrid& gtrid, const Event& event, LinkId from) {
+  auto it = all_.find(gtrid);
+  if (it == all_.end()) return;  // Already forgotten: a late message.
+  bool settled = false;
+  const std::vector<Action> actions = it->second.core->Step(event);
+  NoteVotes(it->second);
+  for (const Action& action : actions) {
+    std::visit([&](const auto& a) { Perform(it->second, a, from); }, action);
+    settled = settled || std::holds_alternative<Settle>(action);
+  }
+  if (settled) {
+    Bury(it);
+  } else if (it->second.core->mode() == Mode::kQuorum &&
+             it->second.core->phase() == CommitProtocol::Phase::kProposed &&
+             !it->second.ask_timer) {
+    it->second.ask_again = kAskAgain;
+    it->second.ask_timer = node_.timers.Add(node_.now + kAskAgain, {TimerKind::kAskVoters, gtrid});
+  }
+}
+
+void LiveTransactions::NoteVotes(Transaction& live) {
+  if (!IsSet(live.times.commit_asked)) return;
+  for (const CommitProtocol::Branch& branch : live.core->branches()) {
+    const bool voted = branch.phase != CommitProtocol::BranchPhase::kOpen &&
+                       branch.phase != CommitProtocol::BranchPhase::kPreparing;
+    BranchTimeline& times = live.holders[branch.gid.bqual.branch].times;
+    if (!voted || IsSet(times.voted)) continue;
+    times.voted = node_.now;
+    if (!IsSet(times.asked)) continue;
+    node_.metrics.phases.prepare.Of(branch.gid.bqual.resource).Observe(times.voted - times.asked);
+  }
+}
+
+void LiveTransactions::Perform(Transaction& live, const AcknowledgeRegistration& action,
+                               LinkId from) {
+  const uint32_t branch = action.gid.bqual.branch;
+  if (live.core->branches()[branch].app_held) NoteAppHeld(action.gid.gtrid);
+  if (live.holders.size() <= branch) live.holders.resize(branch + 1);
+  SetOnce(live.holders[branch].times.registered, node_.now);
+  AgentRegistry::Link* link = node_.agents.Find(from);
+  if (link == nullptr) return;
+  // Unless a repeated request is answered whose attempt somebody has replaced meanwhile.
+  if (live.core->branches()[branch].gid == action.gid) HeldBy(*link, live.holders[branch]);
+  ASSENT_FAILPOINT("coord.register.before_reply");
+  link->gathered.registered.push_back({.request = action.id.request,
+                                       .gid = action.gid,
+                                       .remaining = live.deadline - node_.now,
+                                       .refusal = {}});
+}
+
+void LiveTransactions::Perform(Transaction& live, const RefuseRegistration& action, LinkId from) {
+  AgentRegistry::Link* link = node_.agents.Find(from);
+  if (link == nullptr) return;
+  const bool limit = action.why == RegistrationRefusal::kTooManyBranches ||
+                     action.why == RegistrationRefusal::kTooManyAttempts;
+  std::string message = WhyRefused(action.why, live.core->gtrid());
+  link->gathered.registered.push_back(
+      {.request = action.id.request,
+       .gid = std::nullopt,
+       .refusal = {.status = limit ? ResourceExhausted(message) : FailedPrecondition(message),
+                   .reason = limit ? Reason::kLimit : Reason::kNotActive}});
+}
+
+void LiveTransactions::Perform(Transaction& live, const SendPrepare& action, LinkId) {
+  TellPrepare(live, live.core->branches()[action.gid.bqual.branch]);
+}
+
+// An agent that has no link now is told when it dials again, if that is in time.
+void LiveTransactions::TellPrepare(Transaction& live, const CommitProtocol::Branch& branch) {
+  AgentRegistry::Link* link = LinkFor(live, branch);
+  if (link == nullptr) return;
+  BranchHolder& holder = live.holders[branch.gid.bqual.branch];
+  if (branch.app_held) HeldBy(*link, holder);
+  SetOnce(holder.times.asked, node_.now);
+  link->gathered.prepares.push_back(
+      {branch.gid, live.prepare_deadline - node_.now, node_.NewsOf(branch.app_held),
+       live.core->mode() == Mode::kQuorum ? VotersOf(live) : std::vector<quorum::VoterPlace>{}});
+}
+
+void LiveTransactions::Perform(Transaction& live, const ProposeCommit& action, LinkId) {
+  // Meant for the term that issued the gtrid, and for no other.
+  const Term term = MutantOn(Mutant::kLiveKeptAcrossTerms) ? node_.term : live.core->gtrid().epoch;
+  node_.timers.Cancel(std::exchange(live.prepare_timer, std::nullopt));
+  SetOnce(live.times.proposed, node_.now);
+  ASSENT_FAILPOINT("coord.propose.before");
+  finishing_.ends().LetRide();
+  Decision decision = action.decision;
+  if (node_.KeepsActs()) decision.label = live.label;
+  decision.at_ms = LogTimeNow(node_);
+  node_.Propose(decision, term, DecisionProposal{action.decision.gtrid});
+}
+
+void LiveTransactions::Perform(Transaction& live, const SendAbort& action, LinkId) {
+  const Gid& gid = action.gid;
+  const std::string& holder = live.holders[gid.bqual.branch].agent_id;
+  const bool deadlock =
+      live.core->abort() && (live.core->abort()->cause == AbortCause::kDeadlock ||
+                             live.core->abort()->cause == AbortCause::kSelfDeadlock);
+  AgentRegistry::Link* link =
+      action.app_held ? node_.agents.Serving(gid.bqual.resource, holder) : LinkOfHolder(live, gid);
+  if (link == nullptr) {
+    unsaid_aborts_.Add(holder, gid, action.app_held, deadlock);
+    // A prepared branch no longer needs the session that made it.
+    const CommitProtocol::Branch& branch = live.core->branches()[gid.bqual.branch];
+    if (branch.phase == CommitProtocol::BranchPhase::kYes) {
+      link = node_.agents.Serving(gid.bqual.resource, "");
+    }
+  }
+  if (link != nullptr) {
+    link->gathered.finishes.push_back({.gid = gid,
+                                       .commit = false,
+                                       .app_held = node_.NewsOf(action.app_held),
+                                       .deadlock = deadlock});
+  }
+}
+
+void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) {
+  live.to_end = action.to_end;
+  if (live.to_end) {
+    for (DecidedBranch& branch : live.to_end->branches) {
+      branch.agent = live.holders[branch.bqual.branch].agent_id;
+    }
+  }
+  NoteEnd(live, action);
+  const std::optional<AbortReason> abort = AsClientKnows(action.abort, live.knows_deadlock);
+  if (action.outcome == Outcome::kAborted) {
+    if (abort) node_.aborts.Remember(live.core->gtrid(), *abort);
+    for (const CommitWaiter& waiter : live.committers) {
+      waiter.Say({.outcome = Outcome::kAborted, .abort = abort});
+    }
+    live.committers.clear();
+  } else {
+    CommitAnswer answer{.outcome = action.outcome, .applied = action.read_only};
+    if (!action.read_only) {
+      for (const CommitProtocol::Branch& branch : live.core->branches()) {
+        if (branch.phase != CommitProtocol::BranchPhase::kYes) continue;
+        const bool yours = branch.app_held && branch.app_held->finisher == Finisher::kApp;
+        answer.pending.push_back(
+            {branch.gid, yours ? "left to the application" : "told to commit", yours});
+        if (yours) node_.agents.NoteAppFinished(branch.gid.bqual.resource);
+        if (yours && !branch.voted_itself) {
+          answer.pending.back().later_evidence = node_.LaterEvidenceOf(branch.gid, branch.evidence);
+        }
+      }
+    }
+    // Who waits for APPLIED goes on to wait in phase two.
+    std::vector<CommitWaiter> waiting;
+    for (CommitWaiter& waiter : live.committers) {
+      if (waiter.for_applied && !action.read_only) {
+        waiting.push_back(std::move(waiter));
+      } else {
+        waiter.Say(answer);
+      }
+    }
+    live.committers = std::move(waiting);
+  }
+  for (auto& reply : std::exchange(live.rollbackers, {})) {
+    reply(RollbackAnswer{.outcome = action.outcome, .abort = abort});
+  }
+}
+
+// A commit that wrote has yet to be applied: it goes on in phase two.
+void LiveTransactions::NoteEnd(Transaction& live, const Settle& settle) {
+  Timeline& times = live.times;
+  times.decided = node_.now;
+  const bool over = settle.outcome == Outcome::kAborted || settle.read_only;
+  if (over) times.ended = node_.now;
+  LogDecision(live, settle);
+  const bool asked = IsSet(times.commit_asked);
+  node_.metrics.Settled(settle, asked ? std::optional(times.commit_asked) : std::nullopt,
+                        node_.now);
+  const Phases took = PhasesOf(times, node_.now);
+  node_.metrics.phases.work.Observe(took.work);
+  if (IsSet(times.proposed)) node_.metrics.phases.decide.Observe(took.decide);
+  if (!over) return;
+  const bool aborted = settle.outcome == Outcome::kAborted;
+  const bool kept = aborted || node_.past.IsSlow(took, node_.now);
+  // Branches of an aborted three-phase commit are waited for, and then it is whole.
+  const bool traced = live.trace && live.trace->recorded && !live.to_end;
+  if (!kept && !traced) return;
+  TransactionView view = ViewOf(node_, live);
+  view.state = aborted ? ViewState::kAborted : ViewState::kEnded;
+  view.outcome = settle.outcome;
+  view.abort = settle.abort;
+  if (traced) node_.take_traced(view);
+  if (!kept) return;
+  if (aborted) {
+    node_.past.AddAborted(std::move(view));
+  } else {
+    node_.past.AddSlow(std::move(view));
+  }
+}
+
+// Takes a settled transaction out, and a committed one on to phase two.
+void LiveTransactions::Bury(Map::iterator it) {
+  Transaction live = std::move(it->second);
+  all_.erase(it);
+  node_.timers.Cancel(live.deadline_timer);
+  node_.timers.Cancel(live.prepare_timer);
+  node_.timers.Cancel(live.ask_timer);
+  if (!live.core->client_key().empty()) client_keys_.erase(live.core->client_key());
+  const bool committed = live.core->phase() == CommitProtocol::Phase::kCommitted;
+  const DecisionTable::Unfinished* entry = node_.table.Find(live.core->gtrid());
+  node_.decided(live.core->gtrid(), live.to_end || (committed && entry != nullptr));
+  if (!committed && !live.to_end) return;
+  if (entry == nullptr && !live.to_end) {
+    // Without a record: it wrote nothing (or a seeded bug told it too early).
+    for (const CommitWaiter& waiter : live.committers) {
+      waiter.Say({.outcome = Outcome::kCommitted});
+    }
+    return;
+  }
+  std::vector<BranchView> readers;
+  if (live.trace && live.trace->recorded) {
+    readers = ViewOf(node_, live).branches;
+    std::erase_if(readers,
+                  [](const BranchView& branch) { return branch.state != BranchState::kReadOnly; });
+  }
+  FinishingTransactions::Origin origin{.label = std::move(live.label),
+                                       .times = live.times,
+                                       .trace = live.trace,
+                                       .readers = std::move(readers),
+                                       .waiters = std::move(live.committers),
+                                       .holders = std::move(live.holders)};
+  for (const CommitProtocol::Branch& branch : live.core->branches()) {
+    if (branch.app_held) origin.app_held.emplace(branch.gid.bqual.branch, *branch.app_held);
+  }
+  if (live.to_end) {
+    const DecisionTable::Begun* begun = node_.table.FindBegun(live.core->gtrid());
+    const bool on_record = !committed && begun != nullptr && begun->aborted;
+    finishing_.BeginDecided(*live.to_end, committed, on_record, std::move(origin));
+  } else {
+    finishing_.Begin(*entry, std::move(origin));
+  }
+}
+
+// ---- Agents -------------------------------------------------------------------------------------
+
+// The link of the agent that holds the branch's session; null if it has none now.
+AgentRegistry::Link* LiveTransactions::LinkOfHolder(const Transaction& live, const Gid& gid) {
+  const BranchHolder& holder = live.holders[gid.bqual.branch];
+  AgentRegistry::Link* link = node_.agents.FindAgent(holder.agent_id);
+  if (link == nullptr || link->hello.incarnation != holder.incarnation) return nullptr;
+  return link;
+}
+
+// Who can be asked for the branch's vote now. An app-held branch stands in its database for every
+// agent of the resource to see.
+AgentRegistry::Link* LiveTransactions::LinkFor(const Transaction& live,
+                                               const CommitProtocol::Branch& branch) {
+  if (!branch.app_held) return LinkOfHolder(live, branch.gid);
+  const Bqual& bqual = branch.gid.bqual;
+  return node_.agents.Serving(bqual.resource, live.holders[bqual.branch].agent_id);
+}
+
+std::optional<Refusal> LiveTransactions::WhyNotHeldBy(const AgentRegistry::Link& link,
+                                                      const RegisterAsked& asked) const {
+  if (!asked.again) {
+    if (auto refusal = WhyNotNewBranch(node_, asked.resource, &link)) return refusal;
+  }
+  auto it = all_.find(asked.gtrid);
+  if (it == all_.end() || it->second.core->mode() != Mode::kQuorum) return std::nullopt;
+  return WhyNotVoter(link, asked.resource);
+}
+
+void LiveTransactions::ResumeWith(AgentRegistry::Link& link) {
+  const AgentHello& hello = link.hello;
+  unsaid_aborts_.SayTo(link, node_);
+  std::vector<Gid> lost;
+  for (auto& [gtrid, live] : all_) {
+    for (const CommitProtocol::Branch& branch : live.core->branches()) {
+      const BranchHolder& holder = live.holders[branch.gid.bqual.branch];
+      const bool preparing = branch.phase == CommitProtocol::BranchPhase::kPreparing;
+      if (branch.app_held) {
+        // Another agent may have been asked, and be there to answer.
+        const AgentRegistry::Link* asked = node_.agents.FindAgent(holder.agent_id);
+        const bool open = asked == nullptr || asked->id == link.id;
+        if (preparing && open && link.Serves(branch.gid.bqual.resource)) TellPrepare(live, branch);
+      } else if (holder.agent_id != hello.agent_id) {
+        continue;
+      } else if (holder.incarnation != hello.incarnation) {
+        lost.push_back(branch.gid);
+      } else if (preparing) {
+        TellPrepare(live, branch);
+      }
+    }
+  }
+  // The session has died with the agent that held it.
+  for (const Gid& gid : lost) {
+    Deliver(gid.gtrid, HolderRestarted{gid,
+                                       {.cause = branch::Cause::kUnknownBranch,
+                                        .code = "",
+                                        .message = "agent " + hello.agent_id + " restarted"}});
+  }
+}
+
+void LiveTransactions::NoteAppHeld(const Gtrid& gtrid) {
+  if (!std::exchange(watches_app_held_, true)) {
+    node_.timers.Add(node_.now + kAppHeldPatience, {TimerKind::kAppHeldWork, {}});
+  }
+  // Several branches are mostly registered one after the other.
+  if (with_app_held_.empty() || with_app_held_.back() != gtrid) with_app_held_.push_back(gtrid);
+}
+
+void LiveTransactions::WatchAppHeldAgain(Duration later) {
+  watches_app_held_ = !with_app_held_.empty();
+  if (watches_app_held_) node_.timers.Add(node_.now + later, {TimerKind::kAppHeldWork, {}});
+}
+
+std::map<std::string, LiveTransactions::AppWork> LiveTransactions::AppHeldWork() {
+  std::map<std::string, AppWork> work;
+  std::erase_if(with_app_held_, [&](const Gtrid& gtrid) {
+    if (!IsUndecided(gtrid)) return true;
+    const Transaction& live = all_.at(gtrid);
+    for (const CommitProtocol::Branch& branch : live.core->branches()) {
+      if (!branch.app_held || branch.app_held->connection_id.empty()) continue;
+      AppWork& there = work[branch.gid.bqual.resource];
+      there.sessions.push_back({branch.app_held->connection_id, gtrid});
+      if (branch.phase != CommitProtocol::BranchPhase::kOpen) continue;
+      there.since = std::min(there.since, live.holders[branch.gid.bqual.branch].times.registered);
+    }
+    return false;
+  });
+  return work;
+}
+
+void LiveTransactions::AskOthers(const std::string& agent_id) {
+  for (auto& [gtrid, live] : all_) {
+    for (const CommitProtocol::Branch& branch : live.core->branches()) {
+      const bool preparing = branch.phase == CommitProtocol::BranchPhase::kPreparing;
+      if (!branch.app_held || !preparing) continue;
+      if (live.holders[branch.gid.bqual.branch].agent_id == agent_id) TellPrepare(live, branch);
+    }
+  }
+}
+
+void LiveTransactions::PrepareTimedOut(const Gtrid& gtrid) {
+  auto it = all_.find(gtrid);
+  if (it == all_.end()) return;
+  it->second.prepare_timer.reset();
+  coordinator::PrepareTimedOut event;
+  const Transaction& live = it->second;
+  for (const Gid& gid : live.core->Awaited()) {
+    const CommitProtocol::Branch& branch = live.core->branches()[gid.bqual.branch];
+    if (LinkFor(live, branch) == nullptr) event.unreachable.push_back(gid);
+  }
+  Deliver(gtrid, event);
+}
+
+// ---- Three-phase commits ------------------------------------------------------------------------
+
+std::vector<quorum::VoterPlace> LiveTransactions::VotersOf(const Transaction& live) const {
+  std::vector<quorum::VoterPlace> voters;
+  for (const CommitProtocol::Branch& branch : live.core->branches()) {
+    const AgentRegistry::Link* link =
+        node_.agents.FindAgent(live.holders[branch.gid.bqual.branch].agent_id);
+    voters.push_back({branch.gid.bqual, link == nullptr ? "" : link->hello.voter_address});
+  }
+  return voters;
+}
+
+void LiveTransactions::Perform(Transaction& live, const ProposeBegin&, LinkId) {
+  QuorumBegin record{
+      .gtrid = live.core->gtrid(), .voters = {}, .client_key = live.core->client_key()};
+  for (const CommitProtocol::Branch& branch : live.core->branches()) {
+    const uint32_t number = branch.gid.bqual.branch;
+    const BranchHolder& holder = live.holders[number];
+    record.voters.push_back({branch.gid.bqual, holder.agent_id, holder.incarnation});
+  }
+  if (node_.KeepsActs()) record.label = live.label;
+  record.at_ms = LogTimeNow(node_);
+  finishing_.ends().LetRide();
+  SetOnce(live.times.proposed, node_.now);
+  ASSENT_FAILPOINT("coord.propose.before");
+  node_.Propose(record, record.gtrid.epoch, BeginProposal{record.gtrid});
+}
+
+void LiveTransactions::Perform(Transaction& live, const ProposeAbort&, LinkId) {
+  node_.Propose(AbortDecision{live.core->gtrid()}, node_.term, OutcomeProposal{live.core->gtrid()});
+}
+
+void LiveTransactions::Perform(Transaction& live, const AskVoter& action, LinkId) {
+  if (action.voter == live.core->branches().size()) return AskGroup(live, action.request);
+  // Its journal has its words, in whichever life. Without a link it is asked again later.
+  const BranchHolder& holder = live.holders[action.voter];
+  if (AgentRegistry::Link* link = node_.agents.FindAgent(holder.agent_id)) {
+    link->gathered.voter_asks.push_back(
+        {live.core->branches()[action.voter].gid, action.request, holder.incarnation});
+  }
+}
+
+// Also its promise is on record: a later leader has to find it, and an earlier one, which has not
+// heard of that, must not give any.
+void LiveTransactions::AskGroup(Transaction& live, const quorum::Request& request) {
+  if (live.group_asked == request) return;
+  live.group_asked = request;
+  if (MutantOn(Mutant::kQuorumGroupUnrecorded)) return;  // AskVoters answers.
+  const Gtrid& gtrid = live.core->gtrid();
+
+  node_.Propose(QuorumAsked{gtrid, request}, node_.term, AskProposal{gtrid});
+}
+
+void LiveTransactions::GroupAnswered(const Gtrid& gtrid, const quorum::Answer& answer) {
+  auto it = all_.find(gtrid);
+  if (it == all_.end()) return;
+  it->second.group_asked.reset();
+  Deliver(gtrid, VoterAnswered{it->second.core->branches().size(), answer});
+}
+
+void LiveTransactions::GroupRefused(const Gtrid& gtrid) {
+  if (auto it = all_.find(gtrid); it != all_.end()) it->second.group_asked.reset();
+}
+
+void LiveTransactions::VoterReplied(const link::VoterReplied& reply) {
+  auto it = all_.find(reply.gid.gtrid);
+  if (it == all_.end()) return;
+  const uint32_t number = reply.gid.bqual.branch;
+  const std::vector<CommitProtocol::Branch>& branches = it->second.core->branches();
+  if (number >= branches.size() || branches[number].gid != reply.gid) return;
+  Deliver(reply.gid.gtrid, VoterAnswered{number, reply.answer});
+}
+
+// Rivals who ask at the same moment would outrank each other for ever: the pause is drawn.
+void LiveTransactions::AskVoters(const Gtrid& gtrid) {
+  auto it = all_.find(gtrid);
+  if (it == all_.end()) return;
+  if (MutantOn(Mutant::kQuorumGroupUnrecorded) && it->second.group_asked) {
+    const auto answer = node_.table.GroupAnswers({gtrid, *it->second.group_asked});
+    if (answer) GroupAnswered(gtrid, *answer);
+    if ((it = all_.find(gtrid)) == all_.end()) return;
+  }
+  Transaction& live = it->second;
+  live.ask_again = std::min<Duration>(live.ask_again * 2, kAskAgainMax);
+  const Duration pause =
+      live.ask_again / 2 + std::chrono::microseconds(node_.limits.draw() % 100'000);
+  live.ask_timer = node_.timers.Add(node_.now + pause, {TimerKind::kAskVoters, gtrid});
+  const uint32_t round = RoundOf(*live.core);
+  Deliver(gtrid, AskAgain{});
+  it = all_.find(gtrid);
+  if (it != all_.end() && RoundOf(*it->second.core) > round) node_.metrics.ballots.Add();
+}
+
+void LiveTransactions::Resume(const DecisionTable::Begun& begun) {
+  const Gtrid& gtrid = begun.begin.gtrid;
+  if (begun.aborted) {
+    Decision voters{.gtrid = gtrid};
+    voters.label = begun.begin.label;
+    voters.at_ms = begun.begin.at_ms;
+    for (const QuorumVoter& voter : begun.begin.voters) {
+      voters.branches.push_back({voter.bqual, "", voter.agent});
+    }
+    finishing_.BeginDecided(voters, /*commit=*/false, /*on_record=*/true, std::nullopt);
+    return;
+  }
+  Transaction live{.core = std::make_unique<ThreePhase>(begun.begin, node_.term),
+                   .times = {.begun = node_.now - AgeOfLogTime(node_, begun.begin.at_ms)}};
+  for (const QuorumVoter& voter : begun.begin.voters) {
+    live.holders.push_back({.agent_id = voter.agent, .incarnation = voter.incarnation});
+  }
+  live.label = begun.begin.label;
+  live.ask_again = kAskAgain;
+  live.ask_timer = node_.timers.Add(node_.now + kAskAgain, {TimerKind::kAskVoters, gtrid});
+  if (!begun.begin.client_key.empty()) client_keys_.emplace(begun.begin.client_key, gtrid);
+  all_.emplace(gtrid, std::move(live));
+}
+
+// ---- The log ------------------------------------------------------------------------------------
+
+void LiveTransactions::LookIntoSnapshot() {
+  std::vector<Gtrid> decided;
+  for (const auto& [gtrid, live] : all_) {
+    if (live.core->phase() != CommitProtocol::Phase::kProposed) continue;
+    const DecisionTable::Word word = node_.table.Look(gtrid);
+    if (word == DecisionTable::Word::kUnfinished || word == DecisionTable::Word::kEnded) {
+      decided.push_back(gtrid);
+    }
+  }
+  for (const Gtrid& gtrid : decided) Deliver(gtrid, DecisionApplied{true, {}});
+}
+
+void LiveTransactions::SettleOlderThan(Term term) {
+  if (all_.empty() || term <= begins_in_) return;
+  std::vector<Gtrid> lost;
+  for (const auto& [gtrid, live] : all_) {
+    if (gtrid.epoch < term && live.core->phase() == CommitProtocol::Phase::kProposed) {
+      lost.push_back(gtrid);
+    }
+  }
+  for (const Gtrid& gtrid : lost) Deliver(gtrid, LaterTermApplied{});
+}
+
+void LiveTransactions::Destroy(const Refusal& why) {
+  for (auto& [gtrid, live] : all_) {
+    // A decision that is under way may still be written.
+    const bool proposed = live.core->phase() == CommitProtocol::Phase::kProposed;
+    for (CommitWaiter& waiter : live.committers) {
+      if (proposed) {
+        waiter.reply(CommitAnswer{.outcome = Outcome::kUnknown});
+      } else {
+        waiter.reply(why);
+      }
+    }
+    for (auto& reply : live.rollbackers) reply(why);
+    node_.timers.Cancel(live.deadline_timer);
+    node_.timers.Cancel(live.prepare_timer);
+    node_.timers.Cancel(live.ask_timer);
+  }
+  all_.clear();
+  client_keys_.clear();
+  unsaid_aborts_.Clear();
+}
+
+}  // namespace assent::coordinator

@@ -1,0 +1,50 @@
+// ABORTs whose agent had no link: said when it dials again, or, of an app-held branch, to the next
+// that serves its resource. Bounded; the oldest are dropped first, since their agent may never come
+// back.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "coordinator/server/state/node.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class UnsaidAborts {
+ public:
+  static constexpr size_t kMax = 10'000;  // Of all agents.
+
+  void Add(const std::string& agent_id, const Gid& gid, const std::optional<AppHeld>& app_held,
+           bool deadlock) {
+    aborts_.push_back({agent_id, gid, app_held, deadlock});
+    if (aborts_.size() > kMax) aborts_.pop_front();
+  }
+  void SayTo(AgentRegistry::Link& link, const Node& node) {
+    std::erase_if(aborts_, [&](const Abort& abort) {
+      const bool ours = abort.app_held ? link.Serves(abort.gid.bqual.resource)
+                                       : abort.agent_id == link.hello.agent_id;
+      if (!ours) return false;
+      link.gathered.finishes.push_back({.gid = abort.gid,
+                                        .commit = false,
+                                        .app_held = node.NewsOf(abort.app_held),
+                                        .deadlock = abort.deadlock});
+      return true;
+    });
+  }
+  void Clear() { aborts_.clear(); }
+
+ private:
+  struct Abort {
+    std::string agent_id;
+    Gid gid;
+    std::optional<AppHeld> app_held;
+    bool deadlock = false;
+  };
+
+  std::deque<Abort> aborts_;
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,311 @@
+#include "coordinator/server/transactions/recorded_transactions.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/log/log.h"
+#include "base/mutant.h"
+#include "coordinator/server/recovery/evidence.h"
+
+namespace assent::coordinator {
+namespace {
+
+constexpr uint32_t kHeuristicRetryMs = 1'000;
+constexpr size_t kReportedCommitsMax = 100'000;
+
+RegisterAnswer RefuseRegister(uint64_t request, Refusal refusal) {
+  RegisterAnswer answer;
+  answer.request = request;
+  answer.refusal = std::move(refusal);
+  return answer;
+}
+
+}  // namespace
+
+// What this leader's memory adds to the records.
+Live RecordedTransactions::LiveOf(const Gid& gid) const {
+  if (auto it = live_.all().find(gid.gtrid); it != live_.all().end()) {
+    const CommitProtocol& core = *it->second.core;
+    if (core.IsVoid(gid)) return Live::kVoid;
+    return core.phase() == CommitProtocol::Phase::kProposed ? Live::kProposed : Live::kActive;
+  }
+  const FinishingTransactions::Transaction* finishing = finishing_.Find(gid.gtrid);
+  const bool left = finishing != nullptr && finishing->core.IsLeftToApp(gid);
+  return left ? Live::kLeftToApp : Live::kNone;
+}
+
+// A branch of a three-phase commit is its own agent's to end, unless its evidence is on record:
+// with that anybody who comes later can tell that it was committed.
+bool RecordedTransactions::MayCommit(const std::string& agent_id, const Gid& gid) const {
+  const DecisionTable::Unfinished* entry = node_.table.Find(gid.gtrid);
+  if (entry == nullptr || gid.bqual.mode != Mode::kQuorum) return true;
+  return std::any_of(entry->decision.branches.begin(), entry->decision.branches.end(),
+                     [&](const DecidedBranch& branch) {
+                       return branch.bqual == gid.bqual &&
+                              (branch.agent == agent_id || !branch.evidence.empty());
+                     });
+}
+
+// ---- Clients and operators ----------------------------------------------------------------------
+
+void RecordedTransactions::Commit(CommitCall& call) {
+  if (finishing_.Find(call.gtrid) != nullptr) return finishing_.Answer(call);
+  const ClientAnswer answer = AnswerClient(call.gtrid, node_.View(), Live::kNone, node_.table);
+  switch (answer) {
+    case ClientAnswer::kCommitted:
+      call.reply(CommitAnswer{.outcome = Outcome::kCommitted,
+                              .applied = true,
+                              .heuristic = node_.table.FindStrays(call.gtrid) != nullptr});
+      return;
+    case ClientAnswer::kAborted:
+      call.reply(CommitAnswer{.outcome = Outcome::kAborted,
+                              .abort = node_.aborts.Of(call.gtrid),
+                              .heuristic = node_.table.FindStrays(call.gtrid) != nullptr});
+      return;
+    case ClientAnswer::kPending:
+    case ClientAnswer::kUnknown:
+      call.reply(CommitAnswer{.outcome = Outcome::kUnknown});
+      return;
+    case ClientAnswer::kExpired:
+      call.reply(CommitAnswer{.outcome = Outcome::kExpired});
+      return;
+    case ClientAnswer::kRetry:
+    case ClientAnswer::kForeign:
+    case ClientAnswer::kNeverIssued:
+      call.reply(node_.RefusalFor(answer, call.gtrid));
+      return;
+  }
+}
+
+Answer<RollbackAnswer> RecordedTransactions::OutcomeOf(const Gtrid& gtrid) {
+  if (const FinishingTransactions::Transaction* finishing = finishing_.Find(gtrid)) {
+    const CommitAnswer answer = finishing_.AnswerOf(*finishing);
+    return RollbackAnswer{.outcome = answer.outcome, .abort = answer.abort};
+  }
+  const ClientAnswer answer = AnswerClient(gtrid, node_.View(), Live::kNone, node_.table);
+  switch (answer) {
+    case ClientAnswer::kCommitted:
+      return RollbackAnswer{.outcome = Outcome::kCommitted};
+    case ClientAnswer::kAborted:
+      return RollbackAnswer{.outcome = Outcome::kAborted, .abort = node_.aborts.Of(gtrid)};
+    case ClientAnswer::kPending:
+    case ClientAnswer::kUnknown:
+      return RollbackAnswer{.outcome = Outcome::kUnknown};
+    case ClientAnswer::kExpired:
+      return RollbackAnswer{.outcome = Outcome::kExpired};
+    case ClientAnswer::kRetry:
+    case ClientAnswer::kForeign:
+    case ClientAnswer::kNeverIssued:
+      break;
+  }
+  return node_.RefusalFor(answer, gtrid);
+}
+
+void RecordedTransactions::Forget(ForgetCall& call) {
+  if (!node_.Ready()) {
+    call.reply(node_.NotLeading());
+    return;
+  }
+  const DecisionTable::Unfinished* entry = node_.table.Find(call.gtrid);
+  const FinishingTransactions::Transaction* finishing = finishing_.Find(call.gtrid);
+  if (entry == nullptr || finishing == nullptr) {
+    if (node_.table.FindStrays(call.gtrid) != nullptr) {
+      ProposeForget(call);
+      return;
+    }
+    call.reply(Refusal{NotFound("no unfinished transaction " + ToString(call.gtrid) +
+                                " is on record: nothing to forget")});
+    return;
+  }
+  if (entry->heuristics.empty()) {
+    call.reply(Refusal{FailedPrecondition("transaction " + ToString(call.gtrid) +
+                                          " has no heuristic outcome: it ends by itself, nothing "
+                                          "to forget")});
+    return;
+  }
+  if (!finishing->core.Pending().empty()) {
+    call.reply(Refusal{
+        FailedPrecondition("transaction " + ToString(call.gtrid) + " still has " +
+                           std::to_string(finishing->core.Pending().size()) +
+                           " branches to commit: wait until they are done, then forget it")});
+    return;
+  }
+  // It would be forgotten without ever having been on record.
+  const auto& branches = finishing->core.branches();
+  if (std::any_of(branches.begin(), branches.end(), [](const PhaseTwo::Branch& branch) {
+        return branch.phase == PhaseTwo::BranchPhase::kHeuristicUnlogged;
+      })) {
+    call.reply(Refusal{Unavailable("transaction " + ToString(call.gtrid) +
+                                   " has a heuristic outcome that is not on record yet: repeat"),
+                       Reason::kNone,
+                       kHeuristicRetryMs,
+                       {}});
+    return;
+  }
+  ProposeForget(call);
+}
+
+void RecordedTransactions::ProposeForget(ForgetCall& call) {
+  auto& replies = forgetters_[call.gtrid];
+  replies.push_back(std::move(call.reply));
+  if (replies.size() == 1) {
+    node_.Propose(ForgetHeuristic{call.gtrid}, node_.term, ForgetProposal{call.gtrid});
+  }
+}
+
+void RecordedTransactions::Forgotten(const Gtrid& gtrid) {
+  auto waiting = forgetters_.extract(gtrid);
+  if (waiting.empty()) return;
+  for (auto& reply : waiting.mapped()) reply(ForgetAnswer{});
+}
+
+void RecordedTransactions::ForgetRefused(const Gtrid& gtrid) {
+  auto waiting = forgetters_.extract(gtrid);
+  if (waiting.empty()) return;
+  // As for members: nobody shall repeat it unasked.
+  for (auto& reply : waiting.mapped()) {
+    reply(Refusal{Unavailable("the log did not take the record; ask whether " + ToString(gtrid) +
+                              " is still listed, and repeat"),
+                  Reason::kNone,
+                  kHeuristicRetryMs,
+                  {},
+                  {}});
+  }
+}
+
+void RecordedTransactions::AnswerForgetters(const Refusal& why) {
+  for (auto& [gtrid, replies] : std::exchange(forgetters_, {})) {
+    for (auto& reply : replies) reply(why);
+  }
+}
+
+// ---- Agents -------------------------------------------------------------------------------------
+
+void RecordedTransactions::Register(AgentRegistry::Link& link, const RegisterAsked& asked) {
+  const ClientAnswer answer = AnswerClient(asked.gtrid, node_.View(), Live::kNone, node_.table);
+  Refusal refusal;
+  switch (answer) {
+    case ClientAnswer::kRetry:
+    case ClientAnswer::kForeign:
+    case ClientAnswer::kNeverIssued:
+      refusal = node_.RefusalFor(answer, asked.gtrid);
+      break;
+    case ClientAnswer::kCommitted:
+    case ClientAnswer::kAborted:
+    case ClientAnswer::kPending:
+    case ClientAnswer::kUnknown:
+    case ClientAnswer::kExpired: {
+      const AbortCause cause = node_.aborts.Of(asked.gtrid).cause;
+      std::string what = answer == ClientAnswer::kCommitted
+                             ? "is committed"
+                             : "is over (" + std::string(AbortCauseName(cause)) + ")";
+      refusal = {FailedPrecondition("transaction " + ToString(asked.gtrid) + " " + what +
+                                    ": begin a new one"),
+                 Reason::kNotActive,
+                 0,
+                 {}};
+      break;
+    }
+  }
+  link.gathered.registered.push_back(RefuseRegister(asked.request, std::move(refusal)));
+}
+
+// Too late, or of an older epoch. A vote never makes a transaction; who voted yes holds locks and
+// shall hear at once what the records say.
+void RecordedTransactions::Vote(AgentRegistry::Link& link, const VoteCast& vote) {
+  if (vote.vote != coordinator::Vote::kYes) return;
+  const AgentAnswer answer = AnswerAgent(vote.gid, node_.View(), LiveOf(vote.gid), node_.table);
+  if (answer == AgentAnswer::kAbort) {
+    link.gathered.finishes.push_back({.gid = vote.gid, .commit = false});
+  } else if (answer == AgentAnswer::kCommit) {
+    // After END the record's evidence is gone, and the agent may have been told to forget the
+    // branch since it voted: without any it would find nothing, and call that a hazard.
+    std::string evidence = node_.table.EvidenceOf(vote.gid);
+    if (evidence.empty()) evidence = vote.evidence;
+    link.gathered.finishes.push_back(
+        {.gid = vote.gid, .commit = true, .evidence = std::move(evidence)});
+  }
+}
+
+void RecordedTransactions::Finished(AgentRegistry::Link& link, const FinishReported& report) {
+  const Gid& gid = report.gid;
+  // The agent may repeat itself because the forget got lost.
+  if (report.state == BranchState::kHeuristicCommit ||
+      report.state == BranchState::kHeuristicRollback || report.state == BranchState::kHazard) {
+    if (!RecordStray({gid, static_cast<BranchEnd>(report.state), report.detail})) {
+      link.gathered.forget.push_back(gid);
+    }
+    return;
+  }
+  if (!node_.Ready()) return;
+  const DecisionTable::Word word = node_.table.Look(gid.gtrid);
+  const bool committed = report.state == BranchState::kCommitted;
+  if (word == DecisionTable::Word::kForgotten && !MutantOn(Mutant::kRestoreForgetsCommits)) {
+    if (committed && reported_commits_.size() < kReportedCommitsMax) {
+      reported_commits_[gid.gtrid][gid] = link.hello.agent_id;
+    }
+    // The agent's record may be the only proof of the decision: see ReleaseEvidence.
+    if (DecisionStatus(node_, gid.gtrid) == Evidence::Decision::kLost) return;
+  }
+  // An aborted three-phase commit leaves no record when it has ended.
+  const bool aborted =
+      (word == DecisionTable::Word::kNoRecord || word == DecisionTable::Word::kForgotten) &&
+      gid.bqual.mode == Mode::kQuorum && report.state == BranchState::kRolledBack &&
+      !live_.contains(gid.gtrid);
+  if (word == DecisionTable::Word::kEnded || aborted ||
+      (word == DecisionTable::Word::kForgotten &&
+       (committed || report.state == BranchState::kCommitting))) {
+    link.gathered.forget.push_back(gid);
+  }
+}
+
+std::map<Gid, std::string> RecordedTransactions::ReportedCommits(const Gtrid& gtrid) const {
+  const auto found = reported_commits_.find(gtrid);
+  return found == reported_commits_.end() ? std::map<Gid, std::string>() : found->second;
+}
+
+bool RecordedTransactions::RecordStray(const Heuristic& record) {
+  if (!node_.Ready()) return true;  // The agent says it again at the next hello.
+  const std::vector<Heuristic>* known = node_.table.FindStrays(record.gid.gtrid);
+  if (known != nullptr && std::any_of(known->begin(), known->end(), [&](const Heuristic& one) {
+        return one.gid == record.gid;
+      })) {
+    return false;
+  }
+  node_.Propose(record, node_.term, HeuristicProposal{record});
+  return true;
+}
+
+void RecordedTransactions::Inquire(AgentRegistry::Link& link, const Inquiry& inquiry) {
+  const Gid& gid = inquiry.gid;
+  // Of a replaced attempt a journal may have a vote, which is of no use any more. In two-phase
+  // commits only rows of databases are asked about so, and such a row shows that a person has
+  // committed it: its agent finds out when it is told to roll it back.
+  const bool as_decided = gid.bqual.mode == Mode::kQuorum || node_.table.ListsCommit(gid);
+  if (inquiry.voter && as_decided && node_.Ready() &&
+      node_.table.Look(gid.gtrid) == DecisionTable::Word::kEnded) {
+    link.gathered.forget.push_back(gid);
+    return;
+  }
+  AgentAnswer answer = AnswerAgent(gid, node_.View(), LiveOf(gid), node_.table);
+  if (answer == AgentAnswer::kCommit && !MayCommit(link.hello.agent_id, gid)) {
+    answer = AgentAnswer::kPending;
+  }
+  InquiryReply reply{.gid = gid, .answer = answer};
+  if (answer == AgentAnswer::kCommit) reply.evidence = node_.table.EvidenceOf(gid);
+  // A vote in a journal holds nothing: the scan tells of what a database lists.
+  if (answer == AgentAnswer::kHazard && !inquiry.voter) {
+    LogWarning("hazard",
+               {{"gtrid", ToString(gid.gtrid)},
+                {"branch", ToString(gid.bqual)},
+                {"agent", link.hello.agent_id},
+                {"remedy", "its decision is unknown: see the advice of assentctl orphans"}});
+    RecordStray(
+        {gid, BranchEnd::kHazard,
+         kListedAsPrepared + link.hello.agent_id + ", and nobody can tell its outcome any more"});
+  }
+  link.gathered.answers.push_back(std::move(reply));
+}
+
+}  // namespace assent::coordinator

@@ -1,0 +1,18 @@
+// What people are shown of one transaction that is alive, or has yet to be finished.
+#pragma once
+
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/finishing_transactions.h"
+#include "coordinator/server/transactions/live_transactions.h"
+
+namespace assent::coordinator {
+
+ViewState StateOf(const LiveTransactions::Transaction& live);
+ViewState StateOf(const FinishingTransactions::Transaction& finishing);
+
+TransactionView ViewOf(const Node& node, const LiveTransactions::Transaction& live);
+// `all`: where it is.
+TransactionView ViewOf(const Node& node, const FinishingTransactions& all,
+                       const FinishingTransactions::Transaction& finishing);
+
+}  // namespace assent::coordinator

@@ -1,0 +1,272 @@
+#include "coordinator/server/transactions/views.h"
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <utility>
+
+#include "coordinator/server/transactions/transaction_views.h"
+
+namespace assent::coordinator {
+namespace {
+
+// Whatever the case, as far as ASCII goes.
+bool Contains(std::string_view text, std::string_view part) {
+  auto lower = [](char c) { return std::tolower(static_cast<unsigned char>(c)); };
+  return std::search(text.begin(), text.end(), part.begin(), part.end(),
+                     [&](char a, char b) { return lower(a) == lower(b); }) != text.end();
+}
+
+// What a List asks for.
+bool Wanted(const ListCall& call, const Gtrid& gtrid, ViewState state, const std::string& label) {
+  if (call.after && gtrid <= *call.after) return false;
+  if (!call.states.empty() &&
+      std::find(call.states.begin(), call.states.end(), state) == call.states.end()) {
+    return false;
+  }
+  if (call.find.empty() || Contains(label, call.find)) return true;
+  // What databases show, and people paste, is the gid of a branch.
+  const std::string text = ToString(gtrid);
+  return Contains(text, call.find) || Contains(call.find, text);
+}
+
+// What is remembered of one that is over, beside its outcome.
+void AddPast(const TransactionView& past, TransactionView* view) {
+  view->branches = past.branches;
+  view->label = past.label;
+  view->client_key = past.client_key;
+  view->mode = past.mode;
+  view->times = past.times;
+}
+
+void NoteUndecided(const LiveTransactions::Transaction& live, MonotonicTime now,
+                   std::map<std::string, ResourceStatusView>* resources) {
+  for (const CommitProtocol::Branch& branch : live.core->branches()) {
+    const Bqual& bqual = branch.gid.bqual;
+    MonotonicTime since = live.times.begun;
+    if (bqual.branch < live.holders.size() && IsSet(live.holders[bqual.branch].times.registered)) {
+      since = live.holders[bqual.branch].times.registered;
+    }
+    Duration& oldest = (*resources)[bqual.resource].oldest_undecided;
+    oldest = std::max(oldest, now - since);
+  }
+}
+
+}  // namespace
+
+TransactionView Views::ViewOfStrays(const Gtrid& gtrid,
+                                    const std::vector<Heuristic>& strays) const {
+  TransactionView view{.gtrid = gtrid, .state = ViewState::kHeuristic};
+  switch (AnswerClient(gtrid, node_.View(), Live::kNone, node_.table)) {
+    case ClientAnswer::kCommitted:
+      view.outcome = Outcome::kCommitted;
+      break;
+    case ClientAnswer::kAborted:
+      view.outcome = Outcome::kAborted;
+      view.abort = node_.aborts.Of(gtrid);
+      break;
+    case ClientAnswer::kExpired:
+      view.outcome = Outcome::kExpired;
+      break;
+    case ClientAnswer::kPending:
+    case ClientAnswer::kUnknown:
+    case ClientAnswer::kRetry:
+    case ClientAnswer::kForeign:
+    case ClientAnswer::kNeverIssued:
+      view.outcome = Outcome::kUnknown;
+      break;
+  }
+  for (const Heuristic& stray : strays) {
+    view.branches.push_back({.gid = stray.gid,
+                             .state = static_cast<BranchState>(stray.end),
+                             .detail = stray.detail,
+                             .kind = node_.KindOf(stray.gid.bqual.resource)});
+  }
+  return view;
+}
+
+void Views::Show(GetCall& call) const {
+  if (auto it = live_.all().find(call.gtrid); it != live_.all().end()) {
+    call.reply(ViewOf(node_, it->second));
+    return;
+  }
+  if (const auto* finishing = finishing_.Find(call.gtrid)) {
+    call.reply(ViewOf(node_, finishing_, *finishing));
+    return;
+  }
+  const std::vector<Heuristic>* strays = node_.table.FindStrays(call.gtrid);
+  if (node_.Ready() && strays != nullptr) {
+    call.reply(ViewOfStrays(call.gtrid, *strays));
+    return;
+  }
+  TransactionView view{.gtrid = call.gtrid};
+  ClientAnswer answer = AnswerClient(call.gtrid, node_.View(), Live::kNone, node_.table);
+  switch (answer) {
+    case ClientAnswer::kCommitted:
+      view.state = ViewState::kEnded;
+      view.outcome = Outcome::kCommitted;
+      break;
+    case ClientAnswer::kAborted:
+      view.state = ViewState::kAborted;
+      view.outcome = Outcome::kAborted;
+      view.abort = node_.aborts.Of(call.gtrid);
+      break;
+    case ClientAnswer::kExpired:
+      view.state = ViewState::kExpired;
+      view.outcome = Outcome::kExpired;
+      break;
+    case ClientAnswer::kPending:
+    case ClientAnswer::kUnknown:
+      view.outcome = Outcome::kUnknown;
+      break;
+    case ClientAnswer::kRetry:
+    case ClientAnswer::kForeign:
+    case ClientAnswer::kNeverIssued:
+      call.reply(node_.RefusalFor(answer, call.gtrid));
+      return;
+  }
+  view.now = node_.now;
+  const TransactionView* past = node_.past.Find(call.gtrid);
+  if (past != nullptr && past->outcome == view.outcome) AddPast(*past, &view);
+  call.reply(std::move(view));
+}
+
+void Views::Show(PastCall& call) const {
+  if (!node_.Ready()) {
+    call.reply(node_.RefusalFor(ClientAnswer::kRetry, {}));
+    return;
+  }
+  call.reply(node_.past.Show(call.limit, node_.now));
+}
+
+void Views::Show(ListCall& call) const {
+  if (!node_.Ready()) {
+    call.reply(node_.RefusalFor(ClientAnswer::kRetry, {}));
+    return;
+  }
+  // The pointers live as long as this call.
+  struct Found {
+    const Gtrid* gtrid = nullptr;
+    const LiveTransactions::Transaction* live = nullptr;
+    const FinishingTransactions::Transaction* finishing = nullptr;
+    const std::vector<Heuristic>* strays = nullptr;
+  };
+  std::vector<Found> found;
+  for (const auto& [gtrid, live] : live_.all()) {
+    if (Wanted(call, gtrid, StateOf(live), live.label)) {
+      found.push_back({.gtrid = &gtrid, .live = &live});
+    }
+  }
+  for (const auto& [gtrid, finishing] : finishing_.all()) {
+    if (Wanted(call, gtrid, StateOf(finishing), finishing.label)) {
+      found.push_back({.gtrid = &gtrid, .finishing = &finishing});
+    }
+  }
+  for (const auto& [gtrid, strays] : node_.table.state().strays) {
+    const FinishingTransactions::Transaction* finishing = finishing_.Find(gtrid);
+    const bool there =
+        finishing != nullptr && Wanted(call, gtrid, StateOf(*finishing), finishing->label);
+    if (!there && Wanted(call, gtrid, ViewState::kHeuristic, "")) {
+      found.push_back({.gtrid = &gtrid, .strays = &strays});
+    }
+  }
+  // Oldest first is the order of gtrids.
+  ListAnswer answer{.more = found.size() > call.limit};
+  const auto shown =
+      found.begin() + static_cast<ptrdiff_t>(std::min<size_t>(found.size(), call.limit));
+  std::partial_sort(found.begin(), shown, found.end(),
+                    [](const Found& a, const Found& b) { return *a.gtrid < *b.gtrid; });
+  answer.transactions.reserve(static_cast<size_t>(shown - found.begin()));
+  for (auto it = found.begin(); it != shown; ++it) {
+    answer.transactions.push_back(it->live != nullptr ? ViewOf(node_, *it->live)
+                                  : it->finishing != nullptr
+                                      ? ViewOf(node_, finishing_, *it->finishing)
+                                      : ViewOfStrays(*it->gtrid, *it->strays));
+  }
+  call.reply(std::move(answer));
+}
+
+void Views::Show(StatusCall& call) const {
+  StatusAnswer answer{
+      .term = node_.term,
+      .leader = node_.Ready(),
+      .applied_index = node_.applied_index,
+      .agents = Agents(),
+      .resources = Resources(),
+      .live = live_.all().size(),
+      .catalog_incomplete = node_.WhyCatalogIncomplete(),
+      .catalog_awaits_upgrade = node_.WhyCatalogIncomplete().ends_with(kCatalogNotStored),
+      .last_backup_ms = node_.table.state().maintenance.last_backup_ms};
+  if (const std::optional<GroupStart>& group = node_.table.group()) {
+    answer.cluster = group->cluster;
+    answer.cluster_uuid = group->cluster_uuid;
+    answer.group = group->group;
+    answer.incarnation = group->incarnation;
+  }
+  for (const auto& [gtrid, finishing] : finishing_.all()) {
+    ++(finishing.core.HasHeuristic() ? answer.heuristic : answer.unfinished);
+  }
+  for (const auto& [gtrid, strays] : node_.table.state().strays) {
+    if (!finishing_.all().contains(gtrid)) ++answer.heuristic;
+  }
+  call.reply(std::move(answer));
+}
+
+std::vector<AgentStatusView> Views::Agents() const {
+  std::vector<AgentStatusView> agents;
+  for (const auto& [id, link] : node_.agents.links()) {
+    AgentStatusView agent{.agent_id = link.hello.agent_id,
+                          .peer = link.hello.peer,
+                          .version = link.hello.version,
+                          .connected = node_.now - link.since,
+                          .drained = node_.agents.IsDrained(link, node_.now)};
+    for (const ServedResource& served : link.hello.resources) {
+      agent.resources.push_back(served.name);
+    }
+    agents.push_back(std::move(agent));
+  }
+  return agents;
+}
+
+std::vector<ResourceStatusView> Views::Resources() const {
+  std::map<std::string, ResourceStatusView> resources;
+  for (const auto& [name, entry] : node_.Resources()) {
+    ResourceStatusView& resource = resources[name];
+    resource.agents = node_.agents.AgentsOf(name);
+    resource.kind = entry.kind;
+    resource.identity = entry.identity;
+    resource.server = entry.server;
+    for (const std::string& agent : entry.agents) {
+      if (!node_.agents.IsLinked(agent)) resource.absent_agents.push_back(agent);
+    }
+  }
+  for (const auto& [id, link] : node_.agents.links()) {
+    for (const auto& [name, problem] : link.troubles) {
+      resources[name].troubles.push_back({link.hello.agent_id, problem});
+    }
+  }
+  for (const auto& [name, act] : node_.table.state().acts.paused) {
+    resources[name].paused = act;
+  }
+  for (const auto& [gtrid, finishing] : finishing_.all()) {
+    for (const PhaseTwo::Branch& branch : finishing.core.branches()) {
+      if (branch.phase != PhaseTwo::BranchPhase::kPending) continue;
+      ResourceStatusView& resource = resources[branch.decided.bqual.resource];
+      ++resource.pending_branches;
+      // An application reports its commit late. After finish_grace the branch passes to an agent.
+      if (branch.left_to_app) continue;
+      resource.oldest_pending =
+          std::max(resource.oldest_pending, node_.now - finishing.times.decided);
+    }
+  }
+  for (const auto& [gtrid, live] : live_.all()) NoteUndecided(live, node_.now, &resources);
+  std::vector<ResourceStatusView> views;
+  views.reserve(resources.size());
+  for (auto& [name, view] : resources) {
+    view.name = name;
+    views.push_back(std::move(view));
+  }
+  return views;
+}
+
+}  // namespace assent::coordinator

@@ -1,0 +1,35 @@
+// What Get, List and an operator's status show.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/finishing_transactions.h"
+#include "coordinator/server/transactions/live_transactions.h"
+
+namespace assent::coordinator {
+
+// Not thread-safe: the driver thread only.
+class Views {
+ public:
+  Views(const Node& node, const LiveTransactions& live, const FinishingTransactions& finishing)
+      : node_(node), live_(live), finishing_(finishing) {}
+
+  void Show(GetCall& call) const;
+  void Show(ListCall& call) const;
+  void Show(PastCall& call) const;
+  void Show(StatusCall& call) const;
+
+ private:
+  // Of a gtrid that is neither live nor unfinished, and of the strays it left.
+  TransactionView ViewOfStrays(const Gtrid& gtrid, const std::vector<Heuristic>& strays) const;
+  std::vector<AgentStatusView> Agents() const;
+  std::vector<ResourceStatusView> Resources() const;
+
+  const Node& node_;
+  const LiveTransactions& live_;
+  const FinishingTransactions& finishing_;
+};
+
+}  // namespace assent::coordinator

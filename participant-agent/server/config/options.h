@@ -1,0 +1,84 @@
+// The options of assent-agent; deploy/assent-agent.toml shows them all.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "adapters/common/kinds.h"
+#include "base/config/options.h"
+#include "base/status.h"
+#include "base/tls/files.h"
+#include "participant-agent/core/session_shares.h"
+
+namespace assent::agent {
+
+// One database under one name of ours: a [[resource]] table.
+struct ResourceOptions {
+  std::string name;
+  std::string kind{adapters::kDefaultKind};
+  std::string host = "localhost";
+  uint32_t port = 0;  // 0: the database's default
+  std::string database;
+  std::string user;
+  std::string password_file;
+  std::string password_env;
+  std::string tls_ca_file;
+  std::string identity;
+  bool witness = false;
+  bool queries = true;
+  std::vector<std::string> replicas;  // HOST:PORT of each.
+  std::chrono::milliseconds replica_lag_max{1'000};
+  std::string url{};
+  std::string url_env{};
+  // The parts of the URL that have no key. Parsing stores its other parts in the fields above.
+  std::string url_password{};
+  std::map<std::string, std::string> url_parameters{};
+  std::vector<std::string> url_unused{};
+};
+
+struct Options {
+  std::string agent_id;
+  std::string data_dir;
+  std::vector<std::string> coordinators{"127.0.0.1:7400"};
+  std::string listen = "127.0.0.1:7410";
+  std::string http_listen = "127.0.0.1:7412";
+  std::string api_listen;  // Empty: no calls over HTTP.
+  bool bare_error_details = false;
+  bool direct_connections = true;
+  std::string voter_listen;   // Empty: no part in three-phase commits.
+  std::string voter_address;  // Empty: voter_listen.
+  tls::TlsFiles tls;
+  std::string tls_server_name;  // Empty: the host that is dialled.
+  uint32_t sessions_max = 64;
+  Duration session_reservation = SessionShares::kAsksAgain;  // Only tests change it.
+  uint32_t finish_sessions = 4;
+  std::chrono::milliseconds recovery_scan_interval{1'000};
+  std::chrono::milliseconds address_check_interval{2'000};
+  std::chrono::milliseconds inquiry_age{2'000};
+  std::chrono::milliseconds lock_timeout{5'000};
+  bool find_deadlocks = true;
+  std::chrono::milliseconds finish_grace{2'000};
+  std::string log_level = "info";
+  std::string log_format = "text";
+  bool repin = false;
+  std::vector<ResourceOptions> resources;
+};
+
+inline constexpr size_t kResourcesMax = 100;
+inline constexpr size_t kReplicasMax = 16;  // Of one resource.
+inline constexpr size_t kAgentIdBytesMax = 64;
+
+void AddOptions(OptionSet& set, Options* options);
+
+// Every problem, one sentence each; empty if all is well. Reads password and TLS files.
+std::vector<std::string> ValidateOptions(const Options& options);
+
+// The password of a resource, from its file (first line) or environment variable, without the line
+// end behind it; empty if neither is given. Errors of ReadPrivateFile. FAILED_PRECONDITION: the
+// first line alone is empty, or the variable is not set.
+Result<std::string> ReadPassword(const ResourceOptions& resource);
+
+}  // namespace assent::agent

@@ -1,0 +1,34 @@
+#include "participant-agent/server/database/database_threads.h"
+
+#include <utility>
+
+namespace assent::agent {
+
+DatabaseThreads::DatabaseThreads(const Options& options, const std::string& resource,
+                                 std::unique_ptr<adapters::ResourceManager> manager,
+                                 EventInbox& driver, ResultMemory& memory)
+    : manager_(std::move(manager)),
+      sessions_(*manager_, driver, memory, options.sessions_max),
+      finishers_(*manager_, driver, options.finish_sessions),
+      looker_(resource, *manager_, driver),
+      locks_(resource, *manager_, driver),
+      inspector_(*manager_, driver),
+      desk_(*manager_, driver),
+      losses_(resource, *manager_, driver),
+      address_(*manager_, Duration(options.address_check_interval)),
+      watcher_(resource, *manager_, driver, losses_, finishers_,
+               Duration(options.recovery_scan_interval)) {}
+
+void DatabaseThreads::Stop() {
+  watcher_.Stop();
+  address_.Stop();
+  losses_.Stop();
+  finishers_.Stop();
+  looker_.Stop();
+  locks_.Stop();
+  inspector_.Stop();
+  desk_.Stop();
+  sessions_.Stop();
+}
+
+}  // namespace assent::agent

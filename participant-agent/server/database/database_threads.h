@@ -1,0 +1,100 @@
+// The database of one resource, with the threads that wait for it: one for each session of work, a
+// few that finish, one that looks for what applications prepared, one that reads who waits for
+// locks, one that answers operators, some that answer queries, one that watches.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "participant-agent/server/config/options.h"
+#include "participant-agent/server/database/address_watcher.h"
+#include "participant-agent/server/database/finish_pool.h"
+#include "participant-agent/server/database/inspector.h"
+#include "participant-agent/server/database/lock_reader.h"
+#include "participant-agent/server/database/looker.h"
+#include "participant-agent/server/database/loss_review.h"
+#include "participant-agent/server/database/query_desk.h"
+#include "participant-agent/server/database/resource_watcher.h"
+#include "participant-agent/server/database/work_session.h"
+#include "participant-agent/server/state/database.h"
+
+namespace assent::agent {
+
+class DatabaseThreads final : public Database {
+ public:
+  // `driver` and `memory` must outlive it.
+  DatabaseThreads(const Options& options, const std::string& resource,
+                  std::unique_ptr<adapters::ResourceManager> manager, EventInbox& driver,
+                  ResultMemory& memory);
+
+  Session* Acquire() override {
+    finishers_.MakeWay();
+    return sessions_.Acquire();
+  }
+  void Release(Session* session) override {
+    sessions_.Release(static_cast<SessionThread*>(session));
+  }
+  void Interrupt(Session* session, const Gid& gid) override {
+    sessions_.Interrupt(static_cast<SessionThread*>(session), gid);
+  }
+  size_t sessions_in_use() const override { return sessions_.in_use(); }
+
+  void Finish(const Gid& gid, const FinishInPool& action,
+              std::optional<adapters::AppHeldBranch> app) override {
+    finishers_.Post(gid, action, std::move(app));
+  }
+  void Reach(const Gid& gid, const ReachDatabase& action) override { finishers_.Post(gid, action); }
+  size_t finishes_waiting() const override { return finishers_.waiting(); }
+
+  void LookUp(std::vector<Look> looks) override {
+    finishers_.MakeWay();
+    looker_.Post(std::move(looks));
+  }
+  void CheckRole(const std::string& role) override { looker_.CheckRole(role); }
+  bool EnforcesPrivileges() const override { return true; }
+  void ReadLocks() override { locks_.Look(); }
+  void EndWait(const branch::LockWait& wait) override { locks_.EndWait(wait); }
+  std::vector<LentSession> Lent() override { return sessions_.Lent(); }
+  void Inspect(CoordinatorLink* from, uint64_t id, adapters::InspectRequest request) override {
+    inspector_.Post({.from = from, .id = id, .request = std::move(request)});
+  }
+  void TellPosition(CoordinatorLink* from, uint64_t id) override {
+    inspector_.Post({.from = from, .id = id, .position = true});
+  }
+  void Examine(CoordinatorLink* from, const link::ExamineAsked& asked) override {
+    inspector_.Post({.from = from,
+                     .id = asked.request,
+                     .make_tables = asked.make_tables,
+                     .resource = asked.resource});
+  }
+  void Query(CoordinatorLink* from, const link::QueryAsked& asked) override {
+    desk_.Post({.from = from,
+                .id = asked.request,
+                .sql = asked.sql,
+                .limit = std::chrono::duration_cast<std::chrono::milliseconds>(asked.limit),
+                .of_primary = asked.of_primary});
+  }
+  void AskAllNow() override { watcher_.AskAllNow(); }
+  void Forget(const Gid& gid) override { watcher_.Forget(gid); }
+  void Committed(const Gid& gid, const adapters::Evidence& evidence) override {
+    losses_.Committed(gid, evidence);
+  }
+  void Stop() override;
+
+ private:
+  const std::unique_ptr<adapters::ResourceManager> manager_;
+  SessionPool sessions_;
+  FinishPool finishers_;
+  Looker looker_;
+  LockReader locks_;
+  Inspector inspector_;
+  QueryDesk desk_;
+  LossReview losses_;
+  AddressWatcher address_;
+  ResourceWatcher watcher_;
+};
+
+}  // namespace assent::agent

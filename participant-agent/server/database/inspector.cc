@@ -1,0 +1,88 @@
+#include "participant-agent/server/database/inspector.h"
+
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "adapters/common/diagnosis.h"
+
+namespace assent::agent {
+
+namespace {
+
+// Commits wait for it.
+constexpr std::chrono::milliseconds kPositionLimit{1'000};
+
+}  // namespace
+
+Inspector::Inspector(adapters::ResourceManager& manager, EventInbox& driver)
+    : manager_(manager), driver_(driver), tasks_(kTasksMax), thread_([this] { Run(); }) {}
+
+Inspector::~Inspector() {
+  Stop();
+  thread_.join();
+}
+
+void Inspector::Run() {
+  while (true) {
+    std::vector<Task> tasks = tasks_.Drain();
+    for (Task& task : tasks) {
+      if (tasks_.closed()) break;
+      if (task.request) {
+        Inspect(task);
+      } else if (task.position) {
+        TellPosition(task);
+      } else if (task.make_tables) {
+        MakeTables(task);
+      } else {
+        Examine(task);
+      }
+    }
+    if (tasks_.closed()) return;
+  }
+}
+
+void Inspector::Inspect(const Task& task) {
+  driver_.Post(InspectionDone{
+      .from = task.from, .request = task.id, .answer = manager_.Inspect(*task.request)});
+}
+
+void Inspector::TellPosition(const Task& task) {
+  Result<std::string> position = manager_.Position(kPositionLimit);
+  InspectionDone done{
+      .from = task.from, .request = task.id, .answer = std::vector<branch::Inspection>()};
+  if (position.ok()) {
+    done.position = *std::move(position);
+  } else {
+    done.answer = position.status();
+  }
+  driver_.Post(std::move(done));
+}
+
+void Inspector::Examine(const Task& task) {
+  const Result<adapters::Examination> examined = manager_.Examine();
+  std::vector<std::string> identities;
+  if (examined.ok() && adapters::IsFit(examined->report)) {
+    identities = examined->report.predecessors;
+    identities.push_back(examined->report.identity);
+  }
+  driver_.Post(ExaminationDone{.from = task.from,
+                               .answer = {.request = task.id,
+                                          .server = examined.ok() ? examined->report.server : "",
+                                          .checks = adapters::Diagnose(examined)},
+                               .tried = task.resource,
+                               .identities = std::move(identities)});
+}
+
+void Inspector::MakeTables(const Task& task) {
+  Result<checkup::Check> made = manager_.MakeTables();
+  ExaminationDone done{.from = task.from, .answer = {.request = task.id}};
+  if (made.ok()) {
+    done.answer.checks.push_back(*std::move(made));
+  } else {
+    done.answer.checks = adapters::Diagnose(made.status());
+  }
+  driver_.Post(std::move(done));
+}
+
+}  // namespace assent::agent

@@ -1,0 +1,76 @@
+#include "participant-agent/server/database/looker.h"
+
+#include <utility>
+
+#include "participant-agent/core/retry_pause.h"
+
+namespace assent::agent {
+namespace {
+
+// Post may exceed it: each look belongs to a branch, and their number is bounded elsewhere.
+constexpr size_t kLooksMax = 1'000;
+
+}  // namespace
+
+Looker::Looker(std::string resource, adapters::ResourceManager& manager, EventInbox& driver)
+    : resource_(std::move(resource)),
+      driver_(driver),
+      tasks_(kLooksMax),
+      session_(manager),
+      thread_([this] { Run(); }) {}
+
+Looker::~Looker() {
+  Stop();
+  thread_.join();
+}
+
+void Looker::Post(std::vector<Look> looks) { tasks_.Post(std::move(looks)); }
+
+void Looker::CheckRole(const std::string& role) { tasks_.Post(RoleTask{.role = role}); }
+
+void Looker::Run() {
+  while (true) {
+    std::vector<Task> tasks =
+        due_.empty() ? tasks_.Drain() : tasks_.DrainUntil(due_.begin()->first);
+    if (tasks_.closed()) return;
+    const MonotonicTime now = std::chrono::steady_clock::now();
+    for (Task& task : tasks) {
+      if (auto* looks = std::get_if<std::vector<Look>>(&task)) {
+        for (Look& look : *looks) {
+          due_.emplace(now + BackOff(look.attempt), std::move(look));
+        }
+      } else {
+        Perform(std::get<RoleTask>(task));
+      }
+    }
+    LookAtDue();
+  }
+}
+
+void Looker::LookAtDue() {
+  std::vector<Look> looks;
+  const MonotonicTime now = std::chrono::steady_clock::now();
+  while (!due_.empty() && due_.begin()->first <= now && looks.size() < kBatchMax) {
+    looks.push_back(std::move(due_.begin()->second));
+    due_.erase(due_.begin());
+  }
+  if (!looks.empty()) Perform(std::move(looks));
+}
+
+void Looker::Perform(std::vector<Look> looks) {
+  std::vector<adapters::AppHeldBranch> branches;
+  branches.reserve(looks.size());
+  for (const Look& look : looks) branches.push_back(look.branch);
+  auto answers =
+      session_.With([&](adapters::FinishSession& session) { return session.LookUp(branches); });
+  driver_.Post(
+      LooksDone{.resource = resource_, .looks = std::move(looks), .answers = std::move(answers)});
+}
+
+void Looker::Perform(const RoleTask& task) {
+  Status status =
+      session_.With([&](adapters::FinishSession& session) { return session.CheckRole(task.role); });
+  driver_.Post(RoleChecked{.resource = resource_, .role = task.role, .status = std::move(status)});
+}
+
+}  // namespace assent::agent

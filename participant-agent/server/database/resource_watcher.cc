@@ -1,0 +1,162 @@
+#include "participant-agent/server/database/resource_watcher.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "participant-agent/server/database/login_gate.h"
+
+namespace assent::agent {
+namespace {
+
+// While the database is away. Those beyond are found in the table later.
+constexpr size_t kForgottenMax = 100'000;
+constexpr Duration kWitnessesReadEvery = std::chrono::seconds(10);
+// A listing takes processor time for each branch, and tells nothing new of those that only wait for
+// their turn. While a backlog is worked off, so many listings in a row are left out.
+constexpr int kLeftOutMax = 9;
+
+}  // namespace
+
+ResourceWatcher::ResourceWatcher(std::string resource, adapters::ResourceManager& manager,
+                                 EventInbox& driver, LossReview& losses, FinishPool& finishers,
+                                 Duration interval)
+    : resource_(std::move(resource)),
+      manager_(manager),
+      driver_(driver),
+      losses_(losses),
+      finishers_(finishers),
+      interval_(interval),
+      thread_([this] { Run(); }) {}
+
+ResourceWatcher::~ResourceWatcher() {
+  Stop();
+  thread_.join();
+}
+
+void ResourceWatcher::Stop() {
+  MutexLock lock(mutex_);
+  stopping_ = true;
+  changed_.NotifyAll();
+}
+
+void ResourceWatcher::AskAllNow() {
+  MutexLock lock(mutex_);
+  ask_all_ = true;
+  changed_.NotifyAll();
+}
+
+void ResourceWatcher::Forget(const Gid& gid) {
+  MutexLock lock(mutex_);
+  if (forgotten_.size() < kForgottenMax) forgotten_.push_back(gid);
+}
+
+void ResourceWatcher::DeleteWitnesses() {
+  std::vector<Gid> forgotten;
+  {
+    MutexLock lock(mutex_);
+    forgotten.swap(forgotten_);
+  }
+  // What fails here is found in the table later.
+  (void)session_->Forget(forgotten);
+}
+
+std::vector<Gid> ResourceWatcher::Unforgotten(bool ask_all) {
+  const MonotonicTime now = std::chrono::steady_clock::now();
+  if (!ask_all && now < reads_witnesses_) return {};
+  auto stayed = session_->Unforgotten();
+  // There may be more: services that write rows in plenty must not outrun this.
+  const bool more = stayed.ok() && !stayed->empty();
+  reads_witnesses_ = more ? now : now + kWitnessesReadEvery;
+  return more ? *std::move(stayed) : std::vector<Gid>();
+}
+
+bool ResourceWatcher::Wait(Duration pause, bool asked_is_enough, bool* ask_all) {
+  const MonotonicTime until = std::chrono::steady_clock::now() + pause;
+  MutexLock lock(mutex_);
+  while (!stopping_ && !(ask_all_ && asked_is_enough) && changed_.WaitUntil(mutex_, until)) {
+  }
+  *ask_all = std::exchange(ask_all_, false);
+  return !stopping_;
+}
+
+void ResourceWatcher::Run() {
+  RetryPause pause;
+  bool fit = false;
+  bool owed = false;  // A leader's hello is answered once the database can be asked.
+  bool ask_all = false;
+  Trouble trouble = Trouble::kNone;
+  Duration next{};
+  int left_out = 0;
+  bool read_only = false;
+  do {
+    owed = owed || ask_all;
+    if (finishers_.WorksOffBacklog() && fit && !owed && ++left_out <= kLeftOutMax) continue;
+    left_out = 0;
+    bool reached = true;
+    trouble = fit ? Trouble::kNone : Probe(&reached);
+    if (reached) {
+      // Also where it is not fit for new branches: it may have old ones.
+      const Trouble listing = List(owed);
+      if (listing != Trouble::kNone) trouble = listing;
+      owed = owed && listing != Trouble::kNone;
+    }
+    // Such a server still lists and ends branches, so only a probe reports it.
+    if (trouble == Trouble::kNone && session_ && session_->DefaultsToReadOnly() != read_only) {
+      read_only = !read_only;
+      trouble = Probe(&reached);
+    }
+    fit = trouble == Trouble::kNone;
+    if (fit) pause.Reset();
+    next = fit ? interval_ : pause.After(trouble);
+    if (trouble == Trouble::kAway) next = std::min(next, interval_);
+  } while (Wait(next, trouble != Trouble::kRefused, &ask_all));
+}
+
+Trouble ResourceWatcher::Unreachable(Trouble trouble, std::string detail) {
+  session_.reset();
+  driver_.Post(ResourceUnreachable{
+      .resource = resource_, .refused = trouble == Trouble::kRefused, .detail = std::move(detail)});
+  return trouble;
+}
+
+Trouble ResourceWatcher::Probe(bool* reached) {
+  auto report = manager_.Probe();
+  *reached = report.ok();
+  if (!report.ok()) return Unreachable(TroubleOf(report.status()), report.status().message());
+  // A standby's other findings say nothing about the next primary. The resource also stays
+  // announced: withdrawing it would reset the links that all resources share.
+  for (const adapters::Finding& finding : report->findings) {
+    if (!finding.transient) continue;
+    *reached = false;
+    return Unreachable(Trouble::kAway, "the server is not the primary (" + finding.name + " is " +
+                                           finding.value + "): " + finding.remedy);
+  }
+  const bool unfit = std::any_of(report->findings.begin(), report->findings.end(),
+                                 [](const adapters::Finding& finding) { return finding.fatal; });
+  driver_.Post(ResourceProbed{.resource = resource_, .report = *std::move(report)});
+  return unfit ? Trouble::kRefused : Trouble::kNone;
+}
+
+Trouble ResourceWatcher::List(bool ask_all) {
+  if (session_ == nullptr) {
+    auto opened = manager_.OpenFinishSession();
+    if (auto* error = std::get_if<adapters::WorkError>(&opened)) {
+      return Unreachable(TroubleOf(error->cause), error->detail);
+    }
+    session_ = std::get<std::unique_ptr<adapters::FinishSession>>(std::move(opened));
+    review_due_ = true;
+  }
+  const MonotonicTime began = std::chrono::steady_clock::now();
+  auto listed = session_->Recover();
+  if (!listed.ok()) return Unreachable(TroubleOf(listed.status()), listed.status().message());
+  driver_.Post(ResourceListed{.resource = resource_,
+                              .listed = *std::move(listed),
+                              .began = began,
+                              .ask_all = ask_all,
+                              .unforgotten = Unforgotten(ask_all)});
+  DeleteWitnesses();
+  if (std::exchange(review_due_, false)) losses_.LookSoon();
+  return Trouble::kNone;
+}
+
+}  // namespace assent::agent

@@ -1,0 +1,281 @@
+// What the driver thread is told by all others, and what it answers, as plain values: no gRPC and
+// no .proto here, so that the driver can be simulated, and watched by ThreadSanitizer, without
+// either.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "adapters/common/kinds.h"
+#include "adapters/resource_manager.h"
+#include "base/clock.h"
+#include "base/helped_inbox.h"
+#include "base/ids.h"
+#include "link/messages.h"
+#include "participant-agent/core/branch.h"
+#include "participant-agent/journal/journal.h"
+#include "participant-agent/server/state/result_memory.h"
+
+namespace assent::agent {
+
+class CoordinatorLink;
+class RowStream;
+struct Results;
+
+using link::AgentHello;
+using link::AgentInput;
+using link::AgentOutput;
+using link::AgentWelcome;
+using link::AppHeldNews;
+using link::Reason;
+using link::Ticket;
+
+// ---- Calls of services --------------------------------------------------------------------------
+
+// Why a call of BranchService fails (branch_service.proto, "Errors common to all calls").
+struct CallError {
+  Code code = Code::kUnknown;
+  Reason reason = Reason::kNone;
+  std::string message;
+  uint32_t retry_delay_ms = 0;
+};
+
+template <typename T>
+using Answer = std::variant<T, CallError>;
+
+// Runs once, on the driver thread, and must not block.
+template <typename T>
+using Reply = std::function<void(Answer<T>)>;
+
+// Statements that run together, and whether the branch is prepared once all have succeeded.
+struct Work {
+  std::vector<adapters::Statement> statements;
+  bool prepare = false;
+};
+
+// Of the statement that failed.
+struct StatementError {
+  Cause cause = Cause::kNone;
+  std::string code;  // The database's own.
+  std::string message;
+  bool dooms = false;  // The branch can only roll back.
+};
+
+// What a caller hears of the vote: a ticket for Commit, or why there is none.
+using Verdict = std::variant<Ticket, Refusal>;
+
+// What came of Work. The driver keeps it for repeats and looks at no row.
+struct Worked {
+  std::shared_ptr<const Results> results;  // Of the statements that succeeded; null: of none.
+  size_t results_bytes = 0;
+  std::optional<StatementError> error;  // Of the one behind them.
+  std::optional<Verdict> verdict;
+
+  size_t bytes() const { return results_bytes + (error ? error->message.size() : 0); }
+};
+
+struct OpenAnswer {
+  Gid gid;
+  Duration remaining{};
+  Worked worked;
+  ResultMemory::Share held{};  // For as long as the answer is in memory.
+};
+struct OpenAsked {
+  Gtrid gtrid;
+  std::optional<Gid> gid;  // Of a branch that Begin registered.
+  std::string open_id;     // Otherwise: chosen by the caller, the same in each repeat.
+  std::string resource;
+  std::string client{};  // Who asks, as rpc::ClientOf.
+  uint64_t holder = 0;   // With gid: the incarnation of the agent that may open it.
+  Duration remaining{};  // With gid: until the transaction's deadline.
+  adapters::StartOptions start;
+  Work work;
+  Reply<OpenAnswer> reply;
+};
+
+struct ExecuteAnswer {
+  Worked worked;
+  ResultMemory::Share held{};
+};
+struct ExecuteAsked {
+  Gid gid;
+  uint64_t seq = 0;
+  Work work;
+  Reply<ExecuteAnswer> reply;
+};
+struct StreamAsked {
+  Gid gid;
+  uint64_t seq = 0;
+  adapters::Statement statement;
+  std::shared_ptr<RowStream> stream;
+};
+
+struct EnlistAnswer {
+  Gid gid;
+  Duration remaining{};
+  std::string kind;
+  adapters::BranchStatements statements;
+};
+struct EnlistAsked {
+  Gtrid gtrid;
+  std::string open_id;
+  std::string resource;
+  std::string role;
+  AppHeldNews app_held;
+  std::optional<Gid> again;
+  Reply<EnlistAnswer> reply;
+};
+struct VoteCalled {
+  Gid gid;
+  std::optional<AppHeldNews> app_held;
+  Reply<Verdict> reply;
+};
+
+// ---- The databases ------------------------------------------------------------------------------
+
+// From the session of a branch.
+struct WorkDone {
+  Gid gid;
+  bool starting = false;                 // The answer to StartTask.
+  std::optional<Refusal> start_refusal;  // The database did not begin the branch.
+  Worked worked;
+  uint64_t rows_affected = 0;      // Of a stream.
+  ResultMemory::Share share;       // Of the results, if they are large.
+  std::optional<Refusal> failure;  // Dooms the branch.
+  bool session_lost = false;
+  std::optional<PrepareAnswered> prepared;  // If the task was to prepare, and all succeeded.
+};
+struct PrepareDone {
+  Gid gid;
+  PrepareAnswered answer;
+};
+struct RollbackDone {
+  Gid gid;
+  bool session_lost = false;
+};
+
+// From a session that finishes: the branch's own, or one of the finish pool.
+struct FinishDone {
+  Gid gid;
+  std::variant<FinishAnswered, DatabaseReached> answer;
+};
+
+// From the looker of a resource.
+struct Look {
+  adapters::AppHeldBranch branch;
+  uint32_t attempt = 0;  // As of LookUp.
+};
+struct LooksDone {
+  std::string resource;
+  std::vector<Look> looks;
+  // One for each, or why the database could not be asked.
+  Result<std::vector<adapters::PrepareAnswer>> answers;
+};
+struct RoleChecked {
+  std::string resource;
+  std::string role;
+  Status status;
+};
+
+// From the lock reader of a resource.
+struct LocksRead {
+  std::string resource;
+  Result<std::vector<branch::LockWait>> waits;
+  // Listed after `waits`. Nothing: no session waits, or the listing failed.
+  std::optional<std::vector<adapters::PreparedBranch>> prepared{};
+};
+
+// From the watcher of a resource.
+struct ResourceProbed {
+  std::string resource;
+  adapters::ProbeReport report;
+};
+struct ResourceUnreachable {
+  std::string resource;
+  bool refused = false;  // It is there, and a person must act before it serves us.
+  std::string detail;
+};
+struct ResourceListed {
+  std::string resource;
+  std::vector<adapters::PreparedBranch> listed;
+  MonotonicTime began;
+  bool ask_all = false;
+  // Ended branches whose witnesses should have been deleted long ago; some at a time.
+  std::vector<Gid> unforgotten{};
+};
+
+// From the loss review of a resource: branches that had been committed.
+struct BranchesMissing {
+  std::string resource;
+  std::vector<branch::Inspection> lost{};
+  bool earlier = false;  // The oldest that is remembered is among them: others may be, too.
+  std::vector<branch::Inspection> unproven{};  // Nothing tells whether the database has them.
+};
+
+// From the inspector of a resource: what a coordinator wanted to know for an operator.
+struct InspectionDone {
+  CoordinatorLink* from = nullptr;
+  uint64_t request = 0;
+  Result<std::vector<branch::Inspection>> answer;
+  std::string position{};  // Where the database's log stands, if that was the question.
+};
+
+// From the same: the database was tried for real.
+struct ExaminationDone {
+  CoordinatorLink* from = nullptr;
+  link::Examined answer;
+  std::string tried{};  // The resource, if it was tried for real.
+  // Of the database that was reached, and of those that it has taken over from.
+  std::vector<std::string> identities{};
+};
+
+// From the query desk of a resource.
+struct QueryNews {
+  CoordinatorLink* from = nullptr;
+  link::QueryTold told;
+};
+
+// ---- The coordinators ---------------------------------------------------------------------------
+
+struct LinkWelcomed {
+  CoordinatorLink* from = nullptr;
+  AgentWelcome welcome;
+};
+struct LinkSaid {
+  CoordinatorLink* from = nullptr;
+  AgentOutput said;
+};
+struct LinkDown {
+  CoordinatorLink* from = nullptr;
+};
+
+// ---- Votes in three-phase commits ---------------------------------------------------------------
+
+struct JournalForced {
+  Journal::ForcedNews news;
+};
+// By another agent.
+struct VotersAsked {
+  std::vector<link::VoterAsked> asks;
+  std::function<void(std::vector<link::VoterReplied>)> reply;
+};
+struct VotersReplied {
+  std::vector<link::VoterReplied> replies;
+};
+
+using Event = std::variant<OpenAsked, ExecuteAsked, StreamAsked, EnlistAsked, VoteCalled, WorkDone,
+                           PrepareDone, RollbackDone, FinishDone, LooksDone, RoleChecked, LocksRead,
+                           ResourceProbed, ResourceUnreachable, ResourceListed, BranchesMissing,
+                           InspectionDone, ExaminationDone, QueryNews, LinkWelcomed, LinkSaid,
+                           LinkDown, JournalForced, VotersAsked, VotersReplied>;
+using EventInbox = HelpedInbox<Event>;
+
+// Calls of services wait up to here; the rest of the driver's events is bounded by sessions, finish
+// tasks and links.
+inline constexpr size_t kInboxMax = 10'000;
+
+}  // namespace assent::agent
