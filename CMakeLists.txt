@@ -76,6 +76,7 @@ if(ASSENT_UNOPTIMIZED_IO)
 endif()
 add_subdirectory(tests)
 if(ASSENT_GRPC)
+  add_subdirectory(examples/demos)  # They start their databases with tests/support.
   include(AssentInstall)
 endif()
 if(ASSENT_JOIN)

@@ -89,18 +89,6 @@ if(TARGET assent::client)
   target_link_libraries(assent_test_bank PUBLIC assent::test_support assent::client
                         PRIVATE assent::pqxx assent::mysqlcppconn assent::warnings)
 
-  add_executable(assent_quickstart quickstart_main.cc)
-  set_target_properties(assent_quickstart PROPERTIES OUTPUT_NAME assent-quickstart)
-  target_link_libraries(assent_quickstart PRIVATE assent::test_bank assent::test_prometheus assent::options assent::warnings)
-  # It may run programs that are installed, so whoever builds it names assentd and assent_agent too.
-
-  if(ASSENT_FAILPOINTS)
-    add_executable(assent_partition_demo partition_demo_main.cc scattered_house.cc)
-    set_target_properties(assent_partition_demo PROPERTIES OUTPUT_NAME assent-partition-demo)
-    target_link_libraries(assent_partition_demo PRIVATE assent::test_bank assent::warnings)
-    add_dependencies(assent_partition_demo assentd assent_agent)
-  endif()
-
   assent_chaos_test(NAME bank_test LIBS assent::test_bank SOURCES bank_test.cc
     PROGRAMS assentd assent_agent)
 endif()

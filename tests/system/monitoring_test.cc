@@ -1,6 +1,6 @@
 // A real Prometheus watches a real group: its alerts are silent while all is well, and each fault
 // raises the alert that is made for it. The rules are those of deploy/prometheus with shorter
-// times; tests/house/alerts_test.yml has the times themselves.
+// times; tests/repo/alerts_test.yml has the times themselves.
 #include <gmock/gmock.h>
 #include <sys/mount.h>
 

@@ -1,4 +1,4 @@
-#include "tests/support/scattered_house.h"
+#include "examples/demos/scattered_house.h"
 
 #include <chrono>
 #include <map>

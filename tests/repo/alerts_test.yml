@@ -1,5 +1,5 @@
 # Each alert of deploy/prometheus, silent first and firing then, in Prometheus' own test format:
-#   promtool test rules tests/house/alerts_test.yml
+#   promtool test rules tests/repo/alerts_test.yml
 # `0x20 1x100` is 0 for 20 samples more, then 1 for 100 more; `_` is no sample: a dead program shows
 # none. A sample comes every 30 s, so `_x40 0x60` begins at minute 20.
 rule_files: [../../deploy/prometheus/assent-alerts.yml]

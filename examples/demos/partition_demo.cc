@@ -13,8 +13,8 @@
 #include <string>
 #include <thread>
 
+#include "examples/demos/scattered_house.h"
 #include "tests/support/bank.h"
-#include "tests/support/scattered_house.h"
 #include "tests/support/stop_point.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/wait.h"

@@ -1,5 +1,5 @@
-# The house rules: who includes whom, how long files may be, what may stand in them.
-assent_test(NAME house_test LABEL unit OF_FILES LIBS assent::base SOURCES rooms_test.cc tree_test.cc)
+# Rules for the repository: layers, file sizes, links and the files in deploy/.
+assent_test(NAME repo_test LABEL unit OF_FILES LIBS assent::base SOURCES rooms_test.cc tree_test.cc)
 # Its first run fetches Prometheus.
 assent_test(NAME prometheus_test LABEL unit NOT_DEFAULT ONE_THREAD LIBS assent::test_prometheus
   SOURCES prometheus_test.cc)

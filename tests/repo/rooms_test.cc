@@ -1,4 +1,4 @@
-// tests/house/check-rooms holds includes to tests/house/rooms.txt; here it is run on the real tree,
+// tests/repo/check-rooms holds includes to tests/repo/rooms.txt; here it is run on the real tree,
 // and on a tree of seeded violations that it must find, each one.
 #include <gtest/gtest.h>
 #include <sys/wait.h>
@@ -18,7 +18,7 @@ struct Answer {
 };
 
 Answer CheckRooms(const std::string& root) {
-  std::string command = assent::tests::SourceDir() + "/tests/house/check-rooms '" + root + "' 2>&1";
+  std::string command = assent::tests::SourceDir() + "/tests/repo/check-rooms '" + root + "' 2>&1";
   FILE* pipe = popen(command.c_str(), "r");
   Answer answer{-1, ""};
   char buffer[4096];

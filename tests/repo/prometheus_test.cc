@@ -90,7 +90,7 @@ TEST(PrometheusTest, AlertsSpeakOfDocumentedMetricsAndLabels) {
 }
 
 TEST(PrometheusTest, EachAlertIsSilentAndFiresWhenItShould) {
-  const std::string file = tests::SourceDir() + "/tests/house/alerts_test.yml";
+  const std::string file = tests::SourceDir() + "/tests/repo/alerts_test.yml";
   const std::string tried = test_support::ReadFile(file);
   for (const auto& [alert, text] : Alerts()) {
     EXPECT_THAT(tried, HasSubstr("alertname=\"" + alert + "\", alertstate=\"firing\""));

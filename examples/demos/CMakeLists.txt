@@ -1,0 +1,12 @@
+# The programs behind examples/quickstart and examples/partition-demo.
+add_executable(assent_quickstart quickstart.cc)
+set_target_properties(assent_quickstart PROPERTIES OUTPUT_NAME assent-quickstart)
+target_link_libraries(assent_quickstart PRIVATE assent::test_bank assent::test_prometheus assent::options assent::warnings)
+# It may run programs that are installed, so whoever builds it names assentd and assent_agent too.
+
+if(ASSENT_FAILPOINTS)
+  add_executable(assent_partition_demo partition_demo.cc scattered_house.cc)
+  set_target_properties(assent_partition_demo PROPERTIES OUTPUT_NAME assent-partition-demo)
+  target_link_libraries(assent_partition_demo PRIVATE assent::test_bank assent::warnings)
+  add_dependencies(assent_partition_demo assentd assent_agent)
+endif()
