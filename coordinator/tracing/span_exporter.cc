@@ -5,10 +5,10 @@
 #include <iterator>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/log/log.h"
 #include "base/random.h"
 #include "coordinator/tracing/spans.h"
-#include "txlog/transport/backoff.h"
 
 namespace assent::coordinator {
 namespace {
@@ -137,7 +137,7 @@ void SpanExporter::Send(const Batch& batch) {
     std::move(more.begin(), more.end(), std::back_inserter(spans));
   }
   const std::string body = OtlpBody(options_.resource, spans, Since1970());
-  txlog::Backoff backoff(kRetryMin, options_.retry_max, SystemRandom64());
+  Backoff backoff(kRetryMin, options_.retry_max, SystemRandom64());
   while (const std::optional<Duration> at_least = Try(body, spans.size())) {
     if (Pause(std::max(backoff.Next(), *at_least))) continue;
     metrics_.dropped.Add(spans.size());

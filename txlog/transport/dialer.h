@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "base/backoff.h"
 #include "base/net/address.h"
-#include "txlog/transport/backoff.h"
 #include "txlog/transport/frame_link.h"
 #include "txlog/transport/resolver.h"
 #include "txlog/transport/shared.h"

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/backoff.h"
 #include "base/mutant.h"
-#include "txlog/transport/backoff.h"
 #include "txlog/transport/notices.h"
 
 namespace assent::txlog {

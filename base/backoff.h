@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 
-namespace assent::txlog {
+namespace assent {
 
 // Not thread-safe.
 class Backoff {
@@ -35,4 +35,4 @@ class Backoff {
   std::mt19937_64 random_;
 };
 
-}  // namespace assent::txlog
+}  // namespace assent
