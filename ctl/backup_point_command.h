@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/config/options.h"
+#include "ctl/command.h"
 #include "ctl/connection.h"
-#include "ctl/streams.h"
 
 namespace assent::ctl {
 

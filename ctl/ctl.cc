@@ -24,12 +24,12 @@
 #include "ctl/groups.h"
 #include "ctl/in_doubt_command.h"
 #include "ctl/lock_command.h"
+#include "ctl/maintenance_command.h"
 #include "ctl/member_command.h"
-#include "ctl/past_command.h"
-#include "ctl/quiet_command.h"
 #include "ctl/render.h"
 #include "ctl/resolve_command.h"
 #include "ctl/resource_command.h"
+#include "ctl/transaction_command.h"
 
 namespace assent::ctl {
 namespace {

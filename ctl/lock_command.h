@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/config/options.h"
+#include "ctl/command.h"
 #include "ctl/connection.h"
-#include "ctl/streams.h"
 
 namespace assent::ctl {
 

@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "base/config/options.h"
+#include "ctl/command.h"
 #include "ctl/connection.h"
-#include "ctl/streams.h"
 
 namespace assent::ctl {
 

@@ -1,4 +1,4 @@
-#include "ctl/past_command.h"
+#include "ctl/transaction_command.h"
 
 #include "ctl/ctl.h"
 #include "ctl/render.h"

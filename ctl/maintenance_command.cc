@@ -1,4 +1,4 @@
-#include "ctl/quiet_command.h"
+#include "ctl/maintenance_command.h"
 
 #include <algorithm>
 #include <thread>
