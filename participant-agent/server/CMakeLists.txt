@@ -2,7 +2,7 @@
 # that ThreadSanitizer can watch it and the simulator run it; what does is below.
 add_library(assent_agent_driver STATIC
   state/agent_metrics.cc state/convert.cc driver/driver.cc driver/driver_app_held.cc driver/driver_evidence.cc driver/driver_inspect.cc driver/driver_link.cc driver/driver_locks.cc driver/driver_voters.cc driver/driver_work.cc
-  driver/voter_seats.cc)
+  state/voter_seats.cc)
 add_library(assent::agent_driver ALIAS assent_agent_driver)
 target_link_libraries(assent_agent_driver
   PUBLIC assent::agent_core assent::agent_journal assent::adapters_common assent::metrics_page

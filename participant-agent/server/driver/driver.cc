@@ -36,7 +36,7 @@ Driver::Driver(const Options& options, Journal& journal, const Clock& clock,
       inbox_(inbox),
       metrics_(NamesOf(options.resources), options.sessions_max),
       coordinators_(options.coordinators, clock.Now()),
-      allegiance_(journal.agent_incarnation(), options.repin),
+      binding_(journal.agent_incarnation(), options.repin),
       shares_(options.sessions_max, options.session_reservation),
       seats_(journal, *this) {
   journal_.OnForced(
@@ -57,7 +57,7 @@ void Driver::Run() {
 }
 
 void Driver::Begin() {
-  if (journal_.pin().has_value() && !allegiance_.repin()) {
+  if (journal_.pin().has_value() && !binding_.repin()) {
     StartResources();
   } else {
     SayHello();  // Without resources, to learn which cluster this is.

@@ -18,9 +18,9 @@
 #include "adapters/resource_manager.h"
 #include "base/clock.h"
 #include "base/log/log.h"
-#include "participant-agent/core/allegiance.h"
 #include "participant-agent/core/branch.h"
 #include "participant-agent/core/claims.h"
+#include "participant-agent/core/cluster_binding.h"
 #include "participant-agent/core/coordinator_list.h"
 #include "participant-agent/core/lock_watch.h"
 #include "participant-agent/core/news.h"
@@ -29,11 +29,11 @@
 #include "participant-agent/core/work_sequence.h"
 #include "participant-agent/journal/journal.h"
 #include "participant-agent/server/config/options.h"
-#include "participant-agent/server/driver/voter_seats.h"
 #include "participant-agent/server/state/agent_metrics.h"
 #include "participant-agent/server/state/coordinator_link.h"
 #include "participant-agent/server/state/database.h"
 #include "participant-agent/server/state/events.h"
+#include "participant-agent/server/state/voter_seats.h"
 
 namespace assent::agent {
 
@@ -369,7 +369,7 @@ class Driver final : private VoterSeats::Branches {
   AgentHello hello_;  // The last that was said.
   // A hello is owed, and waits until then at most for the databases to be probed.
   std::optional<MonotonicTime> hello_due_;
-  Allegiance allegiance_;
+  ClusterBinding binding_;
   SessionShares shares_;
   News news_;
   Claims claims_;

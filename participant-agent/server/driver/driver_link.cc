@@ -115,7 +115,7 @@ void Driver::SayHello() {
   for (const ResourceOptions& resource : options_.resources) {
     hello_.configured.push_back(resource.name);
   }
-  if (journal_.pin().has_value() && !allegiance_.repin()) {
+  if (journal_.pin().has_value() && !binding_.repin()) {
     hello_.cluster_uuid = journal_.pin()->uuid;
     hello_.group_incarnation = journal_.pin()->group_incarnation;
   }
@@ -160,7 +160,7 @@ bool Driver::CheckPin(Peer& peer, const link::GroupIdentity& group) {
   const std::optional<ClusterPin>& pin = journal_.pin();
   // That it meets who it knows uses up no permission: a node of the group before may answer first.
   if (pin == heard) return true;
-  if (pin.has_value() && !allegiance_.MayLeave(pin->cluster, heard.cluster, !resources_.empty())) {
+  if (pin.has_value() && !binding_.MayLeave(pin->cluster, heard.cluster, !resources_.empty())) {
     LogNews(LogLevel::kError, "link_refused", peer.link->target(),
             {{"coordinator", peer.link->target()},
              {"error", "it belongs to another cluster, or its group was restored or set up anew"},
@@ -186,7 +186,7 @@ bool Driver::CheckPin(Peer& peer, const link::GroupIdentity& group) {
 
 // The pin has changed: who was welcome before is of the group that is left, and so is its term.
 void Driver::LeaveOthers(const Peer& welcome) {
-  allegiance_.Left();
+  binding_.Left();
   for (Peer& peer : peers_) {
     if (&peer == &welcome || !peer.accepted) continue;
     peer.accepted = false;
@@ -237,7 +237,7 @@ void Driver::SetLeadership(Peer& peer, const link::LeadershipNews& leadership) {
   peer.leader = leadership.leader;
   peer.term = leadership.term;
   if (peer.leader) {
-    allegiance_.LeaderCame(peer.term, peer.group);
+    binding_.LeaderCame(peer.term, peer.group);
     // An older leader does not say what it has issued, nor that applications finish branches.
     if (leadership.next_seq.has_value()) {
       journal_.LeaderSeen({.cluster = journal_.pin()->cluster,
@@ -285,7 +285,7 @@ void Driver::On(LinkSaid& event) {
   for (const link::RegisterAnswer& registered : said.registered) Registered(registered);
   for (const link::PrepareOrder& order : said.prepares) Prepare(peer, order);
   // A branch that is not known here may be over and forgotten since: only the latest leader knows.
-  const bool latest = peer.leader && allegiance_.IsNewest(peer.term, peer.group);
+  const bool latest = peer.leader && binding_.IsNewest(peer.term, peer.group);
   for (const link::FinishOrder& order : said.finishes) {
     if (latest || Find(order.gid) != nullptr) Finish(order);
   }

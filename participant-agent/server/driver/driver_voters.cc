@@ -33,7 +33,7 @@ void Driver::On(VotersReplied& event) {
 
 void Driver::AnswerVoters(Peer& peer, const std::vector<link::VoterAsked>& asks) {
   for (link::VoterAsked asked : asks) {
-    if (!peer.leader || !allegiance_.IsNewest(peer.term, peer.group)) asked.enlisted_in = 0;
+    if (!peer.leader || !binding_.IsNewest(peer.term, peer.group)) asked.enlisted_in = 0;
     seats_.Ask(asked, [&peer](link::VoterReplied reply) {
       if (peer.accepted) peer.out.voter_replies.push_back(std::move(reply));
     });

@@ -76,7 +76,7 @@ std::optional<CallError> Driver::WhyNotJournaled() const {
 std::optional<CallError> Driver::WhyNotBegun(const Gtrid& gtrid) const {
   std::optional<uint64_t> group;
   if (journal_.pin().has_value()) group = journal_.pin()->group_incarnation;
-  if (allegiance_.IsLed(gtrid, group)) return std::nullopt;
+  if (binding_.IsLed(gtrid, group)) return std::nullopt;
   return CallError{.code = Code::kFailedPrecondition,
                    .reason = Reason::kNotActive,
                    .message = "the coordinator that began " + ToString(gtrid) +
@@ -168,7 +168,7 @@ std::optional<CallError> Driver::WhyNotOpened(const Gid& gid, const Resource& re
 
 std::optional<CallError> Driver::WhyNotOnce(const Gid& gid, uint64_t holder) {
   std::string why;
-  switch (allegiance_.Open(gid, holder)) {
+  switch (binding_.Open(gid, holder)) {
     case OpenedGids::Verdict::kFresh:
       return std::nullopt;
     case OpenedGids::Verdict::kRepeated:

@@ -1,4 +1,4 @@
-#include "participant-agent/server/driver/voter_seats.h"
+#include "participant-agent/server/state/voter_seats.h"
 
 #include <algorithm>
 #include <utility>

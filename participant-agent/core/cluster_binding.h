@@ -14,11 +14,11 @@
 namespace assent::agent {
 
 // Not thread-safe.
-class Allegiance {
+class ClusterBinding {
  public:
   // `own`: the incarnation of this agent. `repin`: an operator allows one change of the cluster or
   // of the group's incarnation.
-  Allegiance(uint64_t own, bool repin) : own_(own), repin_(repin) {}
+  ClusterBinding(uint64_t own, bool repin) : own_(own), repin_(repin) {}
 
   bool repin() const { return repin_; }
   // Whether it may leave the group that it has pinned for another one. `serves`: its databases are
