@@ -7,7 +7,6 @@
 #include "base/types/column_kind.h"
 #include "base/visible.h"
 #include "ctl/csv.h"
-#include "ctl/ctl.h"
 #include "ctl/json_text.h"
 #include "ctl/table.h"
 
@@ -97,15 +96,10 @@ std::string ToJson(const v1::AskReply& reply) {
     Json& values = rows.emplace_back(Json::array());
     for (const v1::Value& value : row.values()) values.push_back(JsonOf(value));
   }
-  Json unasked = Json::array();
-  for (const v1::UnaskedResource& one : reply.unasked()) {
-    unasked.push_back(
-        {{"resource", one.resource()}, {"agent_id", one.agent_id()}, {"reason", one.reason()}});
-  }
   return Dump({{"columns", std::move(columns)},
                {"rows", std::move(rows)},
                {"resources", reply.resources()},
-               {"unasked", std::move(unasked)},
+               {"unasked", UnaskedArray(reply.unasked())},
                {"held_ms", reply.held_ms()}});
 }
 
@@ -131,13 +125,12 @@ void DescribeAsk(OptionSet& program, AskArguments& arguments) {
       "With --csv: leave formulas and control characters unescaped, for import by a program");
 }
 
-int RunAsk(const AskArguments& arguments, bool json, Connection& connection,
-           const Streams& streams) {
-  if (json && arguments.csv) {
-    return Fail(InvalidArgument("--json and --csv: give one of them"), streams.err);
+int RunAsk(const AskArguments& arguments, Connection& connection, const Io& io) {
+  if (io.json && arguments.csv) {
+    return io.Fail(InvalidArgument("--json and --csv: give one of them"));
   }
   if (arguments.raw && !arguments.csv) {
-    return Fail(InvalidArgument("--raw applies only to CSV: add --csv"), streams.err);
+    return io.Fail(InvalidArgument("--raw applies only to CSV: add --csv"));
   }
   v1::AskRequest request;
   request.set_sql(arguments.sql);
@@ -147,15 +140,15 @@ int RunAsk(const AskArguments& arguments, bool json, Connection& connection,
   request.set_consistent(arguments.consistent);
   const auto reply = connection.Ask(request);
   if (!reply.ok()) {  // The message may quote values and column names.
-    return Fail(Status(reply.status().code(), Visible(reply.status().message())), streams.err);
+    return io.Fail(Status(reply.status().code(), Visible(reply.status().message())));
   }
-  streams.out << (json            ? ToJson(*reply)
-                  : arguments.csv ? ToCsv(*reply, arguments.raw)
-                                  : ToText(*reply));
+  io.out << (io.json         ? ToJson(*reply)
+             : arguments.csv ? ToCsv(*reply, arguments.raw)
+                             : ToText(*reply));
   for (const v1::UnaskedResource& one : reply->unasked()) {
-    if (json) break;
-    streams.err << "assentctl: " << Visible(one.resource())
-                << " is not in it: " << Visible(one.reason()) << "\n";
+    if (io.json) break;
+    io.err << "assentctl: " << Visible(one.resource()) << " is not in it: " << Visible(one.reason())
+           << "\n";
   }
   return reply->unasked().empty() ? kExitOk : kExitNeedsOperator;
 }

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "base/config/options.h"
 #include "ctl/command.h"
 #include "ctl/connection.h"
 
@@ -23,7 +22,6 @@ struct AskArguments {
 
 void DescribeAsk(OptionSet& program, AskArguments& arguments);
 
-int RunAsk(const AskArguments& arguments, bool json, Connection& connection,
-           const Streams& streams);
+int RunAsk(const AskArguments& arguments, Connection& connection, const Io& io);
 
 }  // namespace assent::ctl

@@ -8,7 +8,6 @@
 #include "base/acts/chain.h"
 #include "base/acts/wire.h"
 #include "base/visible.h"
-#include "ctl/ctl.h"
 #include "ctl/json_text.h"
 #include "ctl/table.h"
 
@@ -50,11 +49,10 @@ std::string Details(const v1::OperatorAct& act) {
   return text.empty() ? "-" : text;
 }
 
-int DoList(const AuditArguments& arguments, bool json, Connection& connection,
-           const Streams& streams) {
+int DoList(const AuditArguments& arguments, Connection& connection, const Io& io) {
   auto reply = connection.ListActs(arguments.limit, arguments.before);
-  if (!reply.ok()) return Fail(reply.status(), streams.err);
-  if (json) {
+  if (!reply.ok()) return io.Fail(reply.status());
+  if (io.json) {
     Json acts = Json::array();
     for (const v1::OperatorAct& act : reply->acts()) {
       acts.push_back({{"number", act.number()},
@@ -68,24 +66,24 @@ int DoList(const AuditArguments& arguments, bool json, Connection& connection,
                       {"result", act.result()},
                       {"chain", Hex(act.chain())}});
     }
-    streams.out << Dump({{"acts", acts}, {"more", reply->more()}, {"audit", reply->audit()}});
+    io.out << Dump({{"acts", acts}, {"more", reply->more()}, {"audit", reply->audit()}});
     return kExitOk;
   }
-  if (reply->acts().empty()) streams.out << "no operator has done anything that is on record\n";
-  if (!reply->acts().empty()) {
+  if (reply->acts().empty()) {
+    io.out << "no operator has done anything that is on record\n";
+  } else {
     std::vector<Cells> rows = {{"NUMBER", "WHEN", "WHO", "ACT", "SUBJECT", "REASON OR RESULT"}};
     for (const v1::OperatorAct& act : reply->acts()) {
       rows.push_back({std::to_string(act.number()), TimeText(act.at_ms()), Visible(act.who()),
                       NameOf(act), Visible(act.subject()), Details(act)});
     }
-    streams.out << Table(rows);
+    io.out << Table(rows);
   }
   if (reply->more()) {
-    streams.out << "\nmore follow: --before " << reply->acts(reply->acts_size() - 1).number()
-                << "\n";
+    io.out << "\nmore follow: --before " << reply->acts(reply->acts_size() - 1).number() << "\n";
   }
   if (!reply->audit()) {
-    streams.out << "\nnothing is being recorded: set audit = true on every coordinator\n";
+    io.out << "\nnothing is being recorded: set audit = true on every coordinator\n";
   }
   return kExitOk;
 }
@@ -118,10 +116,9 @@ Status Broken(uint64_t number) {
       "record. Compare with a backup, and with the log lines operator_act");
 }
 
-int DoVerify(const AuditArguments& arguments, bool json, Connection& connection,
-             const Streams& streams) {
+int DoVerify(const AuditArguments& arguments, Connection& connection, const Io& io) {
   auto since = ParseLink(arguments.since);
-  if (!since.ok()) return Fail(since.status(), streams.err);
+  if (!since.ok()) return io.Fail(since.status());
   bool seen = !since->has_value();
   std::optional<Link> newest;
   uint64_t oldest = 0;
@@ -135,44 +132,40 @@ int DoVerify(const AuditArguments& arguments, bool json, Connection& connection,
   };
   for (uint64_t before = 0;;) {
     auto page = connection.ListActs(kActsMax, before);
-    if (!page.ok()) return Fail(page.status(), streams.err);
+    if (!page.ok()) return io.Fail(page.status());
     for (int i = 0; i < page->acts_size(); ++i) {
       Result<acts::Act> act = acts::Read(page->acts(i));
-      if (!act.ok()) return Fail(act.status(), streams.err);
+      if (!act.ok()) return io.Fail(act.status());
       const bool last = i + 1 == page->acts_size();
       const std::string& link = last ? page->before() : page->acts(i + 1).chain();
       const bool in_turn = oldest == 0 || act->number + 1 == oldest;
-      if (!in_turn || acts::ChainOf(link, *act) != act->chain) {
-        return Fail(Broken(act->number), streams.err);
-      }
-      if (Status s = compare(act->number, act->chain); !s.ok()) return Fail(s, streams.err);
+      if (!in_turn || acts::ChainOf(link, *act) != act->chain) return io.Fail(Broken(act->number));
+      if (Status s = compare(act->number, act->chain); !s.ok()) return io.Fail(s);
       if (!newest) newest = Link{act->number, Hex(act->chain)};
       oldest = act->number;
       if (last && !page->more()) {
-        if (Status s = compare(oldest - 1, link); !s.ok()) return Fail(s, streams.err);
+        if (Status s = compare(oldest - 1, link); !s.ok()) return io.Fail(s);
       }
     }
     if (!page->more()) break;
     before = oldest;
   }
   if (!seen) {
-    return Fail(
+    return io.Fail(
         NotFound("act " + std::to_string((*since)->number) +
                  " of --since is not on record: it is older than what is kept, or the newest "
-                 "were taken out"),
-        streams.err);
+                 "were taken out"));
   }
   const std::string link = newest ? std::to_string(newest->number) + ":" + newest->chain : "";
-  if (json) {
-    streams.out << Dump(
-        {{"oldest", oldest}, {"newest", newest ? newest->number : 0}, {"link", link}});
+  if (io.json) {
+    io.out << Dump({{"oldest", oldest}, {"newest", newest ? newest->number : 0}, {"link", link}});
   } else if (!newest) {
-    streams.out << "there is nothing on record to verify\n";
+    io.out << "there is nothing on record to verify\n";
   } else {
-    streams.out << "acts " << oldest << " to " << newest->number << " are as they were recorded\n"
-                << link
-                << "\nKeep that line elsewhere. With --since it shows later that nothing up to "
-                << "there was changed.\n";
+    io.out << "acts " << oldest << " to " << newest->number << " are as they were recorded\n"
+           << link
+           << "\nKeep that line elsewhere. With --since it shows later that nothing up to there "
+              "was changed.\n";
   }
   return kExitOk;
 }
@@ -189,10 +182,10 @@ void DescribeAudit(OptionSet& program, AuditArguments& arguments) {
       .Add("since", &arguments.since, "What an earlier `verify` printed, NUMBER:CHAIN");
 }
 
-int RunAudit(std::string_view command, const AuditArguments& arguments, bool json,
-             Connection& connection, const Streams& streams) {
-  if (command == "audit list") return DoList(arguments, json, connection, streams);
-  return DoVerify(arguments, json, connection, streams);
+int RunAudit(std::string_view command, const AuditArguments& arguments, Connection& connection,
+             const Io& io) {
+  if (command == "audit list") return DoList(arguments, connection, io);
+  return DoVerify(arguments, connection, io);
 }
 
 }  // namespace assent::ctl

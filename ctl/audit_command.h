@@ -1,11 +1,10 @@
-// `assentctl audit`: what operators did, and whether the record of it is whole.
+// `assentctl audit`: lists and verifies the audit log.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "base/config/options.h"
 #include "ctl/command.h"
 #include "ctl/connection.h"
 
@@ -17,10 +16,8 @@ struct AuditArguments {
   std::string since;
 };
 
-// Adds the command `audit`. `arguments` outlive `program`.
 void DescribeAudit(OptionSet& program, AuditArguments& arguments);
-// Answers the exit code.
-int RunAudit(std::string_view command, const AuditArguments& arguments, bool json,
-             Connection& connection, const Streams& streams);
+int RunAudit(std::string_view command, const AuditArguments& arguments, Connection& connection,
+             const Io& io);
 
 }  // namespace assent::ctl

@@ -9,7 +9,6 @@
 #include "base/backup/backup_file.h"
 #include "ctl/backup_writer.h"
 #include "ctl/connection.h"
-#include "ctl/ctl.h"
 #include "ctl/table.h"
 
 namespace assent::ctl {
@@ -154,21 +153,21 @@ void DescribeBackup(OptionSet& program, BackupArguments& arguments) {
   });
 }
 
-int RunBackup(const BackupArguments& arguments, bool json, const ConnectionOptions& connection,
-              std::ostream& out, std::ostream& err) {
-  auto backup = arguments.show ? Show(arguments.file) : Save(arguments, connection, err);
+int RunBackup(const BackupArguments& arguments, const ConnectionOptions& connection, const Io& io) {
+  auto backup = arguments.show ? Show(arguments.file) : Save(arguments, connection, io.err);
   if (!backup.ok()) {
-    const int exit_code = Fail(backup.status(), err);
+    const int exit_code = io.Fail(backup.status());
     const Code code = backup.status().code();
     if (!arguments.show && (code == Code::kUnavailable || code == Code::kDeadlineExceeded)) {
-      err << "A backup needs a leader. If most nodes are lost for good, stop a surviving node and "
+      io.err
+          << "A backup needs a leader. If most nodes are lost for good, stop a surviving node and "
              "run `assentd backup DATA_DIR FILE` on its host (docs/operations/runbook.md, \"A "
              "majority is "
              "lost for good\").\n";
     }
     return exit_code;
   }
-  out << (json ? BackupJson(*backup, arguments.file) : Text(*backup, arguments.file));
+  io.out << (io.json ? BackupJson(*backup, arguments.file) : Text(*backup, arguments.file));
   return kExitOk;
 }
 

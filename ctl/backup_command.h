@@ -1,10 +1,9 @@
 // `assentctl backup`: the group's decisions as a file, for assentd --restore.
 #pragma once
 
-#include <ostream>
 #include <string>
 
-#include "base/config/options.h"
+#include "ctl/command.h"
 #include "ctl/connection.h"
 
 namespace assent::ctl {
@@ -15,11 +14,8 @@ struct BackupArguments {
   bool force = false;
 };
 
-// Adds the command `backup`. `arguments` outlive `program`.
 void DescribeBackup(OptionSet& program, BackupArguments& arguments);
 
-// Answers the exit code.
-int RunBackup(const BackupArguments& arguments, bool json, const ConnectionOptions& connection,
-              std::ostream& out, std::ostream& err);
+int RunBackup(const BackupArguments& arguments, const ConnectionOptions& connection, const Io& io);
 
 }  // namespace assent::ctl

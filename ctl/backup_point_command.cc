@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "base/visible.h"
-#include "ctl/ctl.h"
 #include "ctl/json_text.h"
 #include "ctl/table.h"
 
@@ -30,15 +29,10 @@ std::string ToJson(const std::string& name, const v1::BackupPointReply& reply) {
                          {"server", one.server()},
                          {"position", one.position()}});
   }
-  Json unasked = Json::array();
-  for (const v1::UnaskedResource& one : reply.unasked()) {
-    unasked.push_back(
-        {{"resource", one.resource()}, {"agent_id", one.agent_id()}, {"reason", one.reason()}});
-  }
   return Dump({{"name", name},
                {"held_ms", reply.held_ms()},
                {"positions", std::move(positions)},
-               {"unasked", std::move(unasked)}});
+               {"unasked", UnaskedArray(reply.unasked())}});
 }
 
 }  // namespace
@@ -48,17 +42,16 @@ void DescribeBackupPoint(OptionSet& program, BackupPointArguments& arguments) {
                                           "Name a moment to which all databases can be restored "
                                           "together: where the log of each stands");
   command.AddArgument("name", &arguments.name, "For the record, such as nightly-2026-12-24");
-  command.Add("reason", &arguments.reason, "Why, for the record");
+  AddReason(command, &arguments.reason);
 }
 
-int RunBackupPoint(const BackupPointArguments& arguments, bool json, Connection& connection,
-                   const Streams& streams) {
+int RunBackupPoint(const BackupPointArguments& arguments, Connection& connection, const Io& io) {
   v1::BackupPointRequest request;
   request.set_name(arguments.name);
   request.set_reason(arguments.reason);
   auto reply = connection.BackupPoint(request);
-  if (!reply.ok()) return Fail(reply.status(), streams.err);
-  streams.out << (json ? ToJson(arguments.name, *reply) : ToText(*reply));
+  if (!reply.ok()) return io.Fail(reply.status());
+  io.out << (io.json ? ToJson(arguments.name, *reply) : ToText(*reply));
   return reply->unasked().empty() ? kExitOk : kExitNeedsOperator;
 }
 

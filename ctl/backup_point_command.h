@@ -1,9 +1,8 @@
-// `assentctl backup-point`: one moment for the backups of all databases.
+// `assentctl backup-point`: a consistent restore point across all databases.
 #pragma once
 
 #include <string>
 
-#include "base/config/options.h"
 #include "ctl/command.h"
 #include "ctl/connection.h"
 
@@ -14,10 +13,7 @@ struct BackupPointArguments {
   std::string reason;
 };
 
-// Adds the command. `arguments` outlive `program`.
 void DescribeBackupPoint(OptionSet& program, BackupPointArguments& arguments);
-// Answers the exit code.
-int RunBackupPoint(const BackupPointArguments& arguments, bool json, Connection& connection,
-                   const Streams& streams);
+int RunBackupPoint(const BackupPointArguments& arguments, Connection& connection, const Io& io);
 
 }  // namespace assent::ctl

@@ -1,5 +1,4 @@
-// The file of a backup in the making: PATH.tmp, which takes its name only once it is whole, checked
-// and on the disk.
+// Writes a backup to PATH.tmp, and renames it once it is complete, verified and fsynced.
 #pragma once
 
 #include <string>

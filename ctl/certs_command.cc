@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "ctl/certs/store.h"
-#include "ctl/ctl.h"
 #include "ctl/render_certs.h"
 
 namespace assent::ctl {
@@ -41,35 +40,32 @@ void DescribeIssue(OptionSet& all, Role role, CertsArguments& arguments) {
             "Renew: replace the certificate of this name and role by one with a new key");
 }
 
-int DoInit(const CertsArguments& arguments, bool json, WallTime now, std::ostream& out,
-           std::ostream& err) {
+int DoInit(const CertsArguments& arguments, WallTime now, const Io& io) {
   auto files = certs::InitAuthority(arguments.directory, now);
-  if (!files.ok()) return Fail(files.status(), err);
-  out << (json ? IssuedJson(*files)
-               : IssuedText("authority", *files) +
-                     "Keep ca.key here, and a backup in a safe place: who has it can make "
-                     "certificates. ca.pem goes to every machine.\n");
+  if (!files.ok()) return io.Fail(files.status());
+  io.out << (io.json ? IssuedJson(*files)
+                     : IssuedText("authority", *files) +
+                           "Keep ca.key here, and a backup in a safe place: who has it can make "
+                           "certificates. ca.pem goes to every machine.\n");
   return kExitOk;
 }
 
-int DoIssue(Role role, const CertsArguments& arguments, bool json, WallTime now, std::ostream& out,
-            std::ostream& err) {
+int DoIssue(Role role, const CertsArguments& arguments, WallTime now, const Io& io) {
   auto files = certs::Issue(arguments.directory,
                             {.role = role,
                              .name = arguments.name,
                              .hosts = arguments.hosts,
                              .days = certs::Days(static_cast<int>(arguments.days))},
                             arguments.force, now);
-  if (!files.ok()) return Fail(files.status(), err);
-  out << (json ? IssuedJson(*files) : IssuedText(std::string(certs::RoleName(role)), *files));
+  if (!files.ok()) return io.Fail(files.status());
+  io.out << (io.json ? IssuedJson(*files) : IssuedText(std::string(certs::RoleName(role)), *files));
   return kExitOk;
 }
 
-int DoShow(const CertsArguments& arguments, bool json, WallTime now, std::ostream& out,
-           std::ostream& err) {
+int DoShow(const CertsArguments& arguments, WallTime now, const Io& io) {
   auto shown = certs::Show(arguments.path);
-  if (!shown.ok()) return Fail(shown.status(), err);
-  out << (json ? CertificatesJson(*shown, now) : CertificatesText(*shown, now));
+  if (!shown.ok()) return io.Fail(shown.status());
+  io.out << (io.json ? CertificatesJson(*shown, now) : CertificatesText(*shown, now));
   bool all_good = true;
   for (const certs::Shown& file : *shown) {
     for (const certs::Facts& facts : file.certificates) {
@@ -92,14 +88,12 @@ void DescribeCerts(OptionSet& program, CertsArguments& arguments) {
       .Path();
 }
 
-int RunCerts(std::string_view command, const CertsArguments& arguments, bool json, WallTime now,
-             std::ostream& out, std::ostream& err) {
-  if (command == "certs init") return DoInit(arguments, json, now, out, err);
-  if (command == "certs show") return DoShow(arguments, json, now, out, err);
+int RunCerts(std::string_view command, const CertsArguments& arguments, WallTime now,
+             const Io& io) {
+  if (command == "certs init") return DoInit(arguments, now, io);
+  if (command == "certs show") return DoShow(arguments, now, io);
   for (Role role : kIssued) {
-    if (command.ends_with(certs::RoleName(role))) {
-      return DoIssue(role, arguments, json, now, out, err);
-    }
+    if (command.ends_with(certs::RoleName(role))) return DoIssue(role, arguments, now, io);
   }
   return kExitUsage;  // DescribeCerts knows no others.
 }

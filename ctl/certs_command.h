@@ -2,12 +2,11 @@
 #pragma once
 
 #include <cstdint>
-#include <ostream>
 #include <string>
 #include <vector>
 
-#include "base/config/options.h"
 #include "ctl/certs/plan.h"
+#include "ctl/command.h"
 
 namespace assent::ctl {
 
@@ -22,12 +21,10 @@ struct CertsArguments {
   std::string path;
 };
 
-// Adds the command `certs`. `arguments` outlive `program`.
 void DescribeCerts(OptionSet& program, CertsArguments& arguments);
 
 // Runs `command`, such as "certs node". Answers the exit code: `show` answers kExitNeedsOperator
 // when something must be renewed.
-int RunCerts(std::string_view command, const CertsArguments& arguments, bool json, WallTime now,
-             std::ostream& out, std::ostream& err);
+int RunCerts(std::string_view command, const CertsArguments& arguments, WallTime now, const Io& io);
 
 }  // namespace assent::ctl

@@ -16,12 +16,12 @@ constexpr uint32_t kPageMax = 1000;  // ListRequest.limit.
 
 constexpr char kGroupHeader[] = "assent-group";  // See admin_service.proto.
 
-// How long a coordinator may wait for databases before it answers.
+// Extra time for calls in which the coordinator waits for databases.
 constexpr std::chrono::seconds kDatabases{5};
-constexpr std::chrono::seconds kExamination{10};  // The same where it has them tried,
-constexpr std::chrono::seconds kResolution{7};    // and where a backup point may come before it.
+constexpr std::chrono::seconds kExamination{10};
+constexpr std::chrono::seconds kResolution{7};  // It may first wait for a backup point.
 
-// While others may still choose a leader, how long until they are asked again.
+// The retry interval during an election.
 constexpr std::chrono::milliseconds kElectionPoll{50};
 
 // How much longer than an answer a backup may take to arrive.
@@ -50,42 +50,42 @@ Nodes::Attempt Connection::Calling(Method<Stub, Request, Reply> method, const Re
 }
 
 template <typename Stub, typename Request, typename Reply>
-Status Connection::Call(Method<Stub, Request, Reply> method, const Request& request, Reply* reply,
-                        std::chrono::milliseconds more) {
-  return nodes_.Try(Calling(method, request, reply), more);
+Result<Reply> Connection::Call(Method<Stub, Request, Reply> method, const Request& request,
+                               std::chrono::milliseconds more) {
+  Reply reply;
+  if (Status s = nodes_.Try(Calling(method, request, &reply), more); !s.ok()) return s;
+  return reply;
 }
 
 template <typename Stub, typename Request, typename Reply>
-Status Connection::Read(Method<Stub, Request, Reply> method, const Request& request, Reply* reply) {
-  return nodes_.TryAgain(Calling(method, request, reply), timeout_);
+Result<Reply> Connection::Read(Method<Stub, Request, Reply> method, const Request& request) {
+  Reply reply;
+  if (Status s = nodes_.TryAgain(Calling(method, request, &reply), timeout_); !s.ok()) return s;
+  return reply;
 }
 
 Result<Connection::GroupStatus> Connection::GetStatus() {
-  GroupStatus group;
-  v1::GetStatusReply& own = group.status;
-  if (Status s = Read(&Admin::GetStatus, v1::GetStatusRequest(), &own); !s.ok()) return s;
-  group.by_leader = own.leader();
-  if (group.by_leader) {
-    group.of_leader = own;
-    return group;
-  }
+  const auto first = Read(&Admin::GetStatus, v1::GetStatusRequest());
+  if (!first.ok()) return first.status();
+  if (first->leader()) return GroupStatus{.status = *first, .of_leader = *first};
+
+  GroupStatus group{.status = *first};
   const size_t asked = nodes_.current();
-  v1::GetStatusReply of_leader;
-  // Where a leader can be reached, this goes on to it.
-  const auto members = ListMembers();
+  const auto members = ListMembers();  // Switches to the leader, if it is reachable.
   if (members.ok() && members->leader() != 0 && members->node() == members->leader()) {
-    group.by_leader =
-        Call(&Admin::GetStatus, v1::GetStatusRequest(), &of_leader).ok() && of_leader.leader();
+    const auto reply = Call(&Admin::GetStatus, v1::GetStatusRequest());
+    if (reply.ok() && reply->leader()) group.of_leader = *reply;
   }
   nodes_.AskFirst(asked);
-  if (!group.by_leader) return group;
-  group.of_leader = of_leader;
+  if (!group.of_leader) return group;
+  v1::GetStatusReply& own = group.status;
+  const v1::GetStatusReply& of_leader = *group.of_leader;
   own.set_groups(std::max(own.groups(), of_leader.groups()));
   own.set_live_transactions(of_leader.live_transactions());
   own.set_unfinished_transactions(of_leader.unfinished_transactions());
   own.set_heuristic_transactions(of_leader.heuristic_transactions());
-  own.mutable_agents()->Swap(of_leader.mutable_agents());
-  own.mutable_resources()->Swap(of_leader.mutable_resources());
+  *own.mutable_agents() = of_leader.agents();
+  *own.mutable_resources() = of_leader.resources();
   return group;
 }
 
@@ -106,14 +106,6 @@ std::vector<Nodes::Told> Connection::AskEachNode(std::chrono::milliseconds limit
   return answers;
 }
 
-Status Connection::InGroup(std::optional<uint32_t> group, const std::function<Status()>& ask) {
-  if (!group) return ask();
-  const auto chosen = std::exchange(group_, group);
-  Status status = ask();
-  group_ = chosen;
-  return status;
-}
-
 Status Connection::AskOthers(uint32_t count, const std::function<Status()>& ask) {
   if (group_) return Ok();
   Status status;
@@ -126,16 +118,15 @@ Status Connection::AskOthers(uint32_t count, const std::function<Status()>& ask)
 }
 
 Result<uint32_t> Connection::CountGroups() {
-  v1::GetStatusReply status;
-  const Status asked = Read(&Admin::GetStatus, v1::GetStatusRequest(), &status);
-  if (!asked.ok()) return asked;
-  return std::max(status.groups(), 1u);
+  const auto reply = Read(&Admin::GetStatus, v1::GetStatusRequest());
+  if (!reply.ok()) return reply.status();
+  return std::max(reply->groups(), 1u);
 }
 
 Status Connection::AskEach(const std::function<Status()>& ask) {
   const Status first = ask();
   if (group_ || first.code() != Code::kInvalidArgument) return first;
-  // Where there are several, each wants to be named.
+  // With several groups, the call must name one.
   const Result<uint32_t> groups = CountGroups();
   if (!groups.ok() || *groups == 1) return first;
   group_ = 0;
@@ -175,16 +166,13 @@ Result<v1::ListReply> Connection::ListOne(const std::vector<v1::State>& states, 
     request.set_limit(std::min(kPageMax, limit - have));
     for (v1::State state : states) request.add_states(state);
     if (have > 0) request.set_after(all.transactions(all.transactions_size() - 1).gtrid());
-    v1::ListReply page;
-    Status status = Read(&Transactions::List, request, &page);
-    if (!status.ok()) return status;
-    all.set_more(page.more());
-    all.set_groups(page.groups());
-    bool empty = page.transactions().empty();
-    for (v1::Transaction& transaction : *page.mutable_transactions()) {
-      *all.add_transactions() = std::move(transaction);
-    }
-    if (!page.more() || empty || static_cast<uint32_t>(all.transactions_size()) >= limit) {
+    auto page = Read(&Transactions::List, request);
+    if (!page.ok()) return page;
+    all.mutable_transactions()->MergeFrom(page->transactions());
+    all.set_groups(page->groups());
+    all.set_more(page->more());
+    const bool empty = page->transactions().empty();
+    if (!page->more() || empty || static_cast<uint32_t>(all.transactions_size()) >= limit) {
       return all;
     }
   }
@@ -193,19 +181,15 @@ Result<v1::ListReply> Connection::ListOne(const std::vector<v1::State>& states, 
 Result<v1::Transaction> Connection::Get(const std::string& gtrid) {
   v1::GetRequest request;
   request.set_gtrid(gtrid);
-  v1::GetReply reply;
-  Status status = Read(&Transactions::Get, request, &reply);
-  if (!status.ok()) return status;
-  return reply.transaction();
+  const auto reply = Read(&Transactions::Get, request);
+  if (!reply.ok()) return reply.status();
+  return reply->transaction();
 }
 
 Result<v1::ListPastReply> Connection::ListPast(uint32_t limit) {
   v1::ListPastRequest request;
   request.set_limit(limit);
-  v1::ListPastReply reply;
-  Status status = Read(&Transactions::ListPast, request, &reply);
-  if (!status.ok()) return status;
-  return reply;
+  return Read(&Transactions::ListPast, request);
 }
 
 Status Connection::Forget(const std::string& gtrid, bool force, const std::string& reason) {
@@ -213,8 +197,7 @@ Status Connection::Forget(const std::string& gtrid, bool force, const std::strin
   request.set_gtrid(gtrid);
   request.set_force(force);
   request.set_reason(reason);
-  v1::ForgetReply reply;
-  return Call(&Admin::Forget, request, &reply);
+  return Call(&Admin::Forget, request).status();
 }
 
 Result<v1::RollbackReply> Connection::Rollback(const std::string& gtrid,
@@ -222,15 +205,20 @@ Result<v1::RollbackReply> Connection::Rollback(const std::string& gtrid,
   v1::EndTransactionRequest request;
   request.set_gtrid(gtrid);
   request.set_reason(reason);
-  v1::RollbackReply reply;
-  Status status = Call(&Admin::EndTransaction, request, &reply);
-  if (status.code() == Code::kUnimplemented) {
-    // An older coordinator, which keeps no record of operators.
-    v1::RollbackRequest plain;
-    plain.set_gtrid(gtrid);
-    status = Call(&Transactions::Rollback, plain, &reply);
-  }
-  if (!status.ok()) return status;
+  auto reply = Call(&Admin::EndTransaction, request);
+  if (reply.status().code() != Code::kUnimplemented) return reply;
+  // An older coordinator, which has no audit log.
+  v1::RollbackRequest plain;
+  plain.set_gtrid(gtrid);
+  return Call(&Transactions::Rollback, plain);
+}
+
+Result<v1::ListInDoubtReply> Connection::ListInDoubtOne(std::optional<uint32_t> group,
+                                                        const v1::ListInDoubtRequest& request) {
+  const auto chosen = group_;
+  if (group) group_ = group;
+  auto reply = Call(&Admin::ListInDoubt, request, kDatabases);
+  group_ = chosen;
   return reply;
 }
 
@@ -241,67 +229,58 @@ Result<v1::ListInDoubtReply> Connection::ListInDoubt(const v1::ListInDoubtReques
     const Result<uint32_t> groups = CountGroups();
     if (groups.ok() && *groups > 1) first = after->group;
   }
-  v1::ListInDoubtReply reply;
-  Status status =
-      InGroup(first, [&] { return Call(&Admin::ListInDoubt, request, &reply, kDatabases); });
-  if (!status.ok()) return status;
-  if (group_ || !request.gtrid().empty()) return reply;
+  auto reply = ListInDoubtOne(first, request);
+  if (!reply.ok() || group_ || !request.gtrid().empty()) return reply;
   // The page is filled up from the groups behind it.
   v1::ListInDoubtRequest next = request;
   next.clear_after();
-  for (uint32_t group = first.value_or(0) + 1; group < reply.groups() && !reply.more(); ++group) {
-    const auto found = static_cast<uint32_t>(reply.transactions_size());
+  for (uint32_t group = first.value_or(0) + 1; group < reply->groups() && !reply->more(); ++group) {
+    const auto found = static_cast<uint32_t>(reply->transactions_size());
     const bool full = found >= request.limit();
     next.set_limit(full ? 1 : request.limit() - found);
     next.set_inspect(request.inspect() && !full);
-    v1::ListInDoubtReply more;
-    status = InGroup(group, [&] { return Call(&Admin::ListInDoubt, next, &more, kDatabases); });
-    if (!status.ok()) return status;
+    auto more = ListInDoubtOne(group, next);
+    if (!more.ok()) return more;
     if (full) {
-      reply.set_more(!more.transactions().empty());
+      reply->set_more(!more->transactions().empty());
       continue;
     }
-    reply.mutable_transactions()->MergeFrom(more.transactions());
-    reply.mutable_unasked()->MergeFrom(more.unasked());
-    reply.set_more(more.more());
+    reply->mutable_transactions()->MergeFrom(more->transactions());
+    reply->mutable_unasked()->MergeFrom(more->unasked());
+    reply->set_more(more->more());
   }
   return reply;
 }
 
 Result<v1::ListOrphansReply> Connection::ListOrphans() {
-  v1::ListOrphansReply reply;
-  Status s = Call(&Admin::ListOrphans, v1::ListOrphansRequest(), &reply, kDatabases);
-  if (!s.ok()) return s;
-  s = AskOthers(reply.groups(), [&] {
-    v1::ListOrphansReply more;
-    Status asked = Call(&Admin::ListOrphans, v1::ListOrphansRequest(), &more, kDatabases);
-    for (const v1::Orphan& orphan : more.orphans()) {
-      // It can tell of its own only.
+  auto reply = Call(&Admin::ListOrphans, v1::ListOrphansRequest(), kDatabases);
+  if (!reply.ok()) return reply;
+  const Status s = AskOthers(reply->groups(), [&]() -> Status {
+    const auto more = Call(&Admin::ListOrphans, v1::ListOrphansRequest(), kDatabases);
+    if (!more.ok()) return more.status();
+    for (const v1::Orphan& orphan : more->orphans()) {
+      // A group can judge only its own branches.
       const Result<Gid> gid = ParseGid(orphan.gid());
-      if (gid.ok() && gid->gtrid.group == group_) *reply.add_orphans() = orphan;
+      if (gid.ok() && gid->gtrid.group == group_) *reply->add_orphans() = orphan;
     }
-    for (const v1::UnaskedResource& silent : more.unasked()) {
-      const bool known = std::ranges::any_of(reply.unasked(), [&](const v1::UnaskedResource& one) {
+    for (const v1::UnaskedResource& silent : more->unasked()) {
+      const bool known = std::ranges::any_of(reply->unasked(), [&](const v1::UnaskedResource& one) {
         return one.resource() == silent.resource();
       });
-      if (!known) *reply.add_unasked() = silent;
+      if (!known) *reply->add_unasked() = silent;
     }
-    return asked;
+    return Ok();
   });
   if (!s.ok()) return s;
   return reply;
 }
 
 Result<v1::ResolveReply> Connection::Resolve(const v1::ResolveRequest& request) {
-  v1::ResolveReply reply;
-  if (Status s = Call(&Admin::Resolve, request, &reply, kResolution); !s.ok()) return s;
-  return reply;
+  return Call(&Admin::Resolve, request, kResolution);
 }
 
 Result<v1::ExamineReply> Connection::Examine(const v1::ExamineRequest& request) {
-  v1::ExamineReply reply;
-  if (Status s = Call(&Admin::Examine, request, &reply, kExamination); !s.ok()) return s;
-  return reply;
+  return Call(&Admin::Examine, request, kExamination);
 }
 
 Result<v1::ExamineReply> Connection::InitResource(const std::string& resource,
@@ -309,20 +288,14 @@ Result<v1::ExamineReply> Connection::InitResource(const std::string& resource,
   v1::InitResourceRequest request;
   request.set_resource(resource);
   request.set_reason(reason);
-  v1::ExamineReply reply;
-  Status s = Call(&Admin::InitResource, request, &reply, kExamination);
-  if (s.code() == Code::kUnimplemented) {
-    return Status(s.code(), "coordinator " + answered_by() +
-                                " is of an older version, which can't do this: upgrade it first");
-  }
-  if (!s.ok()) return s;
-  return reply;
+  auto reply = Call(&Admin::InitResource, request, kExamination);
+  if (reply.status().code() != Code::kUnimplemented) return reply;
+  return Unimplemented("coordinator " + answered_by() +
+                       " is of an older version, which can't do this: upgrade it first");
 }
 
 Result<v1::ListResourcesReply> Connection::ListResources() {
-  v1::ListResourcesReply reply;
-  if (Status s = Read(&Admin::ListResources, v1::ListResourcesRequest(), &reply); !s.ok()) return s;
-  return reply;
+  return Read(&Admin::ListResources, v1::ListResourcesRequest());
 }
 
 Status Connection::RemoveResource(const v1::RemoveResourceRequest& request) {
@@ -330,8 +303,7 @@ Status Connection::RemoveResource(const v1::RemoveResourceRequest& request) {
   Status not_found;
   bool removed = false;
   const Status status = AskEach([&] {
-    v1::RemoveResourceReply reply;
-    Status asked = Call(&Admin::RemoveResource, request, &reply);
+    Status asked = Call(&Admin::RemoveResource, request).status();
     removed = removed || asked.ok();
     if (asked.code() == Code::kNotFound) not_found = std::exchange(asked, Ok());
     return asked;
@@ -342,68 +314,50 @@ Status Connection::RemoveResource(const v1::RemoveResourceRequest& request) {
 Status Connection::ConfirmResources(const std::string& reason) {
   v1::ConfirmResourcesRequest request;
   request.set_reason(reason);
-  return AskEach([&] {
-    v1::ConfirmResourcesReply reply;
-    return Call(&Admin::ConfirmResources, request, &reply);
-  });
+  return AskEach([&] { return Call(&Admin::ConfirmResources, request).status(); });
 }
 
 Status Connection::Pause(const std::string& resource, const std::string& reason) {
   v1::PauseRequest request;
   request.set_resource(resource);
   request.set_reason(reason);
-  return AskEach([&] {
-    v1::PauseReply reply;
-    return Call(&Admin::Pause, request, &reply);
-  });
+  return AskEach([&] { return Call(&Admin::Pause, request).status(); });
 }
 
 Status Connection::Resume(const std::string& resource, const std::string& reason) {
   v1::ResumeRequest request;
   request.set_resource(resource);
   request.set_reason(reason);
-  return AskEach([&] {
-    v1::ResumeReply reply;
-    return Call(&Admin::Resume, request, &reply);
-  });
+  return AskEach([&] { return Call(&Admin::Resume, request).status(); });
 }
 
 Result<v1::DrainAgentReply> Connection::DrainAgent(const v1::DrainAgentRequest& request) {
   v1::DrainAgentReply all;
-  Status status = AskEach([&] {
-    v1::DrainAgentReply reply;
-    Status asked = Call(&Admin::DrainAgent, request, &reply);
-    all.set_live_branches(all.live_branches() + reply.live_branches());
-    all.set_pending_branches(all.pending_branches() + reply.pending_branches());
-    return asked;
+  Status status = AskEach([&]() -> Status {
+    const auto reply = Call(&Admin::DrainAgent, request);
+    if (!reply.ok()) return reply.status();
+    all.set_live_branches(all.live_branches() + reply->live_branches());
+    all.set_pending_branches(all.pending_branches() + reply->pending_branches());
+    return Ok();
   });
   if (!status.ok()) return status;
   return all;
 }
 
 Result<v1::AskReply> Connection::Ask(const v1::AskRequest& request) {
-  v1::AskReply reply;
-  const std::chrono::milliseconds limit(request.limit_ms());
-  if (Status s = Call(&Admin::Ask, request, &reply, limit); !s.ok()) return s;
-  return reply;
+  return Call(&Admin::Ask, request, std::chrono::milliseconds(request.limit_ms()));
 }
 
 Result<v1::ListLocksReply> Connection::ListLocks(const v1::ListLocksRequest& request) {
-  v1::ListLocksReply reply;
-  if (Status s = Call(&Locks::ListLocks, request, &reply); !s.ok()) return s;
-  return reply;
+  return Call(&Locks::ListLocks, request);
 }
 
 Result<v1::AcquireLockReply> Connection::AcquireLock(const v1::AcquireLockRequest& request) {
-  v1::AcquireLockReply reply;
-  const std::chrono::milliseconds wait(request.wait_ms());
-  if (Status s = Call(&Locks::AcquireLock, request, &reply, wait); !s.ok()) return s;
-  return reply;
+  return Call(&Locks::AcquireLock, request, std::chrono::milliseconds(request.wait_ms()));
 }
 
 Status Connection::ReleaseLock(const v1::ReleaseLockRequest& request) {
-  v1::ReleaseLockReply reply;
-  return Call(&Locks::ReleaseLock, request, &reply);
+  return Call(&Locks::ReleaseLock, request).status();
 }
 
 Status Connection::RenewLease(const v1::RenewLeaseRequest& request,
@@ -413,31 +367,26 @@ Status Connection::RenewLease(const v1::RenewLeaseRequest& request,
 }
 
 Result<v1::BackupPointReply> Connection::BackupPoint(const v1::BackupPointRequest& request) {
-  v1::BackupPointReply reply;
-  if (Status s = Call(&Admin::BackupPoint, request, &reply); !s.ok()) return s;
-  return reply;
+  return Call(&Admin::BackupPoint, request);
 }
 
 Result<v1::ListActsReply> Connection::ListActs(uint32_t limit, uint64_t before) {
   v1::ListActsRequest request;
   request.set_limit(limit);
   request.set_before(before);
-  v1::ListActsReply reply;
-  if (Status s = Read(&Admin::ListActs, request, &reply); !s.ok()) return s;
-  return reply;
+  return Read(&Admin::ListActs, request);
 }
 
 Result<v1::ListMembersReply> Connection::ListMembers() {
-  v1::ListMembersReply reply;
-  if (Status s = Read(&Admin::ListMembers, v1::ListMembersRequest(), &reply); !s.ok()) return s;
-  if (reply.node() == reply.leader()) return reply;
+  auto reply = Read(&Admin::ListMembers, v1::ListMembersRequest());
+  if (!reply.ok() || reply->node() == reply->leader()) return reply;
   // Only the leader knows how far each member is.
-  for (const v1::Member& member : reply.members()) {
+  for (const v1::Member& member : reply->members()) {
     if (!member.leader() || member.address().empty()) continue;
     const size_t asked = nodes_.current();
     nodes_.AskFirst(member.address());
-    v1::ListMembersReply of_leader;
-    if (Call(&Admin::ListMembers, v1::ListMembersRequest(), &of_leader).ok()) return of_leader;
+    auto of_leader = Call(&Admin::ListMembers, v1::ListMembersRequest());
+    if (of_leader.ok()) return of_leader;
     nodes_.AskFirst(asked);
     break;
   }
@@ -445,24 +394,21 @@ Result<v1::ListMembersReply> Connection::ListMembers() {
 }
 
 Status Connection::AddMember(const v1::AddMemberRequest& request) {
-  v1::AddMemberReply reply;
-  return Call(&Admin::AddMember, request, &reply);
+  return Call(&Admin::AddMember, request).status();
 }
 
 Status Connection::PromoteMember(uint64_t id, const std::string& reason) {
   v1::PromoteMemberRequest request;
   request.set_id(id);
   request.set_reason(reason);
-  v1::PromoteMemberReply reply;
-  return Call(&Admin::PromoteMember, request, &reply);
+  return Call(&Admin::PromoteMember, request).status();
 }
 
 Status Connection::SetGroups(uint32_t count, const std::string& reason) {
   v1::SetGroupsRequest request;
   request.set_count(count);
   request.set_reason(reason);
-  v1::SetGroupsReply reply;
-  return Call(&Admin::SetGroups, request, &reply);
+  return Call(&Admin::SetGroups, request).status();
 }
 
 Status Connection::RemoveMember(uint64_t id, bool force, const std::string& reason) {
@@ -470,8 +416,7 @@ Status Connection::RemoveMember(uint64_t id, bool force, const std::string& reas
   request.set_id(id);
   request.set_force(force);
   request.set_reason(reason);
-  v1::RemoveMemberReply reply;
-  return Call(&Admin::RemoveMember, request, &reply);
+  return Call(&Admin::RemoveMember, request).status();
 }
 
 Status Connection::TransferLeadership(uint64_t to, std::chrono::milliseconds drain,
@@ -480,8 +425,7 @@ Status Connection::TransferLeadership(uint64_t to, std::chrono::milliseconds dra
   request.set_to(to);
   request.set_drain_ms(static_cast<uint64_t>(drain.count()));
   request.set_reason(reason);
-  v1::TransferLeadershipReply reply;
-  return Call(&Admin::TransferLeadership, request, &reply, drain);
+  return Call(&Admin::TransferLeadership, request, drain).status();
 }
 
 Result<bool> Connection::TransferIfLeading(uint64_t to, std::chrono::milliseconds drain,

@@ -1,4 +1,4 @@
-// The coordinators of a group: whoever of them can answer is asked.
+// The coordinators' API, with paging and fan-out over several groups.
 #pragma once
 
 #include <chrono>
@@ -23,9 +23,8 @@ class Connection {
   // INVALID_ARGUMENT: the endpoint is malformed. FAILED_PRECONDITION: the TLS files are of no use.
   static Result<Connection> Make(const ConnectionOptions& options);
 
-  // Where the cluster has several groups of coordinators: from now on this one is asked, but for
-  // what names a gtrid. Nothing: all of them are, in List, ListInDoubt, ListOrphans, Pause, Resume
-  // and DrainAgent; elsewhere group 0.
+  // Directs later calls to this group, unless they name a gtrid. Without a choice, listings,
+  // pauses, drains and catalog changes cover all groups, and other calls go to group 0.
   void Choose(std::optional<uint32_t> group) { group_ = group; }
   bool has_chosen() const { return group_.has_value(); }
 
@@ -37,30 +36,27 @@ class Connection {
   }
 
   Status SetGroups(uint32_t count, const std::string& reason);
-  // How many groups there are.
   Result<uint32_t> CountGroups();
 
-  // What the whole group has in common (transactions, agents, resources) is told by the leader, if
-  // it can be reached, and the rest by the node that is asked first.
+  // Transactions, agents and resources come from the leader if it is reachable, and the rest from
+  // the first node that answers.
   struct GroupStatus {
     v1::GetStatusReply status;
-    bool by_leader = false;
-    std::optional<v1::GetStatusReply> of_leader{};  // The leader's own reply, if by_leader.
+    std::optional<v1::GetStatusReply> of_leader{};  // The leader's own reply, if it answered.
   };
   Result<GroupStatus> GetStatus();
-  // How each node of the group is; each may take `limit`.
+  // The status of every node, with `limit` as the timeout.
   std::vector<Nodes::Told> AskEachNode(std::chrono::milliseconds limit);
   // At most `limit`, over as many pages as that takes.
   Result<v1::ListReply> List(const std::vector<v1::State>& states, uint32_t limit);
   Result<v1::Transaction> Get(const std::string& gtrid);
   // The slowest and the last aborted transactions, at most `limit` of each.
   Result<v1::ListPastReply> ListPast(uint32_t limit);
-  // `reason`, here and below: for the record; may be empty.
+  // `reason`, here and below: for the audit log; may be empty.
   Status Forget(const std::string& gtrid, bool force, const std::string& reason);
   Result<v1::RollbackReply> Rollback(const std::string& gtrid, const std::string& reason);
 
-  // Of several groups, one behind the other: a page goes on where the one before has ended. The
-  // limit is not 0.
+  // Pages through the groups in order. The limit must not be 0.
   Result<v1::ListInDoubtReply> ListInDoubt(const v1::ListInDoubtRequest& request);
   Result<v1::ListOrphansReply> ListOrphans();
   Result<v1::ResolveReply> Resolve(const v1::ResolveRequest& request);
@@ -90,17 +86,15 @@ class Connection {
   Status RemoveMember(uint64_t id, bool force, const std::string& reason);
   Status TransferLeadership(uint64_t to, std::chrono::milliseconds drain,
                             const std::string& reason = "");
-  // The same of the first endpoint's node alone; whoever else leads keeps the lead. False: that
-  // node does not lead, as it says, or as a leader shows if it is silent.
+  // Transfers leadership only if the first endpoint's node has it. False: that node is not the
+  // leader, according to itself or, if it is unresponsive, to the leader.
   Result<bool> TransferIfLeading(uint64_t to, std::chrono::milliseconds drain,
                                  const std::string& reason);
-  // Hands the bytes of a backup's file to `take`, piece by piece; ends with its first error. Only
-  // with OK were they all.
+  // Streams a backup to `take`, and stops at its first error. The backup is complete only with OK.
   Status Backup(const std::function<Status(std::string_view)>& take);
 
-  // What a usual call may take.
   std::chrono::milliseconds timeout() const { return timeout_; }
-  // Who gave the last answer.
+  // The endpoint that answered last.
   const std::string& answered_by() const { return nodes_.answered_by(); }
 
  private:
@@ -113,8 +107,9 @@ class Connection {
   Connection(std::chrono::milliseconds timeout, Nodes nodes)
       : timeout_(timeout), nodes_(std::move(nodes)) {}
   Result<v1::ListReply> ListOne(const std::vector<v1::State>& states, uint32_t limit);
-  // Runs `ask` for that group; nothing: as things are.
-  Status InGroup(std::optional<uint32_t> group, const std::function<Status()>& ask);
+  // Queries `group`; without one, the chosen group.
+  Result<v1::ListInDoubtReply> ListInDoubtOne(std::optional<uint32_t> group,
+                                              const v1::ListInDoubtRequest& request);
   // Runs `ask` for each group of `count` but the first, unless one was chosen; ends with the first
   // error.
   Status AskOthers(uint32_t count, const std::function<Status()>& ask);
@@ -125,13 +120,13 @@ class Connection {
   template <typename Stub, typename Request, typename Reply>
   Nodes::Attempt Calling(Method<Stub, Request, Reply> method, const Request& request,
                          Reply* reply) const;
-  // Of what changes nothing.
+  // For read-only calls, which are retried on another node.
   template <typename Stub, typename Request, typename Reply>
-  Status Read(Method<Stub, Request, Reply> method, const Request& request, Reply* reply);
-  // Of all else. `more`: how much longer than usual the answer may take.
+  Result<Reply> Read(Method<Stub, Request, Reply> method, const Request& request);
+  // For other calls, which are never sent twice. `more` extends the timeout.
   template <typename Stub, typename Request, typename Reply>
-  Status Call(Method<Stub, Request, Reply> method, const Request& request, Reply* reply,
-              std::chrono::milliseconds more = {});
+  Result<Reply> Call(Method<Stub, Request, Reply> method, const Request& request,
+                     std::chrono::milliseconds more = {});
 
   std::chrono::milliseconds timeout_;
   Nodes nodes_;

@@ -3,7 +3,6 @@
 #include <set>
 
 #include "base/visible.h"
-#include "ctl/ctl.h"
 #include "ctl/health_report.h"
 #include "ctl/json_text.h"
 #include "ctl/table.h"
@@ -133,11 +132,8 @@ std::string DoctorText(const v1::ExamineReply& reply, const std::vector<NodeChec
   if (findings > 0) text += FindingsText(*report) + "\n";
   for (const v1::Examination& one : reply.examinations()) text += RemedySql(one);
   const size_t problems = CountAll(reply, nodes, report);
-  if (problems > 0) {
-    return text + std::to_string(problems) + (problems == 1 ? " problem\n" : " problems\n");
-  }
-  if (findings > 0)
-    return text + std::to_string(findings) + (findings == 1 ? " warning\n" : " warnings\n");
+  if (problems > 0) return text + Plural(problems, "problem") + "\n";
+  if (findings > 0) return text + Plural(findings, "warning") + "\n";
   return text + (text.empty() ? "there is no resource to examine\n" : "no problems\n");
 }
 
@@ -150,15 +146,10 @@ std::string DoctorJson(const v1::ExamineReply& reply, const std::vector<NodeChec
                             {"server", one.server()},
                             {"checks", ChecksObject(one.checks())}});
   }
-  Json unasked = Json::array();
-  for (const v1::UnaskedResource& one : reply.unasked()) {
-    unasked.push_back(
-        {{"resource", one.resource()}, {"agent_id", one.agent_id()}, {"reason", one.reason()}});
-  }
   Json object = {{"problems", CountAll(reply, nodes, report)},
                  {"examinations", std::move(examinations)},
                  {"nodes", NodesObject(nodes)},
-                 {"unasked", std::move(unasked)}};
+                 {"unasked", UnaskedArray(reply.unasked())}};
   if (report) object["health"] = Json::parse(health::ToJson(*report));
   return Dump(object);
 }
@@ -173,26 +164,25 @@ void DescribeDoctor(OptionSet& program, DoctorArguments& arguments) {
       .Optional();
 }
 
-int RunDoctor(const DoctorArguments& arguments, bool json, Connection& connection,
-              std::ostream& out, std::ostream& err) {
+int RunDoctor(const DoctorArguments& arguments, Connection& connection, const Io& io) {
   v1::ExamineRequest request;
   for (const std::string& name : arguments.resources) {
-    if (Status named = CheckResource(name); !named.ok()) return Fail(named, err);
+    if (Status named = CheckResource(name); !named.ok()) return io.Fail(named);
     request.add_resources(name);
   }
-  if (!json) err << "trying the databases: up to 10 s\n" << std::flush;
+  if (!io.json) io.err << "trying the databases: up to 10 s\n" << std::flush;
   auto reply = connection.Examine(request);
-  if (!reply.ok()) return Fail(reply.status(), err);
+  if (!reply.ok()) return io.Fail(reply.status());
   // After the examination, which updates what the agents report.
   auto survey = TakeSurvey(connection, std::chrono::seconds(2));
-  if (!survey.ok()) return Fail(survey.status(), err);
+  if (!survey.ok()) return io.Fail(survey.status());
   if (!arguments.resources.empty()) NarrowTo(arguments.resources, &*survey);
-  return TellExamined(*reply, survey->nodes, json, out, survey->report);
+  return PrintExamination(*reply, survey->nodes, io, survey->report);
 }
 
-int TellExamined(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes, bool json,
-                 std::ostream& out, const std::optional<health::Report>& report) {
-  out << (json ? DoctorJson(reply, nodes, report) : DoctorText(reply, nodes, report));
+int PrintExamination(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes,
+                     const Io& io, const std::optional<health::Report>& report) {
+  io.out << (io.json ? DoctorJson(reply, nodes, report) : DoctorText(reply, nodes, report));
   return CountAll(reply, nodes, report) > 0 ? kExitNeedsOperator : kExitOk;
 }
 

@@ -1,5 +1,4 @@
-// `assentctl doctor`: tries databases for real, has agents and coordinators look at their machines,
-// and says what is wrong with each and how to mend it.
+// `assentctl doctor`: tests databases, agents and coordinators, and prints remedies.
 #pragma once
 
 #include <algorithm>
@@ -10,8 +9,8 @@
 
 #include "adapters/common/remedy.h"
 #include "assent/v1/admin_service.pb.h"
-#include "base/config/options.h"
 #include "base/health/report.h"
+#include "ctl/command.h"
 #include "ctl/connection.h"
 #include "ctl/json_text.h"
 #include "ctl/node_checks.h"
@@ -22,15 +21,12 @@ struct DoctorArguments {
   std::vector<std::string> resources;
 };
 
-// Adds the command. `arguments` outlive `program`.
 void DescribeDoctor(OptionSet& program, DoctorArguments& arguments);
-// Answers the exit code.
-int RunDoctor(const DoctorArguments& arguments, bool json, Connection& connection,
-              std::ostream& out, std::ostream& err);
+int RunDoctor(const DoctorArguments& arguments, Connection& connection, const Io& io);
 
-// Prints what was found. Answers the exit code.
-int TellExamined(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes, bool json,
-                 std::ostream& out, const std::optional<health::Report>& report = {});
+// Returns the exit code.
+int PrintExamination(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes,
+                     const Io& io, const std::optional<health::Report>& report = {});
 std::string DoctorText(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes,
                        const std::optional<health::Report>& report = {});
 std::string DoctorJson(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes,

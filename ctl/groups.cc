@@ -1,8 +1,6 @@
 #include "ctl/groups.h"
 
 #include "base/visible.h"
-#include "ctl/ctl.h"
-#include "ctl/render.h"
 #include "ctl/table.h"
 
 namespace assent::ctl {
@@ -23,7 +21,7 @@ std::vector<GroupLine> AskGroups(Connection& connection, uint32_t count) {
       }
     }
     const auto status = connection.GetStatus();
-    if (!status.ok() || !status->by_leader) {
+    if (!status.ok() || !status->of_leader) {
       line.leader = 0;
     } else {
       line.state.status = status->of_leader;
@@ -61,19 +59,16 @@ void DescribeGroups(OptionSet& program, GroupsArguments& arguments) {
   OptionSet& groups =
       program.AddCommand("groups", "Add or retire groups of coordinators while transactions run");
   groups.AddArgument("count", &arguments.count, "So many are to begin transactions").Between(1, 64);
-  groups.Add("reason", &arguments.reason, "Why, for the record");
+  AddReason(groups, &arguments.reason);
 }
 
-int RunGroups(const GroupsArguments& arguments, bool json, Connection& connection,
-              std::ostream& out, std::ostream& err) {
+int RunGroups(const GroupsArguments& arguments, Connection& connection, const Io& io) {
   if (Status set = connection.SetGroups(arguments.count, arguments.reason); !set.ok()) {
-    return Fail(set, err);
+    return io.Fail(set);
   }
   const std::string open =
       arguments.count == 1 ? "group 0" : "the groups 0 to " + std::to_string(arguments.count - 1);
-  out << (json ? DoneJson()
-               : "transactions begin in " + open + ": assentctl status shows all groups\n");
-  return kExitOk;
+  return io.Done("transactions begin in " + open + ": assentctl status shows all groups");
 }
 
 }  // namespace assent::ctl

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "base/config/options.h"
 #include "base/health/cluster_state.h"
+#include "ctl/command.h"
 #include "ctl/connection.h"
 
 namespace assent::ctl {
@@ -36,10 +36,7 @@ struct GroupsArguments {
   std::string reason;
 };
 
-// Adds the command. `arguments` outlive `program`.
 void DescribeGroups(OptionSet& program, GroupsArguments& arguments);
-// Answers the exit code.
-int RunGroups(const GroupsArguments& arguments, bool json, Connection& connection,
-              std::ostream& out, std::ostream& err);
+int RunGroups(const GroupsArguments& arguments, Connection& connection, const Io& io);
 
 }  // namespace assent::ctl

@@ -11,8 +11,9 @@ namespace assent::ctl {
 Result<Survey> TakeSurvey(Connection& connection, std::chrono::milliseconds node_timeout) {
   auto first = connection.GetStatus();
   if (!first.ok()) return first.status();
-  Survey survey{
-      .endpoint = connection.answered_by(), .status = first->status, .by_leader = first->by_leader};
+  Survey survey{.endpoint = connection.answered_by(),
+                .status = first->status,
+                .by_leader = first->of_leader.has_value()};
   // The first release has no clock and no checks in its reply.
   const bool has_checks = survey.status.clock_ms() != 0;
   health::ClusterState cluster;
@@ -29,7 +30,7 @@ Result<Survey> TakeSurvey(Connection& connection, std::chrono::milliseconds node
     cluster.groups.push_back(std::move(group));
   }
   if (has_checks) {
-    cluster.nodes = survey.nodes = CheckNodes(connection, node_timeout);
+    cluster.nodes = survey.nodes = CheckNodes(connection.AskEachNode(node_timeout));
   } else {
     cluster.nodes = {health::NodeStateOf(survey.status, survey.endpoint)};
   }

@@ -4,7 +4,6 @@
 #include <cctype>
 
 #include "base/ids.h"
-#include "ctl/ctl.h"
 #include "ctl/hand_sql.h"
 #include "ctl/render.h"
 #include "ctl/render_in_doubt.h"
@@ -13,7 +12,7 @@
 namespace assent::ctl {
 namespace {
 
-bool WantsPerson(const v1::ListInDoubtReply& reply) {
+bool NeedsOperator(const v1::ListInDoubtReply& reply) {
   for (const v1::InDoubtTransaction& one : reply.transactions()) {
     if (one.transaction().state() == v1::STATE_HEURISTIC) return true;
     const bool aborted = one.transaction().outcome() == v1::OUTCOME_ABORTED;
@@ -22,13 +21,12 @@ bool WantsPerson(const v1::ListInDoubtReply& reply) {
   return !reply.unasked().empty();
 }
 
-int DoList(const InDoubtArguments& arguments, bool json, Connection& connection,
-           const Streams& streams) {
+int DoList(const InDoubtArguments& arguments, Connection& connection, const Io& io) {
   v1::ListInDoubtRequest request;
   Result<uint64_t> age = ParseAge(arguments.older_than);
-  if (!age.ok()) return Fail(age.status(), streams.err);
+  if (!age.ok()) return io.Fail(age.status());
   if (!arguments.after.empty()) {
-    if (Status s = CheckGtrid(arguments.after); !s.ok()) return Fail(s, streams.err);
+    if (Status s = CheckGtrid(arguments.after); !s.ok()) return io.Fail(s);
   }
   request.set_older_than_ms(*age);
   request.set_resource(arguments.resource);
@@ -37,49 +35,46 @@ int DoList(const InDoubtArguments& arguments, bool json, Connection& connection,
   request.set_after(arguments.after);
   request.set_inspect(true);
   auto reply = connection.ListInDoubt(request);
-  if (!reply.ok()) return Fail(reply.status(), streams.err);
-  streams.out << (json ? InDoubtJson(*reply) : InDoubtText(*reply));
-  return WantsPerson(*reply) ? kExitNeedsOperator : kExitOk;
+  if (!reply.ok()) return io.Fail(reply.status());
+  io.out << (io.json ? InDoubtJson(*reply) : InDoubtText(*reply));
+  return NeedsOperator(*reply) ? kExitNeedsOperator : kExitOk;
 }
 
-int DoShow(const InDoubtArguments& arguments, bool json, Connection& connection,
-           const Streams& streams) {
-  if (Status s = CheckGtrid(arguments.gtrid); !s.ok()) return Fail(s, streams.err);
+int DoShow(const InDoubtArguments& arguments, Connection& connection, const Io& io) {
+  if (Status s = CheckGtrid(arguments.gtrid); !s.ok()) return io.Fail(s);
   v1::ListInDoubtRequest request;
   request.set_gtrid(arguments.gtrid);
   request.set_inspect(true);
   auto reply = connection.ListInDoubt(request);
-  if (!reply.ok()) return Fail(reply.status(), streams.err);
-  streams.out << (json ? InDoubtJson(*reply) : InDoubtDetails(*reply));
-  return WantsPerson(*reply) ? kExitNeedsOperator : kExitOk;
+  if (!reply.ok()) return io.Fail(reply.status());
+  io.out << (io.json ? InDoubtJson(*reply) : InDoubtDetails(*reply));
+  return NeedsOperator(*reply) ? kExitNeedsOperator : kExitOk;
 }
 
-int DoOrphans(const InDoubtArguments& arguments, bool json, Connection& connection,
-              const Streams& streams) {
+int DoOrphans(const InDoubtArguments& arguments, Connection& connection, const Io& io) {
   if (!arguments.orphan.empty()) {
     Result<Gid> gid = ParseGid(arguments.orphan);
     if (!gid.ok()) {
-      return Fail(InvalidArgument(gid.status().message() + "; copy it from `assentctl orphans`"),
-                  streams.err);
+      return io.Fail(
+          InvalidArgument(gid.status().message() + "; copy it from `assentctl orphans`"));
     }
     v1::ResolveRequest request;
     request.set_gid(arguments.orphan);
     request.set_known_outcome(arguments.known_outcome);
-    return Resolve(request, ToString(gid->gtrid), {arguments.yes, arguments.reason}, json,
-                   connection, streams);
+    return Resolve(request, ToString(gid->gtrid), {arguments.yes, arguments.reason}, connection,
+                   io);
   }
   auto reply = connection.ListOrphans();
-  if (!reply.ok()) return Fail(reply.status(), streams.err);
-  streams.out << (json ? OrphansJson(*reply) : OrphansText(*reply));
+  if (!reply.ok()) return io.Fail(reply.status());
+  io.out << (io.json ? OrphansJson(*reply) : OrphansText(*reply));
   return reply->orphans().empty() && reply->unasked().empty() ? kExitOk : kExitNeedsOperator;
 }
 
 }  // namespace
 
-int RunShow(const std::string& gtrid, bool json, Connection& connection, const Streams& streams) {
-  if (Status s = CheckGtrid(gtrid); !s.ok()) return Fail(s, streams.err);
+int RunShow(const std::string& gtrid, Connection& connection, const Io& io) {
   auto transaction = connection.Get(gtrid);
-  if (!transaction.ok()) return Fail(transaction.status(), streams.err);
+  if (!transaction.ok()) return io.Fail(transaction.status());
   bool needs_operator = transaction->state() == v1::STATE_HEURISTIC;
   v1::InDoubtTransaction inspected;
   if (DecisionIsLost(*transaction) ||
@@ -90,19 +85,19 @@ int RunShow(const std::string& gtrid, bool json, Connection& connection, const S
     request.set_inspect(true);
     const auto reply = connection.ListInDoubt(request);
     if (!reply.ok() && reply.status().code() != Code::kUnimplemented) {
-      return Fail(reply.status(), streams.err);
+      return io.Fail(reply.status());
     }
     if (reply.ok() && !reply->transactions().empty() && reply->transactions(0).has_advice()) {
       inspected = reply->transactions(0);
       *transaction = inspected.transaction();
-      needs_operator = WantsPerson(*reply);
+      needs_operator = NeedsOperator(*reply);
     }
   }
   const v1::Advice& advice = inspected.advice();
-  streams.out << (json ? TransactionJson(*transaction, advice)
-                       : TransactionText(*transaction, advice));
-  if (!json && DecisionIsLost(*transaction) && HasPreparedBranch(inspected)) {
-    streams.out << "Next: " << NextStep(advice, gtrid) << "\n";
+  io.out << (io.json ? TransactionJson(*transaction, advice)
+                     : TransactionText(*transaction, advice));
+  if (!io.json && DecisionIsLost(*transaction) && HasPreparedBranch(inspected)) {
+    io.out << "Next: " << NextStep(advice, gtrid) << "\n";
   }
   return needs_operator ? kExitNeedsOperator : kExitOk;
 }
@@ -159,18 +154,18 @@ void DescribeInDoubt(OptionSet& program, InDoubtArguments& arguments) {
   orphans.Add("rollback", &arguments.orphan, "Roll this branch back; its gid, as listed");
   orphans.Add("known_outcome", &arguments.known_outcome, kKnownOutcomeHelp);
   orphans.Add("yes", &arguments.yes, "Don't ask; needs --reason");
-  orphans.Add("reason", &arguments.reason, "Why, for the record");
+  AddReason(orphans, &arguments.reason);
 }
 
 bool IsInDoubt(std::string_view command) {
   return command.starts_with("in-doubt ") || command == "orphans";
 }
 
-int RunInDoubt(std::string_view command, const InDoubtArguments& arguments, bool json,
-               Connection& connection, const Streams& streams) {
-  if (command == "in-doubt list") return DoList(arguments, json, connection, streams);
-  if (command == "in-doubt show") return DoShow(arguments, json, connection, streams);
-  return DoOrphans(arguments, json, connection, streams);
+int RunInDoubt(std::string_view command, const InDoubtArguments& arguments, Connection& connection,
+               const Io& io) {
+  if (command == "in-doubt list") return DoList(arguments, connection, io);
+  if (command == "in-doubt show") return DoShow(arguments, connection, io);
+  return DoOrphans(arguments, connection, io);
 }
 
 }  // namespace assent::ctl

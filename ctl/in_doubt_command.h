@@ -1,11 +1,9 @@
-// `assentctl in-doubt` and `orphans`: what holds locks though nobody works in it, and whom it
-// hurts.
+// `assentctl in-doubt` and `orphans`: prepared branches, their locks and the blocked sessions.
 #pragma once
 
 #include <string>
 #include <string_view>
 
-#include "base/config/options.h"
 #include "ctl/command.h"
 #include "ctl/connection.h"
 
@@ -24,15 +22,13 @@ struct InDoubtArguments {
   std::string reason;
 };
 
-// Adds these commands. `arguments` outlive `program`.
 void DescribeInDoubt(OptionSet& program, InDoubtArguments& arguments);
 bool IsInDoubt(std::string_view command);
-// Answers the exit code.
-int RunInDoubt(std::string_view command, const InDoubtArguments& arguments, bool json,
-               Connection& connection, const Streams& streams);
+int RunInDoubt(std::string_view command, const InDoubtArguments& arguments, Connection& connection,
+               const Io& io);
 
 // `assentctl show`. Asks databases and agents where the log alone can't say how to end a branch.
-int RunShow(const std::string& gtrid, bool json, Connection& connection, const Streams& streams);
+int RunShow(const std::string& gtrid, Connection& connection, const Io& io);
 
 // "90s", "10m", "1h30m", "2d": milliseconds. INVALID_ARGUMENT names the text.
 Result<uint64_t> ParseAge(const std::string& text);

@@ -27,4 +27,20 @@ inline std::string Dump(const Json& json) {
   return text + "\n";
 }
 
+template <typename Texts>
+Json StringArray(const Texts& texts) {
+  return Json::array_t(texts.begin(), texts.end());
+}
+
+// Takes a range of v1::UnaskedResource.
+template <typename Unasked>
+Json UnaskedArray(const Unasked& unasked) {
+  Json array = Json::array();
+  for (const auto& one : unasked) {
+    array.push_back(
+        {{"resource", one.resource()}, {"agent_id", one.agent_id()}, {"reason", one.reason()}});
+  }
+  return array;
+}
+
 }  // namespace assent::ctl

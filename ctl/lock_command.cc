@@ -11,7 +11,6 @@
 #include "base/random.h"
 #include "base/visible.h"
 #include "ctl/child.h"
-#include "ctl/ctl.h"
 #include "ctl/json_text.h"
 #include "ctl/table.h"
 
@@ -22,7 +21,7 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 // As flock(1) and timeout(1) say that the command did not run, or did not run to its end.
-constexpr int kExitNotHad = 1;
+constexpr int kExitNotAcquired = 1;
 constexpr int kExitLost = 4;
 
 std::string OwnerText(const v1::LockOwner& owner) {
@@ -68,8 +67,7 @@ Json JsonOf(const v1::Lock& lock) {
   return {{"name", lock.name()}, {"holders", std::move(holders)}, {"waiters", std::move(waiters)}};
 }
 
-int List(const LockArguments& arguments, bool json, Connection& connection,
-         const Streams& streams) {
+int List(const LockArguments& arguments, Connection& connection, const Io& io) {
   v1::ListLocksRequest request;
   request.set_prefix(arguments.prefix);
   request.set_limit(1'000);
@@ -77,18 +75,18 @@ int List(const LockArguments& arguments, bool json, Connection& connection,
   bool more = true;
   while (more) {
     auto page = connection.ListLocks(request);
-    if (!page.ok()) return Fail(page.status(), streams.err);
+    if (!page.ok()) return io.Fail(page.status());
     more = page->more() && !page->locks().empty();
     if (more) request.set_after(page->locks().rbegin()->name());
     all.mutable_locks()->MergeFrom(page->locks());
   }
-  if (!json) {
-    streams.out << ToText(all.locks());
+  if (!io.json) {
+    io.out << ToText(all.locks());
     return kExitOk;
   }
   Json locks = Json::array();
   for (const v1::Lock& lock : all.locks()) locks.push_back(JsonOf(lock));
-  streams.out << Dump({{"locks", std::move(locks)}});
+  io.out << Dump({{"locks", std::move(locks)}});
   return kExitOk;
 }
 
@@ -105,7 +103,7 @@ class Holder {
     request_.set_label(std::string(host) + ":" + std::to_string(getpid()));
   }
 
-  Result<v1::AcquireLockReply> Take() {
+  Result<v1::AcquireLockReply> Acquire() {
     auto reply = connection_.AcquireLock(request_);
     if (!reply.ok() || reply->token() == 0) return reply;
     lasts_ = milliseconds(reply->lease_ms());
@@ -115,7 +113,7 @@ class Holder {
       if (Renew() && steady_clock::now() < deadlines().terminate) return reply;
       std::this_thread::sleep_for(pause());
     }
-    GiveBack();
+    Release();
     return FailedPrecondition("the lock was lost at once: try again");
   }
   // Whether the lease was extended.
@@ -138,11 +136,11 @@ class Holder {
   ChildDeadlines deadlines() const {
     return {.terminate = until_ - lasts_ / 5, .kill = until_ - lasts_ / 20};
   }
-  void GiveBack() {
+  void Release() {
     v1::ReleaseLockRequest release;
     release.set_name(request_.name());
     *release.mutable_owner() = request_.owner();
-    (void)connection_.ReleaseLock(release);  // In vain: the lease ends it.
+    (void)connection_.ReleaseLock(release);  // On failure, the lease expires.
   }
 
  private:
@@ -157,48 +155,47 @@ class Holder {
   steady_clock::time_point until_{};
 };
 
-int ReportOutcome(const LockArguments& arguments, const ChildOutcome& outcome, std::ostream& err) {
+int ReportOutcome(const LockArguments& arguments, const ChildOutcome& outcome, const Io& io) {
   if (outcome.start_error != 0) {
-    return Fail(NotFound("'" + Visible(arguments.command.front()) +
-                         "' can't be run: " + std::strerror(outcome.start_error)),
-                err);
+    return io.Fail(NotFound("'" + Visible(arguments.command.front()) +
+                            "' can't be run: " + std::strerror(outcome.start_error)));
   }
   if (outcome.expired) {
-    err << "assentctl: lock '" << Visible(arguments.name)
-        << "' is lost: its lease could not be renewed in time. The command was terminated.\n";
+    io.err << "assentctl: lock '" << Visible(arguments.name)
+           << "' is lost: its lease could not be renewed in time. The command was terminated.\n";
     return kExitLost;
   }
   if (outcome.left_jobs) {
-    err << "assentctl: the command left background jobs, which were terminated. End the script "
-           "with `wait` to let them finish.\n";
+    io.err << "assentctl: the command left background jobs, which were terminated. End the script "
+              "with `wait` to let them finish.\n";
   }
   return outcome.exit_code;
 }
 
-int RunWith(const LockArguments& arguments, Connection& connection, const Streams& streams) {
+int RunWith(const LockArguments& arguments, Connection& connection, const Io& io) {
   Holder holder(connection, arguments);
-  const auto taken = holder.Take();
-  if (!taken.ok()) return Fail(taken.status(), streams.err);
+  const auto taken = holder.Acquire();
+  if (!taken.ok()) return io.Fail(taken.status());
   if (taken->token() == 0) {
-    streams.err << "assentctl: lock '" << Visible(arguments.name) << "' is held by "
-                << (taken->holders().empty() ? std::string("others")
-                                             : OwnerText(taken->holders(0).owner()) + ", " +
-                                                   OrDash(taken->holders(0).label()))
-                << "; --wait-ms waits for it\n";
-    return kExitNotHad;
+    io.err << "assentctl: lock '" << Visible(arguments.name) << "' is held by "
+           << (taken->holders().empty() ? std::string("others")
+                                        : OwnerText(taken->holders(0).owner()) + ", " +
+                                              OrDash(taken->holders(0).label()))
+           << "; --wait-ms waits for it\n";
+    return kExitNotAcquired;
   }
   Child child;
   const Status started =
       child.Start(arguments.command, "ASSENT_LOCK_TOKEN", std::to_string(taken->token()),
                   holder.deadlines(), arguments.kill_after);
   if (!started.ok()) {
-    holder.GiveBack();
-    return Fail(started, streams.err);
+    holder.Release();
+    return io.Fail(started);
   }
   while (true) {
     if (const std::optional<ChildOutcome> outcome = child.WaitFor(holder.pause())) {
-      holder.GiveBack();
-      return ReportOutcome(arguments, *outcome, streams.err);
+      holder.Release();
+      return ReportOutcome(arguments, *outcome, io);
     }
     holder.Renew();
     child.SetDeadlines(holder.deadlines());
@@ -227,10 +224,10 @@ void DescribeLock(OptionSet& program, LockArguments& arguments) {
   run.Add("shared", &arguments.shared, "Together with others who share it");
 }
 
-int RunLock(std::string_view command, const LockArguments& arguments, bool json,
-            Connection& connection, const Streams& streams) {
-  if (command == "lock list") return List(arguments, json, connection, streams);
-  return RunWith(arguments, connection, streams);
+int RunLock(std::string_view command, const LockArguments& arguments, Connection& connection,
+            const Io& io) {
+  if (command == "lock list") return List(arguments, connection, io);
+  return RunWith(arguments, connection, io);
 }
 
 }  // namespace assent::ctl

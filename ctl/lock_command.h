@@ -1,4 +1,4 @@
-// assentctl lock: who has which named lock, and programs that run with one.
+// `assentctl lock`: lists named locks, and runs a program under one.
 #pragma once
 
 #include <chrono>
@@ -6,7 +6,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/config/options.h"
 #include "ctl/command.h"
 #include "ctl/connection.h"
 
@@ -23,7 +22,7 @@ struct LockArguments {
 
 void DescribeLock(OptionSet& program, LockArguments& arguments);
 
-int RunLock(std::string_view command, const LockArguments& arguments, bool json,
-            Connection& connection, const Streams& streams);
+int RunLock(std::string_view command, const LockArguments& arguments, Connection& connection,
+            const Io& io);
 
 }  // namespace assent::ctl

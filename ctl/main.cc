@@ -1,5 +1,4 @@
-// assentctl: what is under way, what is in doubt and why, what to do by hand.
-// docs/reference/assentctl.md.
+// assentctl, the administration tool. See docs/reference/assentctl.md.
 #include <algorithm>
 #include <iostream>
 #include <string>

@@ -1,5 +1,4 @@
-// `assentctl pause`, `resume` and `drain`: keep new work away before somebody works on a database,
-// an agent or a node.
+// `assentctl pause`, `resume` and `drain`: prepare a database, agent or node for maintenance.
 #pragma once
 
 #include <chrono>
@@ -7,13 +6,12 @@
 #include <string>
 #include <string_view>
 
-#include "base/config/options.h"
 #include "ctl/command.h"
 #include "ctl/connection.h"
 
 namespace assent::ctl {
 
-struct QuietArguments {
+struct MaintenanceArguments {
   std::string resource;
   std::string agent;
   bool cancel = false;
@@ -22,11 +20,9 @@ struct QuietArguments {
   std::string reason;
 };
 
-// Adds these commands. `arguments` outlive `program`.
-void DescribeQuiet(OptionSet& program, QuietArguments& arguments);
-bool IsQuiet(std::string_view command);
-// Answers the exit code.
-int RunQuiet(std::string_view command, const QuietArguments& arguments, bool json,
-             Connection& connection, const Streams& streams);
+void DescribeMaintenance(OptionSet& program, MaintenanceArguments& arguments);
+bool IsMaintenance(std::string_view command);
+int RunMaintenance(std::string_view command, const MaintenanceArguments& arguments,
+                   Connection& connection, const Io& io);
 
 }  // namespace assent::ctl

@@ -1,6 +1,5 @@
 #include "ctl/member_command.h"
 
-#include "ctl/ctl.h"
 #include "ctl/render.h"
 
 namespace assent::ctl {
@@ -8,11 +7,11 @@ namespace {
 
 constexpr uint64_t kIdMax = 1'000'000;
 
-int DoList(bool json, Connection& connection, std::ostream& out, std::ostream& err) {
+int DoList(Connection& connection, const Io& io) {
   auto members = connection.ListMembers();
-  if (!members.ok()) return Fail(members.status(), err);
+  if (!members.ok()) return io.Fail(members.status());
   const std::vector<GroupLine> groups = AskGroups(connection, members->groups());
-  out << (json ? MembersJson(*members, groups) : MembersText(*members) + GroupsText(groups));
+  io.out << (io.json ? MembersJson(*members, groups) : MembersText(*members) + GroupsText(groups));
   if (members->node() != members->leader()) return kExitNeedsOperator;  // Nobody leads.
   for (const v1::Member& member : members->members()) {
     if (!member.reachable()) return kExitNeedsOperator;
@@ -24,33 +23,32 @@ int DoList(bool json, Connection& connection, std::ostream& out, std::ostream& e
 
 void DescribeMember(OptionSet& program, MemberArguments& arguments) {
   OptionSet& member = program.AddCommand("member", "The group of coordinators");
-  auto add_id = [&arguments](OptionSet& command, const char* what) -> Option& {
-    return command.AddArgument("id", &arguments.id, what);
-  };
+
   member.AddCommand("list", "Who belongs to the group, who leads, and how far each is");
-  auto add_reason = [&arguments](OptionSet& command) {
-    command.Add("reason", &arguments.reason, "Why, for the record");
-  };
+
   OptionSet& add = member.AddCommand(
       "add", "Add a learner: it gets the log, and has no vote before it is promoted");
-  add_id(add, "Its node_id; never one that was used before").Between(1, kIdMax);
+  add.AddArgument("id", &arguments.id, "Its node_id; never one that was used before")
+      .Between(1, kIdMax);
   add.AddArgument("peer_address", &arguments.peer_address,
                   "Where the other nodes reach it, host:port (its peer_listen)");
   add.AddArgument("address", &arguments.address,
                   "Where clients and agents reach it, host:port (its listen)");
-  add_reason(add);
+  AddReason(add, &arguments.reason);
   OptionSet& promote = member.AddCommand("promote", "Make a learner that has caught up a voter");
-  add_id(promote, "The learner").Between(1, kIdMax);
-  add_reason(promote);
+  promote.AddArgument("id", &arguments.id, "The learner").Between(1, kIdMax);
+  AddReason(promote, &arguments.reason);
   OptionSet& remove = member.AddCommand("remove", "Remove a member for good, dead or alive");
-  add_id(remove, "The member").Between(1, kIdMax);
+  remove.AddArgument("id", &arguments.id, "The member").Between(1, kIdMax);
   remove.Add("force", &arguments.force,
              "Also where fewer voters than a majority would be left that answer: then nothing is "
              "decided until one comes back");
-  add_reason(remove);
+  AddReason(remove, &arguments.reason);
   OptionSet& transfer =
       member.AddCommand("transfer", "Hand the lead over, once live transactions have ended");
-  add_id(transfer, "The voter that shall lead; without it, whoever is furthest")
+  transfer
+      .AddArgument("id", &arguments.id,
+                   "The voter that shall lead; without it, whoever is furthest")
       .Between(1, kIdMax)
       .Optional();
   transfer
@@ -60,15 +58,15 @@ void DescribeMember(OptionSet& program, MemberArguments& arguments) {
   transfer.Add("if_leading", &arguments.if_leading,
                "Ask the first endpoint alone, and do nothing if that node does not lead: for "
                "whoever is about to stop it");
-  add_reason(transfer);
+  AddReason(transfer, &arguments.reason);
 }
 
-int RunMember(std::string_view command, const MemberArguments& arguments, bool json,
-              Connection& connection, std::ostream& out, std::ostream& err) {
-  if (command == "member list") return DoList(json, connection, out, err);
-  const std::string who = "member " + std::to_string(arguments.id);
+int RunMember(std::string_view command, const MemberArguments& arguments, Connection& connection,
+              const Io& io) {
+  if (command == "member list") return DoList(connection, io);
+  const std::string name = "member " + std::to_string(arguments.id);
   Status done;
-  std::string what;
+  std::string line;
   if (command == "member add") {
     v1::AddMemberRequest request;
     request.set_id(arguments.id);
@@ -76,25 +74,23 @@ int RunMember(std::string_view command, const MemberArguments& arguments, bool j
     request.set_address(arguments.address);
     request.set_reason(arguments.reason);
     done = connection.AddMember(request);
-    what = who + " is a learner now: start it, then promote it once it has caught up";
+    line = name + " is a learner now: start it, then promote it once it has caught up";
   } else if (command == "member promote") {
     done = connection.PromoteMember(arguments.id, arguments.reason);
-    what = who + " is a voter now";
+    line = name + " is a voter now";
   } else if (command == "member remove") {
     done = connection.RemoveMember(arguments.id, arguments.force, arguments.reason);
-    what = who + " is no member any more: stop it, and never use its id again";
+    line = name + " is no member any more: stop it, and never use its id again";
   } else if (arguments.if_leading) {
     auto led = connection.TransferIfLeading(arguments.id, arguments.drain, arguments.reason);
     done = led.status();
-    what =
+    line =
         done.ok() && *led ? "the lead was handed over" : "it does not lead: nothing to hand over";
   } else {
     done = connection.TransferLeadership(arguments.id, arguments.drain, arguments.reason);
-    what = arguments.id == 0 ? "the lead was handed over" : who + " was handed the lead";
+    line = arguments.id == 0 ? "the lead was handed over" : name + " was handed the lead";
   }
-  if (!done.ok()) return Fail(done, err);
-  out << (json ? DoneJson() : what + "\n");
-  return kExitOk;
+  return done.ok() ? io.Done(line) : io.Fail(done);
 }
 
 }  // namespace assent::ctl

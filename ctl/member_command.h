@@ -3,10 +3,9 @@
 
 #include <chrono>
 #include <cstdint>
-#include <ostream>
 #include <string>
 
-#include "base/config/options.h"
+#include "ctl/command.h"
 #include "ctl/connection.h"
 
 namespace assent::ctl {
@@ -21,12 +20,11 @@ struct MemberArguments {
   std::string reason;
 };
 
-// Adds the command `member`. `arguments` outlive `program`.
 void DescribeMember(OptionSet& program, MemberArguments& arguments);
 
 // Runs `command`, such as "member add". Answers the exit code: `list` answers kExitNeedsOperator
 // when a member does not answer the leader.
-int RunMember(std::string_view command, const MemberArguments& arguments, bool json,
-              Connection& connection, std::ostream& out, std::ostream& err);
+int RunMember(std::string_view command, const MemberArguments& arguments, Connection& connection,
+              const Io& io);
 
 }  // namespace assent::ctl

@@ -35,10 +35,6 @@ milliseconds UsuallyAhead(const std::vector<Nodes::Told>& told) {
 
 }  // namespace
 
-std::vector<NodeChecks> CheckNodes(Connection& connection, milliseconds limit) {
-  return CheckNodes(connection.AskEachNode(limit));
-}
-
 std::vector<NodeChecks> CheckNodes(const std::vector<Nodes::Told>& told) {
   const milliseconds usual = UsuallyAhead(told);
   std::vector<NodeChecks> nodes;

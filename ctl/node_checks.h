@@ -1,4 +1,4 @@
-// What coordinators find of their own machines, and how their clocks differ.
+// The coordinators' self-checks and clock skew.
 #pragma once
 
 #include <chrono>
@@ -14,8 +14,6 @@ namespace assent::ctl {
 // A node that did not answer has one check, which says why.
 using NodeChecks = health::NodeState;
 
-// Of each node of the group; each may take `limit` to answer.
-std::vector<NodeChecks> CheckNodes(Connection& connection, std::chrono::milliseconds limit);
 // Pure.
 std::vector<NodeChecks> CheckNodes(const std::vector<Nodes::Told>& told);
 

@@ -1,4 +1,4 @@
-// The coordinators' nodes that a command may ask, and which of them it asks next.
+// Routes calls to coordinator nodes: leader discovery, failover and retries.
 #pragma once
 
 #include <chrono>

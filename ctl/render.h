@@ -43,8 +43,5 @@ std::string MembersJson(const v1::ListMembersReply& members, const std::vector<G
 std::string StatusJson(const Survey& survey);
 std::string ListJson(const v1::ListReply& list);
 std::string TransactionJson(const v1::Transaction& transaction, const v1::Advice& advice = {});
-std::string RollbackJson(std::string_view gtrid, v1::Outcome outcome);
-std::string ForgetJson(std::string_view gtrid);
-std::string DoneJson();
 
 }  // namespace assent::ctl

@@ -38,8 +38,7 @@ std::string RoleOf(const certs::Facts& facts) {
 }
 
 std::string DaysText(const certs::Validity& validity, certs::WallTime now) {
-  const int days = certs::DaysLeft(validity, now);
-  return std::to_string(days) + (days == 1 ? " day" : " days");
+  return Plural(static_cast<uint64_t>(certs::DaysLeft(validity, now)), "day");
 }
 
 std::string Warning(const certs::Facts& facts, certs::WallTime now) {

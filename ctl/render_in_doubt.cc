@@ -17,10 +17,6 @@ std::string FoundName(v1::BranchInspection::Found found) {
                                                           : v1::BranchInspection::Found_Name(found);
 }
 
-std::string Plural(uint64_t count, const std::string& what) {
-  return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
-}
-
 std::string Ago(uint64_t ms) { return ms == 0 ? "-" : Duration(ms) + " ago"; }
 
 const v1::BranchInspection* InspectionOf(const v1::InDoubtTransaction& transaction,
@@ -159,16 +155,6 @@ std::string ActText(v1::ResolvedBranch::Act act) {
 }
 
 // ---- JSON ---------------------------------------------------------------------------------------
-
-template <typename Unasked>
-Json UnaskedArray(const Unasked& unasked) {
-  Json array = Json::array();
-  for (const v1::UnaskedResource& one : unasked) {
-    array.push_back(
-        {{"resource", one.resource()}, {"agent_id", one.agent_id()}, {"reason", one.reason()}});
-  }
-  return array;
-}
 
 template <typename Message>
 void AddAdvice(const Message& message, Json* object) {

@@ -1,4 +1,4 @@
-// What is in doubt, as text for people and as JSON for programs; a part of ctl/render.h.
+// In-doubt transactions, orphans and resolutions as text and JSON; see render.h.
 #pragma once
 
 #include <string>

@@ -76,12 +76,11 @@ Json TransactionObject(const v1::Transaction& transaction, const v1::Advice& adv
 }
 
 Json LogObject(const v1::LogStatus& log) {
-  Json object = {
-      {"engine", log.engine()},
-      {"trouble", log.trouble()},
-      {"no_space", log.no_space()},
-      {"alarms", Json(std::vector<std::string>(log.alarms().begin(), log.alarms().end()))},
-      {"lease_left_ms", log.lease_left_ms()}};
+  Json object = {{"engine", log.engine()},
+                 {"trouble", log.trouble()},
+                 {"no_space", log.no_space()},
+                 {"alarms", StringArray(log.alarms())},
+                 {"lease_left_ms", log.lease_left_ms()}};
   Json& servers = object["servers"] = Json::array();
   for (const v1::LogServer& server : log.servers()) {
     servers.push_back({{"address", server.address()},
@@ -136,14 +135,12 @@ std::string StatusJson(const Survey& survey) {
   object["nodes"] = NodesObject(nodes);
   Json& agents = object["agents"] = Json::array();
   for (const v1::AgentStatus& agent : status.agents()) {
-    Json resources = Json::array();
-    for (const std::string& resource : agent.resources()) resources.push_back(resource);
     agents.push_back({{"agent_id", agent.agent_id()},
                       {"peer", agent.peer()},
                       {"version", agent.version()},
                       {"connected_ms", agent.connected_ms()},
                       {"drained", agent.drained()},
-                      {"resources", resources}});
+                      {"resources", StringArray(agent.resources())}});
   }
   Json& resources = object["resources"] = Json::array();
   for (const v1::ResourceStatus& resource : status.resources()) {
@@ -177,14 +174,6 @@ std::string ListJson(const v1::ListReply& list) {
 std::string TransactionJson(const v1::Transaction& transaction, const v1::Advice& advice) {
   return Dump(TransactionObject(transaction, advice));
 }
-
-std::string RollbackJson(std::string_view gtrid, v1::Outcome outcome) {
-  return Dump({{"gtrid", gtrid}, {"outcome", Name(outcome)}});
-}
-
-std::string ForgetJson(std::string_view gtrid) { return Dump({{"forgotten", gtrid}}); }
-
-std::string DoneJson() { return Dump({{"done", true}}); }
 
 std::string MembersJson(const v1::ListMembersReply& members, const std::vector<GroupLine>& groups) {
   Json object = {{"node", members.node()},

@@ -38,7 +38,7 @@ std::string BranchName(const v1::Transaction& transaction, const std::string& gi
   return Visible(of_resource[name] == 1 ? name : gid);
 }
 
-std::string Say(const v1::Transaction& transaction, const v1::Moment& moment) {
+std::string MomentText(const v1::Transaction& transaction, const v1::Moment& moment) {
   const std::string branch =
       moment.gid().empty() ? "" : BranchName(transaction, moment.gid()) + ": ";
   switch (moment.kind()) {
@@ -87,9 +87,6 @@ std::string Longest(const v1::Transaction& transaction) {
   return what + ", " + Short(longest);
 }
 
-std::string LabelOf(const v1::Transaction& transaction) {
-  return transaction.label().empty() ? "-" : Visible(transaction.label());
-}
 std::string Ago(const v1::Timing& timing) { return Short(timing.ended_ms() * 1'000) + " ago"; }
 
 }  // namespace
@@ -102,7 +99,7 @@ std::string TimingText(const v1::Transaction& transaction) {
                      ", apply " + Short(timing.apply_us()) + "\n";
   std::vector<Cells> rows;
   for (const v1::Moment& moment : timing.moments()) {
-    rows.push_back({Short(moment.at_us()), Say(transaction, moment)});
+    rows.push_back({Short(moment.at_us()), MomentText(transaction, moment)});
   }
   return text + Table(rows, "  ");
 }
@@ -115,7 +112,7 @@ std::string SlowText(const v1::ListReply& list) {
     const v1::Timing& timing = one.timing();
     rows.push_back({Visible(one.gtrid()), Ago(timing), Short(CommitOf(timing)),
                     Short(timing.prepare_us()), Short(timing.decide_us()), Short(timing.apply_us()),
-                    Longest(one), LabelOf(one)});
+                    Longest(one), OrDash(one.label())});
   }
   return Table(rows);
 }
@@ -126,7 +123,7 @@ std::string AbortedText(const v1::ListReply& list) {
   for (const v1::Transaction& one : list.transactions()) {
     const v1::Timing& timing = one.timing();
     rows.push_back({Visible(one.gtrid()), Ago(timing), Short(timing.work_us()),
-                    Short(timing.prepare_us()), LabelOf(one), AbortLine(one.abort())});
+                    Short(timing.prepare_us()), OrDash(one.label()), AbortLine(one.abort())});
   }
   return Table(rows);
 }

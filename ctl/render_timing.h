@@ -1,4 +1,4 @@
-// Where the time of transactions went, as text for people.
+// Transaction timings as text.
 #pragma once
 
 #include <string>

@@ -14,7 +14,6 @@
 
 #include "base/ids.h"
 #include "base/visible.h"
-#include "ctl/ctl.h"
 #include "ctl/in_doubt_command.h"
 #include "ctl/json_text.h"
 #include "ctl/render_in_doubt.h"
@@ -28,11 +27,11 @@ Status CheckConfirmed(const Confirmed& confirmed) {
   return InvalidArgument("--yes needs --reason TEXT: it goes on record in place of the question");
 }
 
-// A person types what is to be done, so that nobody says yes to what he has not read.
-bool Confirm(const std::string& word, const Streams& streams) {
-  streams.out << "Type " << word << " to have it done: " << std::flush;
+// The operator types the action itself, so that it cannot be confirmed out of habit.
+bool Confirm(const std::string& word, const Io& io) {
+  io.out << "Type " << word << " to have it done: " << std::flush;
   std::string typed;
-  std::getline(streams.in, typed);
+  std::getline(io.in, typed);
   return typed == word;
 }
 
@@ -68,12 +67,11 @@ bool EndedAsOrdered(const v1::ResolveReply& found, bool commit) {
 
 // Whether a branch is gone without a word of how it ended.
 bool IsUnclear(const v1::ResolveReply& plan) {
-  return std::any_of(plan.branches().begin(), plan.branches().end(),
-                     [](const v1::ResolvedBranch& branch) {
-                       return branch.act() == v1::ResolvedBranch::NOTHING &&
-                              (branch.state() == v1::BRANCH_STATE_UNSPECIFIED ||
-                               branch.state() == v1::BRANCH_STATE_HAZARD);
-                     });
+  return std::ranges::any_of(plan.branches(), [](const v1::ResolvedBranch& branch) {
+    return branch.act() == v1::ResolvedBranch::NOTHING &&
+           (branch.state() == v1::BRANCH_STATE_UNSPECIFIED ||
+            branch.state() == v1::BRANCH_STATE_HAZARD);
+  });
 }
 
 std::string WaitsForAnother(const v1::ResolveReply& reply) {
@@ -184,7 +182,7 @@ struct Planned {
 };
 
 // The coordinator may do it yet, or have done it.
-bool MayPass(const Status& refusal) {
+bool IsTransient(const Status& refusal) {
   return refusal.code() == Code::kUnavailable || refusal.code() == Code::kDeadlineExceeded;
 }
 
@@ -192,7 +190,7 @@ bool MayPass(const Status& refusal) {
 Result<std::string> LabelOf(const std::string& gtrid, Connection& connection) {
   const auto known = connection.Get(gtrid);
   if (known.ok()) return known->label();
-  if (MayPass(known.status())) return known.status();
+  if (IsTransient(known.status())) return known.status();
   return std::string();  // Of a group that is gone, say.
 }
 
@@ -267,11 +265,11 @@ void Forget(Connection& connection, const Planned& one) {
 
 void CarryOut(Connection& connection, Planned* one) {
   auto done = connection.Resolve(one->request);
-  one->ordered = one->ordered || done.ok() || MayPass(done.status());
+  one->ordered = one->ordered || done.ok() || IsTransient(done.status());
   if (!done.ok()) {
     one->refusal = "left as it is: " + done.status().message() + "\n";
     // ABORTED: it was not as confirmed, perhaps only since a database did not answer in time.
-    one->again = MayPass(done.status()) || done.status().code() == Code::kAborted;
+    one->again = IsTransient(done.status()) || done.status().code() == Code::kAborted;
     one->late = one->late || one->again;
     return;
   }
@@ -291,7 +289,7 @@ void LookHowItEnded(Connection& connection, Planned* one) {
   v1::ResolveRequest look = one->request;
   look.clear_plan();
   const auto found = connection.Resolve(look);
-  if (MayPass(found.status()) || (found.ok() && !found->unasked().empty())) return;
+  if (IsTransient(found.status()) || (found.ok() && !found->unasked().empty())) return;
   one->late = false;
   one->ended = found.ok() ? EndedAsOrdered(*found, look.commit())
                           : one->ordered && found.status().code() == Code::kNotFound;
@@ -329,11 +327,11 @@ std::optional<Listing> List(Connection& connection) {
 
 // Nothing is ordered here but what was confirmed. What a slow database was told it does all the
 // same; it is given time as long as any transaction ends.
-void WaitForLate(Connection& connection, size_t at_once, bool tells_progress, std::ostream& err,
+void WaitForLate(Connection& connection, size_t at_once, bool show_progress, std::ostream& err,
                  std::vector<Planned>* all) {
-  const std::chrono::milliseconds patience = 2 * connection.timeout();
+  const std::chrono::milliseconds timeout = 2 * connection.timeout();
   constexpr std::chrono::milliseconds kPause{250};
-  auto until = std::chrono::steady_clock::now() + patience;
+  auto until = std::chrono::steady_clock::now() + timeout;
   size_t told = 0;
   while (true) {
     std::vector<Planned*> late;
@@ -341,7 +339,7 @@ void WaitForLate(Connection& connection, size_t at_once, bool tells_progress, st
       if (one.late) late.push_back(&one);
     }
     if (late.empty() || std::chrono::steady_clock::now() > until) return;
-    if (tells_progress && std::exchange(told, late.size()) != late.size()) {
+    if (show_progress && std::exchange(told, late.size()) != late.size()) {
       err << "waiting for " << late.size() << " of " << all->size() << " to end\n" << std::flush;
     }
     if (const auto now = List(connection)) {
@@ -353,7 +351,7 @@ void WaitForLate(Connection& connection, size_t at_once, bool tells_progress, st
         }
       });
       if (std::ranges::any_of(late, [](const Planned* one) { return one->ended; })) {
-        until = std::chrono::steady_clock::now() + patience;
+        until = std::chrono::steady_clock::now() + timeout;
         continue;
       }
     }
@@ -361,52 +359,50 @@ void WaitForLate(Connection& connection, size_t at_once, bool tells_progress, st
   }
 }
 
-int ResolveAll(const ResolveArguments& arguments, const v1::ResolveRequest& request, bool json,
-               Connection& connection, const Streams& streams) {
+int ResolveAll(const ResolveArguments& arguments, const v1::ResolveRequest& request,
+               Connection& connection, const Io& io) {
   const Result<uint64_t> age = ParseAge(arguments.older_than);
-  if (!age.ok()) return Fail(age.status(), streams.err);
+  if (!age.ok()) return io.Fail(age.status());
   const auto gtrids = Undecided(arguments, *age, connection);
-  if (!gtrids.ok()) return Fail(gtrids.status(), streams.err);
+  if (!gtrids.ok()) return io.Fail(gtrids.status());
   std::vector<Planned> all(gtrids->size(), Planned{.request = request});
   for (size_t i = 0; i < all.size(); ++i) all[i].request.set_gtrid(gtrids->at(i));
   const size_t at_once =
-      PlanAll(arguments.label, json ? nullptr : "looked at", connection, streams.err, &all);
+      PlanAll(arguments.label, io.json ? nullptr : "looked at", connection, io.err, &all);
   Json refused = Json::array();
   for (const Planned& one : all) {
-    if (!json) streams.out << one.line;
-    streams.err << one.refusal;
+    if (!io.json) io.out << one.line;
+    io.err << one.refusal;
     if (!one.refusal.empty()) refused.push_back(one.request.gtrid());
   }
   std::erase_if(all, [](const Planned& one) { return one.line.empty(); });
   const std::string word = request.commit() ? "commit" : "rollback";
-  if (!json) {
-    streams.out << all.size() << (all.size() == 1 ? " transaction" : " transactions") << "\n";
+  if (!io.json) io.out << Plural(all.size(), "transaction") << "\n";
+  if (!io.json && !all.empty() && !arguments.confirmed.yes && !Confirm(word, io)) {
+    return io.Fail(NotConfirmed());
   }
-  if (!json && !all.empty() && !arguments.confirmed.yes && !Confirm(word, streams)) {
-    return Fail(NotConfirmed(), streams.err);
-  }
-  if (!json || arguments.confirmed.yes) {
-    DoMany(connection, all.size(), at_once, json ? nullptr : "tried", streams.err,
+  if (!io.json || arguments.confirmed.yes) {
+    DoMany(connection, all.size(), at_once, io.json ? nullptr : "tried", io.err,
            [&](Connection& own, size_t i) { CarryOut(own, &all[i]); });
-    WaitForLate(connection, at_once, !json, streams.err, &all);
+    WaitForLate(connection, at_once, !io.json, io.err, &all);
   }
   Json ended = Json::array();
   Json left = refused;
   std::string waits;
   for (const Planned& one : all) {
     (one.ended ? ended : left).push_back(one.request.gtrid());
-    streams.err << one.refusal;
+    io.err << one.refusal;
     if (one.late && one.refusal.empty()) {
-      streams.err << "ordered, and not ended yet: see assentctl resolve " << one.request.gtrid()
-                  << " --" << word << "\n";
+      io.err << "ordered, and not ended yet: see assentctl resolve " << one.request.gtrid() << " --"
+             << word << "\n";
     }
     if (waits.empty()) waits = one.waits;
   }
-  streams.err << waits;  // Once for all.
-  if (json) {
-    streams.out << Dump({{"ended", ended}, {"left", left}});
+  io.err << waits;  // Once for all.
+  if (io.json) {
+    io.out << Dump({{"ended", ended}, {"left", left}});
   } else if (!all.empty() || !left.empty()) {
-    streams.out << ended.size() << " ended, " << left.size() << " left\n";
+    io.out << ended.size() << " ended, " << left.size() << " left\n";
   }
   return left.empty() ? kExitOk : kExitNeedsOperator;
 }
@@ -414,36 +410,36 @@ int ResolveAll(const ResolveArguments& arguments, const v1::ResolveRequest& requ
 }  // namespace
 
 int Resolve(v1::ResolveRequest request, const std::string& gtrid, const Confirmed& confirmed,
-            bool json, Connection& connection, const Streams& streams) {
-  if (Status s = CheckConfirmed(confirmed); !s.ok()) return Fail(s, streams.err);
+            Connection& connection, const Io& io) {
+  if (Status s = CheckConfirmed(confirmed); !s.ok()) return io.Fail(s);
   request.set_reason(confirmed.reason);
   auto plan = connection.Resolve(request);
-  if (!plan.ok()) return Fail(plan.status(), streams.err);
+  if (!plan.ok()) return io.Fail(plan.status());
   // A database that did not answer may hold a branch.
   const int looked =
       plan->unasked().empty() && plan->advice().withheld().empty() ? kExitOk : kExitNeedsOperator;
   // A program can't be asked: it looks, and comes back with --yes.
-  if (json && (!confirmed.yes || plan->plan().empty())) {
-    streams.out << ResolveJson(*plan);
+  if (io.json && (!confirmed.yes || plan->plan().empty())) {
+    io.out << ResolveJson(*plan);
     return looked;
   }
-  if (!json) streams.out << ResolveText(*plan);
+  if (!io.json) io.out << ResolveText(*plan);
   if (plan->plan().empty()) {
-    streams.out << (looked == kExitOk ? "nothing is to be done\n"
-                                      : "nothing is to be done in the databases that answered\n");
+    io.out << (looked == kExitOk ? "nothing is to be done\n"
+                                 : "nothing is to be done in the databases that answered\n");
     return looked;
   }
-  if (!confirmed.yes && !Confirm(request.commit() ? "commit" : "rollback", streams)) {
-    return Fail(NotConfirmed(), streams.err);
+  if (!confirmed.yes && !Confirm(request.commit() ? "commit" : "rollback", io)) {
+    return io.Fail(NotConfirmed());
   }
   request.set_plan(plan->plan());
   auto done = connection.Resolve(request);
-  if (!done.ok()) return Fail(done.status(), streams.err);
+  if (!done.ok()) return io.Fail(done.status());
   if (!done->asked_by().empty()) {
-    streams.out << (json ? ResolveJson(*done) : WaitsForAnother(*done));
+    io.out << (io.json ? ResolveJson(*done) : WaitsForAnother(*done));
     return kExitNeedsOperator;
   }
-  streams.out << (json ? ResolveJson(*done) : ResolvedText(*done));
+  io.out << (io.json ? ResolveJson(*done) : ResolvedText(*done));
   if (!HasEnded(*done, !request.gtrid().empty())) return kExitNeedsOperator;
   // A database that was not asked may still hold a branch. It gets the same advice later.
   const bool all_asked = request.gtrid().empty() || done->unasked().empty();
@@ -451,8 +447,8 @@ int Resolve(v1::ResolveRequest request, const std::string& gtrid, const Confirme
   // A hazard that a person has settled needs no more reminders. The coordinator refuses if there is
   // anything left of it, and knows nothing of what it never had on record.
   if (Status forgotten = connection.Forget(gtrid, /*force=*/false, confirmed.reason);
-      forgotten.ok() && !json && all_asked) {
-    streams.out << "settled, and forgotten\n";
+      forgotten.ok() && !io.json && all_asked) {
+    io.out << "settled, and forgotten\n";
   }
   return all_asked ? kExitOk : kExitNeedsOperator;
 }
@@ -474,35 +470,33 @@ void DescribeResolve(OptionSet& program, ResolveArguments& arguments) {
       "Also where another branch has ended the other way: databases then disagree for good");
   resolve.Add("known_outcome", &arguments.known_outcome, kKnownOutcomeHelp);
   resolve.Add("yes", &arguments.confirmed.yes, "Don't ask; needs --reason");
-  resolve.Add("reason", &arguments.confirmed.reason, "Why, for the record");
+  AddReason(resolve, &arguments.confirmed.reason);
 }
 
-int RunResolve(const ResolveArguments& arguments, bool json, Connection& connection,
-               const Streams& streams) {
+int RunResolve(const ResolveArguments& arguments, Connection& connection, const Io& io) {
   if (arguments.commit == arguments.rollback) {
-    return Fail(InvalidArgument("give --rollback or --commit: what is to become of it"),
-                streams.err);
+    return io.Fail(InvalidArgument("give --rollback or --commit: what is to become of it"));
   }
   if (arguments.all == !arguments.gtrid.empty()) {
-    return Fail(InvalidArgument("name the transaction, or give --all"), streams.err);
+    return io.Fail(InvalidArgument("name the transaction, or give --all"));
   }
   for (const auto& [option, given] : {std::pair("--resource", !arguments.resource.empty()),
                                       std::pair("--label", !arguments.label.empty()),
                                       std::pair("--older-than", arguments.older_than != "0s")}) {
     if (!given || arguments.all) continue;
-    return Fail(InvalidArgument(std::string(option) + " narrows --all down, which is not given"),
-                streams.err);
+    return io.Fail(
+        InvalidArgument(std::string(option) + " narrows --all down, which is not given"));
   }
-  if (Status s = CheckConfirmed(arguments.confirmed); !s.ok()) return Fail(s, streams.err);
+  if (Status s = CheckConfirmed(arguments.confirmed); !s.ok()) return io.Fail(s);
   v1::ResolveRequest request;
   request.set_commit(arguments.commit);
   request.set_known_outcome(arguments.known_outcome);
   request.set_break_atomicity(arguments.break_atomicity);
   request.set_reason(arguments.confirmed.reason);
-  if (arguments.all) return ResolveAll(arguments, request, json, connection, streams);
-  if (Status s = CheckGtrid(arguments.gtrid); !s.ok()) return Fail(s, streams.err);
+  if (arguments.all) return ResolveAll(arguments, request, connection, io);
+  if (Status s = CheckGtrid(arguments.gtrid); !s.ok()) return io.Fail(s);
   request.set_gtrid(arguments.gtrid);
-  return Resolve(request, arguments.gtrid, arguments.confirmed, json, connection, streams);
+  return Resolve(request, arguments.gtrid, arguments.confirmed, connection, io);
 }
 
 }  // namespace assent::ctl

@@ -1,10 +1,8 @@
-// `assentctl resolve`: a person ends the prepared branches of transactions that the group can't
-// decide.
+// `assentctl resolve`: manual resolution of transactions that the group cannot decide.
 #pragma once
 
 #include <string>
 
-#include "base/config/options.h"
 #include "ctl/command.h"
 #include "ctl/connection.h"
 
@@ -33,15 +31,12 @@ struct ResolveArguments {
   Confirmed confirmed;
 };
 
-// Adds the command. `arguments` outlive `program`.
 void DescribeResolve(OptionSet& program, ResolveArguments& arguments);
-// Answers the exit code.
-int RunResolve(const ResolveArguments& arguments, bool json, Connection& connection,
-               const Streams& streams);
+int RunResolve(const ResolveArguments& arguments, Connection& connection, const Io& io);
 
 // Says what would happen to what `request` names, has it confirmed, does it, and forgets `gtrid` if
 // nothing is left of it.
 int Resolve(v1::ResolveRequest request, const std::string& gtrid, const Confirmed& confirmed,
-            bool json, Connection& connection, const Streams& streams);
+            Connection& connection, const Io& io);
 
 }  // namespace assent::ctl

@@ -4,10 +4,8 @@
 #include <vector>
 
 #include "base/visible.h"
-#include "ctl/ctl.h"
 #include "ctl/doctor_command.h"
 #include "ctl/json_text.h"
-#include "ctl/render.h"
 #include "ctl/table.h"
 
 namespace assent::ctl {
@@ -21,9 +19,7 @@ std::string CatalogText(const v1::ListResourcesReply& reply) {
     std::string absent;
     for (const std::string& agent : one.agents()) {
       std::string& list =
-          std::count(one.connected_agents().begin(), one.connected_agents().end(), agent) > 0
-              ? connected
-              : absent;
+          std::ranges::count(one.connected_agents(), agent) > 0 ? connected : absent;
       list += (list.empty() ? "" : ",") + agent;
     }
     rows.push_back({Visible(one.name()), OrDash(one.server()), OrDash(connected), OrDash(absent)});
@@ -36,30 +32,27 @@ std::string CatalogText(const v1::ListResourcesReply& reply) {
 }
 
 std::string CatalogJson(const v1::ListResourcesReply& reply) {
-  const auto names = [](const auto& list) {
-    return std::vector<std::string>(list.begin(), list.end());
-  };
   Json resources = Json::array();
   for (const v1::ListedResource& one : reply.resources()) {
     resources.push_back({{"name", one.name()},
                          {"kind", one.kind()},
                          {"identity", one.identity()},
                          {"server", one.server()},
-                         {"agents", names(one.agents())},
-                         {"connected_agents", names(one.connected_agents())}});
+                         {"agents", StringArray(one.agents())},
+                         {"connected_agents", StringArray(one.connected_agents())}});
   }
   return Dump({{"resources", std::move(resources)}, {"incomplete", reply.incomplete()}});
 }
 
-int FailCatalog(const Status& status, std::ostream& err) {
-  if (status.code() != Code::kUnimplemented) return Fail(status, err);
-  return Fail(FailedPrecondition("this coordinator has no resource catalog: upgrade it"), err);
+int FailCatalog(const Status& status, const Io& io) {
+  if (status.code() != Code::kUnimplemented) return io.Fail(status);
+  return io.Fail(FailedPrecondition("this coordinator has no resource catalog: upgrade it"));
 }
 
-int ListCatalog(bool json, Connection& connection, const Streams& streams) {
+int ListCatalog(Connection& connection, const Io& io) {
   const auto reply = connection.ListResources();
-  if (!reply.ok()) return FailCatalog(reply.status(), streams.err);
-  streams.out << (json ? CatalogJson(*reply) : CatalogText(*reply));
+  if (!reply.ok()) return FailCatalog(reply.status(), io);
+  io.out << (io.json ? CatalogJson(*reply) : CatalogText(*reply));
   const bool unserved = std::ranges::any_of(reply->resources(), [](const v1::ListedResource& one) {
     return one.connected_agents().empty();
   });
@@ -81,22 +74,18 @@ void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
       "init", "Make the table of `witness = true` now, or say which SQL to run");
   for (OptionSet* command : {&remove, &init})
     command->AddArgument("resource", &arguments.resource, "The resource");
-  for (OptionSet* command : {&remove, &confirm, &init})
-    command->Add("reason", &arguments.reason, "Why, for the record");
+  for (OptionSet* command : {&remove, &confirm, &init}) AddReason(*command, &arguments.reason);
 }
 
-int RunResource(std::string_view command, const ResourceArguments& arguments, bool json,
-                Connection& connection, const Streams& streams) {
-  const auto report = [&](const Status& status, const std::string& text) -> int {
-    if (!status.ok()) return FailCatalog(status, streams.err);
-    streams.out << (json ? DoneJson() : text + "\n");
-    return kExitOk;
+int RunResource(std::string_view command, const ResourceArguments& arguments,
+                Connection& connection, const Io& io) {
+  const auto report = [&](const Status& status, const std::string& text) {
+    return status.ok() ? io.Done(text) : FailCatalog(status, io);
   };
-  if (command == "resource list") return ListCatalog(json, connection, streams);
+  if (command == "resource list") return ListCatalog(connection, io);
   if (command == "resource confirm")
     return report(connection.ConfirmResources(arguments.reason), "the catalog is confirmed");
-  if (Status named = CheckResource(arguments.resource); !named.ok())
-    return Fail(named, streams.err);
+  if (Status named = CheckResource(arguments.resource); !named.ok()) return io.Fail(named);
   if (command == "resource remove") {
     v1::RemoveResourceRequest request;
     request.set_resource(arguments.resource);
@@ -109,8 +98,8 @@ int RunResource(std::string_view command, const ResourceArguments& arguments, bo
                   "removed " + agent + "resource " + arguments.resource);
   }
   const auto reply = connection.InitResource(arguments.resource, arguments.reason);
-  if (!reply.ok()) return Fail(reply.status(), streams.err);
-  return TellExamined(*reply, {}, json, streams.out);
+  if (!reply.ok()) return io.Fail(reply.status());
+  return PrintExamination(*reply, {}, io);
 }
 
 }  // namespace assent::ctl

@@ -4,7 +4,6 @@
 #include <string>
 #include <string_view>
 
-#include "base/config/options.h"
 #include "ctl/command.h"
 #include "ctl/connection.h"
 
@@ -17,10 +16,8 @@ struct ResourceArguments {
   std::string reason;
 };
 
-// Adds the command. `arguments` outlive `program`.
 void DescribeResource(OptionSet& program, ResourceArguments& arguments);
-// Answers the exit code.
-int RunResource(std::string_view command, const ResourceArguments& arguments, bool json,
-                Connection& connection, const Streams& streams);
+int RunResource(std::string_view command, const ResourceArguments& arguments,
+                Connection& connection, const Io& io);
 
 }  // namespace assent::ctl

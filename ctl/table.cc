@@ -38,6 +38,10 @@ std::string Duration(uint64_t ms) {
   return std::to_string(seconds / 86'400) + "d" + std::to_string(seconds / 3'600 % 24) + "h";
 }
 
+std::string Plural(uint64_t count, const std::string& noun) {
+  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
+}
+
 std::string OrDash(const std::string& text) { return text.empty() ? "-" : Visible(text); }
 
 }  // namespace assent::ctl

@@ -13,6 +13,8 @@ std::string Table(const std::vector<Cells>& rows, const std::string& indent = ""
 
 // "93ms", "2m10s", "1d2h".
 std::string Duration(uint64_t ms);
+// "1 row", "2 rows".
+std::string Plural(uint64_t count, const std::string& noun);
 // As Visible, and "-" for nothing.
 std::string OrDash(const std::string& text);
 

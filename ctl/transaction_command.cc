@@ -1,30 +1,111 @@
 #include "ctl/transaction_command.h"
 
-#include "ctl/ctl.h"
+#include <cctype>
+#include "ctl/in_doubt_command.h"
+#include "ctl/json_text.h"
 #include "ctl/render.h"
 #include "ctl/render_timing.h"
 
 namespace assent::ctl {
 
-void DescribePast(OptionSet& program, PastArguments& arguments) {
-  for (const auto& [name, what] :
-       {std::pair("slow", "The slowest commits of the last hour, and where their time went"),
-        std::pair("aborted", "The last aborted transactions, and why")}) {
-    program.AddCommand(name, what)
-        .Add("limit", &arguments.limit, "At most so many")
-        .Between(1, 1'000);
-  }
+namespace {
+
+// "heuristic", "HEURISTIC" -> STATE_HEURISTIC.
+Result<v1::State> ParseState(const std::string& text) {
+  std::string name = "STATE_";
+  for (char c : text) name += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  v1::State state;
+  if (v1::State_Parse(name, &state) && state != v1::STATE_UNSPECIFIED) return state;
+  return InvalidArgument("--state '" + text +
+                         "' is no state; choose among active, preparing, proposed, committed, "
+                         "aborted, ended, heuristic, expired");
 }
 
-int RunPast(std::string_view command, const PastArguments& arguments, bool json,
-            Connection& connection, std::ostream& out, std::ostream& err) {
-  auto past = connection.ListPast(arguments.limit);
-  if (!past.ok()) return Fail(past.status(), err);
-  const bool slow = command == "slow";
+int DoList(const TransactionArguments& arguments, Connection& connection, const Io& io) {
+  std::vector<v1::State> states;
+  for (const std::string& text : arguments.states) {
+    Result<v1::State> state = ParseState(text);
+    if (!state.ok()) return io.Fail(state.status());
+    states.push_back(*state);
+  }
+  auto list = connection.List(states, arguments.limit);
+  if (!list.ok()) return io.Fail(list.status());
+  io.out << (io.json ? ListJson(*list) : ListText(*list));
+  return kExitOk;
+}
+
+int DoForget(const TransactionArguments& arguments, Connection& connection, const Io& io) {
+  const Status status = connection.Forget(arguments.gtrid, arguments.force, arguments.reason);
+  if (!status.ok()) return io.Fail(status);
+  io.out << (io.json ? Dump({{"forgotten", arguments.gtrid}})
+                     : "forgotten " + arguments.gtrid + "\n");
+  return kExitOk;
+}
+
+int DoRollback(const TransactionArguments& arguments, Connection& connection, const Io& io) {
+  auto ended = connection.Rollback(arguments.gtrid, arguments.reason);
+  if (!ended.ok()) return io.Fail(ended.status());
+  const v1::Outcome outcome = ended->outcome();
+  if (io.json) io.out << Dump({{"gtrid", arguments.gtrid}, {"outcome", Name(outcome)}});
+  if (outcome == v1::OUTCOME_ABORTED) {
+    if (!io.json) io.out << "rolled back " << arguments.gtrid << "\n";
+    return kExitOk;
+  }
+  const std::string why = outcome == v1::OUTCOME_UNKNOWN
+                              ? " is being decided: ask again, or see `assentctl show`"
+                              : " is not rolled back: its outcome is " + Name(outcome);
+  return io.Fail(FailedPrecondition("transaction " + arguments.gtrid + why));
+}
+
+int ListPast(bool slow, uint32_t limit, Connection& connection, const Io& io) {
+  auto past = connection.ListPast(limit);
+  if (!past.ok()) return io.Fail(past.status());
   v1::ListReply shown;
   *shown.mutable_transactions() = slow ? past->slowest() : past->aborted();
-  out << (json ? ListJson(shown) : slow ? SlowText(shown) : AbortedText(shown));
+  io.out << (io.json ? ListJson(shown) : slow ? SlowText(shown) : AbortedText(shown));
   return kExitOk;
+}
+
+}  // namespace
+
+void DescribeTransactions(OptionSet& program, TransactionArguments& arguments) {
+  OptionSet& list = program.AddCommand("list", "Live and unfinished transactions, oldest first");
+  list.Add(
+      "state", &arguments.states,
+      "Only these: active, preparing, proposed, committed, aborted, ended, heuristic, expired");
+  list.Add("limit", &arguments.limit, "At most so many").Between(1, 1'000'000);
+  program.AddCommand("show", "One transaction, and the SQL to end its branches by hand")
+      .AddArgument("gtrid", &arguments.gtrid, "The transaction");
+  for (const auto& [name, help] :
+       {std::pair("slow", "The slowest commits of the last hour, and where their time went"),
+        std::pair("aborted", "The last aborted transactions, and why")}) {
+    program.AddCommand(name, help)
+        .Add("limit", &arguments.past_limit, "At most so many")
+        .Between(1, 1'000);
+  }
+  OptionSet& forget =
+      program.AddCommand("forget", "Drop a heuristic transaction that has been settled by hand");
+  forget.AddArgument("gtrid", &arguments.gtrid, "The transaction");
+  forget.Add("force", &arguments.force,
+             "Also while a database lists a branch of it: that one keeps its locks, and nothing "
+             "reminds of it");
+  AddReason(forget, &arguments.reason);
+  OptionSet& rollback = program.AddCommand(
+      "rollback", "End a live transaction, whose service hears ABORTED; never against a decision");
+  rollback.AddArgument("gtrid", &arguments.gtrid, "The transaction");
+  AddReason(rollback, &arguments.reason);
+}
+
+int RunTransaction(std::string_view command, const TransactionArguments& arguments,
+                   Connection& connection, const Io& io) {
+  if (command == "list") return DoList(arguments, connection, io);
+  if (command == "slow" || command == "aborted") {
+    return ListPast(command == "slow", arguments.past_limit, connection, io);
+  }
+  if (Status valid = CheckGtrid(arguments.gtrid); !valid.ok()) return io.Fail(valid);
+  if (command == "show") return RunShow(arguments.gtrid, connection, io);
+  if (command == "forget") return DoForget(arguments, connection, io);
+  return DoRollback(arguments, connection, io);
 }
 
 }  // namespace assent::ctl

@@ -1,24 +1,28 @@
-// `assentctl slow` and `assentctl aborted`: why a transaction was slow, or was rolled back.
+// `assentctl list`, `show`, `slow`, `aborted`, `forget` and `rollback`.
 #pragma once
 
 #include <cstdint>
-#include <ostream>
 #include <string_view>
 
-#include "base/config/options.h"
+#include <string>
+#include <vector>
+#include "ctl/command.h"
 #include "ctl/connection.h"
 
 namespace assent::ctl {
 
-struct PastArguments {
-  uint32_t limit = 20;
+struct TransactionArguments {
+  std::vector<std::string> states;
+  uint32_t limit = 100;
+  std::string gtrid;
+  bool force = false;
+  std::string reason;
+  uint32_t past_limit = 20;  // For `slow` and `aborted`.
 };
 
-// Adds both commands. `arguments` outlive `program`.
-void DescribePast(OptionSet& program, PastArguments& arguments);
+void DescribeTransactions(OptionSet& program, TransactionArguments& arguments);
 
-// Runs `command`, "slow" or "aborted". Answers the exit code.
-int RunPast(std::string_view command, const PastArguments& arguments, bool json,
-            Connection& connection, std::ostream& out, std::ostream& err);
+int RunTransaction(std::string_view command, const TransactionArguments& arguments,
+                   Connection& connection, const Io& io);
 
 }  // namespace assent::ctl

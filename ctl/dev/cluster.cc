@@ -185,7 +185,7 @@ Result<v1::GetStatusReply> Cluster::GetStatus() {
   if (reply->status.cluster() != directory_.state().cluster) {
     return Unavailable("cluster " + Visible(reply->status.cluster()) + " has taken the port");
   }
-  if (!reply->by_leader) return Unavailable("the coordinator is still reading its log");
+  if (!reply->of_leader) return Unavailable("the coordinator is still reading its log");
   return std::move(reply->status);
 }
 

@@ -8,7 +8,6 @@
 #include "adapters/common/database_url.h"
 #include "base/net/address.h"
 #include "base/visible.h"
-#include "ctl/ctl.h"
 #include "ctl/dev/cluster.h"
 #include "ctl/doctor_command.h"
 
@@ -157,41 +156,40 @@ void DescribeDev(OptionSet& program, Arguments& arguments) {
               "Each changed URL leads to the same database as at the last start");
 }
 
-int RunDev(const Arguments& arguments, const std::vector<std::string>& words, std::ostream& out,
-           std::ostream& err) {
-  if (Status checked = CheckFlags(arguments, words); !checked.ok()) return Fail(checked, err);
+int RunDev(const Arguments& arguments, const std::vector<std::string>& words, const Io& io) {
+  if (Status checked = CheckFlags(arguments, words); !checked.ok()) return io.Fail(checked);
   const Result<std::vector<Database>> databases = ParseDatabases(arguments.databases);
-  if (!databases.ok()) return Fail(databases.status(), err);
+  if (!databases.ok()) return io.Fail(databases.status());
   Result<Directory> directory = Directory::Open(arguments.data_dir);
-  if (!directory.ok()) return Fail(directory.status(), err);
-  out << "cluster " << directory->state().cluster << ", data and logs in " << directory->path()
-      << "\n";
+  if (!directory.ok()) return io.Fail(directory.status());
+  io.out << "cluster " << directory->state().cluster << ", data and logs in " << directory->path()
+         << "\n";
   for (const Database& database : *databases) {
-    out << "  " << database.name << ": " << LocationOf(database.url) << " as "
-        << Visible(database.url.user) << std::endl;
+    io.out << "  " << database.name << ": " << LocationOf(database.url) << " as "
+           << Visible(database.url.user) << std::endl;
     for (const std::string& name : database.url.unused) {
-      err << "assentctl: warning: " << database.name << ": the agent does not use the URL's "
-          << "parameter " << name << std::endl;
+      io.err << "assentctl: warning: " << database.name << ": the agent does not use the URL's "
+             << "parameter " << name << std::endl;
     }
   }
 
-  Supervisor supervisor(err);
-  Cluster cluster(*directory, supervisor, err);
+  Supervisor supervisor(io.err);
+  Cluster cluster(*directory, supervisor, io.err);
   Status status = cluster.Start(arguments, *databases);
   const std::string environment = ClientEnvironment(directory->state());
   if (status.ok()) status = directory->Write("env", environment);
   if (status.ok() && arguments.check) {
-    const Result<bool> fit = AwaitDoctor(cluster, supervisor, true, out);
+    const Result<bool> fit = AwaitDoctor(cluster, supervisor, true, io.out);
     cluster.Stop();
     if (fit.ok()) return *fit ? kExitOk : kExitNeedsOperator;
     status = fit.status();
   } else if (status.ok()) {
-    out << "\n# The environment for clients, also in " << Visible(directory->File("env")) << "\n"
-        << environment << std::flush;
-    status = Serve(cluster, supervisor, *databases, out);
+    io.out << "\n# The environment for clients, also in " << Visible(directory->File("env")) << "\n"
+           << environment << std::flush;
+    status = Serve(cluster, supervisor, *databases, io.out);
     cluster.Stop();
   }
-  return supervisor.interrupted() && !arguments.check ? kExitOk : Fail(status, err);
+  return supervisor.interrupted() && !arguments.check ? kExitOk : io.Fail(status);
 }
 
 }  // namespace assent::ctl::dev

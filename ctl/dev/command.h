@@ -1,11 +1,10 @@
 // `assentctl dev`: a coordinator and an agent on loopback, for a developer's own databases.
 #pragma once
 
-#include <ostream>
 #include <string>
 #include <vector>
 
-#include "base/config/options.h"
+#include "ctl/command.h"
 
 namespace assent::ctl::dev {
 
@@ -18,11 +17,9 @@ struct Arguments {
   bool moved = false;
 };
 
-// Adds the command. `arguments` outlive `program`.
 void DescribeDev(OptionSet& program, Arguments& arguments);
 
 // Runs until a signal arrives, and returns the exit code. `words` is the whole command line.
-int RunDev(const Arguments& arguments, const std::vector<std::string>& words, std::ostream& out,
-           std::ostream& err);
+int RunDev(const Arguments& arguments, const std::vector<std::string>& words, const Io& io);
 
 }  // namespace assent::ctl::dev
