@@ -5,7 +5,7 @@ target_link_libraries(assent_quickstart PRIVATE assent::test_bank assent::test_p
 # It may run programs that are installed, so whoever builds it names assentd and assent_agent too.
 
 if(ASSENT_FAILPOINTS)
-  add_executable(assent_partition_demo partition_demo.cc scattered_house.cc)
+  add_executable(assent_partition_demo partition_demo.cc multi_host_cluster.cc)
   set_target_properties(assent_partition_demo PROPERTIES OUTPUT_NAME assent-partition-demo)
   target_link_libraries(assent_partition_demo PRIVATE assent::test_bank assent::warnings)
   add_dependencies(assent_partition_demo assentd assent_agent)

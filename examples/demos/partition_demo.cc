@@ -13,7 +13,7 @@
 #include <string>
 #include <thread>
 
-#include "examples/demos/scattered_house.h"
+#include "examples/demos/multi_host_cluster.h"
 #include "tests/support/bank.h"
 #include "tests/support/stop_point.h"
 #include "tests/support/temp_dir.h"

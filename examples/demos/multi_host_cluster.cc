@@ -1,4 +1,4 @@
-#include "examples/demos/scattered_house.h"
+#include "examples/demos/multi_host_cluster.h"
 
 #include <chrono>
 #include <map>
