@@ -80,7 +80,7 @@ inline constexpr size_t kResultRowsMax = 10'000;
 inline constexpr size_t kResultBytesMax = 4 << 20;
 
 inline constexpr std::string_view kResultTooLarge =
-    "the answer has more than 10000 rows or 4 MiB: let the query group or limit them";
+    "the result has more than 10000 rows or 4 MiB: aggregate or limit the rows in the query";
 static_assert(kResultRowsMax == 10'000 && kResultBytesMax == 4 << 20);
 
 // ---- Errors of work ---------------------------------------------------------------------------

@@ -51,12 +51,12 @@ PrepareAnswer NotPrepared(const Gid& gid, const std::vector<Gid>& others) {
   std::string detail = "the server does not list " + ToString(gid) + " as prepared";
   if (others.empty()) {
     detail +=
-        ": its PREPARE was not sent, or failed, or was answered with ROLLBACK because an earlier "
-        "statement had failed; or another gid was used, or it was ended since";
+        ": PREPARE was not sent, failed, or was answered with ROLLBACK after a failed statement; "
+        "or it used another gid; or the branch has already ended";
   } else {
-    detail += ", but of the same transaction:";
+    detail += ", but lists these branches of the same transaction:";
     for (const Gid& other : others) detail += " " + ToString(other);
-    detail += "; send PREPARE with the gid that was handed out last";
+    detail += "; send PREPARE with the most recently issued gid";
   }
   return VoteNo(Cause::kNotPrepared, std::move(detail));
 }

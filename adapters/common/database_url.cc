@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "adapters/common/text.h"
 #include "adapters/common/url_parameters.h"
 #include "base/read_file.h"
 #include "base/saved_text.h"

@@ -23,14 +23,14 @@ Check OfRefusedLogin(const Status& why) {
   Check check{.level = Level::kProblem, .name = "login", .found = why.message()};
   if (why.code() == Code::kPermissionDenied) {
     check.remedy =
-        "give the agent the user and password that the database knows; a new password_file is read "
-        "when the agent is reloaded";
+        "correct the resource's user and password; reload the agent to read a changed "
+        "password_file";
   } else if (why.code() == Code::kFailedPrecondition) {
-    check.remedy = "mend this resource in the agent's configuration, and restart the agent";
+    check.remedy = "correct this resource in the agent's configuration, and restart the agent";
   } else {
     check.remedy =
-        "see that the database runs, and that the agent's machine reaches it at the host and port "
-        "of the resource";
+        "check that the database is running, and that the agent can reach the resource's host and "
+        "port";
   }
   return check;
 }
@@ -58,7 +58,7 @@ Check OfRoom(const Examination& examined) {
   if (most == 0 || examined.prepared_now < most - most / 10) return check;
   check.level = Level::kProblem;
   check.remedy =
-      "end what `assentctl in-doubt list` and `assentctl orphans` show, and raise "
+      "resolve the branches listed by `assentctl in-doubt list` and `assentctl orphans`, and raise "
       "max_prepared_transactions if that is not enough";
   return check;
 }
@@ -69,26 +69,24 @@ Check OfTrial(const Trial& trial) {
     case Trial::Step::kNothing:
       check.level = Level::kAdvice;
       check.found = "not tried";
-      check.remedy = "mend the problems above first";
+      check.remedy = "fix the problems above first";
       break;
     case Trial::Step::kBegun:
       check.found = "can't be prepared: " + trial.detail;
-      check.remedy = "until this is mended, every transaction that writes here is rolled back";
+      check.remedy = "until this is fixed, every transaction that writes here is rolled back";
       break;
     case Trial::Step::kPrepared:
-      check.found = "was prepared, and then no new session could be had: " + trial.detail;
-      check.remedy = "see that the agent's user may have more connections";
+      check.found = "prepared, but opening a new session failed: " + trial.detail;
+      check.remedy = "raise the connection limit of the agent's user";
       break;
     case Trial::Step::kReconnected:
-      check.found = "was prepared, and a new session does not find it: " + trial.detail;
-      check.remedy =
-          "give the address of one server, not of a proxy or balancer that leads to several";
+      check.found = "prepared, but not visible to a new session: " + trial.detail;
+      check.remedy = "use the address of a single server, not of a proxy or load balancer";
       break;
     case Trial::Step::kFound:
-      check.found = "was prepared, and can't be rolled back from a new session: " + trial.detail;
+      check.found = "prepared, but rollback from a new session failed: " + trial.detail;
       check.remedy =
-          "see that the agent's user may end prepared branches; the agent rolls this one back once "
-          "it can";
+          "allow the agent's user to finish prepared branches; the agent then rolls this one back";
       break;
     case Trial::Step::kRolledBack:
       check.level = Level::kOk;
@@ -102,12 +100,12 @@ Check OfTrial(const Trial& trial) {
 }  // namespace
 
 Result<Examination> ResourceManager::Examine() {
-  return Status(Code::kUnimplemented, "this kind of database can't be examined");
+  return Status(Code::kUnimplemented, "this kind of database does not support checks");
 }
 
 Result<Check> ResourceManager::MakeTables() {
   return Check{.name = "witness",
-               .found = "no table is needed: this database remembers how branches ended"};
+               .found = "no table is needed: this database records branch outcomes"};
 }
 
 bool IsFit(const ProbeReport& report) {
@@ -126,7 +124,7 @@ std::vector<Check> Diagnose(const Result<Examination>& examined) {
     }
   }
   if (checks.size() == 1) {
-    checks.push_back({.name = "rights and settings", .found = "fit for prepared branches"});
+    checks.push_back({.name = "rights and settings", .found = "suitable for prepared branches"});
   }
   // Without access to the database the remaining checks were not made.
   if (checks[1].name == "database") return checks;
@@ -144,8 +142,8 @@ Check DiagnoseClock(milliseconds ahead, const std::string& whose) {
   if (std::chrono::abs(ahead) < kNoticeable) return check;
   check.level = Level::kAdvice;
   check.remedy =
-      "have both machines set their clocks by NTP: transactions don't depend on it, but logs can't "
-      "be compared, and certificates seem to have ended or not to have begun";
+      "synchronize both clocks with NTP: skew does not affect transactions, but logs are hard to "
+      "compare, and certificates can appear expired or not yet valid";
   return check;
 }
 

@@ -32,32 +32,33 @@ void SetLocks(std::vector<HeldLock> locks, Inspection* to) {
 void JudgeByJournal(const InspectedBranch& branch, const std::string& why, Inspection* to) {
   if (branch.journal == JournalWord::kNothing) {
     to->found = Found::kUnknown;
-    to->evidence = why + "; nothing tells how it ended";
+    to->evidence = why + "; its outcome is unknown";
     return;
   }
   to->found = Found::kCommitted;
-  to->evidence = why + "; by the agent's journal it was committed there";
+  to->evidence = why + "; the agent's journal records it as committed";
 }
 
 Result<std::vector<Inspection>> ResourceManager::Inspect(const InspectRequest&) {
-  return Status(Code::kUnimplemented, "this kind of database can't tell");
+  return Status(Code::kUnimplemented, "not supported by this kind of database");
 }
 
 Result<std::string> ResourceManager::Position(std::chrono::milliseconds) {
-  return Status(Code::kUnimplemented, "this kind of database can't tell");
+  return Status(Code::kUnimplemented, "not supported by this kind of database");
 }
 
 std::variant<std::unique_ptr<Snapshot>, WorkError> ResourceManager::TakeSnapshot(
     std::chrono::milliseconds, bool) {
-  return WorkError{.cause = Cause::kMisuse, .detail = "this kind of database answers no queries"};
+  return WorkError{.cause = Cause::kMisuse,
+                   .detail = "this kind of database does not support queries"};
 }
 
 Result<std::vector<branch::LockWait>> FinishSession::LockWaits() {
-  return Status(Code::kUnimplemented, "this kind of database can't tell");
+  return Status(Code::kUnimplemented, "not supported by this kind of database");
 }
 
 Status FinishSession::EndWait(const branch::LockWait&) {
-  return {Code::kUnimplemented, "this kind of database can't tell"};
+  return {Code::kUnimplemented, "not supported by this kind of database"};
 }
 
 }  // namespace assent::adapters

@@ -14,20 +14,20 @@ Hindrance ReplicaHindrance(const WorkError& error) {
     return {.needs_person = true,
             .found = error.detail,
             .remedy =
-                "let the agent in as on the primary: it comes to a replica with the same database, "
-                "user, password and tls_ca_file"};
+                "grant the agent the same access as on the primary: it connects to a replica with "
+                "the same database, user, password and tls_ca_file"};
   }
   return {.found = error.detail,
           .remedy =
-              "see that the replica runs and has connections to spare, and that the agent's "
-              "machine reaches it; or take it out of `replicas`"};
+              "check that the replica is running, has free connections and is reachable from the "
+              "agent, or remove it from `replicas`"};
 }
 
 Hindrance PrimaryHindrance(const WorkError& error) {
-  return {
-      .needs_person = RefusesLogin(error),
-      .found = "the primary does not tell where its log stands: " + error.detail,
-      .remedy = "see that the resource's host and port lead to a primary that serves the agent"};
+  return {.needs_person = RefusesLogin(error),
+          .found = "can't read the primary's log position: " + error.detail,
+          .remedy =
+              "check that the resource's host and port point to a primary that accepts the agent"};
 }
 
 }  // namespace assent::adapters

@@ -9,7 +9,7 @@ namespace assent::adapters {
 WorkError NotWanted(const std::string& what) {
   return {.cause = Cause::kStatementFailed,
           .code = std::string(CodeName(Code::kCancelled)),
-          .detail = what + ": its rows were not wanted to their end"};
+          .detail = what + ": the caller stopped reading its rows"};
 }
 
 Result<StatementResult> WorkSession::ExecuteStreamed(const Statement& statement, RowSink& sink) {

@@ -1,10 +1,11 @@
 #include "adapters/common/url_parameters.h"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <optional>
 #include <utility>
+
+#include "adapters/common/text.h"
 
 namespace assent::adapters {
 namespace {
@@ -106,12 +107,6 @@ Status ApplyPostgresParameter(const std::string& meaning, const std::string& val
 }
 
 }  // namespace
-
-std::string AsciiLowercase(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lower;
-}
 
 bool IsUrlParameter(std::string_view name) { return !MeaningOf(name, kParameterNames).empty(); }
 

@@ -8,8 +8,6 @@
 
 namespace assent::adapters {
 
-std::string AsciiLowercase(std::string_view text);
-
 bool IsUrlParameter(std::string_view name);
 
 // Stores one decoded parameter in `url`, whose kind is set. An error's message is a predicate

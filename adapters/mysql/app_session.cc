@@ -56,8 +56,8 @@ FinishAnswer CloseAgentSession(const FinishTools& tools, const VoteEvidence& evi
   auto error = tools.connection.Run(kill);
   if (error && error->number != kErNoSuchThread) return NotSent(*error, kill);
   return NotSent(Finish::kTransient,
-                 "not sent yet: the session of an agent that holds it is being closed, since that "
-                 "agent did not end the branch");
+                 "not sent yet: the agent that holds the branch did not finish it, so its session "
+                 "is being closed");
 }
 
 std::optional<FinishAnswer> CloseAppSession(const FinishTools& tools, const Gid& gid,

@@ -7,6 +7,7 @@
 #include <initializer_list>
 #include <optional>
 
+#include "adapters/common/text.h"
 #include "adapters/mysql/lexer.h"
 
 namespace assent::adapters::mysql {
@@ -180,8 +181,6 @@ class Places {
   std::vector<Token> tokens_;
 };
 
-bool IsDecimalDigit(char c) { return c >= '0' && c <= '9'; }
-
 }  // namespace
 
 std::vector<Place> PlacesOf(std::string_view sql) { return Places(sql).All(); }
@@ -212,9 +211,8 @@ bool IsPlainDecimal(std::string_view text) {
   const size_t point = digits.find('.');
   const std::string_view whole = digits.substr(0, point);
   const std::string_view behind = point == std::string_view::npos ? "0" : digits.substr(point + 1);
-  return !whole.empty() && !behind.empty() &&
-         std::all_of(whole.begin(), whole.end(), IsDecimalDigit) &&
-         std::all_of(behind.begin(), behind.end(), IsDecimalDigit) && FitsDecimal(text);
+  return !whole.empty() && !behind.empty() && std::all_of(whole.begin(), whole.end(), IsDigit) &&
+         std::all_of(behind.begin(), behind.end(), IsDigit) && FitsDecimal(text);
 }
 
 std::string AsDividend(std::string text) {

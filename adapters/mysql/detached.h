@@ -23,8 +23,8 @@ namespace assent::adapters::mysql {
 
 inline constexpr std::chrono::milliseconds kGrace{100};
 inline constexpr char kSettling[] =
-    "not sent yet: the session that prepared the branch has just ended, and the server may not be "
-    "rid of it";
+    "not sent yet: the session that prepared the branch has just ended, and the server may still "
+    "be closing it";
 
 // The connection that prepared a branch. Connection ids begin anew with the server, hence its start
 // (ServerFacts::server_started).

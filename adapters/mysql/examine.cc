@@ -48,8 +48,8 @@ void AddDetach(const ServerFacts& facts, ProbeReport* report) {
   report->findings.push_back(
       {.name = "xa_detach_on_prepare",
        .value = "OFF",
-       .remedy = "set it to ON (MySQL 8.0.29 or later): otherwise a prepared branch keeps its "
-                 "session, and nobody else can end it until that is closed"});
+       .remedy = "set it to ON (MySQL 8.0.29 or later): otherwise no other session can finish a "
+                 "prepared branch until its own session is closed"});
 }
 
 // Other servers have no such function. Not fatal: Aurora accepts XA statements.
@@ -108,11 +108,11 @@ void AddSightOfLocks(Connection& connection, const std::string& user, ProbeRepor
                                 .remedy = "run doctor again"});
     return;
   }
-  report->findings.push_back({.name = "who waits for locks",
-                              .value = "can't be seen",
-                              .remedy = waits.status().message() +
-                                        ": otherwise a deadlock with other databases lasts until a "
-                                        "time-out"});
+  report->findings.push_back(
+      {.name = "who waits for locks",
+       .value = "not visible",
+       .remedy = waits.status().message() +
+                 ": otherwise a deadlock across databases lasts until a timeout"});
   if (code != Code::kPermissionDenied) return;
   std::vector<std::string>& sql = report->findings.back().sql;
   sql = {GrantSql(connection, user, "PROCESS ON *.*")};
@@ -174,7 +174,7 @@ Trial Try(std::unique_ptr<Connection> session, const ConnectOptions& options) {
        .roll_back =
            [&] {
              if (!WaitDetached(*session, preparer, options.examine_timeout)) {
-               return Unavailable("the session that prepared it was closed, and is still there");
+               return Unavailable("the server still lists the closed session that prepared it");
              }
              const auto error = EndTrial(*session, id);
              return error ? Unavailable(TextOf(*error)) : Ok();

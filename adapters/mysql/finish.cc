@@ -64,7 +64,7 @@ FinishAnswer Lose(Connection& connection, FinishAnswer answer) {
 std::optional<FinishAnswer> UnlessPrimary(const Why& why, const std::string& consequence) {
   if (IsPrimary(why)) return std::nullopt;
   if (const auto* error = std::get_if<SqlError>(&why)) {
-    return Unanswered(*error, "asking whether this is the primary");
+    return Unanswered(*error, "checking whether this is the primary");
   }
   // After a switch-over the next connection may lead to the new one.
   return FinishAnswer{.finish = Finish::kTransient,
@@ -84,7 +84,7 @@ std::optional<FinishAnswer> UnlessRightServer(const FinishTools& tools, Decision
   const auto where =
       FindOrigin(tools.connection, tools.identity, tools.memory.succession, evidence, log);
   if (const auto* error = std::get_if<SqlError>(&where)) {
-    return Unanswered(*error, "not listed any more, and asking which server this is failed");
+    return Unanswered(*error, "not listed any more, and identifying the server failed");
   }
   const auto& origin = std::get<Origin>(where);
   switch (origin.kind) {
@@ -109,7 +109,7 @@ std::optional<FinishAnswer> UnlessRightServer(const FinishTools& tools, Decision
 std::optional<FinishAnswer> JudgeByWitness(const std::variant<Ending, SqlError>& asked,
                                            Decision decision) {
   if (const auto* error = std::get_if<SqlError>(&asked)) {
-    return Unanswered(*error, "not listed any more, and its row can't be read");
+    return Unanswered(*error, "not listed any more, and its witness row can't be read");
   }
   const bool commit = decision == Decision::kCommit;
   const std::string row = "not listed any more; its row in " + std::string(kWitnessTable);
@@ -125,8 +125,8 @@ std::optional<FinishAnswer> JudgeByWitness(const std::variant<Ending, SqlError>&
     case Ending::kNotYet:
       return FinishAnswer{.finish = Finish::kTransient,
                           .detail = row +
-                                    " is locked, so it lives on; the server may list it again "
-                                    "after a restart"};
+                                    " is locked, so the branch still exists; the server may list "
+                                    "it again after a restart"};
   }
   return std::nullopt;
 }
@@ -156,14 +156,14 @@ FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request
   if (request.decision == Decision::kAbort && remembered.commit_unheard) {
     answer.finish = Finish::kHazard;
     answer.detail =
-        "not listed any more; we had sent its commit and heard no answer: look at the data";
+        "not listed any more; the agent sent its commit but received no reply: check the data";
     return answer;
   }
   if (request.decision == Decision::kCommit && remembered.commit_failed) {
     answer.finish = Finish::kHazard;
     answer.detail =
         "not listed any more; the server failed to commit it (XAER_RMERR) and may have rolled it "
-        "back: look at the data";
+        "back: check the data";
     return answer;
   }
   if (request.decision == Decision::kCommit) {
@@ -172,21 +172,21 @@ FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request
       return answer;
     }
     if (evidence.holder == Holder::kAppFinishes) {
-      answer.detail = "not listed any more; its application was to commit it";
+      answer.detail = "not listed any more; the application was responsible for its commit";
       return answer;
     }
   } else {
     if (evidence.server.empty()) {
       // Nobody ever saw it prepared, so nothing is missing.
-      answer.detail = "not listed, and no vote said that it was ever prepared";
+      answer.detail = "not listed, and no vote shows that it was ever prepared";
       return answer;
     }
     if (remembered.rollback_sent) {
-      answer.detail = "not listed any more; we sent its rollback ourselves";
+      answer.detail = "not listed any more; this agent sent its rollback";
       return answer;
     }
     if (evidence.holder != Holder::kAgent) {
-      answer.detail = "not listed any more; its application may roll it back by itself";
+      answer.detail = "not listed any more; the application is allowed to roll it back";
       return answer;
     }
   }
@@ -263,7 +263,7 @@ std::optional<FinishAnswer> UnlessDetached(const FinishTools& tools, const Finis
     const bool must_list = evidence.holder != Holder::kAgent;
     auto looked = tools.watch.Look(tools.connection, request.gid, preparer, must_list);
     if (auto* error = std::get_if<SqlError>(&looked)) {
-      return Unanswered(*error, "before it is sent");
+      return Unanswered(*error, "checking the server before sending");
     }
     const auto& seen = std::get<ServerWatch::Seen>(looked);
     if (evidence.holder != Holder::kAgent) {
@@ -277,7 +277,7 @@ std::optional<FinishAnswer> UnlessDetached(const FinishTools& tools, const Finis
       }
       answer.detail =
           "not sent yet: the branch is still attached to the session that prepared it; it can be "
-          "finished there, or as soon as that session is closed and gone";
+          "finished there, or after that session has closed";
       return answer;
     }
     gone_since = seen.gone_since.value_or(gone_since);
@@ -452,7 +452,7 @@ std::variant<Listing, SqlError> ListAndProve(Connection& connection) {
   }
   std::vector<Rows> answers = connection.QueryEach(questions);
   if (answers.empty()) {
-    return SqlError{.number = 0, .state = "", .message = "the server left a query unanswered"};
+    return SqlError{.number = 0, .state = "", .message = "no result from the server for a query"};
   }
   Rows listed = std::move(answers.front());
   if (auto* error = std::get_if<SqlError>(&listed)) return std::move(*error);
@@ -485,7 +485,7 @@ Status WhyNotListed(const SqlError& error, const std::string& user) {
 
 Status Proven(const Why& why_not_primary) {
   if (const auto* error = std::get_if<SqlError>(&why_not_primary)) {
-    return Unavailable("asking whether this is the primary: " + TextOf(*error));
+    return Unavailable("checking whether this is the primary: " + TextOf(*error));
   }
   const auto& why = std::get<std::optional<std::string>>(why_not_primary);
   return why ? Unavailable(*why) : Ok();

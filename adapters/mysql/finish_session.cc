@@ -33,8 +33,8 @@ FinishTools MysqlFinishSession::Tools() {
 FinishAnswer MysqlFinishSession::End(const FinishRequest& request) {
   if (!IsOurs(request.gid, options_.cluster, options_.resource)) {
     return {.finish = Finish::kRefused,
-            .detail = ToString(request.gid) + " is no branch of cluster " + options_.cluster +
-                      ", resource " + options_.resource + ", and others' are never touched",
+            .detail = ToString(request.gid) + " is not a branch of cluster " + options_.cluster +
+                      ", resource " + options_.resource + "; refusing to finish it",
             .no_effect = true};
   }
   return FinishBranch(Tools(), request);

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <cstdint>
 #include <map>
 #include <utility>
 #include <vector>
+
+#include "adapters/common/text.h"
 
 namespace assent::adapters::mysql {
 namespace {
@@ -26,12 +27,6 @@ std::vector<std::string_view> Split(std::string_view text, char separator) {
   }
 }
 
-uint64_t NumberOf(std::string_view text) {
-  uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
-
 bool IsNumber(std::string_view text) {
   return !text.empty() && std::isdigit(static_cast<unsigned char>(text.front())) != 0;
 }
@@ -39,8 +34,8 @@ bool IsNumber(std::string_view text) {
 // "17" or "12-19".
 bool Covers(std::string_view interval, uint64_t number) {
   const size_t dash = std::min(interval.find('-'), interval.size());
-  const uint64_t first = NumberOf(interval.substr(0, dash));
-  const uint64_t last = dash == interval.size() ? first : NumberOf(interval.substr(dash + 1));
+  const uint64_t first = ToUnsigned(interval.substr(0, dash));
+  const uint64_t last = dash == interval.size() ? first : ToUnsigned(interval.substr(dash + 1));
   return first <= number && number <= last;
 }
 
@@ -55,14 +50,14 @@ GtidIntervals IntervalsOf(Flavour flavour, std::string_view gtids) {
         Split(one, flavour == Flavour::kMariadb ? '-' : ':');
     GtidSource source{parts.front(), ""};
     if (flavour == Flavour::kMariadb) {
-      if (parts.size() == 3) intervals[source].emplace_back(0, NumberOf(parts[2]));
+      if (parts.size() == 3) intervals[source].emplace_back(0, ToUnsigned(parts[2]));
       continue;
     }
     for (size_t i = 1; i < parts.size(); ++i) {
       if (IsNumber(parts[i])) {
         // Without a dash, find() + 1 is 0.
-        intervals[source].emplace_back(NumberOf(parts[i]),
-                                       NumberOf(parts[i].substr(parts[i].find('-') + 1)));
+        intervals[source].emplace_back(ToUnsigned(parts[i]),
+                                       ToUnsigned(parts[i].substr(parts[i].find('-') + 1)));
       } else {
         source.second = parts[i];
       }
@@ -115,7 +110,7 @@ Received InExecuted(std::string_view gtid, std::string_view executed) {
     for (size_t i = 1; i < parts.size(); ++i) {
       if (!IsNumber(parts[i])) {
         tag = parts[i];
-      } else if (tag == wanted_tag && Covers(parts[i], NumberOf(wanted.back()))) {
+      } else if (tag == wanted_tag && Covers(parts[i], ToUnsigned(wanted.back()))) {
         return Received::kYes;
       }
     }
@@ -130,7 +125,7 @@ Received InStates(std::string_view gtid, std::string_view states) {
   for (std::string_view state : Split(states, ',')) {
     const std::vector<std::string_view> last = Split(state, '-');
     if (last.size() != 3 || last[0] != wanted[0] || last[1] != wanted[1]) continue;
-    if (NumberOf(last[2]) >= NumberOf(wanted[2])) return Received::kYes;
+    if (ToUnsigned(last[2]) >= ToUnsigned(wanted[2])) return Received::kYes;
     answer = Received::kNo;
   }
   return answer;
@@ -150,7 +145,7 @@ std::string LastOf(std::string_view self, std::string_view executed) {
     if (parts.front() != self) continue;
     uint64_t last = 0;
     for (size_t i = 1; i < parts.size() && IsNumber(parts[i]); ++i) {  // Up to the first tag.
-      last = NumberOf(parts[i].substr(parts[i].find('-') + 1));
+      last = ToUnsigned(parts[i].substr(parts[i].find('-') + 1));
     }
     if (last > 0) return std::string(self) + ":" + std::to_string(last);
   }

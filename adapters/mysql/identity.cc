@@ -34,10 +34,10 @@ Status NoIdentity(const ConnectOptions& options, const SqlError& error) {
   if (MeansConnectionLost(error)) return Unavailable("reading the identity: " + TextOf(error));
   std::string message = "MariaDB has no identity of its own, none is configured, and the table " +
                         std::string(kIdentityTable) + " in database \"" + options.database +
-                        "\" can't be read or made: " + TextOf(error) +
+                        "\" can't be read or created: " + TextOf(error) +
                         ". Set `identity` of resource \"" + options.resource +
-                        "\" to a name that only this data has, or grant CREATE, INSERT and SELECT "
-                        "on that table to \"" +
+                        "\" to a name that is unique to this data, or grant CREATE, INSERT and "
+                        "SELECT on that table to \"" +
                         options.user + "\"";
   return CauseOf(error) == Cause::kPermission ? PermissionDenied(message)
                                               : FailedPrecondition(message);
@@ -126,7 +126,7 @@ Result<std::string> IdentityReader::FromTable(Connection& connection) {
   if (rows.size() != 1 || rows[0][0].value_or("").empty()) {
     return FailedPrecondition("the table " + table + " in database \"" + options_.database +
                               "\" has " + std::to_string(rows.size()) +
-                              " rows instead of one id; somebody changed it: restore its row");
+                              " rows instead of one id; restore its original row");
   }
   return *std::move(rows[0][0]);
 }

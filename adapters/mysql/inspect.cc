@@ -1,7 +1,6 @@
 #include "adapters/mysql/inspect.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <optional>
 #include <string>
@@ -10,6 +9,7 @@
 #include <utility>
 
 #include "adapters/common/inspect.h"
+#include "adapters/common/text.h"
 #include "adapters/mysql/detached.h"
 #include "adapters/mysql/finish.h"
 #include "adapters/mysql/identity.h"
@@ -25,11 +25,7 @@ using branch::HeldLock;
 using branch::Inspection;
 using branch::WaitingSession;
 
-uint64_t NumberOf(const std::optional<std::string>& text) {
-  uint64_t number = 0;
-  if (text) std::from_chars(text->data(), text->data() + text->size(), number);
-  return number;
-}
+uint64_t NumberOf(const std::optional<std::string>& text) { return text ? ToUnsigned(*text) : 0; }
 
 constexpr char kSessions[] =
     "SELECT id, user, state, LEFT(info, 500), time FROM information_schema.processlist";
@@ -202,7 +198,7 @@ bool TellByWitness(const std::variant<Ending, SqlError>& asked, Inspection* to) 
   if (ending == nullptr || *ending == Ending::kUnknown) return false;
   const std::string row = "not listed; its row in " + std::string(kWitnessTable);
   if (*ending == Ending::kNotYet) {
-    to->evidence = row + " is locked, so it lives on, and may be listed after a restart";
+    to->evidence = row + " is locked, so the branch exists and may be listed after a restart";
     return true;
   }
   const bool committed = *ending == Ending::kCommitted;
@@ -222,7 +218,7 @@ void JudgeAbsence(Connection& connection, const ConnectOptions& options,
   if (!ShowsCommit(asked) && !evidence.server.empty()) {
     auto found = FindOrigin(connection, identity, memory.succession, evidence, log);
     if (const auto* error = std::get_if<SqlError>(&found)) {
-      to->evidence = "not listed, and asking which server this is failed: " + TextOf(*error);
+      to->evidence = "not listed, and identifying the server failed: " + TextOf(*error);
       return;
     }
     origin = std::get<Origin>(std::move(found));
@@ -240,7 +236,7 @@ void JudgeAbsence(Connection& connection, const ConnectOptions& options,
     to->found = Found::kRolledBack;
     to->evidence = "not listed; the agent rolled it back";
   } else {
-    JudgeByJournal(branch, "not listed, and this server keeps no trace of ended branches", to);
+    JudgeByJournal(branch, "not listed, and this server keeps no record of ended branches", to);
   }
 }
 

@@ -1,9 +1,9 @@
 #include "adapters/mysql/leftovers.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
+#include "adapters/common/text.h"
 #include "adapters/mysql/screening.h"
 
 namespace assent::adapters::mysql {
@@ -151,10 +151,7 @@ std::variant<std::optional<std::string>, SqlError> WrittenForGood(Connection& co
   std::string named, any;
   for (const Row& row : std::get<std::vector<Row>>(tables)) {
     const std::string table = row.at(1).value_or("");
-    std::string lower = table;
-    std::transform(lower.begin(), lower.end(), lower.begin(),
-                   [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    std::string& list = Mentions(sql, lower) ? named : any;
+    std::string& list = Mentions(sql, AsciiLowercase(table)) ? named : any;
     constexpr size_t kShownMax = 200;
     if (list.size() > kShownMax) continue;
     list += (list.empty() ? "" : ", ") + row.at(0).value_or("") + "." + table + " (" +

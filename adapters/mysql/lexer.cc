@@ -3,17 +3,13 @@
 #include <algorithm>
 #include <cctype>
 
+#include "adapters/common/text.h"
+
 namespace assent::adapters::mysql {
 namespace {
 
-bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 bool IsSpace(char c) { return std::isspace(static_cast<unsigned char>(c)) != 0; }
 char Upper(char c) { return static_cast<char>(std::toupper(static_cast<unsigned char>(c))); }
-
-bool IsWordByte(char c) {
-  auto u = static_cast<unsigned char>(c);
-  return std::isalnum(u) != 0 || c == '_' || c == '$' || u >= 0x80;
-}
 
 }  // namespace
 
@@ -62,7 +58,7 @@ size_t Lexer::LengthOfNumber() const {
     const char c = rest_[length], before = rest_[length - 1];
     bool exponent = (c == '+' || c == '-') && Upper(before) == 'E' && length + 1 < rest_.size() &&
                     IsDigit(rest_[length + 1]) && !rest_.starts_with("0x");
-    if (!IsWordByte(c) && c != '.' && !exponent) break;
+    if (!IsNameByte(c) && c != '.' && !exponent) break;
     ++length;
   }
   return length;
@@ -94,9 +90,9 @@ Token Lexer::Next() {
   if (IsDigit(c) || (c == '.' && rest_.size() > 1 && IsDigit(rest_[1]))) {
     token.kind = Token::Kind::kNumber;
     length = LengthOfNumber();
-  } else if (IsWordByte(c)) {
+  } else if (IsNameByte(c)) {
     token.kind = Token::Kind::kWord;
-    while (length < rest_.size() && IsWordByte(rest_[length])) ++length;
+    while (length < rest_.size() && IsNameByte(rest_[length])) ++length;
   } else if (c == '\'' || c == '"' || c == '`') {
     token.kind = c == '`' ? Token::Kind::kName : Token::Kind::kText;
     length = LengthOfQuoted();

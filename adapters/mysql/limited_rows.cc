@@ -33,12 +33,12 @@ bool LimitedRows::Columns(std::vector<Column> columns) {
 bool LimitedRows::Row(std::vector<Value> values) {
   if (rows_++ == kResultRowsMax) {
     return Refuse("the result has more than " + std::to_string(kResultRowsMax) +
-                  " rows; ask for fewer, for example with LIMIT and a key to go on from");
+                  " rows; select fewer, for example with LIMIT and keyset pagination");
   }
   for (const Value& value : values) bytes_ += SizeOf(value);
   if (bytes_ > kResultBytesMax) {
     return Refuse("the result has more than " + std::to_string(kResultBytesMax) +
-                  " bytes; ask for fewer rows or columns");
+                  " bytes; select fewer rows or columns");
   }
   sets_.back().rows.push_back(std::move(values));
   return true;

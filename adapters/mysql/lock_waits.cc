@@ -101,8 +101,8 @@ Result<std::vector<Row>> Ask(Connection& connection, const std::string& user) {
   const auto& copy = std::get<std::vector<Row>>(answers[1]);
   if (copy.empty() || copy.front()[0] != own) {
     return Aborted(
-        "let other programs, and other agents of this server, read information_schema.INNODB_TRX "
-        "less often than every 0.1 s");
+        "make sure that other programs and agents read information_schema.INNODB_TRX less often "
+        "than every 0.1 s");
   }
   return std::get<std::vector<Row>>(std::move(answers.back()));
 }

@@ -35,8 +35,8 @@ std::optional<PrepareAnswer> WhySessionUnknown(const AppHeldBranch& branch, cons
     // commit from elsewhere could be an OK without effect. A no costs a retry.
     return VoteNo(Cause::kConnectionLost,
                   ToString(branch.gid) + ": connection_id " + branch.connection_id +
-                      " is older than the server's start or switchover, so the session "
-                      "that prepared is not known; begin anew");
+                      " is older than the server's start or switchover, so the preparing session "
+                      "is unknown; retry the transaction");
   }
   // Whoever ends its branch itself may never need the agent for it. (If it does, the answer is
   // kRefused with the same remedy.)

@@ -115,9 +115,9 @@ class MysqlResourceManager final : public ResourceManager {
       examined->report.findings.push_back(
           {.name = "witness",
            .value = "false",
-           .remedy = "set witness = true for this resource: without it a commit whose answer was "
-                     "lost is taken for done once the branch is gone, though a person may have "
-                     "rolled it back"});
+           .remedy =
+               "set witness = true for this resource: otherwise, if the reply to a commit is lost, "
+               "a missing branch is assumed committed even if it was rolled back manually"});
     }
     return examined;
   }
@@ -127,11 +127,10 @@ class MysqlResourceManager final : public ResourceManager {
       return checkup::Check{
           .level = checkup::Level::kProblem,
           .name = "witness",
-          .found = "the resource has no `witness = true`, so no table is used and none was made",
+          .found = "the resource does not set `witness = true`, so no table was created",
           .remedy =
-              "if its branches are to tell how they ended (docs/guides/databases.md), set witness "
-              "= "
-              "true for resource \"" +
+              "to record branch outcomes (docs/guides/databases.md), set witness = true for "
+              "resource \"" +
               options_.resource + "\" in the agent's configuration, and restart the agent"};
     }
     auto opened = Connection::Open(OfOneStep(), Purpose::kFinish);

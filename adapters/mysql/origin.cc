@@ -36,7 +36,7 @@ std::variant<Origin, SqlError> FindOrigin(Connection& connection, IdentityReader
       case Received::kUnsure:
         return Origin{.kind = Kind::kUnsure,
                       .detail = "it was prepared on another server of " + evidence.server +
-                                ", and nothing tells whether this one has received it"};
+                                ", and it is unknown whether this server has received it"};
     }
   }
   if (same_name || succession.HasFollowed(uuid, evidence.uuid)) return Origin{};

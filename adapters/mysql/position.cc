@@ -47,8 +47,7 @@ Result<std::string> ReadPosition(Connection& connection) {
   if (const auto* error = std::get_if<SqlError>(&gtids)) return Unavailable(TextOf(*error));
   if (TextAt(std::get<std::vector<Row>>(gtids), 0) != "1") {
     return FailedPrecondition(
-        "it keeps no binary log (log_bin), so that it can be restored to no moment but that of a "
-        "backup: switch the log on");
+        "the server keeps no binary log, so point-in-time recovery is impossible: enable log_bin");
   }
   std::string position;
   const auto add = [&position](const std::string& name, const std::string& value) {
@@ -67,8 +66,7 @@ Result<std::string> ReadPosition(Connection& connection) {
   add("gtid", TextAt(std::get<std::vector<Row>>(gtids), 1));
   if (!position.empty()) return position;
   return PermissionDenied(
-      "the server gives out no GTIDs, and this user may not see where its log "
-      "stands: grant it " +
+      "the server assigns no GTIDs, and this user can't read the binary log position: grant it " +
       std::string(mariadb ? "BINLOG MONITOR" : "REPLICATION CLIENT") + " ON *.*");
 }
 

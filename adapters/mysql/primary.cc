@@ -46,7 +46,7 @@ std::vector<std::string> PrimaryQuestions(const ServerFacts& facts) {
 Why WhyNotPrimaryBy(const ServerFacts& facts,
                     const std::vector<std::variant<std::vector<Row>, SqlError>>& answers) {
   if (answers.empty()) {
-    return SqlError{.number = 0, .state = "", .message = "the server left a query unanswered"};
+    return SqlError{.number = 0, .state = "", .message = "no result from the server for a query"};
   }
   if (const auto* error = std::get_if<SqlError>(&answers[0])) return *error;
   const Row& switches = std::get<std::vector<Row>>(answers[0]).at(0);

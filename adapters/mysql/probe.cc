@@ -51,8 +51,8 @@ class Prober {
     }
     if (On("log_bin") && Value("binlog_format") == "STATEMENT") {
       Warn("binlog_format",
-           "set it to ROW: replicas may carry out the statements of prepared branches in another "
-           "order, and end with other data or stop");
+           "set it to ROW: replicas may apply the statements of prepared branches in a different "
+           "order, and diverge or stop");
       FixWith("'ROW'");
       report_->findings.back().urgent = true;
     }
@@ -60,8 +60,8 @@ class Prober {
     if (On("log_bin") && Value("binlog_format") == "MIXED" && facts_.flavour == Flavour::kMariadb) {
       Warn("binlog_format",
            "set it to ROW: MariaDB logs binary and floating-point parameters of prepared "
-           "statements without their types, so what services run on their own connections can "
-           "leave replicas with other data or stop them");
+           "statements without their types, so statements on applications' own connections can "
+           "make replicas diverge or stop");
       FixWith("'ROW'");
     }
     for (const char* name : {"read_only", "super_read_only"}) {
@@ -74,13 +74,14 @@ class Prober {
     }
     if (Value("default_storage_engine") != "InnoDB") {
       Warn("default_storage_engine",
-           "set it to InnoDB: tables of other engines take no part in transactions, and that is "
-           "not noticed when they are written");
+           "set it to InnoDB: tables of other engines are not transactional, so writes to them "
+           "can't be rolled back");
       FixWith("InnoDB");
     }
     constexpr int kWaitTimeoutMin = 60;
     if (std::atoi(Value("wait_timeout").c_str()) < kWaitTimeoutMin) {
-      Warn("wait_timeout", "set it to 60 s or more: sessions that think for longer are cut off");
+      Warn("wait_timeout",
+           "set it to 60 s or more: the server closes sessions that are idle for longer");
       FixWith("28800");
     }
     // MariaDB's "Transaction Timeouts"; in seconds, and 0 is none.
@@ -89,8 +90,8 @@ class Prober {
       const int seconds = std::atoi(Value(name).c_str());
       if (seconds == 0 || seconds >= kWaitTimeoutMin) continue;
       Warn(name,
-           "set it to 0, or to 60 s or more: branches whose service pauses for longer are rolled "
-           "back, and coordinators end them at their deadline anyway");
+           "set it to 0, or to 60 s or more: branches that are idle for longer are rolled back, "
+           "and the coordinator already enforces a deadline");
       FixWith("0");
     }
   }
@@ -107,14 +108,14 @@ class Prober {
           {.fatal = true,
            .name = "version",
            .value = facts_.version,
-           .remedy = "upgrade to " + ToText(oldest) +
-                     " or later: before, a prepared branch is rolled back when its session ends"});
+           .remedy =
+               "upgrade to " + ToText(oldest) +
+               " or later: older versions roll back a prepared branch when its session ends"});
     } else if (!mariadb && version < Version{8, 0, 30}) {
-      report_->findings.push_back(
-          {.name = "version",
-           .value = facts_.version,
-           .remedy = "upgrade to 8.0.30 or later: before, XA and the binary log may disagree "
-                     "after a crash"});
+      report_->findings.push_back({.name = "version",
+                                   .value = facts_.version,
+                                   .remedy = "upgrade to 8.0.30 or later: in older versions, XA "
+                                             "and the binary log may disagree after a crash"});
     }
   }
 
@@ -188,14 +189,14 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
   }
   const Why why = WhyNotPrimary(connection);
   if (const auto* error = std::get_if<SqlError>(&why)) {
-    return Lost("asking whether this is the primary", *error);
+    return Lost("checking whether this is the primary", *error);
   }
   if (!IsPrimary(why) && !prober.IsReadOnly()) {
     report.findings.push_back({.fatal = true,
                                .name = "replica",
                                .value = *std::get<std::optional<std::string>>(why),
-                               .remedy = "point the resource at the primary: branches that are "
-                                         "ended on a replica stop its replication",
+                               .remedy = "point the resource at the primary: finishing a branch on "
+                                         "a replica stops its replication",
                                .transient = true});
   }
   if (connection.facts().flavour == Flavour::kMysql) {  // MariaDB tells everybody.
@@ -206,8 +207,7 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
           {.name = "REPLICATION CLIENT",
            .value = TextOf(*error),
            .remedy = "grant it to \"" + options.user +
-                     "\": without it a replica that is writable by mistake is "
-                     "taken for the primary",
+                     "\": otherwise a writable replica is mistaken for the primary",
            .sql = {GrantSql(connection, options.user, "REPLICATION CLIENT ON *.*")}});
     }
   }
@@ -221,13 +221,13 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
          .name = "proxy",
          .value = "the connection has the id " + named + " here and " +
                   std::to_string(connection.facts().connection_id) + " on the server",
-         .remedy = "give the server's own address: behind ProxySQL, MaxScale and the like nobody "
-                   "can tell which session, or which server, a verb gets to"});
+         .remedy = "use the server's own address: a proxy such as ProxySQL or MaxScale may route "
+                   "an XA statement to another session or server"});
   }
 
   auto why_not = succession.WhyNot(connection);
   if (auto* error = std::get_if<SqlError>(&why_not)) {
-    return Lost("asking which server this is", *error);
+    return Lost("identifying the server", *error);
   }
   if (auto& other = std::get<std::optional<std::string>>(why_not)) {
     report.findings.push_back({.fatal = true,
@@ -251,7 +251,7 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
   }
   if (options.witness && IsPrimary(why) && !prober.IsReadOnly()) {
     auto finding = PrepareWitnesses(connection, options);
-    if (connection.lost()) return Unavailable("trying " + std::string(kWitnessTable));
+    if (connection.lost()) return Unavailable("checking " + std::string(kWitnessTable));
     if (finding) report.findings.push_back(*std::move(finding));
   }
   if (options.tls_ca_file.empty() && !IsLocal(options.host)) {
@@ -261,7 +261,7 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
         {.name = "tls_ca_file",
          .value = "unset",
          .remedy = encrypted ? "set it: the server's certificate is not verified"
-                             : "set it: passwords and data cross the network in clear"});
+                             : "set it: passwords and data cross the network unencrypted"});
   }
   return report;
 }

@@ -57,7 +57,7 @@ class GtidReader {
                                                                          : question_.of_mysql);
     if (const auto* error = std::get_if<SqlError>(&answer)) {
       Close();
-      return ToWorkError(*error, "asking for GTIDs");
+      return ToWorkError(*error, "reading GTIDs");
     }
     const Row& row = std::get<std::vector<Row>>(answer).at(0);
     Told told{.read_only = !IsOff(row.at(0).value_or("")),
@@ -108,10 +108,10 @@ class MysqlReplica final : public Replica {
     if (told.read_only) return std::move(told.place);
     replica_.Close();
     return Hindrance{.needs_person = true,
-                     .found = "it is writable, and so may hold what the primary does not",
+                     .found = "it is writable, so it may have diverged from the primary",
                      .remedy =
-                         "set read_only = 1 there if it is a replica of the resource's primary, "
-                         "or take it out of `replicas`"};
+                         "set read_only = 1 there if it is a replica of the resource's primary, or "
+                         "remove it from `replicas`"};
   }
 
   std::variant<LogPlace, Hindrance> Written() override {
@@ -123,10 +123,10 @@ class MysqlReplica final : public Replica {
       return PrimaryHindrance({.cause = Cause::kNotPrimary, .detail = "it is read-only"});
     }
     if (!told.place.position.empty()) return std::move(told.place);
-    return Hindrance{.found = "the primary has given out no GTIDs, by which replicas are compared",
+    return Hindrance{.found = "the primary has no GTIDs, which are needed to measure replica lag",
                      .remedy =
-                         "switch its binary log on (log_bin), and on MySQL gtid_mode = ON; "
-                         "replicas get work from its next write on"};
+                         "enable log_bin on the primary, and on MySQL set gtid_mode = ON; replicas "
+                         "are used after its next write"};
   }
 
   std::optional<Hindrance> WhyStranger(const LogPlace& replayed, const LogPlace& written) override {
@@ -139,10 +139,10 @@ class MysqlReplica final : public Replica {
     constexpr size_t kShownMax = 200;
     return Hindrance{
         .needs_person = true,
-        .found = "it has replicated nothing, or from another server: it has the GTIDs '" +
-                 replayed.position.substr(0, kShownMax) + "', the primary '" +
+        .found = "it has replicated nothing, or from another server: its GTIDs are '" +
+                 replayed.position.substr(0, kShownMax) + "', the primary's are '" +
                  written.position.substr(0, kShownMax) + "'",
-        .remedy = "make it a replica of the resource's primary, or take it out of `replicas`"};
+        .remedy = "make it a replica of the resource's primary, or remove it from `replicas`"};
   }
 
   bool Includes(const std::string& replayed, const std::string& written) const override {

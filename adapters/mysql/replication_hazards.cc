@@ -42,7 +42,7 @@ void CheckLogFilters(Connection& connection, const std::string& user, ProbeRepor
           {.name = name,
            .value = value,
            .remedy = "remove it from the server's configuration and restart the server: replicas "
-                     "lose what prepared branches have written to other databases",
+                     "lose the writes of prepared branches to other databases",
            .urgent = true});
     }
   }

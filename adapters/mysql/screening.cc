@@ -5,6 +5,7 @@
 #include <initializer_list>
 #include <vector>
 
+#include "adapters/common/text.h"
 #include "adapters/mysql/lexer.h"
 
 namespace assent::adapters::mysql {
@@ -20,10 +21,6 @@ std::vector<std::string> FirstWords(std::string_view sql, size_t count) {
   return words;
 }
 
-bool OneOf(std::string_view word, std::initializer_list<std::string_view> list) {
-  return std::find(list.begin(), list.end(), word) != list.end();
-}
-
 Refusal Ends(const std::string& what) {
   return {.why = what +
                  " would end or nest the transaction; commit and roll back through the "
@@ -32,8 +29,8 @@ Refusal Ends(const std::string& what) {
 
 Refusal ReachesBeyond(const std::string& what) {
   return {.why = what +
-                 " would change the server for everybody, and no rollback takes it back; do it "
-                 "outside of distributed transactions"};
+                 " changes global server state and can't be rolled back; run it outside of "
+                 "distributed transactions"};
 }
 
 // What one assignment of SET is to: `word` has its first word, and `lexer` stands behind that.
@@ -42,12 +39,12 @@ std::optional<Refusal> ScreenAssignment(std::string word, Lexer* lexer) {
   if (word == "@") {
     if (next() != "@") return std::nullopt;  // A user variable.
     word = next();
-    if (OneOf(word, {"GLOBAL", "SESSION", "LOCAL", "PERSIST", "PERSIST_ONLY"})) {
+    if (IsOneOf(word, {"GLOBAL", "SESSION", "LOCAL", "PERSIST", "PERSIST_ONLY"})) {
       if (lexer->rest().starts_with('.')) (void)next();
     }
   }
-  if (OneOf(word, {"GLOBAL", "PERSIST", "PERSIST_ONLY"})) return ReachesBeyond("SET " + word);
-  if (OneOf(word, {"SESSION", "LOCAL"})) word = next();
+  if (IsOneOf(word, {"GLOBAL", "PERSIST", "PERSIST_ONLY"})) return ReachesBeyond("SET " + word);
+  if (IsOneOf(word, {"SESSION", "LOCAL"})) word = next();
   if (word == "AUTOCOMMIT" || word == "`AUTOCOMMIT`") return Ends("SET autocommit");
   return std::nullopt;
 }
@@ -89,20 +86,20 @@ std::optional<Refusal> Screen(std::string_view sql) {
   if (first.empty()) return Refusal{.why = "the statement is empty"};
 
   // BEGIN ... also opens MariaDB's compound statements; none of them is needed inside a branch.
-  if (OneOf(first, {"BEGIN", "COMMIT", "START", "XA", "LOCK", "UNLOCK"})) return Ends(first);
+  if (IsOneOf(first, {"BEGIN", "COMMIT", "START", "XA", "LOCK", "UNLOCK"})) return Ends(first);
   if (first == "ROLLBACK") {
     size_t to = w[1] == "WORK" ? 2 : 1;
     if (w[to] != "TO") return Ends(first);
     return std::nullopt;
   }
-  if (OneOf(first, {"PREPARE", "EXECUTE", "DEALLOCATE"})) {
+  if (IsOneOf(first, {"PREPARE", "EXECUTE", "DEALLOCATE"})) {
     return Refusal{.why = first +
-                          " hides what is run; give the statement itself, with its values as "
-                          "parameters"};
+                          " hides the statement from the agent; send the statement itself, with "
+                          "its values as parameters"};
   }
   if (first == "SET") return ScreenSet(sql);
   if (first == "HANDLER") {
-    return Refusal{.why = "HANDLER reads past the transaction; use SELECT"};
+    return Refusal{.why = "HANDLER bypasses transaction isolation; use SELECT"};
   }
 
   // Implicit commits.
@@ -116,14 +113,14 @@ std::optional<Refusal> Screen(std::string_view sql) {
     }
     return Ends(first + " " + w[1]);
   }
-  if (OneOf(first, {"ALTER", "TRUNCATE", "RENAME", "GRANT", "REVOKE", "INSTALL", "UNINSTALL",
-                    "OPTIMIZE", "REPAIR", "CACHE", "IMPORT", "RESET", "FLUSH", "CHANGE"})) {
+  if (IsOneOf(first, {"ALTER", "TRUNCATE", "RENAME", "GRANT", "REVOKE", "INSTALL", "UNINSTALL",
+                      "OPTIMIZE", "REPAIR", "CACHE", "IMPORT", "RESET", "FLUSH", "CHANGE"})) {
     return Ends(first);
   }
-  if (first == "ANALYZE" && OneOf(w[1], {"TABLE", "LOCAL", "NO_WRITE_TO_BINLOG"})) {
+  if (first == "ANALYZE" && IsOneOf(w[1], {"TABLE", "LOCAL", "NO_WRITE_TO_BINLOG"})) {
     return Ends(first + " TABLE");
   }
-  if (first == "CHECK" && OneOf(w[1], {"TABLE", "VIEW"})) return Ends(first + " " + w[1]);
+  if (first == "CHECK" && IsOneOf(w[1], {"TABLE", "VIEW"})) return Ends(first + " " + w[1]);
   if (first == "LOAD" && w[1] == "INDEX") return Ends("LOAD INDEX");
   return std::nullopt;
 }

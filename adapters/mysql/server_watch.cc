@@ -49,7 +49,7 @@ std::variant<ServerWatch::Seen, SqlError> ServerWatch::Look(Connection& connecti
   if (!listing.connections.contains(connection.facts().connection_id)) {
     return SqlError{.number = kErQueryInterrupted,
                     .state = "70100",
-                    .message = "the server's list of connections lacks our own: it was cut short"};
+                    .message = "the server's process list is incomplete: it lacks this connection"};
   }
   Seen seen{.listed = listing.prepared.contains(gid), .gone_since = {}};
   if (!listing.connections.contains(preparer)) {

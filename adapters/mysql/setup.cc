@@ -56,7 +56,7 @@ void CheckTablePrivileges(Connection& connection, const ConnectOptions& options,
     }
   }
   report->findings.push_back({.name = "table privileges",
-                              .value = "the user can write to no table",
+                              .value = "the user can't write to any table",
                               .remedy = "grant them if services send their SQL through the agent",
                               .sql = {GrantOnDatabase(connection, options)}});
 }

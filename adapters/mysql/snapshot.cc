@@ -34,8 +34,8 @@ class MysqlSnapshot final : public Snapshot {
     if (!OnlyReads(sql) && !Shows(sql)) {
       return WorkError{.cause = Cause::kMisuse,
                        .detail =
-                           "it is no query: only SELECT, WITH, VALUES, TABLE, SHOW, EXPLAIN "
-                           "and DESCRIBE are"};
+                           "not a query: only SELECT, WITH, VALUES, TABLE, SHOW, EXPLAIN and "
+                           "DESCRIBE are allowed"};
     }
     LimitedRows rows;
     // What comes beyond the limits is dropped, until the statement's time is up.
@@ -92,7 +92,7 @@ std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOpt
   if (of_primary) {
     const Why why = WhyNotPrimaryForWork(*connection);
     if (const auto* error = std::get_if<SqlError>(&why)) {
-      return ToWorkError(*error, "asking whether this is the primary");
+      return ToWorkError(*error, "checking whether this is the primary");
     }
     if (!IsPrimary(why)) {
       return WorkError{.cause = Cause::kNotPrimary,

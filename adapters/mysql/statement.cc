@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "adapters/common/text.h"
 #include "adapters/mysql/lexer.h"
 #include "adapters/mysql/limited_rows.h"
 #include "adapters/mysql/screening.h"
@@ -17,10 +18,6 @@ namespace assent::adapters::mysql {
 namespace {
 
 constexpr int kErNotForPrepared = 1295;
-
-bool IsOneOf(std::string_view word, std::initializer_list<std::string_view> list) {
-  return std::find(list.begin(), list.end(), word) != list.end();
-}
 
 bool IsQuery(std::string_view verb) {
   return IsOneOf(verb, {"SELECT", "WITH", "VALUES", "TABLE", "("});
@@ -223,7 +220,7 @@ class Run {
     if (wanted != parameters_.size()) {
       return Fail({.message = "the statement has " + std::to_string(wanted) +
                               " placeholders, but " + std::to_string(parameters_.size()) +
-                              " parameters came with it"});
+                              " parameters were given"});
     }
     if (const MYSQL_FIELD* field = UnreadableOf(statement->get())) {
       return Fail({.number = kErNotForPrepared,

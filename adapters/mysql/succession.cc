@@ -8,13 +8,13 @@
 namespace assent::adapters::mysql {
 namespace {
 
-constexpr char kAccept[] = "restart the agent, which then takes this server as it is";
+constexpr char kAccept[] = "restart the agent to accept this server as it is";
 
 std::string WithoutGtids(const std::string& before, const std::string& now) {
   return "the resource was on " + before + " and is now on " + now +
-         ", and without GTIDs nobody can tell whether that has all that was prepared: point the "
-         "resource back or, if it has, " +
-         kAccept + ". With gtid_mode=ON on both servers the agent finds out by itself";
+         ", which without GTIDs can't be checked for missing prepared branches: point the resource "
+         "back or, if none is missing, " +
+         kAccept + ". With gtid_mode=ON on both servers the agent checks this automatically";
 }
 
 std::string Lacking(const std::string& before, const std::string& now, const std::string& missing,
@@ -22,9 +22,9 @@ std::string Lacking(const std::string& before, const std::string& now, const std
   constexpr size_t kShownMax = 300;
   return "the resource was on " + before + " and is now on " + now + ", which lacks " +
          missing.substr(0, kShownMax) + (missing.size() > kShownMax ? "..." : "") +
-         (branches.empty() ? "" : ", and so the prepared " + branches) +
-         ": let it replicate that from the old server, and the agent goes on by itself; or, to "
-         "give up what is missing, " +
+         (branches.empty() ? "" : ", including the prepared " + branches) +
+         ": replicate these from the old server, and the agent resumes automatically; or, to "
+         "discard them, " +
          kAccept;
 }
 

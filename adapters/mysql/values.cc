@@ -365,8 +365,8 @@ std::variant<Binding, std::string> Binding::Make(const std::string& sql,
     } else if (const auto* decimal = std::get_if<Decimal>(&value)) {
       if (!FitsDecimal(decimal->value)) {
         return "parameter " + std::to_string(i + 1) + ", the decimal " + decimal->value +
-               ", is longer than MariaDB and MySQL compute with (65 digits, 30 of them behind the "
-               "point): round it, or give it as text";
+               ", exceeds the precision of MariaDB and MySQL (65 digits, 30 after the decimal "
+               "point): round it, or pass it as text";
       }
       add_decimal(decimal->value, place_of(i));
     } else {

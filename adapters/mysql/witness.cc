@@ -106,13 +106,13 @@ Result<checkup::Check> InitWitnesses(Connection& connection, const ConnectOption
   checkup::Check check{.level = checkup::Level::kProblem, .name = "witness"};
   if (!IsPrimary(why)) {
     check.found = *std::get<std::optional<std::string>>(why);
-    check.remedy = "point the resource at the primary, and the table comes here by replication";
+    check.remedy = "point the resource at the primary; replication then creates the table here";
     return check;
   }
   bool made = false;
   const std::optional<Finding> finding = PrepareWitnesses(connection, options, &made);
   if (connection.lost())
-    return Unavailable("the connection was lost at " + TableIn(options.database));
+    return Unavailable("connection lost while checking " + TableIn(options.database));
   if (finding) {
     check.found = finding->value;
     check.remedy = finding->remedy;
@@ -120,7 +120,7 @@ Result<checkup::Check> InitWitnesses(Connection& connection, const ConnectOption
   }
   check.level = checkup::Level::kOk;
   check.found = "the table " + TableIn(options.database) +
-                (made ? " was made now" : " was there before") + ", and the agent can use it";
+                (made ? " was created" : " already exists") + ", and the agent can use it";
   return check;
 }
 

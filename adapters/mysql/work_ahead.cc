@@ -135,7 +135,7 @@ std::optional<WorkError> MysqlWorkSession::LookAfterPrepared(
       sql,
       error.value_or(WorkError{.cause = Cause::kSerialization,
                                .detail = "the definition of a table has changed since these "
-                                         "statements ran last; try the transaction again"}),
+                                         "statements last ran; retry the transaction"}),
       true);
 }
 

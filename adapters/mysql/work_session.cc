@@ -24,13 +24,13 @@ WorkError Misuse(std::string detail) {
 
 WorkError SessionLost() {
   return {.cause = Cause::kConnectionLost,
-          .detail = "the session was lost before; open another",
+          .detail = "the session is lost; open a new one",
           .session_lost = true};
 }
 
 std::optional<WorkError> AsWorkError(const Why& why, Cause cause) {
   if (const auto* error = std::get_if<SqlError>(&why))
-    return ToWorkError(*error, "asking which server this is");
+    return ToWorkError(*error, "identifying the server");
   const auto& reason = std::get<std::optional<std::string>>(why);
   if (!reason) return std::nullopt;
   return WorkError{.cause = cause, .detail = *reason};
@@ -230,7 +230,7 @@ WorkError MysqlWorkSession::StatementFailed(const std::string& sql, WorkError er
   if ((dooms || error.session_lost) && !doom_) {
     constexpr size_t kShownMax = 200;
     doom_ = Doom{.code = error.code,
-                 .detail = "\"" + sql.substr(0, kShownMax) + "\" failed before with " +
+                 .detail = "\"" + sql.substr(0, kShownMax) + "\" failed earlier with " +
                            std::string(CauseName(error.cause)) + ": " + error.detail};
   }
   return error;
@@ -246,7 +246,7 @@ std::optional<WorkError> MysqlWorkSession::Refuse(const std::string& sql, bool k
   }
   // The server may have ended the branch, and would commit this by itself.
   if (ahead_ && (ahead_->prepare || ahead_->answered < ahead_->statements)) {
-    return Misuse("this statement is not the next of those that were announced");
+    return Misuse("this statement is not the next announced statement");
   }
   if (auto demoted = RetireIfDemoted()) return StatementFailed(sql, *std::move(demoted), true);
   if (auto refusal = Screen(sql)) {
@@ -304,10 +304,10 @@ std::optional<WorkError> MysqlWorkSession::RefuseIfNotTakenBack(
   if (!table) return std::nullopt;
   return WorkError{
       .cause = Cause::kNotPreparable,
-      .detail = "the statement wrote to a table that can't roll back, and what it wrote stays: " +
-                *table +
-                "; make it transactional (ALTER TABLE ... ENGINE=InnoDB), or write to it "
-                "outside of distributed transactions"};
+      .detail =
+          "the statement wrote to a table that can't roll back, and its changes remain: " + *table +
+          "; make it transactional (ALTER TABLE ... ENGINE=InnoDB), or write to it "
+          "outside of distributed transactions"};
 }
 
 std::optional<WorkError> MysqlWorkSession::LookAfter(const std::string& sql,
@@ -450,7 +450,7 @@ std::optional<WorkError> MysqlWorkSession::EndAndPrepare() {
   std::string doing = "XA END and XA PREPARE " + LiteralOf();
   if (options_.witness && error->message.find(kWitnessTable) != std::string::npos) {
     doing = "the branch can't write its row into " + std::string(kWitnessTable) +
-            " (`assentctl doctor` makes that table again if it is gone)";
+            " (`assentctl doctor` recreates that table if it is missing)";
   } else if (options_.witness) {
     doing = "INSERT INTO " + std::string(kWitnessTable) + ", " + doing;
   }
@@ -529,7 +529,7 @@ FinishAnswer MysqlWorkSession::FinishPrepared(Decision decision, const Evidence&
                                               JournalWord journal) {
   if (connection_->lost() || RetireIfDemoted()) {
     return FinishAnswer{.finish = Finish::kTransient,
-                        .detail = "the session was lost before; use a finish session",
+                        .detail = "the session is lost; use a finish session",
                         .session_lost = true,
                         .no_effect = true};
   }

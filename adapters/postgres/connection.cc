@@ -120,10 +120,11 @@ std::variant<std::unique_ptr<Connection>, WorkError> Connection::Open(const Conn
                       options.database + ", as " + options.user + ": ";
   if (!options.tls_ca_file.empty() && options.host.starts_with('/')) {
     // libpq would ignore sslmode there, and the promise of TLS would be broken without a word.
-    return WorkError{.cause = Cause::kConfiguration,
-                     .detail = where + "TLS is asked for (CA file " + options.tls_ca_file +
-                               "), but a unix socket has none: name the host, or no CA file",
-                     .session_lost = true};
+    return WorkError{
+        .cause = Cause::kConfiguration,
+        .detail = where + "TLS is requested (CA file " + options.tls_ca_file +
+                  "), but a unix socket does not support it: use a TCP host, or remove the CA file",
+        .session_lost = true};
   }
   std::unique_ptr<Connection> opened(new Connection(options, purpose));
   opened->connection_.reset(Connect(ConnectionText(options, purpose), options.connect_timeout));
@@ -213,7 +214,7 @@ Answers Connection::Collect(int sent, Patience patience, const TakeRow* take) {
   bool wanted = true;
   while (!answers.failure || !answers.failure->lost) {
     if (!Await(patience)) {
-      lose("the server gives no answer, nor to a cancel");
+      lose("the server does not respond, even to a cancel request");
       break;
     }
     PGresult* raw = PQgetResult(connection_.get());
@@ -234,14 +235,14 @@ Answers Connection::Collect(int sent, Patience patience, const TakeRow* take) {
       case PGRES_COPY_IN:
       case PGRES_COPY_OUT:
       case PGRES_COPY_BOTH:
-        lose("COPY has opened a stream that nobody reads");
+        lose("COPY streams are not supported");
         break;
       default:
         fail(FailureOf(raw));
     }
   }
   if (!answers.failure && answers.results.empty()) {
-    lose("the server has ended its answer without one");
+    lose("the server's response contains no result");
   }
   bool drop = answers.failure && answers.failure->lost;
   {
@@ -266,7 +267,8 @@ Outcome<PgResult> Connection::TakeOne(Patience patience) {
   while (true) {
     if (!Await(patience)) {
       Drop();
-      return Failure{.message = "the server gives no answer, nor to a cancel", .lost = true};
+      return Failure{.message = "the server does not respond, even to a cancel request",
+                     .lost = true};
     }
     PGresult* raw = PQgetResult(connection_.get());
     if (raw == nullptr) break;
@@ -278,7 +280,7 @@ Outcome<PgResult> Connection::TakeOne(Patience patience) {
         answer = std::move(result);
         break;
       case PGRES_PIPELINE_ABORTED:
-        answer = Failure{.message = "skipped, as a statement before it had failed"};
+        answer = Failure{.message = "skipped because an earlier statement failed"};
         break;
       default: {
         Failure failure = FailureOf(raw);
@@ -292,7 +294,7 @@ Outcome<PgResult> Connection::TakeOne(Patience patience) {
   }
   if (answer) return *std::move(answer);
   Drop();
-  return Failure{.message = "the server has ended its answer without one", .lost = true};
+  return Failure{.message = "the server's response contains no result", .lost = true};
 }
 
 bool Connection::TakeSync() {
@@ -329,7 +331,7 @@ std::vector<Outcome<PgResult>> Connection::RunEach(const std::vector<std::string
   bool ended = true;
   for (size_t i = 0; i < statements.size(); ++i) {
     if (lost()) {
-      answers.emplace_back(Failure{.message = "the connection was lost meanwhile", .lost = true});
+      answers.emplace_back(Failure{.message = "the connection was lost", .lost = true});
       continue;
     }
     answers.push_back(TakeOne(Patience::kLimited));
@@ -342,7 +344,7 @@ std::vector<Outcome<PgResult>> Connection::RunEach(const std::vector<std::string
 
 Answers Connection::Simple(const std::string& sql, Patience patience) {
   if (lost()) {
-    return {.failure = Failure{.message = "the connection was lost before", .lost = true}};
+    return {.failure = Failure{.message = "the connection is lost", .lost = true}};
   }
   return Collect(PQsendQuery(connection_.get(), sql.c_str()), patience, nullptr);
 }
@@ -355,7 +357,7 @@ Outcome<PgResult> Connection::Run(const std::string& sql) {
 
 Outcome<PgResult> Connection::RunOne(const std::string& sql, const Parameters& parameters,
                                      const TakeRow& take) {
-  if (lost()) return Failure{.message = "the connection was lost before", .lost = true};
+  if (lost()) return Failure{.message = "the connection is lost", .lost = true};
   const int sent = PQsendQueryParams(
       connection_.get(), sql.c_str(), static_cast<int>(parameters.texts().size()),
       parameters.types().data(), parameters.texts().data(), nullptr, nullptr, /*resultFormat=*/0);

@@ -152,17 +152,17 @@ FinishAnswer PostgresFinishSession::DoneAnswer(const Task& task, bool unreplicat
     return Answer(task, Finish::kDone, "done");
   // A failover would bring the prepared branch back. Who asks again waits for the standby.
   return Answer(task, Finish::kTransient,
-                "done here, but broken off while it waited for the synchronous standby");
+                "done locally, but the wait for the synchronous standby was interrupted");
 }
 
 FinishAnswer PostgresFinishSession::Do(const Task& task) {
   if (!IsOurs(task.gid, cluster_, resource_)) {
     return NoEffect(Answer(task, Finish::kRefused,
                            "not a branch of cluster " + cluster_ + ", resource " + resource_ +
-                               ", and others' are never touched"));
+                               "; refusing to finish it"));
   }
   if (connection_->lost()) {
-    return NoEffect(Answer(task, Finish::kTransient, "the session was lost before; open another"));
+    return NoEffect(Answer(task, Finish::kTransient, "the session is lost; open a new one"));
   }
   const std::string verb = VerbOf(task.decision, task.gid);
   connection_->ForgetReports();
@@ -208,8 +208,8 @@ Outcome<std::string> PostgresFinishSession::BecomeOwner(const std::string& liter
   if (owner.rows() == 0) return std::string();
   const auto text = [&owner](int column) { return std::string(owner.Text(0, column)); };
   if (text(2) != "t") {
-    return text(3).empty() ? "its owner is a role that was dropped: a superuser must end it"
-                           : "its owner is a role that this user is no member of: " + text(3);
+    return text(3).empty() ? "its owner is a role that was dropped: a superuser must finish it"
+                           : "this user is not a member of the role that owns it: " + text(3);
   }
   if (text(1) == "t") {
     if (auto failure = BecomeSelf()) return *failure;
@@ -244,7 +244,7 @@ Outcome<std::string> PostgresFinishSession::WhyNotPrimary() {
 std::string PostgresFinishSession::WhyStandby() const {
   if (!server_.in_recovery) return "";
   return "the server (" + ToString(server_.identity) +
-         ") is a standby: what it lacks proves nothing";
+         ") is a standby and may lack prepared branches";
 }
 
 FinishAnswer PostgresFinishSession::ExplainAbsence(const Task& task) {
@@ -255,7 +255,7 @@ FinishAnswer PostgresFinishSession::ExplainAbsence(const Task& task) {
   if (evidence && evidence->identity != server_.identity) {
     problem = "the branch was prepared on " + ToString(evidence->identity) + ", but this is " +
               ToString(server_.identity) +
-              ": mend the resource's address, or restore that database";
+              ": correct the resource's address, or restore that database";
   }
   if (!problem.empty()) {
     connection_->Drop();
@@ -266,18 +266,18 @@ FinishAnswer PostgresFinishSession::ExplainAbsence(const Task& task) {
       connection_->Run("SELECT FROM pg_prepared_xacts WHERE gid = " + PostgresLiteral(task.gid));
   if (auto* failure = std::get_if<Failure>(&listed)) return AskAgain(task, *failure);
   if (std::get<PgResult>(listed).rows() != 0) {
-    return Answer(task, Finish::kTransient, "it was not there, but is listed now", "42704");
+    return Answer(task, Finish::kTransient, "it was not found, but is listed now", "42704");
   }
 
   if (!evidence) {
-    return WithoutStatus(task, task.evidence.empty()
-                                   ? "no evidence was given"
-                                   : "evidence \"" + task.evidence + "\" is none of PostgreSQL's");
+    return WithoutStatus(task, task.evidence.empty() ? "no evidence was given"
+                                                     : "evidence \"" + task.evidence +
+                                                           "\" is invalid for PostgreSQL");
   }
   if (positions_->Has(server_, task.gid, *evidence) == Reached::kNo) {
-    return Answer(task,
-                  task.decision == Decision::kCommit ? Finish::kHeuristicRollback : Finish::kDone,
-                  "not there; the server took over without having received its vote", "42704");
+    return Answer(
+        task, task.decision == Decision::kCommit ? Finish::kHeuristicRollback : Finish::kDone,
+        "not found; the server was promoted without having received its PREPARE", "42704");
   }
   // A transaction leaves the listing only after its end is recorded, so this word is the last one.
   auto status =
@@ -289,8 +289,8 @@ FinishAnswer PostgresFinishSession::ExplainAbsence(const Task& task) {
   }
   const PgResult& word = std::get<PgResult>(status);
   if (word.IsNull(0, 0)) {
-    return WithoutStatus(task, "the server has forgotten the transaction " +
-                                   std::to_string(evidence->xid) + ", it is too old");
+    return WithoutStatus(task, "the server no longer has the status of transaction " +
+                                   std::to_string(evidence->xid) + ", which is too old");
   }
   return FromStatus(task, *evidence, std::string(word.Text(0, 0)));
 }
@@ -307,18 +307,18 @@ bool PostgresFinishSession::HistoryUnknown(const XidEvidence& vote) const {
 
 FinishAnswer PostgresFinishSession::FromStatus(const Task& task, const XidEvidence& evidence,
                                                const std::string& status) {
-  std::string detail = "not there, and pg_xact_status of " + task.evidence + " says " + status;
+  std::string detail = "not found, and pg_xact_status of " + task.evidence + " is " + status;
   bool commit = task.decision == Decision::kCommit;
   if (status == "committed" && HistoryUnknown(evidence)) {
-    return Answer(task, Finish::kHazard,
-                  detail +
-                      "; but the server may have restarted or failed over since the vote, and "
-                      "without WAL functions "
-                      "nothing shows that the xid is still this branch's: look for its changes",
-                  "42704");
+    return Answer(
+        task, Finish::kHazard,
+        detail +
+            "; but the server may have restarted or failed over since the vote, and without WAL "
+            "functions the xid can't be attributed to this branch: check the data",
+        "42704");
   }
   if (status == "committed" && evidence.timeline != server_.timeline) {
-    return WithoutStatus(task, "the server says that " + task.evidence +
+    return WithoutStatus(task, "the server reports that " + task.evidence +
                                    " committed, but its timeline is " +
                                    std::to_string(server_.timeline) +
                                    " now, where the xid may be another transaction's");
@@ -337,7 +337,7 @@ FinishAnswer PostgresFinishSession::FromStatus(const Task& task, const XidEviden
 }
 
 FinishAnswer PostgresFinishSession::WithoutStatus(const Task& task, const std::string& why) {
-  std::string detail = "not there; " + why;
+  std::string detail = "not found; " + why;
   const auto evidence = EvidenceOf(task);
   const Holder holder = evidence ? evidence->holder : Holder::kAgent;
   // What was sent to the server before this one may have been lost with the vote. Of a branch that
@@ -348,13 +348,13 @@ FinishAnswer PostgresFinishSession::WithoutStatus(const Task& task, const std::s
   if (task.decision == Decision::kCommit && lost) {
     return Answer(task, Finish::kHazard,
                   detail +
-                      "; a failover may have lost it, since its vote waited for no synchronous"
-                      " standby: look for its changes",
+                      "; a failover may have lost it, since its vote waited for no synchronous "
+                      "standby: check the data",
                   "42704");
   }
   if (task.decision == Decision::kCommit && task.journal != JournalWord::kNothing) {
     return Answer(task, Finish::kDone,
-                  detail + "; the journal says that it was " +
+                  detail + "; the journal records that it was " +
                       (task.journal == JournalWord::kDone ? "done" : "about to be done") + " here",
                   "42704");
   }
@@ -362,19 +362,19 @@ FinishAnswer PostgresFinishSession::WithoutStatus(const Task& task, const std::s
     return Answer(task, Finish::kDone, detail + "; so it never voted yes", "42704");
   }
   if (task.decision == Decision::kCommit && holder == Holder::kAppFinishes) {
-    return Answer(task, Finish::kDone, detail + "; its application was to commit it", "42704");
-  }
-  if (task.decision == Decision::kAbort && holder != Holder::kAgent) {
-    return Answer(task, Finish::kDone, detail + "; its application may roll it back by itself",
+    return Answer(task, Finish::kDone, detail + "; the application was responsible for its commit",
                   "42704");
   }
-  return Answer(task, Finish::kHazard, detail + "; nothing tells whether it was committed",
-                "42704");
+  if (task.decision == Decision::kAbort && holder != Holder::kAgent) {
+    return Answer(task, Finish::kDone, detail + "; the application is allowed to roll it back",
+                  "42704");
+  }
+  return Answer(task, Finish::kHazard, detail + "; its outcome is unknown", "42704");
 }
 
 Result<std::vector<PreparedBranch>> PostgresFinishSession::Recover() {
-  const std::string what = "listing of prepared branches on " + resource_ + ": ";
-  if (connection_->lost()) return Unavailable(what + "the session was lost before; open another");
+  const std::string what = "listing prepared branches on " + resource_ + ": ";
+  if (connection_->lost()) return Unavailable(what + "the session is lost; open a new one");
   auto why = WhyNotPrimary();
   if (auto* failure = std::get_if<Failure>(&why)) {
     return ToStatus(what, *failure);
@@ -431,8 +431,8 @@ void PostgresFinishSession::EndTrials(const std::vector<std::string>& listed) {
 
 Result<std::vector<PrepareAnswer>> PostgresFinishSession::LookUp(
     const std::vector<AppHeldBranch>& branches) {
-  const std::string what = "look-up of prepared branches on " + resource_ + ": ";
-  if (connection_->lost()) return Unavailable(what + "the session was lost before; open another");
+  const std::string what = "looking up prepared branches on " + resource_ + ": ";
+  if (connection_->lost()) return Unavailable(what + "the session is lost; open a new one");
   if (auto failure = BecomeSelf()) return ToStatus(what, *failure);
   if (!look_up_prepared_) {
     const auto facts = connection_->Facts();
@@ -478,7 +478,7 @@ Status PostgresFinishSession::ConfirmReplicated() {
   if (auto* failure = std::get_if<Failure>(&answer)) return ToStatus(what, *failure);
   if (!connection_->reports().unreplicated) return Ok();
   connection_->Drop();
-  return Unavailable(what + "broken off; what was prepared may be lost by a failover");
+  return Unavailable(what + "interrupted; a failover may lose the prepared branches");
 }
 
 Evidence PostgresFinishSession::SessionEvidence(const AppHeldBranch&) {
@@ -488,16 +488,16 @@ Evidence PostgresFinishSession::SessionEvidence(const AppHeldBranch&) {
 Status PostgresFinishSession::CheckRole(const std::string& role) {
   const std::string what = "role \"" + role + "\" on " + resource_ + ": ";
   if (role.empty()) return Ok();
-  if (connection_->lost()) return Unavailable(what + "the session was lost before; open another");
+  if (connection_->lost()) return Unavailable(what + "the session is lost; open a new one");
   if (auto failure = BecomeSelf()) return ToStatus(what, *failure);
-  Status found = InvalidArgument(what + "there is none");
+  Status found = InvalidArgument(what + "does not exist");
   auto answer = connection_->RunOne(
       "SELECT " + MayBecome("rolname") + ", " + GrantNeeded("rolname") +
           " FROM pg_roles WHERE rolname = $1",
       Parameters({role}), [&](const PgResult& row) {
         found = row.IsTrue(0, 0)
                     ? Ok()
-                    : InvalidArgument(what + "only its members can end what it prepares: " +
+                    : InvalidArgument(what + "only its members can finish its branches: " +
                                       std::string(row.Text(0, 1)));
         return true;
       });

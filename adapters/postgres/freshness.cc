@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "adapters/common/text.h"
 #include "adapters/postgres/session_traces.h"
 #include "adapters/postgres/statement.h"
 
@@ -60,7 +61,7 @@ std::optional<Failure> Freshness::LearnDefaults(Connection& connection, const st
   if (auto* failure = std::get_if<Failure>(&answer)) return std::move(*failure);
   const PgResult& result = std::get<PgResult>(answer);
   const std::string found(result.Text(0, 0));
-  account_settings_ = "\n" + Lower(result.Text(0, 3));
+  account_settings_ = "\n" + AsciiLowercase(result.Text(0, 3));
   guard_steps_ = {"SELECT (CASE WHEN " + defaults + " = '" + found +
                       "' AND pg_catalog.pg_conf_load_time() = '" + std::string(result.Text(0, 1)) +
                       "' THEN '0' ELSE 'assent reconnects because defaults have changed' END)::int",

@@ -109,7 +109,7 @@ void JudgeAbsence(InspectedBranch branch, const ServerFacts& server, const VoteP
   }
   if (lost) {
     to->found = Found::kRolledBack;
-    to->evidence = "not listed; the server took over without having received its vote";
+    to->evidence = "not listed; the server was promoted without having received its PREPARE";
     return;
   }
   const std::string xid = std::to_string(evidence->xid);
@@ -123,9 +123,9 @@ void JudgeAbsence(InspectedBranch branch, const ServerFacts& server, const VoteP
     to->found = Found::kCommitted;
     to->evidence = said;
   } else if (word == "committed") {
-    JudgeByJournal(branch, said + ", but on another timeline than the vote's", to);
+    JudgeByJournal(branch, said + ", but the timeline has changed since the vote", to);
   } else if (word.empty()) {
-    JudgeByJournal(branch, "not listed, and the server has forgotten transaction " + xid, to);
+    JudgeByJournal(branch, "not listed, and the server has no status for transaction " + xid, to);
   } else {
     to->evidence = said;
   }
@@ -282,7 +282,7 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
   const ServerFacts& server = std::get<ServerFacts>(facts);
   positions.Saw(server);
   if (server.in_recovery) {
-    return Unavailable(what + "the server is a standby, what it lacks proves nothing");
+    return Unavailable(what + "the server is a standby and may lack prepared branches");
   }
   const std::string gids =
       ArrayOf(request.branches, [](const InspectedBranch& one) { return ToString(one.gid); });

@@ -70,7 +70,7 @@ PrepareAnswer VoteOf(const AppHeldBranch& branch, const Look& look, const std::s
       return VoteNo(
           Cause::kPermission,
           name + " could not be ended by the agent: " +
-              (listed.grant.empty() ? "the role that prepared it is gone" : listed.grant));
+              (listed.grant.empty() ? "the role that prepared it was dropped" : listed.grant));
     }
     return {.vote = Vote::kYes,
             .evidence = ToString(XidEvidence{.xid = listed.xid,

@@ -63,7 +63,7 @@ Outcome<PgResult> Pipeline::Next() {
     }
     if (asked.preparing.empty()) return answer;
   }
-  return Failure{.message = "the connection was lost before", .lost = true};
+  return Failure{.message = "the connection is lost", .lost = true};
 }
 
 void Pipeline::End() {

@@ -139,13 +139,13 @@ class PostgresResource final : public ResourceManager {
       return WorkError{.cause = Cause::kConfiguration,
                        .detail = options_.resource + ": server version " +
                                  std::to_string(server.version) +
-                                 "; PostgreSQL 13 or later is needed",
+                                 "; PostgreSQL 13 or later is required",
                        .session_lost = true};
     }
     if (server.in_recovery) {
       return WorkError{.cause = Cause::kNotPrimary,
                        .detail = options_.resource + ": " + options_.host +
-                                 " is a standby: give the primary's address",
+                                 " is a standby: use the primary's address",
                        .session_lost = true};
     }
     return std::nullopt;

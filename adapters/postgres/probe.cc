@@ -42,7 +42,7 @@ void CheckSettings(const Settings& settings, const ConnectOptions& options, Prob
   if (report.prepared_max == 0) {
     add(true, "max_prepared_transactions",
         "set it to at least max_connections (" + value("max_connections") +
-            ") and restart the server: at 0 nothing can be prepared",
+            ") and restart the server: 0 disables prepared transactions",
         {"ALTER SYSTEM SET max_prepared_transactions = " + value("max_connections")});
   }
   if (value("fsync") != "on") {
@@ -51,9 +51,8 @@ void CheckSettings(const Settings& settings, const ConnectOptions& options, Prob
   }
   if (value("full_page_writes") != "on") {
     add(false, "full_page_writes",
-        "set it to on and reload, unless the file system writes whole pages or nothing, as ZFS "
-        "does: "
-        "a crash can leave torn pages otherwise",
+        "set it to on and reload, unless the file system writes pages atomically, as ZFS does: "
+        "otherwise a crash can leave torn pages",
         {"ALTER SYSTEM SET full_page_writes = on", reload});
   }
   // PREPARE and COMMIT PREPARED flush the log at every level, but off also drops the wait for a
@@ -80,15 +79,13 @@ void CheckSettings(const Settings& settings, const ConnectOptions& options, Prob
   for (const char* name : {"idle_in_transaction_session_timeout", "transaction_timeout"}) {
     const uint64_t limit_ms = std::strtoull(value(name).c_str(), nullptr, 10);
     if (limit_ms == 0 || limit_ms >= kWorkMs) continue;
-    report.findings.push_back(
-        {.fatal = false,
-         .name = name,
-         .value = std::to_string(limit_ms) + " ms",
-         .remedy =
-             "branches whose service pauses for longer are rolled back; coordinators end them "
-             "at their deadline anyway: " +
-             set_for_role + name + " = 0",
-         .sql = {set_for_role + name + " = 0"}});
+    report.findings.push_back({.fatal = false,
+                               .name = name,
+                               .value = std::to_string(limit_ms) + " ms",
+                               .remedy = "branches that are idle for longer are rolled back, and "
+                                         "the coordinator already enforces a deadline: " +
+                                         set_for_role + name + " = 0",
+                               .sql = {set_for_role + name + " = 0"}});
   }
 }
 
@@ -160,10 +157,9 @@ Result<ProbeReport> ProbeServer(Connection& connection, const ConnectOptions& op
     report.findings.push_back(
         {.fatal = true,
          .name = "connection pooler",
-         .value = "lends its sessions by the transaction",
-         .remedy =
-             "give the address of PostgreSQL itself, or let the pooler lend whole sessions to " +
-             options.user + " (PgBouncer: pool_mode = session for this database or user)"});
+         .value = "uses transaction pooling",
+         .remedy = "connect directly to PostgreSQL, or use session pooling for " + options.user +
+                   " (PgBouncer: pool_mode = session for this database or user)"});
   }
   auto facts = connection.Facts();
   if (auto* failure = std::get_if<Failure>(&facts)) {
@@ -189,14 +185,14 @@ Result<ProbeReport> ProbeServer(Connection& connection, const ConnectOptions& op
     report.findings.push_back({.fatal = true,
                                .name = "server_version_num",
                                .value = std::to_string(server.version),
-                               .remedy = "PostgreSQL 13 or later is needed"});
+                               .remedy = "PostgreSQL 13 or later is required"});
   }
   if (server.in_recovery) {
     report.findings.push_back(
         {.fatal = true,
          .name = "pg_is_in_recovery",
          .value = "t",
-         .remedy = "this is a standby: give the primary's address, or promote it",
+         .remedy = "this is a standby: use the primary's address, or promote it",
          .transient = true});
   }
 

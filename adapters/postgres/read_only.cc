@@ -1,18 +1,14 @@
 #include "adapters/postgres/read_only.h"
 
 #include <algorithm>
-#include <cctype>
+
+#include "adapters/common/text.h"
 
 namespace assent::adapters::postgres {
 namespace {
 
 // Beyond this nobody looks for them: words of a long text that is stored, say.
 constexpr size_t kNamesMax = 500;
-
-bool IsNameByte(char c) {
-  const auto byte = static_cast<unsigned char>(c);
-  return std::isalnum(byte) != 0 || c == '_' || c == '$' || byte >= 0x80;
-}
 
 // As an array of names, in a literal.
 std::string ArrayOf(const std::set<std::string>& names) {
@@ -37,12 +33,8 @@ std::set<std::string> NamesIn(std::string_view sql) {
   for (size_t at = 0; at < sql.size();) {
     size_t end = at;
     while (end < sql.size() && IsNameByte(sql[end])) ++end;
-    if (end > at && std::isdigit(static_cast<unsigned char>(sql[at])) == 0) {
-      std::string name(sql.substr(at, end - at));
-      std::transform(name.begin(), name.end(), name.begin(), [](unsigned char c) {
-        return static_cast<char>(c < 0x80 ? std::tolower(c) : c);
-      });
-      names.insert(std::move(name));
+    if (end > at && !IsDigit(sql[at])) {
+      names.insert(AsciiLowercase(sql.substr(at, end - at)));
     }
     at = std::max(end, at + 1);
   }

@@ -2,18 +2,9 @@
 
 #include <libpq-fe.h>
 
-#include <charconv>
+#include "adapters/common/text.h"
 
 namespace assent::adapters::postgres {
-namespace {
-
-uint64_t ToUnsigned(std::string_view text) {
-  uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
-
-}  // namespace
 
 void PgResult::Free::operator()(pg_result* result) const { PQclear(result); }
 

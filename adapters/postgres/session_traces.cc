@@ -6,15 +6,13 @@
 #include <optional>
 #include <string_view>
 
+#include "adapters/common/text.h"
 #include "adapters/postgres/statement.h"
 
 namespace assent::adapters::postgres {
 namespace {
 
-bool IsSettingByte(char c) {
-  const auto byte = static_cast<unsigned char>(c);
-  return std::isalnum(byte) != 0 || byte >= 0x80 || c == '_' || c == '.' || c == '$';
-}
+bool IsSettingByte(char c) { return IsNameByte(c) || c == '.'; }
 
 // Dotted names and single signs. Strings are split too, since they may hold SQL.
 std::vector<std::string_view> SettingTokens(std::string_view text) {
@@ -45,7 +43,7 @@ std::optional<std::string> SettingNamed(const std::string_view* argument,
   if (number == 0 || number > parameters.size()) return std::nullopt;
   const auto* text = std::get_if<std::string>(&parameters[number - 1]);
   if (text == nullptr || !std::ranges::all_of(*text, IsSettingByte)) return std::nullopt;
-  return Lower(*text);
+  return AsciiLowercase(*text);
 }
 
 bool MaySkipCall(std::string_view token) {
@@ -57,7 +55,7 @@ bool MaySkipCall(std::string_view token) {
 
 Traces TracesOf(const std::string& sql, const std::vector<Value>& parameters) {
   const std::string verb = FirstWord(sql);
-  std::string text = Lower(sql);
+  std::string text = AsciiLowercase(sql);
   const auto has = [&text](std::string_view part) { return text.find(part) != std::string::npos; };
   Traces traces{.other = verb == "LOAD" || has("setseed") || has("dblink_connect")};
   const bool has_commands = verb == "SET" || verb == "RESET" || verb == "DO";

@@ -33,7 +33,7 @@ Status CheckTablePrivileges(Connection& connection, const ConnectOptions& option
   }
   const PgResult& schemas = std::get<PgResult>(answer);
   Finding finding{.name = "table privileges",
-                  .value = "the user can write to no table",
+                  .value = "the user can't write to any table",
                   .remedy = "grant them if services send their SQL through the agent"};
   for (int row = 0; row < schemas.rows(); ++row) {
     for (const char* grant :

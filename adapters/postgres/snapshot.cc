@@ -36,8 +36,8 @@ class PostgresSnapshot final : public Snapshot {
   std::variant<ResultSet, WorkError> Read(const std::string& sql) override {
     std::string refused = WhyRefused(sql);
     if (!Reads(sql))
-      refused = "it is no query: only SELECT, WITH, VALUES, TABLE, SHOW and EXPLAIN are";
-    if (sql.find('\0') != std::string::npos) refused = "the query holds a NUL byte";
+      refused = "not a query: only SELECT, WITH, VALUES, TABLE, SHOW and EXPLAIN are allowed";
+    if (sql.find('\0') != std::string::npos) refused = "the query contains a NUL byte";
     if (!refused.empty()) return WorkError{.cause = Cause::kMisuse, .detail = std::move(refused)};
     HeldRows rows;
     const auto answer = connection_->RunOne(sql, Parameters({}),
@@ -68,7 +68,7 @@ std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOpt
   if (const auto* failure = std::get_if<Failure>(&begun)) return ErrorOf(*failure);
   if (of_primary && std::get<PgResult>(begun).IsTrue(0, 0)) {
     return WorkError{.cause = Cause::kNotPrimary,
-                     .detail = options.host + " is a standby, which may lack the last commits",
+                     .detail = options.host + " is a standby, which may lack recent commits",
                      .session_lost = true};
   }
   return std::make_unique<PostgresSnapshot>(std::move(connection));

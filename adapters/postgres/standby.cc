@@ -27,9 +27,9 @@ constexpr char kAskFlushed[] =
     " AND pg_current_wal_insert_lsn() - lsn > 40 THEN pg_current_xact_id() END"
     " FROM pg_current_wal_flush_lsn() lsn";
 
-constexpr char kNoStandby[] = "it is no standby: it was promoted, or has never been one";
+constexpr char kNoStandby[] = "it is not a standby: it was promoted, or never was one";
 constexpr char kMakeStandby[] =
-    "make it a standby of the resource's primary (pg_basebackup -R), or take it out of `replicas`";
+    "make it a standby of the resource's primary (pg_basebackup -R), or remove it from `replicas`";
 
 WorkError Unanswered(const Failure& failure) {
   return {.cause = failure.code == "42501" ? Cause::kPermission : Cause::kUnavailable,
@@ -44,7 +44,7 @@ Hindrance NoWalPosition(const std::string& server) {
       .found =
           server +
           " reports no WAL position, so the replica's lag is unknown and reads go to the primary",
-      .remedy = std::string("take it out of `replicas`, or ") + kWalRemedy};
+      .remedy = std::string("remove it from `replicas`, or ") + kWalRemedy};
 }
 
 // Asks one server for its position, on a session that is kept. `history` is the system identifier.

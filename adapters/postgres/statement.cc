@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "adapters/common/text.h"
+
 namespace assent::adapters::postgres {
 namespace {
 
@@ -49,13 +51,6 @@ bool HasWord(std::string_view text, std::string_view word) {
 
 }  // namespace
 
-std::string Lower(std::string_view text) {
-  std::string lower(text);
-  std::transform(lower.begin(), lower.end(), lower.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return lower;
-}
-
 std::string FirstWord(std::string_view sql) {
   auto words = LeadingWords(sql, 1);
   return words.empty() ? "" : words[0];
@@ -88,10 +83,9 @@ std::string WhyRefused(std::string_view sql) {
       first == "ABORT" || first == "ROLLBACK" ||
       (first == "PREPARE" && words[1] == "TRANSACTION")) {
     return first +
-           " is not for a branch to say: the global transaction ends by its own Commit or "
-           "Rollback";
+           " is not allowed in a branch: end the global transaction with Commit or Rollback";
   }
-  if (first == "COPY") return "COPY needs a stream, which this interface lacks: use INSERT";
+  if (first == "COPY") return "COPY is not supported: use INSERT";
   return "";
 }
 
@@ -104,7 +98,7 @@ bool IsRead(std::string_view sql) {
 bool OnlyChanges(std::string_view sql) {
   const std::string word = FirstWord(sql);
   if (word != "INSERT" && word != "UPDATE" && word != "DELETE" && word != "MERGE") return false;
-  return !HasWord(Lower(sql), "returning");
+  return !HasWord(AsciiLowercase(sql), "returning");
 }
 
 CursorFit FitForCursor(std::string_view sql) {
@@ -114,7 +108,7 @@ CursorFit FitForCursor(std::string_view sql) {
   const std::string word = FirstWord(sql);
   if (word == "VALUES" || word == "TABLE") return CursorFit::kYes;
   if (word != "SELECT" && word != "WITH") return CursorFit::kNo;
-  const std::string text = Lower(sql);
+  const std::string text = AsciiLowercase(sql);
   // SELECT INTO makes a table.
   if (HasWord(text, "into")) return CursorFit::kPerhaps;
   // FOR UPDATE is no change, so only WITH is suspected.

@@ -13,8 +13,6 @@ std::vector<std::string> LeadingWords(std::string_view sql, size_t count);
 // The first of them; empty if there is none.
 std::string FirstWord(std::string_view sql);
 
-std::string Lower(std::string_view text);
-
 // Why this statement may not run in a branch: it would end or nest the transaction, or open a copy
 // stream. Empty: it may. One statement can't hide behind another: the extended protocol, which the
 // adapter uses for all of them, takes a single one. Savepoints are allowed.

@@ -8,6 +8,8 @@
 #include <type_traits>
 #include <variant>
 
+#include "adapters/common/xid.h"
+
 namespace assent::adapters::postgres {
 namespace {
 
@@ -46,17 +48,6 @@ std::string NameOf(uint32_t oid) {
   return "oid " + std::to_string(oid);
 }
 
-std::string Hex(const std::string& bytes) {
-  constexpr char kDigits[] = "0123456789abcdef";
-  std::string text = "\\x";
-  text.reserve(2 + bytes.size() * 2);
-  for (char c : bytes) {
-    text += kDigits[static_cast<uint8_t>(c) >> 4];
-    text += kDigits[static_cast<uint8_t>(c) & 15];
-  }
-  return text;
-}
-
 // The shortest text that reads back as the same number.
 std::string ToText(double number) {
   if (std::isnan(number)) return "NaN";  // Which has no sign there.
@@ -74,7 +65,7 @@ std::string ToText(const Value& value) {
         if constexpr (std::is_same_v<T, int64_t>) return std::to_string(v);
         if constexpr (std::is_same_v<T, double>) return ToText(v);
         if constexpr (std::is_same_v<T, std::string>) return v;
-        if constexpr (std::is_same_v<T, Bytes>) return Hex(v.value);
+        if constexpr (std::is_same_v<T, Bytes>) return "\\x" + Hex(v.value);
         if constexpr (std::is_same_v<T, Decimal>) return v.value;
       },
       value);

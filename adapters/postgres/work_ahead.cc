@@ -52,7 +52,7 @@ std::optional<Failure> PostgresWorkSession::StartAhead(const Gid& gid,
     for (const std::string& step : forget_steps_) pipeline_.AddStep(step);
   }
   if (!pipeline_.Send(prepare_announced_))
-    return Failure{.message = "the connection was lost before", .lost = true};
+    return Failure{.message = "the connection is lost", .lost = true};
   ahead_ = {.statements = announced_->size(), .prepare = prepare_announced_};
   for (size_t i = 0; i < begin.size(); ++i) {
     auto answer = pipeline_.Next();
@@ -75,7 +75,7 @@ std::variant<ResultSet, WorkError> PostgresWorkSession::ExecuteAhead(const std::
   if (--ahead_->statements == 0 && !ahead_->prepare) DropAhead();
   if (!connection_->text_is_utf8()) {
     return FailStatement(
-        Misuse(what + ": it has changed client_encoding, and what followed was misread"), false);
+        Misuse(what + ": it changed client_encoding, so later statements were misread"), false);
   }
   return ResultSet{.rows_affected = result.affected_rows()};
 }
@@ -96,7 +96,7 @@ PrepareAnswer PostgresWorkSession::PrepareAhead() {
       ahead_->prepare = false;
       return No({.cause = Cause::kMisuse,
                  .detail = what + " on " + resource_ +
-                           ": nothing was prepared: the transaction had failed or ended before"});
+                           ": nothing was prepared: the transaction had already failed or ended"});
     }
   }
   ahead_.reset();

@@ -66,7 +66,7 @@ std::vector<std::string> PostgresWorkSession::StepsToBegin(StartOptions options)
 
 WorkError PostgresWorkSession::LostBefore(const std::string& what) const {
   return {.cause = Cause::kConnectionLost,
-          .detail = what + " on " + resource_ + ": the session was lost before; open another",
+          .detail = what + " on " + resource_ + ": the session is lost; open a new one",
           .session_lost = true};
 }
 
@@ -115,7 +115,7 @@ std::optional<WorkError> PostgresWorkSession::Start(const Gid& gid, const StartO
   }
   if (options.lock_timeout && options.lock_timeout->count() < 1) {
     return Misuse(what + ": lock_timeout of " + std::to_string(options.lock_timeout->count()) +
-                  " ms: give at least 1 ms, or none");
+                  " ms: must be at least 1 ms, or unset");
   }
   if (auto why = freshness_.WhyOutdated(*connection_, announced_)) return Retire(Outdated(*why));
   std::optional<Failure> failure;
@@ -157,12 +157,13 @@ std::optional<WorkError> PostgresWorkSession::Refuse(const std::string& sql,
                                                      const Parameters& parameters,
                                                      bool keep_on_error, std::string* what) {
   if (connection_->lost()) return LostBefore("statement");
-  if (!gid_) return Misuse("statement without a branch: Start comes first");
+  if (!gid_) return Misuse("statement without a branch: call Start first");
   *what = "statement of " + ToString(*gid_);
   if (failed_) {
     return WorkError{.cause = Cause::kTransactionFailed,
                      .code = failed_->code,
-                     .detail = *what + " refused: the branch can only roll back, since before: " +
+                     .detail = *what +
+                               " refused: the branch can only roll back after an earlier error: " +
                                failed_->detail};
   }
   if (connection_->superseded()) return FailStatement(NotPrimary(*what, kOtherServer), false);
@@ -173,11 +174,12 @@ std::optional<WorkError> PostgresWorkSession::Refuse(const std::string& sql,
     std::string where = parameters.number_with_nul() != 0
                             ? "parameter $" + std::to_string(parameters.number_with_nul())
                             : "the statement";
-    return FailStatement({.cause = Cause::kStatementFailed,
-                          .code = "22021",
-                          .detail = *what + ": " + where +
-                                    " holds a NUL byte, which PostgreSQL's text can't: use bytes"},
-                         keep_on_error);
+    return FailStatement(
+        {.cause = Cause::kStatementFailed,
+         .code = "22021",
+         .detail = *what + ": " + where +
+                   " contains a NUL byte, which is invalid in PostgreSQL text: use bytes"},
+        keep_on_error);
   }
   if (!wrote_ && statements_.size() <= kTextsMax) statements_ += sql + "\n";
   return std::nullopt;
@@ -364,7 +366,7 @@ PrepareAnswer PostgresWorkSession::PrepareWriter() {
     if (!answers.failure) {
       return No({.cause = Cause::kMisuse,
                  .detail = what + " on " + resource_ +
-                           ": nothing was prepared: the transaction had failed or ended before"});
+                           ": nothing was prepared: the transaction had already failed or ended"});
     }
     // If the session is lost, it is not known. That is what session_lost says, and the recovery
     // scan will find out.
@@ -403,7 +405,7 @@ PrepareAnswer PostgresWorkSession::Yes(const GivenVote& vote) {
     return {.vote = Vote::kNo,
             .error = {.cause = Cause::kUnavailable,
                       .detail = what + " on " + resource_ +
-                                ": broken off while it waited for the synchronous standby",
+                                ": the wait for the synchronous standby was interrupted",
                       .session_lost = true}};
   }
   // The recovery scan rolls these back, on the server that is the primary by then.

@@ -98,7 +98,7 @@ TEST(Diagnosis, ARefusedLoginIsTheOnlyNews) {
   EXPECT_EQ(refused[0].level, Level::kProblem);
   EXPECT_EQ(refused[0].found, "password authentication failed");
   EXPECT_THAT(refused[0].remedy, HasSubstr("password_file"));
-  EXPECT_THAT(Diagnose(Unavailable("refused"))[0].remedy, HasSubstr("runs"));
+  EXPECT_THAT(Diagnose(Unavailable("refused"))[0].remedy, HasSubstr("is running"));
 }
 
 TEST(Diagnosis, TheWayToTheServerIsNoDifferenceOfClocks) {

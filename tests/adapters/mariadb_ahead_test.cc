@@ -397,7 +397,7 @@ TEST_P(MariadbAhead, WorkThatComesToWriteForGoodIsNotCommitted) {
     const Heard heard = Commit(Transfer(writes ? -1 : 100));
     EXPECT_TRUE(heard.prepared_by_start);
     EXPECT_EQ(heard.error.cause, writes ? Cause::kNotPreparable : Cause::kSerialization);
-    EXPECT_THAT(heard.error.detail, HasSubstr(writes ? Named("audit_$ (MyISAM)") : "again"));
+    EXPECT_THAT(heard.error.detail, HasSubstr(writes ? Named("audit_$ (MyISAM)") : "retry"));
     EXPECT_FALSE(heard.error.session_lost);
     EXPECT_EQ(heard.vote.vote, Vote::kNo);
     EXPECT_EQ(N(), "0");

@@ -56,7 +56,7 @@ TEST(MysqlScreening, RefusesWhatChangesTheServer) {
     auto refusal = Screen(sql);
     ASSERT_TRUE(refusal) << sql;
     EXPECT_EQ(refusal->cause, Cause::kMisuse) << sql;
-    EXPECT_NE(refusal->why.find("everybody"), std::string::npos) << refusal->why;
+    EXPECT_NE(refusal->why.find("global server state"), std::string::npos) << refusal->why;
   }
   EXPECT_TRUE(Screen("HANDLER t OPEN"));
 }

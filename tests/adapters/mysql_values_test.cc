@@ -276,7 +276,7 @@ TEST_P(MysqlValues, ResultBeyondTheLimitsIsRefusedAndTheBranchLives) {
   for (const Case& c : cases) {
     WorkError failed = MustFail(*session_, c.sql, c.parameters);
     EXPECT_EQ(failed.code, "OUT_OF_RANGE") << c.sql;
-    EXPECT_NE(failed.detail.find("ask for fewer"), std::string::npos);
+    EXPECT_NE(failed.detail.find("select fewer"), std::string::npos);
   }
   PrepareAnswer vote = session_->Prepare();
   ASSERT_EQ(vote.vote, Vote::kYes) << Describe(vote);

@@ -268,10 +268,10 @@ TEST_P(MysqlWitness, AnOperatorHearsWhetherTheTableIsThere) {
   const auto made = witnessed_->MakeTables();
   ASSERT_TRUE(made.ok()) << made.status().ToString();
   EXPECT_EQ(made->level, checkup::Level::kOk);
-  EXPECT_THAT(made->found, HasSubstr("was made now"));
+  EXPECT_THAT(made->found, HasSubstr("was created"));
   const auto again = witnessed_->MakeTables();
   ASSERT_TRUE(again.ok()) << again.status().ToString();
-  EXPECT_THAT(again->found, HasSubstr("was there before"));
+  EXPECT_THAT(again->found, HasSubstr("already exists"));
 
   ASSERT_TRUE(server().Execute("SET GLOBAL read_only = 1").ok());
   const auto standby = witnessed_->MakeTables();

@@ -237,7 +237,7 @@ TEST_F(PostgresAppHeld, ABranchWhoseOwnerIsGoneIsNoYesAndCanBeEnded) {
     PrepareAnswer vote = Vote(*Finisher(options), gid);
     EXPECT_EQ(vote.vote, Vote::kNo) << options.user;
     EXPECT_EQ(vote.error.cause, Cause::kPermission) << vote.error;
-    EXPECT_NE(vote.error.detail.find("is gone"), std::string::npos) << vote.error;
+    EXPECT_NE(vote.error.detail.find("was dropped"), std::string::npos) << vote.error;
   }
   EXPECT_EQ(Finisher(Modest())->Rollback(gid, "").finish, Finish::kRefused);
   EXPECT_TRUE(Listed(gid));
