@@ -1,5 +1,4 @@
-// The console: asks its coordinator once a second how things stand, and shows it. It changes
-// nothing.
+// The console: a read-only page that polls its coordinator once a second.
 import { drawChart, drawTimeline, sayMoment } from './drawings.js';
 import { History, duration, parse, perSecond, spanMs } from './figures.js';
 import { byId, fillFacts, fillList, fillTable, say } from './tables.js';
@@ -61,7 +60,7 @@ const isGone = (status, id) => !status.agents.some((agent) => agent.agent_id ===
 
 const classOfState = { warning: 'warning', unknown: 'unknown', problem: 'error' };
 const markOfState = { ok: '', warning: '! ', unknown: '? ', problem: '✖ ' };
-const unknown = 'Unknown: a leader did not answer.';
+const unknown = 'Unknown: a leader did not respond.';
 
 /** Leaves out the age, because a screen reader announces every change. */
 function sentenceOf({ code, subject, message, remedy, groups }) {
@@ -77,7 +76,7 @@ function showState({ health, leader, node, problem }) {
   if (problem && health.counts_known) lines.push({ text: problem.message, kind: 'unknown' });
   if (!lines.length) {
     const databases = leader.resources.length ? 'every database is served' : 'no database is registered';
-    lines.push({ text: `Node ${leader.node} leads, and ${databases}.` });
+    lines.push({ text: `Node ${leader.node} is the leader, and ${databases}.` });
   }
   fillList('state', lines);
   document.title = `${markOfState[health.state]}Assent ${node.cluster}`;
@@ -100,10 +99,10 @@ function showFigures({ health, leader, metrics }) {
   const measured = (text) => (metrics ? text : 'unknown');
   const counted = (count) => (health.counts_known ? String(count()) : 'unknown');
   fillFacts('tiles', [
-    ['committed a second', measured(perSecond(committedPerSecond(lately)))],
-    ['aborted a second', measured(perSecond(aborted(lately)))],
-    ['Commit, median', measured(commits.count ? duration(commits.quantile(0.5) * 1000) : '-')],
-    ['Commit, 99 of 100', measured(commits.count ? duration(commits.quantile(0.99) * 1000) : '-')],
+    ['commits per second', measured(perSecond(committedPerSecond(lately)))],
+    ['aborts per second', measured(perSecond(aborted(lately)))],
+    ['commit latency, p50', measured(commits.count ? duration(commits.quantile(0.5) * 1000) : '-')],
+    ['commit latency, p99', measured(commits.count ? duration(commits.quantile(0.99) * 1000) : '-')],
     ['in flight', counted(() => leader.live_transactions)],
     ['branches in doubt', counted(() => leader.resources.reduce((sum, one) => sum + one.pending_branches, 0))],
   ]);
@@ -125,7 +124,7 @@ function showFigures({ health, leader, metrics }) {
     history.distribution('assent_commit_seconds', {}, lately, i).quantile(q) * 1000;
   drawChart(
     byId('latencies'),
-    [line('median', 'blue', quantile(0.5)), line('99 of 100', 'violet', quantile(0.99))],
+    [line('p50', 'blue', quantile(0.5)), line('p99', 'violet', quantile(0.99))],
     { spanMs, show: duration },
   );
 }
@@ -144,14 +143,14 @@ function showPhases() {
   fillTable(
     'phases',
     [
-      { title: 'Step, in the last 30 seconds' },
-      { title: 'Median', kind: 'number' },
-      { title: '99 of 100', kind: 'number' },
+      { title: 'Phase, last 30 seconds' },
+      { title: 'p50', kind: 'number' },
+      { title: 'p99', kind: 'number' },
     ],
     [
-      row('work, until Commit', { phase: 'work' }),
+      row('work (until Commit)', { phase: 'work' }),
       ...each('prepare', 'prepare'),
-      row('decide, in the log', { phase: 'decide' }),
+      row('decide (log write)', { phase: 'decide' }),
       ...each('apply', 'commit'),
     ],
     '',
@@ -159,7 +158,7 @@ function showPhases() {
   const aborts = 'assent_transactions_aborted_total';
   fillTable(
     'causes',
-    [{ title: 'Cause' }, { title: 'Last 2 minutes', kind: 'number' }, { title: 'Since the start', kind: 'number' }],
+    [{ title: 'Cause' }, { title: 'Last 2 minutes', kind: 'number' }, { title: 'Since startup', kind: 'number' }],
     history
       .values(aborts, {}, 'cause')
       .map((cause) => ({ cause, all: history.value(aborts, { cause }) }))
@@ -170,7 +169,7 @@ function showPhases() {
         const grown = (history.rate(aborts, { cause }, spanMs) * (last.at - first.at)) / 1000;
         return { key: cause, cells: [words(cause), Math.round(grown), all] };
       }),
-    'Nothing was aborted.',
+    'No aborts.',
   );
 }
 
@@ -178,7 +177,7 @@ function showPhases() {
 
 function showTransactions(seen) {
   const find = byId('find').value.trim().toLowerCase();
-  const none = (list) => (!list || seen.problem ? unknown : find ? 'None has this text.' : 'None.');
+  const none = (list) => (!list || seen.problem ? unknown : find ? 'No matches.' : 'None.');
   const gtrid = { title: 'Transaction' };
   const label = { title: 'Label' };
   const databases = { title: 'Databases', kind: 'wide' };
@@ -188,7 +187,7 @@ function showTransactions(seen) {
   const doubt = seen.deciding ? seen.deciding.transactions.filter(isInDoubt) : [];
   fillTable(
     'doubt',
-    [gtrid, label, number('For'), { title: 'Waits for' }],
+    [gtrid, label, number('Duration'), { title: 'Waiting for' }],
     doubt.map((one) => ({
       key: one.gtrid,
       cells: [linkTo(one.gtrid), one.label || '-', one.timing ? ms(one.timing.apply_us) : '-', waitsFor(one)],
@@ -220,7 +219,7 @@ function showTransactions(seen) {
   );
   fillTable(
     'aborted',
-    [gtrid, label, { title: 'Why' }, number('Ended')],
+    [gtrid, label, { title: 'Cause' }, number('Ended')],
     past(seen.past && seen.past.aborted).slice(0, 20).map((one) => ({
       key: one.gtrid,
       cells: [linkTo(one.gtrid), one.label || '-', whyAborted(one.abort), ago(one)],
@@ -248,12 +247,12 @@ function showOne(seen) {
   if (one) {
     facts.push(['state', words(one.state)], ['outcome', words(one.outcome)]);
     if (one.label) facts.push(['label', one.label]);
-    if (one.client_key) facts.push(['client key', one.client_key]);
-    if (one.abort) facts.push(['why', whyAborted(one.abort)]);
-    if (waitsFor(one)) facts.push(['waits for', waitsFor(one)]);
-    if (!one.timing) facts.push(['time', 'no node remembers where its time went']);
+    if (one.client_key) facts.push(['idempotency key', one.client_key]);
+    if (one.abort) facts.push(['cause', whyAborted(one.abort)]);
+    if (waitsFor(one)) facts.push(['waiting for', waitsFor(one)]);
+    if (!one.timing) facts.push(['timing', 'not available']);
   } else {
-    facts.push(['problem', seen.not_shown ? seen.not_shown.message : 'no leader can be asked']);
+    facts.push(['problem', seen.not_shown ? seen.not_shown.message : 'no leader is reachable']);
   }
   fillFacts('one-facts', facts);
   const timed = Boolean(one && one.timing);
@@ -280,7 +279,7 @@ function refusalsOf(resource, aborted) {
   if (!mine.length) return '-';
   const { abort, timing } = mine[0];
   const what = [abort.database_code, abort.message].filter(Boolean).join(' ') || words(abort.cause);
-  return `${mine.length} of the last aborts; ${duration(timing.ended_ms)} ago: ${what}`;
+  return `${mine.length} of the recent aborts; ${duration(timing.ended_ms)} ago: ${what}`;
 }
 
 function stateOf(resource, { findings, counts_known: known }) {
@@ -294,7 +293,7 @@ function showDatabases(seen) {
   const aborted = (seen.past && seen.past.aborted) || [];
   fillTable(
     'resources',
-    [{ title: 'Database' }, { title: 'State', kind: 'wide' }, { title: 'Kind', kind: 'wide' }, { title: 'Agents', kind: 'number' }, { title: 'In doubt', kind: 'number' }, { title: 'Refused' }],
+    [{ title: 'Database' }, { title: 'State', kind: 'wide' }, { title: 'Kind', kind: 'wide' }, { title: 'Agents', kind: 'number' }, { title: 'In doubt', kind: 'number' }, { title: 'Aborts' }],
     status.resources.map((one) => ({
       key: one.name,
       cells: [
@@ -306,14 +305,14 @@ function showDatabases(seen) {
         refusalsOf(one.name, aborted),
       ],
     })),
-    !seen.leader ? unknown : 'No agent has said what it serves.',
+    !seen.leader ? unknown : 'No database is registered.',
   );
   fillTable(
     'agents',
-    [{ title: 'Agent' }, { title: 'Serves' }, { title: 'Connected' }, { title: 'Version', kind: 'wide' }, { title: 'From', kind: 'wide' }],
+    [{ title: 'Agent' }, { title: 'Databases' }, { title: 'Connected' }, { title: 'Version', kind: 'wide' }, { title: 'Address', kind: 'wide' }],
     (seen.leader ? [...agentsSeen.values()] : []).map(({ agent, at }) => {
       const gone = isGone(status, agent.agent_id);
-      const since = gone ? { text: `gone since ${time(at)}`, kind: 'bad' } : `for ${duration(agent.connected_ms)}${agent.drained ? ', drained' : ''}`;
+      const since = gone ? { text: `disconnected since ${time(at)}`, kind: 'bad' } : `for ${duration(agent.connected_ms)}${agent.drained ? ', drained' : ''}`;
       return {
         key: agent.agent_id,
         cells: [agent.agent_id, agent.resources.join(', '), since, agent.version, agent.peer],
@@ -328,19 +327,19 @@ function showMembers(seen) {
   const byLeader = Boolean(seen.leader);
   fillTable(
     'members',
-    [{ title: 'Node' }, { title: 'Role' }, { title: 'State' }, { title: 'Behind', kind: 'number' }, { title: 'Address', kind: 'wide' }],
+    [{ title: 'Node' }, { title: 'Role' }, { title: 'State' }, { title: 'Lag', kind: 'number' }, { title: 'Address', kind: 'wide' }],
     members.map((one) => {
       const standby = !one.leader && !one.peer_address;
-      const state = !byLeader ? (one.leader ? { text: 'does not answer', kind: 'bad' } : 'not known')
-        : one.reachable || one.leader ? 'up' : { text: 'silent', kind: 'bad' };
+      const state = !byLeader ? (one.leader ? { text: 'unreachable', kind: 'bad' } : 'unknown')
+        : one.reachable || one.leader ? 'up' : { text: 'unreachable', kind: 'bad' };
       const behind = byLeader && !standby ? Math.max(last - one.match_index, 0) : '-';
       const role = one.leader ? 'leader' : standby ? 'standby' : one.voter ? 'voter' : 'learner';
       return { key: String(one.id), cells: [one.id, role, state, behind, one.address || '-'] };
     }),
-    'Not known.',
+    'Unknown.',
   );
   const fsync = history.distribution('assent_log_fsync_seconds', {}, phaseSpan);
-  const disk = fsync.count ? `; a forced write takes ${duration(fsync.quantile(0.5) * 1000)}, 99 of 100 less than ${duration(fsync.quantile(0.99) * 1000)}` : '';
+  const disk = fsync.count ? `; fsync latency: p50 ${duration(fsync.quantile(0.5) * 1000)}, p99 ${duration(fsync.quantile(0.99) * 1000)}` : '';
   say('log', `Term ${term}, ${last} entries in the log${disk}.`);
 }
 
@@ -352,7 +351,7 @@ function show(seen) {
   showState(seen);
   if (seen.node) {
     say('cluster', seen.node.cluster);
-    say('fresh', `As node ${seen.node.node} saw it at ${time(new Date())}, version ${seen.node.version}.`);
+    say('fresh', `Updated from node ${seen.node.node} at ${time(new Date())}, version ${seen.node.version}.`);
   }
   if (seen.leader) {
     noteAgents(seen.leader);
@@ -371,9 +370,9 @@ function show(seen) {
 
 function showSilence() {
   document.body.classList.add('stale');
-  const other = leaderPage && leaderPage !== location.host ? ` The leader has this page at ${leaderPage}.` : '';
+  const other = leaderPage && leaderPage !== location.host ? ` The leader's console is at ${leaderPage}.` : '';
   fillList('state', [
-    { text: `This coordinator does not answer: open the page of another node.${other}`, kind: 'error' },
+    { text: `This coordinator is not responding: open the console of another node.${other}`, kind: 'error' },
   ]);
   document.title = '✖ Assent';
   showFigures({ health: { counts_known: false } });

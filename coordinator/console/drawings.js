@@ -58,10 +58,10 @@ export function drawChart(place, lines, { spanMs, show }) {
 export function sayMoment(moment, branch) {
   return {
     REGISTERED: `${branch} registered`,
-    COMMIT: 'Commit came',
+    COMMIT: 'Commit received',
     PREPARE: `${branch} asked to prepare`,
     VOTE: `${branch} voted`,
-    PROPOSED: 'every vote is in',
+    PROPOSED: 'all votes received',
     DECIDED: 'decided',
     CONFIRMED: `${branch} confirmed`,
   }[moment.kind] || `${branch} ${moment.kind}`;
@@ -99,7 +99,7 @@ export function drawTimeline(place, transaction) {
     .filter(([, us]) => us > 0)
     .map(([name, us]) => `${name} ${duration(us / 1000)}`)
     .join(', ');
-  const { svg, width } = begin(place, tall, `Time of the transaction: ${said}`);
+  const { svg, width } = begin(place, tall, `Transaction timeline: ${said}`);
   const { x, cut, bend, whole } = makeScale(timing, width - 2);
 
   const bar = (row, kind, from, to, title, thin = false) => {

@@ -1,5 +1,4 @@
-// Rates and latencies from counters: what a coordinator has counted since its start, seen again and
-// again.
+// Rates and latencies computed from successive samples of a coordinator's metrics.
 
 /**
  * @typedef {{name: string, labels: Object<string, string>, value: number}} Series

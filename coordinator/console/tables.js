@@ -1,5 +1,5 @@
-// Tables and lists that are filled anew each second: what is there already stays, with its focus and
-// its selection. All text goes into the page as text.
+// Tables and lists that are updated in place, which preserves focus and selection.
+// Text is never interpreted as HTML.
 
 /**
  * @typedef {{text: string, href?: string, kind?: string, lead?: string}} Cell `kind` is a class of

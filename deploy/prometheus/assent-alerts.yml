@@ -1,10 +1,9 @@
-# What is worth waking somebody for (severity: critical), and what is worth a look today (warning).
-# Each links to what to do, in docs/operations/runbook.md: put the address of your copy in front, such as
+# Severity critical should page an operator; warning needs attention the same day.
+# Each alert links to the runbook. Point the links at your copy, for example:
 #   sed -i 's|docs/operations/runbook.md|https://wiki.example.org/assent/runbook.md|' assent-alerts.yml
 #
-# The rules find the programs by the jobs `assentd` and `assent-agent`, and tell clusters apart by
-# the label `cluster` of their targets, as prometheus.yml beside this file has them. They compare
-# what there is with what Prometheus was told to scrape, since a dead program shows nothing at all.
+# The rules use the jobs `assentd` and `assent-agent` and the target label `cluster`, as defined in
+# prometheus.yml. A dead process exports no metrics, so they detect it from the list of targets.
 #
 # assent_health_findings is what `assentctl status` shows (docs/operations/health.md). Only leaders report most
 # findings, so max_over_time keeps an alert firing through an election.
@@ -18,21 +17,21 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "No coordinator of cluster '{{ $labels.cluster }}' serves; no transaction can begin or commit."
+          summary: "Cluster '{{ $labels.cluster }}' has no leader; no transaction can begin or commit."
           runbook_url: docs/operations/runbook.md#nobody-can-commit
 
       - alert: AssentEtcdWithoutSpace
         expr: max by (cluster) (assent_etcd_no_space) == 1
         labels: {severity: critical}
         annotations:
-          summary: etcd has raised NOSPACE; no transaction can be decided until it has room and is disarmed.
+          summary: etcd has raised NOSPACE; no transaction can commit until space is freed and the alarm is disarmed.
           runbook_url: docs/operations/runbook.md#nobody-can-commit
 
       - alert: AssentEtcdAlarm
         expr: max by (cluster, alarm) (assent_etcd_alarm{alarm!="NOSPACE"}) == 1
         labels: {severity: critical}
         annotations:
-          summary: "etcd has raised {{ $labels.alarm }}; no transaction can be decided until it is mended and disarmed."
+          summary: "etcd has raised {{ $labels.alarm }}; no transaction can commit until the cause is fixed and the alarm is disarmed."
           runbook_url: docs/operations/runbook.md#nobody-can-commit
 
       - alert: AssentTargetDown
@@ -43,7 +42,7 @@ groups:
           summary: "{{ $labels.job }} at {{ $labels.instance }} is down, or can't be scraped."
           runbook_url: docs/operations/runbook.md#a-node-is-gone
 
-      # Of the leader alone. A group of one or two has nobody to spare on its best day.
+      # Evaluated on the leader. Silent for a complete group of one or two, which never has a spare.
       - alert: AssentNoNodeToSpare
         expr: >
           (assent_voters_reachable < assent_voters)
@@ -52,7 +51,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Only {{ $value }} voters of cluster '{{ $labels.cluster }}' answer; without one more nobody can commit."
+          summary: "Only {{ $value }} voters of cluster '{{ $labels.cluster }}' are reachable; one more failure loses the quorum."
           runbook_url: docs/operations/runbook.md#a-node-is-gone
 
       - alert: AssentEtcdServerDown
@@ -60,7 +59,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The server {{ $labels.server }} of etcd answers no coordinator."
+          summary: "The etcd member {{ $labels.server }} is unavailable to all coordinators."
           runbook_url: docs/operations/runbook.md#a-node-is-gone
 
       # Fires until the resource is removed from the catalog. The second part covers elections, and
@@ -74,23 +73,23 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No agent of {{ $labels.resource }} is linked to a coordinator; its branches wait, with their locks."
-          runbook_url: docs/operations/runbook.md#an-agent-is-away
+          summary: "No agent of {{ $labels.resource }} is connected to a coordinator; its branches wait and hold their locks."
+          runbook_url: docs/operations/runbook.md#an-agent-is-disconnected
 
       - alert: AssentAgentWithoutLeader
         expr: assent_agent_linked_to_leader == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The agent at {{ $labels.instance }} has no link to a coordinator that leads; its branches wait."
-          runbook_url: docs/operations/runbook.md#an-agent-is-away
+          summary: "The agent at {{ $labels.instance }} is not connected to a leader; its branches wait."
+          runbook_url: docs/operations/runbook.md#an-agent-is-disconnected
 
       - alert: AssentResourceNotServed
         expr: assent_agent_resource_served == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.resource }} takes no new branches; /healthz of its agent has the reason."
+          summary: "{{ $labels.resource }} refuses new branches; its agent's /healthz gives the reason."
           runbook_url: docs/operations/runbook.md#a-database-is-not-served
 
       - alert: AssentBranchesInDoubt
@@ -105,15 +104,15 @@ groups:
         expr: max by (cluster) (max_over_time(assent_heuristic_transactions[1m])) > 0
         labels: {severity: critical}
         annotations:
-          summary: Databases may disagree about a transaction; a person must compare them.
+          summary: Databases may disagree about a transaction; an operator must compare them.
           runbook_url: docs/operations/runbook.md#databases-disagree
 
-      # Ends when the agent is started again: nothing else tells that a person has seen to it.
+      # Fires until the agent restarts, because a manual repair can't be detected.
       - alert: AssentCommitsMissing
         expr: assent_agent_committed_branches_missing_total > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.resource }} has lost {{ $value }} branches of committed transactions; a person must make their changes again."
+          summary: "{{ $labels.resource }} has lost {{ $value }} branches of committed transactions; an operator must reapply their changes."
           runbook_url: docs/operations/runbook.md#a-database-has-lost-commits
 
       - alert: AssentGroupWithoutLeader
@@ -121,7 +120,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "A coordinator of cluster '{{ $labels.cluster }}' knows no leader for one of its groups."
+          summary: "A coordinator of cluster '{{ $labels.cluster }}' has no leader for one of its groups."
           runbook_url: docs/operations/runbook.md#nobody-can-commit
 
       - alert: AssentNodeDown
@@ -129,7 +128,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Node {{ $labels.subject }} does not answer its leader."
+          summary: "Node {{ $labels.subject }} is unreachable from the leader."
           runbook_url: docs/operations/runbook.md#a-node-is-gone
 
       - alert: AssentResourceProblem
@@ -137,7 +136,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "An agent reports a problem with {{ $labels.subject }}; assentctl status has the reason."
+          summary: "An agent reports a problem with {{ $labels.subject }}; assentctl status gives the reason."
           runbook_url: docs/operations/runbook.md#a-database-is-not-served
 
       - alert: AssentBranchUndecided
@@ -185,7 +184,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: One commit in a hundred takes more than a second.
+          summary: The p99 commit latency exceeds 1 second.
           runbook_url: docs/operations/runbook.md#a-commit-is-slow
 
       - alert: AssentFsyncSlow
@@ -193,10 +192,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to force a write; every commit waits for it."
+          summary: "The p99 fsync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}; this delays commits."
           runbook_url: docs/operations/runbook.md#a-commit-is-slow
 
-      # One in ten fails by itself, or every second one is given up by its service.
+      # Over 10% abort, excluding client rollbacks, or over 50% including them.
       - alert: AssentAbortsRising
         expr: >
           sum by (cluster) (rate(assent_transactions_aborted_total{cause!="client_rollback"}[5m]))
@@ -209,7 +208,7 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the transactions of cluster '{{ $labels.cluster }}' are rolled back."
           runbook_url: docs/operations/runbook.md#many-transactions-are-rolled-back
 
-      # A trend needs half an hour to be one.
+      # The prediction requires 30 minutes of samples.
       - alert: AssentDiskFilling
         expr: >
           assent_data_dir_free_bytes / assent_data_dir_size_bytes < 0.1
@@ -219,22 +218,22 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The disk under data_dir of {{ $labels.instance }} is nearly full, or will be within four hours."
+          summary: "The data_dir disk of {{ $labels.instance }} is nearly full, or will be within four hours."
           runbook_url: docs/operations/runbook.md#a-disk-is-full
 
       - alert: AssentCertificateEnding
         expr: assent_certificate_end_timestamp_seconds - time() < 14 * 24 * 3600
         labels: {severity: warning}
         annotations:
-          summary: "The certificate in {{ $labels.file }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
-          runbook_url: docs/operations/runbook.md#a-certificate-ends
+          summary: "The certificate in {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
+          runbook_url: docs/operations/runbook.md#a-certificate-is-expiring
 
       - alert: AssentSessionsUsedUp
         expr: assent_agent_sessions_in_use / assent_agent_sessions_max > 0.9
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Nearly all sessions of {{ $labels.resource }} are in use; then no branch can be opened."
+          summary: "Nearly all sessions of {{ $labels.resource }} are in use; at the limit, no branch can be opened."
           runbook_url: docs/operations/runbook.md#a-limit-is-near
 
       - alert: AssentPreparedSlotsUsedUp
@@ -242,7 +241,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.resource }} has {{ $value }} prepared branches and little room for more; then none can commit."
+          summary: "{{ $labels.resource }} has {{ $value }} prepared branches, over 80% of its limit; at the limit, commits fail."
           runbook_url: docs/operations/runbook.md#a-limit-is-near
 
       - alert: AssentOpenFilesUsedUp
@@ -250,5 +249,5 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }} at {{ $labels.instance }} may soon open no more files and connections."
+          summary: "{{ $labels.job }} at {{ $labels.instance }} uses over 80% of its file descriptor limit."
           runbook_url: docs/operations/runbook.md#a-limit-is-near

@@ -1,11 +1,11 @@
-# A scrape configuration for Prometheus on the same machine as the programs: their pages stay on
-# loopback unless http_listen says otherwise. With certificates configured, they are HTTPS: then add
+# Scrape configuration for a Prometheus on the same host as Assent: http_listen defaults to loopback.
+# If certificates are configured, the endpoints use HTTPS. In that case add to each job:
 #   scheme: https
 #   tls_config: {ca_file: ..., cert_file: ..., key_file: ...}
 #
-# List every node and every agent that ought to run, also while one is away: the alerts see by that
-# list what is missing. The jobs keep these names, and the targets of one cluster share the label
-# `cluster`: alerts and dashboards go by both.
+# List every node and agent, even while it is down: the alerts detect missing ones from this list.
+# Keep the job names, and give all targets of a cluster the same `cluster` label. Alerts and
+# dashboards depend on both.
 global:
   scrape_interval: 15s
 

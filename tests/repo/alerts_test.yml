@@ -1,11 +1,11 @@
-# Each alert of deploy/prometheus, silent first and firing then, in Prometheus' own test format:
+# Each alert of deploy/prometheus, first silent and then firing, in Prometheus' own test format:
 #   promtool test rules tests/repo/alerts_test.yml
 # `0x20 1x100` is 0 for 20 samples more, then 1 for 100 more; `_` is no sample: a dead program shows
 # none. A sample comes every 30 s, so `_x40 0x60` begins at minute 20.
 rule_files: [../../deploy/prometheus/assent-alerts.yml]
 evaluation_interval: 30s
 tests:
-  - name: a cluster that works, seen by all rules for an hour
+  - name: a healthy cluster fires no alert for an hour
     interval: 30s
     input_series:
       - {series: 'up{job="assentd", cluster="a", instance="1"}', values: '1x120'}
@@ -49,7 +49,7 @@ tests:
       - {eval_time: 5m, expr: 'count(ALERTS) or vector(0)', exp_samples: [{value: 0}]}
       - {eval_time: 59m, expr: 'count(ALERTS) or vector(0)', exp_samples: [{value: 0}]}
 
-  - name: nobody leads cluster a, and a leader of cluster b doesn't hide it
+  - name: cluster a has no leader, and a leader of cluster b doesn't hide it
     interval: 30s
     input_series:
       - {series: 'up{job="assentd", cluster="a", instance="1"}', values: '1x20 0x40'}
@@ -72,7 +72,7 @@ tests:
       - {eval_time: 10m, expr: 'count(ALERTS{alertname="AssentNobodyLeads", alertstate="firing"})', exp_samples: []}
       - {eval_time: 25m, expr: 'count(ALERTS{alertname="AssentNobodyLeads", alertstate="firing"})', exp_samples: [{value: 1}]}
 
-  - name: Prometheus was told of no coordinator, or by another name of the job
+  - name: the assentd job is missing or misnamed
     interval: 30s
     input_series: [{series: 'up{job="something"}', values: '1x60'}]
     promql_expr_test:
@@ -99,7 +99,7 @@ tests:
       - {eval_time: 10m, expr: 'count(ALERTS{alertname="AssentTargetDown"})', exp_samples: []}
       - {eval_time: 15m, expr: 'count(ALERTS{alertname="AssentTargetDown", alertstate="firing"})', exp_samples: [{value: 1}]}
 
-  - name: one of three voters is gone; one of five may be
+  - name: losing one of three voters fires; one of five does not
     interval: 30s
     input_series:
       - {series: 'assent_leader{cluster="a", instance="1"}', values: '1x60'}
@@ -117,7 +117,7 @@ tests:
         expr: 'count by (cluster) (ALERTS{alertname="AssentNoNodeToSpare", alertstate="firing"})'
         exp_samples: [{labels: '{cluster="a"}', value: 1}]
 
-  - name: a server of etcd answers nobody
+  - name: an etcd member is unreachable
     interval: 30s
     input_series:
       - {series: 'assent_etcd_server_up{cluster="a", instance="1", server="x:2379"}', values: '1x20 0x40'}
@@ -173,7 +173,7 @@ tests:
       - {eval_time: 11m, expr: 'count(ALERTS{alertname="AssentCommitsMissing", alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 25m, expr: 'count(ALERTS{alertname="AssentCommitsMissing"})', exp_samples: []}
 
-  - name: commits and forced writes become slow
+  - name: commits and fsyncs become slow
     interval: 30s
     input_series:
       - {series: 'assent_commit_seconds_bucket{cluster="a", instance="1", le="1"}', values: '0+1000x20 20000+900x80'}
@@ -187,7 +187,7 @@ tests:
       - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentCommitSlow", alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 30m, expr: 'count(ALERTS{alertname="AssentFsyncSlow", alertstate="firing"})', exp_samples: [{value: 1}]}
 
-  - name: aborts rise, in cluster a by themselves and in cluster b by services that give up
+  - name: aborts rise, in cluster a from failures and in cluster b from client rollbacks
     interval: 30s
     input_series:
       - {series: 'assent_transactions_total{cluster="a", outcome="committed"}', values: '0+1000x100'}
@@ -219,7 +219,7 @@ tests:
         expr: 'count by (instance) (ALERTS{alertname="AssentDiskFilling", alertstate="firing"})'
         exp_samples: [{labels: '{instance="full"}', value: 1}, {labels: '{instance="fills"}', value: 1}]
 
-  - name: a certificate ends 14 days and 20 minutes after the start
+  - name: a certificate expires 14 days and 20 minutes after the start
     interval: 30s
     input_series:
       - {series: 'assent_certificate_end_timestamp_seconds{instance="1", file="tls_cert_file"}', values: '1210800x100'}
@@ -228,7 +228,7 @@ tests:
       - {eval_time: 19m, expr: 'count(ALERTS{alertname="AssentCertificateEnding"})', exp_samples: []}
       - {eval_time: 21m, expr: 'count(ALERTS{alertname="AssentCertificateEnding", alertstate="firing", file="tls_cert_file"})', exp_samples: [{value: 1}]}
 
-  - name: limits are near; where none is known, none is
+  - name: limits are near; an unknown limit fires no alert
     interval: 30s
     input_series:
       - {series: 'assent_agent_sessions_in_use{instance="4", resource="pg"}', values: '10x20 62x40'}

@@ -23,8 +23,7 @@ std::vector<std::string> WithEtcd(std::vector<std::string> reasons,
 
 void Expose(const txlog::EtcdHealth& health, metrics::Page& page) {
   auto up = page.Gauges("assent_etcd_server_up",
-                        "1: this member of etcd answered when it was asked last, and knew a "
-                        "leader of etcd.");
+                        "1 if this etcd member answered the last check and had a leader.");
   for (const auto& one : health.servers) {
     up.Series({{"server", one.address}}, one.answers && one.knows_leader ? 1 : 0);
   }
@@ -35,18 +34,17 @@ void Expose(const txlog::EtcdHealth& health, metrics::Page& page) {
     }
   }
   auto alarm =
-      page.Gauges("assent_etcd_alarm", "1: etcd has raised this alarm, and takes no write.");
+      page.Gauges("assent_etcd_alarm", "1 if this etcd alarm is active and blocks writes.");
   std::set<std::string> raised = health.alarms();
   for (const char* known : {txlog::etcd::kNoSpaceAlarm, txlog::etcd::kCorruptAlarm}) {
     alarm.Series({{"alarm", known}}, static_cast<double>(raised.erase(known)));
   }
   for (const std::string& other : raised) alarm.Series({{"alarm", other}}, 1);
-  page.Gauges("assent_etcd_no_space", "1: etcd has raised the alarm NOSPACE, and takes no write.")
+  page.Gauges("assent_etcd_no_space", "1 if etcd's NOSPACE alarm is active and blocks writes.")
       .Series({}, health.no_space() ? 1 : 0);
-  page.Gauges("assent_etcd_trouble", "1: something in etcd keeps this node from its log.")
+  page.Gauges("assent_etcd_trouble", "1 if an etcd problem blocks access to the log.")
       .Series({}, health.trouble.empty() ? 0 : 1);
-  page.Gauges("assent_etcd_lease_left_seconds",
-              "How long this node may still lead if etcd is not heard again.")
+  page.Gauges("assent_etcd_lease_left_seconds", "Time until this node's leadership lease expires.")
       .Series({}, std::chrono::duration<double>(health.lease_left).count());
 }
 
@@ -66,7 +64,7 @@ void Fill(const txlog::EtcdHealth& from, v1::LogStatus* to) {
     server.set_address(one.address);
     server.set_up(one.answers && one.knows_leader);
     server.set_problem(one.answers && !one.knows_leader && one.problem.empty()
-                           ? "it knows no leader of etcd"
+                           ? "it has no etcd leader"
                            : one.problem);
     server.set_version(one.version);
     server.set_database_bytes(one.database_bytes);

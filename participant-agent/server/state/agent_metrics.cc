@@ -78,7 +78,7 @@ AgentMetrics::AgentMetrics(const std::vector<std::string>& resources, size_t ses
     : sessions_max_(sessions_max) {
   for (const std::string& name : resources) {
     auto metrics = std::make_unique<ResourceMetrics>();
-    metrics->SetWhyNot("resource " + name + " has not been looked at yet");
+    metrics->SetWhyNot("resource " + name + " has not been checked yet");
     resources_.emplace(name, std::move(metrics));
   }
 }
@@ -110,29 +110,29 @@ void AgentMetrics::SetVotes(const VoterSeats& seats) {
 }
 
 void AgentMetrics::Expose(metrics::Page& page) const {
-  page.Gauges("assent_build_info", "1; the label tells the version that runs.")
+  page.Gauges("assent_build_info", "Always 1; the label is the running version.")
       .Series({{"version", std::string(Version())}}, 1);
   page.Gauges("assent_agent_linked_to_leader",
-              "1: a coordinator that leads is linked; without one no branch can be opened or end.")
+              "1 if the agent is connected to a coordinator leader.")
       .Series({}, linked_to_leader);
   {
-    auto links = page.Gauges("assent_agent_link_up", "1: this coordinator has welcomed the agent.");
+    auto links =
+        page.Gauges("assent_agent_link_up", "1 if this coordinator has accepted the agent.");
     MutexLock lock(mutex_);
     for (const auto& [target, up] : links_) links.Series({{"coordinator", target}}, up ? 1 : 0);
   }
-  auto served = page.Gauges("assent_agent_resource_served", "1: new branches can be opened.");
-  auto branches = page.Gauges("assent_agent_branches",
-                              "Branches in the agent's hands; prepared: until they are finished.");
+  auto served = page.Gauges("assent_agent_resource_served", "1 if new branches can be opened.");
+  auto branches =
+      page.Gauges("assent_agent_branches", "Unfinished branches at this agent, by state.");
   auto listed = page.Gauges("assent_agent_listed_branches",
-                            "Prepared branches of this cluster that the database showed last.");
+                            "Prepared branches of this cluster in the database's last listing.");
   auto slots = page.Gauges("assent_agent_prepared_max",
-                           "Prepared branches that the database server has room for; 0: no limit "
-                           "is known.");
-  auto in_use = page.Gauges("assent_agent_sessions_in_use", "Sessions that branches hold.");
-  auto most = page.Gauges("assent_agent_sessions_max", "The most that branches may hold.");
+                           "The database server's limit on prepared branches; 0 if none is known.");
+  auto in_use = page.Gauges("assent_agent_sessions_in_use", "Sessions held by branches.");
+  auto most = page.Gauges("assent_agent_sessions_max", "Limit on sessions held by branches.");
   auto missing = page.Counters("assent_agent_committed_branches_missing_total",
                                "Committed branches that the database was found to have lost.");
-  auto queues = page.Gauges("assent_queue_depth", "What waits in a queue of this process.");
+  auto queues = page.Gauges("assent_queue_depth", "Items waiting in an internal queue.");
   int64_t finishes = 0;
   for (const auto& [name, resource] : resources_) {
     served.Series({{"resource", name}}, resource->served_);
@@ -147,37 +147,31 @@ void AgentMetrics::Expose(metrics::Page& page) const {
   }
   queues.Series({{"queue", "finish"}}, static_cast<double>(finishes));
   ExposeVerbs(page);
-  page.Counters("assent_agent_journal_forced_writes_total",
-                "Times that the journal was forced to disk: at start, at a pin, when it is "
-                "compacted, and for "
-                "votes in three-phase commits.")
+  page.Counters("assent_agent_journal_forced_writes_total", "Journal fsyncs.")
       .Series({}, journal_forced_);
-  page.Counters("assent_agent_journal_words_total", "Words appended to the journal, unforced.")
+  page.Counters("assent_agent_journal_words_total", "Journal entries appended without fsync.")
       .Series({{"kind", "will"}}, journal_wills_)
       .Series({{"kind", "done"}}, journal_dones_)
       .Series({{"kind", "forget"}}, journal_forgets_);
   page.Gauges("assent_agent_journal_branches",
-              "Branches of which the journal keeps a word until the group has ended them.")
+              "Branches kept in the journal until their transactions end.")
       .Series({}, journal_remembered_);
   page.Gauges("assent_agent_three_phase_votes",
-              "Votes in three-phase commits that this agent keeps until the group has ended them.")
+              "Three-phase commit votes kept until their transactions end.")
       .Series({}, votes_);
   page.Counters("assent_agent_three_phase_ballots_total",
-                "Times that this agent, without a coordinator, asked the voters of a three-phase "
-                "commit.")
+                "Three-phase commit ballots started by this agent without a coordinator.")
       .Series({}, ballots_);
   page.Counters("assent_agent_three_phase_ended_total",
-                "Three-phase commits that this agent brought to their outcome without a "
-                "coordinator.")
+                "Three-phase commits decided by this agent without a coordinator.")
       .Series({{"outcome", "committed"}}, ended_committed_)
       .Series({{"outcome", "aborted"}}, ended_aborted_);
 }
 
 // A verb has few of the answers, so those that never came are left out; `done` always stands.
 void AgentMetrics::ExposeVerbs(metrics::Page& page) const {
-  auto verbs = page.Counters("assent_agent_verbs_total",
-                             "What the database was asked to do, and the class of its answer.");
-  auto seconds = page.Histograms("assent_agent_verb_seconds", "How long the database took.");
+  auto verbs = page.Counters("assent_agent_verbs_total", "Database operations, by result class.");
+  auto seconds = page.Histograms("assent_agent_verb_seconds", "Latency of database operations.");
   for (const auto& [name, resource] : resources_) {
     for (size_t v = 0; v < kVerbs; ++v) {
       const ResourceMetrics::OfVerb& counts = resource->verbs_[v];
@@ -195,7 +189,7 @@ void AgentMetrics::ExposeVerbs(metrics::Page& page) const {
 
 std::vector<std::string> AgentMetrics::WhyNotServing() const {
   std::vector<std::string> reasons;
-  if (linked_to_leader.value() == 0) reasons.push_back("no link to a coordinator that leads");
+  if (linked_to_leader.value() == 0) reasons.push_back("not connected to a coordinator leader");
   for (const auto& [name, resource] : resources_) {
     if (std::string why = resource->WhyNot(); !why.empty()) reasons.push_back(std::move(why));
   }

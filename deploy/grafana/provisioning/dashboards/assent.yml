@@ -1,4 +1,4 @@
-# For /etc/grafana/provisioning/dashboards: shows the dashboards that lie in `path`.
+# For /etc/grafana/provisioning/dashboards: loads the dashboards in `path`.
 apiVersion: 1
 providers:
   - name: Assent

@@ -1,4 +1,4 @@
-# For /etc/grafana/provisioning/datasources. Not needed where Grafana knows your Prometheus already.
+# For /etc/grafana/provisioning/datasources. Not needed if Grafana has a Prometheus data source.
 apiVersion: 1
 datasources:
   - name: Prometheus
