@@ -40,9 +40,9 @@ template <typename Call, typename... Arguments>
 Status Caught(std::string* told, Call& call, const Arguments&... arguments) {
   using Answer = std::invoke_result_t<Call&, const Arguments&...>;
   static_assert(std::is_void_v<Answer> || std::is_same_v<Answer, Status> || kTells<Answer>,
-                "return nothing and throw on failure, or return a Status, or the first field of "
-                "the answer. (A bool is refused: Connector/C++'s execute answers false where all "
-                "went well.)");
+                "the callback must return void (and throw on failure), a Status, or the first "
+                "field of the result. bool is not accepted: Connector/C++'s execute can return "
+                "false on success.");
   try {
     if constexpr (std::is_void_v<Answer>) {
       call(arguments...);
@@ -61,7 +61,7 @@ Status Caught(std::string* told, Call& call, const Arguments&... arguments) {
   } catch (const std::exception& error) {
     return {Code::kUnknown, error.what()};
   } catch (...) {
-    return {Code::kUnknown, "the driver threw what is no std::exception"};
+    return {Code::kUnknown, "the driver threw a non-standard exception"};
   }
 }
 

@@ -9,7 +9,7 @@ namespace assent::client {
 Result<ResultSet> Client::Ask(const std::string& sql, const AskOptions& options) {
   if (options.limit.count() <= 0 || options.limit > std::chrono::minutes(10)) {
     return InvalidArgument("limit is " + std::to_string(options.limit.count()) +
-                           " ms; give 1 ms to 10 minutes");
+                           " ms; it must be from 1 ms to 10 minutes");
   }
   if (Status text = internal::CheckUtf8({{"sql", sql}, {"reduce", options.reduce}}); !text.ok())
     return text;

@@ -36,7 +36,7 @@ Status CheckName(const char* name, const std::string& value) {
 Status CheckBegin(const BeginOptions& options) {
   if (options.timeout < milliseconds(0) || options.timeout > kTimeoutMax) {
     return InvalidArgument("timeout is " + std::to_string(options.timeout.count()) +
-                           " ms; give 0 for the default, or at most 1 h");
+                           " ms; it must be 0 (the default) to 1 h");
   }
   if (Status status = CheckName("client_key", options.client_key); !status.ok()) return status;
   if (options.branches.size() > kPlannedBranchesMax) {
@@ -118,7 +118,7 @@ CommitResult GetOutcome(Coordinators& coordinators, const std::string& gtrid, mi
   if (result.unknown()) {
     result.why_unknown =
         failure.status.ok()
-            ? Unavailable("transaction " + gtrid + " is not decided yet; ask again, or use Resolve")
+            ? Unavailable("transaction " + gtrid + " is not decided yet; retry, or use Resolve")
             : failure.status;
   }
   return result;
@@ -169,8 +169,8 @@ Result<Transaction> Client::BeginWithCause(BeginOptions options, BranchCause* se
   if (asked.again) impl->ExpectNext({options, std::move(kind)});
   if (three_phase && !committed && reply.protocol() != v1::PROTOCOL_THREE_PHASE) {
     return FailedPrecondition(
-        "protocol is kThreePhase, which the coordinator that leads is too old for: upgrade it, or "
-        "begin with kTwoPhase");
+        "protocol is kThreePhase, but the coordinator is too old for it: upgrade the coordinator, "
+        "or use kTwoPhase");
   }
   if (committed || options.branches.empty()) return transaction;
   if (Status begun = TakeRegistered(options, std::move(reply), impl.get()); !begun.ok()) {

@@ -29,8 +29,8 @@ std::string_view NextField(std::string_view* rest) {
 
 Status NoContext(std::string_view text, const std::string& why) {
   return InvalidArgument("'" + std::string(text.substr(0, kContextBytesMax)) +
-                         "' is no transaction context: " + why +
-                         "; pass on what TransactionContext::ToString wrote, as it is");
+                         "' is not a valid transaction context: " + why +
+                         "; pass the result of TransactionContext::ToString unchanged");
 }
 
 }  // namespace
@@ -50,7 +50,7 @@ Result<TransactionContext> TransactionContext::Parse(std::string_view text) {
     auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), remaining);
     if (error != std::errc() || end != number.data() + number.size() || remaining < 0 ||
         remaining > kRemainingMax.count()) {
-      return NoContext(text, "'" + std::string(field) + "' is no time within a day");
+      return NoContext(text, "'" + std::string(field) + "' must be from 0 to 86400000");
     }
     return TransactionContext(std::string(gtrid), std::chrono::milliseconds(remaining));
   }

@@ -174,7 +174,7 @@ std::string CommitResult::ToString() const {
     if (!abort.message.empty()) text += ": " + abort.message;
   }
   if (outcome == Outcome::kUnknown && !why_unknown.ok()) text += ": " + why_unknown.ToString();
-  if (heuristic) text += " (heuristic outcome: an operator must look)";
+  if (heuristic) text += " (heuristic outcome: needs operator attention)";
   return text;
 }
 

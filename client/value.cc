@@ -12,7 +12,7 @@ Status OutOfRange(std::string message) { return {Code::kOutOfRange, std::move(me
 Status NoForm(const Value& value, std::string_view form) {
   if (value.is_null()) {
     return FailedPrecondition("the value is NULL, not " + std::string(form) +
-                              "; ask is_null() first");
+                              "; check is_null() first");
   }
   return OutOfRange("the value '" + value.ToString() + "' is not " + std::string(form));
 }

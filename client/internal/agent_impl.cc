@@ -37,8 +37,9 @@ std::shared_ptr<const AgentImpl::Grpc> AgentImpl::ByGrpc() {
 
 Status AgentImpl::CheckSize(const std::string& doing, size_t bytes) const {
   if (bytes <= kRequestBytesMax) return Ok();
-  return InvalidArgument(doing + ": a request of " + std::to_string(bytes) + " bytes: at most " +
-                         std::to_string(kRequestBytesMax) + " are allowed; send it in parts");
+  return InvalidArgument(doing + ": a request of " + std::to_string(bytes) +
+                         " bytes exceeds the limit of " + std::to_string(kRequestBytesMax) +
+                         "; send it in parts");
 }
 
 bool AgentImpl::TryAgain(const Failure& failure, Deadline deadline, Tries* tries) const {

@@ -52,8 +52,7 @@ std::optional<WorkError> BranchImpl::WhyNoWork() {
   if (auto error = WhyNotNow(*transaction_, resource_)) return error;
   if (!prepared_) return std::nullopt;
   return WorkError{.status = FailedPrecondition("branch " + gid_ +
-                                                " was prepared with its last work: it takes no "
-                                                "more"),
+                                                " is prepared and accepts no more statements"),
                    .resource = resource_};
 }
 
@@ -145,8 +144,7 @@ std::optional<WorkFailure> BranchImpl::ReadStream(const v1::ExecuteRequest& requ
   grpc::Status answer = reader->Finish();
   if (answer.ok()) {
     return Doomed(AbortCause::kBranchLost,
-                  Internal(doing + ": the agent ended the result in its middle; please report "
-                                   "this"));
+                  Internal(doing + ": the agent sent an incomplete result; please report this"));
   }
   Failure failure = ToFailure(answer, doing + " at agent " + agent_->options().endpoint);
   return Read(FailedCall{std::move(failure), /*unclear=*/begun}, milliseconds(0));

@@ -123,7 +123,7 @@ grpc::Status CallStream::CallByGrpc(v1::ClientCall call, v1::ClientAnswer* answe
   while (!me.answered) {
     if (steady_clock::now() >= deadline) {
       waiting_.erase(id);
-      me.status = {grpc::StatusCode::DEADLINE_EXCEEDED, "no answer in time"};
+      me.status = {grpc::StatusCode::DEADLINE_EXCEEDED, "timed out waiting for the response"};
       break;
     }
     if (polled_) {
@@ -259,10 +259,10 @@ void CallStream::Ended() {
   if (!worked_ && end_.error_code() == grpc::StatusCode::UNIMPLEMENTED) unknown_ = true;
   grpc::Status why = end_;
   if (silent_) {
-    why = {grpc::StatusCode::UNAVAILABLE, "the coordinator answers nothing any more"};
+    why = {grpc::StatusCode::UNAVAILABLE, "the coordinator stopped responding"};
     Redial();
   } else if (why.ok() || why.error_code() == grpc::StatusCode::CANCELLED) {
-    why = {grpc::StatusCode::UNAVAILABLE, "the coordinator ended the stream of calls"};
+    why = {grpc::StatusCode::UNAVAILABLE, "the coordinator closed the call stream"};
   }
   // What was not sent on a stream that had worked is for the next.
   const uint64_t lost = worked_ ? sent_ : last_id_;

@@ -35,7 +35,7 @@ constexpr milliseconds kTurn{250};
 Result<std::shared_ptr<Coordinators>> Coordinators::Make(ClientOptions options,
                                                          std::shared_ptr<ClientClock> clock) {
   if (options.endpoints.empty()) {
-    return InvalidArgument("endpoints is empty: give at least one coordinator as host:port");
+    return InvalidArgument("endpoints is empty: pass at least one coordinator as host:port");
   }
   if (options.endpoints.size() > kNodesMax) {
     return InvalidArgument("endpoints has " + std::to_string(options.endpoints.size()) +

@@ -250,7 +250,8 @@ grpc::Status Coordinators::Ask(const Node& node, Method<Request, Reply> method,
     }
   }
   if (method == nullptr) {
-    return {grpc::StatusCode::UNIMPLEMENTED, "this coordinator is older than the call: upgrade it"};
+    return {grpc::StatusCode::UNIMPLEMENTED,
+            "the coordinator is too old for this call: upgrade it"};
   }
   grpc::ClientContext context;
   context.set_deadline(GrpcDeadline(wait));
@@ -291,7 +292,7 @@ Failure Coordinators::Call(const char* verb, Method<Request, Reply> method, cons
     Failure failure;
     bool moved = false;
     if (answer.ok()) {
-      failure.status = Unavailable(doing + ": the outcome is not known yet; ask again");
+      failure.status = Unavailable(doing + ": the outcome is not known yet; retry the call");
     } else {
       failure = ToFailure(answer, doing);
       if (!patience.may_repeat(failure)) return failure;

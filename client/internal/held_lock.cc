@@ -29,16 +29,16 @@ Status GiveBack(Coordinators& coordinators, const v1::ReleaseLockRequest& reques
       .status;
 }
 
-std::string WhoHas(const v1::AcquireLockReply& reply) {
-  if (reply.holders().empty()) return "others were before us";
+std::string DescribeHolders(const v1::AcquireLockReply& reply) {
+  if (reply.holders().empty()) return "earlier requests were waiting for it";
   const v1::LockHolder& holder = reply.holders(0);
-  const std::string who = !holder.label().empty() ? "'" + holder.label() + "'"
-                          : !holder.owner().gtrid().empty()
-                              ? "transaction " + holder.owner().gtrid()
-                              : "client " + std::to_string(holder.owner().client());
+  const std::string name = !holder.label().empty() ? "'" + holder.label() + "'"
+                           : !holder.owner().gtrid().empty()
+                               ? "transaction " + holder.owner().gtrid()
+                               : "client " + std::to_string(holder.owner().client());
   const int others = reply.holders_size() - 1;
-  return who + (others == 0 ? "" : " and " + std::to_string(others) + " more") + " had it, token " +
-         std::to_string(holder.token());
+  return "it is held by " + name + (others == 0 ? "" : " and " + std::to_string(others) + " more") +
+         ", token " + std::to_string(holder.token());
 }
 
 }  // namespace
@@ -47,7 +47,7 @@ Result<v1::AcquireLockReply> AcquireLock(Coordinators& coordinators, const std::
                                          v1::LockOwner owner, const LockOptions& options) {
   if (options.wait < milliseconds(0) || options.wait > kWaitMax) {
     return InvalidArgument("wait is " + std::to_string(options.wait.count()) +
-                           " ms; give 0 not to wait, or at most 1 h");
+                           " ms; it must be 0 (no wait) to 1 h");
   }
   if (Status text = CheckUtf8({{"name", name}, {"label", options.label}}); !text.ok()) return text;
   v1::AcquireLockRequest request;
@@ -63,8 +63,8 @@ Result<v1::AcquireLockReply> AcquireLock(Coordinators& coordinators, const std::
       "AcquireLock", nullptr, request, &reply, {give_up_at, MayRepeat, options.wait}, Any);
   if (!failure.status.ok()) return failure.status;
   if (reply.token() != 0) return reply;
-  return AlreadyExists("lock '" + name + "' was not to be had within " +
-                       std::to_string(options.wait.count()) + " ms: " + WhoHas(reply));
+  return AlreadyExists("lock '" + name + "' was not available within " +
+                       std::to_string(options.wait.count()) + " ms: " + DescribeHolders(reply));
 }
 
 Result<std::unique_ptr<HeldLock>> HeldLock::Take(std::shared_ptr<Coordinators> coordinators,

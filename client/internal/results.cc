@@ -40,7 +40,7 @@ std::variant<std::vector<ResultSet>, WorkFailure> ReadResults(
   if (sets.size() == expected) return sets;
   return Doomed(
       AbortCause::kBranchLost,
-      Internal(doing + ": the agent answered " + std::to_string(sets.size()) + " results for " +
+      Internal(doing + ": the agent returned " + std::to_string(sets.size()) + " results for " +
                std::to_string(expected) + " statements; please report this"));
 }
 

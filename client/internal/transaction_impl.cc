@@ -62,15 +62,16 @@ Status TransactionImpl::TakesWork() {
   if (already_committed()) {
     return FailedPrecondition(
         "transaction " + gtrid_ +
-        " was committed before under this client key: there is nothing to do");
+        " has already committed with this client key: there is nothing to do");
   }
   if (ended_ && joined()) {
     return FailedPrecondition("the join in transaction " + gtrid_ +
-                              " has ended and takes no more work");
+                              " has ended and accepts no more work");
   }
   if (ended_) {
-    return FailedPrecondition("transaction " + gtrid_ +
-                              " takes no more work: Commit or Rollback was called; begin another");
+    return FailedPrecondition(
+        "transaction " + gtrid_ +
+        " accepts no more work: Commit or Rollback was called; begin another");
   }
   // A late join must not be told ABORTED about a transaction that may have committed.
   if (doom_ && (doom_->error.status.code() == Code::kDataLoss ||
@@ -214,8 +215,8 @@ std::optional<CommitResult> TransactionImpl::Settled() {
   if (joined()) {
     result.why_unknown = FailedPrecondition(
         "transaction " + gtrid_ +
-        " was joined: only who began it may end it; use RollbackOnly to make "
-        "sure that it is not committed, and Client::Resolve to learn of its end");
+        " was joined: only the client that began it can end it; use RollbackOnly to prevent the "
+        "commit, and Client::Resolve to get the outcome");
     return result;
   }
   return std::nullopt;

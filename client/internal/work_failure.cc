@@ -8,7 +8,7 @@ WorkFailure Harmless(Status status) { return {.error = {.status = std::move(stat
 
 WorkFailure Doomed(AbortCause as, const Status& status) {
   return {.error = {.status = Aborted(status.message() +
-                                      "; the transaction can only roll back now, begin anew"),
+                                      "; the transaction can only roll back now; begin a new one"),
                     .doomed = true},
           .as = as};
 }
@@ -17,9 +17,9 @@ WorkFailure Read(const FailedCall& call, milliseconds retry_for) {
   const Failure& failure = call.last;
   if (call.unclear || !failure.answered) {
     return Doomed(AbortCause::kAgentUnreachable,
-                  {Code::kAborted, failure.status.message() + " (no clear answer within " +
+                  {Code::kAborted, failure.status.message() + " (no definite reply within " +
                                        std::to_string(retry_for.count()) +
-                                       " ms; what was asked may or may not have been done)"});
+                                       " ms; the request may or may not have been executed)"});
   }
   switch (failure.status.code()) {
     case Code::kInvalidArgument:

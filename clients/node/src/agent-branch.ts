@@ -18,11 +18,11 @@ import {readFailure, readRefusal, type WorkFailure} from './work-failure.js';
 const ISOLATIONS = ['READ_COMMITTED', 'REPEATABLE_READ', 'SERIALIZABLE'] as const;
 export type Isolation = (typeof ISOLATIONS)[number];
 
-/** How the transaction works in one database. */
+/** Options of the transaction's branch in one database. */
 export interface BranchOptions {
   /** Unset: the database's default. */
   isolation?: Isolation;
-  /** Enforced by the database. It costs neither prepare nor commit. */
+  /** Enforced by the database. The branch needs no prepare or commit. */
   readOnly?: boolean;
   /** How long a statement waits for a lock; unset: the agent's default (5 s). */
   lockTimeoutMs?: number;
@@ -40,7 +40,7 @@ const OPTIONS: OptionTypes<BranchOptions> = {isolation: 'string', readOnly: 'boo
 
 export function checkIsolation(isolation: Isolation | undefined): void {
   if (isolation && !ISOLATIONS.includes(isolation)) {
-    throw invalid(`isolation is ${JSON.stringify(isolation)}: write one of ${ISOLATIONS.join(', ')}`);
+    throw invalid(`isolation is ${JSON.stringify(isolation)}: pass one of ${ISOLATIONS.join(', ')}`);
   }
 }
 
@@ -49,7 +49,7 @@ function check(options: BranchOptions): void {
   const {isolation, lockTimeoutMs = 0} = options;
   checkIsolation(isolation);
   if (!(lockTimeoutMs >= 0 && lockTimeoutMs < 2 ** 32)) {
-    throw invalid(`lockTimeoutMs is ${lockTimeoutMs}: give milliseconds, such as 2000`);
+    throw invalid(`lockTimeoutMs is ${lockTimeoutMs}: pass milliseconds, such as 2000`);
   }
 }
 
@@ -85,7 +85,7 @@ export class AgentBranch {
       for (const {error} of results) if (error) throw this.#fail(readRefusal(error, this.#place));
       if (results.length < statements.length) {
         throw this.#fail({dooms: 'BRANCH_LOST', error: new AssentError('INTERNAL',
-          `${this.resource}: the agent answered no result for a statement; please report this`, this.#place)});
+          `${this.resource}: the agent returned no result for a statement; please report this`, this.#place)});
       }
       this.#prepared = last;
       if (verdict?.refusal) throw this.#fail(readRefusal(verdict.refusal, this.#place));
@@ -152,14 +152,14 @@ export class AgentBranch {
     if (refused) throw refused;
     if (!end) {
       throw this.#fail({dooms: 'BRANCH_LOST', error: new AssentError('INTERNAL',
-        `${this.resource}: the agent ended a result in its middle; please report this`, this.#place)});
+        `${this.resource}: the agent sent an incomplete result; please report this`, this.#place)});
     }
   }
 
   async #write({sql, parameters, keepOnError}: Work): Promise<Draft<Statement>> {
-    if (typeof sql !== 'string') throw invalid(`the statement for ${this.resource} is no text`);
+    if (typeof sql !== 'string') throw invalid(`the statement for ${this.resource} must be a string`);
     if (!Array.isArray(parameters)) {
-      throw invalid(`the parameters of a statement for ${this.resource} are no array: write [7], not 7`);
+      throw invalid(`the parameters of a statement for ${this.resource} must be an array: write [7], not 7`);
     }
     const {dates, kinds} = this.links;
     let postgres = false;
@@ -205,8 +205,8 @@ export class AgentBranch {
     const done = this.#last.then(() => {
       this.fate.checkTakesWork();
       if (this.#prepared) {
-        throw new AssentError('NOT_ACTIVE', `${this.resource} takes no more work of this transaction: its ` +
-          'last statement was said to be the last', this.#place);
+        throw new AssentError('NOT_ACTIVE', `${this.resource} accepts no more statements in this transaction ` +
+          'after one with {last: true}', this.#place);
       }
       return work();
     });

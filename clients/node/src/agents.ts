@@ -56,7 +56,7 @@ export class Agent {
 /** gRPC would only say so after the sending, and then nobody could tell what was done. */
 export const sizeProblem = (bytes: Uint8Array): string | undefined =>
   bytes.length <= REQUEST_BYTES_MAX ? undefined :
-    `a request of ${bytes.length} bytes: at most ${REQUEST_BYTES_MAX} are allowed; send it in parts`;
+    `a request of ${bytes.length} bytes exceeds the limit of ${REQUEST_BYTES_MAX}; send it in parts`;
 
 /** The agent of each resource, or a list of agents: an array, or a string with commas. */
 export type AgentAddresses = string | readonly string[] | Readonly<Record<string, string>>;

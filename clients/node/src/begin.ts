@@ -17,20 +17,19 @@ import {Begin, Get, type BeginReply} from './wire/messages.js';
 export interface BeginOptions<Own extends Connections = Connections> {
   /** Shown by assentctl; at most 128 bytes. */
   label?: string;
-  /** Your own name of this piece of business, such as `transfer-4711`; at most 128 bytes. Within an hour, a
-   * transaction with a key that was committed does nothing again: `alreadyCommitted`. */
+  /** An idempotency key, such as `transfer-4711`; at most 128 bytes. For an hour after the commit, a transaction with
+   * the same key does nothing and is `alreadyCommitted`. */
   clientKey?: string;
-  /** Within which commit must be called; after it everything is rolled back. Default 60 s, at most 1 h. */
+  /** The transaction is rolled back unless commit is called within this time. Default: 60 s; at most 1 h. */
   timeoutMs?: number;
-  /** Ends the work, and rolls back. Once commit was sent, it only ends the waiting, with
-   * UnknownOutcomeError; the commit continues in the background. */
+  /** Cancels the work and rolls back. After Commit was sent it only cancels the wait, with UnknownOutcomeError; the
+   * commit continues in the background. */
   signal?: AbortSignal;
-  /** `3pc`: a majority of the agents decides, also when every coordinator is gone. It takes no connections of
-   * one's own. Default: 2pc. */
+  /** `3pc`: a majority of the agents decides, even without coordinators. Excludes `connections`. Default: 2pc. */
   protocol?: '2pc' | '3pc';
-  /** Connections of your own to work on, by resource, or pools that lend one: see `tx.connections`. */
+  /** Connections or pools to enlist, by resource; see `tx.connections`. */
   connections?: Own;
-  /** The header of W3C Trace Context that names your span, to which the transaction belongs. */
+  /** The W3C Trace Context header of the parent span. */
   traceparent?: string;
 }
 
@@ -51,13 +50,13 @@ function check({label, clientKey, timeoutMs = 0, protocol = '2pc', connections =
     if (bytes > NAME_BYTES_MAX) throw invalid(`${name} has ${bytes} bytes: at most ${NAME_BYTES_MAX} are allowed`);
   }
   if (!(timeoutMs >= 0 && timeoutMs <= TIMEOUT_MAX_MS)) {
-    throw invalid(`timeoutMs is ${timeoutMs}: give milliseconds, at most 3600000 (1 h), or nothing for 60 s`);
+    throw invalid(`timeoutMs is ${timeoutMs}: pass milliseconds, at most 3600000 (1 h), or omit it for 60 s`);
   }
   if (!['2pc', '3pc'].includes(protocol)) {
-    throw invalid(`protocol is ${JSON.stringify(protocol)}: write '2pc' or '3pc'`);
+    throw invalid(`protocol is ${JSON.stringify(protocol)}: pass '2pc' or '3pc'`);
   }
   if (protocol === '3pc' && Object.keys(connections).length > 0) {
-    throw invalid("protocol '3pc' takes no connections of one's own: work with tx.execute, or choose '2pc'");
+    throw invalid("protocol '3pc' does not support the option connections: use tx.execute, or '2pc'");
   }
 }
 
@@ -112,7 +111,7 @@ function beginError(failure: Failure, clientKey = ''): AssentError {
   const {message, gtrid, reason} = failure;
   if (reason === 'KEY_IN_USE') {
     return new AssentError('KEY_IN_USE', `client key ${JSON.stringify(clientKey)} belongs to transaction ${gtrid}, ` +
-      'which is still alive: try again when client.outcomeOf(error.gtrid) knows what became of it',
+      'which is still active: retry once client.outcomeOf(error.gtrid) reports its outcome',
     {gtrid, retryable: true});
   }
   const code: ErrorCode = reason === 'UNKNOWN_RESOURCE' ? 'UNKNOWN_RESOURCE' :
@@ -152,7 +151,7 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
   const problem = registered.some(({branch}) => !branch.statements) ?
     'the coordinator has not registered the connections with Begin: it is older than this client; use tx.enlist' :
     protocol === '3pc' && reply.protocol !== 'THREE_PHASE' ?
-      "protocol is '3pc', which the coordinator that leads is too old for: upgrade it, or begin with '2pc'" : undefined;
+      "protocol is '3pc', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'" : undefined;
   const failure = problem ? {error: invalid(problem)} : await own.begin();
   for (const branch of registered) transaction.enlistments.add(branch);
   if (!failure) return transaction;

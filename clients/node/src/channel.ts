@@ -8,12 +8,12 @@ import type {Draft, Method} from './wire/codec.js';
 
 /** PEM text, or the bytes of a PEM file: `ca: readFileSync('ca.pem')`. */
 export interface TlsOptions {
-  /** The authorities that the server's certificate must come from. */
+  /** The CA certificates that verify the server. */
   ca: string | Uint8Array;
-  /** Our own certificate and its key. */
+  /** The client's certificate and private key. */
   cert?: string | Uint8Array;
   key?: string | Uint8Array;
-  /** The name that the server's certificate must carry, if not the host that is dialled. */
+  /** The name to verify in the server's certificate. Default: the host of its address. */
   servername?: string;
 }
 
@@ -48,11 +48,11 @@ export function makeCredentials(tls: TlsOptions | undefined): ChannelCredentials
     const value = tls[name];
     if (value === undefined && name !== 'ca') return null;
     if (value !== undefined && isPem(value)) return Buffer.from(value);
-    throw invalid(`tls.${name} holds no PEM text: give the content of the file, such as ` +
+    throw invalid(`tls.${name} is not PEM text: pass the content of the file, such as ` +
       `readFileSync('${name}.pem')`);
   };
   const [ca, cert, key] = [pem('ca'), pem('cert'), pem('key')];
-  if (!cert !== !key) throw invalid(`tls.${cert ? 'key' : 'cert'} is missing: give both or none`);
+  if (!cert !== !key) throw invalid(`tls.${cert ? 'key' : 'cert'} is missing: pass both or neither`);
   return credentials.createSsl(ca, key, cert);
 }
 
@@ -60,7 +60,7 @@ export function checkEndpoint(option: string, endpoint: unknown): asserts endpoi
   const [, port] = typeof endpoint === 'string' ? /^(?:\[[^\]]+\]|[^\s:/[\]]+):(\d+)$/.exec(endpoint) ?? [] : [];
   if (Number(port) > 0 && Number(port) < 65536) return;
   if (typeof endpoint === 'string' && /^unix:./.test(endpoint)) return;
-  throw invalid(`${option} is ${JSON.stringify(endpoint)}: write host:port, such as 127.0.0.1:7400, ` +
+  throw invalid(`${option} is ${JSON.stringify(endpoint)}: use host:port, such as 127.0.0.1:7400, ` +
     'or unix:/path');
 }
 

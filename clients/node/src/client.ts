@@ -32,21 +32,20 @@ export interface ClientOptions {
   /** The agents, `host:port` or `unix:/path`: by resource, or as a list in which the client finds each resource's
    * agent. Default: ASSENT_AGENTS, or 127.0.0.1:7410. */
   agents?: AgentAddresses;
-  /** None: clear text. */
+  /** Default: plaintext. */
   tls?: TlsOptions;
-  /** How dates and times of results come. Default: Date objects, `local`. */
+  /** How dates and times are returned. Default: `local`, as Date objects. */
   dates?: DateForm;
-  /** How long Begin is repeated while no coordinator answers. Default: 10 s. */
+  /** How long Begin is retried while no coordinator responds. Default: 10 s. */
   beginForMs?: number;
-  /** How long Commit is repeated until its outcome is known. Default: 30 s. */
+  /** How long Commit is retried until the outcome is known. Default: 30 s. */
   commitForMs?: number;
-  /** How long a statement whose answer was lost is asked for again. Default: 5 s. */
+  /** How long a statement is retried after a lost reply; it never runs twice. Default: 5 s. */
   executeForMs?: number;
 }
 
 export interface TransactionOptions<Own extends Connections = Connections> extends BeginOptions<Own>, CommitOptions {
-  /** How often the function may run in all: it is called anew, in a new transaction, after an abort that may not
-   * happen again, such as a deadlock. Default: 1. */
+  /** The maximum number of attempts. A transient error, such as a deadlock, starts a new transaction. Default: 1. */
   attempts?: number;
 }
 
@@ -91,7 +90,7 @@ function splitArguments<Options extends BeginOptions<Own>, Own extends Connectio
   checkNoMore(`client.${method}(options, work)`, typeof first === 'function' ? [second, ...extra] : extra);
   if (typeof first === 'function') return [undefined, first];
   if (typeof second === 'function') return [first, second];
-  throw invalid(`${method}: give a function that does the work: async (tx) => { ... }`);
+  throw invalid(`${method}: pass a function that does the work: async (tx) => { ... }`);
 }
 
 export class Client {
@@ -101,12 +100,12 @@ export class Client {
     checkOptions('Client', options, CLIENT_OPTIONS);
     const {coordinators: nodes, agents, tls, dates = 'local'} = options;
     if (!['local', 'utc', 'text'].includes(dates)) {
-      throw invalid(`dates is ${JSON.stringify(dates)}: write 'local', 'utc' or 'text'`);
+      throw invalid(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
     }
     const ms = (name: 'beginForMs' | 'commitForMs' | 'executeForMs', byDefault: number): number => {
       const value = options[name] ?? byDefault;
       if (value >= 0 && Number.isFinite(value)) return value;
-      throw invalid(`${name} is ${value}: give milliseconds, such as ${byDefault}`);
+      throw invalid(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
     };
     const secure = makeCredentials(tls);
     const coordinators = new Coordinators(addressList('coordinators', nodes), secure, tls, TRY_TIMEOUT_MS);
@@ -129,11 +128,10 @@ export class Client {
     };
   }
 
-  /** Runs `work` in a transaction and commits it; answers what `work` answered. If it throws, everything is rolled
-   * back, and its error is thrown on. Throws AbortedError or UnknownOutcomeError where the transaction was not
-   * committed, or nobody knows.
+  /** Runs `work` in a transaction, commits, and returns its result. If `work` throws, the transaction is rolled back
+   * and the error is rethrown. Throws AbortedError after an abort, and UnknownOutcomeError if no outcome arrived.
    *
-   * With a `clientKey` that was committed before, `work` is not called, and the answer is undefined. */
+   * If `clientKey` has already been committed, `work` is skipped and the result is undefined. */
   transaction<T>(work: Work<NoConnections, T>): Promise<T>;
   transaction<T, Own extends Connections = NoConnections>(
     options: TransactionOptions<Own> & {clientKey: string}, work: Work<Own, T>): Promise<T | undefined>;
@@ -209,7 +207,7 @@ export class Client {
     }
   }
 
-  /** For those who commit by hand: `commit`, or `rollback`, and at last `close`. */
+  /** Begins a transaction for manual control: call `commit` or `rollback`, and finally `close`. */
   async begin<Own extends Connections = NoConnections>(options: BeginOptions<Own> = {}, ...extra: never[]):
     Promise<Transaction<Own>> {
     checkNoMore('client.begin(options), or client.transaction(options, work)', extra);
@@ -220,9 +218,8 @@ export class Client {
     return begin(this.#links, options);
   }
 
-  /** Works in the transaction of a caller: `context` is the header `assent-transaction` that came with the call.
-   * Answer the caller when this has resolved; only then may it commit. If `work` throws, the whole transaction is
-   * rolled back. */
+  /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
+   * this has resolved, so that the caller can commit. If `work` throws, the whole transaction is rolled back. */
   async join<T, Own extends Connections = NoConnections>(context: string | undefined, work: Work<Own, T>,
     options: JoinOptions<Own> = {}, ...extra: never[]): Promise<T> {
     checkNoMore('client.join(context, work, options)', extra);
@@ -263,8 +260,8 @@ export class Client {
     return ask(this.#links, sql, options);
   }
 
-  /** What became of a transaction; from whichever process. It only asks: a transaction whose commit was never heard
-   * is rolled back at its deadline, and then this answers ABORTED. */
+  /** Returns the outcome of any process's transaction, without changing it. A transaction whose Commit never reached
+   * the coordinator is ABORTED at its deadline. */
   async outcomeOf(gtrid: string, options: OutcomeOptions = {}): Promise<Outcome> {
     checkOptions('outcomeOf', options, {waitMs: 'any', signal: 'object'});
     const {waitMs = 0, signal} = options;
@@ -283,7 +280,7 @@ export class Client {
     }
   }
 
-  /** Ends the connections to coordinators and agents. Call it when all transactions are over. */
+  /** Closes the connections to coordinators and agents. Call it after all transactions have ended. */
   async close(): Promise<void> {
     const {agents, attendance, commits, coordinators, locks, reports} = this.#links;
     await finishesWithin(Promise.allSettled([...commits, ...[...locks].map((lock) => lock.release())]), CLOSE_WAIT_MS);

@@ -15,13 +15,13 @@ import {outside} from './scope.js';
 import {finishesWithin} from './time.js';
 import {warn} from './warnings.js';
 
-/** A connection of another driver than pg and mysql2. */
+/** A connection of a driver other than pg and mysql2. */
 export interface OwnConnection {
-  /** What `SELECT pg_backend_pid()` answers there, or `SELECT CONNECTION_ID() + 0`. */
+  /** The result of `SELECT pg_backend_pid()` or `SELECT CONNECTION_ID() + 0` on this connection. */
   readonly connectionId: string | number | bigint;
-  /** Runs one plain statement (not a prepared one), and rejects exactly if it failed. */
+  /** Runs one plain (not prepared) statement, and rejects if and only if it failed. */
   run(sql: string): Promise<unknown>;
-  /** Ends the connection at once. */
+  /** Closes the connection immediately. */
   close(): unknown;
 }
 
@@ -29,7 +29,7 @@ export interface OwnConnection {
  * OwnConnection. */
 export type Connectable = object;
 
-/** What a pool lends; a connection or a framework instance is itself. */
+/** A pool's connection type. Connections and framework instances keep their own type. */
 export type Lent<Source> =
   Source extends {
     totalCount: number;
@@ -107,8 +107,8 @@ export class Held {
     const driver = driverOf(connection);
     if (!driver) {
       await lease?.release(false);
-      throw invalid(`the connection for ${resource} is neither of pg nor of mysql2: ` +
-        'give one of theirs, a pool, a framework instance that uses them, or {connectionId, run, close}');
+      throw invalid(`the connection for ${resource} is not from pg or mysql2: ` +
+        'pass one of their connections or pools, a framework instance that uses them, or {connectionId, run, close}');
     }
     const held = new Held(source, driver, pool, lease);
     try {

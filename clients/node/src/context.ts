@@ -17,9 +17,9 @@ export const writeContext = ({gtrid, remainingMs}: Context): string => `${gtrid}
 
 export function readContext(text: unknown): Context {
   const shown = (JSON.stringify(text) as string | undefined)?.slice(0, BYTES_MAX);
-  const refuse = (why: string): Error => invalid(`${shown} is no transaction that was passed on: ${why}; give the ` +
-    `value of the header ${TRANSACTION_HEADER}, as it came`);
-  if (typeof text !== 'string') throw refuse('it is no text');
+  const refuse = (why: string): Error => invalid(`${shown} is not a valid transaction context: ${why}; pass the ` +
+    `value of the header ${TRANSACTION_HEADER} unchanged`);
+  if (typeof text !== 'string') throw refuse('it is not a string');
   if (text.length > BYTES_MAX) throw refuse(`it has more than ${BYTES_MAX} bytes`);
   const [gtrid = '', ...fields] = text.split(';');
   if (!/^[\w.:-]{1,64}$/.test(gtrid)) throw refuse('it does not begin with a gtrid');
@@ -28,7 +28,7 @@ export function readContext(text: unknown): Context {
   if (!remaining) throw refuse('it lacks remaining-ms=<number>');
   const digits = remaining.slice('remaining-ms='.length);
   if (!/^\d{1,9}$/.test(digits) || Number(digits) > REMAINING_MAX_MS) {
-    throw refuse(`${remaining} is no time within a day`);
+    throw refuse(`${remaining} must be from 0 to ${REMAINING_MAX_MS}`);
   }
   return {gtrid, remainingMs: Number(digits)};
 }

@@ -61,7 +61,7 @@ export class Coordinators {
   constructor(endpoints: readonly string[], readonly secure: ChannelCredentials,
     readonly tls: TlsOptions | undefined, readonly tryTimeoutMs: number) {
     if (endpoints.length === 0 || endpoints.length > NODES_MAX) {
-      throw invalid(`coordinators has ${endpoints.length} entries: give 1 to ${NODES_MAX}, host:port each`);
+      throw invalid(`coordinators has ${endpoints.length} entries: pass 1 to ${NODES_MAX}, host:port each`);
     }
     for (const endpoint of endpoints) {
       checkEndpoint('coordinators', endpoint);
@@ -159,7 +159,7 @@ export class Coordinators {
 const unavailable = (details: string): ServiceError =>
   Object.assign(new Error(details), {code: status.UNAVAILABLE, details, metadata: new Metadata()});
 const NOT_DIALLED = unavailable(`no connection within ${DIAL_PATIENCE_MS} ms`);
-const NOT_SETTLED = unavailable('the outcome is not known yet; ask again');
+const NOT_SETTLED = unavailable('the outcome is not known yet; retry the call');
 
 export const isServiceError = (error: unknown): error is ServiceError =>
   typeof error === 'object' && error !== null && 'details' in error && 'code' in error;

@@ -1,8 +1,8 @@
 // Dates as databases write them. A time without a zone is taken as pg and mysql2 take it: as the
 // process's own, or as UTC where that is asked for.
 
-/** How dates and times of results come: as Date, where times without a zone are `local` to this process
- * or `utc`; or as the `text` of the database, which has microseconds. */
+/** How dates and times are returned: as Date, with zoneless times read as `local` or `utc`; or as the database's
+ * `text`, which keeps microseconds. */
 export type DateForm = 'local' | 'utc' | 'text';
 
 const DAY = /(\d{4,6})-(\d\d)-(\d\d)/;

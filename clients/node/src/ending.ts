@@ -13,14 +13,14 @@ import {warn} from './warnings.js';
 import {Commit, Rollback, type Outcome as OutcomeName} from './wire/messages.js';
 
 export interface CommitOptions {
-  /** When commit answers: once every database has `applied` it (it waits 5 s for that at most), or once it is
-   * `decided`, and then the databases follow on their own. Default: applied. */
+  /** When commit returns: once every database has `applied` the decision (it waits at most 5 s for that), or as soon as
+   * the transaction is `decided`. Default: applied. */
   acknowledge?: 'applied' | 'decided';
 }
 
 export function checkAcknowledge({acknowledge}: CommitOptions): void {
   if (acknowledge && !['applied', 'decided'].includes(acknowledge)) {
-    throw invalid(`acknowledge is ${JSON.stringify(acknowledge)}: write 'applied' or 'decided'`);
+    throw invalid(`acknowledge is ${JSON.stringify(acknowledge)}: pass 'applied' or 'decided'`);
   }
 }
 
@@ -66,7 +66,7 @@ export class Ending {
     if (this.#violation) throw this.#violation;
     if (outcome === 'ABORTED' || !fate.commitSent && outcome !== 'COMMITTED') return;
     if (outcome !== 'COMMITTED') throw this.#unknown(why);
-    throw new AssentError('NOT_ACTIVE', `transaction ${fate.gtrid} can't be rolled back: it was committed before`,
+    throw new AssentError('NOT_ACTIVE', `transaction ${fate.gtrid} can't be rolled back: it has already committed`,
       {gtrid: fate.gtrid});
   }
 
@@ -114,7 +114,7 @@ export class Ending {
     // An unconfirmed FinishJoin may have arrived, so only a confirmed rollback proves that the work does not count.
     const {outcome, abort} = reply ? readReply(reply) : await this.#sendRollback(ROLLBACK_FOR_MS);
     if (outcome === 'COMMITTED') return;
-    if (outcome !== 'ABORTED') throw this.#unknown(`the join may count, as a whole: ${failure?.message ?? outcome}`);
+    if (outcome !== 'ABORTED') throw this.#unknown(`the whole join may commit: ${failure?.message ?? outcome}`);
     if (failure) fate.doom('CLIENT_ROLLBACK', new AssentError('UNAVAILABLE', failure.message, {retryable: true}));
     await own.finish(outcome);
     throw fate.abortedError(abort);
@@ -229,20 +229,20 @@ export class Ending {
       throw fate.abortedError(outcome.abort);
     }
     throw this.#unknown(outcome.outcome === 'EXPIRED' ?
-      'it is older than the coordinators remember: look into the databases' : outcome.why);
+      'it has expired; inspect the databases' : outcome.why);
   }
 
   #unknown(why = ''): UnknownOutcomeError {
     const {gtrid, signal} = this.fate;
-    return new UnknownOutcomeError(`whether transaction ${gtrid} was committed is not known${why && `: ${why}`}. ` +
-      "Don't do its work again; ask with client.outcomeOf(error.gtrid, {waitMs: 60000})", gtrid,
+    return new UnknownOutcomeError(`the outcome of transaction ${gtrid} is not known${why && `: ${why}`}. ` +
+      'Do not repeat the work; call client.outcomeOf(error.gtrid, {waitMs: 60000})', gtrid,
     signal.aborted ? signal.reason : undefined);
   }
 
   #checkOwner(): void {
     const {gtrid, origin} = this.fate;
     if (origin !== 'joined') return;
-    throw new AssentError('NOT_ACTIVE', `transaction ${gtrid} was joined: only who began it may end it; ` +
-      'throw, or call rollbackOnly, to make sure that it is not committed', {gtrid});
+    throw new AssentError('NOT_ACTIVE', `transaction ${gtrid} was joined: only the client that began it can end it; ` +
+      'throw, or call rollbackOnly, to prevent the commit', {gtrid});
   }
 }

@@ -20,8 +20,8 @@ import {warn} from './warnings.js';
 import {Enlist} from './wire/messages.js';
 
 export interface EnlistOptions {
-  /** PostgreSQL: the role that the connection works as, if it is not the agent's own. The agent checks
-   * that it may finish for that role. */
+  /** PostgreSQL: the connection's role, if it differs from the agent's. The agent checks
+   * that it can finish that role's prepared transactions. */
   role?: string;
   /** Default: the level of the framework or the session. */
   isolation?: Isolation;
@@ -112,7 +112,7 @@ export class Enlistments {
 
   #notEnlisted(resource: string): Recipient {
     return refusing(() => {
-      const error = invalid(`the connection for ${resource} is not enlisted: await tx.enlist, and let its error out`);
+      const error = invalid(`the connection for ${resource} is not enlisted: await tx.enlist, and propagate its error`);
       if (!this.fate.ended) this.fate.doom('CLIENT_ROLLBACK', error);
       return error;
     });
@@ -129,7 +129,7 @@ export class Enlistments {
     const {fate, links} = this;
     fate.checkTakesWork();
     if (this.has(resource) || this.usesAgent(resource)) {
-      throw invalid(`${resource} is worked in already: two branches in one database don't see each other's ` +
+      throw invalid(`${resource} already has a branch: two branches in one database don't see each other's ` +
         'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
     }
     this.#resources.add(resource);

@@ -20,7 +20,7 @@ export interface Doom {
 
 // Where the coordinators have no words of their own for it.
 const EXPLAINED: Partial<Record<AbortCause, string>> = {
-  PRESUMED: 'the coordinator that began it restarted, or lost its lead, before there was a decision',
+  PRESUMED: 'the coordinator that began it restarted or lost leadership before the decision',
   DEADLINE_PASSED: 'the work took longer than timeoutMs',
   CLIENT_ROLLBACK: 'rollback was called',
 };
@@ -68,11 +68,11 @@ export class Fate {
   checkTakesWork(): void {
     const {gtrid} = this;
     if (this.origin === 'committed-before') {
-      throw new AssentError('NOT_ACTIVE', `transaction ${gtrid} was committed before under this client ` +
+      throw new AssentError('NOT_ACTIVE', `transaction ${gtrid} has already committed with this client ` +
         'key: there is nothing to do', {gtrid});
     }
     if (this.ended) {
-      throw new AssentError('NOT_ACTIVE', `transaction ${gtrid} takes no more work: commit or rollback ` +
+      throw new AssentError('NOT_ACTIVE', `transaction ${gtrid} accepts no more work: commit or rollback ` +
         'was called; begin another', {gtrid});
     }
     if (this.#doom) {

@@ -33,7 +33,7 @@ export class JoinCalls {
       const {reply, failure} = await this.#call(StartJoin, {...request, ...this.#id}, links.beginForMs, fate.signal);
       if (reply) return reply;
       if (failure.code === status.UNIMPLEMENTED && !request.key) {
-        if (!warned.has(links)) warn('the coordinator does not track joins, so half a join can commit: upgrade it');
+        if (!warned.has(links)) warn('the coordinator does not track joins, so a partial join can commit: upgrade it');
         warned.add(links);
         return undefined;
       }

@@ -42,8 +42,8 @@ function restore({result}: StartJoinReply, gtrid: string, key = ''): unknown {
   try {
     return deserialize(result);  // A dropped result is empty, which fails here.
   } catch {
-    throw new AssentError('ALREADY_JOINED', `the join with key ${JSON.stringify(key)} has finished and its work ` +
-      'counts, but its result was not stored: return plain data, at most 1 MiB per transaction', {gtrid});
+    throw new AssentError('ALREADY_JOINED', `the join with key ${JSON.stringify(key)} has already finished ` +
+      'successfully, but its result was not stored: return plain data, at most 1 MiB per transaction', {gtrid});
   }
 }
 

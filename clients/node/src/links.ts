@@ -39,8 +39,8 @@ export class Kinds {
         settled: ({resources}) => resources.some(({name}) => name === resource),
       });
       if (!reply) {
-        throw new AssentError('UNAVAILABLE', `what kind of database ${resource} is, which a Date or an ` +
-          `array depends on, could not be asked: ${failure.message}`, {resource, retryable: true});
+        throw new AssentError('UNAVAILABLE', `could not get the database kind of ${resource}, which is needed to ` +
+          `encode a Date or an array: ${failure.message}`, {resource, retryable: true});
       }
       for (const {name, kind} of reply.resources) this.#kinds.set(name, kind);
     }

@@ -6,8 +6,8 @@ import {Decimal} from './decimal.js';
 import type {Draft} from './wire/codec.js';
 import type {Value} from './wire/messages.js';
 
-/** What a statement takes as a parameter: null, true, 7, 12.5, 7n, 'text', bytes, a Date, a decimal (also
- * of decimal.js, big.js, bignumber.js), a plain object for a JSON column; on PostgreSQL also an array. */
+/** A statement parameter: null, true, 7, 12.5, 7n, 'text', bytes, a Date, a decimal (also from decimal.js, big.js or
+ * bignumber.js), a plain object for a JSON column, or on PostgreSQL an array. */
 export type Parameter = null | boolean | number | bigint | string | Uint8Array | Date | Decimal |
   {toFixed(): string} | readonly unknown[] | object;
 
@@ -40,13 +40,13 @@ function toValue(value: unknown, name: string, form: ParameterForm): Draft<Value
     case 'number': return fromNumber(value, name);
     case 'string':
       if (LONE_SURROGATE.test(value)) {
-        throw invalid(`${name} is text with half of a character (a lone surrogate), which no database ` +
-          'can store: cut text between characters, or give bytes');
+        throw invalid(`${name} contains a lone surrogate, which is invalid in UTF-8: ` +
+          'split strings between code points, or pass bytes');
       }
       return {text: value};
     case 'object': return value === null ? {} : fromObject(value, name, form);
     case 'undefined':
-      throw invalid(`${name} is undefined: give null for NULL`);
+      throw invalid(`${name} is undefined: pass null for NULL`);
     default:
       throw invalid(`${name} is a ${typeof value}, which no database can store`);
   }
@@ -57,7 +57,7 @@ const exact = (digits: string): Draft<Value> => ({text: digits, decimal: true});
 function fromNumber(value: number, name: string): Draft<Value> {
   if (Number.isSafeInteger(value)) return {integer: value};
   if (Number.isInteger(value) && Math.abs(value) < 2 ** 63) {
-    throw invalid(`${name} is ${value}, a number so large that JavaScript has rounded it: give a bigint, ` +
+    throw invalid(`${name} is ${value}, which exceeds the safe integer range: pass a bigint, ` +
       `such as BigInt('${BigInt(value)}')`);
   }
   // Exactly the digits that people see; else MariaDB and MySQL would compute with floating point.
@@ -75,11 +75,11 @@ function fromObject(value: object, name: string, form: ParameterForm): Draft<Val
   if ('toFixed' in value) return exact((value as {toFixed(): string}).toFixed());
   if (Array.isArray(value)) {
     if (form.postgres) return {text: toArrayText(value, name, form)};
-    throw invalid(`${name} is an array, which MariaDB and MySQL don't have: write one ? for each element, ` +
-      'or give JSON.stringify(value) for a JSON column');
+    throw invalid(`${name} is an array, which MariaDB and MySQL do not support: write one ? for each element, ` +
+      'or pass JSON.stringify(value) for a JSON column');
   }
   if (!isPlainObject(value)) {
-    throw invalid(`${name} is a ${value.constructor.name}, which no database can store: give its text, ` +
+    throw invalid(`${name} is a ${value.constructor.name}, which no database can store: pass its text, ` +
       'its bytes or a plain object');
   }
   try {

@@ -5,7 +5,7 @@ import type {Column as ColumnMessage, ResultSet, Row as RowMessage, StatementRes
 
 export interface Column {
   readonly name: string;
-  /** The database's own name for it: int8, BIGINT UNSIGNED, ... */
+  /** The database's type name: int8, BIGINT UNSIGNED, ... */
   readonly type: string;
 }
 
@@ -13,7 +13,7 @@ export interface Column {
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type AnyRow = Record<string, any>;
 
-/** What a statement answered. */
+/** The result of one statement. */
 export interface Result<Row = AnyRow> {
   readonly rows: Row[];
   /** How many rows were changed. */

@@ -24,10 +24,9 @@ export type Connections = Readonly<Record<string, Connectable>>;
 export type NoConnections = Readonly<Record<string, never>>;
 
 export interface ExecuteOptions {
-  /** A failure undoes this statement alone, and the transaction lives on: for what may fail in the
-   * ordinary course, such as an INSERT of a key that may be there. */
+  /** A failure undoes only this statement. Use it for expected errors, such as a duplicate key. */
   keepOnError?: boolean;
-  /** It is the last work in this database: its agent prepares at once, which saves a round at commit. */
+  /** Prepares the branch after this statement, which saves a round trip at commit. */
   last?: boolean;
   /** The number of rows that the statement must change or return. Any other number prevents the commit. */
   expect?: number;
@@ -43,7 +42,7 @@ const STATEMENT_FIELDS: OptionTypes<BatchStatement> = {sql: 'string', parameters
 
 const nextTick = (): Promise<void> => new Promise((resolve) => { process.nextTick(resolve); });
 
-/** One piece of work in several databases. */
+/** A transaction across several databases. */
 export class Transaction<Own extends Connections = Connections> {
   readonly #branches = new Map<string, AgentBranch>();
   readonly #openId = randomUUID();
@@ -68,31 +67,29 @@ export class Transaction<Own extends Connections = Connections> {
     this.enlistments = new Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource));
   }
 
-  /** Names the transaction. Store it with your business record before you commit, if another process
-   * must be able to ask for the outcome. */
+  /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
   get gtrid(): string { return this.#fate.gtrid; }
 
-  /** The header of W3C Trace Context to hang the spans of its work below. Empty: it was begun without one. */
+  /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
   get traceparent(): string { return this.#fate.traceparent; }
 
-  /** The client key was committed before: there is nothing to do. */
+  /** A transaction with this `clientKey` has already committed: there is nothing to do. */
   get alreadyCommitted(): boolean { return this.#fate.origin === 'committed-before'; }
 
-  /** Time left for the work; after it everything is rolled back. */
+  /** The time left until the transaction times out and is rolled back. */
   get remainingMs(): number { return this.#fate.deadline.left; }
 
-  /** What passes the transaction on: send it as the header `assent-transaction`, and let the service that
-   * is called give it to `client.join`. */
+  /** The value of the header `assent-transaction`, which a called service passes to `client.join`. */
   get context(): string { return writeContext(this); }
   get headers(): {readonly [TRANSACTION_HEADER]: string} { return {[TRANSACTION_HEADER]: this.context}; }
 
-  /** Your own connections, by resource; those that pools lent among them. */
+  /** The enlisted connections by resource, including those checked out from pools. */
   get connections(): {readonly [Resource in keyof Own]: Lent<Own[Resource]>} {
     return this.enlistments.connections as never;
   }
 
-  /** Runs one statement in a database, with its own placeholders: $1, $2 on PostgreSQL, ? on MariaDB and
-   * MySQL. If it fails, the transaction can only roll back. */
+  /** Runs one statement, with the database's placeholders: $1, $2 on PostgreSQL, ? on MariaDB and MySQL. If it fails,
+   * the transaction can only roll back. */
   execute<Row = AnyRow>(resource: string, sql: string, parameters: readonly Parameter[] = [],
     options: ExecuteOptions = {}, ...extra: never[]): Promise<Result<Row>> {
     return this.#operations.run(`a statement on ${resource}`, async () => {
@@ -122,17 +119,17 @@ export class Transaction<Own extends Connections = Connections> {
     return stream;
   }
 
-  /** Says how to work in a database, before the first statement there. */
+  /** Opens a branch with options. Call it before the first statement on the resource. */
   open(resource: string, options: BranchOptions): Promise<void> {
     return this.#operations.run(`opening ${resource}`, async () => {
       if (this.#branches.has(resource)) {
-        throw invalid(`open of ${resource}: the transaction works there already; call open before the first statement`);
+        throw invalid(`${resource} is already open in this transaction: call open before the first statement`);
       }
       await this.#branch(resource, options).open();
     });
   }
 
-  /** Takes one more connection of your own into the transaction, or one that a pool lends, and answers it. */
+  /** Enlists a connection, or checks one out from a pool, and returns it. */
   enlist<Source extends Connectable>(resource: string, source: Source, options: EnlistOptions = {}):
     Promise<Lent<Source>> {
     return this.#operations.run(`enlisting ${resource}`, async () => {
@@ -175,16 +172,15 @@ export class Transaction<Own extends Connections = Connections> {
     }
   }
 
-  /** Makes sure that it will not be committed, whatever is called later. */
+  /** Prevents the commit, regardless of later calls. */
   async rollbackOnly(why: string): Promise<void> {
     this.#fate.doom('CLIENT_ROLLBACK', new AssentError('ABORTED', why, {gtrid: this.gtrid}));
     // Who began it may not hear of it otherwise.
     if (this.#fate.origin === 'joined') await this.#ending.rollback();
   }
 
-  /** Every database keeps the change, or none does. Repeats with the same gtrid across lost answers,
-   * restarts and changes of leader. Throws AbortedError, or UnknownOutcomeError: then call it again, or
-   * ask with `client.outcomeOf`. */
+  /** Commits in all databases or in none, retrying after lost replies, restarts and leader changes. Throws
+   * AbortedError, or UnknownOutcomeError: in that case call it again, or call `client.outcomeOf`. */
   async commit(options: CommitOptions = {}): Promise<Outcome> {
     checkOptions('commit', options, {acknowledge: 'string'});
     checkAcknowledge(options);
@@ -198,14 +194,14 @@ export class Transaction<Own extends Connections = Connections> {
     return outcome;
   }
 
-  /** Ends what is under way and rolls back. */
+  /** Cancels running calls and rolls back. */
   async rollback(): Promise<void> {
     this.enlistments.warnIfUnreached();
     await this.#ending.rollbackByCaller();
   }
 
-  /** Rolls back unless commit or rollback was called, and gives connections back; those on which the
-   * transaction may still live are closed. Never rejects. */
+  /** Rolls back unless commit or rollback was called, and releases the connections. A connection that may still hold a
+   * branch is closed. Never rejects. */
   async close(): Promise<void> { await this.#ending.close(); }
 
   /** @internal Commit was sent, whatever came of it. */
@@ -275,7 +271,7 @@ export class Transaction<Own extends Connections = Connections> {
     let branch = this.#branches.get(resource);
     if (!branch) {
       if (this.enlistments.has(resource)) {
-        throw invalid(`${resource} is worked in on your own connection: use tx.connections.${resource}`);
+        throw invalid(`${resource} uses an enlisted connection: use tx.connections.${resource}`);
       }
       branch = new AgentBranch(resource, options, this.#fate, this.#links, () => this.#nextOpenId());
       this.#branches.set(resource, branch);

@@ -29,7 +29,7 @@ export function readFailure(failure: Failure, unclear: boolean, retriedMs: numbe
     ({dooms, error: new AssentError(code, failure.message + why, {...place, retryable: true})});
   if (unclear || !failure.clear) {
     return doomed('AGENT_UNREACHABLE', 'UNAVAILABLE',
-      ` (no clear answer within ${retriedMs} ms; what was asked may or may not have been done)`);
+      ` (no definite reply within ${retriedMs} ms; the request may or may not have been executed)`);
   }
   switch (failure.code) {
     // The doors promise that nothing was done.
@@ -62,7 +62,7 @@ export function readRefusal(refusal: StatementErrorMessage | BranchRefusal, plac
   const dooms = !statement || refusal.branchDoomed;
   const said = [cause, databaseCode].filter(Boolean).join(' ');
   const error = new StatementError(
-    `${place.resource}${statement ? '' : ' refuses to prepare'}: ${said}: ${plain(message, databaseCode)}`,
+    `${place.resource}${statement ? '' : ' failed to prepare'}: ${said}: ${plain(message, databaseCode)}`,
     {...place, branchCause: cause, databaseCode, retryable: causePasses(cause)});
   return dooms ? {error, dooms: 'BRANCH_VOTED_NO'} : {error};
 }

@@ -30,7 +30,7 @@ __all__ = [
     "detached", "headers",
 ]
 
-# As people write them, and tracebacks should.
+# Tracebacks show the public names, such as assent.Aborted.
 for _name in __all__:
     if isinstance(globals()[_name], type):
         globals()[_name].__module__ = __name__

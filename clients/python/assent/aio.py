@@ -1,4 +1,4 @@
-"""The client for asyncio. Everything means what it means in client.py."""
+"""The asyncio client. See client.py for the documentation of each method."""
 from functools import partial
 from types import TracebackType
 from typing import (Any, AsyncIterator, Awaitable, Callable, Iterable, List, Mapping, Optional,
@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 
 class AsyncTransaction(Handle):
-    """As Transaction. Its resources may be worked in by several tasks at once."""
+    """The asyncio version of Transaction. Several tasks may use its resources concurrently."""
 
     async def begin(self) -> "AsyncTransaction":
         await self._core.begin(self, in_block=False)
@@ -102,7 +102,7 @@ class AsyncTransaction(Handle):
 
 
 class AsyncClient:
-    """As Client."""
+    """The asyncio version of Client."""
 
     def __init__(self, coordinators: Optional[Union[str, Sequence[str]]] = None, *,
                  agents: Optional[Addresses] = None, tls: Optional[Tls] = None,

@@ -1,4 +1,4 @@
-"""The blocking client. Share one Client among all threads; a Transaction is one piece of work."""
+"""The blocking client. Share one Client among all threads."""
 from functools import partial
 from types import TracebackType
 from typing import (Any, Callable, Iterable, Iterator, List, Mapping, Optional, Sequence, Type,
@@ -31,8 +31,8 @@ class Transaction(Handle):
         with client.transaction(label="order") as tx:
             tx.execute("orders_pg", "UPDATE ... WHERE id = %s", 7)
 
-    Or call begin(), and at last commit() or rollback(). After any failed call but try_execute it
-    can only roll back. Its resources may be worked in by several threads at once.
+    Alternatively call begin(), then commit() or rollback(). After a failure of any call except
+    try_execute it can only roll back. Several threads may use its resources concurrently.
     """
 
     def begin(self) -> "Transaction":
@@ -50,27 +50,25 @@ class Transaction(Handle):
     @operation
     def execute(self, resource: str, sql: str, *parameters: Any, expect: Optional[int] = None,
                 last: bool = False) -> Rows:
-        """Runs one statement in a database. %s stands for a parameter in all of them. Parameters
-        follow the statement or come as one list; a dict is for %(name)s.
+        """Runs one statement. The placeholder is %s on every database. Pass parameters as further
+        arguments, as one list, or as a dict for %(name)s.
 
-        expect: how many rows it must change or return; otherwise the transaction is aborted.
-        last: this is the last work in that database, which is prepared at once. Saves a round trip
-        at the end."""
+        expect: the number of rows that it must change or return; otherwise the transaction aborts.
+        last: prepares the branch after this statement, which saves a round trip at commit."""
         statement = Statement(sql, collect(parameters), expect=expect)
         return finish(self._core.agent_work.run(resource, [statement], last))[0]
 
     @operation
     def try_execute(self, resource: str, sql: str, *parameters: Any) -> Rows:
-        """As execute, for a statement that may fail: StatementError then says why, only this
-        statement is undone, and the transaction goes on."""
+        """Like execute, but a failure raises StatementError and undoes only this statement."""
         statement = Statement(sql, collect(parameters), keep_on_error=True)
         return finish(self._core.agent_work.run(resource, [statement]))[0]
 
     @operation
     def execute_many(self, resource: str, sql: str, rows: Iterable[Any], *,
                      expect: Optional[int] = None) -> int:
-        """Runs a statement once for each list (or dict) of parameters, many in one round trip.
-        Answers how many rows were changed in all; `expect` is for each."""
+        """Runs a statement once for each list or dict of parameters, in batches. Returns the total
+        number of rows changed. `expect` applies to each execution."""
         statements = [Statement(sql, parameters, expect=expect) for parameters in rows]
         return sum(one.rowcount for one in
                    finish(self._core.agent_work.run(resource, statements)))
@@ -85,9 +83,9 @@ class Transaction(Handle):
     @operation
     def stream(self, resource: str, sql: str, *parameters: Any,
                more_results: Optional[List[Rows]] = None) -> Iterator[Row]:
-        """The rows of a result of any size, as the database gives them. Those that are not read
-        are dropped before the next statement there. The later result sets of a CALL are appended to
-        `more_results` after the last row has arrived."""
+        """Streams a result of any size. Unread rows are discarded before the next statement on the
+        resource. The later result sets of a CALL are appended to `more_results` after the last row
+        has arrived."""
         branch = self._core.agent_work.branch(resource)
         return self._read(finish(branch.stream(Statement(sql, collect(parameters)), more_results)))
 
@@ -102,18 +100,18 @@ class Transaction(Handle):
     @operation
     def open(self, resource: str, *, isolation: Optional[str] = None, read_only: bool = False,
              lock_timeout: float = 0) -> None:
-        """Before the first statement in a database, where it shall work otherwise than by default.
+        """Opens a branch with options. Call it before the first statement on the resource.
 
         isolation: "read committed", "repeatable read" or "serializable".
-        read_only: enforced by the database; costs neither prepare nor commit.
+        read_only: enforced by the database; the branch needs no prepare or commit.
         lock_timeout: seconds that a statement waits for a lock."""
         options = SessionOptions(isolation, read_only, lock_timeout)
         finish(self._core.agent_work.open(resource, options))
 
     @operation
     def enlist(self, resource: str, connection: Any, *, role: str = "") -> None:
-        """Takes in a connection of your own that was not given to Client.transaction. Needs the
-        agent of that resource. role: of PostgreSQL, if the connection's is not the agent's."""
+        """Enlists a connection that was not passed to Client.transaction, by calling the resource's
+        agent. role: the connection's PostgreSQL role, if it differs from the agent's."""
         finish(self._core.enlist(resource, connection, role))
 
     @operation
@@ -128,25 +126,24 @@ class Transaction(Handle):
         finish(self._join("finish").leave(None))
 
     def commit(self) -> Result:
-        """Commits in all databases or in none. Raises Aborted, or OutcomeUnknown if the outcome
-        can't be learned in time: then call it again, or keep the gtrid for Client.resolve."""
+        """Commits in all databases or in none. Raises Aborted, or OutcomeUnknown after a timeout:
+        in that case call it again, or keep the gtrid for Client.resolve."""
         return finish(self._core.commit())
 
     def rollback(self) -> None:
-        """Gives all of the work up. Of a joined transaction, for everybody."""
+        """Rolls back the whole transaction. In a join, that includes the caller's work."""
         finish(self._core.rollback())
 
 
 class Client:
-    """The way to the coordinators and agents. It connects at the first call.
+    """A client of the coordinators and agents. It connects at the first call.
 
-    coordinators: HOST:PORT of the nodes of one group, as a list or with commas between them; the
-    one that leads is found.
-    agents: HOST:PORT or unix:/path of each agent, likewise; which of them serves a resource is
-    found too. Or a dict from resources to addresses.
-    What is not given is taken from the environment, ASSENT_COORDINATORS and ASSENT_AGENTS, and else
-    is 127.0.0.1:7400 and 127.0.0.1:7410.
-    tls, agent_tls: for those that want it. An agent beside this program often doesn't."""
+    coordinators: HOST:PORT of each node, as a list or a comma-separated string. The client finds
+        the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400.
+    agents: HOST:PORT or unix:/path of each agent, in the same form or as a dict by resource. The
+        client finds each resource's agent. Default: ASSENT_AGENTS, or 127.0.0.1:7410.
+    tls, agent_tls: TLS settings for coordinators and for agents. Default: plaintext.
+    patience: timeouts and retry periods."""
 
     def __init__(self, coordinators: Optional[Union[str, Sequence[str]]] = None, *,
                  agents: Optional[Addresses] = None, tls: Optional[Tls] = None,
@@ -166,17 +163,17 @@ class Client:
                     protocol: str = "2pc", connections: Optional[Mapping[str, Any]] = None,
                     resources: Sequence[str] = (), wait_applied: bool = True,
                     traceparent: str = "") -> Transaction:
-        """A transaction that begins with its with statement.
+        """Creates a transaction, which begins when its with statement is entered.
 
         label: shown by assentctl.
-        client_key: your own name of this piece of business, such as "order-4711". If a transaction
-        with it has committed within the last hour, beginning raises AlreadyCommitted.
-        timeout: seconds until it is rolled back if commit has not come; 0: 60.
-        protocol: "3pc" lets a majority of the agents decide, also without any coordinator.
-        connections: your own connections by resource; work on them as ever.
-        resources: that will be worked in, all of them. Saves a round trip for each.
-        wait_applied: False: commit answers as soon as it is decided, and the databases follow.
-        traceparent: the header of W3C Trace Context that names your span, to which it belongs."""
+        client_key: an idempotency key, such as "order-4711". If a transaction with this key has
+            committed within the last hour, beginning raises AlreadyCommitted.
+        timeout: seconds until it is rolled back unless commit was called. 0: the default, 60.
+        protocol: "3pc" lets a majority of the agents decide, even without a coordinator.
+        connections: your own connections to enlist, by resource.
+        resources: resources to register at once, saving a round trip each. All must then be used.
+        wait_applied: if False, commit returns once the decision is durable.
+        traceparent: the W3C Trace Context header of the parent span."""
         options = BeginOptions(label, client_key, timeout, protocol, resources, connections or {},
                                wait_applied, traceparent)
         return Transaction(TransactionCore(self._shared, options))
@@ -194,7 +191,7 @@ class Client:
 
     def run_joined(self, carrier: context.Carrier,
                    work: Callable[[Transaction], T], **options: Any) -> T:
-        """Calls work(tx) in a join; `options` as of `join`. If a join with this key has finished,
+        """Calls work(tx) in a join; `options` as for `join`. If a join with this key has finished,
         returns its result instead, which was stored as JSON."""
         tx = self.join(carrier, **options)
         answer: T = finish(tx._join("run_joined").run(tx, work))
@@ -202,9 +199,9 @@ class Client:
 
     def run(self, work: Callable[[Transaction], T], *, retry_for: float = 30,
             **options: Any) -> T:
-        """Calls work(tx) in a transaction and commits it; all of it again, after a pause, while the
-        transaction is aborted by what passes, such as a deadlock. An unknown outcome is raised, and
-        nothing is repeated. `options` as of `transaction`."""
+        """Calls work(tx) in a transaction and commits. After a transient error, such as a deadlock,
+        it retries with backoff for `retry_for` seconds. OutcomeUnknown is never retried. `options`
+        are those of `transaction`."""
         make = partial(self.transaction, **options)
         answer: T = finish(repeat(self._shared.io, make, work, retry_for))
         return answer
@@ -221,10 +218,10 @@ class Client:
         return finish(ask(self._shared, sql, resources, reduce, consistent, timeout))
 
     def outcome(self, gtrid: str) -> Result:
-        """What became of a transaction, from any process. UNKNOWN while it is alive."""
+        """Returns the outcome of any process's transaction, or UNKNOWN while it is active."""
         return finish(self._shared.outcome(gtrid))
 
     def resolve(self, gtrid: str, timeout: float = 60) -> Result:
-        """Waits until the outcome is known, for at most `timeout` seconds. One whose commit was
-        never heard is rolled back at its deadline."""
+        """Waits up to `timeout` seconds for the outcome. A transaction whose Commit never reached
+        the coordinator is rolled back at its deadline."""
         return finish(self._shared.resolve(gtrid, timeout))

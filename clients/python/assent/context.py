@@ -1,10 +1,10 @@
-"""How a transaction travels from one service to another."""
+"""Propagates a transaction from one service to another."""
 import re
 from typing import Any, Iterable, Mapping, Tuple, Union
 
 from .errors import InvalidArgument
 
-# The key under which it goes in gRPC metadata, and as a header of HTTP.
+# The HTTP header and gRPC metadata key.
 HEADER = "assent-transaction"
 
 # The text itself, or the headers or metadata of a call.
@@ -33,7 +33,7 @@ def parse(carrier: Carrier) -> Tuple[str, float]:
             number = field[len(_REMAINING):]
             if number.isascii() and number.isdigit() and int(number) <= _DAY_MS:
                 return gtrid, int(number) / 1000
-            raise _wrong(text, f"'{field}' is no time within a day")
+            raise _wrong(text, f"'{field}' must be from 0 to {_DAY_MS}")
     raise _wrong(text, f"it lacks {_REMAINING}<number>")
 
 
@@ -42,10 +42,10 @@ def _find(carrier: Union[Mapping[str, Any], Iterable[Tuple[str, Any]]]) -> str:
     for key, value in pairs:
         if key.lower() in (HEADER, HEADER.encode()):
             return value.decode("ascii", "replace") if isinstance(value, bytes) else str(value)
-    raise InvalidArgument(f"no '{HEADER}' among the headers: call this service in a transaction, "
+    raise InvalidArgument(f"the header '{HEADER}' is missing: call this service in a transaction, "
                           "with Transaction.headers()")
 
 
 def _wrong(text: str, why: str) -> InvalidArgument:
-    return InvalidArgument(f"{text!r} is no transaction: {why}; pass on what Transaction.headers() "
-                           "has, as it is")
+    return InvalidArgument(f"{text!r} is not a valid transaction context: {why}; pass the result "
+                           "of Transaction.headers() unchanged")

@@ -1,29 +1,27 @@
-"""What this package raises. Two questions matter after a transaction, and each has its class:
-Aborted says that nothing was kept, OutcomeUnknown that nobody knows yet."""
+"""Exceptions. Aborted means that nothing was committed; OutcomeUnknown, that it may have been."""
 from typing import Any, Mapping, Optional
 
 from .outcome import Abort, AbortCause, BranchCause
 
 
 class Error(Exception):
-    """Whatever this package raises."""
+    """The base class of this package's exceptions."""
 
-    # The same work, begun anew as a new transaction, may well succeed.
+    # The error is transient: a retry in a new transaction may succeed.
     retryable = False
 
     def __init__(self, message: str, *, gtrid: str = "") -> None:
         super().__init__(message)
-        # Of the transaction; empty if there is none.
+        # Empty if the error belongs to no transaction.
         self.gtrid = gtrid
 
 
 class InvalidArgument(Error, ValueError):
-    """The call itself is at fault. The message names the argument, its value and the remedy."""
+    """The call is invalid. The message names the argument, its value and the remedy."""
 
 
 class Aborted(Error):
-    """No database keeps anything of the transaction. It is always safe to do the work again;
-    `retryable` says whether that is worth while."""
+    """No database keeps any change. A retry is safe, and may succeed if `retryable` is true."""
 
     def __init__(self, message: str, *, gtrid: str = "", abort: Abort = Abort(),
                  retryable: Optional[bool] = None) -> None:
@@ -37,7 +35,7 @@ class Aborted(Error):
 
     @property
     def resource(self) -> str:
-        """Of the database that caused it, if one did."""
+        """The resource that caused the abort, if any."""
         return self.abort.resource
 
     @property
@@ -46,7 +44,7 @@ class Aborted(Error):
 
     @property
     def sqlstate(self) -> str:
-        """Of the database's error, if it was one."""
+        """The SQLSTATE of the database error, if any."""
         return self.abort.sqlstate
 
 
@@ -55,23 +53,23 @@ class Unavailable(Aborted):
 
 
 class OutcomeUnknown(Error):
-    """Commit was sent, and its outcome could not be learned in time: neither success nor failure.
-    Do not do the work again. Ask with Client.resolve(gtrid), from any process."""
+    """Commit was sent, but no outcome arrived in time. The transaction may have committed, so do
+    not repeat the work. Call Client.resolve(gtrid), from any process."""
 
 
 class AlreadyCommitted(Error):
-    """An earlier transaction with this client key has committed: there is nothing left to do."""
+    """A transaction with this idempotency key (client_key) has already committed."""
 
 
 class KeyInUse(Error):
-    """A transaction with this client key is alive. It ends at its deadline at the latest; ask for
-    its `gtrid` with Client.resolve. Of a join: another join with this key is still running."""
+    """A transaction with this idempotency key is active, at most until its deadline; pass `gtrid`
+    to Client.resolve. For a join: another join with this key is still running."""
 
     retryable = True
 
 
 class StatementError(Error):
-    """A statement of `try_execute` failed and was undone; the transaction goes on."""
+    """A statement of `try_execute` failed and was undone; the transaction stays active."""
 
     def __init__(self, message: str, *, gtrid: str = "", abort: Abort = Abort()) -> None:
         super().__init__(message, gtrid=gtrid)
@@ -107,7 +105,7 @@ class KeyMismatch(InvalidArgument):
 
 
 class LockNotAvailable(Aborted):
-    """Others held a named lock for the whole wait."""
+    """The wait for a named lock timed out."""
 
 
 class LockLost(Error):

@@ -23,7 +23,7 @@ class Lock(LeasedLock):
 
 
 class AsyncLock(LeasedLock):
-    """As Lock."""
+    """The asyncio version of Lock."""
 
     async def acquire(self) -> "AsyncLock":
         await self._acquire()

@@ -1,19 +1,19 @@
-"""What became of a transaction, and why."""
+"""Transaction outcomes and abort causes."""
 import enum
 from dataclasses import dataclass, field
 from typing import Tuple
 
 
 class Outcome(enum.Enum):
-    """COMMITTED and ABORTED are never wrong and never change."""
+    """COMMITTED and ABORTED are final."""
 
-    # Not known yet: neither success nor failure. Ask again.
+    # Not known yet: neither success nor failure. Query it again.
     UNKNOWN = "UNKNOWN"
     # Every database keeps the change, or will as soon as it can be reached.
     COMMITTED = "COMMITTED"
     # No database keeps anything.
     ABORTED = "ABORTED"
-    # Older than what the coordinators remember: look into the databases.
+    # The coordinators no longer retain the outcome: inspect the databases.
     EXPIRED = "EXPIRED"
 
 
@@ -32,9 +32,9 @@ class AbortCause(enum.Enum):
     LOG_REFUSED = 8
     # Another transaction with the same client key committed first.
     KEY_CONFLICT = 9
-    # The coordinator took the process that began it for dead.
+    # The coordinator declared the client process dead.
     CLIENT_GONE = 10
-    # It and others waited for each other, in several databases.
+    # The victim of a deadlock across databases.
     DEADLOCK = 11
     # A called service had not finished its join at Commit.
     JOIN_UNFINISHED = 12
@@ -43,7 +43,7 @@ class AbortCause(enum.Enum):
 
 
 class BranchCause(enum.Enum):
-    """Why a database refused. Numbers and names as in proto/assent/v1/common.proto."""
+    """Why a branch failed. Numbers and names as in proto/assent/v1/common.proto."""
 
     UNSPECIFIED = 0
     STATEMENT_FAILED = 1
@@ -67,12 +67,12 @@ class BranchCause(enum.Enum):
     WRONG_DATABASE = 19
 
 
-# What passes by itself: the same work, begun anew, may well succeed.
-_PASSING_ABORTS = frozenset({
+# A retry in a new transaction may succeed after these causes.
+_TRANSIENT_ABORTS = frozenset({
     AbortCause.DEADLINE_PASSED, AbortCause.PREPARE_TIMEOUT, AbortCause.AGENT_UNREACHABLE,
     AbortCause.BRANCH_LOST, AbortCause.PRESUMED, AbortCause.LOG_REFUSED,
     AbortCause.CLIENT_GONE, AbortCause.DEADLOCK, AbortCause.JOIN_UNFINISHED})
-_PASSING_REFUSALS = frozenset({
+_TRANSIENT_REFUSALS = frozenset({
     BranchCause.DEADLOCK, BranchCause.SERIALIZATION, BranchCause.LOCK_TIMEOUT,
     BranchCause.PREPARED_LIMIT, BranchCause.CONNECTION_LOST, BranchCause.UNAVAILABLE,
     BranchCause.NOT_PRIMARY, BranchCause.UNKNOWN_BRANCH})
@@ -80,34 +80,34 @@ _PASSING_REFUSALS = frozenset({
 
 @dataclass(frozen=True)
 class Abort:
-    """Why nothing was kept."""
+    """The details of an abort."""
 
     cause: AbortCause = AbortCause.UNSPECIFIED
-    # Of the database that caused it, if one did.
+    # The resource that caused the abort, if any.
     resource: str = ""
     branch_cause: BranchCause = BranchCause.UNSPECIFIED
-    # SQLSTATE, on MariaDB and MySQL "errno/SQLSTATE", or a word of the agent's. May be empty.
+    # SQLSTATE, "errno/SQLSTATE" on MariaDB and MySQL, or an agent error code. May be empty.
     database_code: str = ""
     message: str = ""
 
     @property
     def sqlstate(self) -> str:
-        """Of the database's error, if it was one."""
+        """The SQLSTATE of the database error, if any."""
         code = self.database_code.rpartition("/")[2]
         return code if len(code) == 5 else ""
 
     @property
     def retryable(self) -> bool:
-        """Doing the whole work again, as a new transaction, may well succeed."""
+        """Whether the cause is transient, so that a retry in a new transaction may succeed."""
         if self.cause is AbortCause.BRANCH_LOST:
-            return self.branch_cause in {BranchCause.UNSPECIFIED, *_PASSING_REFUSALS}
+            return self.branch_cause in {BranchCause.UNSPECIFIED, *_TRANSIENT_REFUSALS}
         if self.cause is AbortCause.BRANCH_VOTED_NO:
-            return self.branch_cause in _PASSING_REFUSALS
-        return self.cause in _PASSING_ABORTS
+            return self.branch_cause in _TRANSIENT_REFUSALS
+        return self.cause in _TRANSIENT_ABORTS
 
     @property
     def refusal(self) -> str:
-        """What the database said, in one line."""
+        """The database error, in one line."""
         code = f" {self.database_code}" if self.database_code else ""
         return f"{self.resource}: {self.branch_cause.name}{code}: {self.message}"
 
@@ -124,28 +124,28 @@ class Abort:
 
 @dataclass(frozen=True)
 class Pending:
-    """A branch of a committed transaction that its database has still to commit."""
+    """A branch of a committed transaction that its database has not committed yet."""
 
     gid: str
     resource: str
-    # What it waits for, for people.
+    # A human-readable reason for the delay.
     reason: str
 
 
 @dataclass(frozen=True)
 class Result:
-    """What is known of a transaction."""
+    """The outcome of a transaction, with its details."""
 
     gtrid: str
     outcome: Outcome
-    # With COMMITTED: every database has committed. Otherwise `pending` says what is waited for.
+    # With COMMITTED: every database has committed. Otherwise `pending` lists the remaining ones.
     applied: bool = False
     pending: Tuple[Pending, ...] = ()
     # With ABORTED.
     abort: Abort = field(default_factory=Abort)
-    # A database, or a person, ended a branch on its own: an operator must look (assentctl show).
+    # A database or an operator ended a branch independently; see `assentctl show`.
     heuristic: bool = False
-    # With UNKNOWN, where nobody could be asked.
+    # With UNKNOWN, if no coordinator responded.
     why_unknown: str = ""
 
     @property
@@ -170,5 +170,5 @@ class Result:
         if self.why_unknown:
             text += f": {self.why_unknown}"
         if self.heuristic:
-            text += " (heuristic outcome: an operator must look)"
+            text += " (heuristic outcome: needs operator attention)"
         return text

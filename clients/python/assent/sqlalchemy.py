@@ -40,9 +40,9 @@ def register(engine: Any, resource: Optional[str]) -> None:
     refused inside a transaction."""
     engine = getattr(engine, "sync_engine", engine)
     if not isinstance(engine, Engine):
-        raise InvalidArgument(f"engine is {engine!r}: give an Engine or an AsyncEngine")
+        raise InvalidArgument(f"engine is {engine!r}: pass an Engine or an AsyncEngine")
     if resource is not None and not (isinstance(resource, str) and resource):
-        raise InvalidArgument(f"resource is {resource!r}: give the name from the agent's "
+        raise InvalidArgument(f"resource is {resource!r}: pass the name from the agent's "
                               "configuration, or None")
     if resource is not None and engine.dialect.name not in ("postgresql", "mysql", "mariadb"):
         raise InvalidArgument(f"{engine!r} is not PostgreSQL, MariaDB or MySQL: register it with "

@@ -75,7 +75,7 @@ def _spool(environ: Environ, body: IO[bytes]) -> bytes:
     """Copies the whole request body, so that no handler acts on a part. Returns its digest."""
     declared = environ.get("CONTENT_LENGTH") or ""
     if declared and not (declared.isascii() and declared.isdigit()):
-        raise InvalidArgument(f"Content-Length is {declared!r}: give a number of bytes")
+        raise InvalidArgument(f"Content-Length is {declared!r}: pass a number of bytes")
     length = int(declared or 0)
     unbounded = not declared and environ.get("wsgi.input_terminated")
     digest = hashlib.sha256()

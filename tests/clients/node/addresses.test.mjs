@@ -44,5 +44,5 @@ test('an option overrides the environment, and a bad variable is named', async (
   t.after(given.close);
   await (await fromEnvironment(t, [], {agents: given.endpoint})).transaction(work);
   assert.deepEqual(given.names(), ['Open', 'Execute']);
-  assert.throws(() => new Client(), /ASSENT_AGENTS is "": write host:port/);
+  assert.throws(() => new Client(), /ASSENT_AGENTS is "": use host:port/);
 });

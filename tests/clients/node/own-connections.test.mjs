@@ -58,7 +58,7 @@ test('commits on the connections themselves, and reports it with the next call',
   await client.transaction(() => 0);
   assert.deepEqual([...leader.calls[2][1].finished].sort(), ['g1-my', 'g1-pg']);
   await assert.rejects(client.transaction({connections}, (tx) => tx.execute('pg', 'SELECT 1').catch(() => 0)),
-    {name: 'AbortedError', message: /your own connection: use tx.connections.pg/});
+    {name: 'AbortedError', message: /an enlisted connection: use tx.connections.pg/});
 });
 
 test('gives the work up when the function throws', async () => {
@@ -146,8 +146,8 @@ test('pools get their connections back, and lose those on which a branch may liv
 test('what is no connection is refused before anything begins', async () => {
   const {client, leader} = await house();
   const refused = (options, message) => assert.rejects(client.transaction(options, () => 0), message);
-  await refused({connections: {pg: 'postgresql://x'}}, /neither of pg nor of mysql2/);
-  await refused({protocol: '3pc', connections: {pg: connection()}}, /choose '2pc'/);
+  await refused({connections: {pg: 'postgresql://x'}}, /not from pg or mysql2/);
+  await refused({protocol: '3pc', connections: {pg: connection()}}, /use tx.execute, or '2pc'/);
   assert.deepEqual(leader.calls, []);
 });
 

@@ -320,7 +320,7 @@ test('a joined transaction is left to who began it, or rolled back at once', asy
   await client.transaction(async (tx) => {
     context = tx.headers['assent-transaction'];
     const left = await client.join(context, async (joined) => {
-      await assert.rejects(joined.commit(), /only who began it may end it/);
+      await assert.rejects(joined.commit(), /only the client that began it can end it/);
       return (await joined.execute('my', 'UPDATE a SET b = 1')).rowsAffected;
     });
     assert.equal(left, 1);
@@ -339,17 +339,17 @@ test('errors name the value and the remedy', async () => {
     assert.match(error.message, message);
     return true;
   });
-  await refused(/parameter 2 is undefined: give null/, (tx) => tx.execute('pg', 'SELECT $1, $2', [1, undefined]));
+  await refused(/parameter 2 is undefined: pass null/, (tx) => tx.execute('pg', 'SELECT $1, $2', [1, undefined]));
   await refused(/write \[7\], not 7/, (tx) => tx.execute('pg', 'SELECT $1', 7));
   assert(!leader.names().includes('Commit'));
-  assert.throws(() => new Client({coordinators: 'localhost'}), /coordinators is "localhost": write host:port/);
-  assert.throws(() => new Client({agents: {pg: ''}}), /agents.pg is "": write host:port/);
-  assert.throws(() => new Client({tls: {ca: 'ca.pem'}}), /tls.ca holds no PEM text.*readFileSync/);
+  assert.throws(() => new Client({coordinators: 'localhost'}), /coordinators is "localhost": use host:port/);
+  assert.throws(() => new Client({agents: {pg: ''}}), /agents.pg is "": use host:port/);
+  assert.throws(() => new Client({tls: {ca: 'ca.pem'}}), /tls.ca is not PEM text.*readFileSync/);
   assert.throws(() => new Client({commitForMs: NaN}), /commitForMs is NaN/);
-  await refused(/isolation is "serializable": write one of READ_COMMITTED/,
+  await refused(/isolation is "serializable": pass one of READ_COMMITTED/,
     (tx) => tx.open('pg', {isolation: 'serializable'}));
   await assert.rejects(client.transaction({timeoutMs: 4e6}, () => 0), /timeoutMs is 4000000.*1 h/);
-  await assert.rejects(client.join(undefined, () => 0), /no transaction that was passed on.*assent-transaction/);
+  await assert.rejects(client.join(undefined, () => 0), /not a valid transaction context.*assent-transaction/);
   const other = new Client({coordinators: leader.endpoint, agents: {orders: '127.0.0.1:7410'}});
   opened.push(other);
   await assert.rejects(other.transaction((tx) => tx.execute('pg', 'SELECT 1')), /resource pg has no agent.*has orders/);

@@ -36,12 +36,12 @@ test('dates are written as each database reads them', () => {
 
 test('what a database would not get as it is meant is refused', () => {
   assert.throws(() => one(2 ** 53), /parameter 1 is 9007199254740992.*BigInt\('9007199254740992'\)/);
-  assert.throws(() => one('half: \ud83d'), /half of a character/);
+  assert.throws(() => one('half: \ud83d'), /lone surrogate/);
   assert.throws(() => one([1], {postgres: false}), /one \? for each element/);
   assert.throws(() => one(new Map()), /a Map/);
   assert.throws(() => one(new Date('nonsense')), /invalid Date/);
   assert.throws(() => one(() => 0), /a function/);
-  assert.throws(() => decimal('12,50'), /digits, such as '12.50'/);
+  assert.throws(() => decimal('12,50'), /decimal number, such as '12.50'/);
 });
 
 function read(type, value, dates = 'local') {
@@ -92,5 +92,5 @@ test('the wire: numbers of every size, and fields that only a newer server knows
   const more = Buffer.from([0x98, 0x06, 1, 0x9a, 0x06, 1, 0, 0x28, 99]);
   const {gtrid, protocol} = Begin.reply.decode(Buffer.concat([Begin.reply.encode({gtrid: 'g'}), more]));
   assert.deepEqual([gtrid, protocol], ['g', 'UNSPECIFIED']);
-  assert.throws(() => Begin.reply.decode(Buffer.from([0x0a, 9, 1])), /in the middle/);
+  assert.throws(() => Begin.reply.decode(Buffer.from([0x0a, 9, 1])), /truncated field/);
 });

@@ -195,7 +195,7 @@ class Ends(WithServers):
     def test_last_statement_carries_the_vote(self) -> None:
         with self.client.transaction() as tx:
             tx.execute("pg", "SELECT 1", last=True)
-            with self.assertRaisesRegex(assent.InvalidArgument, "pg has had its last=True"):
+            with self.assertRaisesRegex(assent.InvalidArgument, "pg accepts no more .* last=True"):
                 tx.execute("pg", "SELECT 2")
             self.assertRaises(assent.Aborted, tx.commit)
         with self.client.transaction() as tx:
@@ -262,7 +262,7 @@ class Doubt(WithServers):
     def test_statement_without_a_clear_answer_is_never_committed(self) -> None:
         self.give_up_after(work=0.3)
         self.agent.then("Execute", *[AWAY] * 100)
-        with self.assertRaisesRegex(assent.Aborted, "may or may not have been done") as raised:
+        with self.assertRaisesRegex(assent.Aborted, "may or may not have been executed") as raised:
             with self.client.transaction() as tx:
                 tx.execute("pg", SQL, 1)
         self.assertTrue(raised.exception.retryable)
@@ -359,7 +359,7 @@ class Beginning(WithServers):
             with self.assertRaisesRegex(assent.InvalidArgument, words):
                 self.client.transaction(**options)  # type: ignore[arg-type]
         for address in ("", "host", "host:", "host:0", "host:99999", "::1:7400", "unix:"):
-            with self.assertRaisesRegex(ValueError, "coordinators: .*write HOST:PORT"):
+            with self.assertRaisesRegex(ValueError, "coordinators: .*use HOST:PORT"):
                 assent.Client(address)
         with self.assertRaisesRegex(ValueError, "ca_file '/nowhere' can't be read: No such file"):
             assent.Client(tls=assent.Tls("/nowhere"))

@@ -149,7 +149,7 @@ class OwnConnections(WithServers):
         with self.assertLogs("assent", "INFO") as logs:
             with self.transaction() as tx:
                 pass
-        self.assertIn("so the agent does: connection reset", logs.output[0])
+        self.assertIn("so the agent will: connection reset", logs.output[0])
         self.assertEqual(self.my.ran[-2:], ["commit my", "(closed)"])
         assert tx.result is not None
         self.assertTrue(tx.result.committed)
@@ -163,7 +163,7 @@ class OwnConnections(WithServers):
         self.assertEqual(self.asked(), ["Rollback"])
 
     def test_statements_go_where_the_connection_is(self) -> None:
-        with self.assertRaisesRegex(assent.InvalidArgument, "pg works on a connection of your own"):
+        with self.assertRaisesRegex(assent.InvalidArgument, "pg uses an enlisted connection"):
             with self.transaction() as tx:
                 tx.execute("pg", "SELECT 1")
 
@@ -192,9 +192,9 @@ class OwnConnections(WithServers):
     def test_unknown_drivers_and_wrong_contexts(self) -> None:
         with self.assertRaisesRegex(assent.InvalidArgument, "pg: .*builtins.int.*assent.Session"):
             self.client.transaction(connections={"pg": 5}).begin()
-        for carrier, words in (({}, "no 'assent-transaction' among the headers"),
+        for carrier, words in (({}, "header 'assent-transaction' is missing"),
                                ("a b;remaining-ms=1", "does not begin with a gtrid"),
-                               ("a;x=1", "lacks remaining-ms"), ("a;remaining-ms=-1", "no time")):
+                               ("a;x=1", "lacks remaining-ms"), ("a;remaining-ms=-1", "86400000")):
             with self.assertRaisesRegex(assent.InvalidArgument, words):
                 self.client.join(carrier)  # type: ignore[arg-type]
 

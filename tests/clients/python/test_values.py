@@ -99,7 +99,7 @@ class Placeholders(unittest.TestCase):
                 ("SELECT '%s'", (1,), "%s without quotes"),
                 ("SELECT %s WHERE a LIKE '%sam'", (1, 2), "'%sa' at character 25"),
                 ("SELECT %s % 2", (1,), "write %% for a percent sign"),
-                ("SELECT %(a)s", ({"b": 1},), "no parameter 'a' for %(a)s; there are: b"),
+                ("SELECT %(a)s", ({"b": 1},), "no parameter 'a' for %(a)s; the keys are: b"),
                 ("SELECT %(a)s, %s", ({"a": 1},), "do not mix"),
                 ("SELECT %(a)s", (1,), "%(name)s with a dict")):
             with self.assertRaises(assent.InvalidArgument) as raised:
@@ -166,7 +166,7 @@ class Results(unittest.TestCase):
         row = rows.one()
         self.assertEqual(row, (1, "a"))
         self.assertEqual((row["name"], row[0], row.as_dict()), ("a", 1, {"id": 1, "name": "a"}))
-        with self.assertRaisesRegex(KeyError, "no column 'nam'; there are: id, name"):
+        with self.assertRaisesRegex(KeyError, "no column 'nam'; the columns are: id, name"):
             row["nam"]
         with self.assertRaisesRegex(LookupError, "expected one column, got 2: id, name"):
             rows.scalar()

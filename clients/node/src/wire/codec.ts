@@ -93,7 +93,7 @@ class Reader {
       const byte = this.#byte();
       large |= BigInt(byte & 0x7f) << shift;
       if (byte < 0x80) return narrow(BigInt.asUintN(64, large));
-      if (shift > 63n) throw new Error('a number in an answer has more than 64 bits');
+      if (shift > 63n) throw new Error('invalid response: a varint exceeds 64 bits');
     }
   }
 
@@ -110,18 +110,18 @@ class Reader {
     else if (wire === FIXED64) this.#take(8);
     else if (wire === LENGTH) this.block();
     else if (wire === FIXED32) this.#take(4);
-    else throw new Error(`an answer holds a field of the unknown wire type ${wire}`);
+    else throw new Error(`invalid response: unknown wire type ${wire}`);
   }
 
   #byte(): number {
     const byte = this.bytes[this.#at++];
-    if (byte === undefined) throw new Error('an answer ends in the middle of a field');
+    if (byte === undefined) throw new Error('invalid response: truncated field');
     return byte;
   }
 
   #take(length: number): Buffer {
     const end = this.#at + length;
-    if (end > this.bytes.length) throw new Error('an answer ends in the middle of a field');
+    if (end > this.bytes.length) throw new Error('invalid response: truncated field');
     const taken = this.bytes.subarray(this.#at, end);
     this.#at = end;
     return taken;

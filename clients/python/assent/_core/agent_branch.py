@@ -144,8 +144,8 @@ class AgentBranch:
         await self._drain()
         place = self._place
         if self._prepared:
-            raise InvalidArgument(f"{place.resource} has had its last=True statement, and takes no "
-                                  "more work in this transaction", gtrid=place.gtrid)
+            raise InvalidArgument(f"{place.resource} accepts no more statements in this "
+                                  "transaction after one with last=True", gtrid=place.gtrid)
         if any(statement.parameters for statement in statements):
             if not place.kinds.knows(place.resource):
                 if self._server is None:
@@ -193,7 +193,7 @@ class AgentBranch:
             if result.HasField("error"):
                 raise self.failed(result.error)
         if len(results) != expected:
-            raise Error(f"the agent answered {len(results)} results for {expected} statements; "
+            raise Error(f"the agent returned {len(results)} results for {expected} statements; "
                         "please report this", gtrid=self._place.gtrid)
         return [read_rows(result) for result in results]
 

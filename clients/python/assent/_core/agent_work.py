@@ -40,7 +40,7 @@ class AgentWork:
     async def open(self, resource: str, options: SessionOptions) -> None:
         options.check()
         if resource in self._branches:
-            raise InvalidArgument(f"{resource} is at work in this transaction already: open it "
+            raise InvalidArgument(f"{resource} is already open in this transaction: open it "
                                   "before its first statement", gtrid=self._unit.gtrid)
         await self.branch(resource, options).open()
 
@@ -54,7 +54,7 @@ class AgentWork:
             return known
         unit, shared = self._unit, self._unit.shared
         if any(own.resource == resource for own in unit.own):
-            raise InvalidArgument(f"{resource} works on a connection of your own in this "
+            raise InvalidArgument(f"{resource} uses an enlisted connection in this "
                                   "transaction: execute the statement there", gtrid=unit.gtrid)
         place = Place(unit.gtrid, unit.deadline, resource, shared.agents, shared.kinds)
         branch = AgentBranch(shared.io, place, uuid.uuid4().hex, options,

@@ -99,15 +99,15 @@ class Agents:
                     self._serving[resource] = server
                     return server, reply
         raise InvalidArgument(f"no agent serves resource '{resource}': " +
-                              ("; ".join(others) or "`agents` names none"))
+                              ("; ".join(others) or "`agents` has no entry for it"))
 
     async def call(self, server: Server, verb: str, request: Any, deadline: float,
                    patient: bool = True) -> Any:
         """Repeats the very same request while its answer is unclear or says to come back. Without
         `patient` it fails at once where nobody can be reached."""
         if request.ByteSize() > _REQUEST_BYTES_MAX:
-            raise InvalidArgument(f"{verb}: a request of {request.ByteSize()} bytes; at most "
-                                  f"{_REQUEST_BYTES_MAX} are possible: send it in parts")
+            raise InvalidArgument(f"{verb}: a request of {request.ByteSize()} bytes exceeds the "
+                                  f"limit of {_REQUEST_BYTES_MAX}: send it in parts")
         unclear = False
         give_up_at: Optional[float] = None
         backoff = Backoff()
@@ -141,8 +141,8 @@ def explain(failed: AgentFailed, gtrid: str, resource: str) -> Error:
     failure = failed.failure
     message = f"{resource}: {failure.message}"
     if failed.unclear or not (failure.answered or failure.never_sent):
-        return Aborted(f"{message} (no clear answer: what was asked may or may not have been done, "
-                       "and is rolled back)", gtrid=gtrid,
+        return Aborted(f"{message} (no definite reply: the request may or may not have been "
+                       "executed, and is rolled back)", gtrid=gtrid,
                        abort=Abort(AbortCause.AGENT_UNREACHABLE, resource, message=failure.message))
     if failure.code is StatusCode.INVALID_ARGUMENT or _serves_not(failure):
         return InvalidArgument(message, gtrid=gtrid)

@@ -21,10 +21,10 @@ def read(text: str, convert: Callable[[str], Any]) -> List[Any]:
     # Bounds that do not begin at 1 stand before it: [0:1]={1,2}.
     start = text.find("{")
     if start < 0 or (start > 0 and not (text[0] == "[" and text[start - 1] == "=")):
-        raise ValueError(f"no array: {text[:40]}")
+        raise ValueError(f"invalid array: {text[:40]}")
     items, end = _read_items(text, start + 1, convert)
     if end != len(text):
-        raise ValueError(f"no array: {text[:40]}")
+        raise ValueError(f"invalid array: {text[:40]}")
     return items
 
 
@@ -48,7 +48,7 @@ def _read_items(text: str, at: int, convert: Callable[[str], Any]) -> "tuple[Lis
         if text[at:at + 1] == "}":
             return items, at + 1
         if text[at:at + 1] != ",":
-            raise ValueError(f"no array: {text[:40]}")
+            raise ValueError(f"invalid array: {text[:40]}")
         at += 1
 
 
@@ -61,4 +61,4 @@ def _read_quoted(text: str, at: int) -> "tuple[str, int]":
             at += 1
         characters.append(text[at:at + 1])
         at += 1
-    raise ValueError(f"no array: {text[:40]}")
+    raise ValueError(f"invalid array: {text[:40]}")

@@ -17,7 +17,7 @@ async def ask(shared: Shared, sql: str, resources: Sequence[str], reduce: str, c
               timeout: float) -> Rows:
     check_names("resources", resources)
     if not 0.001 <= timeout <= 600:
-        raise InvalidArgument(f"timeout is {timeout!r}: give seconds, from 0.001 to 600")
+        raise InvalidArgument(f"timeout is {timeout!r}: pass seconds, from 0.001 to 600")
     request = admin_service_pb2.AskRequest(sql=sql, resources=resources, reduce=reduce,
                                            limit_ms=round(1000 * timeout), consistent=consistent)
     try:

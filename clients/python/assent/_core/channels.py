@@ -16,21 +16,21 @@ _REPLY_BYTES_MAX = 16 << 20  # Results have at most 12 MiB, plus their wrapping.
 
 @dataclass(frozen=True)
 class Tls:
-    """PEM files, read when a client is made: renewed certificates need a new one."""
+    """Paths of PEM files, read when a client is created. Renewed certificates need a new client."""
 
-    # Who may sign the servers' certificates.
+    # The CA certificates that verify the servers.
     ca_file: str
-    # Our own certificate and its key, if servers ask for them.
+    # The client's certificate and private key, if the servers require them.
     cert_file: str = ""
     key_file: str = ""
-    # The name that a server's certificate must carry. Empty: the host that is dialled.
+    # The name to verify in a server's certificate. Default: the host of its address.
     server_name: str = ""
 
     def credentials(self) -> grpc.ChannelCredentials:
         if bool(self.cert_file) != bool(self.key_file):
             given, missing = (("cert_file", "key_file") if self.cert_file else
                               ("key_file", "cert_file"))
-            raise InvalidArgument(f"{given} is given without {missing}: give both, or neither")
+            raise InvalidArgument(f"{given} is set without {missing}: set both, or neither")
         return grpc.ssl_channel_credentials(
             self._read("ca_file"), self._read("key_file"), self._read("cert_file"))
 
@@ -44,7 +44,7 @@ class Tls:
         except OSError as error:
             raise InvalidArgument(f"{option} '{path}' can't be read: {error.strerror}") from error
         if b"-----BEGIN " not in content:
-            raise InvalidArgument(f"{option} '{path}' holds no PEM: give a file that begins with "
+            raise InvalidArgument(f"{option} '{path}' is not a PEM file: it must contain "
                                   "-----BEGIN")
         return content
 
@@ -60,8 +60,8 @@ def is_address(address: str) -> bool:
 def check_address(option: str, address: object) -> str:
     if isinstance(address, str) and is_address(address):
         return address
-    raise InvalidArgument(f"{option}: {address!r} is no address; write HOST:PORT, such as "
-                          "127.0.0.1:7400, or unix:/path/to/socket")
+    raise InvalidArgument(f"{option}: {address!r} is not a valid address; use HOST:PORT, such "
+                          "as 127.0.0.1:7400, or unix:/path/to/socket")
 
 
 def _goes_by_proxy(target: str) -> bool:

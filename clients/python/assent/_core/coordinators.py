@@ -49,8 +49,8 @@ class Coordinators:
     def __init__(self, io: Io, addresses: Sequence[str], tls: Optional[Tls],
                  try_timeout: float) -> None:
         if not 0 < len(addresses) <= NODES_MAX:
-            raise InvalidArgument(f"coordinators has {len(addresses)} addresses: give 1 to "
-                                  f"{NODES_MAX}, of the nodes of one group")
+            raise InvalidArgument(f"coordinators has {len(addresses)} addresses: pass 1 to "
+                                  f"{NODES_MAX}, all of the same cluster")
         self._io = io
         self._tls = tls
         self._credentials = None if tls is None else tls.credentials()

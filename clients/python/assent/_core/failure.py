@@ -21,19 +21,19 @@ _NEVER_SENT = ("failed to connect to all addresses", "DNS resolution failed", "e
 
 # What gRPC says when it can't connect, and what that means: the first that fits.
 _HINTS = (
-    (("DNS resolution failed",), "no such name, or the name server does not answer"),
+    (("DNS resolution failed",), "the host name is unknown, or the DNS server is unreachable"),
     (("wrong version number", "WRONG_VERSION_NUMBER"),
-     "the server there speaks no TLS, but we do: give TLS files to both or to none"),
+     "the client uses TLS, but the server does not: configure TLS on both or on neither"),
     (("certificate verify failed", "CERTIFICATE_VERIFY_FAILED"),
-     "the server's certificate is not of the authority in our ca_file, or has expired; "
-     "`assentctl certs show` tells"),
+     "the server's certificate is not signed by the CA in ca_file, or has expired; "
+     "check it with `assentctl certs show`"),
     (("is not in peer certificate",),
-     "the server's certificate does not name the host that was dialled; `assentctl certs show` "
-     "tells which it names"),
+     "the server's certificate does not match the host name; `assentctl certs show` "
+     "lists its host names"),
     (("Socket closed", "Connection reset by peer", "Broken pipe"),
-     "the server closed the connection at once, as it does when it wants TLS and a certificate of "
-     "its authority: give `tls` for coordinators, `agent_tls` for agents"),
-    (("Connection refused",), "is the program running, and is this its address?"),
+     "the server closed the connection immediately; it may require TLS and a client certificate "
+     "signed by its CA: set `tls` for coordinators, `agent_tls` for agents"),
+    (("Connection refused",), "is the server running at this address?"),
 )
 
 
@@ -86,7 +86,7 @@ def _detail(error: grpc.RpcError) -> common_pb2.ErrorDetail:
 
 def _hint(code: StatusCode, message: str) -> str:
     if code is StatusCode.UNIMPLEMENTED:
-        return ": the program there knows no such call; is it another one, or an older version?"
+        return ": the server does not implement this call; check its address and version"
     if code is not StatusCode.UNAVAILABLE or not message.startswith(_NEVER_SENT):
         return ""
     for words, meaning in _HINTS:

@@ -42,14 +42,14 @@ def operation(method: Method) -> Method:
 
 def batch_statements(batch: Batch) -> List[Statement]:
     if isinstance(batch, str):
-        raise InvalidArgument(f"statements is the string {batch[:80]!r}: give a list")
+        raise InvalidArgument(f"statements is the string {batch[:80]!r}: pass a list")
     statements = []
     for number, entry in enumerate(batch, 1):
         fields = (entry,) if isinstance(entry, str) else entry
         types = (str, (list, tuple, dict), (int, type(None)))
         if not (isinstance(fields, (list, tuple)) and 1 <= len(fields) <= len(types) and
                 all(map(isinstance, fields, cast(Any, types)))):
-            raise InvalidArgument(f"statement {number} of the batch is {entry!r:.200}: give sql, "
+            raise InvalidArgument(f"statement {number} of the batch is {entry!r:.200}: pass sql, "
                                   "(sql, [parameters]) or (sql, [parameters], expect)")
         statements.append(Statement(**dict(zip(("sql", "parameters", "expect"), fields))))
     return statements
@@ -98,7 +98,7 @@ class Handle:
         return self._core.result
 
     def headers(self) -> Dict[str, str]:
-        """For a call to another service that is to work in this transaction (Client.join)."""
+        """The headers that let another service join this transaction (Client.join)."""
         return {context.HEADER: context.write(self.gtrid, self.remaining)}
 
     @operation
@@ -106,12 +106,13 @@ class Handle:
         """Calls `callback` after the global commit; in a join, from a background thread or task.
         Its exceptions are logged."""
         if not callable(callback):
-            raise InvalidArgument(f"callback is {callback!r}: give a function")
+            raise InvalidArgument(f"callback is {callback!r}: pass a function")
         self._core.callbacks.append(callback)
 
     @operation
     def set_result(self, value: Any) -> None:
-        """Of a join with a key: the JSON value that a retry finds in AlreadyJoined.result."""
+        """For a join with a key: stores the JSON value that a retry gets in
+        AlreadyJoined.result."""
         self._join("set_result").set_result(value)
 
     def _join(self, method: str) -> JoinCore:

@@ -179,7 +179,7 @@ class JoinCore(Unit):
     async def commit(self) -> Result:
         if self.result is not None and self.result.aborted:
             raise self._aborted(self.result)
-        raise InvalidArgument("only who began a transaction may commit it", gtrid=self.gtrid)
+        raise InvalidArgument("a joined service can't commit the transaction", gtrid=self.gtrid)
 
     async def rollback(self) -> None:
         async with self._ending():
@@ -217,15 +217,15 @@ class JoinCore(Unit):
         if self.result is not None and self.result.aborted:
             raise self._aborted(self.result)
         if self.result is not None and not self.result.committed:
-            raise self._unknown("the coordinators no longer remember it")
+            raise self._unknown("its outcome has expired")
 
     def _note(self, reply: Any) -> None:
         if replies.is_settled(reply):
             self.result = self._explained(replies.from_rollback(self.gtrid, reply))
 
     def _unknown(self, why: str) -> OutcomeUnknown:
-        return OutcomeUnknown(f"transaction {self.gtrid}: whether this work counts is not known "
-                              f"({why}); ask with Client.resolve('{self.gtrid}')", gtrid=self.gtrid)
+        return OutcomeUnknown(f"transaction {self.gtrid}: the outcome of this join is not known "
+                              f"({why}); call Client.resolve('{self.gtrid}')", gtrid=self.gtrid)
 
     async def _abort(self) -> None:
         if self._started:

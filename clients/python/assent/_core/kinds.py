@@ -40,7 +40,7 @@ class Kinds:
                                           min(deadline, time.monotonic() + _PATIENCE),
                                           may_ask_again, tells)
         except CallFailed as failed:
-            raise Aborted(f"the kind of {resource} can't be learned: {failed.failure.message}",
+            raise Aborted(f"can't get the database kind of {resource}: {failed.failure.message}",
                           gtrid=gtrid, retryable=True) from failed
         if not self.knows(resource):
             raise Aborted(f"transaction {gtrid} ended before its work in {resource} began",

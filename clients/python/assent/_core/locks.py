@@ -28,7 +28,7 @@ class LockOptions:
         check_text("name", self.name, 256)
         check_text("label", self.label, 128)
         if not 0 <= self.wait <= 3600:
-            raise InvalidArgument(f"wait is {self.wait!r}: give seconds, from 0 to 3600")
+            raise InvalidArgument(f"wait is {self.wait!r}: pass seconds, from 0 to 3600")
 
 
 async def acquire(shared: Shared, options: LockOptions,
@@ -50,7 +50,7 @@ async def acquire(shared: Shared, options: LockOptions,
     holders = ", ".join(repr(one.label or one.owner.gtrid or f"client {one.owner.client}")
                         for one in reply.holders)
     message = (f"lock {options.name!r} was not available within {options.wait:g} s: " +
-               (f"it is held by {holders}" if holders else "others were waiting for it"))
+               (f"it is held by {holders}" if holders else "earlier requests were waiting for it"))
     raise LockNotAvailable(message, gtrid=owner.gtrid, abort=Abort(
         AbortCause.BRANCH_VOTED_NO, branch_cause=BranchCause.LOCK_TIMEOUT, message=message))
 

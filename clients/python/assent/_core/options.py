@@ -15,7 +15,7 @@ ISOLATIONS = {
 
 def check_text(name: str, value: object, bytes_max: int) -> None:
     if not isinstance(value, str):
-        raise InvalidArgument(f"{name} is {value!r}: give a string")
+        raise InvalidArgument(f"{name} is {value!r}: pass a string")
     size = len(value.encode())
     if size > bytes_max:
         raise InvalidArgument(f"{name} has {size} bytes: at most {bytes_max} are allowed")
@@ -23,7 +23,7 @@ def check_text(name: str, value: object, bytes_max: int) -> None:
 
 def check_names(name: str, value: object) -> None:
     if isinstance(value, str) and value:
-        raise InvalidArgument(f"{name} is the string {value!r}: give a list, such as [{value!r}]")
+        raise InvalidArgument(f"{name} is the string {value!r}: pass a list, such as [{value!r}]")
 
 
 def truncated(text: str, bytes_max: int) -> str:
@@ -43,9 +43,9 @@ class SessionOptions:
     def check(self) -> None:
         if self.isolation not in ISOLATIONS:
             names = ", ".join(repr(name) for name in ISOLATIONS if name)
-            raise InvalidArgument(f"isolation is {self.isolation!r}: give one of {names}")
+            raise InvalidArgument(f"isolation is {self.isolation!r}: pass one of {names}")
         if not 0 <= self.lock_timeout <= 86_400:
-            raise InvalidArgument(f"lock_timeout is {self.lock_timeout!r}: give seconds, at most "
+            raise InvalidArgument(f"lock_timeout is {self.lock_timeout!r}: pass seconds, at most "
                                   "86400, or 0 for the agent's default")
 
 
@@ -62,19 +62,19 @@ class BeginOptions:
 
     def check(self) -> None:
         if not 0 <= self.timeout <= 3600:
-            raise InvalidArgument(f"timeout is {self.timeout!r}: give seconds, at most 3600, or 0 "
+            raise InvalidArgument(f"timeout is {self.timeout!r}: pass seconds, at most 3600, or 0 "
                                   "for the coordinator's default")
         check_text("label", self.label, 128)
         check_text("client_key", self.client_key, 128)
         check_names("resources", self.resources)
         if not hasattr(self.connections, "items"):
-            raise InvalidArgument(f"connections is a {type(self.connections).__name__}: give a "
+            raise InvalidArgument(f"connections is a {type(self.connections).__name__}: pass a "
                                   "dict from resource names to connections")
         if self.protocol not in ("2pc", "3pc"):
-            raise InvalidArgument(f"protocol is {self.protocol!r}: give '2pc' or '3pc'")
+            raise InvalidArgument(f"protocol is {self.protocol!r}: pass '2pc' or '3pc'")
         if self.protocol == "3pc" and self.connections:
-            raise InvalidArgument("protocol is '3pc', which takes no connections of one's own: let "
-                                  "the agents hold the sessions, or choose '2pc'")
+            raise InvalidArgument("protocol is '3pc', which does not support `connections`: run "
+                                  "the statements with execute(), or use '2pc'")
         if len(self.resources) + len(self.connections) > 64:
             raise InvalidArgument("resources and connections have more than 64 entries: name fewer "
-                                  "resources, the others are found as they are used")
+                                  "resources; the others are registered on first use")

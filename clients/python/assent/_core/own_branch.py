@@ -1,5 +1,5 @@
-"""A branch on a connection of the user's own. The rules of docs/internals/protocols.md 5 that bind the
-application are kept here: what may be prepared is never ended before the outcome is known."""
+"""An app-held branch. Implements the application's rules in docs/internals/protocols.md 5: a branch
+that may be prepared is never ended before the outcome is known."""
 import enum
 import logging
 import time
@@ -92,7 +92,7 @@ class OwnBranch:
             cause, code = classify(error)
             if cause is BranchCause.NOT_PRIMARY:
                 await self._close()
-                message = "its connection leads to a standby or a read-only server"
+                message = "its connection is to a standby or a read-only server"
                 raise Aborted(f"{self.resource}: {message}", gtrid=gtrid, abort=Abort(
                     AbortCause.BRANCH_LOST, self.resource, cause, message=message)) from error
             lost = cause is BranchCause.CONNECTION_LOST or self.driver.closed()
@@ -190,7 +190,7 @@ class OwnBranch:
             return False
         error = await self._finish(self._statements.commit)
         if error is not None:
-            log.info("%s: its connection could not commit branch %s, so the agent does: %s",
+            log.info("%s: its connection could not commit branch %s, so the agent will: %s",
                      self.resource, self.gid, error)
         await self._give_back(error)
         return error is None
@@ -232,7 +232,7 @@ class OwnBranch:
             with exempt(self.driver.connection):
                 await self.driver.give_back(self._io)
         except Exception as failed:
-            log.info("%s: its connection could not be given back: %s", self.resource, failed)
+            log.info("%s: its connection could not be released: %s", self.resource, failed)
             await self._close()
         finally:
             self.guard.detach()

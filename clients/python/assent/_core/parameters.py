@@ -15,8 +15,7 @@ _INT64_END = 1 << 63
 
 
 class Json:
-    """Marks a value to be sent as JSON. Needed for lists, strings and numbers; a dict is sent so by
-    itself."""
+    """Marks a value to be sent as JSON. Needed for lists, strings and numbers, but not dicts."""
 
     def __init__(self, value: Any) -> None:
         self.value = value
@@ -49,7 +48,7 @@ def _text(value: Any, postgresql: bool) -> str:
     if isinstance(value, (datetime.datetime, datetime.time)):
         if value.tzinfo is not None and not postgresql:
             raise TypeError(
-                "MariaDB and MySQL keep no time zone: convert it to the one that the column is in, "
+                "MariaDB and MySQL store no time zone: convert it to the column's time zone, "
                 "then call replace(tzinfo=None)")
         return value.isoformat(" ") if isinstance(value, datetime.datetime) else value.isoformat()
     if isinstance(value, datetime.date):

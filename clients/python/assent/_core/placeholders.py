@@ -43,7 +43,7 @@ def _rewrite(sql: str, parameters: Any, postgresql: bool) -> Tuple[str, Bound]:
         if match[0] == "%" or touches:
             raise InvalidArgument(
                 f"'{(match[0] + after).strip()}' at character {match.start() + 1} of the statement"
-                ": beside parameters, write %% for a percent sign, and %s without quotes for a "
+                ": with parameters, write %% for a percent sign, and %s without quotes for a "
                 f"parameter: {_shown(sql)}")
         bound.append(_choose(sql, parameters, match["name"], len(bound)))
         return f"${len(bound)}" if postgresql else "?"
@@ -56,14 +56,14 @@ def _rewrite(sql: str, parameters: Any, postgresql: bool) -> Tuple[str, Bound]:
 
 def _choose(sql: str, parameters: Any, name: "str | None", index: int) -> Tuple[str, Any]:
     if isinstance(parameters, Mapping) != (name is not None):
-        raise InvalidArgument("give %s with values or a list, %(name)s with a dict, and do not mix "
+        raise InvalidArgument("use %s with values or a list, %(name)s with a dict, and do not mix "
                               f"them: {_shown(sql)}")
     if name is None:
         if index >= len(parameters):
             raise _wrong_number(sql, parameters)
         return str(index + 1), parameters[index]
     if name not in parameters:
-        raise InvalidArgument(f"no parameter '{name}' for %({name})s; there are: "
+        raise InvalidArgument(f"no parameter '{name}' for %({name})s; the keys are: "
                               f"{', '.join(map(str, parameters))}")
     return name, parameters[name]
 

@@ -1,4 +1,4 @@
-"""What statements answer, in Python's own types."""
+"""Statement results, converted to Python types."""
 import datetime
 import json
 import re
@@ -101,7 +101,7 @@ class Row(Tuple[Any, ...]):
         if not isinstance(key, str):
             return super().__getitem__(key)
         if key not in self._names:
-            raise KeyError(f"no column '{key}'; there are: {', '.join(self._names)}")
+            raise KeyError(f"no column '{key}'; the columns are: {', '.join(self._names)}")
         return super().__getitem__(self._names.index(key))
 
     def as_dict(self) -> Dict[str, Any]:
@@ -109,12 +109,12 @@ class Row(Tuple[Any, ...]):
 
 
 class Rows:
-    """What one statement answered."""
+    """The result of one statement."""
 
     def __init__(self, columns: Tuple[str, ...], rows: List[Row], rowcount: int) -> None:
         self.columns = columns
         self.rows = rows
-        # How many rows were changed; of a query, how many there are.
+        # The number of rows changed, or returned by a query.
         self.rowcount = rowcount
         # The result sets of a CALL after the first. Its OUT values form the last result set.
         self.more_results: List[Rows] = []
@@ -123,7 +123,7 @@ class Rows:
         return iter(self.rows)
 
     def one(self) -> Row:
-        """The only row. LookupError: there is none, or more than one."""
+        """The only row. Raises LookupError unless there is exactly one."""
         if len(self.rows) != 1:
             raise LookupError(f"expected one row, got {len(self.rows)}")
         return self.rows[0]

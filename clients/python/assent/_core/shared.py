@@ -21,12 +21,12 @@ from .open_joins import OpenJoins
 
 @dataclass(frozen=True)
 class Patience:
-    """In seconds."""
+    """Timeouts and retry periods, in seconds."""
 
-    # The longest wait for one answer of a coordinator before it is asked for again. Commit may take
-    # 10 s to prepare and 5 s to apply: less than their sum only causes repeats.
+    # The timeout of one attempt at a coordinator. Commit may take 10 s to prepare and 5 s to apply,
+    # so a value below their sum only causes retries.
     one_try: float = 20
-    # How long a call is repeated while nobody answers, or one is at a limit.
+    # How long each call is retried while the server is unreachable or at a limit.
     begin: float = 10
     work: float = 5
     commit: float = 30
@@ -35,7 +35,7 @@ class Patience:
     def check(self) -> None:
         for name, seconds in vars(self).items():
             if not 0 < seconds <= 86_400:
-                raise InvalidArgument(f"patience: {name} is {seconds!r}; give seconds above 0, at "
+                raise InvalidArgument(f"patience: {name} is {seconds!r}; pass seconds above 0, at "
                                       "most 86400")
 
 

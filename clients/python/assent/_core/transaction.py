@@ -58,14 +58,14 @@ class TransactionCore(Unit):
             raise _not_begun(failed.failure) from failed
         if reply.outcome == common_pb2.OUTCOME_COMMITTED:
             raise AlreadyCommitted(f"client_key '{options.client_key}': transaction {reply.gtrid} "
-                                   "has committed under it", gtrid=reply.gtrid)
+                                   "has already committed with this key", gtrid=reply.gtrid)
         self.shared.attendance.attend(self.shared.coordinators.leader_of(reply.gtrid))
         self.gtrid = reply.gtrid
         self.traceparent = trace.get(_TRACEPARENT, "")
         self.deadline = time.monotonic() + reply.remaining_ms / 1000
         if three_phase and reply.protocol != api.PROTOCOL_THREE_PHASE:
-            raise InvalidArgument("protocol is '3pc', which the coordinator that leads is too old "
-                                  "for: upgrade it, or choose '2pc'", gtrid=self.gtrid)
+            raise InvalidArgument("protocol is '3pc', but the coordinator is too old for it: "
+                                  "upgrade the coordinator, or use '2pc'", gtrid=self.gtrid)
         for branch in reply.branches:
             self.shared.kinds.note(branch.resource, branch.kind)
         planned = len(options.resources)
@@ -135,7 +135,7 @@ class TransactionCore(Unit):
         except CallFailed as failed:
             raise OutcomeUnknown(
                 f"transaction {self.gtrid}: its outcome is not known ({failed.failure.message}). "
-                "It is neither committed nor aborted for certain: do not repeat the work, ask with "
+                "It may have committed or aborted: do not repeat the work, and call "
                 f"Client.resolve('{self.gtrid}')", gtrid=self.gtrid) from failed
         return replies.from_commit(self.gtrid, reply)
 
@@ -178,7 +178,7 @@ class TransactionCore(Unit):
             why = failed.failure.message
             if self._commit_sent:
                 raise OutcomeUnknown(f"transaction {self.gtrid}: whether it was rolled back is not "
-                                     f"known ({why}); ask with Client.resolve('{self.gtrid}')",
+                                     f"known ({why}); call Client.resolve('{self.gtrid}')",
                                      gtrid=self.gtrid) from failed
             # Nobody has sent Commit, and nobody will: it ends at its deadline.
             return Result(self.gtrid, Outcome.ABORTED,
@@ -186,13 +186,13 @@ class TransactionCore(Unit):
 
     def _say(self, result: Result) -> None:
         if result.heuristic:
-            log.error("transaction %s has a heuristic outcome: a database, or a person, ended a "
-                      "branch on its own; an operator must look (assentctl show)", self.gtrid)
+            log.error("transaction %s has a heuristic outcome: a database or an operator ended a "
+                      "branch independently; inspect it with assentctl show", self.gtrid)
         if result.aborted:
             raise self._aborted(result)
         if not result.committed:
-            raise OutcomeUnknown(f"transaction {self.gtrid} is older than what the coordinators "
-                                 "remember: look into the databases", gtrid=self.gtrid)
+            raise OutcomeUnknown(f"the outcome of transaction {self.gtrid} has expired: "
+                                 "inspect the databases", gtrid=self.gtrid)
 
 
 def _without(result: Result, gids: Set[str]) -> Result:
@@ -204,7 +204,7 @@ def _without(result: Result, gids: Set[str]) -> Result:
 
 def _not_begun(failure: Failure) -> Error:
     if failure.code is StatusCode.ALREADY_EXISTS:
-        return KeyInUse(f"{failure.message}; it ends at its deadline, or learn of its end with "
+        return KeyInUse(f"{failure.message}; it ends by its deadline: wait for its outcome with "
                         f"Client.resolve('{failure.gtrid}')", gtrid=failure.gtrid)
     if failure.code in (StatusCode.INVALID_ARGUMENT, StatusCode.NOT_FOUND,
                         StatusCode.FAILED_PRECONDITION):

@@ -102,8 +102,8 @@ class Unit(ABC):
     async def begin(self, public: Any, in_block: bool) -> None:
         """`in_block`: leave() is certain to be called."""
         if self._begun:
-            raise InvalidArgument(f"transaction {self.gtrid} has begun already: make another with "
-                                  "Client.transaction", gtrid=self.gtrid)
+            raise InvalidArgument(f"transaction {self.gtrid} has already begun: create another "
+                                  "with Client.transaction", gtrid=self.gtrid)
         self._begun, self._in_block, self._pid = True, in_block, os.getpid()
         self.public, self.owner = public, scope.caller()
         try:
@@ -162,7 +162,7 @@ class Unit(ABC):
         if self._doom is not None:
             raise self._doomed() from self._doom
         if self.sealed:
-            raise InvalidArgument(f"transaction {self.gtrid} has ended and takes no more work: "
+            raise InvalidArgument(f"transaction {self.gtrid} has ended and accepts no more work: "
                                   "begin another", gtrid=self.gtrid)
 
     @contextmanager

@@ -7,7 +7,7 @@ from .._core.io import Io
 from ..errors import InvalidArgument
 from .hooks import exempt
 
-IN_TRANSACTION = "the connection stands in a transaction: commit it or roll it back first"
+IN_TRANSACTION = "the connection is already in a transaction: commit it or roll it back first"
 
 
 def begin_modes(isolation: Optional[str], read_only: Optional[bool],

@@ -62,7 +62,7 @@ def _block(using: Aliases, options: Dict[str, Any]) -> Iterator[Transaction]:
     with unit.working():
         for name in options.keys() - {"label"}:
             raise InvalidArgument(f"{name} can't be applied inside another Assent transaction: "
-                                  "give it to the outermost one")
+                                  "pass it to the outermost one")
         if not isinstance(unit.public, Transaction):
             raise InvalidArgument("Django can't take part in a transaction of AsyncClient: use "
                                   "assent.django.Middleware, also under ASGI")

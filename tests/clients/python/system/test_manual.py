@@ -1,5 +1,4 @@
-"""The programs of docs/guides/python.md, run as they are printed there, one after the other; and the first
-in Python of README.md."""
+"""Runs the programs of docs/guides/python.md in order, and the README's first Python program."""
 import os
 import re
 import subprocess
@@ -38,8 +37,8 @@ class Manual(unittest.TestCase):
                 "PGHOST": str(postgresql.hostname), "PGPORT": str(postgresql.port),
                 "PGUSER": str(postgresql.username), "PGDATABASE": postgresql.path[1:]}
             ran = subprocess.run(
-                [sys.executable, "-"], input="\n\n".join(programs("docs/guides/python.md")), text=True,
-                stdout=subprocess.PIPE, env=environment, check=True)
+                [sys.executable, "-"], input="\n\n".join(programs("docs/guides/python.md")),
+                text=True, stdout=subprocess.PIPE, env=environment, check=True)
         lines = ran.stdout.splitlines()
         self.assertEqual(lines[:2], ["COMMITTED", "done"])
         self.assertRegex(lines[2], "^refused: bank_pg: .* 0 rows, not 1$")

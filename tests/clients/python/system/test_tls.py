@@ -70,9 +70,9 @@ tls_key_file = "{self.directory}/ca/node1.key"
             self.assertTrue(tx.result and tx.result.committed)
         patience = replace(PATIENCE, begin=0.5)
         with assent.Client(self.address, patience=patience) as client:
-            with self.assertRaisesRegex(assent.Unavailable, "give `tls` for coordinators"):
+            with self.assertRaisesRegex(assent.Unavailable, "set `tls` for coordinators"):
                 client.transaction().begin()
-        with self.assertRaisesRegex(assent.InvalidArgument, "cert_file is given without key_file"):
+        with self.assertRaisesRegex(assent.InvalidArgument, "cert_file is set without key_file"):
             assent.Client(self.address, tls=assent.Tls(self.tls.ca_file, self.tls.cert_file))
 
 
