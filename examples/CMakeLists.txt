@@ -1,4 +1,4 @@
-# examples: programs for newcomers to read.
+# Example programs.
 add_executable(bank_transfer bank_transfer.cc)
 target_link_libraries(bank_transfer PRIVATE assent::client assent::warnings)
 
@@ -11,7 +11,7 @@ add_subdirectory(two-services)
 file(READ ${PROJECT_SOURCE_DIR}/README.md readme)
 string(REGEX MATCH "```cpp\n([^`]*)```" found "${readme}")
 if(NOT found)
-  message(FATAL_ERROR "README.md holds no first program")
+  message(FATAL_ERROR "README.md has no C++ code block")
 endif()
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/readme_program.cc CONTENT "${CMAKE_MATCH_1}" @ONLY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/README.md)

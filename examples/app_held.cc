@@ -1,13 +1,11 @@
-// Moves money between databases on connections of its own: libpqxx to PostgreSQL, Connector/C++ to
-// MariaDB or MySQL. The coordinator registers both with Begin; no agent is called from here. Both
-// databases have  accounts(id BIGINT PRIMARY KEY, balance BIGINT).
+// Transfers money on the application's own connections: libpqxx to PostgreSQL, Connector/C++ to
+// MariaDB or MySQL. Begin registers both, so this program calls no agent. Both databases have
+// accounts(id BIGINT PRIMARY KEY, balance BIGINT).
 //
 //   app_held COORDINATOR POSTGRESQL_URL MYSQL_URL USER DATABASE FROM TO AMOUNT
-//   app_held 127.0.0.1:7400 postgresql://postgres@127.0.0.1/bank tcp://127.0.0.1:3306 root bank 1 2
-//   50
+//   app_held 127.0.0.1:7400 postgresql://app@127.0.0.1/bank tcp://127.0.0.1:3306 app bank 1 2 50
 //
-// Exit codes: 0 committed, 1 aborted (nothing was changed), 2 wrong usage or no connection, 3
-// unknown (ask again).
+// Exit codes: 0 committed, 1 aborted, 2 usage error or no coordinator, 3 outcome unknown.
 #include <cppconn/driver.h>
 
 #include <iostream>
@@ -39,20 +37,20 @@ int Transfer(char** argv) {
     const std::string from = orders->quote(std::string(argv[6]));
     const pqxx::result taken = orders->exec("UPDATE accounts SET balance = balance - " + amount +
                                             " WHERE id = " + from + " AND balance >= " + amount);
-    if (taken.affected_rows() != 1) return assent::Aborted("not enough money, or no account");
+    if (taken.affected_rows() != 1) return assent::Aborted("no such account, or not enough money");
 
     const std::unique_ptr<sql::PreparedStatement> give(
         stock->prepareStatement("UPDATE accounts SET balance = balance + ? WHERE id = ?"));
     give->setString(1, argv[8]);
     give->setString(2, argv[7]);
-    return give->executeUpdate() == 1 ? assent::Ok() : assent::Aborted("no account to give to");
+    return give->executeUpdate() == 1 ? assent::Ok() : assent::Aborted("no such target account");
   };
   const client::RunResult result =
       coordinator->Run({.label = "app_held", .branches = {{"bank_pg", orders}, {"bank_my", stock}}},
                        move, std::chrono::seconds(5));
   if (result.gtrid.empty()) return std::cerr << result.error.ToString() << "\n", 2;
   std::cout << result.ToString() << "\n";
-  if (result.unknown()) std::cout << "ask again for " << result.gtrid << "\n";
+  if (result.unknown()) std::cout << "check later: assentctl show " << result.gtrid << "\n";
   return result.committed() ? 0 : result.aborted() ? 1 : 3;
 }
 
@@ -66,7 +64,7 @@ int main(int argc, char** argv) {
   }
   try {
     return Transfer(argv);
-  } catch (const std::exception& error) {  // Of the drivers; libassent throws nothing.
+  } catch (const std::exception& error) {  // From the drivers.
     std::cerr << error.what() << "\n";
     return 1;
   }

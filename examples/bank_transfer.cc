@@ -1,10 +1,10 @@
-// The smallest honest program: moves money from an account in PostgreSQL to one in MariaDB, and
-// looks at every outcome. Both databases have  account(id INT PRIMARY KEY, balance BIGINT).
+// A minimal program that handles every outcome: transfers money from an account in PostgreSQL to
+// one in MariaDB. Both databases have account(id INT PRIMARY KEY, balance BIGINT).
 //
 //   bank_transfer COORDINATOR PG_AGENT MARIADB_AGENT FROM TO AMOUNT
 //   bank_transfer 127.0.0.1:7400 127.0.0.1:7410 127.0.0.1:7420 1 2 50
 //
-// Exit codes: 0 committed, 1 aborted (nothing was changed), 3 unknown or expired (ask again).
+// Exit codes: 0 committed, 1 aborted, 2 usage error, 3 outcome unknown or expired.
 #include <charconv>
 #include <chrono>
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace client = assent::client;
 
 namespace {
 
-// The work of the transaction. False: something failed; the transaction need only be dropped.
+// Runs the statements of the transaction. Returns false if it must be rolled back.
 bool Move(client::Transaction& transaction, const client::Agent& pg_agent,
           const client::Agent& my_agent, int64_t from, int64_t to, int64_t amount) {
   auto orders = transaction.Open(pg_agent, "orders_pg");
@@ -30,9 +30,10 @@ bool Move(client::Transaction& transaction, const client::Agent& pg_agent,
   if (!taken.ok()) return std::cerr << taken.status().ToString() << "\n", false;
   auto given = stock->Execute("UPDATE account SET balance = balance + ? WHERE id = ?", amount, to);
   if (!given.ok()) return std::cerr << given.status().ToString() << "\n", false;
-  // A statement that changed nothing is no error to a database: only we know that it should have.
-  if (taken->rows_affected != 1) return std::cerr << "not enough money, or no account\n", false;
-  if (given->rows_affected != 1) return std::cerr << "no account to give to\n", false;
+  // An UPDATE that matches no row is not a database error, so check the row counts.
+  if (taken->rows_affected != 1)
+    return std::cerr << "no such account, or not enough money\n", false;
+  if (given->rows_affected != 1) return std::cerr << "no such target account\n", false;
   return true;
 }
 
@@ -42,10 +43,10 @@ int Report(const client::CommitResult& result) {
     case client::Outcome::kCommitted:
       return 0;
     case client::Outcome::kAborted:
-      if (result.abort.retryable()) std::cout << "worth another try\n";
+      if (result.abort.retryable()) std::cout << "the error is transient: retry the transfer\n";
       return 1;
-    case client::Outcome::kUnknown:  // Neither: keep the gtrid and ask again later.
-    case client::Outcome::kExpired:  // Too old to be remembered: look into the databases.
+    case client::Outcome::kUnknown:  // Keep the gtrid and query the outcome later.
+    case client::Outcome::kExpired:  // No longer retained: inspect the databases.
       return 3;
   }
   return 3;
@@ -61,15 +62,14 @@ int Transfer(char** argv, int64_t from, int64_t to, int64_t amount) {
 
   auto transaction = coordinator->Begin({.label = "bank_transfer"});
   if (!transaction.ok()) return std::cerr << transaction.status().ToString() << "\n", 1;
-  // Printed before Commit: if this program dies now, `assentctl show` still tells what became of
-  // it.
+  // Printed before Commit, so that `assentctl show` can find the outcome if this program crashes.
   std::cout << "gtrid=" << transaction->gtrid() << "\n" << std::flush;
 
   if (!Move(*transaction, *pg_agent, *my_agent, from, to, amount)) {
     return Report(transaction->Rollback());
   }
   client::CommitResult result = transaction->Commit();
-  if (result.unknown()) {  // The coordinator is away: a while longer, then say so.
+  if (result.unknown()) {  // No coordinator responded: wait longer before giving up.
     result = coordinator->Resolve(transaction->gtrid(), std::chrono::seconds(60));
   }
   return Report(result);

@@ -2,7 +2,7 @@
 add_executable(assent_quickstart quickstart.cc)
 set_target_properties(assent_quickstart PROPERTIES OUTPUT_NAME assent-quickstart)
 target_link_libraries(assent_quickstart PRIVATE assent::test_bank assent::test_prometheus assent::options assent::warnings)
-# It may run programs that are installed, so whoever builds it names assentd and assent_agent too.
+# No dependency on assentd and assent_agent: it can run installed programs. Otherwise build them too.
 
 if(ASSENT_FAILPOINTS)
   add_executable(assent_partition_demo partition_demo.cc multi_host_cluster.cc)

@@ -14,9 +14,9 @@ namespace {
 constexpr const char* kCluster = "bank";
 
 template <typename Server>
-ScatteredHouse::Site MakeSite(const std::string& name, const std::string& kind,
-                              const Server& server) {
-  ScatteredHouse::Site site;
+MultiHostCluster::Site MakeSite(const std::string& name, const std::string& kind,
+                                const Server& server) {
+  MultiHostCluster::Site site;
   site.database.name = name;
   site.database.resource = "bank_" + name;
   site.database.is_postgres = kind == "postgresql";
@@ -27,12 +27,12 @@ ScatteredHouse::Site MakeSite(const std::string& name, const std::string& kind,
 
 }  // namespace
 
-Result<std::unique_ptr<ScatteredHouse>> ScatteredHouse::Start() {
-  std::unique_ptr<ScatteredHouse> made(new ScatteredHouse);
+Result<std::unique_ptr<MultiHostCluster>> MultiHostCluster::Start() {
+  std::unique_ptr<MultiHostCluster> made(new MultiHostCluster);
   auto network = NodeNetwork::Make(2 * kSites);
   if (!network.ok()) return network.status();
   made->network_ = std::move(*network);
-  // Nobody listens beyond loopback without certificates.
+  // Listening on a non-loopback address requires TLS.
   Status s = MakeCertificates(made->certificates_, made->network_->Hosts());
   if (s.ok()) s = made->MakeDatabases();
   if (s.ok()) s = made->MakeCoordinators();
@@ -41,7 +41,7 @@ Result<std::unique_ptr<ScatteredHouse>> ScatteredHouse::Start() {
   return made;
 }
 
-Status ScatteredHouse::MakeDatabases() {
+Status MultiHostCluster::MakeDatabases() {
   const std::map<int, NodePlace> places = network_->Places();
   for (auto [server, site] : {std::pair(&postgres_, 1), std::pair(&second_postgres_, 3)}) {
     auto made = PostgresServer::Create({.launcher = places.at(site).launcher});
@@ -57,7 +57,7 @@ Status ScatteredHouse::MakeDatabases() {
   return Ok();
 }
 
-Status ScatteredHouse::MakeCoordinators() {
+Status MultiHostCluster::MakeCoordinators() {
   AssentdOptions options;
   options.name = "coordinator";
   options.cluster = kCluster;
@@ -71,7 +71,7 @@ Status ScatteredHouse::MakeCoordinators() {
   return Ok();
 }
 
-Status ScatteredHouse::StartAgents() {
+Status MultiHostCluster::StartAgents() {
   const std::map<int, NodePlace> places = network_->Places();
   int id = 0;
   for (Site& site : sites_) {
@@ -80,7 +80,7 @@ Status ScatteredHouse::StartAgents() {
     options.place = places.at(++id);
     for (const auto& one : coordinators_) options.coordinators.push_back(one->endpoint());
     options.settings = TlsSettings(PathsOf(certificates_.path(), "agent"));
-    // What the other agents dial.
+    // The address to which the other agents connect.
     options.settings["voter_listen"] =
         TomlString(options.place.host + ":" + std::to_string(PickFreePort()));
     options.resources = {site.resource};
@@ -94,7 +94,7 @@ Status ScatteredHouse::StartAgents() {
   return Ok();
 }
 
-Status ScatteredHouse::StartCoordinators(const std::array<Environment, kSites>& environments) {
+Status MultiHostCluster::StartCoordinators(const std::array<Environment, kSites>& environments) {
   for (size_t i = 0; i < coordinators_.size(); ++i) {
     if (Status s = coordinators_[i]->Launch(environments.at(i)); !s.ok()) return s;
   }
@@ -104,7 +104,7 @@ Status ScatteredHouse::StartCoordinators(const std::array<Environment, kSites>& 
   return Ok();
 }
 
-Status ScatteredHouse::WaitServing() const {
+Status MultiHostCluster::WaitServing() const {
   for (const Site& site : sites_) {
     if (WaitUntil([&] { return site.agent->Logged("resource_ready"); })) continue;
     return Unavailable(site.agent->name() +
@@ -113,13 +113,13 @@ Status ScatteredHouse::WaitServing() const {
   return Ok();
 }
 
-BankHouse ScatteredHouse::ForBank() const {
-  BankHouse house;
-  house.coordinators.endpoints.clear();
-  for (const auto& one : coordinators_) house.coordinators.endpoints.push_back(one->endpoint());
-  house.coordinators.tls = TlsOf(PathsOf(certificates_.path(), "client"));
-  for (const Site& site : sites_) house.databases.push_back(site.database);
-  return house;
+BankHouse MultiHostCluster::ForBank() const {
+  BankHouse bank;
+  bank.coordinators.endpoints.clear();
+  for (const auto& one : coordinators_) bank.coordinators.endpoints.push_back(one->endpoint());
+  bank.coordinators.tls = TlsOf(PathsOf(certificates_.path(), "client"));
+  for (const Site& site : sites_) bank.databases.push_back(site.database);
+  return bank;
 }
 
 }  // namespace assent::test_support

@@ -1,6 +1,5 @@
-// A house whose parts stand on hosts of their own, network namespaces, so that each can be cut off:
-// three databases, each with its agent, and three coordinators. All of them speak TLS, and
-// transactions may choose three-phase commit.
+// A test cluster of six hosts (network namespaces) that can be disconnected individually: three
+// databases with their agents, and three coordinators. TLS and three-phase commit are enabled.
 #pragma once
 
 #include <array>
@@ -18,10 +17,10 @@
 
 namespace assent::test_support {
 
-// Everything is stopped and removed at destruction. Not thread-safe, as Deployment.
-class ScatteredHouse {
+// The destructor stops and removes everything. Not thread-safe.
+class MultiHostCluster {
  public:
-  static constexpr int kSites = 3;  // As many coordinators.
+  static constexpr int kSites = 3;  // Also the number of coordinators.
 
   // A database and its agent.
   struct Site {
@@ -30,28 +29,28 @@ class ScatteredHouse {
     std::unique_ptr<AgentProcess> agent;
   };
 
-  // Starts all but the coordinators. UNAVAILABLE: this machine allows no such networks.
-  static Result<std::unique_ptr<ScatteredHouse>> Start();
+  // Starts all but the coordinators. UNAVAILABLE: this machine does not allow network namespaces.
+  static Result<std::unique_ptr<MultiHostCluster>> Start();
 
-  // `environments`: of each coordinator, for this run.
+  // `environments`: each coordinator's environment variables for this run.
   Status StartCoordinators(const std::array<Environment, kSites>& environments = {});
   // Waits until new branches can be opened in every database.
   Status WaitServing() const;
 
   std::vector<std::unique_ptr<AssentdProcess>>& coordinators() { return coordinators_; }
   const std::vector<Site>& sites() const { return sites_; }
-  // Pulls the cable of sites()[site], and puts it back.
+  // Disconnects and reconnects sites()[site].
   Status Unplug(int site) { return network_->Unplug(site + 1); }
   Status Plug(int site) { return network_->Plug(site + 1); }
 
   BankHouse ForBank() const;
 
-  // Where the configs and logs of our own programs lie.
+  // The directory of the coordinators' and agents' configuration files and logs.
   const std::string& dir() const { return dir_.path(); }
   void Keep() { dir_.Keep(); }
 
  private:
-  ScatteredHouse() = default;
+  MultiHostCluster() = default;
   Status MakeDatabases();
   Status MakeCoordinators();
   Status StartAgents();

@@ -1,6 +1,6 @@
-// assent-partition-demo: three-phase commits lose all coordinators at once, and one of three agents
-// is cut off. Says what each side knows and does; its last line tells how it went. Started by
-// examples/partition-demo, in a user namespace.
+// assent-partition-demo: during three-phase commits, all coordinators fail and one of three agents
+// is partitioned. Prints each side's actions; the last line is the result. Started by
+// examples/partition-demo in a user namespace.
 #include <array>
 #include <chrono>
 #include <csignal>
@@ -28,13 +28,13 @@ using Time = std::chrono::steady_clock;
 
 constexpr size_t kCutOff = 2;  // db3.
 constexpr int kClients = 4;
-// COMMIT goes to three agents; the first of the 101st transfer's is where the leader stops.
-constexpr int kCommitsSaid = 3 * 100;
-constexpr seconds kStepMax{60};
-// Within which agents do what a coordinator told them before its end; shorter than their patience.
-constexpr milliseconds kLastWords{300};
-// So long the side that was cut off is watched, which must not decide.
-constexpr seconds kWatched{4};
+// Each transfer sends three COMMITs. The leader stops before the first one of transfer 101.
+constexpr int kCommitsSent = 3 * 100;
+constexpr seconds kStepTimeout{60};
+// Time for the agents to process the leader's last messages; shorter than their timeout.
+constexpr milliseconds kDrainTime{300};
+// How long to check that the minority does not decide.
+constexpr seconds kMinorityWait{4};
 constexpr uint64_t kTransfersAfter = 50;
 
 volatile std::sig_atomic_t g_interrupted = 0;
@@ -42,55 +42,54 @@ void OnSignal(int) { g_interrupted = 1; }
 
 class Demo {
  public:
-  // `all`: the one directory for all that is made.
-  explicit Demo(TempDir& all) : all_(all) {}
+  // `root` holds all files of the demo.
+  explicit Demo(TempDir& root) : root_(root) {}
   int Run();
 
  private:
-  // Each is a part of the story; an error ends it.
+  // The steps, in order. An error ends the demo.
   Status Begin();
   Status LoseCoordinators();
   Status MajorityFinishes();
   Status MinorityWaits();
   Status Heal();
   Status CoordinatorsReturn();
-  int End(const Status& told);
+  int End(const Status& status);
 
   void Say(const std::string& text) const {
     const double elapsed = std::chrono::duration<double>(Time::now() - begin_).count();
     std::printf("%5.1fs  %s\n", elapsed, text.c_str());
     std::fflush(stdout);
   }
-  // The second line of what was said.
+  // Continues the previous line of output.
   static void More(const std::string& text) {
     std::printf("        %s\n", text.c_str());
     std::fflush(stdout);
   }
-  // Waits for what must come.
   static Status Await(const std::string& what, const std::function<bool()>& condition) {
-    const bool came = WaitUntil(kStepMax, [&] { return g_interrupted != 0 || condition(); });
+    const bool met = WaitUntil(kStepTimeout, [&] { return g_interrupted != 0 || condition(); });
     if (g_interrupted != 0) return Aborted("interrupted");
-    if (came) return Ok();
-    return DeadlineExceeded("waited " + std::to_string(kStepMax.count()) + " s in vain until " +
-                            what);
+    if (met) return Ok();
+    return DeadlineExceeded("timed out after " + std::to_string(kStepTimeout.count()) +
+                            " s waiting until " + what);
   }
-  // Transfers that stand prepared in one database; -1: it can't be asked.
+  // The number of prepared transfers in one database, or -1 if the query fails.
   int Prepared(size_t site) const {
-    auto prepared = house_->sites().at(site).database.Prepared();
+    auto prepared = cluster_->sites().at(site).database.Prepared();
     return prepared.ok() ? *prepared : -1;
   }
-  // What the agents have ended among themselves: the outcome of each gtrid, by their logs.
+  // The outcomes that the agents decided without a coordinator, by gtrid, from their logs.
   std::map<std::string, std::string> EndedByAgents() const;
   size_t Ended(const std::string& outcome) const;
 
-  TempDir& all_;
+  TempDir& root_;
   const Time::time_point begin_ = Time::now();
-  std::unique_ptr<ScatteredHouse> house_;
+  std::unique_ptr<MultiHostCluster> cluster_;
   std::unique_ptr<Bank> bank_;
-  std::array<StopPoint, ScatteredHouse::kSites> stops_{
-      StopPoint("coord.commit.before_send", kCommitsSaid + 1),
-      StopPoint("coord.commit.before_send", kCommitsSaid + 1),
-      StopPoint("coord.commit.before_send", kCommitsSaid + 1)};
+  std::array<StopPoint, MultiHostCluster::kSites> stops_{
+      StopPoint("coord.commit.before_send", kCommitsSent + 1),
+      StopPoint("coord.commit.before_send", kCommitsSent + 1),
+      StopPoint("coord.commit.before_send", kCommitsSent + 1)};
 };
 
 std::string Transfers(size_t count) {
@@ -99,7 +98,7 @@ std::string Transfers(size_t count) {
 
 std::map<std::string, std::string> Demo::EndedByAgents() const {
   std::map<std::string, std::string> ended;
-  for (const ScatteredHouse::Site& site : house_->sites()) {
+  for (const MultiHostCluster::Site& site : cluster_->sites()) {
     std::istringstream log(site.agent->Log());
     for (std::string line; std::getline(log, line);) {
       if (line.find(" ended_without_coordinator ") == std::string::npos) continue;
@@ -121,110 +120,111 @@ size_t Demo::Ended(const std::string& outcome) const {
 
 Status Demo::Begin() {
   Say("Starting six hosts: db1 (PostgreSQL), db2 (MariaDB), db3 (PostgreSQL), three coordinators.");
-  auto house = ScatteredHouse::Start();
-  if (!house.ok()) return house.status();
-  house_ = std::move(*house);
-  std::array<Environment, ScatteredHouse::kSites> environments;
+  auto cluster = MultiHostCluster::Start();
+  if (!cluster.ok()) return cluster.status();
+  cluster_ = std::move(*cluster);
+  std::array<Environment, MultiHostCluster::kSites> environments;
   for (size_t i = 0; i < stops_.size(); ++i) {
     environments.at(i) = stops_.at(i).Env();
-    // A COMMIT that is repeated would be counted, too.
+    // A resent COMMIT would count towards the stop point.
     environments.at(i)["ASSENT_RESEND_INTERVAL_MS"] = "30000";
   }
-  Status s = house_->StartCoordinators(environments);
-  if (s.ok()) s = house_->WaitServing();
+  Status s = cluster_->StartCoordinators(environments);
+  if (s.ok()) s = cluster_->WaitServing();
   if (!s.ok()) return s;
   bank_ = std::make_unique<Bank>(
-      house_->ForBank(),
+      cluster_->ForBank(),
       BankOptions{.concurrency = kClients, .protocol = client::Protocol::kThreePhase});
   if (s = bank_->Open(); !s.ok()) return s;
   Say(std::to_string(kClients) +
-      " clients move money; every transfer changes all three databases.");
+      " clients transfer money; every transfer changes all three databases.");
   return bank_->Start();
 }
 
 Status Demo::LoseCoordinators() {
   size_t leader = 0;
-  Status s = Await("a coordinator has said enough commits", [&] {
+  Status s = Await("the leader has sent enough COMMITs", [&] {
     for (leader = 0; leader < stops_.size(); ++leader) {
       if (stops_.at(leader).IsReached()) return true;
     }
     return false;
   });
   if (!s.ok()) return s;
-  // The leader last: it stands still, and another one would take over.
+  // Kill the paused leader last, or another node would take over.
   for (size_t i = 1; i <= stops_.size(); ++i) {
-    house_->coordinators().at((leader + i) % stops_.size())->Kill9();
+    cluster_->coordinators().at((leader + i) % stops_.size())->Kill9();
   }
-  if (s = house_->Unplug(kCutOff); !s.ok()) return s;
+  if (s = cluster_->Unplug(kCutOff); !s.ok()) return s;
   Say(Transfers(bank_->progress().committed) +
-      " committed. For the next, a majority of the agents");
-  More("has accepted PRE-COMMIT of coordinator " + std::to_string(leader + 1) + ", which leads.");
-  Say("Before it says COMMIT, all coordinators are killed, and the cable of db3 is pulled.");
-  std::this_thread::sleep_for(kLastWords);
-  Say("Left prepared, with locked rows: " + std::to_string(Prepared(0)) + " in db1, " +
+      " committed. For the next one, a majority of the agents");
+  More("has accepted PRE-COMMIT from coordinator " + std::to_string(leader + 1) + ", the leader.");
+  Say("Before it sends COMMIT, all coordinators are killed and db3 is disconnected.");
+  std::this_thread::sleep_for(kDrainTime);
+  Say("Prepared transfers that hold row locks: " + std::to_string(Prepared(0)) + " in db1, " +
       std::to_string(Prepared(1)) + " in db2, " + std::to_string(Prepared(2)) + " in db3.");
   return Ok();
 }
 
 Status Demo::MajorityFinishes() {
-  Say("db1 and db2 reach each other: two of three, a majority. They ask what was promised.");
+  Say("db1 and db2 form a quorum (2 of 3). Their agents run the termination protocol.");
   Status s =
       Await("db1 and db2 have finished", [&] { return Prepared(0) == 0 && Prepared(1) == 0; });
   if (!s.ok()) return s;
   const size_t committed = Ended("committed");
   const size_t aborted = Ended("aborted");
-  Say("They finish without a coordinator: " + Transfers(committed) + " committed, as promised" +
+  Say("They finish without a coordinator: " + Transfers(committed) + " committed" +
       (aborted == 0 ? "." : ","));
-  if (aborted > 0) More("and " + Transfers(aborted) + " rolled back, for want of a promise.");
-  if (committed == 0) return Internal("what a majority had promised to commit is not committed");
+  if (aborted > 0) More("and " + Transfers(aborted) + " without a PRE-COMMIT rolled back.");
+  if (committed == 0) return Internal("a transfer that a quorum had pre-committed did not commit");
   return Ok();
 }
 
 Status Demo::MinorityWaits() {
   const int before = Prepared(kCutOff);
-  if (before <= 0) return Internal("db3 holds nothing that waits");
-  Say("db3 reaches nobody: one of three is no majority, and must not guess.");
-  if (WaitUntil(kWatched, [&] { return g_interrupted != 0 || Prepared(kCutOff) != before; })) {
-    return g_interrupted != 0 ? Aborted("interrupted") : Internal("db3 has decided alone");
+  if (before <= 0) return Internal("db3 has no prepared transfer");
+  Say("db3 has no quorum (1 of 3), so it must not decide.");
+  if (WaitUntil(kMinorityWait, [&] { return g_interrupted != 0 || Prepared(kCutOff) != before; })) {
+    return g_interrupted != 0 ? Aborted("interrupted") : Internal("db3 decided without a quorum");
   }
-  Say("db3 still waits, and keeps the locks of " + Transfers(static_cast<size_t>(before)) + ".");
+  Say("db3 is still waiting, and holds the locks of " + Transfers(static_cast<size_t>(before)) +
+      ".");
   return Ok();
 }
 
 Status Demo::Heal() {
-  if (Status s = house_->Plug(kCutOff); !s.ok()) return s;
-  Say("The cable of db3 is back; there is still no coordinator.");
+  if (Status s = cluster_->Plug(kCutOff); !s.ok()) return s;
+  Say("db3 is reconnected; there is still no coordinator.");
   Status s = Await("db3 has finished", [&] { return Prepared(kCutOff) == 0; });
-  if (s.ok()) Say("db3 has heard from the others how it ended, and does the same.");
+  if (s.ok()) Say("db3 has received the outcomes from the other agents and applied them.");
   return s;
 }
 
 Status Demo::CoordinatorsReturn() {
-  if (Status s = house_->StartCoordinators(); !s.ok()) return s;
-  Say("The coordinators are back. They ask the agents how it ended, and tell the clients.");
+  if (Status s = cluster_->StartCoordinators(); !s.ok()) return s;
+  Say("The coordinators restart, get the outcomes from the agents, and report them to clients.");
   const uint64_t goal = bank_->progress().committed + kTransfersAfter;
   Status s = Await("transfers commit again", [&] { return bank_->progress().committed >= goal; });
-  if (s.ok()) Say("New transfers commit. The clients stop, and the books are compared.");
+  if (s.ok()) Say("New transfers commit. The clients stop, and the balances are verified.");
   return s;
 }
 
-int Demo::End(const Status& told) {
+int Demo::End(const Status& status) {
   if (g_interrupted != 0) return 130;
   BankReport report;
-  if (told.ok()) {
+  if (status.ok()) {
     bank_->Stop(kHangTimeout);
     report = bank_->Check(kHangTimeout);
   } else {
-    report.problems.push_back(told.message());
+    report.problems.push_back(status.message());
   }
   constexpr size_t kShownMax = 20;
   for (size_t i = 0; i < report.problems.size() && i < kShownMax; ++i) {
     std::fprintf(stderr, "problem: %s\n", report.problems[i].c_str());
   }
-  if (!report.ok() && house_ != nullptr) {
-    house_->Keep();
-    all_.Keep();
-    std::fprintf(stderr, "Logs and configs are kept in %s\n", house_->dir().c_str());
+  if (!report.ok() && cluster_ != nullptr) {
+    cluster_->Keep();
+    root_.Keep();
+    std::fprintf(stderr, "Logs and configs are kept in %s\n", cluster_->dir().c_str());
   }
   std::printf(
       "partition-demo: %s committed=%llu aborted=%llu unknown=%llu in_doubt=%llu "
@@ -233,7 +233,7 @@ int Demo::End(const Status& told) {
       static_cast<unsigned long long>(report.aborted),
       static_cast<unsigned long long>(report.unknown),
       static_cast<unsigned long long>(report.in_doubt),
-      house_ == nullptr ? 0 : EndedByAgents().size(), static_cast<long long>(report.sum_before),
+      cluster_ == nullptr ? 0 : EndedByAgents().size(), static_cast<long long>(report.sum_before),
       static_cast<long long>(report.sum_after));
   std::fflush(stdout);
   return report.ok() ? 0 : 1;
@@ -257,7 +257,7 @@ int main() {
   sigaction(SIGINT, &action, nullptr);
   sigaction(SIGTERM, &action, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
-  assent::test_support::TempDir all;
-  setenv("TMPDIR", all.path().c_str(), 1);
-  return assent::test_support::Demo(all).Run();
+  assent::test_support::TempDir root;
+  setenv("TMPDIR", root.path().c_str(), 1);
+  return assent::test_support::Demo(root).Run();
 }

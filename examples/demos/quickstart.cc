@@ -1,6 +1,5 @@
-// assent-quickstart: money moves atomically between a real PostgreSQL and a real MariaDB while
-// every process of the house is killed once. Its last line tells how it went; see
-// examples/quickstart.
+// assent-quickstart: transfers money atomically between PostgreSQL and MariaDB while processes are
+// killed. The last line of output is the result. Started by examples/quickstart.
 #include <unistd.h>
 
 #include <atomic>
@@ -33,7 +32,7 @@ using Time = std::chrono::steady_clock;
 struct Options {
   int seconds = 20;
   std::string engine = "raft";
-  int coordinators = 0;  // 0: three, or two that keep their log in etcd.
+  int coordinators = 0;  // 0: three, or two with etcd.
   int concurrency = 8;
   std::string protocol = "2pc";
   bool keep = false;
@@ -42,18 +41,18 @@ struct Options {
   std::string programs;  // Empty: OwnBinDir().
 };
 
-// How long a killed process stays away, so that others meet its absence.
+// How long a killed process stays down, so that the others notice.
 constexpr milliseconds kDownFor{700};
-// A longer run goes through the faults again and again, one round in so many seconds.
+// A longer run repeats all faults at this interval.
 constexpr int kSecondsPerRound = 30;
-// With the log in etcd: a leader that was killed is succeeded when its lease has ended.
+// With etcd, a killed leader is replaced when its lease expires.
 constexpr size_t kEtcdServers = 3;
 constexpr char kLeaseMs[] = "2000";
 
 volatile std::sig_atomic_t g_interrupted = 0;
 void OnSignal(int) { g_interrupted = 1; }
 
-// Prints lines of events, and below them one line of counts that renews itself.
+// Prints events, and below them a line of counters that is updated in place.
 class Progress {
  public:
   explicit Progress(const Bank& bank) : bank_(bank), live_(isatty(STDOUT_FILENO) == 1) {
@@ -72,7 +71,7 @@ class Progress {
     std::fflush(stdout);
   }
 
-  void Say(const std::string& text) {
+  void Print(const std::string& text) {
     std::lock_guard<std::mutex> lock(mutex_);
     std::printf("%s%5.1fs  %s%s\n", live_ ? "\r" : "", Elapsed(), text.c_str(),
                 live_ ? "\033[K" : "");
@@ -114,8 +113,8 @@ struct Fault {
   std::function<Status()> start;
 };
 
-// A follower, and the one that leads.
-std::vector<Fault> FaultsOfEtcd(EtcdServers* etcd) {
+// Kills a follower, then the leader.
+std::vector<Fault> EtcdFaults(EtcdServers* etcd) {
   auto fault = [etcd](const std::string& name, bool leader) -> Fault {
     auto killed = std::make_shared<size_t>(0);
     auto kill = [etcd, killed, leader] {
@@ -130,31 +129,31 @@ std::vector<Fault> FaultsOfEtcd(EtcdServers* etcd) {
     };
     return {name, kill, start};
   };
-  return {fault("a server of etcd", false), fault("the server of etcd that leads", true)};
+  return {fault("an etcd follower", false), fault("the etcd leader", true)};
 }
 
-std::vector<Fault> Faults(Deployment* house) {
-  // Whoever leads when the fault comes.
+std::vector<Fault> Faults(Deployment* cluster) {
+  // The leader at the time of the fault.
   auto killed = std::make_shared<AssentdProcess*>(nullptr);
   std::vector<Fault> faults = {
-      {house->coordinators().size() == 1 ? "the coordinator" : "the coordinator that leads",
-       [house, killed] {
-         AssentdProcess* leader = WaitLeader(house->coordinators(), kHangTimeout);
-         *killed = leader == nullptr ? &house->coordinator() : leader;
+      {cluster->coordinators().size() == 1 ? "the coordinator" : "the coordinator leader",
+       [cluster, killed] {
+         AssentdProcess* leader = WaitLeader(cluster->coordinators(), kHangTimeout);
+         *killed = leader == nullptr ? &cluster->coordinator() : leader;
          (*killed)->Kill9();
        },
        [killed] { return (*killed)->Start(); }},
-      {"PostgreSQL's agent", [house] { house->postgres_agent().Kill9(); },
-       [house] { return house->postgres_agent().Start(); }},
-      {"MariaDB's agent", [house] { house->mariadb_agent().Kill9(); },
-       [house] { return house->mariadb_agent().Start(); }},
-      {"PostgreSQL", [house] { house->postgres().Kill9(); },
-       [house] { return house->postgres().Start(); }},
-      {"MariaDB", [house] { house->mariadb().Kill9(); },
-       [house] { return house->mariadb().Start(); }},
+      {"PostgreSQL's agent", [cluster] { cluster->postgres_agent().Kill9(); },
+       [cluster] { return cluster->postgres_agent().Start(); }},
+      {"MariaDB's agent", [cluster] { cluster->mariadb_agent().Kill9(); },
+       [cluster] { return cluster->mariadb_agent().Start(); }},
+      {"PostgreSQL", [cluster] { cluster->postgres().Kill9(); },
+       [cluster] { return cluster->postgres().Start(); }},
+      {"MariaDB", [cluster] { cluster->mariadb().Kill9(); },
+       [cluster] { return cluster->mariadb().Start(); }},
   };
-  if (house->etcd() != nullptr) {
-    for (Fault& fault : FaultsOfEtcd(house->etcd())) faults.push_back(std::move(fault));
+  if (cluster->etcd() != nullptr) {
+    for (Fault& fault : EtcdFaults(cluster->etcd())) faults.push_back(std::move(fault));
   }
   return faults;
 }
@@ -167,11 +166,11 @@ void SleepUntil(Time::time_point time) {
   }
 }
 
-// Lets the workers work, kills and restarts in turn. Answers the number of faults.
-Result<int> RunFaults(const Options& options, Deployment* house, Progress* progress) {
+// Kills and restarts the processes in turn while the clients run. Returns the number of faults.
+Result<int> RunFaults(const Options& options, Deployment* cluster, Progress* progress) {
   const Time::time_point begin = Time::now();
   const auto length = std::chrono::duration_cast<milliseconds>(seconds(options.seconds));
-  const std::vector<Fault> faults = Faults(house);
+  const std::vector<Fault> faults = Faults(cluster);
   const int rounds = options.no_faults ? 0 : std::max(1, options.seconds / kSecondsPerRound);
   const int count = rounds * static_cast<int>(faults.size());
   for (int i = 0; i < count && !Interrupted(); ++i) {
@@ -180,13 +179,13 @@ Result<int> RunFaults(const Options& options, Deployment* house, Progress* progr
     const Fault& fault = faults[static_cast<size_t>(i) % faults.size()];
     fault.kill();
     const Time::time_point killed = Time::now();
-    progress->Say("kill -9 " + fault.name);
+    progress->Print("kill -9 " + fault.name);
     SleepUntil(killed + kDownFor);
     if (Status started = fault.start(); !started.ok()) {
-      return Unavailable("restart of " + fault.name + ": " + started.message());
+      return Unavailable("can't restart " + fault.name + ": " + started.message());
     }
     auto down = std::chrono::duration_cast<milliseconds>(Time::now() - killed);
-    progress->Say(fault.name + " is back after " + std::to_string(down.count()) + " ms");
+    progress->Print(fault.name + " restarted after " + std::to_string(down.count()) + " ms");
   }
   SleepUntil(begin + length);
   return count;
@@ -198,25 +197,25 @@ std::string Joined(const std::vector<std::string>& endpoints) {
   return all;
 }
 
-void PrintWays(const Deployment& house, const std::string& programs) {
+void PrintAddresses(const Deployment& cluster, const std::string& programs) {
   std::printf(
-      "\nIt goes on running. To look at it:\n"
+      "\nThe cluster is still running. Connect to it with:\n"
       "  PostgreSQL   %s/psql %s\n"
       "  MariaDB      %s\n"
       "  coordinators %s/assentctl --endpoint %s status\n"
       "  agents       %s (PostgreSQL, resource %s), %s (MariaDB, resource %s)\n"
-      "  the console  http://%s/\n"
-      "  by HTTP      coordinator=http://%s postgresql=http://%s mariadb=http://%s\n"
-      "               (docs/guides/http.md goes on from here)\n"
+      "  console      http://%s/\n"
+      "  HTTP API     coordinator=http://%s postgresql=http://%s mariadb=http://%s\n"
+      "               (see docs/guides/http.md)\n"
       "  logs         %s\n"
-      "Ctrl-C stops and removes all of it.\n\n",
-      PostgresServer::BinDir().c_str(), house.postgres().Url().c_str(),
-      house.mariadb().CommandLine().c_str(), programs.c_str(), Joined(house.endpoints()).c_str(),
-      house.postgres_agent().endpoint().c_str(), Deployment::kPostgresResource,
-      house.mariadb_agent().endpoint().c_str(), Deployment::kMariadbResource,
-      house.coordinator().api_endpoint().c_str(), house.coordinator().api_endpoint().c_str(),
-      house.postgres_agent().api_endpoint().c_str(), house.mariadb_agent().api_endpoint().c_str(),
-      house.dir().c_str());
+      "Ctrl-C stops the cluster and removes its data.\n\n",
+      PostgresServer::BinDir().c_str(), cluster.postgres().Url().c_str(),
+      cluster.mariadb().CommandLine().c_str(), programs.c_str(),
+      Joined(cluster.endpoints()).c_str(), cluster.postgres_agent().endpoint().c_str(),
+      Deployment::kPostgresResource, cluster.mariadb_agent().endpoint().c_str(),
+      Deployment::kMariadbResource, cluster.coordinator().api_endpoint().c_str(),
+      cluster.coordinator().api_endpoint().c_str(), cluster.postgres_agent().api_endpoint().c_str(),
+      cluster.mariadb_agent().api_endpoint().c_str(), cluster.dir().c_str());
 }
 
 void PrintDetails(const BankReport& report) {
@@ -231,7 +230,7 @@ void PrintDetails(const BankReport& report) {
     std::fprintf(stderr, "problem: %s\n", report.problems[i].c_str());
   }
   if (report.problems.size() > kShownMax) {
-    std::fprintf(stderr, "%zu problems in all\n", report.problems.size());
+    std::fprintf(stderr, "%zu problems in total\n", report.problems.size());
   }
 }
 
@@ -254,54 +253,55 @@ int Fail(const std::string& what) {
 
 int RunQuickstart(const Options& options) {
   const bool on_etcd = options.engine == "etcd";
-  DeploymentOptions house_options;
-  house_options.three_phase = options.protocol == "3pc";
-  house_options.http_calls = true;
-  house_options.bin_dir = options.programs;
-  house_options.coordinators = options.coordinators;
-  if (options.coordinators == 0) house_options.coordinators = on_etcd ? 2 : 3;
+  DeploymentOptions cluster_options;
+  cluster_options.three_phase = options.protocol == "3pc";
+  cluster_options.http_calls = true;
+  cluster_options.bin_dir = options.programs;
+  cluster_options.coordinators = options.coordinators;
+  if (options.coordinators == 0) cluster_options.coordinators = on_etcd ? 2 : 3;
   if (on_etcd) {
-    house_options.etcd_servers = kEtcdServers;
-    house_options.coordinator_settings = {{"etcd_lease_ms", kLeaseMs}};
+    cluster_options.etcd_servers = kEtcdServers;
+    cluster_options.coordinator_settings = {{"etcd_lease_ms", kLeaseMs}};
   }
-  std::printf("Starting a PostgreSQL, a MariaDB, %s%d coordinator%s and two agents ...\n",
-              on_etcd ? "three servers of etcd, " : "", house_options.coordinators,
-              house_options.coordinators == 1 ? "" : "s");
+  std::printf("Starting PostgreSQL, MariaDB, %s%d coordinator%s and 2 agents ...\n",
+              on_etcd ? "3 etcd servers, " : "", cluster_options.coordinators,
+              cluster_options.coordinators == 1 ? "" : "s");
   std::fflush(stdout);
-  auto house = Deployment::Start(house_options);
-  if (!house.ok()) return Fail("can't start: " + house.status().message());
+  auto cluster = Deployment::Start(cluster_options);
+  if (!cluster.ok()) return Fail("can't start the cluster: " + cluster.status().message());
 
   std::unique_ptr<PrometheusServer> prometheus;
   if (options.observe) {
-    PrometheusOptions watch = WatchAll(**house);
+    PrometheusOptions watch = WatchAll(**cluster);
     watch.rules = ShippedAlerts();
     auto started = PrometheusServer::Create(watch);
-    if (!started.ok()) return Fail("can't observe: " + started.status().message());
+    if (!started.ok()) return Fail("can't start Prometheus: " + started.status().message());
     prometheus = std::move(*started);
-    // Its pages come with the installed package; without it, it answers programs.
+    // Only the installed package has the web UI; otherwise print the address of the API.
     const bool has_pages = std::filesystem::exists("/usr/share/prometheus/web");
-    std::printf("The console: http://%s/\nPrometheus watches: http://%s/%s\n",
-                (*house)->coordinator().api_endpoint().c_str(), prometheus->endpoint().c_str(),
+    std::printf("Console: http://%s/\nPrometheus: http://%s/%s\n",
+                (*cluster)->coordinator().api_endpoint().c_str(), prometheus->endpoint().c_str(),
                 has_pages ? "classic/alerts" : "api/v1/alerts");
   }
 
   BankOptions bank_options;
   bank_options.concurrency = options.concurrency;
-  if (house_options.three_phase) bank_options.protocol = client::Protocol::kThreePhase;
-  // Three-phase commit takes no connections of the application.
-  const bool own_connections = !house_options.three_phase;
+  if (cluster_options.three_phase) bank_options.protocol = client::Protocol::kThreePhase;
+  // Three-phase commit does not support app-held connections.
+  const bool own_connections = !cluster_options.three_phase;
   if (own_connections) bank_options.own_connections_every = 4;
-  Bank bank(**house, bank_options);
-  if (Status opened = bank.Open(); !opened.ok()) return Fail("can't begin: " + opened.message());
-  std::printf("%d clients move money between %d accounts, for %d seconds:\n", options.concurrency,
-              2 * bank_options.accounts, options.seconds);
+  Bank bank(**cluster, bank_options);
+  if (Status opened = bank.Open(); !opened.ok())
+    return Fail("can't set up the bank: " + opened.message());
+  std::printf("%d clients transfer money between %d accounts for %d seconds:\n",
+              options.concurrency, 2 * bank_options.accounts, options.seconds);
   if (Status started = bank.Start(); !started.ok()) return Fail(started.message());
 
   int faults = 0;
   BankReport report;
   {
     Progress progress(bank);
-    auto done = RunFaults(options, house->get(), &progress);
+    auto done = RunFaults(options, cluster->get(), &progress);
     // On a busy machine a short run can end before the first commit.
     const auto has_commits = [&] {
       const BankProgress now = bank.progress();
@@ -317,7 +317,7 @@ int RunQuickstart(const Options& options) {
       return 130;
     }
     if (done.ok()) faults = *done;
-    progress.Say("waiting until nothing is in doubt");
+    progress.Print("waiting for in-doubt transactions to resolve");
     bank.Stop(kHangTimeout);
     report = bank.Check(kHangTimeout);
     if (!done.ok()) report.problems.push_back(done.status().message());
@@ -329,10 +329,11 @@ int RunQuickstart(const Options& options) {
   }
   PrintDetails(report);
   if (!report.ok()) {
-    (*house)->Keep();
-    std::fprintf(stderr, "Logs and configs are kept in %s\n", (*house)->dir().c_str());
+    (*cluster)->Keep();
+    std::fprintf(stderr, "Logs and configs are kept in %s\n", (*cluster)->dir().c_str());
   }
-  if (options.keep) PrintWays(**house, options.programs.empty() ? OwnBinDir() : options.programs);
+  if (options.keep)
+    PrintAddresses(**cluster, options.programs.empty() ? OwnBinDir() : options.programs);
   PrintLastLine(report, faults);
   while (options.keep && !Interrupted()) SleepUntil(Time::now() + seconds(1));
   return report.ok() ? 0 : 1;
@@ -343,33 +344,30 @@ int RunQuickstart(const Options& options) {
 
 int main(int argc, char** argv) {
   assent::test_support::Options options;
-  assent::OptionSet set(
-      "assent-quickstart",
-      "moves money between a real PostgreSQL and a real MariaDB while processes are killed",
-      assent::ProgramKind::kTool);
-  set.Add("seconds", &options.seconds, "How long clients work").Between(1, 86'400);
-  set.Add("concurrency", &options.concurrency, "Clients at work at once").Between(1, 100);
-  set.Add("engine", &options.engine,
-          "Where decisions are kept: by the coordinators themselves (raft), or in etcd")
+  assent::OptionSet set("assent-quickstart",
+                        "transfers money between PostgreSQL and MariaDB while processes are killed",
+                        assent::ProgramKind::kTool);
+  set.Add("seconds", &options.seconds, "Workload duration in seconds").Between(1, 86'400);
+  set.Add("concurrency", &options.concurrency, "Number of concurrent clients").Between(1, 100);
+  set.Add("engine", &options.engine, "Storage of the decision log: the coordinators (raft) or etcd")
       .OneOf({"raft", "etcd"});
   set.Add("coordinators", &options.coordinators,
-          "Nodes in the group that decides: 1, 2, 3 or 5; 0 stands for 3, with etcd for 2")
+          "Number of coordinators: 1, 2, 3 or 5; 0 means 3, or 2 with etcd")
       .Between(0, 5);
-  set.Add(
-         "protocol", &options.protocol,
-         "How transfers commit: decided by the coordinators (2pc), or by a majority of the agents, "
-         "which can end them without any coordinator (3pc)")
+  set.Add("protocol", &options.protocol,
+          "Commit protocol: the coordinators decide (2pc), or a majority of the agents decides, "
+          "even without a coordinator (3pc)")
       .OneOf({"2pc", "3pc"});
-  set.Add("keep", &options.keep, "Leave it running, and print how to connect");
-  set.Add("no_faults", &options.no_faults, "Kill nothing");
+  set.Add("keep", &options.keep, "Leave the cluster running, and print how to connect");
+  set.Add("no_faults", &options.no_faults, "Do not kill any process");
   set.Add("observe", &options.observe,
-          "Watch it with a Prometheus that has the alerts of deploy/prometheus, and print its "
-          "address; add --keep to look on");
+          "Start Prometheus with the alerts in deploy/prometheus, and print its address; add "
+          "--keep to leave it running");
   set.Add("programs", &options.programs,
-          "Where assentd, assent-agent and assentctl are, if not beside this program");
+          "Directory of assentd, assent-agent and assentctl; by default that of this program");
   set.AddCheck([&options]() -> std::vector<std::string> {
     if (options.coordinators != 4) return {};
-    return {"--coordinators 4: survives no more than 3 do; choose 3 or 5"};
+    return {"--coordinators 4: 4 nodes tolerate no more failures than 3; use 3 or 5"};
   });
   if (std::optional<int> exit_code = set.ParseMain(argc, argv)) return *exit_code;
   struct sigaction action {};

@@ -1,15 +1,15 @@
-// Moves money from an account in PostgreSQL to one in MariaDB or MySQL, in one transaction. The agents
-// run the SQL, so that no database driver is needed. Both databases have
-// accounts(id BIGINT PRIMARY KEY, balance BIGINT). With Debian's packages ([clients-go] of
-// tests/packages.txt) it is built so; docs/guides/client-grpc.md says how to make stubs for a module:
+// Transfers money from PostgreSQL to MariaDB or MySQL in one transaction. The agents run the SQL,
+// so no database driver is needed. Both databases have accounts(id BIGINT PRIMARY KEY, balance
+// BIGINT). See docs/guides/client-grpc.md for stubs in a Go module. To build with Debian's packages
+// ([clients-go] in tests/packages.txt):
 //
 //	examples/go/stubs build/go
 //	GO111MODULE=off GOPATH=$PWD/build/go:/usr/share/gocode go build -o build/transfer examples/go/transfer.go
 //	build/transfer 127.0.0.1:7400 127.0.0.1:7410 127.0.0.1:7420 1 2 50
 //
-// Those are the coordinators (several with commas between them), the agents of PostgreSQL and of MariaDB,
-// who gives, who takes, and how much. Exit codes: 0 committed, 1 aborted (nothing was changed), 3 unknown
-// (ask again for the gtrid).
+// The arguments are the coordinators (comma-separated), the PostgreSQL and MariaDB agents, the
+// source and target accounts, and the amount. Exit codes: 0 committed, 1 aborted, 3 outcome
+// unknown.
 package main
 
 import (
@@ -22,7 +22,7 @@ import (
 	"strings"
 	"time"
 
-	assent "assent/v1" // In a module of yours: where you have generated it.
+	assent "assent/v1" // In your module, use the path of the generated stubs.
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
@@ -35,17 +35,17 @@ const (
 )
 
 func dial(address string) *grpc.ClientConn {
-	// Otherwise gRPC waits longer and longer, up to two minutes, until it dials a coordinator that is back.
+	// By default gRPC's reconnect backoff grows to two minutes.
 	patience := backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
 	conn, err := grpc.Dial(address, grpc.WithInsecure(),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: patience, MinConnectTimeout: 5 * time.Second}))
 	if err != nil {
-		log.Fatal(err) // The address is none; whether anybody is there shows later.
+		log.Fatal(err) // The address is invalid. Connection errors appear at the first call.
 	}
 	return conn
 }
 
-// detail returns what an error of Assent says to programs. Of others it is nil, which has no reason.
+// detail returns the ErrorDetail of an Assent error. For other errors it returns nil, whose getters are safe.
 func detail(err error) *assent.ErrorDetail {
 	for _, one := range status.Convert(err).Details() {
 		if found, ok := one.(*assent.ErrorDetail); ok {
@@ -55,7 +55,7 @@ func detail(err error) *assent.ErrorDetail {
 	return nil
 }
 
-// group is the coordinators, of which one leads.
+// group holds the coordinators, one of which is the leader.
 type group []assent.TransactionServiceClient
 
 func dialGroup(addresses string) (all group) {
@@ -65,7 +65,7 @@ func dialGroup(addresses string) (all group) {
 	return all
 }
 
-// ask makes a call at one coordinator after the other, until one has answered it and `done` is true.
+// ask retries a call on each coordinator in turn, until one responds and `done` is true.
 func (all group) ask(call func(context.Context, assent.TransactionServiceClient) (done bool, err error)) error {
 	giveUp, delay := time.Now().Add(retryFor), 10*time.Millisecond
 	for try := 0; ; try++ {
@@ -78,10 +78,10 @@ func (all group) ask(call func(context.Context, assent.TransactionServiceClient)
 		switch status.Code(err) {
 		case codes.InvalidArgument, codes.NotFound, codes.AlreadyExists, codes.FailedPrecondition,
 			codes.Unauthenticated, codes.PermissionDenied, codes.Unimplemented:
-			return err // Not worth a repetition; but an earlier try may have been heard.
+			return err // A retry would not help, but an earlier attempt may have taken effect.
 		}
 		if time.Now().After(giveUp) {
-			return fmt.Errorf("nothing is known after %v; last error: %v", retryFor, err)
+			return fmt.Errorf("timed out after %v; last error: %v", retryFor, err)
 		}
 		wait := delay/2 + time.Duration(rand.Int63n(int64(delay/2)))
 		if advice := time.Duration(detail(err).GetRetryDelayMs()) * time.Millisecond; wait < advice {
@@ -94,7 +94,7 @@ func (all group) ask(call func(context.Context, assent.TransactionServiceClient)
 	}
 }
 
-// work is what one database does in a transaction.
+// work holds the statements of a transaction for one database.
 type work struct {
 	agent      assent.BranchServiceClient
 	resource   string
@@ -115,21 +115,21 @@ func (w work) do(gtrid string) error {
 	reply, err := w.agent.Open(ctx, &assent.OpenRequest{
 		Gtrid: gtrid, Resource: w.resource, OpenId: w.resource, Statements: w.statements})
 	if err != nil {
-		return err // It may have been heard. Whoever wants to repeats the very same request; we roll back.
+		return err // The call may have taken effect. An identical retry is safe; this example rolls back.
 	}
 	for _, result := range reply.Results {
 		if result.Error != nil {
 			return fmt.Errorf("%s: %s (%s)", w.resource, result.Error.Message, result.Error.DatabaseCode)
 		}
-		if result.RowsAffected != 1 { // No error to a database: only we know that it should have changed one.
+		if result.RowsAffected != 1 { // An UPDATE that matches no row is not a database error.
 			return fmt.Errorf("%s: no such account, or not enough money", w.resource)
 		}
 	}
 	return nil
 }
 
-// transact does all of the work or none, and returns the gtrid and what became of it. UNKNOWN is neither
-// success nor failure.
+// transact commits all of the work or none, and returns the gtrid and the outcome. UNKNOWN is
+// neither success nor failure.
 func (all group) transact(parts ...work) (gtrid string, outcome assent.Outcome, err error) {
 	err = all.ask(func(ctx context.Context, one assent.TransactionServiceClient) (bool, error) {
 		reply, err := one.Begin(ctx, &assent.BeginRequest{Label: "transfer.go"})
@@ -141,7 +141,7 @@ func (all group) transact(parts ...work) (gtrid string, outcome assent.Outcome, 
 	}
 	for _, part := range parts {
 		if err = part.do(gtrid); err != nil {
-			// Without Commit it can only roll back: now, or at its deadline if nobody hears this.
+			// Without Commit it can only roll back: now, or at its deadline if this call is lost.
 			all.ask(func(ctx context.Context, one assent.TransactionServiceClient) (bool, error) {
 				_, err := one.Rollback(ctx, &assent.RollbackRequest{Gtrid: gtrid})
 				return true, err
@@ -167,7 +167,7 @@ func (all group) transact(parts ...work) (gtrid string, outcome assent.Outcome, 
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) != 7 {
-		log.Fatal("usage: transfer COORDINATORS POSTGRESQL_AGENT MARIADB_AGENT GIVER TAKER AMOUNT")
+		log.Fatal("usage: transfer COORDINATORS POSTGRESQL_AGENT MARIADB_AGENT FROM TO AMOUNT")
 	}
 	var numbers [3]int64
 	for i, word := range os.Args[4:] {
@@ -177,12 +177,12 @@ func main() {
 		}
 		numbers[i] = number
 	}
-	giver, taker, amount := numbers[0], numbers[1], numbers[2]
+	from, to, amount := numbers[0], numbers[1], numbers[2]
 	gtrid, outcome, err := dialGroup(os.Args[1]).transact(
 		work{assent.NewBranchServiceClient(dial(os.Args[2])), "bank_pg", []*assent.Statement{
-			statement("UPDATE accounts SET balance = balance - $1 WHERE id = $2 AND balance >= $1", amount, giver)}},
+			statement("UPDATE accounts SET balance = balance - $1 WHERE id = $2 AND balance >= $1", amount, from)}},
 		work{assent.NewBranchServiceClient(dial(os.Args[3])), "bank_my", []*assent.Statement{
-			statement("UPDATE accounts SET balance = balance + ? WHERE id = ?", amount, taker)}})
+			statement("UPDATE accounts SET balance = balance + ? WHERE id = ?", amount, to)}})
 	if err != nil {
 		log.Print(err)
 	}

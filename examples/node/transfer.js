@@ -1,15 +1,14 @@
 #!/usr/bin/env node
-// Moves money from an account in PostgreSQL to one in MariaDB or MySQL, in one transaction, with pg
-// and mysql2: a service in another language with drivers of its own. No agent is called from here,
-// except with --protocol 3pc: three-phase commit wants the agents to hold the sessions. Both
-// databases have  accounts(id BIGINT PRIMARY KEY, balance BIGINT).
+// Transfers money from PostgreSQL to MariaDB or MySQL in one transaction, with plain gRPC, pg and
+// mysql2. It calls the agents only with --protocol 3pc, which requires agent-held sessions. Both
+// databases have accounts(id BIGINT PRIMARY KEY, balance BIGINT).
 //
 //   (cd examples/node && npm ci)
 //   examples/node/transfer.js 127.0.0.1:7400 postgresql://postgres@127.0.0.1/bank \
 //       mysql://root@127.0.0.1:3306/bank 1 2 50
 //   ... --protocol 3pc --postgres-agent 127.0.0.1:7410 --mariadb-agent 127.0.0.1:7420
 //
-// Exit codes: 0 committed, 1 aborted (nothing was changed), 3 unknown (ask again for the gtrid).
+// Exit codes: 0 committed, 1 aborted, 2 usage error, 3 outcome unknown.
 'use strict';
 
 const path = require('node:path');
@@ -21,7 +20,7 @@ const mysql = require('mysql2/promise');
 const pg = require('pg');
 
 const TRY_TIMEOUT_MS = 20000;  // Commit may take prepare_timeout and apply_wait: 10 s and 5 s.
-const REQUEST_IS_WRONG = new Set([
+const PERMANENT_ERRORS = new Set([
   grpc.status.INVALID_ARGUMENT, grpc.status.FAILED_PRECONDITION, grpc.status.UNAUTHENTICATED,
   grpc.status.PERMISSION_DENIED, grpc.status.UNIMPLEMENTED]);
 
@@ -31,39 +30,38 @@ const definition = protoLoader.loadSync(
      keepCase: true, enums: String, longs: String, defaults: true});
 const services = grpc.loadPackageDefinition(definition).assent.v1;
 
-// The door of the coordinator (TransactionService) or of an agent (BranchService), with a promise
-// for each call.
+// A promise-based stub for a coordinator (TransactionService) or an agent (BranchService).
 function connect(service, endpoint) {
   const stub = new services[service](endpoint, grpc.credentials.createInsecure());
-  return (verb, request, timeoutMs = TRY_TIMEOUT_MS) =>
-      promisify(stub[verb].bind(stub))(request, {deadline: Date.now() + timeoutMs});
+  return (method, request, timeoutMs = TRY_TIMEOUT_MS) =>
+      promisify(stub[method].bind(stub))(request, {deadline: Date.now() + timeoutMs});
 }
 
-// Commit or Rollback, repeated with the same gtrid until the outcome is known. undefined: it is not,
-// which is neither success nor failure.
-async function ask(call, verb, request, retryForMs = 30000) {
+// Retries Commit or Rollback with the same gtrid until the outcome is known. Returns undefined if
+// it stays unknown, which is neither success nor failure.
+async function ask(call, method, request, retryForMs = 30000) {
   const giveUp = performance.now() + retryForMs;
   for (let delay = 10;; delay = Math.min(2 * delay, 500)) {
     try {
-      const reply = await call(verb, request);
+      const reply = await call(method, request);
       if (['OUTCOME_COMMITTED', 'OUTCOME_ABORTED'].includes(reply.outcome)) return reply;
     } catch (error) {
-      // Not worth a repetition; but an earlier try may have been heard.
-      if (REQUEST_IS_WRONG.has(error.code)) return console.error(error.message), undefined;
+      // A retry would not help, but an earlier attempt may have taken effect.
+      if (PERMANENT_ERRORS.has(error.code)) return console.error(error.message), undefined;
     }
     if (performance.now() > giveUp) return undefined;
     await sleep(delay * (0.5 + Math.random() / 2));
   }
 }
 
-// Waits for all of them, also after a failure: no step is left running when the next begins.
+// Waits for all promises, even after a failure, so that steps never overlap.
 async function all(promises) {
   const ends = await Promise.allSettled(promises);
   for (const end of ends) if (end.status === 'rejected') throw end.reason;
 }
 
-// A branch on a connection of ours. `run` sends one statement, without parameters a plain one (not
-// a prepared one), and answers how many rows it changed.
+// An app-held branch. `run` sends one statement and returns the number of rows changed. Without
+// parameters it must not use a prepared statement.
 class Session {
   constructor(resource, connection, connectionId, run) {
     Object.assign(this, {resource, connection, connectionId, run, prepared: false});
@@ -82,44 +80,44 @@ class Session {
   }
 
   async prepare() {
-    // From the last statement on it may be prepared, whatever we hear: then only the outcome may end
-    // it.
+    // Once the last statement is sent, the branch may be prepared even if that call fails. Only the
+    // transaction's outcome may end it then.
     for (const statement of this.sql.prepare.slice(0, -1)) await this.run(statement);
     this.prepared = true;
     await this.run(this.sql.prepare.at(-1));
   }
 
-  // Gives the work up, unless it may be prepared.
+  // Rolls the branch back, unless it may be prepared.
   async abandon() {
-    if (!this.prepared) await this.runInVain(this.sql.abandon);
+    if (!this.prepared) await this.runIgnoringErrors(this.sql.abandon);
   }
 
-  async runInVain(statements) {
-    // The agent ends what we could not.
+  async runIgnoringErrors(statements) {
+    // After an error, the agent finishes the branch.
     for (const statement of statements) await this.run(statement).catch(() => {});
   }
 
-  // Ends it, if it is prepared, as the outcome says. True: it was committed here.
+  // Applies the outcome to a prepared branch. Returns whether this connection committed it.
   async finish(outcome) {
     if (outcome === 'OUTCOME_COMMITTED') {
       return this.run(this.sql.commit).then(() => true, () => false);
     }
-    if (this.prepared) await this.runInVain([this.sql.rollback]);
+    if (this.prepared) await this.runIgnoringErrors([this.sql.rollback]);
     return false;
   }
 
   close() { return this.connection.end(); }
 }
 
-// A branch on a session of its agent, which also prepares and ends it.
+// An agent-held branch: the agent runs, prepares and finishes it.
 class AgentBranch {
   constructor(resource, option, address) {
     const call = connect('BranchService', address);
     Object.assign(this, {resource, calls: 0});
-    // It may have been heard. Whoever wants to repeats the very same request; we roll back.
-    this.ask = (verb, request) => call(verb, request).catch(({code, details}) => {
-      const away = code === grpc.status.UNAVAILABLE;
-      const advice = away ? `; does the agent of ${resource} run there?` : '';
+    // A failed call may have taken effect. An identical retry is safe; this example rolls back.
+    this.ask = (method, request) => call(method, request).catch(({code, details}) => {
+      const unreachable = code === grpc.status.UNAVAILABLE;
+      const advice = unreachable ? `; is the agent for ${resource} running there?` : '';
       throw new Error(`${option} ${address}: ${details}${advice}`);
     });
   }
@@ -134,7 +132,7 @@ class AgentBranch {
   }
 
   async run(sql, numbers) {
-    // BigInt refuses what is no whole number; gRPC would cut it.
+    // BigInt rejects a fraction, which gRPC would truncate.
     const parameters = numbers.map((number) => ({integer: String(BigInt(number))}));
     const {results: [result]} = await this.ask(
         'Execute', {gid: this.gid, seq: ++this.calls, statements: [{sql, parameters}]});
@@ -142,28 +140,28 @@ class AgentBranch {
     return Number(result.rows_affected);
   }
 
-  async prepare() {}  // The agent does, at Commit.
-  async abandon() {}  // The agent does, at Rollback.
-  async finish() { return false; }  // The agent does.
+  async prepare() {}  // Done by the agent at Commit.
+  async abandon() {}  // Done by the agent at Rollback.
+  async finish() { return false; }  // Done by the agent.
   close() {}
 }
 
-// Ends the branches as the outcome says, and reports what was committed here.
+// Applies the outcome, and reports the branches that this process committed.
 async function finish(call, branches, outcome) {
   const ends = await Promise.all(branches.map((branch) => branch.finish(outcome)));
   const gids = branches.filter((_, i) => ends[i]).map(({gid}) => gid);
-  // A busy service puts this into `finished` of its next Begin instead. If it is lost, the agent
-  // finds out by itself after finish_grace, 2 s.
+  // A busy service sends this in `finished` of its next Begin instead. If the report is lost, the
+  // agent checks the database after finish_grace_ms (2 s).
   if (gids.length > 0) await call('ReportFinished', {gids}, 1000).catch(() => {});
 }
 
-async function work(orders, stock, {giver, taker, amount}) {
+async function work(orders, stock, {from, to, amount}) {
   const taken = await orders.run(
       'UPDATE accounts SET balance = balance - $1 WHERE id = $2 AND balance >= $1',
-      [amount, giver]);
+      [amount, from]);
   const given = await stock.run('UPDATE accounts SET balance = balance + ? WHERE id = ?',
-                                [amount, taker]);
-  // A statement that changed nothing is no error to a database: only we know that it should have.
+                                [amount, to]);
+  // An UPDATE that matches no row is not a database error, so check the row counts.
   return taken === 1 && given === 1;
 }
 
@@ -171,7 +169,7 @@ async function ownSessions({postgresqlUrl, mysqlUrl}) {
   const postgres = new pg.Client(postgresqlUrl);
   await postgres.connect();
   const mariadb = await mysql.createConnection(mysqlUrl);
-  // A connection that is lost while it is idle: the next statement on it fails, and we see it then.
+  // Ignore errors on idle connections: the next statement reports them.
   for (const connection of [postgres, mariadb]) connection.on('error', () => {});
   const id = await postgres.query('SELECT pg_backend_pid() AS pid');
   return [
@@ -191,12 +189,12 @@ async function transfer({coordinator, holdMs, ...order}, options) {
   const branches = threePhase ? agentsBranches(options) : await ownSessions(order);
   const call = connect('TransactionService', coordinator);
 
-  // Begin changes nothing: whoever wants to repeats it, as a new transaction.
+  // Begin changes no data, so it is safe to retry. Each retry starts a new transaction.
   const begun = await call('Begin', {
     label: 'transfer.js', branches: branches.map((branch) => branch.planned()),
     protocol: threePhase ? 'PROTOCOL_THREE_PHASE' : 'PROTOCOL_UNSPECIFIED'});
   if (threePhase && begun.protocol !== 'PROTOCOL_THREE_PHASE') {
-    throw new Error('--protocol is 3pc, which this coordinator is too old for: upgrade it');
+    throw new Error('--protocol is 3pc, but the coordinator is too old for it: upgrade it');
   }
   let done = false;
   try {
@@ -205,59 +203,59 @@ async function transfer({coordinator, holdMs, ...order}, options) {
     if (!done) console.error('no such account, or not enough money');
     if (done) await all(branches.map((branch) => branch.prepare()));
   } catch (error) {
-    // Also MariaDB and MySQL would prepare a branch in which a statement failed: it is up to us.
+    // MariaDB and MySQL can prepare a branch after a failed statement, so roll back explicitly.
     done = false;
     console.error(error.message);
   }
   if (done && holdMs > 0) {
-    console.log(threePhase ? 'worked' : 'prepared', begun.gtrid);
+    console.log(threePhase ? 'executed' : 'prepared', begun.gtrid);
     await sleep(holdMs);
   }
   if (!done) await Promise.all(branches.map((branch) => branch.abandon()));
   const reply = await ask(call, done ? 'Commit' : 'Rollback', {gtrid: begun.gtrid});
   if (reply) await finish(call, branches, reply.outcome);
   await Promise.allSettled(branches.map((branch) => branch.close()));
-  if (!reply) return console.log(`UNKNOWN: ask again for ${begun.gtrid}`), 3;
+  if (!reply) return console.log(`UNKNOWN: check later with assentctl show ${begun.gtrid}`), 3;
   console.log(reply.outcome, reply.abort ? reply.abort.message : '');
   return reply.outcome === 'OUTCOME_COMMITTED' ? 0 : 1;
 }
 
-const USAGE = `usage: transfer.js COORDINATOR POSTGRESQL_URL MYSQL_URL GIVER TAKER AMOUNT [HOLD_MS]
-    HOLD_MS               between the work and Commit, to kill something meanwhile
-    --protocol 2pc|3pc    3pc: three-phase commit, on sessions of the agents instead of ours; the
-                          databases' own addresses are not used then (default: 2pc)
-    --postgres-agent HOST:PORT, --mariadb-agent HOST:PORT    needed with 3pc`;
+const USAGE = `usage: transfer.js COORDINATOR POSTGRESQL_URL MYSQL_URL FROM TO AMOUNT [HOLD_MS]
+    HOLD_MS               pause before Commit, to leave time to kill a process
+    --protocol 2pc|3pc    3pc: three-phase commit, on agent-held sessions; the
+                          database URLs are then ignored (default: 2pc)
+    --postgres-agent HOST:PORT, --mariadb-agent HOST:PORT    required with 3pc`;
 
 function readArguments() {
-  // Behind a blank a negative number is no option, and Number does not mind.
+  // A leading space keeps parseArgs from reading a negative number as an option; Number ignores it.
   const args = process.argv.slice(2).map((word) => /^-\d/.test(word) ? ` ${word}` : word);
   const {values, positionals} = parseArgs({args, allowPositionals: true, options: {
     'protocol': {type: 'string', default: '2pc'},
     'postgres-agent': {type: 'string'}, 'mariadb-agent': {type: 'string'}}});
-  if (positionals.length < 6 || positionals.length > 7) throw new Error('6 or 7 words are needed');
+  if (positionals.length < 6 || positionals.length > 7) throw new Error('pass 6 or 7 arguments');
   if (!['2pc', '3pc'].includes(values.protocol)) {
-    throw new Error(`--protocol is ${values.protocol}: write 2pc or 3pc`);
+    throw new Error(`--protocol is ${values.protocol}: use 2pc or 3pc`);
   }
   for (const agent of values.protocol === '3pc' ? ['postgres-agent', 'mariadb-agent'] : []) {
     const address = values[agent] || 'missing';
     if (!/^[^\s/]+:\d+$/.test(address)) {
-      throw new Error(`--${agent} is ${address}: with --protocol 3pc, write the HOST:PORT at ` +
+      throw new Error(`--${agent} is ${address}: with --protocol 3pc, pass the HOST:PORT on ` +
                       'which that agent listens');
     }
   }
-  const [coordinator, postgresqlUrl, mysqlUrl, giver, taker, amount, hold = '0'] = positionals;
-  return [{coordinator, postgresqlUrl, mysqlUrl, giver: Number(giver), taker: Number(taker),
+  const [coordinator, postgresqlUrl, mysqlUrl, from, to, amount, hold = '0'] = positionals;
+  return [{coordinator, postgresqlUrl, mysqlUrl, from: Number(from), to: Number(to),
            amount: Number(amount), holdMs: Number(hold)}, values];
 }
 
-let words;
+let parsed;
 try {
-  words = readArguments();
+  parsed = readArguments();
 } catch (error) {
   console.error(`${error.message}\n${USAGE}`);
   process.exit(2);
 }
-transfer(...words).then((code) => process.exit(code), (error) => {
+transfer(...parsed).then((code) => process.exit(code), (error) => {
   console.error(error);
   process.exit(1);
 });

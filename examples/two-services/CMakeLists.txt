@@ -1,4 +1,4 @@
-# Two services that work in one transaction; their own door is shop.proto.
+# Two services that share one transaction. shop.proto defines their API.
 add_library(example_shop_proto STATIC ${CMAKE_CURRENT_SOURCE_DIR}/shop.proto)
 target_link_libraries(example_shop_proto PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 target_include_directories(example_shop_proto SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})

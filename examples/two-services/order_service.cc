@@ -1,12 +1,11 @@
-// The order service: writes an order into PostgreSQL on a connection of its own, and has the stock
-// service take the items, all in one transaction. It places one order and ends; a real one would
-// wait for the next. The database has  orders(item VARCHAR(64), quantity BIGINT).
+// The order service: inserts an order on its own PostgreSQL connection and calls the stock service,
+// in one transaction. It places one order and exits. The database has orders(item VARCHAR(64),
+// quantity BIGINT).
 //
 //   order_service COORDINATOR POSTGRESQL_URL RESOURCE STOCK_SERVICE ITEM QUANTITY
-//   order_service 127.0.0.1:7400 postgresql://postgres@127.0.0.1/shop orders_pg 127.0.0.1:7500 tea
-//   3
+//   order_service 127.0.0.1:7400 postgresql://app@127.0.0.1/shop orders_pg 127.0.0.1:7500 tea 3
 //
-// Exit codes: 0 ordered, 1 not ordered, 2 wrong usage, 3 unknown (ask again for the gtrid).
+// Exit codes: 0 ordered, 1 not ordered, 2 usage error, 3 outcome unknown.
 #include <grpcpp/grpcpp.h>
 
 #include <chrono>
@@ -20,7 +19,7 @@ namespace client = assent::client;
 
 namespace {
 
-// The call belongs to the transaction because its metadata says so.
+// The metadata propagates the transaction to the stock service.
 grpc::Status TakeFromStock(const std::string& stock_service, const client::Transaction& transaction,
                            const shop::TakeRequest& request, shop::TakeReply* reply) {
   grpc::ClientContext call;
@@ -45,15 +44,15 @@ int PlaceOrder(char** argv) {
   orders->exec("INSERT INTO orders(item, quantity) VALUES (" + orders->quote(wanted.item()) + ", " +
                orders->quote(wanted.quantity()) + ")");
   shop::TakeReply taken;
-  // An error here may mean that the stock service did its work all the same: it is in the
-  // transaction, and leaving rolls all of it back.
+  // The stock service may have done its work despite an error. Returning destroys the transaction,
+  // which rolls that work back too.
   if (grpc::Status status = TakeFromStock(argv[4], *transaction, wanted, &taken); !status.ok()) {
     return std::cerr << "not ordered: " << status.error_message() << "\n", 1;
   }
 
   client::CommitResult result = transaction->Commit();
   std::cout << result.ToString() << "; " << taken.left() << " left\n";
-  if (result.unknown()) std::cout << "ask again for " << transaction->gtrid() << "\n";
+  if (result.unknown()) std::cout << "check later: assentctl show " << transaction->gtrid() << "\n";
   return result.committed() ? 0 : result.aborted() ? 1 : 3;
 }
 
@@ -67,7 +66,7 @@ int main(int argc, char** argv) {
   }
   try {
     return PlaceOrder(argv);
-  } catch (const std::exception& error) {  // Of libpqxx, or a quantity that is no number.
+  } catch (const std::exception& error) {  // From libpqxx, or an invalid quantity.
     std::cerr << "not ordered: " << error.what() << "\n";
     return 1;
   }

@@ -1,5 +1,5 @@
-// The stock service: takes items off the shelf in MariaDB or MySQL, inside the transaction of
-// whoever calls. Its agent holds the database session. The database has
+// The stock service: removes items from stock in MariaDB or MySQL, inside the caller's
+// transaction. Its agent holds the database session. The database has
 //   stock(item VARCHAR(64) PRIMARY KEY, in_store BIGINT NOT NULL).
 //
 //   stock_service LISTEN COORDINATOR AGENT RESOURCE
@@ -29,7 +29,7 @@ class StockService final : public shop::Stock::Service {
                     shop::TakeReply* reply) override {
     auto metadata = call->client_metadata().find(client::kTransactionMetadataKey);
     if (metadata == call->client_metadata().end()) {
-      return {grpc::StatusCode::INVALID_ARGUMENT, "call me inside a transaction"};
+      return {grpc::StatusCode::INVALID_ARGUMENT, "the assent-transaction metadata is missing"};
     }
     auto context = client::TransactionContext::Parse(
         std::string_view(metadata->second.data(), metadata->second.size()));
@@ -55,7 +55,7 @@ class StockService final : public shop::Stock::Service {
     work.statements = {{"UPDATE stock SET in_store = in_store - ? WHERE item = ? AND in_store >= ?",
                         {request.quantity(), request.item(), request.quantity()}},
                        {"SELECT in_store FROM stock WHERE item = ?", {request.item()}}};
-    work.prepare = true;  // All of this branch's work: its vote is given now, not at Commit.
+    work.prepare = true;  // No more statements follow, so prepare now instead of at Commit.
     auto branch = transaction.Open(agent_, resource_, work);
     if (!branch.ok()) return branch.status();
     if (branch->open_results()[0].rows_affected != 1) {
