@@ -279,7 +279,7 @@ TEST_F(NodePackageTest, FirstProgram) {
 }
 
 TEST_F(NodePackageTest, ErrorsAndKeys) {
-  const std::string program = Example("When it fails", "transfer-4711");
+  const std::string program = Example("Retries and transient errors", "transfer-4711");
   EXPECT_THAT(RunExample({"page.mjs", program}, Places()), HasSubstr("committed"));
   // The key makes it happen once.
   const int64_t before = Given();
