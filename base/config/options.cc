@@ -1,14 +1,14 @@
-// What an OptionSet holds, and the order in which its sources are read.
 #include "base/config/options.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_join.h>
 #include <unistd.h>
-
 #include <algorithm>
-#include <cctype>
 #include <iostream>
-#include <numeric>
-
 #include "base/check.h"
+#include "base/config/options_environment.h"
+#include "base/config/options_file.h"
+#include "base/config/options_flags.h"
 #include "base/read_file.h"
 #include "base/visible.h"
 
@@ -32,177 +32,146 @@ void HideCredentials(std::string& problem) {
   problem.replace(scheme + 3, at - scheme - 3, "***");
 }
 
-size_t EditDistance(std::string_view a, std::string_view b) {
-  std::vector<size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), size_t{0});
-  for (size_t i = 0; i < a.size(); ++i) {
-    size_t diagonal = row[0];
-    row[0] = i + 1;
-    for (size_t j = 0; j < b.size(); ++j) {
-      size_t above = row[j + 1];
-      row[j + 1] = std::min({above + 1, row[j] + 1, diagonal + (a[i] == b[j] ? 0 : 1)});
-      diagonal = above;
+bool ContainsWord(std::string_view text, std::string_view word) {
+  auto is_letter = [text](size_t at) {
+    return at < text.size() &&
+           (absl::ascii_isalnum(static_cast<unsigned char>(text[at])) || text[at] == '_');
+  };
+  for (size_t at = text.find(word); at != std::string_view::npos; at = text.find(word, at + 1)) {
+    if ((at == 0 || !is_letter(at - 1)) && !is_letter(at + word.size())) return true;
+  }
+  return false;
+}
+
+bool NamesRejectedOption(const OptionSchema& schema, std::string_view problem) {
+  for (const Option& option : schema.options) {
+    if (option.rejected() && ContainsWord(problem, option.name())) return true;
+  }
+  return std::ranges::any_of(schema.tables, [problem](const OptionSchema::Tables& tables) {
+    return tables.rejected && ContainsWord(problem, tables.name);
+  });
+}
+
+void RunChecks(const OptionSchema& schema, std::vector<std::string>* problems) {
+  for (const Option& option : schema.options) {
+    const auto missing = option.Missing();
+    if (!missing) continue;
+    const bool has_variable = !schema.is_tool() || option.from_environment();
+    problems->push_back(*missing + ", " + option.FlagName() +
+                        (has_variable ? " or " + option.EnvironmentName() : ""));
+  }
+  for (const auto& check : schema.checks) {
+    for (std::string& problem : check()) {
+      if (!NamesRejectedOption(schema, problem)) problems->push_back(std::move(problem));
     }
   }
-  return row[b.size()];
 }
 
 }  // namespace
 
-std::string_view Version() { return ASSENT_VERSION; }
-
 Status ParseResult::status() const {
-  if (problems.empty()) return Ok();
-  std::string all;
-  for (const std::string& problem : problems) all += (all.empty() ? "" : "\n") + problem;
-  return InvalidArgument(all);
+  return problems.empty() ? Ok() : InvalidArgument(absl::StrJoin(problems, "\n"));
 }
 
-OptionSet::OptionSet(std::string program, std::string summary, ProgramKind kind)
-    : program_(std::move(program)), summary_(std::move(summary)), kind_(kind) {}
+OptionSet::OptionSet(std::string program, std::string summary, ProgramKind kind) {
+  schema_->program = std::move(program);
+  schema_->summary = std::move(summary);
+  schema_->kind = kind;
+}
 
 Option& OptionSet::Add(std::string name, Option::Target target, std::string help) {
-  ASSENT_CHECK(Find(name) == nullptr);
+  ASSENT_CHECK(schema_->Find(name) == nullptr);
   for (const char* reserved : {"config", "check_config", "sample_config", "help", "version",
                                "man_page", "bash_completion"}) {
     ASSENT_CHECK(name != reserved);
   }
-  return options_.emplace_back(std::move(name), target, std::move(help));
+  return schema_->options.emplace_back(std::move(name), target, std::move(help));
 }
 
 void OptionSet::AddCheck(std::function<std::vector<std::string>()> check) {
-  checks_.push_back(std::move(check));
+  schema_->checks.push_back(std::move(check));
 }
 
 OptionSet& OptionSet::AddCommand(std::string name, std::string summary) {
-  ASSENT_CHECK(kind_ == ProgramKind::kTool && arguments_.empty());
-  auto command = std::make_unique<OptionSet>(program_ + " " + name, std::move(summary), kind_);
-  command->name_ = std::move(name);
-  command->parent_ = this;
+  ASSENT_CHECK(schema_->is_tool() && schema_->arguments.empty());
+  auto command =
+      std::make_unique<OptionSet>(schema_->program + " " + name, std::move(summary), schema_->kind);
+  command->schema_->name = std::move(name);
+  command->schema_->parent = schema_.get();
+  schema_->commands.push_back(command->schema_.get());
   return *commands_.emplace_back(std::move(command));
 }
 
 Option& OptionSet::AddArgument(std::string name, Option::Target target, std::string help) {
-  ASSENT_CHECK(kind_ == ProgramKind::kTool && commands_.empty());
-  return arguments_.emplace_back(std::move(name), target, std::move(help)).Argument();
-}
-
-Option* OptionSet::Find(std::string_view name) {
-  for (Option& option : options_) {
-    if (option.name() == name) return &option;
-  }
-  return nullptr;
-}
-
-std::string OptionSet::Suggestion(std::string_view name, Spelling spelling) {
-  size_t best = std::max<size_t>(2, name.size() / 3) + 1;  // Farther ones are no help.
-  std::string nearest;
-  std::function<void()> note;
-  auto consider = [&](const std::string& known, std::string spelled, std::function<void()> tried) {
-    const bool shortened = known.starts_with(std::string(name) + "_");
-    size_t distance = shortened ? 1 : EditDistance(name, known);
-    if (distance >= best) return;
-    best = distance;
-    nearest = std::move(spelled);
-    note = std::move(tried);
-  };
-  for (OptionSet* set = this; set != nullptr; set = set->parent_) {
-    for (Option& option : set->options_) {
-      consider(option.name(), (option.*spelling)(), [&option] { option.set_tried(true); });
-    }
-  }
-  for (Tables& tables : tables_) {
-    consider(tables.name, "[[" + tables.name + "]]", [&tables] { tables.tried = true; });
-  }
-  if (note) note();
-  if (!nearest.empty()) return "; did you mean " + nearest + "?";
-  return kind_ == ProgramKind::kServer ? "; --sample-config lists all" : HelpHint();
-}
-
-std::string OptionSet::HelpHint() const { return "; see " + program_ + " --help"; }
-
-bool OptionSet::NamesWhatWasTried(std::string_view problem) const {
-  auto is_named = [problem](std::string_view name) {
-    auto is_letter = [&](size_t at) {
-      return at < problem.size() &&
-             (std::isalnum(static_cast<unsigned char>(problem[at])) != 0 || problem[at] == '_');
-    };
-    for (size_t at = problem.find(name); at != std::string_view::npos;
-         at = problem.find(name, at + 1)) {
-      if ((at == 0 || !is_letter(at - 1)) && !is_letter(at + name.size())) return true;
-    }
-    return false;
-  };
-  return std::any_of(options_.begin(), options_.end(),
-                     [&](const Option& o) { return o.tried() && is_named(o.name()); }) ||
-         std::any_of(tables_.begin(), tables_.end(),
-                     [&](const Tables& t) { return t.tried && is_named(t.name); });
-}
-
-void OptionSet::CheckAll(ParseResult* result) const {
-  for (const Option& option : options_) {
-    auto missing = option.Missing();
-    if (!missing) continue;
-    result->problems.push_back(*missing + ", " + option.FlagName() +
-                               (kind_ == ProgramKind::kServer || option.from_environment()
-                                    ? " or " + option.EnvironmentName()
-                                    : ""));
-  }
-  for (const auto& check : checks_) {
-    for (std::string& problem : check()) {
-      if (!NamesWhatWasTried(problem)) result->problems.push_back(std::move(problem));
-    }
-  }
+  ASSENT_CHECK(schema_->is_tool() && commands_.empty());
+  return schema_->arguments.emplace_back(std::move(name), target, std::move(help)).Argument();
 }
 
 ParseResult OptionSet::Parse(const std::vector<std::string>& args,
                              const std::vector<std::string>& environment) {
+  for (Option& option : schema_->options) option.set_rejected(false);
+  for (OptionSchema::Tables& tables : schema_->tables) tables.rejected = false;
   ParseResult result;
-  for (Option& option : options_) option.set_tried(false);
-  for (Tables& tables : tables_) tables.tried = false;
-  Given given = ReadFlags(args, &result);
-  if (result.exit_code) {  // --help helps also beside mistakes.
-    result.problems.clear();
-    return result;
+  ParsedFlags flags = ReadFlags(*schema_, args, &result.problems);
+  result.command = flags.command_name;
+  if (!flags.output.empty()) {  // --help works even if other flags are invalid.
+    return {.problems = {}, .exit_code = 0, .output = flags.output, .command = result.command};
   }
   for (const std::string& line : environment) {
-    if (kind_ == ProgramKind::kServer && given.config.empty() &&
-        line.starts_with("ASSENT_CONFIG=")) {
-      given.config = WithoutLineEnd(line.substr(14));
+    if (!schema_->is_tool() && flags.config.empty() && line.starts_with("ASSENT_CONFIG=")) {
+      flags.config = WithoutLineEnd(line.substr(14));
     }
   }
-  // A file that can't be read hides everything that would have been said about its content.
-  bool unreadable = false;
-  if (!given.config.empty()) unreadable = !ReadFile(given.config, &result);
-  ReadEnvironment(environment, &result);
-  for (const auto& [option, value] : given.values) {
+  // If the file is unreadable, the checks would only report its absent content.
+  const bool readable =
+      flags.config.empty() || ReadConfigFile(*schema_, flags.config, &result.problems);
+  ReadEnvironment(*schema_, environment, &result.problems);
+  for (const auto& [option, value] : flags.values) {
     if (auto problem = option->Assign(value.texts)) {
       result.problems.push_back(value.where + ": " + *problem);
     }
   }
-  for (OptionSet* set = given.command; set != nullptr && !unreadable; set = set->parent_) {
-    set->CheckAll(&result);
+  for (const OptionSchema* at = flags.command; at != nullptr && readable; at = at->parent) {
+    RunChecks(*at, &result.problems);
   }
   for (std::string& problem : result.problems) HideCredentials(problem);
   if (!result.problems.empty()) {
     result.exit_code = kExitBadConfig;
-  } else if (given.check_config) {
-    result.output = program_ + ": the configuration is valid\n";
+  } else if (flags.check_config) {
+    result.output = schema_->program + ": the configuration is valid\n";
     result.exit_code = 0;
   }
   return result;
 }
 
-std::optional<int> OptionSet::ParseMain(int argc, char** argv, std::string* command) {
+ParseResult OptionSet::ParseProcess(int argc, char** argv) {
   std::vector<std::string> environment;
   for (char** line = environ; *line != nullptr; ++line) environment.emplace_back(*line);
-  ParseResult result = Parse(std::vector<std::string>(argv + 1, argv + argc), environment);
+  return Parse(std::vector<std::string>(argv + 1, argv + argc), environment);
+}
+
+std::optional<int> OptionSet::ParseMain(int argc, char** argv, std::string* command) {
+  ParseResult result = ParseProcess(argc, argv);
   std::cout << result.output << std::flush;
   for (const std::string& problem : result.problems) {
-    std::cerr << program_ << ": " << Visible(problem) << "\n";
+    std::cerr << schema_->program << ": " << Visible(problem) << "\n";
   }
   if (command != nullptr) *command = std::move(result.command);
   return result.exit_code;
+}
+
+std::vector<std::pair<std::string, std::string>> OptionSet::Effective() const {
+  std::vector<std::pair<std::string, std::string>> out;
+  for (const Option& option : schema_->options) out.emplace_back(option.name(), option.ShownText());
+  for (const OptionSchema::Tables& tables : schema_->tables) {
+    for (size_t i = 0; i < tables.rows.size(); ++i) {
+      const std::string prefix = tables.name + "[" + std::to_string(i) + "].";
+      for (const Option& field : tables.rows[i]->options) {
+        out.emplace_back(prefix + field.name(), field.ShownText());
+      }
+    }
+  }
+  return out;
 }
 
 }  // namespace assent

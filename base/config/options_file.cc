@@ -1,9 +1,7 @@
-// Options from a TOML file. The only file that includes toml++, which is costly to compile.
+#include "base/config/options_file.h"
+
 #include <toml++/toml.h>
-
 #include <algorithm>
-
-#include "base/config/options.h"
 #include "base/config/path_text.h"
 #include "base/config/toml_text.h"
 #include "base/read_file.h"
@@ -13,9 +11,9 @@ namespace {
 
 std::string_view KindOf(const toml::node& node) {
   if (node.is_string()) return "a string";
-  if (node.is_integer()) return "a whole number";
-  if (node.is_floating_point()) return "a fraction";
-  if (node.is_boolean()) return "true or false";
+  if (node.is_integer()) return "an integer";
+  if (node.is_floating_point()) return "a float";
+  if (node.is_boolean()) return "a boolean";
   if (node.is_array()) return "a list";
   if (node.is_table()) return "a table";
   return "a date or time";
@@ -33,39 +31,35 @@ std::optional<std::vector<std::string>> TextsOf(const toml::node& node, const Op
     }
     return texts;
   }
-  if (KindOf(node) != option.TypeInWords() &&
-      !(node.is_integer() && option.TypeInWords().starts_with("a whole number"))) {
-    return std::nullopt;
+  if (option.is_string() && node.is_string()) return std::vector{node.as_string()->get()};
+  if (option.is_number() && node.is_integer()) {
+    return std::vector{std::to_string(node.as_integer()->get())};
   }
-  if (const auto* text = node.as_string()) return std::vector{text->get()};
-  if (const auto* number = node.as_integer()) return std::vector{std::to_string(number->get())};
-  if (const auto* flag = node.as_boolean())
-    return std::vector{std::string(*flag ? "true" : "false")};
+  if (option.is_switch() && node.is_boolean()) {
+    return std::vector{std::string(node.as_boolean()->get() ? "true" : "false")};
+  }
   return std::nullopt;
 }
 
-}  // namespace
-
 // Fills options from TOML tables.
-struct OptionSet::FileReader {
+struct FileReader {
   const std::string& path;
-  ParseResult* result;
+  std::vector<std::string>* problems;
 
   std::string At(size_t line) const { return path + ":" + std::to_string(line) + ": "; }
   std::string At(const toml::node& node) const { return At(node.source().begin.line); }
 
-  void Read(const toml::table& table, OptionSet* set) {
+  void Read(const toml::table& table, OptionSchema* set) {
     for (auto&& [key, node] : table) {
       std::string name(key.str());
-      auto tables = std::find_if(set->tables_.begin(), set->tables_.end(),
-                                 [&](const Tables& t) { return t.name == name; });
-      if (tables != set->tables_.end()) {
+      auto tables = std::ranges::find(set->tables, name, &OptionSchema::Tables::name);
+      if (tables != set->tables.end()) {
         ReadRows(node, &*tables);
       } else if (Option* option = set->Find(name)) {
         ReadOption(node, option);
       } else {
-        result->problems.push_back(At(key.source().begin.line) + name + ": no such key" +
-                                   set->Suggestion(name, &Option::name));
+        problems->push_back(At(key.source().begin.line) + name + ": no such key" +
+                            set->Suggest(name, &Option::name));
       }
     }
   }
@@ -73,95 +67,93 @@ struct OptionSet::FileReader {
   void ReadOption(const toml::node& node, Option* option) {
     auto texts = TextsOf(node, *option);
     if (!texts) {
-      option->set_tried(true);
-      result->problems.push_back(At(node) + option->name() + ": expected " +
-                                 std::string(option->TypeInWords()) + ", got " +
-                                 std::string(KindOf(node)) + "; write it like " + option->name() +
-                                 " = " + option->SampleText());
+      option->set_rejected(true);
+      problems->push_back(At(node) + option->name() + ": expected " + option->TypeName() +
+                          ", got " + std::string(KindOf(node)) + "; for example " + option->name() +
+                          " = " + option->SampleText());
       return;
     }
-    if (auto problem = option->Assign(*texts)) result->problems.push_back(At(node) + *problem);
+    if (auto problem = option->Assign(*texts)) problems->push_back(At(node) + *problem);
   }
 
-  void ReadRows(const toml::node& node, Tables* tables) {
+  void ReadRows(const toml::node& node, OptionSchema::Tables* tables) {
     const toml::array* rows = node.as_array();
-    bool all_tables = rows != nullptr;
-    for (size_t i = 0; all_tables && i < rows->size(); ++i) all_tables = (*rows)[i].is_table();
-    if (!all_tables) {
-      tables->tried = true;
-      result->problems.push_back(At(node) + tables->name + ": expected tables; write [[" +
-                                 tables->name + "]] on a line of its own, its keys below");
+    if (rows == nullptr || !(rows->empty() || rows->is_array_of_tables())) {
+      tables->rejected = true;
+      problems->push_back(At(node) + tables->name + ": expected tables; write [[" + tables->name +
+                          "]] on its own line, followed by its keys");
       return;
     }
     tables->rows.clear();
     tables->resize(rows->size());
     for (size_t i = 0; i < rows->size(); ++i) {
-      auto& row = tables->rows.emplace_back(std::make_unique<OptionSet>(tables->name, ""));
-      tables->describe(i, *row);
+      auto& row = tables->rows.emplace_back(tables->describe_row(i));
       Read(*(*rows)[i].as_table(), row.get());
-      for (const Option& option : row->options_) {
+      for (const Option& option : row->options) {
         if (auto missing = option.Missing()) {
-          result->problems.push_back(At((*rows)[i]) + "[[" + tables->name + "]]: " + *missing);
+          problems->push_back(At((*rows)[i]) + "[[" + tables->name + "]]: " + *missing);
         }
       }
     }
   }
 
-  // The file is no TOML: what is wrong on `line`, and how its key is written.
-  void Refuse(const std::string& text, size_t line, const std::string& what, OptionSet* set) {
+  // Reports a syntax error on `line`, with an example for its key.
+  void ReportSyntax(const std::string& text, size_t line, const std::string& what,
+                    OptionSchema* set) {
     const TomlLine there = LineOf(text, line);
     // Both the parser's message and the example would quote parts of a password.
     if (there.key == "url" && what.find(';') == std::string::npos) {
-      result->problems.push_back(At(line) + "url: not valid TOML; write it like url = '...'");
+      problems->push_back(At(line) + "url: not valid TOML; for example url = '...'");
       return;
     }
     std::string remedy;
-    if (!there.key.empty()) remedy = "; write it like " + Example(there, set);
-    result->problems.push_back(At(line) + (there.key.empty() ? "" : there.key + ": ") + what +
-                               (what.find(';') == std::string::npos ? remedy : ""));
+    if (!there.key.empty()) remedy = "; for example " + Example(there, set);
+    problems->push_back(At(line) + (there.key.empty() ? "" : there.key + ": ") + what +
+                        (what.find(';') == std::string::npos ? remedy : ""));
   }
 
-  // The key with the value that stands there, if all that it lacks is quotes; else a sample.
-  static std::string Example(const TomlLine& there, OptionSet* set) {
+  // Uses the user's value if it only lacks quotes, and otherwise the sample value.
+  static std::string Example(const TomlLine& there, OptionSchema* set) {
     const std::string_view value = std::string_view(there.value).substr(0, there.value.find(" #"));
     const bool bare = !value.empty() && value.find_first_of("\"'[]{}\\,") == std::string::npos;
     auto write = [&](const Option& option) {
-      const bool text = bare && option.TypeInWords() == "a string";
+      const bool text = bare && option.is_string();
       return there.key + " = " + (text ? "\"" + std::string(value) + "\"" : option.SampleText());
     };
     if (const Option* option = set->Find(there.key)) return write(*option);
-    for (const Tables& tables : set->tables_) {
-      OptionSet fields(tables.name, "");
-      tables.describe_sample(fields);
-      if (const Option* option = fields.Find(there.key)) return write(*option);
+    for (const auto& tables : set->tables) {
+      if (const Option* option = tables.sample->Find(there.key)) return write(*option);
     }
     return there.key + " = \"text\"";
   }
 };
 
-bool OptionSet::ReadFile(const std::string& path, ParseResult* result) {
+}  // namespace
+
+bool ReadConfigFile(OptionSchema& schema, const std::string& path,
+                    std::vector<std::string>* problems) {
   if (auto problem = NotAPath(path)) {
-    result->problems.push_back("config file \"" + path + "\" " + *problem);
+    problems->push_back("config file \"" + path + "\" " + *problem);
     return false;
   }
-  Result<std::string> saved = assent::ReadFile("config file", path);
+  Result<std::string> saved = ReadFile("config file", path);
   if (!saved.ok()) {
-    result->problems.push_back(saved.status().message());
+    problems->push_back(saved.status().message());
     return false;
   }
-  FileReader reader{path, result};
+  FileReader reader{path, problems};
   TomlText plain = PlainToml(*saved);
   if (plain.line > 0) {
-    reader.Refuse(plain.text, plain.line, plain.problem, this);
+    reader.ReportSyntax(plain.text, plain.line, plain.problem, &schema);
     return false;
   }
   try {
     toml::table table = toml::parse(plain.text, path);
-    reader.Read(table, this);
+    reader.Read(table, &schema);
   } catch (const toml::parse_error& error) {
     std::string what = "not valid TOML: " + std::string(error.description());
-    if (what.find("redefine") != std::string::npos) what += "; keep one of the two";
-    reader.Refuse(plain.text, error.source().begin.line, what, this);
+    if (what.find("redefine") != std::string::npos) what += "; remove the duplicate";
+    reader.ReportSyntax(plain.text, error.source().begin.line, what, &schema);
     return false;
   }
   return true;

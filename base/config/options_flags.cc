@@ -1,8 +1,10 @@
-// The command line: flags, commands and arguments.
-#include <algorithm>
-#include <cctype>
+#include "base/config/options_flags.h"
 
-#include "base/config/options.h"
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
+#include <algorithm>
+#include "base/config/options_manual.h"
+#include "base/config/options_text.h"
 
 namespace assent {
 namespace {
@@ -15,9 +17,9 @@ std::string NameOfFlag(std::string_view flag) {
   return name;
 }
 
-// What scripts write behind a switch: --json=1, --json=no.
+// Tools accept the usual spellings of a boolean: --json=1, --json=no.
 std::string SwitchText(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  absl::AsciiStrToLower(&text);
   for (const char* yes : {"1", "yes", "on", "y", "t", "enable"}) {
     if (text == yes) return "true";
   }
@@ -27,88 +29,74 @@ std::string SwitchText(std::string text) {
   return text;
 }
 
-std::vector<std::string> SplitList(std::string_view text) {
-  if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
-  std::vector<std::string> parts;
-  while (!text.empty()) {
-    const size_t comma = std::min(text.find(','), text.size());
-    parts.emplace_back(text.substr(0, comma));
-    text.remove_prefix(std::min(comma + 1, text.size()));
-  }
-  return parts;
-}
-
-}  // namespace
-
-// Walks it from left to right.
-class OptionSet::CommandLine {
+class FlagReader {
  public:
-  CommandLine(OptionSet* program, ParseResult* result) : program_(program), result_(result) {
-    given_.command = program;
+  FlagReader(OptionSchema* program, std::vector<std::string>* problems)
+      : program_(program), problems_(problems) {
+    flags_.command = program;
   }
 
-  Given Read(const std::vector<std::string>& args) {
-    bool flags_end = false;  // Behind "--".
+  ParsedFlags Read(const std::vector<std::string>& args) {
+    bool flags_end = false;  // After "--".
     for (at_ = args.begin(), end_ = args.end(); at_ != end_; ++at_) {
-      if (lost_) {
+      if (skip_rest_) {
         help_ = help_ || *at_ == "--help" || *at_ == "-h";
       } else if (flags_end || !at_->starts_with('-') || *at_ == "-") {
         ReadWord(*at_);
       } else if (*at_ == "--") {
         // Where a tool's command takes no more arguments, it only ends a list.
-        flags_end = !is_tool() || arguments_ < given_.command->arguments_.size();
+        flags_end = !is_tool() || arguments_ < flags_.command->arguments.size();
         list_ = nullptr;
       } else {
         ReadFlag(*at_);
       }
     }
     if (help_) {
-      result_->output = given_.command->HelpText();
-      result_->exit_code = 0;
-    } else if (!lost_) {
+      flags_.output = HelpText(*flags_.command);
+    } else if (!skip_rest_) {
       FindMissing();
     }
-    return std::move(given_);
+    return std::move(flags_);
   }
 
  private:
-  bool is_tool() const { return program_->kind_ == ProgramKind::kTool; }
-  void Report(std::string problem) { result_->problems.push_back(std::move(problem)); }
+  bool is_tool() const { return program_->is_tool(); }
+  void Report(std::string problem) { problems_->push_back(std::move(problem)); }
 
   void ReadWord(const std::string& word) {
-    OptionSet& command = *given_.command;
-    if (!command.commands_.empty()) return ReadCommand(word);
-    if (arguments_ < command.arguments_.size()) {
-      Option& argument = command.arguments_[arguments_];
-      Given::Value& value = given_.values[&argument];
+    OptionSchema& command = *flags_.command;
+    if (!command.commands.empty()) return ReadCommand(word);
+    if (arguments_ < command.arguments.size()) {
+      Option& argument = command.arguments[arguments_];
+      ParsedFlags::Value& value = flags_.values[&argument];
       value.where = "argument " + argument.ArgumentName();
       value.texts.push_back(word);
       if (!argument.is_list()) ++arguments_;  // A list takes all that follows.
     } else if (list_ != nullptr) {
       Append(word);
     } else {
-      Report("argument \"" + word + "\": " + command.program_ + " takes none" +
-             (command.arguments_.empty() ? ""
-                                         : " beyond " + command.arguments_.back().ArgumentName()));
+      Report(
+          "unexpected argument \"" + word + "\": " + command.program + " takes no arguments" +
+          (command.arguments.empty() ? "" : " after " + command.arguments.back().ArgumentName()));
     }
   }
 
   void ReadCommand(const std::string& word) {
-    OptionSet& command = *given_.command;
-    for (const auto& one : command.commands_) {
-      if (one->name_ != word) continue;
-      given_.command = one.get();
-      result_->command += (result_->command.empty() ? "" : " ") + word;
+    OptionSchema& command = *flags_.command;
+    for (OptionSchema* one : command.commands) {
+      if (one->name != word) continue;
+      flags_.command = one;
+      flags_.command_name += (flags_.command_name.empty() ? "" : " ") + word;
       return;
     }
-    lost_ = true;  // What else stands there belongs to that command.
-    Report("\"" + word + "\" is no command of " + command.program_ + "; " + Choices(command));
+    skip_rest_ = true;  // The remaining arguments belong to the unknown command.
+    Report("unknown command \"" + word + "\" for " + command.program + "; " + Choices(command));
   }
 
-  static std::string Choices(const OptionSet& command) {
+  static std::string Choices(const OptionSchema& command) {
     std::string choices;
-    for (const auto& one : command.commands_) choices += (choices.empty() ? "" : ", ") + one->name_;
-    return "choose among " + choices + command.HelpHint();
+    for (OptionSchema* one : command.commands) choices += (choices.empty() ? "" : ", ") + one->name;
+    return "available commands: " + choices + command.HelpHint();
   }
 
   void ReadFlag(const std::string& arg) {
@@ -120,42 +108,37 @@ class OptionSet::CommandLine {
     if (flag == "--help" || flag == "-h") {
       help_ = true;
     } else if (flag == "--version") {
-      result_->output = program_->program_ + " " + std::string(Version()) + "\n";
-      result_->exit_code = 0;
+      flags_.output = program_->program + " " + std::string(Version()) + "\n";
     } else if (flag == "--man-page") {
-      result_->output = program_->ManPage();
-      result_->exit_code = 0;
+      flags_.output = ManPage(*program_);
     } else if (flag == "--bash-completion") {
-      result_->output = program_->BashCompletion();
-      result_->exit_code = 0;
+      flags_.output = BashCompletion(*program_);
     } else if (flag == "--sample-config" && !is_tool()) {
-      result_->output = program_->SampleConfig();
-      result_->exit_code = 0;
+      flags_.output = SampleConfig(*program_);
     } else if (flag == "--check-config" && !is_tool()) {
-      given_.check_config = true;
+      flags_.check_config = true;
     } else if (flag == "--config" && !is_tool()) {
-      if (auto path = ValueOf(flag, value)) given_.config = *path;
+      if (auto path = ValueOf(flag, value)) flags_.config = *path;
     } else if (Option* option = FindFlag(flag)) {
       ReadOption(flag, option, value);
     } else {
-      lost_ = is_tool();  // Nobody knows whether a value follows.
-      Report("flag " + flag + ": not known" +
-             given_.command->Suggestion(NameOfFlag(flag), &Option::FlagName));
+      skip_rest_ = is_tool();  // The next argument may or may not be its value.
+      Report("unknown flag " + flag + flags_.command->Suggest(NameOfFlag(flag), &Option::FlagName));
     }
   }
 
   Option* FindFlag(const std::string& flag) const {
-    for (OptionSet* set = given_.command; set != nullptr; set = set->parent_) {
+    for (OptionSchema* set = flags_.command; set != nullptr; set = set->parent) {
       Option* option = set->Find(NameOfFlag(flag));
       if (option != nullptr && option->FlagName() == flag) return option;
     }
     return nullptr;
   }
 
-  // Behind the `=`, or the next argument.
+  // After the `=`, or the next argument.
   std::optional<std::string> ValueOf(const std::string& flag, std::optional<std::string> value) {
     if (!value && at_ + 1 != end_) value = *++at_;
-    if (!value) Report("flag " + flag + ": a value must follow it");
+    if (!value) Report("flag " + flag + " requires a value");
     return value;
   }
 
@@ -163,10 +146,10 @@ class OptionSet::CommandLine {
     if (option->is_switch()) {
       value = !value ? "true" : is_tool() ? SwitchText(*value) : *value;
     } else if (!(value = ValueOf(flag, value))) {
-      option->set_tried(true);
+      option->set_rejected(true);
       return;
     }
-    Given::Value& values = given_.values[option];
+    ParsedFlags::Value& values = flags_.values[option];
     values.where = "flag " + flag;
     if (!option->is_list()) {
       values.texts = {*value};  // The last one counts.
@@ -178,34 +161,40 @@ class OptionSet::CommandLine {
     }
   }
 
-  void Append(const std::string& value) {
-    for (std::string& one : SplitList(value)) list_->texts.push_back(std::move(one));
+  // Accepts "a,b" and "[a,b]".
+  void Append(std::string value) {
+    if (value.starts_with('[') && value.ends_with(']')) value = value.substr(1, value.size() - 2);
+    for (const auto part : absl::StrSplit(value, ',')) list_->texts.emplace_back(part);
+    if (list_->texts.back().empty()) list_->texts.pop_back();
   }
 
   void FindMissing() {
-    OptionSet& command = *given_.command;
-    if (!command.commands_.empty()) Report("a command is missing; " + Choices(command));
-    for (size_t i = arguments_; i < command.arguments_.size(); ++i) {
-      const Option& argument = command.arguments_[i];
-      if (argument.is_optional() || given_.values.contains(&command.arguments_[i])) continue;
+    OptionSchema& command = *flags_.command;
+    if (!command.commands.empty()) Report("a command is missing; " + Choices(command));
+    for (size_t i = arguments_; i < command.arguments.size(); ++i) {
+      const Option& argument = command.arguments[i];
+      if (argument.is_optional() || flags_.values.contains(&command.arguments[i])) continue;
       Report("argument " + argument.ArgumentName() + " is missing: " + argument.help() +
              command.HelpHint());
     }
   }
 
-  OptionSet* program_;
-  ParseResult* result_;
-  Given given_;
+  OptionSchema* program_;
+  std::vector<std::string>* problems_;
+  ParsedFlags flags_;
   std::vector<std::string>::const_iterator at_;
   std::vector<std::string>::const_iterator end_;
-  size_t arguments_ = 0;          // So many have been given.
-  Given::Value* list_ = nullptr;  // A tool's list that goes on with the next word.
+  size_t arguments_ = 0;                // Positional arguments read so far.
+  ParsedFlags::Value* list_ = nullptr;  // A tool's list that continues with the next word.
   bool help_ = false;
-  bool lost_ = false;  // A tool's command line makes no sense from here on.
+  bool skip_rest_ = false;  // The remaining arguments cannot be interpreted.
 };
 
-OptionSet::Given OptionSet::ReadFlags(const std::vector<std::string>& args, ParseResult* result) {
-  return CommandLine(this, result).Read(args);
+}  // namespace
+
+ParsedFlags ReadFlags(OptionSchema& program, const std::vector<std::string>& args,
+                      std::vector<std::string>* problems) {
+  return FlagReader(&program, problems).Read(args);
 }
 
 }  // namespace assent

@@ -40,13 +40,14 @@ std::optional<std::string> NotAPath(const std::string& text) {
   if (path.empty() || access(path.c_str(), F_OK) == 0) return std::nullopt;
   if (HasUnseenEnd(path)) return std::string(kUnseenEnd);
   if (path[0] == '"' || path[0] == '\'') {
-    return "has quotes that belong to it here, where no shell takes them away; leave them out";
+    return "contains quotes, which would become part of the path; remove them";
   }
   const bool tilde = path[0] == '~';
   if (!tilde && FindVariable(path) == std::string::npos) return std::nullopt;
   const std::optional<std::string> full = AtHome(path);
-  return std::string("is a path for a shell, and none replaces ") + (tilde ? "~" : "variables") +
-         " here; write " + (full ? "\"" + scheme + *full + "\"" : "the whole path");
+  return std::string("contains ") + (tilde ? "~" : "a variable") +
+         ", which is not expanded; write " +
+         (full ? "\"" + scheme + *full + "\"" : "the full path");
 }
 
 }  // namespace assent

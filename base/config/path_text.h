@@ -1,4 +1,4 @@
-// Paths as people write them into config files, where no shell reads them.
+// Detects shell syntax in configured paths, which are not expanded.
 #pragma once
 
 #include <optional>

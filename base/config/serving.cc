@@ -14,7 +14,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "base/config/options.h"
 #include "base/log/log.h"
@@ -81,10 +80,7 @@ int ServeUntilTold(const std::function<void()>& on_hangup, const std::function<v
 }
 
 bool RereadOptions(const OptionSet& running, OptionSet& fresh, int argc, char** argv) {
-  std::vector<std::string> environment;
-  for (char** line = environ; *line != nullptr; ++line) environment.emplace_back(*line);
-  const ParseResult read =
-      fresh.Parse(std::vector<std::string>(argv + 1, argv + argc), environment);
+  const ParseResult read = fresh.ParseProcess(argc, argv);
   for (const std::string& problem : read.problems) {
     LogError("options_refused", {{"problem", problem}});
   }

@@ -1,5 +1,4 @@
-// What a server's main thread does while others serve: it speaks with the service manager and waits
-// for signals.
+// The main thread of a running server: notifies the service manager and waits for signals.
 #pragma once
 
 #include <functional>
@@ -8,19 +7,18 @@ namespace assent {
 
 class OptionSet;
 
-// Keeps SIGTERM, SIGINT and SIGHUP for ServeUntilTold. Call it before any thread is born, since
-// each inherits what its maker blocks.
+// Blocks SIGTERM, SIGINT and SIGHUP for ServeUntilTold. Call it before starting any thread, since
+// threads inherit the signal mask.
 void BlockSignals();
 
-// Tells the service manager that started this process, if it asks (systemd's Type=notify), that the
-// server is ready. Returns once it is to end, with the signal that said so; calls `on_hangup` at
-// each SIGHUP before, and `look`, if there is one, every two seconds.
+// Reports readiness to systemd (Type=notify), then waits for SIGTERM or SIGINT and returns it.
+// Meanwhile calls `on_hangup` at each SIGHUP, and `look`, if set, every two seconds.
 int ServeUntilTold(const std::function<void()>& on_hangup,
                    const std::function<void()>& look = nullptr);
 
-// For `on_hangup`: reads file, environment and flags again, into `fresh`, which describes the same
-// options as `running`. A new log_level is in force from now on. Whatever else has changed is
-// logged: it waits for a restart. False: there is a mistake; each is logged, and nothing changes.
+// For `on_hangup`: parses all sources again into `fresh`, which defines the same options as
+// `running`. Applies log_level, and logs other changes as needing a restart. If the configuration
+// is invalid, logs the problems, changes nothing and returns false.
 bool RereadOptions(const OptionSet& running, OptionSet& fresh, int argc, char** argv);
 
 }  // namespace assent

@@ -1,5 +1,7 @@
 #include "base/config/toml_text.h"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <string>
@@ -80,7 +82,7 @@ class Reader {
     if (bytes == 0) {
       char byte[8];
       std::snprintf(byte, sizeof(byte), "0x%02X", static_cast<unsigned char>(rest_[0]));
-      return Fail("holds the byte " + std::string(byte) +
+      return Fail("contains the byte " + std::string(byte) +
                   ", which is not UTF-8; save the file as UTF-8 (it may be Windows-1252 or "
                   "Latin-1 now)");
     }
@@ -131,7 +133,7 @@ class Reader {
       }
     }
     text.resize(begin);  // Where it begins is the place to look at.
-    Fail("the text that begins with " + quote + " never ends; close it with " + quote);
+    Fail("unterminated string; close it with " + quote);
   }
 
   void ReadTypographic(const Quote& open) {
@@ -149,7 +151,7 @@ class Reader {
                       std::string_view("#,]}=").find(line[next]) != std::string_view::npos;
     if (close.bytes == 0 || !ends) {
       const std::string plain(1, open.plain);
-      return Fail("the quotes are those of a word processor; write plain ones: " + plain + "..." +
+      return Fail("typographic quotes are not valid TOML; use straight quotes: " + plain + "..." +
                   plain);
     }
     Replace(open.bytes, open.plain);
@@ -162,15 +164,10 @@ class Reader {
   TomlText out_;
 };
 
-bool IsOfKey(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-         c == '-';
-}
+bool IsOfKey(unsigned char c) { return absl::ascii_isalnum(c) || c == '_' || c == '-'; }
 
 std::string Stripped(std::string_view text) {
-  const size_t begin = text.find_first_not_of(kBlanks);
-  if (begin == std::string_view::npos) return "";
-  return std::string(text.substr(begin, text.find_last_not_of(kBlanks) + 1 - begin));
+  return std::string(absl::StripAsciiWhitespace({text.data(), text.size()}));
 }
 
 }  // namespace

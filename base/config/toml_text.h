@@ -1,4 +1,4 @@
-// The text of a config file, as people save and paste it, made into what TOML knows.
+// Normalizes a config file that an editor or copy and paste has altered, before it is parsed.
 #pragma once
 
 #include <string>

@@ -58,7 +58,7 @@ TEST(ReplicaOptionsTest, AMistakeIsNamedWithKeyValueAndRemedy) {
       {"replicas = ['r:70000']", "replicas has \"r:70000\"", "write HOST:PORT"},
       {"replicas = ['r:1,s:1']", "replicas has \"r:1,s:1\"", "write HOST:PORT"},
       {"replicas = ['r:1', 'r:1']", "replicas has \"r:1\" twice", "once"},
-      {"replicas = ['db:5432']", "replicas has \"db:5432\"", "leave it out"},
+      {"replicas = ['db:5432']", "replicas has \"db:5432\"", "remove it"},
       {"replicas = [" + many + "]", "replicas has 17", "at most 16"},
       {"replica_lag_max_ms = 99", "replica_lag_max_ms", "100"},
   };

@@ -73,7 +73,7 @@ TEST_F(UrlOptionsTest, MistakesAreNamedWithoutThePassword) {
       {"url = mysql://u:secret/d", "url = '...'"},
       {"host = mysql://u:secret@h/d", "not valid TOML"},
       {"host = 'mysql://u:secret@h/d'", "move it to the key url"},
-      {"kind = 'mysql://h/d?password=secret'", "not a choice"},
+      {"kind = 'mysql://h/d?password=secret'", "must be one of"},
       {"url = 'host=h password=secret'", "no scheme; write SCHEME://USER:PASSWORD@HOST"},
       {"database = 'd'", "user is missing"},
       {"user = 'u'", "database is missing"}};

@@ -9,6 +9,7 @@
 #include <fstream>
 
 #include "base/config/options.h"
+#include "base/config/options_manual.h"
 
 namespace assent {
 namespace {
@@ -39,7 +40,7 @@ class ManualTest : public testing::Test {
   static std::string Completed(const OptionSet& set, const std::string& words) {
     std::string name = std::filesystem::temp_directory_path() / "assent-completion-XXXXXX";
     close(mkstemp(name.data()));
-    std::ofstream(name) << set.BashCompletion() << "COMP_WORDS=(" << words << R"()
+    std::ofstream(name) << BashCompletion(set.schema()) << "COMP_WORDS=(" << words << R"()
       COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
       complete=$(complete -p "$COMP_WORDS") && complete=${complete#*-F }
       ${complete% *} "$COMP_WORDS" "${COMP_WORDS[COMP_CWORD]}" "${COMP_WORDS[COMP_CWORD - 1]}" && echo "${COMPREPLY[*]}")";
@@ -75,16 +76,16 @@ TEST_F(ManualTest, BashCompletesWhatAFlagTakes) {
 }
 
 TEST_F(ManualTest, ThePageHoldsWhatHelpSays) {
-  const std::string server = server_.ManPage();
+  const std::string server = ManPage(server_.schema());
   EXPECT_THAT(server, AllOf(HasSubstr(".TH ASSENT-X 8 "), HasSubstr("\\fB\\-\\-data\\-dir\\fR"),
                             HasSubstr("\n\\&.hidden files\\eare not\\-read.\n"),
                             HasSubstr("Default: 1. Environment: ASSENT_PORT."),
                             HasSubstr("\n.SS [[resource]]\n"), HasSubstr("\\-\\-check\\-config")));
-  EXPECT_THAT(tool_.ManPage(), AllOf(HasSubstr(".TH TOOL 1 "),
-                                     HasSubstr("\n.SS \"tool member add ID\"\nOne more.\n"),
-                                     HasSubstr("From 1 to 9."), Not(HasSubstr("check"))));
+  EXPECT_THAT(ManPage(tool_.schema()), AllOf(HasSubstr(".TH TOOL 1 "),
+                                             HasSubstr("\n.SS \"tool member add ID\"\nOne more.\n"),
+                                             HasSubstr("From 1 to 9."), Not(HasSubstr("check"))));
   EXPECT_EQ(server_.Parse({"--man-page"}, {}).output, server);
-  EXPECT_EQ(tool_.Parse({"--bash-completion"}, {}).output, tool_.BashCompletion());
+  EXPECT_EQ(tool_.Parse({"--bash-completion"}, {}).output, BashCompletion(tool_.schema()));
 }
 
 }  // namespace

@@ -8,6 +8,8 @@
 #include <fstream>
 #include <regex>
 
+#include "base/config/options_text.h"
+
 namespace assent {
 namespace {
 
@@ -147,21 +149,22 @@ TEST_F(OptionsTest, AllProblemsAreToldAtOnceEachWithPlaceValueAndRemedy) {
   EXPECT_THAT(result.problems,
               Contains(a + "2: port: 70000 is out of range; choose a value from 1 to 65535"));
   EXPECT_THAT(result.problems, Contains(AllOf(HasSubstr(a + "3: bootstrap: expected true or false"),
-                                              HasSubstr("got a whole number"))));
+                                              HasSubstr("got an integer"))));
   EXPECT_THAT(result.problems,
-              Contains(a + "4: log_level: \"loud\" is not a choice; write one of: debug, info, "
+              Contains(a + "4: log_level: \"loud\" is invalid; must be one of: debug, info, "
                            "error"));
-  EXPECT_THAT(result.problems, Contains(HasSubstr(a + "6: kind: \"oracle\" is not a choice")));
+  EXPECT_THAT(result.problems, Contains(HasSubstr(a + "6: kind: \"oracle\" is invalid")));
   EXPECT_THAT(result.problems, Contains(a + "7: prot: no such key; did you mean port?"));
   EXPECT_THAT(result.problems, Contains(HasSubstr(a + "5: [[resource]]: name: required")));
   EXPECT_THAT(result.problems, Contains("flag --prepare-timeout-ms: prepare_timeout_ms: 5 is out "
                                         "of range; choose a value from 10 to 600000 ms"));
-  EXPECT_THAT(result.problems, Contains("flag --bootstap: not known; did you mean --bootstrap?"));
-  EXPECT_THAT(result.problems, Contains("argument \"stray\": assentd takes none"));
-  EXPECT_THAT(result.problems, Contains("environment ASSENT_PROT: names no option of assentd; did "
+  EXPECT_THAT(result.problems, Contains("unknown flag --bootstap; did you mean --bootstrap?"));
+  EXPECT_THAT(result.problems,
+              Contains("unexpected argument \"stray\": assentd takes no arguments"));
+  EXPECT_THAT(result.problems, Contains("environment ASSENT_PROT: not an option of assentd; did "
                                         "you mean ASSENT_PORT?"));
   EXPECT_THAT(result.problems, Contains(HasSubstr("environment ASSENT_BOOTSTRAP: bootstrap: "
-                                                  "\"yes\" is neither true nor false")));
+                                                  "\"yes\" is invalid; must be true or false")));
   // data_dir is not reported as missing too: who wrote datadir meant it.
   EXPECT_EQ(result.problems.size(), 12u);
   EXPECT_EQ(o_.port, 7400u) << "a refused value must leave the default";
@@ -175,7 +178,7 @@ TEST_F(OptionsTest, NumbersThatDoNotFitAreRefusedNotCutShort) {
   }
   EXPECT_THAT(ParseFile("record_bytes_max = -1\n").problems,
               ElementsAre(HasSubstr("out of range")));
-  EXPECT_THAT(ParseFile("record_bytes_max = 1.5\n").problems, ElementsAre(HasSubstr("a fraction")));
+  EXPECT_THAT(ParseFile("record_bytes_max = 1.5\n").problems, ElementsAre(HasSubstr("a float")));
 }
 
 TEST_F(OptionsTest, AnUnreadableOrMalformedFileIsNamed) {
@@ -230,7 +233,7 @@ TEST_F(OptionsTest, EffectiveNamesEveryValueAndMasksSecrets) {
 }
 
 TEST_F(OptionsTest, TheSampleUncommentedIsValidAndHoldsTheDefaults) {
-  std::string sample = set_.SampleConfig();
+  std::string sample = SampleConfig(set_.schema());
   EXPECT_THAT(sample, AllOf(HasSubstr("\n#prepare_timeout_ms = 5000\n"),
                             HasSubstr("# From 10 to 600000 ms.\n"), HasSubstr("\n#[[resource]]\n"),
                             HasSubstr("# One of: debug, info, error.")));
@@ -259,10 +262,9 @@ TEST_F(OptionsTest, AFlagMayFollowItsValueApart) {
   EXPECT_EQ(o_.data_dir, "-");
   EXPECT_EQ(o_.token, "-x");
   EXPECT_TRUE(o_.bootstrap);
-  EXPECT_THAT(set_.Parse({"--token"}, {}).problems,
-              ElementsAre("flag --token: a value must follow it"));
+  EXPECT_THAT(set_.Parse({"--token"}, {}).problems, ElementsAre("flag --token requires a value"));
   EXPECT_THAT(set_.Parse({"--data_dir=x"}, {}).problems,
-              ElementsAre("flag --data_dir: not known; did you mean --data-dir?"));
+              ElementsAre("unknown flag --data_dir; did you mean --data-dir?"));
   EXPECT_THAT(set_.Parse({"--token=[a]"}, {}).problems, IsEmpty());
   EXPECT_EQ(o_.token, "[a]");
 }

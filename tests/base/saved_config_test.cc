@@ -44,7 +44,7 @@ class SavedConfig : public testing::Test {
     set.Add("port", &port_, "Port.").Between(1, 65535);
     set.Add("etcd_password_file", &ignored_, "A file.");
     set.AddTables<Row>("resource", &rows_, "Databases.", [](Row& row, OptionSet& fields) {
-      fields.Add("user", &row.user, "Who.").Required("assent").NamesWhatOthersMade();
+      fields.Add("user", &row.user, "Who.").Required("assent").ExternalName();
     });
     set.AddCheck([this]() -> std::vector<std::string> {
       std::vector<std::string> problems;
@@ -88,17 +88,17 @@ TEST_F(SavedConfig, WhatCannotBeReadIsOneProblemWithFileLineKeyAndRemedy) {
     const char* remedy;
   };
   for (const Case& c : {
-           Case{"\ndata_dir = /srv/a\n", ":2: data_dir: ", "; write it like data_dir = \"/srv/a\""},
+           Case{"\ndata_dir = /srv/a\n", ":2: data_dir: ", "; for example data_dir = \"/srv/a\""},
            Case{"data_dir = \"/srv/a\n", ":1: data_dir: ", "; close it with \""},
            Case{"data_dir = '/srv/\xF6'\n", ":1: data_dir: ",
                 "; save the file as UTF-8 (it may be Windows-1252 or Latin-1 now)"},
-           Case{"data_dir = “it\"s”\n", ":1: data_dir: ", "; write plain ones: \"...\""},
-           Case{"port = 07400\n", ":1: port: ", "; write it like port = 7400"},
-           Case{"port =\n", ":1: port: ", "; write it like port = 7400"},
+           Case{"data_dir = “it\"s”\n", ":1: data_dir: ", "; use straight quotes: \"...\""},
+           Case{"port = 07400\n", ":1: port: ", "; for example port = 7400"},
+           Case{"port =\n", ":1: port: ", "; for example port = 7400"},
            Case{"port: 5\n", ":1: ", ""},
-           Case{"port = 1\nport = 2\n", ":2: port: ", "; keep one of the two"},
+           Case{"port = 1\nport = 2\n", ":2: port: ", "; remove the duplicate"},
            Case{"[[resource]]\nuser = assent # me\n",
-                ":2: user: ", "; write it like user = \"assent\""},
+                ":2: user: ", "; for example user = \"assent\""},
        }) {
     const ParseResult result = Parse(c.saved);
     EXPECT_THAT(result.problems,
@@ -128,21 +128,22 @@ TEST_F(SavedConfig, ARefusedValueIsNotReportedAsMissingToo) {
 
 TEST_F(SavedConfig, APathForAShellIsRefusedWithTheWholeOne) {
   for (const char* path : {"~/assent", "$HOME/assent", "${HOME}/assent"}) {
-    const std::string said = "data_dir: \"" + std::string(path) + "\" is a path for a shell";
-    auto is_told = ElementsAre(AllOf(HasSubstr(said), EndsWith("write \"/users/op/assent\"")));
+    const std::string said = "data_dir: \"" + std::string(path) + "\" contains ";
+    auto is_told =
+        ElementsAre(AllOf(HasSubstr(said), EndsWith("not expanded; write \"/users/op/assent\"")));
     EXPECT_THAT(Parse("data_dir = \"" + std::string(path) + "\"\n").problems, is_told);
     EXPECT_THAT(Parse("", {"ASSENT_DATA_DIR=" + std::string(path)}).problems, is_told);
     EXPECT_THAT(Parse("", {}, {"--data-dir=" + std::string(path)}).problems, is_told);
   }
-  EXPECT_THAT(Parse("data_dir = '~op/a'\n").problems,
-              ElementsAre(EndsWith("write the whole path")));
+  EXPECT_THAT(Parse("data_dir = '~op/a'\n").problems, ElementsAre(EndsWith("write the full path")));
   EXPECT_THAT(Parse("data_dir = '/srv/$CLUSTER/a'\n").problems,
-              ElementsAre(HasSubstr("none replaces variables")));
+              ElementsAre(HasSubstr("a variable, which is not expanded")));
   EXPECT_THAT(Parse("data_dir = '/a'\nlisten = 'unix:~/a.sock'\n").problems,
               ElementsAre(EndsWith("write \"unix:/users/op/a.sock\"")));
   EXPECT_THAT(Parse("", {"ASSENT_DATA_DIR=\"/srv/a\""}).problems,
-              ElementsAre(HasSubstr("leave them out")));
-  EXPECT_THAT(Parse("data_dir = '/srv/a\u00A0'\n").problems, ElementsAre(HasSubstr("nobody sees")));
+              ElementsAre(HasSubstr("remove them")));
+  EXPECT_THAT(Parse("data_dir = '/srv/a\u00A0'\n").problems,
+              ElementsAre(HasSubstr("invisible character")));
 }
 
 // Such a directory was made by versions that took the name as it stood, and may hold data.
@@ -162,7 +163,7 @@ TEST_F(SavedConfig, SpacesThatNobodySeesAreNoPartOfWordsNumbersAndNames) {
   EXPECT_EQ(log_level_, "info");
   EXPECT_EQ(port_, 81u);
   EXPECT_THAT(Parse("data_dir = '/a'\n[[resource]]\nuser = 'assent\u00A0'\n").problems,
-              ElementsAre(AllOf(HasSubstr(":3: user:"), HasSubstr("type it anew"))));
+              ElementsAre(AllOf(HasSubstr(":3: user:"), HasSubstr("retype it"))));
 }
 
 // As env_file of containers and EnvironmentFile of systemd pass it on.
@@ -188,8 +189,7 @@ TEST_F(SavedConfig, VariablesOfOtherProgramsAreNoMistakes) {
   }
   for (const char* misspelt : {"ASSENT_AGENTID", "ASSENT_OTHER", "ASSENT_ENDPOINTS", "ASSENT_USER",
                                "ASSENT_ETCD_PASSWORD", "ASSENT_Port"}) {
-    EXPECT_THAT(problems(misspelt), ElementsAre(HasSubstr("names no option of assentd")))
-        << misspelt;
+    EXPECT_THAT(problems(misspelt), ElementsAre(HasSubstr("not an option of assentd"))) << misspelt;
   }
   EXPECT_THAT(problems("ASSENT_LOG"), ElementsAre(EndsWith("did you mean ASSENT_LOG_LEVEL?")));
 }

@@ -63,10 +63,10 @@ TEST(PlainToml, NamesTheLineAndTheRemedyOfTheRest) {
     const char* problem;
   };
   for (const Case& c : {
-           Case{"# é\nuser = \"Andr\xE9\"\n", "holds the byte 0xE9"},
-           Case{"a = 1\nb = ‘it’s’\n", "write plain ones: '...'"},
-           Case{"a = 1\nb = “x\n", "write plain ones: \"...\""},
-           Case{"a = 1\nb = “x\"y”\n", "write plain ones"},
+           Case{"# é\nuser = \"Andr\xE9\"\n", "contains the byte 0xE9"},
+           Case{"a = 1\nb = ‘it’s’\n", "use straight quotes: '...'"},
+           Case{"a = 1\nb = “x\n", "use straight quotes: \"...\""},
+           Case{"a = 1\nb = “x\"y”\n", "use straight quotes"},
            Case{"a = 1\nb = \"x\nc = 2\n", "close it with \""},
            Case{"a = 1\nb = '''x\nc = 2\n", "close it with '''"},
            Case{"a = 1\nb = \"x\\\n\"", "close it with \""},

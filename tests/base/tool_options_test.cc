@@ -102,21 +102,23 @@ TEST_F(ToolOptions, WhatIsWrongIsSaidOnce) {
     const char* problem;
   };
   for (const Case& c : {
-           Case{{}, "a command is missing; choose among list, member, watch; see tool --help"},
+           Case{{},
+                "a command is missing; available commands: list, member, watch; see tool --help"},
            Case{{"lst", "--state", "x"},
-                "\"lst\" is no command of tool; choose among list, member, watch"},
-           Case{{"member"}, "choose among add, list; see tool member --help"},
+                "unknown command \"lst\" for tool; available commands: list, member, watch"},
+           Case{{"member"}, "available commands: add, list; see tool member --help"},
            Case{{"member", "add"},
                 "argument ID is missing: Its number; see tool member add --help"},
            Case{{"member", "add", "0"}, "argument ID: id: 0 is out of range"},
            Case{{"member", "add", "3", "a", "b"},
-                "argument \"b\": tool member add takes none beyond"},
-           Case{{"member", "list", "b"}, "argument \"b\": tool member list takes none"},
-           Case{{"list", "--stat", "x"}, "flag --stat: not known; did you mean --state?"},
-           Case{{"--state", "x", "list"}, "flag --state: not known"},
-           Case{{"list", "--config=x"}, "flag --config: not known"},
-           Case{{"list", "--json=maybe"}, "\"maybe\" is neither true nor false"},
-           Case{{"list", "--state"}, "flag --state: a value must follow it"},
+                "unexpected argument \"b\": tool member add takes no arguments after"},
+           Case{{"member", "list", "b"},
+                "unexpected argument \"b\": tool member list takes no arguments"},
+           Case{{"list", "--stat", "x"}, "unknown flag --stat; did you mean --state?"},
+           Case{{"--state", "x", "list"}, "unknown flag --state"},
+           Case{{"list", "--config=x"}, "unknown flag --config"},
+           Case{{"list", "--json=maybe"}, "\"maybe\" is invalid; must be true or false"},
+           Case{{"list", "--state"}, "flag --state requires a value"},
        }) {
     const ParseResult result = Parse(c.args);
     EXPECT_THAT(result.problems, ElementsAre(HasSubstr(c.problem)))

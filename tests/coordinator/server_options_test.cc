@@ -60,7 +60,7 @@ TEST_F(ServerOptionsTest, EveryProblemIsToldAtOnce) {
                               "3600000", "--client-key-retention-ms", "1000", "--queue-max", "0"});
   EXPECT_EQ(result.exit_code, 2);
   for (const char* word : {"cluster", "listen \"0.0.0.0:7400\"",
-                           "http_listen \"7402\": not an address; write HOST:PORT",
+                           "http_listen \"7402\": invalid address; write HOST:PORT",
                            "transaction_timeout_ms", "resend_interval_ms", "outcome_retention_ms",
                            "client_key_retention_ms", "queue-max", "data_dir"}) {
     EXPECT_TRUE(Names(result, word)) << word << "\n" << result.status().message();
@@ -72,7 +72,7 @@ TEST_F(ServerOptionsTest, CallsOverHttpLeaveLoopbackOnlyWithCertificates) {
   args.push_back("127.0.0.1:7403");
   EXPECT_TRUE(Parse(args).problems.empty());
   args.back() = "0.0.0.0:7403";
-  EXPECT_TRUE(Names(Parse(args), "api_listen \"0.0.0.0:7403\": reachable from other machines"));
+  EXPECT_TRUE(Names(Parse(args), "api_listen \"0.0.0.0:7403\": an address reachable from"));
 }
 
 TEST_F(ServerOptionsTest, AGroupThatBeginsNamesAnAddressThatOthersCanDial) {
@@ -119,7 +119,7 @@ TEST_F(ServerOptionsTest, ALogInEtcdNeedsEtcdAndNoDataDirectory) {
                            "7", "--peer-listen", "127.0.0.1:7401", "--etcd-lease-ms", "100"});
   result = Parse(args);
   for (const char* word : {"etcd_endpoints", "prefix \"/a\"", "etcd_password_file", "/no/such.pem",
-                           "join: with engine", "group_incarnation: with engine",
+                           "join: not used with engine", "group_incarnation: not used with engine",
                            "members, peer_listen", "etcd-lease-ms"}) {
     EXPECT_TRUE(Names(result, word)) << word << "\n" << result.status().message();
   }
@@ -140,8 +140,8 @@ TEST_F(ServerOptionsTest, EtcdBeyondLoopbackNeedsTls) {
         ElementsAre(AllOf(
             StartsWith("etcd_endpoints \"10.0.0.1:2379\", \"etcd-2.example:2379\", "
                        "\"[fd00::1]:2379\": "),
-            HasSubstr("no certificate"), HasSubstr("set etcd_tls_ca_file"),
-            HasSubstr("etcd_tls_cert_file, etcd_tls_key_file"), HasSubstr("give etcd --cert-file"),
+            HasSubstr("require TLS"), HasSubstr("set etcd_tls_ca_file"),
+            HasSubstr("etcd_tls_cert_file, etcd_tls_key_file"), HasSubstr("etcd with --cert-file"),
             HasSubstr("https:// in --listen-client-urls"), Not(HasSubstr("\"127.0.0.1:2379\"")))));
   }
   // Beside all others.
@@ -171,10 +171,10 @@ TEST_F(ServerOptionsTest, AnEndpointOfEtcdIsHostAndPort) {
   for (const char* scheme : {"https://127.0.0.1:2379", "http://etcd-1:2379", "https://etcd-1"}) {
     EXPECT_THAT(ParseEtcd({scheme}).problems,
                 ElementsAre(AllOf(HasSubstr(scheme), HasSubstr("write HOST:PORT"),
-                                  HasSubstr("etcd_tls_ca_file is what switches TLS on"))));
+                                  HasSubstr("etcd_tls_ca_file enables TLS"))));
   }
   EXPECT_THAT(ParseEtcd({"127.0.0.1:2379,127.0.0.2:2379"}).problems,
-              ElementsAre(HasSubstr("give the flag once for each")));
+              ElementsAre(HasSubstr("repeat the flag for each")));
   // Each that is wrong is named.
   EXPECT_EQ(ParseEtcd({"a", "b"}).problems.size(), 2u);
 }

@@ -65,7 +65,7 @@ TEST_P(SampleConfigTest, UncommentedItHoldsNoUnknownKeyAndNoBadValue) {
   std::ofstream(path) << std::regex_replace(sample.output, std::regex("\n#([a-z\\[])"), "\n$1");
   Answer check = Ask(program_, "--check-config --config " + path);
   for (const char* mistake :
-       {"no such key", "expected", "not valid TOML", "out of range", "not a choice", "required"}) {
+       {"no such key", "expected", "not valid TOML", "out of range", "is invalid", "required"}) {
     EXPECT_EQ(check.output.find(mistake), std::string::npos) << check.output;
   }
 }
@@ -95,7 +95,7 @@ TEST_P(SampleConfigTest, VariablesOfEveryProgramAreKnown) {
   }
   const Answer check = Ask(program_, "--check-config");
   for (const std::string& name : names) unsetenv(name.c_str());
-  EXPECT_EQ(check.output.find("names no option"), std::string::npos) << check.output;
+  EXPECT_EQ(check.output.find("not an option"), std::string::npos) << check.output;
   EXPECT_NE(check.output.find("environment ASSENT_"), std::string::npos) << "they were read";
 }
 

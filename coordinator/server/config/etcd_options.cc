@@ -12,20 +12,19 @@
 namespace assent::coordinator {
 namespace {
 
-// gRPC takes such a word for the name of a host, and looks for it for ever.
+// gRPC would treat anything else as a host name and retry resolving it forever.
 bool IsEndpoint(const std::string& text) {
   return net::CheckDialAddress("", text).ok() && text.find_first_of(" \t/@,") == std::string::npos;
 }
 
 std::string Malformed(const std::string& endpoint) {
-  std::string problem =
-      "etcd_endpoints \"" + endpoint +
-      "\": no address of a member of etcd; write HOST:PORT with a port from 1 to 65535, such as "
-      "10.0.0.1:2379 or [fd00::1]:2379";
+  std::string problem = "etcd_endpoints \"" + endpoint +
+                        "\": invalid address; write HOST:PORT with a port from 1 to 65535, such as "
+                        "10.0.0.1:2379 or [fd00::1]:2379";
   if (endpoint.find("://") != std::string::npos) {
-    problem += ", without https:// or http:// (etcd_tls_ca_file is what switches TLS on)";
+    problem += ", without https:// or http:// (etcd_tls_ca_file enables TLS)";
   } else if (endpoint.find(',') != std::string::npos) {
-    problem += "; of several, give the flag once for each";
+    problem += "; repeat the flag for each endpoint";
   }
   return problem;
 }
@@ -42,13 +41,12 @@ std::vector<std::string> CheckEndpoints(const EtcdOptions& o) {
     }
   }
   if (!elsewhere.empty()) {
-    problems.push_back(
-        "etcd_endpoints " + elsewhere +
-        ": on other machines, but no certificate protects the way there; set etcd_tls_ca_file (and "
-        "etcd_tls_cert_file, etcd_tls_key_file where etcd asks for a certificate), and give etcd "
-        "--cert-file, --key-file, and https:// in --listen-client-urls and "
-        "--advertise-client-urls; without TLS only an etcd on loopback, such as 127.0.0.1:2379, is "
-        "spoken to");
+    problems.push_back("etcd_endpoints " + elsewhere +
+                       ": non-loopback endpoints require TLS; set etcd_tls_ca_file (and "
+                       "etcd_tls_cert_file, etcd_tls_key_file if etcd requires a client "
+                       "certificate), and start etcd with --cert-file, --key-file, and https:// in "
+                       "--listen-client-urls and --advertise-client-urls; without TLS only "
+                       "loopback endpoints, such as 127.0.0.1:2379, are allowed");
   }
   return problems;
 }
@@ -57,26 +55,26 @@ std::vector<std::string> CheckEndpoints(const EtcdOptions& o) {
 
 void DescribeEtcdOptions(OptionSet& set, EtcdOptions& o) {
   set.Add("etcd_endpoints", &o.endpoints,
-          "With engine = \"etcd\": the members of etcd, or some of them, HOST:PORT each. One is "
-          "asked until it fails, then the next. Anything but loopback needs etcd_tls_ca_file.");
+          "Addresses of some or all etcd members, each HOST:PORT, for engine = \"etcd\". If one "
+          "fails, the next is used. A non-loopback address needs etcd_tls_ca_file.");
   set.Add("etcd_prefix", &o.prefix,
-          "Where the group's keys are in etcd, without slashes at its ends; several groups may "
-          "share one etcd. Empty: assent/ and the cluster's name.");
+          "Key prefix of this group in etcd, without leading or trailing slashes. Groups with "
+          "different prefixes can share one etcd. If empty, assent/CLUSTER is used.");
   set.Add("etcd_tls_ca_file", &o.tls.ca_file,
-          "PEM file with the certificates of the authorities that etcd's must come from. Empty: "
-          "etcd is spoken to without TLS, on loopback alone.");
+          "PEM file with the CA certificates used to verify etcd. If empty, TLS is off and only "
+          "loopback endpoints are allowed.");
   set.Add("etcd_tls_cert_file", &o.tls.cert_file,
-          "PEM file with the certificate that is shown to etcd, if it asks for one.");
+          "PEM file with the client certificate, if etcd requires one.");
   set.Add("etcd_tls_key_file", &o.tls.key_file,
-          "PEM file with its private key, unencrypted; other users must not be able to read it.");
+          "PEM file with its unencrypted private key. Must not be readable by other users.");
   set.Add("etcd_user", &o.user,
-          "User of etcd's authentication, who may read and write below etcd_prefix. Empty: it is "
-          "off there, or goes by the certificate's name.");
+          "etcd user with read and write access to etcd_prefix. Leave it empty if etcd "
+          "authentication is off or uses the client certificate.");
   set.Add("etcd_password_file", &o.password_file,
-          "File with the user's password alone; other users must not be able to read it.");
+          "File containing only the etcd password. Must not be readable by other users.");
   set.Add("etcd_lease_ms", &o.lease,
-          "A leader that vanishes is succeeded so long after etcd heard of it last. A leader that "
-          "can't reach etcd for this long steps down.")
+          "Duration of the leader's lease. A failed leader is replaced when its lease expires, and "
+          "a leader that cannot reach etcd for this long steps down.")
       .Between(2'000, 60'000);
 }
 
@@ -86,9 +84,6 @@ std::string EtcdPrefix(const Options& options) {
 
 std::vector<std::string> CheckEtcdOptions(const Options& o) {
   std::vector<std::string> problems;
-  const auto check = [&problems](const Status& s) {
-    if (!s.ok()) problems.push_back(s.message());
-  };
   if (o.etcd.endpoints.empty()) {
     problems.push_back("etcd_endpoints is empty: engine = \"etcd\" needs the addresses of etcd");
   }
@@ -97,27 +92,20 @@ std::vector<std::string> CheckEtcdOptions(const Options& o) {
     problems.push_back("etcd_" + s.message());
   }
   for (const std::string& problem : tls::CheckTlsFiles(o.etcd.tls, tls::Side::kClient)) {
-    problems.push_back("of etcd: " + problem);
+    problems.push_back("etcd TLS: " + problem);
   }
   if (o.etcd.user.empty() != o.etcd.password_file.empty()) {
-    problems.push_back("etcd_user and etcd_password_file: give both or none");
+    problems.push_back("etcd_user and etcd_password_file: set both or neither");
   }
-  if (!o.etcd.password_file.empty()) {
-    check(ReadPrivateFile("etcd_password_file", o.etcd.password_file).status());
-  }
+  AddProblem(ReadEtcdPassword(o.etcd).status(), &problems);
   if (o.join) {
-    problems.push_back(
-        "join: with engine = \"etcd\" coordinators are no members of anything; just start them");
+    problems.push_back("join: not used with engine = \"etcd\"; start the coordinator without it");
   }
   if (!o.group_incarnation.empty()) {
-    problems.push_back(
-        "group_incarnation: with engine = \"etcd\" coordinators keep nothing that could be of the "
-        "group before; leave it out");
+    problems.push_back("group_incarnation: not used with engine = \"etcd\"; remove it");
   }
   if (!o.members.empty() || !o.peer_listen.empty()) {
-    problems.push_back(
-        "members, peer_listen: with engine = \"etcd\" coordinators do not talk to each other; "
-        "leave them out");
+    problems.push_back("members, peer_listen: not used with engine = \"etcd\"; remove them");
   }
   return problems;
 }

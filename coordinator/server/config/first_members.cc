@@ -23,15 +23,15 @@ Result<txlog::Member> ParseFirstMember(const std::string& text) {
   const size_t equals = text.find('=');
   const size_t comma = text.find(',');
   if (equals == std::string::npos || comma == std::string::npos || comma < equals) {
-    return InvalidArgument(where +
-                           " is not of the form ID=PEER_ADDRESS,ADDRESS, such as "
-                           "1=10.0.0.1:7401,10.0.0.1:7400");
+    return InvalidArgument(
+        where +
+        " is not of the form ID=PEER_ADDRESS,ADDRESS, such as 1=10.0.0.1:7401,10.0.0.1:7400");
   }
   txlog::Member member{.peer_address = text.substr(equals + 1, comma - equals - 1),
                        .address = text.substr(comma + 1)};
   if (!IsNodeId(text.substr(0, equals), &member.id)) {
     return InvalidArgument(where + ": the id '" + text.substr(0, equals) +
-                           "' is no number from 1 to " + std::to_string(kNodeIdMax));
+                           "' must be an integer from 1 to " + std::to_string(kNodeIdMax));
   }
   for (const std::string* address : {&member.peer_address, &member.address}) {
     if (Status s = net::CheckDialAddress(where + ": address", *address); !s.ok()) return s;
@@ -88,51 +88,51 @@ std::vector<std::string> CheckGroupOptions(const Options& o) {
   if (!o.address.empty()) check(net::CheckDialAddress("address", o.address));
   if (o.bootstrap + o.join + !o.restore.empty() > 1) {
     problems.push_back(
-        "bootstrap, join, restore: give one of them; bootstrap makes a new group, join a further "
-        "member of one that is there, restore a group that goes on from a backup");
+        "bootstrap, join, restore: use only one; bootstrap creates a group, join initializes a new "
+        "member of an existing group, restore recreates a group from a backup");
   }
   if (!o.group_incarnation.empty() && IncarnationOf(o) == 0) {
-    problems.push_back("group_incarnation '" + o.group_incarnation +
-                       "' is no number from 1 to 18446744073709551615: take it from assentctl "
-                       "status");
+    problems.push_back(
+        "group_incarnation '" + o.group_incarnation +
+        "' must be an integer from 1 to 18446744073709551615: take it from assentctl status");
   }
   if (!o.group_incarnation.empty() && o.bootstrap) {
     problems.push_back(
-        "group_incarnation is that of a restored group, which has been bootstrapped long ago: "
-        "leave it out, or use --join");
+        "group_incarnation identifies a restored group and cannot be used with --bootstrap: remove "
+        "it, or use --join");
   }
   if (IncarnationOf(o) != 0 && !o.restore.empty()) {
     problems.push_back(
-        "group_incarnation is that of the group before: leave it out, the restored group gets one "
-        "of its own, which its further members are given");
+        "group_incarnation cannot be used with --restore: remove it; the restored group gets a new "
+        "incarnation, which joining nodes must set");
   }
   const bool is_only_member = !o.restore.empty() || (o.bootstrap && o.members.empty());
   if (is_only_member && o.address.empty() && LeadsAnywhere(o.listen)) {
     problems.push_back("address is empty, and listen = " + o.listen +
-                       " is no address that clients and agents on other hosts could dial: give "
+                       " is a wildcard that remote clients and agents cannot connect to: set "
                        "address, such as coordinator-1.example.org:7400");
   }
   if ((o.join || o.members.size() > 1) && o.peer_listen.empty()) {
     problems.push_back(
-        "peer_listen is empty: the members of a group need it to reach each other, "
-        "such as 127.0.0.1:7401");
+        "peer_listen is empty: the members of a group need it to reach each other, such as "
+        "127.0.0.1:7401");
   }
   if ((o.join || (o.bootstrap && o.members.size() > 1)) && o.cluster_uuid.empty()) {
     problems.push_back(
-        "cluster_uuid is empty: all members of a group are given the same; make one "
-        "with uuidgen, or take it from assentctl status where the group is there");
+        "cluster_uuid is empty: all members need the same UUID; generate one with uuidgen, or for "
+        "an existing group take it from assentctl status");
   }
   std::set<uint64_t> ids;
   for (const std::string& text : o.members) {
     Result<txlog::Member> member = ParseFirstMember(text);
     check(member.status());
     if (member.ok() && !ids.insert(member->id).second) {
-      problems.push_back("members: id " + std::to_string(member->id) + " stands there twice");
+      problems.push_back("members: id " + std::to_string(member->id) + " is listed twice");
     }
   }
   if (o.bootstrap && !o.members.empty() && !ids.contains(o.node_id)) {
     problems.push_back("members does not list node_id = " + std::to_string(o.node_id) +
-                       ": list it, or use --join to make it a later member");
+                       ": list it, or use --join to add it to an existing group");
   }
   return problems;
 }

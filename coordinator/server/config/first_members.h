@@ -1,4 +1,4 @@
-// How the first members of a group stand in the configuration: "ID=PEER_ADDRESS,ADDRESS".
+// The initial members of a group, as configured: "ID=PEER_ADDRESS,ADDRESS".
 #pragma once
 
 #include <string>

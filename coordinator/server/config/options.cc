@@ -1,10 +1,8 @@
 #include "coordinator/server/config/options.h"
 
-#include "base/http/http_server.h"
 #include "base/ids.h"
-#include "base/rpc/listener.h"
+#include "coordinator/core/log_features.h"
 #include "coordinator/server/config/first_members.h"
-#include "coordinator/server/driver/drivers.h"
 
 namespace assent::coordinator {
 namespace {
@@ -13,210 +11,183 @@ constexpr uint64_t kDayMs = 24 * 3'600'000ull;
 
 void DescribeIdentity(OptionSet& set, Options& o) {
   set.Add("cluster", &o.cluster,
-          "Name of the cluster: it stands in every gtrid, so it must differ from that of every "
-          "other cluster that uses the same databases. A letter, then up to 15 of a-z, 0-9, '-'.")
+          "Cluster name. It is part of every gtrid, so it must be unique among clusters that share "
+          "a database. A letter, then up to 15 of a-z, 0-9, '-'.")
       .Required("example");
-  set.Add(
-         "node_id", &o.node_id,
-         "Number of this node in its group. Never given to another node, nor to this one after its "
-         "data_dir was lost.")
+  set.Add("node_id", &o.node_id,
+          "ID of this node in its group. Never reuse an ID, even for the same node after its "
+          "data_dir is lost.")
       .Between(1, 1'000'000);
   set.Add("engine", &o.engine,
-          "Where the decision log is kept: \"raft\" in the data_dir of each node, \"etcd\" in an "
-          "etcd that is there already, and then nodes keep nothing (docs/operations/engines.md).")
+          "Storage of the decision log: \"raft\" uses the data_dir of each node; \"etcd\" uses an "
+          "existing etcd cluster, and the nodes are stateless (docs/operations/engines.md).")
       .OneOf({"raft", "etcd"});
   set.Add("data_dir", &o.data_dir,
-          "Where the decision log lives, such as /var/lib/assent/assentd. Needs a disk that keeps "
-          "what it has forced; losing it loses the outcomes of unfinished transactions. Required "
-          "with engine = \"raft\", unused with \"etcd\".");
+          "Directory of the decision log, such as /var/lib/assent/assentd. The disk must honor "
+          "fsync; losing the log loses the outcomes of unfinished transactions. Required with "
+          "engine = \"raft\", unused with \"etcd\".");
   set.Add("listen", &o.listen,
-          "Address for clients and agents, HOST:PORT. Anything but loopback needs certificates.")
+          "Listen address for clients and agents, HOST:PORT. A non-loopback address needs TLS.")
       .Path();
-  set.Add("http_listen", &o.http_listen,
-          "Address of /metrics and /healthz, HOST:PORT; empty or port 0: none. HTTPS if there are "
-          "certificates; without them only loopback.");
-  set.Add("api_listen", &o.api_listen,
-          "Address of the calls over HTTP with JSON (docs/guides/http.md), HOST:PORT, such as "
-          "127.0.0.1:7403. HTTPS if there are certificates; without them only loopback. Empty or "
-          "port 0: none.");
-  set.Add("bare_error_details", &o.bare_error_details,
-          "Send the details of gRPC errors as a bare ErrorDetail, not inside a google.rpc.Status: "
-          "for programs with stubs of their own that read them so (docs/guides/client.md).");
-  set.Add("direct_connections", &o.direct_connections,
-          "Let libassent and agents send their busiest calls to `listen` without gRPC, which saves "
-          "processor time (docs/internals/direct-connections.md).");
-  rpc::AddTlsOptions(set, &o.tls);
+  AddCommonOptions(set, o, "127.0.0.1:7403");
   set.Add("peer_listen", &o.peer_listen,
-          "Address for the other nodes of the group, HOST:PORT, such as 127.0.0.1:7401. Anything "
-          "but loopback needs certificates. Empty: a group of one that no node can join.");
+          "Listen address for the other nodes, HOST:PORT, such as 127.0.0.1:7401. A non-loopback "
+          "address needs TLS. If empty, this is a single-node group that no node can join.");
   set.Add("peer_address", &o.peer_address,
-          "How the other nodes reach peer_listen, HOST:PORT; empty: as it stands there.");
+          "Address advertised to the other nodes, HOST:PORT. If empty, peer_listen is used.");
   set.Add("address", &o.address,
-          "How clients and agents reach `listen`, HOST:PORT; empty: as it stands there.");
+          "Address advertised to clients and agents, HOST:PORT. If empty, `listen` is used.");
   set.Add("three_phase", &o.three_phase,
-          "Lets transactions choose three-phase commit at Begin. Set it on every node once all of "
-          "the group know this option: an older one can't read the records, and stops.");
+          "Allow transactions to choose three-phase commit at Begin. Set it on every node, but "
+          "only after all nodes support it: an older node cannot read the records and exits.");
   set.Add("audit", &o.audit,
-          "Keeps what operators do in the group's log, for assentctl audit, and lets them pause "
-          "resources. A group does so anyway if no older version set it up. Otherwise set this on "
-          "every node once all of the group know it: an older one can't read the records, and "
-          "stops.");
-  set.Add("locks", &o.locks,
-          "Lets services take named locks. As for audit: only a group that an older version set up "
-          "needs it.");
+          "Enable the audit log (assentctl audit) and the pausing of resources. Always on unless "
+          "an older version created the group. In that case set it on every node, but only after "
+          "all nodes support it: an older node cannot read the records and exits.");
   set.Add(
-         "record_set", &o.record_set,
-         "Which log records the group may write. 0: the newest, once every member has said that it "
-         "reads them. 1: only those of the previous release, so that a downgrade stays possible; "
-         "the resource catalog is not stored. 2: the newest, even if a member can't be asked.")
+      "locks", &o.locks,
+      "Enable named locks. Like audit, it is needed only if an older version created the group.");
+  set.Add("record_set", &o.record_set,
+          "Log record types that the group may write. 0: the newest, once every member reports "
+          "support for them. 1: only those of the previous release, which keeps a downgrade "
+          "possible; the resource catalog is not stored. 2: the newest, even if a member is "
+          "unreachable.")
       .Between(0, kRecordSet);
   set.Add("named_operators", &o.named_operators,
-          "Operators without a name may not use assentctl forget or change members either. Off, so "
-          "that scripts of older versions work, which have none.");
+          "Also require an operator name for assentctl forget and membership changes. Off by "
+          "default because scripts written for older versions pass no name.");
   set.Add("two_person", &o.two_person,
-          "assentctl resolve ends branches only after a second operator has asked for the same. "
-          "The same on every node of a group.");
+          "Make assentctl resolve wait until a second operator requests the same resolution. Must "
+          "be the same on every node.");
   set.Add("groups", &o.groups,
-          "Groups of coordinators on the same nodes, each with a leader and a log of its own "
-          "(docs/operations/scaling.md). So many are made if there are fewer; assentctl groups "
-          "retires some. "
-          "Set "
-          "it on every node once all of them, and the agents, know this option: an older one can't "
-          "read the record, and stops.")
-      .Between(1, Drivers::kGroupsMax)
+          "Number of coordinator groups on these nodes, each with its own leader and log "
+          "(docs/operations/scaling.md). Missing groups are created; use assentctl groups to "
+          "retire groups. Set it on every node, but only after all nodes and agents support it: an "
+          "older node cannot read the record and exits.")
+      .Between(1, kGroupsMax)
       .Unit("groups");
   set.Add("members", &o.members,
-          "The first members of the group, the same list on each of them, for --bootstrap: "
-          "\"ID=PEER_ADDRESS,ADDRESS\" each. Empty: this node alone. Later members are added with "
-          "assentctl member add; this list is not read again.");
+          "Initial members for --bootstrap, each as \"ID=PEER_ADDRESS,ADDRESS\". Must be the same "
+          "on every node. If empty, this node is the only member. Unused after bootstrap; add "
+          "later members with assentctl member add.");
   set.Add("cluster_uuid", &o.cluster_uuid,
-          "What tells this cluster from every other, 36 characters as uuidgen makes them. Needed, "
-          "the same on every member, where `members` has several; drawn by --bootstrap where it "
-          "has one.");
+          "UUID of the cluster, as printed by uuidgen. Must be the same on every node. Needed for "
+          "--join and if `members` lists several nodes; otherwise --bootstrap generates one.");
   set.Add("group_incarnation", &o.group_incarnation,
-          "Of a group that was restored from a backup: what assentctl status shows as its "
-          "incarnation. --join needs it there, so that no node of the group before is taken for "
-          "one of this. Empty: the group was never restored.");
+          "Incarnation of a group restored from a backup, as shown by assentctl status. --join "
+          "needs it to distinguish the restored group from the previous one. Leave it empty if the "
+          "group was never restored.");
   set.Add("join", &o.join,
-          "Initialise the empty data_dir as that of a new member, which has been or will be added "
-          "with assentctl member add, and exit. Give it once, as the flag --join, never in the "
-          "file.");
+          "Initialize an empty data_dir for a new member, then exit. Add the member with assentctl "
+          "member add, before or afterwards. Use it once, as the flag --join, never in the file.");
   set.Add("bootstrap", &o.bootstrap,
-          "Initialise the empty data_dir (with engine = \"etcd\": the prefix) as a new group, and "
-          "exit. Give it once, as the flag --bootstrap, never in the file.");
+          "Initialize a new group in an empty data_dir (or etcd prefix), then exit. Use it once, "
+          "as the flag --bootstrap, never in the file.");
   set.Add("restore", &o.restore,
-          "Initialise the empty data_dir as the first member of a group that goes on from this "
-          "backup (with engine = \"etcd\": make that group in etcd), the path of a file that "
-          "assentctl backup saved, of either engine, and exit. Give it once, as the flag "
-          "--restore FILE, never in the file.")
+          "Restore a group from this backup file into an empty data_dir, as its first member (or "
+          "into an etcd prefix), then exit. Accepts a file that assentctl backup saved from either "
+          "engine. Use it once, as the flag --restore FILE, never in the file.")
       .Path();
-  set.Add("log_level", &o.log_level, "Least severe lines that are logged.")
-      .OneOf({"debug", "info", "warning", "error"});
-  set.Add("log_format", &o.log_format,
-          "How lines are logged to standard error: \"text\" for people, \"json\" (one object a "
-          "line) for programs that collect logs.")
-      .OneOf({"text", "json"});
   DescribeTracingOptions(set, o.tracing);
 }
 
 void DescribeLimits(OptionSet& set, Options& o) {
   set.Add("live_transactions_max", &o.live_transactions_max,
-          "Transactions begun and not decided; beyond it Begin answers RESOURCE_EXHAUSTED. Clients "
-          "that have less than an equal share of it may take a tenth more.")
+          "Maximum number of undecided transactions; above it, Begin returns RESOURCE_EXHAUSTED. A "
+          "further 10% is available to clients that use less than an equal share.")
       .Between(1, 1'000'000)
       .Unit("transactions");
   set.Add("queue_max", &o.queue_max,
-          "Calls that may wait for the driver thread; beyond it they answer RESOURCE_EXHAUSTED.")
+          "Maximum number of queued calls; further calls return RESOURCE_EXHAUSTED.")
       .Between(16, 1'000'000)
       .Unit("calls");
-  set.Add("agents_max", &o.agents_max, "Agents that may be connected.")
+  set.Add("agents_max", &o.agents_max, "Maximum number of connected agents.")
       .Between(1, 10'000)
       .Unit("agents");
   set.Add("client_keys_max", &o.client_keys_max,
-          "Client keys kept; beyond it Begin with a key answers RESOURCE_EXHAUSTED, none is "
-          "forgotten early. The same on every node of a group.")
+          "Maximum number of stored client keys (idempotency keys); above it, Begin with a key "
+          "returns RESOURCE_EXHAUSTED. Keys are never evicted early. Must be the same on every "
+          "node.")
       .Between(1, 100'000'000)
       .Unit("keys");
-  set.Add("message_bytes_max", &o.message_bytes_max, "Largest message that is received.")
+  set.Add("message_bytes_max", &o.message_bytes_max, "Maximum size of a received message.")
       .Between(64 << 10, 64 << 20)
       .Unit("bytes");
 }
 
 void DescribeTimes(OptionSet& set, Options& o) {
   set.Add("transaction_timeout_ms", &o.transaction_timeout,
-          "Time from Begin within which Commit must arrive, where Begin names none.")
+          "Default transaction timeout: the time allowed from Begin to Commit.")
       .Between(10, kDayMs);
   set.Add("transaction_timeout_max_ms", &o.transaction_timeout_max,
-          "Longest time that Begin may ask for.")
+          "Maximum transaction timeout that Begin may request.")
       .Between(10, kDayMs);
   set.Add("client_grace_ms", &o.client_grace,
-          "A service whose connections broke, and that has not come back for so long, is taken for "
-          "dead: what it has not asked to commit is rolled back. 0: only at its deadline.")
+          "Time allowed for a disconnected client to reconnect. After it, transactions for which "
+          "it has not called Commit are rolled back. 0: wait until they time out.")
       .Between(0, 600'000);
   set.Add("join_wait_ms", &o.join_wait,
-          "How long Commit waits for a called service that has joined the transaction and has not "
-          "finished. Then the transaction aborts.")
+          "How long Commit waits for a joined service to finish before the transaction aborts.")
       .Between(100, 600'000);
   set.Add("strict_joins", &o.strict_joins,
-          "Also abort if a C++ service still holds the object of Client::Join(context) at Commit. "
-          "Off, that aborts only if the service has disconnected, because older programs may keep "
-          "the object after their work is complete.");
+          "Also abort if a C++ service still holds the result of Client::Join(context) at Commit. "
+          "If off, this aborts only when the service has disconnected, because older programs may "
+          "keep the object after their work is complete.");
   set.Add("lock_lease_ms", &o.lock_lease,
-          "A service that has named locks and is silent for so long loses them to those who wait. "
-          "The same on every node of a group.")
+          "Lease duration of named locks. If a client's lease expires, its locks pass to waiting "
+          "clients. Must be the same on every node.")
       .Between(500, 600'000);
   set.Add("prepare_timeout_ms", &o.prepare_timeout,
-          "How long Commit waits for the votes of agents before the transaction is aborted.")
+          "How long Commit waits for the agents' votes before the transaction aborts.")
       .Between(10, 600'000);
   set.Add("apply_wait_ms", &o.apply_wait,
-          "How long Commit waits, once it is decided, for every database to apply it; then it "
-          "answers COMMITTED with the branches that are pending.")
+          "How long Commit waits for all databases to apply the decision. After that it returns "
+          "COMMITTED and lists the pending branches.")
       .Between(0, 600'000);
   set.Add("finish_grace_ms", &o.finish_grace,
-          "How long a branch that the application commits by itself (FINISHER_APP) is left to it "
-          "after the decision; without its report the agent does it then. Where a prepared branch "
-          "is "
-          "tied to its session, that ends the application's connection.")
+          "Time allowed after the decision for an application to commit its own branch "
+          "(FINISHER_APP) and report it. After that the agent commits it, which terminates the "
+          "application's connection if the database ties prepared branches to sessions.")
       .Between(10, 600'000);
   set.Add("resend_interval_ms", &o.resend_interval,
-          "After how long an unanswered COMMIT is sent to the agent again; each time twice as "
-          "late.")
+          "Initial interval for resending an unacknowledged COMMIT to an agent. The interval "
+          "doubles after each retry.")
       .Between(10, 600'000);
-  set.Add("resend_interval_max_ms", &o.resend_interval_max, "The latest that it is sent again.")
+  set.Add("resend_interval_max_ms", &o.resend_interval_max, "Maximum COMMIT resend interval.")
       .Between(10, 3'600'000);
   set.Add("link_silence_max_ms", &o.link_silence_max,
-          "An agent that is silent for so long (heartbeats flow every 300 ms) is taken for gone.")
+          "Heartbeat timeout after which an agent is considered disconnected. Heartbeats are sent "
+          "every 300 ms.")
       .Between(1'000, 60'000);
   set.Add("election_timeout_ms", &o.election_timeout,
-          "A node that hears no leader for this long, up to twice as long, stands for election; a "
-          "leader that hears no majority for this long steps down. The same on every node. Keep it "
-          "well above the round trip between nodes and the time that the disk takes to force.")
+          "Raft election timeout. A follower starts an election after one to two timeouts without "
+          "a leader; a leader steps down after one timeout without a quorum. Must be the same on "
+          "every node. Keep it well above the network round trip and fsync latency.")
       .Between(50, 60'000);
   set.Add("transfer_drain_ms", &o.transfer_drain,
-          "When a leader is stopped: how long live transactions may take to end before it hands "
-          "the lead over.")
+          "How long a stopping leader waits for live transactions before transferring leadership.")
       .Between(0, 600'000);
   set.Add("tick_interval_ms", &o.tick_interval,
-          "The step in which retention is counted; each costs one small record.")
+          "Granularity of the retention periods. Each tick writes one small log record.")
       .Between(100, 3'600'000);
   set.Add("outcome_retention_ms", &o.outcome_retention,
-          "How long the outcome of a finished transaction is remembered; later it is EXPIRED. The "
-          "same on every node of a group.")
+          "Retention period for the outcome of a finished transaction; afterwards it is reported "
+          "as EXPIRED. Must be the same on every node.")
       .Between(60'000, 366 * kDayMs);
   set.Add("client_key_retention_ms", &o.client_key_retention,
-          "How long a client key of a committed transaction is remembered. The same on every node "
-          "of a group. Where an older version set the group up, leave this and tick_interval_ms as "
-          "they are: a restart applies them to what was decided before, too.")
+          "Retention period for the client key (idempotency key) of a committed transaction. Must "
+          "be the same on every node. If an older version created the group, do not change this or "
+          "tick_interval_ms: a restart also applies them to earlier decisions.")
       .Between(1'000, 366 * kDayMs);
 }
 
 void DescribeLog(OptionSet& set, Options& o) {
-  set.Add("segment_bytes", &o.segment_bytes, "Size of a log file, made ahead.")
+  set.Add("segment_bytes", &o.segment_bytes, "Size of each preallocated log segment.")
       .Between(64 << 10, 1 << 30)
       .Unit("bytes");
   set.Add("snapshot_log_bytes", &o.snapshot_log_bytes,
-          "A snapshot is written, and older log files dropped, after so much log. Less shortens a "
-          "start, more saves writing.")
+          "Amount of log after which a snapshot is written and older segments are deleted. Lower "
+          "values shorten startup; higher values reduce disk writes.")
       .Between(64 << 10, uint64_t{64} << 30)
       .Unit("bytes");
 }
@@ -233,48 +204,35 @@ void DescribeOptions(OptionSet& set, Options& options) {
 }
 
 std::vector<std::string> ValidateOptions(const Options& o) {
-  std::vector<std::string> problems;
+  std::vector<std::string> problems = CheckCommonOptions(o);
   if (!o.cluster.empty() && !IsClusterName(o.cluster)) {
     problems.push_back("cluster = '" + o.cluster +
                        "': must be a letter, then up to 15 of a-z, 0-9, '-'");
-  }
-  if (Status listen = rpc::CheckListenAddress("listen", o.listen, !o.tls.empty()); !listen.ok()) {
-    problems.push_back(listen.message());
-  }
-  if (Status pages = http::CheckAddress("http_listen", o.http_listen, !o.tls.empty());
-      !pages.ok()) {
-    problems.push_back(pages.message());
-  }
-  if (Status api = http::CheckAddress("api_listen", o.api_listen, !o.tls.empty()); !api.ok()) {
-    problems.push_back(api.message());
-  }
-  for (std::string& problem : rpc::CheckTlsFiles(o.tls, rpc::Side::kServer)) {
-    problems.push_back(std::move(problem));
   }
   if (UsesEtcd(o)) {
     for (std::string& problem : CheckEtcdOptions(o)) problems.push_back(std::move(problem));
   } else if (o.data_dir.empty()) {
     problems.push_back(
-        "data_dir is empty: with engine = \"raft\" say where the decision log lives, such as "
+        "data_dir is empty: engine = \"raft\" needs a directory for the decision log, such as "
         "/var/lib/assent/assentd");
   }
   if (o.groups > 1 && o.three_phase) {
     problems.push_back("groups = " + std::to_string(o.groups) +
-                       ": with three_phase = true there is one; leave it at 1");
+                       ": must be 1 with three_phase = true");
   }
   for (auto& problem : CheckTracingOptions(o.tracing)) problems.push_back(std::move(problem));
   for (std::string& problem : CheckGroupOptions(o)) problems.push_back(std::move(problem));
   if (o.transaction_timeout > o.transaction_timeout_max) {
     problems.push_back("transaction_timeout_ms = " + std::to_string(o.transaction_timeout.count()) +
-                       " is more than transaction_timeout_max_ms = " +
+                       " exceeds transaction_timeout_max_ms = " +
                        std::to_string(o.transaction_timeout_max.count()));
   }
   if (o.resend_interval > o.resend_interval_max) {
     problems.push_back(
         "resend_interval_ms = " + std::to_string(o.resend_interval.count()) +
-        " is more than resend_interval_max_ms = " + std::to_string(o.resend_interval_max.count()));
+        " exceeds resend_interval_max_ms = " + std::to_string(o.resend_interval_max.count()));
   }
-  // What is alive must never be forgotten.
+  // An outcome must not expire while its transaction can still be live.
   const auto alive_max = o.transaction_timeout_max + o.prepare_timeout + o.tick_interval;
   if (o.outcome_retention < 2 * alive_max) {
     problems.push_back("outcome_retention_ms = " + std::to_string(o.outcome_retention.count()) +

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/config/options.h"
+#include "base/config/common_options.h"
 #include "base/rpc/credentials.h"
 #include "coordinator/server/config/etcd_options.h"
 #include "coordinator/server/state/limits.h"
@@ -14,25 +14,20 @@
 
 namespace assent::coordinator {
 
-struct Options {
+struct Options : CommonOptions {
+  Options() : CommonOptions{.listen = "127.0.0.1:7400", .http_listen = "127.0.0.1:7402"} {}
+
   std::string cluster;
   uint64_t node_id = 1;
   std::string engine = "raft";
   EtcdOptions etcd;
   std::string data_dir;
-  std::string listen = "127.0.0.1:7400";
-  std::string http_listen = "127.0.0.1:7402";
-  std::string api_listen;  // Empty: no calls over HTTP.
-  bool bare_error_details = false;
-  bool direct_connections = true;
-  rpc::TlsFiles tls;
-  // Of a group of several nodes.
-  std::string peer_listen;   // Empty: a group of one that nobody can join.
+  std::string peer_listen;   // Empty: a single node that others cannot join.
   std::string peer_address;  // Empty: peer_listen.
   std::string address;       // Empty: listen.
   std::vector<std::string> members;
   std::string cluster_uuid;
-  std::string group_incarnation;  // Digits; empty: not of a restored group, or any.
+  std::string group_incarnation;  // Decimal. Empty unless joining a restored group.
   bool bootstrap = false;
   bool join = false;
   std::string restore;  // Path of a backup.
@@ -71,20 +66,15 @@ struct Options {
 
   uint64_t segment_bytes = 16 << 20;
   uint64_t snapshot_log_bytes = 64 << 20;
-  std::string log_level = "info";
-  std::string log_format = "text";
   TracingOptions tracing;
 };
 
-// Describes `options` to `set`, with the checks of ValidateOptions. Both must live as long as the
-// other.
+// Adds the options and their validation to `set`. `options` must outlive it.
 void DescribeOptions(OptionSet& set, Options& options);
 
-// Every problem of the options together (single ranges are checked by OptionSet), one sentence
-// each. Reads the TLS files, touches nothing else.
+// Checks the options against each other; OptionSet checks ranges. Reads TLS and password files.
 std::vector<std::string> ValidateOptions(const Options& options);
 
-// Is the log kept in etcd, and not in data_dir?
 inline bool UsesEtcd(const Options& options) { return options.engine == "etcd"; }
 
 Limits LimitsOf(const Options& options);

@@ -8,14 +8,13 @@
 #include <vector>
 
 #include "adapters/common/kinds.h"
-#include "base/config/options.h"
+#include "base/config/common_options.h"
 #include "base/status.h"
-#include "base/tls/files.h"
 #include "participant-agent/core/session_shares.h"
 
 namespace assent::agent {
 
-// One database under one name of ours: a [[resource]] table.
+// One named database: a [[resource]] table.
 struct ResourceOptions {
   std::string name;
   std::string kind{adapters::kDefaultKind};
@@ -39,18 +38,14 @@ struct ResourceOptions {
   std::vector<std::string> url_unused{};
 };
 
-struct Options {
+struct Options : CommonOptions {
+  Options() : CommonOptions{.listen = "127.0.0.1:7410", .http_listen = "127.0.0.1:7412"} {}
+
   std::string agent_id;
   std::string data_dir;
   std::vector<std::string> coordinators{"127.0.0.1:7400"};
-  std::string listen = "127.0.0.1:7410";
-  std::string http_listen = "127.0.0.1:7412";
-  std::string api_listen;  // Empty: no calls over HTTP.
-  bool bare_error_details = false;
-  bool direct_connections = true;
-  std::string voter_listen;   // Empty: no part in three-phase commits.
-  std::string voter_address;  // Empty: voter_listen.
-  tls::TlsFiles tls;
+  std::string voter_listen;     // Empty: no part in three-phase commits.
+  std::string voter_address;    // Empty: voter_listen.
   std::string tls_server_name;  // Empty: the host that is dialled.
   uint32_t sessions_max = 64;
   Duration session_reservation = SessionShares::kAsksAgain;  // Only tests change it.
@@ -61,23 +56,21 @@ struct Options {
   std::chrono::milliseconds lock_timeout{5'000};
   bool find_deadlocks = true;
   std::chrono::milliseconds finish_grace{2'000};
-  std::string log_level = "info";
-  std::string log_format = "text";
   bool repin = false;
   std::vector<ResourceOptions> resources;
 };
 
 inline constexpr size_t kResourcesMax = 100;
-inline constexpr size_t kReplicasMax = 16;  // Of one resource.
+inline constexpr size_t kReplicasMax = 16;  // Per resource.
 inline constexpr size_t kAgentIdBytesMax = 64;
 
 void AddOptions(OptionSet& set, Options* options);
 
-// Every problem, one sentence each; empty if all is well. Reads password and TLS files.
+// Returns all problems, one sentence each. Reads password and TLS files.
 std::vector<std::string> ValidateOptions(const Options& options);
 
 // The password of a resource, from its file (first line) or environment variable, without the line
-// end behind it; empty if neither is given. Errors of ReadPrivateFile. FAILED_PRECONDITION: the
+// terminator; empty if neither is given. Errors of ReadPrivateFile. FAILED_PRECONDITION: the
 // first line alone is empty, or the variable is not set.
 Result<std::string> ReadPassword(const ResourceOptions& resource);
 

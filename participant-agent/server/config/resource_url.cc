@@ -52,12 +52,12 @@ Status ApplyUrl(ResourceOptions* resource) {
   // These keys are logged.
   for (const std::string* value : {&resource->host, &resource->database, &resource->user}) {
     if (value->find("://") == std::string::npos) continue;
-    return InvalidArgument("host, database or user holds a URL: move it to the key url");
+    return InvalidArgument("host, database or user contains a URL: move it to the key url");
   }
   if (resource->url.empty() && resource->url_env.empty()) {
     if (!resource->database.empty() && !resource->user.empty()) return Ok();
     return InvalidArgument(std::string(resource->database.empty() ? "database" : "user") +
-                           " is missing: give database and user, or url");
+                           " is missing: set database and user, or url");
   }
   if (!resource->url.empty() && !resource->url_env.empty()) {
     return InvalidArgument("url and url_env are both given: keep one");
