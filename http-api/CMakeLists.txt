@@ -10,4 +10,4 @@ add_library(assent_http_api STATIC
 add_library(assent::http_api ALIAS assent_http_api)
 target_link_libraries(assent_http_api
   PUBLIC assent::base assent::http assent::http_json assent::proto assent::rpc assent::tls
-  PRIVATE nlohmann_json::nlohmann_json assent::warnings)
+  PRIVATE absl::strings nlohmann_json::nlohmann_json assent::warnings)

@@ -35,7 +35,7 @@ class Schemas {
     if (IsRow(message)) schema = OfField(*message.field(0));
     if (IsValue(message)) {
       schema = {{"description",
-                 "null, true or false, a number, text, or binary data as {\"blob\": \"BASE64\"}"}};
+                 "null, a boolean, a number, a string, or binary data as {\"blob\": \"BASE64\"}"}};
     }
     all_[name] = std::move(schema);
     return Reference(name);
@@ -115,10 +115,10 @@ Json Operation(const Call& call, Schemas& schemas) {
   }
   const bool lines = call.method->server_streaming();
   Json& responses = operation["responses"];
-  responses["200"] = {{"description", lines ? "One object on each line" : "Done"}};
+  responses["200"] = {{"description", lines ? "One JSON object per line" : "Success"}};
   responses["200"]["content"][lines ? "application/x-ndjson" : "application/json"]["schema"] =
       schemas.Of(*call.method->output_type());
-  responses["default"] = {{"description", "Not done, and why"}};
+  responses["default"] = {{"description", "Error, as problem details (RFC 9457)"}};
   responses["default"]["content"][kProblemType]["schema"] = Reference(kProblemName);
   return operation;
 }

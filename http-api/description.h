@@ -1,5 +1,4 @@
-// The description of the calls that a server has over HTTP: OpenAPI 3.0, made of its routes and of
-// what the .proto files say about their messages.
+// Generates the OpenAPI 3.0 document from the routes and the protobuf descriptors.
 #pragma once
 
 #include <string>

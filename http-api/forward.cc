@@ -64,7 +64,7 @@ bool Forward::Read(google::protobuf::Message* answer) {
 
 grpc::Status Forward::End() {
   if (stream_ == nullptr) {
-    return {grpc::StatusCode::UNAVAILABLE, "this server is stopping: nothing was done"};
+    return {grpc::StatusCode::UNAVAILABLE, "this server is stopping: the request was not executed"};
   }
   grpc::Status status;
   stream_->Finish(&status, this);
@@ -87,7 +87,7 @@ grpc::Status Forward::Ask(const google::protobuf::MethodDescriptor& method,
   const bool answered = Read(answer);
   const grpc::Status status = End();
   if (!status.ok() || answered) return status;
-  return {grpc::StatusCode::INTERNAL, "the service gave no answer"};
+  return {grpc::StatusCode::INTERNAL, "the service returned no response"};
 }
 
 }  // namespace assent::http_api

@@ -1,5 +1,5 @@
-// One call of a gRPC service, whichever it is. The services of this very process are called so,
-// too: the same checks and limits as for everybody else, and no socket in between.
+// A generic gRPC call. HTTP requests reach this process's services through it, without a socket
+// and with the same checks and limits as any other call.
 #pragma once
 
 #include <google/protobuf/descriptor.h>

@@ -1,14 +1,13 @@
-// Messages as JSON, for people who write it by hand. As protobuf's own mapping has it, but for
-// this:
+// Converts messages from and to JSON. It differs from protobuf's JSON mapping as follows:
 //
-//  - A Value, which is a parameter or a field of a row, is written plainly: null, true, 42, "text".
-//    Binary data is {"blob": "BASE64"}.
-//  - No digit is lost. A parameter such as 12.50 is taken as the exact decimal that stands there;
-//    only one with an exponent, 1.25e1, is floating point, as in SQL. In a row, an integer beyond
-//    2^53 is text, since many readers of JSON would round it.
-//  - Whole numbers are numbers, also those of 64 bits, but for ids (IsId), which are text.
-//  - Enums go without the prefix of their type: "COMMITTED". With it they are understood, too.
-//  - What is wrong is refused: text that is no JSON, "yes" for a boolean, a field given twice.
+//  - A Value (a parameter or a column value) is a bare scalar: null, true, 42, "text". Binary data
+//    is {"blob": "BASE64"}.
+//  - No digit is lost. A parameter such as 12.50 is an exact decimal; only one with an exponent,
+//    1.25e1, is floating point, as in SQL. In a row, an integer beyond 2^53 is a string, since many
+//    JSON parsers would round it.
+//  - 64-bit integers are numbers, except for ids (IsId), which are strings.
+//  - Enum names omit their type prefix: "COMMITTED". Input may include it.
+//  - Input is strict: invalid JSON, "yes" for a boolean and duplicate fields are errors.
 #pragma once
 
 #include <google/protobuf/descriptor.h>

@@ -1,4 +1,4 @@
-// What a server of calls shows to people: pages for a browser, and what their scripts ask for.
+// Browser pages, and the data endpoints of their scripts, served beside the HTTP API.
 #pragma once
 
 #include <functional>

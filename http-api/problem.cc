@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/http/request_reader.h"
 #include "base/rpc/status.h"
 #include "http-api/json.h"
 
@@ -14,7 +15,7 @@ struct Row {
 };
 constexpr Row kStatuses[] = {
     {Code::kOk, 200},
-    {Code::kCancelled, 503},  // By the server's end: nobody else can.
+    {Code::kCancelled, 503},  // A connected client sees this only at server shutdown.
     {Code::kUnknown, 500},
     {Code::kInvalidArgument, 400},
     {Code::kDeadlineExceeded, 504},
@@ -32,29 +33,6 @@ constexpr Row kStatuses[] = {
     {Code::kUnauthenticated, 401},
 };
 
-struct Phrase {
-  int status;
-  const char* words;
-};
-constexpr Phrase kPhrases[] = {
-    {307, "Temporary Redirect"},
-    {400, "Bad Request"},
-    {401, "Unauthorized"},
-    {403, "Forbidden"},
-    {404, "Not Found"},
-    {405, "Method Not Allowed"},
-    {409, "Conflict"},
-    {413, "Content Too Large"},
-    {414, "URI Too Long"},
-    {415, "Unsupported Media Type"},
-    {416, "Range Not Satisfiable"},
-    {429, "Too Many Requests"},
-    {500, "Internal Server Error"},
-    {501, "Not Implemented"},
-    {503, "Service Unavailable"},
-    {504, "Gateway Timeout"},
-};
-
 }  // namespace
 
 int HttpStatus(Code code) {
@@ -65,10 +43,8 @@ int HttpStatus(Code code) {
 }
 
 std::string StatusPhrase(int status) {
-  for (const Phrase& phrase : kPhrases) {
-    if (phrase.status == status) return phrase.words;
-  }
-  return "Error";
+  // Beast has the name from before RFC 9110.
+  return status == 413 ? "Content Too Large" : http::ReasonPhrase(status);
 }
 
 Problem ProblemOf(const grpc::Status& status) {

@@ -1,4 +1,4 @@
-// What a call answers that can't be done: problem details (RFC 9457).
+// Error responses as problem details (RFC 9457).
 #pragma once
 
 #include <grpcpp/support/status.h>

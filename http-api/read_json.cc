@@ -23,7 +23,7 @@ std::string Fields(const Descriptor& type) {
   for (int i = 0; i < type.field_count(); ++i) {
     names += (i == 0 ? "" : ", ") + std::string(type.field(i)->name());
   }
-  return names.empty() ? "it has none" : "it has " + names;
+  return names.empty() ? "it takes no fields" : "valid fields are " + names;
 }
 
 // Told by the parser what comes next, it fills the messages in which that belongs. So a body takes
@@ -89,9 +89,9 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
     return true;
   }
   bool start_array(size_t) override {
-    if (places_.empty()) return Refuse("a list");
+    if (places_.empty()) return Refuse("an array");
     Place& at = places_.back();
-    if (!at.field->is_repeated() || at.in_list) return Refuse("a list");
+    if (!at.field->is_repeated() || at.in_list) return Refuse("an array");
     at.in_list = true;
     at.index = 0;
     at.entries_max = rpc::EntriesMax(*at.field);
@@ -106,7 +106,7 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
     std::string_view what = error.what();
     what.remove_prefix(what.find("] ") + 2);
     constexpr size_t kBytesMax = 300;  // The message quotes the last token, whatever its size.
-    return Fail("the body is no JSON: " + Utf8Prefix(what, kBytesMax) +
+    return Fail("the body is not valid JSON: " + Utf8Prefix(what, kBytesMax) +
                 (what.size() > kBytesMax ? "..." : ""));
   }
 
@@ -160,9 +160,9 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
     if (!places_.empty()) {
       const Place& at = places_.back();
       const bool list = at.field->is_repeated() && !at.in_list;
-      expected = list ? "a list [...]" : Expected(*at.field);
+      expected = list ? "an array [...]" : Expected(*at.field);
     }
-    return Fail(Where() + " is " + found + ": give " + expected);
+    return Fail(Where() + " is " + found + ": expected " + expected);
   }
   bool Fail(const std::string& why) {
     status_ = InvalidArgument(why);

@@ -1,6 +1,7 @@
 #include "http-api/routes.h"
 
-#include <optional>
+#include <absl/strings/str_split.h>
+
 #include <string_view>
 
 #include "base/check.h"
@@ -14,15 +15,7 @@ using google::protobuf::DescriptorPool;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 
-std::vector<std::string_view> Parts(std::string_view path) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const size_t slash = path.find('/');
-    parts.push_back(path.substr(0, slash));
-    if (slash == std::string_view::npos) return parts;
-    path.remove_prefix(slash + 1);
-  }
-}
+std::vector<std::string> Parts(const std::string& path) { return absl::StrSplit(path, '/'); }
 
 // The name in "{gid}"; empty for a part that stands for itself.
 std::string FieldName(std::string_view part) {
@@ -30,8 +23,8 @@ std::string FieldName(std::string_view part) {
   return std::string(part.substr(1, part.size() - 2));
 }
 
-bool Fits(const Call& call, const std::vector<std::string_view>& path) {
-  const std::vector<std::string_view> parts = Parts(call.route.path);
+bool Fits(const Call& call, const std::vector<std::string>& path) {
+  const std::vector<std::string> parts = Parts(call.route.path);
   if (parts.size() != path.size()) return false;
   for (size_t i = 0; i < parts.size(); ++i) {
     if (FieldName(parts[i]).empty() ? parts[i] != http::PercentDecode(path[i]) : path[i].empty())
@@ -41,17 +34,15 @@ bool Fits(const Call& call, const std::vector<std::string_view>& path) {
 }
 
 std::unique_ptr<Message> NewRequest(const Call& call) {
-  const auto* factory = google::protobuf::MessageFactory::generated_factory();
-  const Message* prototype = const_cast<google::protobuf::MessageFactory*>(factory)->GetPrototype(
-      call.method->input_type());
-  return std::unique_ptr<Message>(prototype->New());
+  auto* factory = google::protobuf::MessageFactory::generated_factory();
+  return std::unique_ptr<Message>(factory->GetPrototype(call.method->input_type())->New());
 }
 
 }  // namespace
 
 std::vector<const FieldDescriptor*> Call::PathFields() const {
   std::vector<const FieldDescriptor*> fields;
-  for (const std::string_view part : Parts(route.path)) {
+  for (const std::string& part : Parts(route.path)) {
     const std::string name = FieldName(part);
     if (!name.empty()) fields.push_back(method->input_type()->FindFieldByName(name));
   }
@@ -69,16 +60,16 @@ Routes::Routes(const std::vector<Route>& routes) {
 
 std::variant<Routes::Match, Problem> Routes::Find(const std::string& method,
                                                   const std::string& path) const {
-  const std::vector<std::string_view> parts = Parts(path);
+  const std::vector<std::string> parts = Parts(path);
   const std::string allowed = Allowed(path);
   if (allowed.empty()) {
-    return ProblemOf(404, NotFound("there is no " + http::Excerpt(path) +
-                                   " here: GET /v1/openapi.json lists what there is"));
+    return ProblemOf(404, NotFound("unknown path " + http::Excerpt(path) +
+                                   ": GET /v1/openapi.json lists all paths"));
   }
   for (const Call& call : calls_) {
     if (call.route.method != (method == "HEAD" ? "GET" : method) || !Fits(call, parts)) continue;
     Match match{&call, NewRequest(call)};
-    const std::vector<std::string_view> names = Parts(call.route.path);
+    const std::vector<std::string> names = Parts(call.route.path);
     for (size_t i = 0; i < names.size(); ++i) {
       const std::string name = FieldName(names[i]);
       if (name.empty()) continue;
@@ -90,12 +81,12 @@ std::variant<Routes::Match, Problem> Routes::Find(const std::string& method,
     }
     return match;
   }
-  return ProblemOf(405, Unimplemented(http::Excerpt(path) + " takes no " + http::Excerpt(method) +
-                                      ": use " + allowed));
+  return ProblemOf(405, Unimplemented(http::Excerpt(path) + " does not support " +
+                                      http::Excerpt(method) + ": use " + allowed));
 }
 
 std::string Routes::Allowed(const std::string& path) const {
-  const std::vector<std::string_view> parts = Parts(path);
+  const std::vector<std::string> parts = Parts(path);
   std::string allowed;
   for (const Call& call : calls_) {
     if (Fits(call, parts)) allowed += (allowed.empty() ? "" : ", ") + call.route.method;

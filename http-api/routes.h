@@ -1,4 +1,4 @@
-// Which request of HTTP is which call of a gRPC service.
+// Maps HTTP methods and paths to gRPC methods.
 #pragma once
 
 #include <google/protobuf/descriptor.h>

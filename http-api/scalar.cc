@@ -90,24 +90,24 @@ std::string Expected(const FieldDescriptor& field) {
       return "true or false";
     case FieldDescriptor::CPPTYPE_INT32:
     case FieldDescriptor::CPPTYPE_INT64:
-      return "a whole number";
+      return "an integer";
     case FieldDescriptor::CPPTYPE_UINT32:
-      return "a whole number from 0 to 4294967295";
+      return "an integer from 0 to 4294967295";
     case FieldDescriptor::CPPTYPE_UINT64:
-      return "a whole number from 0 on";
+      return "a non-negative integer";
     case FieldDescriptor::CPPTYPE_FLOAT:
     case FieldDescriptor::CPPTYPE_DOUBLE:
       return "a number";
     case FieldDescriptor::CPPTYPE_ENUM:
       return "one of " + Names(*field.enum_type());
     case FieldDescriptor::CPPTYPE_STRING:
-      return field.type() == FieldDescriptor::TYPE_BYTES ? "base64 in quotes" : "text in quotes";
+      return field.type() == FieldDescriptor::TYPE_BYTES ? "a base64 string" : "a string";
     case FieldDescriptor::CPPTYPE_MESSAGE:
       return IsValue(*field.message_type())
-                 ? "null, true, false, a number, text, or {\"blob\": ...}"
+                 ? "null, true, false, a number, a string, or {\"blob\": ...}"
                  : "an object {...}";
   }
-  return "something else";
+  return "a different type";
 }
 
 bool Set(const Scalar& scalar, const FieldDescriptor& field, Message* message) {
@@ -164,14 +164,14 @@ bool Set(const Scalar& scalar, const FieldDescriptor& field, Message* message) {
 Status SetField(const std::string& text, const FieldDescriptor& field, Message* message) {
   if (!IsUtf8Text(text)) {
     return InvalidArgument(std::string(field.name()) + " is " + Shown({Scalar::Kind::kText, text}) +
-                           ": give percent-encoded UTF-8");
+                           ": expected percent-encoded UTF-8");
   }
   const bool flag = field.cpp_type() == FieldDescriptor::CPPTYPE_BOOL;
   const Scalar scalar{flag ? Scalar::Kind::kBoolean : Scalar::Kind::kText, text};
   const bool known = !flag || text == "true" || text == "false";
   if (known && Set(scalar, field, message)) return Ok();
   return InvalidArgument(std::string(field.name()) + " is " + Shown({Scalar::Kind::kText, text}) +
-                         ": give " + Expected(field));
+                         ": expected " + Expected(field));
 }
 
 }  // namespace assent::http_api

@@ -1,4 +1,4 @@
-// Single values between JSON and the fields of messages.
+// Converts JSON scalars to message fields.
 #pragma once
 
 #include <google/protobuf/descriptor.h>

@@ -85,9 +85,9 @@ std::optional<Response> ReadQuery(const Request& request, Message* message) {
   for (const auto& [name, text] : request.Parameters()) {
     const FieldDescriptor* field = message->GetDescriptor()->FindFieldByName(name);
     if (field == nullptr) {
-      return ResponseOf(
-          400, InvalidArgument(Excerpt(request.EncodedPath()) + " has no parameter " +
-                               Excerpt(name) + ": GET " + kDescriptionPath + " lists them"));
+      return ResponseOf(400, InvalidArgument(Excerpt(request.EncodedPath()) + " has no parameter " +
+                                             Excerpt(name) + ": GET " + kDescriptionPath +
+                                             " lists all parameters"));
     }
     if (Status set = SetField(text, *field, message); !set.ok()) return ResponseOf(400, set);
   }
@@ -124,18 +124,17 @@ class Server::Impl {
   Response Refusal(int status) const {
     switch (status) {
       case 413:
-        return ResponseOf(
-            413,
-            InvalidArgument("the body is larger than " + std::to_string(options_.body_bytes_max) +
-                            " bytes, the most that is taken: send less at a time"));
+        return ResponseOf(413, InvalidArgument("the body is larger than " +
+                                               std::to_string(options_.body_bytes_max) +
+                                               " bytes: send smaller requests"));
       case 414:
-        return ResponseOf(414, InvalidArgument("the first line has more than 8192 bytes"));
+        return ResponseOf(414, InvalidArgument("the request line exceeds 8192 bytes"));
       case 500:
-        return ResponseOf(500, Internal("the server failed: its log may say why"));
+        return ResponseOf(500, Internal("internal error: see the server log"));
       case 503: {
         Problem busy = ProblemOf(503, Unavailable(std::to_string(options_.requests_max) +
-                                                  " requests are being answered here, the most at "
-                                                  "a time: nothing was done; try again soon"));
+                                                  " requests are in progress, which is the limit: "
+                                                  "the request was not executed; retry later"));
         busy.more.set_reason(v1::REASON_LIMIT);
         Response response = ResponseOf(busy);
         response.headers["Retry-After"] = "1";
@@ -143,8 +142,8 @@ class Server::Impl {
       }
       default:
         return ResponseOf(
-            status, InvalidArgument("this is no request of HTTP/1.1, is too large, or did not "
-                                    "arrive completely within 30 seconds: nothing was done"));
+            status, InvalidArgument("the request is not valid HTTP/1.1, is too large, or did not "
+                                    "arrive completely within 30 seconds: it was not executed"));
     }
   }
 
@@ -157,17 +156,18 @@ class Server::Impl {
     // Only browsers send it, for pages that somebody else may have written; and for scripts of
     // ours.
     if (request.headers.contains("origin") && !(for_page && origin == Scheme() + host)) {
-      return ResponseOf(403, PermissionDenied("web pages may not call this: the header Origin is " +
-                                              Excerpt(origin)));
+      return ResponseOf(403,
+                        PermissionDenied("requests from web pages are not allowed: Origin is " +
+                                         Excerpt(origin)));
     }
     if (options_.tls.empty() && IsSentByOthers(request, for_page)) {
-      return ResponseOf(403,
-                        PermissionDenied("browsers find this at localhost or 127.0.0.1, not at " +
-                                         Excerpt(host)));
+      return ResponseOf(
+          403, PermissionDenied("without TLS, browsers must use localhost or 127.0.0.1, not " +
+                                Excerpt(host)));
     }
     if (!for_page && path != kDescriptionPath) return HandleCall(request);
     if (!request.IsRead()) {
-      Response response = ResponseOf(405, Unimplemented(path + " can only be read: use GET"));
+      Response response = ResponseOf(405, Unimplemented(path + " is read-only: use GET"));
       response.headers["Allow"] = "GET";
       return response;
     }
@@ -193,7 +193,7 @@ class Server::Impl {
     const bool answered = call.Read(answer.get());
     const grpc::Status status = call.End();
     if (!status.ok()) return Failure(ProblemOf(status), request);
-    if (!answered) return ResponseOf(500, Internal("the service gave no answer"));
+    if (!answered) return ResponseOf(500, Internal("the service returned no response"));
     Response response{200, "application/json", WriteJson(*answer)};
     if (!call.Traceparent().empty()) response.headers["traceparent"] = call.Traceparent();
     return response;

@@ -1,5 +1,4 @@
-// The calls of this process's gRPC services, over HTTP with JSON. docs/guides/http.md is for its
-// users.
+// Serves this process's gRPC services as JSON over HTTP. See docs/guides/http.md.
 #pragma once
 
 #include <functional>

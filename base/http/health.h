@@ -1,4 +1,4 @@
-// What /healthz answers: 200 while the program serves, 503 and the reasons while it does not.
+// The /healthz response: 200 while the program is serving, otherwise 503 with the reasons.
 #pragma once
 
 #include <string>

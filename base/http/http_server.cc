@@ -31,14 +31,14 @@ Status CheckAddress(const std::string& option, const std::string& address, bool 
   if (address.empty()) return Ok();
   if (address.starts_with("unix:")) {
     return InvalidArgument(option + " \"" + address +
-                           "\": HTTP is not spoken on unix sockets; write HOST:PORT, or nothing to "
-                           "turn it off");
+                           "\": HTTP is not supported on Unix sockets; write HOST:PORT, or an "
+                           "empty value to disable it");
   }
   Status status = net::CheckListenAddress(option, address, has_tls);
   if (status.code() != Code::kInvalidArgument) return status;
   return InvalidArgument(option + " \"" + address +
-                         "\": not an address; write HOST:PORT with a port up to 65535 or "
-                         "[IPv6]:PORT, or nothing to turn it off");
+                         "\": invalid address; write HOST:PORT with a port up to 65535 or "
+                         "[IPv6]:PORT, or an empty value to disable it");
 }
 
 Server::Server(std::unique_ptr<Listener> listener) : listener_(std::move(listener)) {}

@@ -1,5 +1,5 @@
-// The pages of a server for people and monitors (/metrics, /healthz), over HTTP or HTTPS. Apart
-// from gRPC: a few threads of its own, which share no lock with the program's work.
+// Serves the monitoring endpoints (/metrics, /healthz) over HTTP or HTTPS. It has its own threads,
+// which share no lock with transaction processing.
 #pragma once
 
 #include <cstddef>

@@ -70,34 +70,34 @@ struct ComplaintCase {
   const char* complaint;
 };
 const ComplaintCase kComplaints[] = {
-    {"", "the body is no JSON: parse error at line 1, column 1"},
-    {"{\"seq\": 1,}", "the body is no JSON: parse error at line 1, column 11"},
-    {"{\"seq\": 1} x", "the body is no JSON: parse error at line 1, column 12"},
-    {"{'seq': 1}", "the body is no JSON: parse error at line 1, column 2"},
-    {"{\"gid\": \"\xff\"}", "the body is no JSON: parse error at line 1, column 10"},
-    {"[1]", "the body is a list: give an object {...}"},
-    {"7", "the body is 7: give an object {...}"},
+    {"", "the body is not valid JSON: parse error at line 1, column 1"},
+    {"{\"seq\": 1,}", "the body is not valid JSON: parse error at line 1, column 11"},
+    {"{\"seq\": 1} x", "the body is not valid JSON: parse error at line 1, column 12"},
+    {"{'seq': 1}", "the body is not valid JSON: parse error at line 1, column 2"},
+    {"{\"gid\": \"\xff\"}", "the body is not valid JSON: parse error at line 1, column 10"},
+    {"[1]", "the body is an array: expected an object {...}"},
+    {"7", "the body is 7: expected an object {...}"},
     {"{\"sequence\": 1}",
-     "the body has no field \"sequence\": it has gid, seq, statements, prepare"},
-    {"{\"seq\": -1}", "seq is -1: give a whole number from 0 on"},
-    {"{\"seq\": 1.5}", "seq is 1.5: give a whole number from 0 on"},
-    {"{\"seq\": \"one\"}", "seq is \"one\": give a whole number from 0 on"},
-    {"{\"seq\": {}}", "seq is an object: give a whole number from 0 on"},
+     "the body has no field \"sequence\": valid fields are gid, seq, statements, prepare"},
+    {"{\"seq\": -1}", "seq is -1: expected a non-negative integer"},
+    {"{\"seq\": 1.5}", "seq is 1.5: expected a non-negative integer"},
+    {"{\"seq\": \"one\"}", "seq is \"one\": expected a non-negative integer"},
+    {"{\"seq\": {}}", "seq is an object: expected a non-negative integer"},
     {"{\"seq\": 1, \"seq\": 1}", "seq is given twice: keep one"},
-    {"{\"prepare\": \"yes\"}", "prepare is \"yes\": give true or false"},
-    {"{\"gid\": 5}", "gid is 5: give text in quotes"},
-    {"{\"statements\": {\"sql\": \"x\"}}", "statements is an object: give a list [...]"},
-    {"{\"statements\": \"x\"}", "statements is \"x\": give a list [...]"},
-    {"{\"statements\": [\"x\"]}", "statements[0] is \"x\": give an object {...}"},
-    {"{\"statements\": [null]}", "statements[0] is null: give an object {...}"},
+    {"{\"prepare\": \"yes\"}", "prepare is \"yes\": expected true or false"},
+    {"{\"gid\": 5}", "gid is 5: expected a string"},
+    {"{\"statements\": {\"sql\": \"x\"}}", "statements is an object: expected an array [...]"},
+    {"{\"statements\": \"x\"}", "statements is \"x\": expected an array [...]"},
+    {"{\"statements\": [\"x\"]}", "statements[0] is \"x\": expected an object {...}"},
+    {"{\"statements\": [null]}", "statements[0] is null: expected an object {...}"},
     {"{\"statements\": [{\"sql\": \"a\"}, {\"sql\": [1]}]}",
-     "statements[1].sql is a list: give text in quotes"},
+     "statements[1].sql is an array: expected a string"},
     {"{\"statements\": [{\"sqll\": 1}]}",
-     "statements[0] has no field \"sqll\": it has sql, parameters, keep_on_error"},
+     "statements[0] has no field \"sqll\": valid fields are sql, parameters, keep_on_error"},
     {"{\"statements\": [{\"parameters\": [1, [2]]}]}",
-     "statements[0].parameters[1] is a list: give null, true, false, a number, text"},
+     "statements[0].parameters[1] is an array: expected null, true, false, a number, a string"},
     {"{\"statements\": [{\"parameters\": [{\"blob\": \"*\"}]}]}",
-     "statements[0].parameters[0].blob is \"*\": give base64 in quotes"},
+     "statements[0].parameters[0].blob is \"*\": expected a base64 string"},
 };
 
 TEST(ReadJsonTest, ComplaintsNameThePlaceTheValueAndTheRemedy) {
@@ -109,7 +109,7 @@ TEST(ReadJsonTest, ComplaintsNameThePlaceTheValueAndTheRemedy) {
   }
   v1::CommitRequest commit;
   EXPECT_EQ(ReadJson(R"({"acknowledgement": "SOON"})", &commit).message(),
-            "acknowledgement is \"SOON\": give one of UNSPECIFIED, DECIDED, APPLIED");
+            "acknowledgement is \"SOON\": expected one of UNSPECIFIED, DECIDED, APPLIED");
 }
 
 TEST(ReadJsonTest, WhatThePathSaysIsNotGivenAgain) {
@@ -132,7 +132,7 @@ TEST(SetFieldTest, TextOfAPathOrAQuery) {
   EXPECT_TRUE(SetField("PREPARING", *type.FindFieldByName("states"), &list).ok());
   EXPECT_EQ(list.ShortDebugString(), "limit: 10 states: STATE_ACTIVE states: STATE_PREPARING");
   EXPECT_EQ(SetField("ten", *type.FindFieldByName("limit"), &list).message(),
-            "limit is \"ten\": give a whole number from 0 to 4294967295");
+            "limit is \"ten\": expected an integer from 0 to 4294967295");
 }
 
 TEST(WriteJsonTest, RowsArePlain) {

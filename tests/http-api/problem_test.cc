@@ -11,29 +11,30 @@ TEST(ProblemTest, EachCodeHasItsStatus) {
   struct Case {
     Code code;
     int status;
+    const char* title;
   };
   const Case cases[] = {
-      {Code::kOk, 200},
-      {Code::kCancelled, 503},
-      {Code::kUnknown, 500},
-      {Code::kInvalidArgument, 400},
-      {Code::kDeadlineExceeded, 504},
-      {Code::kNotFound, 404},
-      {Code::kAlreadyExists, 409},
-      {Code::kPermissionDenied, 403},
-      {Code::kResourceExhausted, 429},
-      {Code::kFailedPrecondition, 409},
-      {Code::kAborted, 409},
-      {Code::kOutOfRange, 400},
-      {Code::kUnimplemented, 501},
-      {Code::kInternal, 500},
-      {Code::kUnavailable, 503},
-      {Code::kDataLoss, 500},
-      {Code::kUnauthenticated, 401},
+      {Code::kOk, 200, "OK"},
+      {Code::kCancelled, 503, "Service Unavailable"},
+      {Code::kUnknown, 500, "Internal Server Error"},
+      {Code::kInvalidArgument, 400, "Bad Request"},
+      {Code::kDeadlineExceeded, 504, "Gateway Timeout"},
+      {Code::kNotFound, 404, "Not Found"},
+      {Code::kAlreadyExists, 409, "Conflict"},
+      {Code::kPermissionDenied, 403, "Forbidden"},
+      {Code::kResourceExhausted, 429, "Too Many Requests"},
+      {Code::kFailedPrecondition, 409, "Conflict"},
+      {Code::kAborted, 409, "Conflict"},
+      {Code::kOutOfRange, 400, "Bad Request"},
+      {Code::kUnimplemented, 501, "Not Implemented"},
+      {Code::kInternal, 500, "Internal Server Error"},
+      {Code::kUnavailable, 503, "Service Unavailable"},
+      {Code::kDataLoss, 500, "Internal Server Error"},
+      {Code::kUnauthenticated, 401, "Unauthorized"},
   };
   for (const Case& c : cases) {
     EXPECT_EQ(HttpStatus(c.code), c.status) << CodeName(c.code);
-    EXPECT_EQ(StatusPhrase(c.status) == "Error", c.status == 200) << c.status;
+    EXPECT_EQ(StatusPhrase(c.status), c.title);
   }
 }
 

@@ -8,7 +8,7 @@
 #include "base/rpc/list_limits.h"
 #include "coordinator/core/commit_protocol.h"
 #include "coordinator/server/transactions/calls.h"
-#include "participant-agent/server/api/branch_service.h"
+#include "participant-agent/server/api/admission.h"
 #include "tests/http-api/server_fixture.h"
 #include "tests/support/raw_connection.h"
 #include "tests/support/wait.h"
@@ -31,7 +31,7 @@ TEST_F(ServerTest, PathIsSplitBeforeItIsDecoded) {
   EXPECT_EQ(gid, "a/b+%2F?\xC3\xA4\n");
   EXPECT_THAT(Say("POST /v1/branches/a%2Fexecute HTTP/1.1\r\n\r\n"), HasSubstr("404 Not Found"));
   EXPECT_THAT(Say("POST /v1/branches/%FF/execute HTTP/1.1\r\n\r\n"),
-              HasSubstr("give percent-encoded UTF-8"));
+              HasSubstr("expected percent-encoded UTF-8"));
 }
 
 TEST_F(ServerTest, RangeIsIgnored) {

@@ -69,7 +69,7 @@ TEST_F(ServerTest, HeadersAreBounded) {
   EXPECT_THAT(Say("GET /" + std::string(8'000, 'x') + " HTTP/1.1\r\n\r\n"),
               HasSubstr("HTTP/1.1 404"));
   EXPECT_THAT(Say("nonsense\r\n\r\n"),
-              AllOf(HasSubstr("HTTP/1.1 400"), HasSubstr("no request of HTTP/1.1")));
+              AllOf(HasSubstr("HTTP/1.1 400"), HasSubstr("not valid HTTP/1.1")));
   EXPECT_EQ(Execute("{}")->status, 200);
 }
 

@@ -58,8 +58,9 @@ TEST(CheckAddressTest, OffLoopbackOrCertificates) {
   }
   const Status open = CheckAddress("http_listen", "0.0.0.0:7402", false);
   EXPECT_EQ(open.code(), Code::kFailedPrecondition);
-  EXPECT_THAT(open.message(), AllOf(HasSubstr("http_listen \"0.0.0.0:7402\""),
-                                    HasSubstr("no certificate"), HasSubstr("tls_cert_file")));
+  EXPECT_THAT(open.message(),
+              AllOf(HasSubstr("http_listen \"0.0.0.0:7402\""),
+                    HasSubstr("requires a TLS certificate"), HasSubstr("tls_cert_file")));
   EXPECT_TRUE(CheckAddress("http_listen", "0.0.0.0:7402", true).ok());
   const Status nonsense = CheckAddress("http_listen", "7402", true);
   EXPECT_EQ(nonsense.code(), Code::kInvalidArgument);
