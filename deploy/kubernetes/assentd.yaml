@@ -1,5 +1,5 @@
-# Any number of identical coordinators: one leads, the others stand by. No volume, no name, no order:
-# what a pod must not lose is in etcd.
+# Identical coordinators: one leader and any number of standbys. All durable state is in etcd, so the pods
+# need no persistent volume, stable name or start order.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -24,10 +24,10 @@ spec:
         app.kubernetes.io/part-of: assent
     spec:
       automountServiceAccountToken: false
-      # Otherwise a Service called assent-... becomes a variable ASSENT_..., which is no option.
+      # A Service named assent-... would inject ASSENT_... variables, which assentd rejects.
       enableServiceLinks: false
-      # preStop and then SIGTERM drain for at most transfer_drain_ms each, the second only if this
-      # pod led again meanwhile. A standby ends within a second.
+      # preStop and SIGTERM each drain for at most transfer_drain_ms, the latter only if this pod has
+      # regained leadership. A standby exits within a second.
       terminationGracePeriodSeconds: 30
       topologySpreadConstraints:
         - maxSkew: 1
@@ -40,7 +40,7 @@ spec:
         runAsNonRoot: true
         runAsUser: 65532
         runAsGroup: 65532
-        # Secrets belong to this group: assentd refuses a key that everybody may read.
+        # Mounted secrets belong to this group: assentd rejects a world-readable key.
         fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
@@ -53,8 +53,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
-            # Where clients and agents find this pod when it leads. The address differs from pod to
-            # pod and the certificate does not: they check the name `assentd` in it instead.
+            # The address advertised to clients and agents. All pods share one certificate, so clients
+            # verify the name `assentd` instead of the address.
             - name: ASSENT_ADDRESS
               value: $(POD_IP):7400
           envFrom:
@@ -65,8 +65,8 @@ spec:
               containerPort: 7400
             - name: pages
               containerPort: 7402
-          # The kubelet has no certificate of ours to show, so its own HTTP probes are refused; curl
-          # shows the pod's. Ready: this pod leads, or knows who does.
+          # The kubelet's HTTP probes have no client certificate, so curl presents the pod's. A pod is
+          # ready when it is the leader or knows the leader.
           readinessProbe:
             exec:
               command: [curl, --silent, --show-error, --fail, --max-time, "3",
@@ -75,8 +75,8 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 4
             failureThreshold: 2
-          # Alive: it answers at all. Without --fail, for a pod that finds no leader, as when etcd is
-          # away, must not be killed for it.
+          # Any response counts as alive. --fail is omitted so that a pod without a leader, as during an
+          # etcd outage, is not restarted.
           livenessProbe:
             exec:
               command: [curl, --silent, --show-error, --output, /dev/null, --max-time, "3",
@@ -88,8 +88,8 @@ spec:
             failureThreshold: 3
           lifecycle:
             preStop:
-              # Hands the lead over while this pod still answers, so that clients hear who leads now.
-              # On a standby it does nothing, at once. SIGTERM alone would hand over too.
+              # Transfers leadership while this pod can still redirect clients to the new leader. It is a
+              # no-op on a standby. SIGTERM alone also transfers leadership.
               exec:
                 command: [assentctl, --endpoint, "127.0.0.1:7400", member, transfer, --if-leading,
                           --drain-ms, "5000"]
@@ -97,7 +97,7 @@ spec:
             requests:
               cpu: 250m
               memory: 256Mi
-            # No limit for the CPU: throttled, a leader misses its lease.
+            # No CPU limit: a throttled leader can fail to renew its lease.
             limits:
               memory: 1Gi
           securityContext:
@@ -122,7 +122,7 @@ spec:
             secretName: assentd-etcd
             defaultMode: 0440
 ---
-# Draining nodes takes one coordinator at a time.
+# A node drain evicts one coordinator at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

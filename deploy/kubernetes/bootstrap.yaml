@@ -1,5 +1,5 @@
-# Makes the group in etcd. Where it is there already, this ends well and changes nothing; where etcd
-# does not answer, it is tried again. Until it has run, assentd's pods end and are started again.
+# Creates the group in etcd. The Job is idempotent, and retries while etcd is unreachable. The assentd
+# pods exit and restart until it has succeeded.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -9,8 +9,7 @@ metadata:
     app.kubernetes.io/part-of: assent
 spec:
   backoffLimit: 10
-  # A day, for whoever wants to read why it failed. A Job can't be changed: delete it before you apply
-  # another image.
+  # Keep the logs for a day. A Job is immutable: delete it before applying another image.
   ttlSecondsAfterFinished: 86400
   template:
     metadata:
@@ -18,8 +17,8 @@ spec:
         app.kubernetes.io/name: assentd-bootstrap
         app.kubernetes.io/part-of: assent
     spec:
-      # Each try is a pod of its own, whose log stays. With OnFailure Kubernetes deletes the only one
-      # when it gives up.
+      # Each attempt gets its own pod, whose log is kept. With OnFailure, Kubernetes deletes the only pod
+      # when it reaches backoffLimit.
       restartPolicy: Never
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -1,5 +1,5 @@
-# Coordinators that keep their decisions in etcd, and nothing on their own disks. docs/operations/kubernetes.md
-# says what to make first (an image, certificates, a way to etcd) and which lines to change.
+# Stateless coordinators with the decision log in etcd. See docs/operations/kubernetes.md for the
+# prerequisites (image, certificates, etcd access) and the values to change.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: assent
@@ -10,5 +10,5 @@ resources:
   - service.yaml
 images:
   - name: assent
-    newName: assent  # Where your image is.
+    newName: assent  # Your image repository.
     newTag: "0.1.0"

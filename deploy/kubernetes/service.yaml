@@ -1,5 +1,5 @@
-# The one address that clients, agents and assentctl are given. It leads to any pod; one that stands
-# by names the leader, which is then dialled at its pod's address.
+# The endpoint for clients, agents and assentctl. It routes to any pod; a standby redirects the caller to
+# the leader's pod address.
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,5 +14,5 @@ spec:
     - name: grpc
       port: 7400
       targetPort: grpc
-      # gRPC under TLS of its own. `grpc` would make a service mesh speak and expect clear text.
+      # Assent terminates TLS itself. With `grpc`, a service mesh would expect plaintext.
       appProtocol: tls

@@ -1,5 +1,5 @@
-# An example: the agent beside the database of `orders`. One replica for each agent_id, with a journal
-# that follows it (docs/operations/cluster.md); so a StatefulSet. Change the names, and the database.
+# Example agent for the `orders` database; change the names and database settings. It is a StatefulSet
+# because each agent_id needs one replica and a persistent journal (docs/operations/cluster.md).
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -9,7 +9,7 @@ data:
     agent_id = "orders-1"
     data_dir = "/var/lib/assent/agent"
     coordinators = ["assentd.assent.svc:7400"]
-    # Pods of coordinators share a certificate with this name, whatever their addresses.
+    # All coordinator pods share a certificate with this name.
     tls_server_name = "assentd"
     listen = "0.0.0.0:7410"
     http_listen = "0.0.0.0:7412"
@@ -58,7 +58,7 @@ spec:
         - name: assent-agent
           image: assent:0.1.0
           command: [assent-agent, --config, /etc/assent/agent/agent.toml]
-          # A mounted file could be read by the pod's group too, which password_file refuses.
+          # A mounted secret would be group-readable, which password_file rejects.
           env:
             - name: DATABASE_PASSWORD
               valueFrom:
@@ -70,7 +70,7 @@ spec:
               containerPort: 7410
             - name: pages
               containerPort: 7412
-          # Ready: its database answers, and a coordinator that leads has welcomed it.
+          # Ready when the database is reachable and the agent is registered with the leader.
           readinessProbe:
             exec:
               command: [curl, --silent, --show-error, --fail, --max-time, "3",
@@ -126,5 +126,5 @@ spec:
     - name: grpc
       port: 7410
       targetPort: grpc
-      # gRPC under TLS of its own. `grpc` would make a service mesh speak and expect clear text.
+      # Assent terminates TLS itself. With `grpc`, a service mesh would expect plaintext.
       appProtocol: tls
