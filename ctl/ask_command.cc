@@ -106,20 +106,21 @@ std::string ToJson(const v1::AskReply& reply) {
 }  // namespace
 
 void DescribeAsk(OptionSet& program, AskArguments& arguments) {
-  OptionSet& command = program.AddCommand(
-      "ask", "Have databases answer one query side by side, and fold what they say");
+  OptionSet& command =
+      program.AddCommand("ask", "Run a query on all databases in parallel and combine the results");
   command.AddArgument("sql", &arguments.sql,
-                      "A query that all of them understand; it can't change anything");
+                      "Read-only query that is valid on every selected database");
   command.Add("resources", &arguments.resources,
-              "Only these, by name; 'shard_*' is all that begin so");
+              "Query only these resources; 'shard_*' matches a prefix");
   command.Add("reduce", &arguments.reduce,
-              "union: all rows; top:N: the N with the greatest last column; count: how often each "
-              "row comes; sum, min or max of the last column, or sum,max of the last two, for rows "
-              "that are alike in all others");
-  command.Add("limit_ms", &arguments.limit, "Longest silence of a database").Between(1, 600'000);
+              "union: all rows; top:N: the N rows with the largest last column; count: occurrences "
+              "of each row; sum, min or max: aggregate the last column (sum,max: the last two), "
+              "grouped by the other columns");
+  command.Add("limit_ms", &arguments.limit, "Response timeout for each database")
+      .Between(1, 600'000);
   command.Add("consistent", &arguments.consistent,
-              "See each transaction in all databases or in none; commits wait for a moment");
-  command.Add("csv", &arguments.csv, "Answer as comma-separated values");
+              "Read a consistent snapshot across databases; briefly delays commits");
+  command.Add("csv", &arguments.csv, "Print CSV");
   command.Add(
       "raw", &arguments.raw,
       "With --csv: leave formulas and control characters unescaped, for import by a program");
@@ -127,7 +128,7 @@ void DescribeAsk(OptionSet& program, AskArguments& arguments) {
 
 int RunAsk(const AskArguments& arguments, Connection& connection, const Io& io) {
   if (io.json && arguments.csv) {
-    return io.Fail(InvalidArgument("--json and --csv: give one of them"));
+    return io.Fail(InvalidArgument("--json and --csv are mutually exclusive"));
   }
   if (arguments.raw && !arguments.csv) {
     return io.Fail(InvalidArgument("--raw applies only to CSV: add --csv"));
@@ -147,8 +148,8 @@ int RunAsk(const AskArguments& arguments, Connection& connection, const Io& io) 
                              : ToText(*reply));
   for (const v1::UnaskedResource& one : reply->unasked()) {
     if (io.json) break;
-    io.err << "assentctl: " << Visible(one.resource()) << " is not in it: " << Visible(one.reason())
-           << "\n";
+    io.err << "assentctl: " << Visible(one.resource())
+           << " is missing from the result: " << Visible(one.reason()) << "\n";
   }
   return reply->unasked().empty() ? kExitOk : kExitNeedsOperator;
 }

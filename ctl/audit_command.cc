@@ -40,7 +40,7 @@ std::string NameOf(const v1::OperatorAct& act) {
 
 std::string Details(const v1::OperatorAct& act) {
   if (act.ends() != 0 && act.ends() != act.number()) {
-    return "of " + std::to_string(act.ends()) + ": " + Visible(act.result());
+    return "entry " + std::to_string(act.ends()) + ": " + Visible(act.result());
   }
   std::string text;
   for (const std::string* part : {&act.result(), &act.reason(), &act.found()}) {
@@ -70,9 +70,10 @@ int DoList(const AuditArguments& arguments, Connection& connection, const Io& io
     return kExitOk;
   }
   if (reply->acts().empty()) {
-    io.out << "no operator has done anything that is on record\n";
+    io.out << "the audit log is empty\n";
   } else {
-    std::vector<Cells> rows = {{"NUMBER", "WHEN", "WHO", "ACT", "SUBJECT", "REASON OR RESULT"}};
+    std::vector<Cells> rows = {
+        {"NUMBER", "TIME", "OPERATOR", "ACTION", "SUBJECT", "REASON OR RESULT"}};
     for (const v1::OperatorAct& act : reply->acts()) {
       rows.push_back({std::to_string(act.number()), TimeText(act.at_ms()), Visible(act.who()),
                       NameOf(act), Visible(act.subject()), Details(act)});
@@ -80,10 +81,10 @@ int DoList(const AuditArguments& arguments, Connection& connection, const Io& io
     io.out << Table(rows);
   }
   if (reply->more()) {
-    io.out << "\nmore follow: --before " << reply->acts(reply->acts_size() - 1).number() << "\n";
+    io.out << "\nmore results: --before " << reply->acts(reply->acts_size() - 1).number() << "\n";
   }
   if (!reply->audit()) {
-    io.out << "\nnothing is being recorded: set audit = true on every coordinator\n";
+    io.out << "\nthe audit log is disabled: set audit = true on every coordinator\n";
   }
   return kExitOk;
 }
@@ -104,16 +105,15 @@ Result<std::optional<Link>> ParseLink(const std::string& text) {
       chain.find_first_not_of("0123456789abcdef") != std::string::npos) {
     return InvalidArgument(
         "--since '" + Visible(text) +
-        "': give NUMBER:CHAIN as an earlier `assentctl audit verify` printed it");
+        "' is invalid: expected NUMBER:CHAIN, as printed by `assentctl audit verify`");
   }
   return std::optional<Link>({std::stoull(number), chain});
 }
 
 Status Broken(uint64_t number) {
-  return DataLoss(
-      "act " + std::to_string(number) +
-      " is not what was recorded, or one before it is missing: somebody has changed the "
-      "record. Compare with a backup, and with the log lines operator_act");
+  return DataLoss("entry " + std::to_string(number) +
+                  " fails verification, or an earlier entry is missing: the audit log was "
+                  "modified. Compare it with a backup and with the operator_act log events");
 }
 
 int DoVerify(const AuditArguments& arguments, Connection& connection, const Io& io) {
@@ -126,9 +126,8 @@ int DoVerify(const AuditArguments& arguments, Connection& connection, const Io& 
     if (!since->has_value() || (*since)->number != number) return Ok();
     seen = true;
     if ((*since)->chain == Hex(chain)) return Ok();
-    return DataLoss("act " + std::to_string(number) +
-                    " has another chain than --since says: it, or "
-                    "one before it, was changed");
+    return DataLoss("entry " + std::to_string(number) +
+                    " does not match the hash in --since: this or an earlier entry was modified");
   };
   for (uint64_t before = 0;;) {
     auto page = connection.ListActs(kActsMax, before);
@@ -151,21 +150,20 @@ int DoVerify(const AuditArguments& arguments, Connection& connection, const Io& 
     before = oldest;
   }
   if (!seen) {
-    return io.Fail(
-        NotFound("act " + std::to_string((*since)->number) +
-                 " of --since is not on record: it is older than what is kept, or the newest "
-                 "were taken out"));
+    return io.Fail(NotFound("entry " + std::to_string((*since)->number) +
+                            " from --since is not in the audit log: it is too old to be retained, "
+                            "or the newest entries were deleted"));
   }
   const std::string link = newest ? std::to_string(newest->number) + ":" + newest->chain : "";
   if (io.json) {
     io.out << Dump({{"oldest", oldest}, {"newest", newest ? newest->number : 0}, {"link", link}});
   } else if (!newest) {
-    io.out << "there is nothing on record to verify\n";
+    io.out << "the audit log is empty: nothing to verify\n";
   } else {
-    io.out << "acts " << oldest << " to " << newest->number << " are as they were recorded\n"
+    io.out << "entries " << oldest << " to " << newest->number << " are intact\n"
            << link
-           << "\nKeep that line elsewhere. With --since it shows later that nothing up to there "
-              "was changed.\n";
+           << "\nStore that line outside the cluster. Pass it to --since later to detect changes "
+              "to these entries.\n";
   }
   return kExitOk;
 }
@@ -173,13 +171,13 @@ int DoVerify(const AuditArguments& arguments, Connection& connection, const Io& 
 }  // namespace
 
 void DescribeAudit(OptionSet& program, AuditArguments& arguments) {
-  OptionSet& audit = program.AddCommand("audit", "What operators did");
-  OptionSet& list = audit.AddCommand("list", "Newest first");
-  list.Add("limit", &arguments.limit, "At most so many").Between(1, kActsMax);
-  list.Add("before", &arguments.before, "Only those with a lower number")
+  OptionSet& audit = program.AddCommand("audit", "List or verify the audit log");
+  OptionSet& list = audit.AddCommand("list", "List audit entries, newest first");
+  list.Add("limit", &arguments.limit, "Maximum number of results").Between(1, kActsMax);
+  list.Add("before", &arguments.before, "List only entries with a lower number")
       .Between(0, UINT64_MAX / 2);
-  audit.AddCommand("verify", "Whether somebody has changed the record")
-      .Add("since", &arguments.since, "What an earlier `verify` printed, NUMBER:CHAIN");
+  audit.AddCommand("verify", "Check that the audit log has not been modified")
+      .Add("since", &arguments.since, "NUMBER:CHAIN printed by an earlier `verify`");
 }
 
 int RunAudit(std::string_view command, const AuditArguments& arguments, Connection& connection,

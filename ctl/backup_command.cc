@@ -24,7 +24,7 @@ std::string Text(const BackupHeader& backup, const std::string& file) {
       {"log", "term " + std::to_string(backup.term) + ", index " + std::to_string(backup.index)},
       {"decisions",
        std::to_string(backup.decisions) + ", " + std::to_string(backup.unfinished) + " unfinished"},
-      {"state", std::to_string(backup.state_bytes) + " bytes, checksum right"},
+      {"state", std::to_string(backup.state_bytes) + " bytes, checksum verified"},
   });
 }
 
@@ -98,8 +98,8 @@ Result<BackupHeader> SaveOne(Connection& connection, const std::string& file, bo
 }
 
 Status WithoutSomeGroups(const std::string& file) {
-  return Aborted("groups of coordinators were added or opened meanwhile, and " + file +
-                 " can't be restored without them: repeat it with --force");
+  return Aborted("coordinator groups were added or opened during the backup, and " + file +
+                 " cannot be restored without them: repeat the backup with --force");
 }
 
 Result<Backups> Save(const BackupArguments& arguments, const ConnectionOptions& options,
@@ -143,13 +143,14 @@ Result<Backups> Show(const std::string& file) {
 
 void DescribeBackup(OptionSet& program, BackupArguments& arguments) {
   OptionSet& backup = program.AddCommand(
-      "backup", "Save all that the group has decided, for assentd --restore; or show a backup");
-  backup.AddArgument("file", &arguments.file, "The file of the backup").Path();
-  backup.Add("show", &arguments.show, "Check the file and say what it is; ask no coordinator");
-  backup.Add("force", &arguments.force, "Replace the file if it is there");
+      "backup", "Back up the decision log for assentd --restore, or inspect a backup");
+  backup.AddArgument("file", &arguments.file, "Backup file").Path();
+  backup.Add("show", &arguments.show,
+             "Verify and describe the file without contacting a coordinator");
+  backup.Add("force", &arguments.force, "Overwrite an existing file");
   backup.AddCheck([&arguments]() -> std::vector<std::string> {
     if (!arguments.show || !arguments.force) return {};
-    return {"--show and --force: a backup is shown or replaced; give one of the two"};
+    return {"--show and --force are mutually exclusive"};
   });
 }
 
@@ -159,11 +160,9 @@ int RunBackup(const BackupArguments& arguments, const ConnectionOptions& connect
     const int exit_code = io.Fail(backup.status());
     const Code code = backup.status().code();
     if (!arguments.show && (code == Code::kUnavailable || code == Code::kDeadlineExceeded)) {
-      io.err
-          << "A backup needs a leader. If most nodes are lost for good, stop a surviving node and "
-             "run `assentd backup DATA_DIR FILE` on its host (docs/operations/runbook.md, \"A "
-             "majority is "
-             "lost for good\").\n";
+      io.err << "A backup needs a leader. If a majority of nodes is permanently lost, stop a "
+                "surviving node and run `assentd backup DATA_DIR FILE` on its host "
+                "(docs/operations/runbook.md, \"A majority is lost for good\").\n";
     }
     return exit_code;
   }

@@ -16,9 +16,10 @@ std::string ToText(const v1::BackupPointReply& reply) {
   }
   std::string text = Table(rows);
   for (const v1::UnaskedResource& one : reply.unasked()) {
-    text += Visible(one.resource()) + " is not part of it: " + Visible(one.reason()) + "\n";
+    text += Visible(one.resource()) +
+            " is missing from the backup point: " + Visible(one.reason()) + "\n";
   }
-  return text + "\ndecisions waited for " + Duration(reply.held_ms()) + "\n";
+  return text + "\ncommits were delayed " + Duration(reply.held_ms()) + "\n";
 }
 
 std::string ToJson(const std::string& name, const v1::BackupPointReply& reply) {
@@ -38,10 +39,10 @@ std::string ToJson(const std::string& name, const v1::BackupPointReply& reply) {
 }  // namespace
 
 void DescribeBackupPoint(OptionSet& program, BackupPointArguments& arguments) {
-  OptionSet& command = program.AddCommand("backup-point",
-                                          "Name a moment to which all databases can be restored "
-                                          "together: where the log of each stands");
-  command.AddArgument("name", &arguments.name, "For the record, such as nightly-2026-12-24");
+  OptionSet& command = program.AddCommand(
+      "backup-point", "Record a consistent restore point: one log position for each database");
+  command.AddArgument("name", &arguments.name,
+                      "Name for the audit log, such as nightly-2026-12-24");
   AddReason(command, &arguments.reason);
 }
 

@@ -45,14 +45,15 @@ BackupWriter::~BackupWriter() {
 }
 
 Status BackupWriter::Failed(const std::string& what) const {
-  return FailedPrecondition(what + " " + temporary_ + " failed: " + std::strerror(errno) +
-                            "; the directory must exist, be writable for this user and have room");
+  return FailedPrecondition(
+      what + " " + temporary_ + " failed: " + std::strerror(errno) +
+      "; the directory must exist, be writable by this user and have free space");
 }
 
 Status BackupWriter::Open() {
   struct stat there {};
   if (!replace_ && ::lstat(path_.c_str(), &there) == 0) {
-    return AlreadyExists(path_ + " exists: name another file, or replace it with --force");
+    return AlreadyExists(path_ + " exists: choose another file, or replace it with --force");
   }
   const int fd = ::open(temporary_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
   if (fd < 0) return Failed("creating");
@@ -60,7 +61,7 @@ Status BackupWriter::Open() {
   if (::flock(fd, LOCK_EX | LOCK_NB) != 0 || !Names(temporary_, fd)) {
     ::close(fd);
     return FailedPrecondition("another assentctl is writing " + temporary_ +
-                              ": wait for it, or name another file");
+                              ": wait for it, or choose another file");
   }
   fd_ = fd;
   if (::ftruncate(fd_, 0) != 0 || ::fchmod(fd_, 0600) != 0) return Failed("creating");
@@ -69,7 +70,7 @@ Status BackupWriter::Open() {
 
 Status BackupWriter::Append(std::string_view bytes) {
   if (Status s = reader_.Feed(bytes); !s.ok()) {
-    return {s.code(), "what the coordinator sent " + s.message()};
+    return {s.code(), "the received backup " + s.message()};
   }
   while (!bytes.empty()) {
     const ssize_t wrote = ::write(fd_, bytes.data(), bytes.size());
@@ -82,7 +83,7 @@ Status BackupWriter::Append(std::string_view bytes) {
 
 Status BackupWriter::Finish() {
   if (Status s = reader_.Finish(); !s.ok()) {
-    return {s.code(), "what the coordinator sent " + s.message()};
+    return {s.code(), "the received backup " + s.message()};
   }
   if (::fsync(fd_) != 0) return Failed("writing");
   if (Status s = Rename(); !s.ok()) return s;
@@ -95,7 +96,7 @@ Status BackupWriter::Rename() {
   // Unlike rename, it replaces nothing.
   if (::link(temporary_.c_str(), path_.c_str()) != 0) {
     return errno == EEXIST
-               ? AlreadyExists(path_ + " exists: name another file, or replace it with --force")
+               ? AlreadyExists(path_ + " exists: choose another file, or replace it with --force")
                : Failed("renaming");
   }
   ::unlink(temporary_.c_str());

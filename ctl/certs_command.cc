@@ -15,11 +15,11 @@ constexpr Role kIssued[] = {Role::kNode, Role::kAgent, Role::kClient};
 const char* Meaning(Role role) {
   switch (role) {
     case Role::kNode:
-      return "Certificate of a coordinator node (assentd)";
+      return "Issue a certificate for a coordinator node (assentd)";
     case Role::kAgent:
-      return "Certificate of a participant agent (assent-agent); NAME is its agent_id";
+      return "Issue a certificate for a participant agent (assent-agent); NAME is its agent_id";
     case Role::kClient:
-      return "Certificate of a service, a monitor or a person";
+      return "Issue a certificate for a service, a monitoring system or an operator";
     case Role::kAuthority:
       break;
   }
@@ -28,16 +28,19 @@ const char* Meaning(Role role) {
 
 void DescribeIssue(OptionSet& all, Role role, CertsArguments& arguments) {
   OptionSet& issue = all.AddCommand(std::string(certs::RoleName(role)), Meaning(role));
-  issue.AddArgument("dir", &arguments.directory, "Directory of the authority").Path();
-  issue.AddArgument("name", &arguments.name, "Whom it names; its files are NAME.pem and NAME.key");
+  issue.AddArgument("dir", &arguments.directory, "CA directory").Path();
+  issue.AddArgument("name", &arguments.name,
+                    "Common name; the output files are NAME.pem and NAME.key");
   if (role != Role::kClient) {
-    issue.Add("host", &arguments.hosts,
-              role == Role::kNode ? "Names and addresses that it is dialled by; give all of them"
-                                  : "The same; without any: localhost, 127.0.0.1 and ::1");
+    issue.Add(
+        "host", &arguments.hosts,
+        role == Role::kNode
+            ? "Every host name and IP address used to connect to the node"
+            : "The agent's host names and IP addresses; by default localhost, 127.0.0.1 and ::1");
   }
-  issue.Add("days", &arguments.days, "How long it is valid").Between(1, 36'500);
+  issue.Add("days", &arguments.days, "Validity period in days").Between(1, 36'500);
   issue.Add("force", &arguments.force,
-            "Renew: replace the certificate of this name and role by one with a new key");
+            "Renew the existing certificate with this name and role, using a new key");
 }
 
 int DoInit(const CertsArguments& arguments, WallTime now, const Io& io) {
@@ -45,8 +48,8 @@ int DoInit(const CertsArguments& arguments, WallTime now, const Io& io) {
   if (!files.ok()) return io.Fail(files.status());
   io.out << (io.json ? IssuedJson(*files)
                      : IssuedText("authority", *files) +
-                           "Keep ca.key here, and a backup in a safe place: who has it can make "
-                           "certificates. ca.pem goes to every machine.\n");
+                           "Keep ca.key here and back it up securely: it can issue certificates. "
+                           "Copy ca.pem to every machine.\n");
   return kExitOk;
 }
 
@@ -78,13 +81,13 @@ int DoShow(const CertsArguments& arguments, WallTime now, const Io& io) {
 }  // namespace
 
 void DescribeCerts(OptionSet& program, CertsArguments& arguments) {
-  OptionSet& all = program.AddCommand("certs", "Makes and shows certificates for TLS");
-  all.AddCommand("init", "Make an authority: the root that everybody trusts")
-      .AddArgument("dir", &arguments.directory, "Directory for its files, made if missing")
+  OptionSet& all = program.AddCommand("certs", "Create and inspect TLS certificates");
+  all.AddCommand("init", "Create a certificate authority (CA)")
+      .AddArgument("dir", &arguments.directory, "CA directory, created if missing")
       .Path();
   for (Role role : kIssued) DescribeIssue(all, role, arguments);
-  all.AddCommand("show", "What certificates say, and how long they are valid")
-      .AddArgument("path", &arguments.path, "A PEM file, or a directory of them")
+  all.AddCommand("show", "Show certificate details and expiry")
+      .AddArgument("path", &arguments.path, "A PEM file, or a directory of PEM files")
       .Path();
 }
 

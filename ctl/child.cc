@@ -45,7 +45,7 @@ void ForwardSignalsTo(int channel) {
 }
 
 Status CannotStartChild(int error) {
-  return Internal(std::string("no program can be started: ") + std::strerror(error));
+  return Internal(std::string("cannot start the command: ") + std::strerror(error));
 }
 
 }  // namespace

@@ -29,8 +29,8 @@ Status CheckGtrid(const std::string& gtrid) {
   if (parsed.ok()) return Ok();
   // A branch's gid is what databases show; people paste it.
   if (Result<Gid> gid = ParseGid(gtrid); gid.ok()) {
-    return InvalidArgument(
-        "'" + gtrid + "' is the gid of a branch; give its transaction: " + ToString(gid->gtrid));
+    return InvalidArgument("'" + gtrid +
+                           "' is the gid of a branch; use its gtrid: " + ToString(gid->gtrid));
   }
   return InvalidArgument(parsed.status().message() +
                          "; copy it from `assentctl list` or from the service's log");
@@ -39,7 +39,7 @@ Status CheckGtrid(const std::string& gtrid) {
 Status CheckResource(const std::string& name) {
   if (IsResourceName(name)) return Ok();
   return InvalidArgument("'" + Visible(name) +
-                         "' is no name of a resource; `assentctl status` lists them");
+                         "' is not a valid resource name; `assentctl status` lists them");
 }
 
 }  // namespace assent::ctl

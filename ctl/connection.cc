@@ -291,7 +291,7 @@ Result<v1::ExamineReply> Connection::InitResource(const std::string& resource,
   auto reply = Call(&Admin::InitResource, request, kExamination);
   if (reply.status().code() != Code::kUnimplemented) return reply;
   return Unimplemented("coordinator " + answered_by() +
-                       " is of an older version, which can't do this: upgrade it first");
+                       " runs an older version that lacks this command: upgrade it first");
 }
 
 Result<v1::ListResourcesReply> Connection::ListResources() {
@@ -442,8 +442,8 @@ Result<bool> Connection::TransferIfLeading(uint64_t to, std::chrono::millisecond
     if (members.ok() && by_other && members->node() == members->leader()) return false;
     if (std::chrono::steady_clock::now() >= over) {
       return Unavailable("coordinator " + nodes_.first_given().endpoint +
-                         " does not answer, and no other is known to lead: see `assentctl member "
-                         "list`");
+                         " is not responding, and no other node is known to be the leader: see "
+                         "`assentctl member list`");
     }
     std::this_thread::sleep_for(kElectionPoll);
   }

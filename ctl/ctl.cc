@@ -73,7 +73,7 @@ int RunCommand(const std::string& command, const Arguments& arguments, const Io&
     const auto [stop, error] = std::from_chars(arguments.group.data(), end, group);
     if (error != std::errc() || stop != end) {
       return io.Fail(InvalidArgument("--group '" + Visible(arguments.group) +
-                                     "' is no number; `assentctl status` lists the groups"));
+                                     "' is not a number; `assentctl status` lists the groups"));
     }
     connection->Choose(group);
   }
@@ -98,27 +98,27 @@ int RunCommand(const std::string& command, const Arguments& arguments, const Io&
 
 void Describe(OptionSet& program, Arguments& arguments) {
   ConnectionOptions& connection = arguments.connection;
-  program.Add("endpoint", &connection.endpoint, "Coordinators, host:port, with commas between")
+  program.Add("endpoint", &connection.endpoint, "Comma-separated coordinator addresses (host:port)")
       .FromEnvironment();
-  program.Add("timeout_ms", &connection.timeout, "Longest wait for an answer").Between(1, 600'000);
+  program.Add("timeout_ms", &connection.timeout, "Request timeout").Between(1, 600'000);
   program
       .Add("tls_ca_file", &connection.tls.ca_file,
-           "Authority of the coordinator's certificate (PEM); without it: no TLS")
+           "CA certificate for verifying the coordinator (PEM); enables TLS")
       .FromEnvironment();
-  program.Add("tls_cert_file", &connection.tls.cert_file, "Own certificate (PEM)")
+  program.Add("tls_cert_file", &connection.tls.cert_file, "Client certificate (PEM)")
       .FromEnvironment();
-  program.Add("tls_key_file", &connection.tls.key_file, "Its key (PEM)").FromEnvironment();
+  program.Add("tls_key_file", &connection.tls.key_file, "Client private key (PEM)")
+      .FromEnvironment();
   program
       .Add("tls_server_name", &connection.tls_server_name,
-           "Name that the coordinator's certificate must carry, if not the endpoint's host")
+           "Name expected in the coordinator's certificate; by default the endpoint's host")
       .FromEnvironment();
   program.Add("group", &arguments.group,
-              "Of several groups of coordinators: ask only this one (docs/operations/scaling.md)");
-  program.Add("json", &arguments.json, "Answer as JSON, with stable keys");
-  program.AddFooter(
-      "Exit codes: 0 done; 1 failed; 2 wrong usage; 3 answered, and an operator is needed.");
+              "Use only this coordinator group (docs/operations/scaling.md)");
+  program.Add("json", &arguments.json, "Print JSON with stable keys");
+  program.AddFooter("Exit codes: 0 success; 1 failure; 2 usage error; 3 operator action required.");
 
-  program.AddCommand("status", "The coordinator, its agents and resources, what is under way");
+  program.AddCommand("status", "Show cluster health, agents, resources and transaction counts");
   DescribeTransactions(program, arguments.transaction);
   DescribeInDoubt(program, arguments.in_doubt);
   DescribeResolve(program, arguments.resolve);
@@ -140,8 +140,7 @@ void Describe(OptionSet& program, Arguments& arguments) {
 
 int Run(int argc, const char* const* argv, std::ostream& out, std::ostream& err, std::istream& in) {
   Arguments arguments;
-  OptionSet program("assentctl", "shows and settles the transactions of an Assent coordinator",
-                    ProgramKind::kTool);
+  OptionSet program("assentctl", "inspects and administers an Assent cluster", ProgramKind::kTool);
   Describe(program, arguments);
   std::vector<std::string> environment;
   for (char** line = environ; *line != nullptr; ++line) environment.emplace_back(*line);

@@ -155,12 +155,9 @@ std::string DoctorJson(const v1::ExamineReply& reply, const std::vector<NodeChec
 }
 
 void DescribeDoctor(OptionSet& program, DoctorArguments& arguments) {
-  program
-      .AddCommand("doctor",
-                  "Try databases for real, look at agents and coordinators, and say how to mend "
-                  "what is wrong")
+  program.AddCommand("doctor", "Test databases, agents and coordinators, and suggest fixes")
       .AddArgument("resource", &arguments.resources,
-                   "Only these; without any, all resources, and the coordinators")
+                   "Resources to test; by default all resources and the coordinators")
       .Optional();
 }
 
@@ -170,7 +167,7 @@ int RunDoctor(const DoctorArguments& arguments, Connection& connection, const Io
     if (Status named = CheckResource(name); !named.ok()) return io.Fail(named);
     request.add_resources(name);
   }
-  if (!io.json) io.err << "trying the databases: up to 10 s\n" << std::flush;
+  if (!io.json) io.err << "testing the databases: up to 10 s\n" << std::flush;
   auto reply = connection.Examine(request);
   if (!reply.ok()) return io.Fail(reply.status());
   // After the examination, which updates what the agents report.

@@ -56,9 +56,8 @@ std::string GroupsText(const std::vector<GroupLine>& groups) {
 }
 
 void DescribeGroups(OptionSet& program, GroupsArguments& arguments) {
-  OptionSet& groups =
-      program.AddCommand("groups", "Add or retire groups of coordinators while transactions run");
-  groups.AddArgument("count", &arguments.count, "So many are to begin transactions").Between(1, 64);
+  OptionSet& groups = program.AddCommand("groups", "Add or retire coordinator groups online");
+  groups.AddArgument("count", &arguments.count, "Number of active groups").Between(1, 64);
   AddReason(groups, &arguments.reason);
 }
 
@@ -67,7 +66,7 @@ int RunGroups(const GroupsArguments& arguments, Connection& connection, const Io
     return io.Fail(set);
   }
   const std::string open =
-      arguments.count == 1 ? "group 0" : "the groups 0 to " + std::to_string(arguments.count - 1);
+      arguments.count == 1 ? "group 0" : "groups 0 to " + std::to_string(arguments.count - 1);
   return io.Done("transactions begin in " + open + ": assentctl status shows all groups");
 }
 

@@ -103,8 +103,9 @@ int RunShow(const std::string& gtrid, Connection& connection, const Io& io) {
 }
 
 Result<uint64_t> ParseAge(const std::string& text) {
-  const Status wrong = InvalidArgument("--older-than '" + text +
-                                       "' is no time: give one such as 90s, 10m, 1h30m or 2d");
+  const Status wrong =
+      InvalidArgument("--older-than '" + text +
+                      "' is not a valid duration: use a value such as 90s, 10m, 1h30m or 2d");
   constexpr uint64_t kMost = 1'000'000;  // Of each unit.
   uint64_t all = 0;
   size_t at = 0;
@@ -139,21 +140,22 @@ Result<uint64_t> ParseAge(const std::string& text) {
 
 void DescribeInDoubt(OptionSet& program, InDoubtArguments& arguments) {
   OptionSet& in_doubt = program.AddCommand(
-      "in-doubt", "What is decided and has not ended: its locks, and who waits for them");
-  OptionSet& list = in_doubt.AddCommand("list", "All of it, oldest first");
-  list.Add("resource", &arguments.resource, "Only with an unfinished branch there");
-  list.Add("older_than", &arguments.older_than, "Only what was decided so long ago: 90s, 10m, 2d");
-  list.Add("label", &arguments.label, "Only with this label");
-  list.Add("limit", &arguments.limit, "Transactions on a page").Between(1, 1'000);
-  list.Add("after", &arguments.after, "The page behind this transaction");
-  in_doubt.AddCommand("show", "One transaction: its locks, and each session that waits for them")
-      .AddArgument("gtrid", &arguments.gtrid, "The transaction");
+      "in-doubt", "Inspect in-doubt transactions, their locks and the sessions they block");
+  OptionSet& list = in_doubt.AddCommand("list", "List in-doubt transactions, oldest first");
+  list.Add("resource", &arguments.resource,
+           "Only transactions with an unfinished branch on this resource");
+  list.Add("older_than", &arguments.older_than, "Minimum time since the decision: 90s, 10m, 2d");
+  list.Add("label", &arguments.label, "Only transactions with this label");
+  list.Add("limit", &arguments.limit, "Transactions per page").Between(1, 1'000);
+  list.Add("after", &arguments.after, "Start the page after this gtrid");
+  in_doubt.AddCommand("show", "Show a transaction's locks and the sessions they block")
+      .AddArgument("gtrid", &arguments.gtrid, "Global transaction ID");
 
   OptionSet& orphans = program.AddCommand(
-      "orphans", "Prepared branches of this cluster that nobody will end by himself");
-  orphans.Add("rollback", &arguments.orphan, "Roll this branch back; its gid, as listed");
+      "orphans", "List this cluster's prepared branches that need manual resolution");
+  orphans.Add("rollback", &arguments.orphan, "Roll back the branch with this gid");
   orphans.Add("known_outcome", &arguments.known_outcome, kKnownOutcomeHelp);
-  orphans.Add("yes", &arguments.yes, "Don't ask; needs --reason");
+  orphans.Add("yes", &arguments.yes, "Skip the confirmation prompt; requires --reason");
   AddReason(orphans, &arguments.reason);
 }
 

@@ -114,7 +114,7 @@ class Holder {
       std::this_thread::sleep_for(pause());
     }
     Release();
-    return FailedPrecondition("the lock was lost at once: try again");
+    return FailedPrecondition("the lock was lost immediately after it was acquired: try again");
   }
   // Whether the lease was extended.
   bool Renew() {
@@ -158,7 +158,7 @@ class Holder {
 int ReportOutcome(const LockArguments& arguments, const ChildOutcome& outcome, const Io& io) {
   if (outcome.start_error != 0) {
     return io.Fail(NotFound("'" + Visible(arguments.command.front()) +
-                            "' can't be run: " + std::strerror(outcome.start_error)));
+                            "' cannot be run: " + std::strerror(outcome.start_error)));
   }
   if (outcome.expired) {
     io.err << "assentctl: lock '" << Visible(arguments.name)
@@ -178,10 +178,10 @@ int RunWith(const LockArguments& arguments, Connection& connection, const Io& io
   if (!taken.ok()) return io.Fail(taken.status());
   if (taken->token() == 0) {
     io.err << "assentctl: lock '" << Visible(arguments.name) << "' is held by "
-           << (taken->holders().empty() ? std::string("others")
+           << (taken->holders().empty() ? std::string("another owner")
                                         : OwnerText(taken->holders(0).owner()) + ", " +
                                               OrDash(taken->holders(0).label()))
-           << "; --wait-ms waits for it\n";
+           << "; use --wait-ms to wait for it\n";
     return kExitNotAcquired;
   }
   Child child;
@@ -205,23 +205,21 @@ int RunWith(const LockArguments& arguments, Connection& connection, const Io& io
 }  // namespace
 
 void DescribeLock(OptionSet& program, LockArguments& arguments) {
-  OptionSet& lock =
-      program.AddCommand("lock", "Named locks, by which services keep each other out");
-  lock.AddCommand("list", "Who has which, and how many wait")
-      .Add("prefix", &arguments.prefix, "Only names that begin so");
-  OptionSet& run = lock.AddCommand(
-      "run",
-      "Run a program while holding a lock, and answer its exit code: 1 if others have the "
-      "lock, 4 if it was lost meanwhile");
-  run.AddArgument("name", &arguments.name, "The lock");
-  run.AddArgument("command", &arguments.command,
-                  "The program and its arguments, behind --; the lock's token is in "
-                  "ASSENT_LOCK_TOKEN");
+  OptionSet& lock = program.AddCommand("lock", "List named locks, or run a program under one");
+  lock.AddCommand("list", "List locks, their holders and the number of waiters")
+      .Add("prefix", &arguments.prefix, "Only lock names with this prefix");
+  OptionSet& run = lock.AddCommand("run",
+                                   "Run a program while holding a lock, and return its exit code; "
+                                   "1 if the lock is unavailable, 4 if it is lost");
+  run.AddArgument("name", &arguments.name, "Lock name");
+  run.AddArgument(
+      "command", &arguments.command,
+      "The program and its arguments, after --; the fencing token is in ASSENT_LOCK_TOKEN");
   run.Add("wait_ms", &arguments.wait, "How long to wait for the lock").Between(0, 3'600'000);
   run.Add("kill_after_ms", &arguments.kill_after,
           "Time from SIGTERM to SIGKILL for processes that the program leaves behind")
       .Between(0, 3'600'000);
-  run.Add("shared", &arguments.shared, "Together with others who share it");
+  run.Add("shared", &arguments.shared, "Acquire the lock in shared mode");
 }
 
 int RunLock(std::string_view command, const LockArguments& arguments, Connection& connection,

@@ -4,10 +4,12 @@
 #include <string>
 #include <vector>
 
+#include "base/rpc/steady_waits.h"
 #include "ctl/ctl.h"
 #include "ctl/dev/databases.h"
 
 int main(int argc, char** argv) {
+  assent::rpc::WaitBySteadyClock();
   const std::vector<std::string> words(argv, argv + argc);
   if (std::ranges::count(words, "dev") > 0) assent::ctl::dev::HideUrls(argc, argv);
   std::vector<const char*> copy;

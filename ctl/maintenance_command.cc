@@ -32,7 +32,7 @@ int DrainAgent(const MaintenanceArguments& arguments, Connection& connection, co
   if (arguments.cancel) {
     const auto cancelled = RequestDrain(arguments, milliseconds(0), connection);
     if (!cancelled.ok()) return io.Fail(cancelled.status());
-    return io.Done(name + " takes new work");
+    return io.Done(name + " accepts new work");
   }
   const auto until = steady_clock::now() + arguments.wait;
   std::string printed;
@@ -43,11 +43,11 @@ int DrainAgent(const MaintenanceArguments& arguments, Connection& connection, co
     if (all == 0) break;
     const std::string text = std::to_string(left->live_branches()) +
                              " branches of live transactions and " +
-                             std::to_string(left->pending_branches()) + " that are to end";
+                             std::to_string(left->pending_branches()) + " pending branches";
     if (steady_clock::now() >= until) {
-      return io.Fail(DeadlineExceeded(name + " still has " + text +
-                                      ": wait longer with --wait-ms, or see "
-                                      "assentctl list. It takes new work again in some seconds"));
+      return io.Fail(DeadlineExceeded(
+          name + " still has " + text +
+          ": increase --wait-ms, or see assentctl list. The drain expires in a few seconds"));
     }
     if (text != printed) io.err << name << " has " << text << "\n" << std::flush;
     printed = text;
@@ -57,8 +57,7 @@ int DrainAgent(const MaintenanceArguments& arguments, Connection& connection, co
     return io.Fail(kept.status());
   }
   return io.Done(name +
-                 " has nothing left to end: stop it within 10 minutes. A restart or --cancel ends "
-                 "the drain");
+                 " is drained: stop it within 10 minutes. A restart or --cancel ends the drain");
 }
 
 // Whether the others can decide while this one is away.
@@ -76,14 +75,14 @@ Status CheckQuorumWithout(const v1::ListMembersReply& members, uint64_t node) {
   }
   if (!found) {
     return NotFound("there is no node " + std::to_string(node) +
-                    " in the group: assentctl member list names them");
+                    " in the group: assentctl member list shows the members");
   }
   const size_t majority = voters / 2 + 1;
   if (standby || answer >= majority) return Ok();
   return FailedPrecondition("not safe: without node " + std::to_string(node) + " only " +
                             std::to_string(answer) + " of " + std::to_string(voters) +
-                            " voters would answer, and " + std::to_string(majority) +
-                            " are needed for every decision");
+                            " voters would be reachable, and " + std::to_string(majority) +
+                            " are needed for a quorum");
 }
 
 int DrainNode(const MaintenanceArguments& arguments, Connection& connection, const Io& io) {
@@ -100,7 +99,7 @@ int DrainNode(const MaintenanceArguments& arguments, Connection& connection, con
     }
     if (members->leader() != arguments.node) continue;
     io.err << "node " << arguments.node << " leads"
-           << (groups > 1 ? " group " + std::to_string(group) : "") << ": handing the lead over\n"
+           << (groups > 1 ? " group " + std::to_string(group) : "") << ": transferring leadership\n"
            << std::flush;
     if (Status s = connection.TransferLeadership(0, arguments.wait, arguments.reason); !s.ok()) {
       return io.Fail(s);
@@ -108,30 +107,31 @@ int DrainNode(const MaintenanceArguments& arguments, Connection& connection, con
   }
   return io.Done(
       "node " + std::to_string(arguments.node) +
-      " does not lead, and the others can decide without it: stop it" +
-      (groups > 1 ? " with SIGTERM, since it may get a lead again after some seconds" : ""));
+      " is not the leader, and the group can commit without it: stop it" +
+      (groups > 1 ? " with SIGTERM, since it may regain leadership after a few seconds" : ""));
 }
 
 }  // namespace
 
 void DescribeMaintenance(OptionSet& program, MaintenanceArguments& arguments) {
   OptionSet& pause =
-      program.AddCommand("pause", "Keep new transactions from a resource; those under way go on");
-  pause.AddArgument("resource", &arguments.resource, "The resource");
+      program.AddCommand("pause", "Block new transactions on a resource; running ones continue");
+  pause.AddArgument("resource", &arguments.resource, "Resource name");
   pause.Add("reason", &arguments.reason, "Reason to record in the audit log and show to clients");
-  OptionSet& resume = program.AddCommand("resume", "Let a paused resource have new work again");
-  resume.AddArgument("resource", &arguments.resource, "The resource");
+  OptionSet& resume = program.AddCommand("resume", "Resume a paused resource");
+  resume.AddArgument("resource", &arguments.resource, "Resource name");
   AddReason(resume, &arguments.reason);
-  OptionSet& drain = program.AddCommand("drain", "Wait until a program can be stopped safely");
+  OptionSet& drain =
+      program.AddCommand("drain", "Wait until an agent or a node can be stopped safely");
   OptionSet& agent = drain.AddCommand(
-      "agent", "Keep new work from an agent, and wait until it has nothing left to end");
-  agent.AddArgument("agent_id", &arguments.agent, "The agent");
-  agent.Add("cancel", &arguments.cancel, "End the drain without a restart of the agent");
+      "agent", "Stop sending new work to an agent, and wait for its branches to finish");
+  agent.AddArgument("agent_id", &arguments.agent, "Agent ID");
+  agent.Add("cancel", &arguments.cancel, "Cancel the drain without restarting the agent");
   OptionSet& node = drain.AddCommand(
-      "node", "Hand the lead over if this node has it, and say whether the others are enough");
-  node.AddArgument("id", &arguments.node, "Its node_id").Between(1, 1'000'000);
+      "node", "Check that the group can commit without this node, and transfer its leadership");
+  node.AddArgument("id", &arguments.node, "The node's node_id").Between(1, 1'000'000);
   for (OptionSet* command : {&agent, &node}) {
-    command->Add("wait_ms", &arguments.wait, "How long live transactions may take to end")
+    command->Add("wait_ms", &arguments.wait, "Time allowed for live transactions to finish")
         .Between(1, 600'000);
     AddReason(*command, &arguments.reason);
   }
@@ -151,9 +151,9 @@ int RunMaintenance(std::string_view command, const MaintenanceArguments& argumen
   const Status done =
       pause ? connection.Pause(name, arguments.reason) : connection.Resume(name, arguments.reason);
   if (!done.ok()) return io.Fail(done);
-  return io.Done(name +
-                 (pause ? " is paused: new transactions wait. assentctl resume " + name + " ends it"
-                        : " takes new work"));
+  return io.Done(name + (pause ? " is paused: new transactions wait. assentctl resume " + name +
+                                     " ends the pause"
+                               : " accepts new work"));
 }
 
 }  // namespace assent::ctl

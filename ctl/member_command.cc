@@ -22,42 +22,39 @@ int DoList(Connection& connection, const Io& io) {
 }  // namespace
 
 void DescribeMember(OptionSet& program, MemberArguments& arguments) {
-  OptionSet& member = program.AddCommand("member", "The group of coordinators");
+  OptionSet& member = program.AddCommand("member", "Manage the members of the coordinator group");
 
-  member.AddCommand("list", "Who belongs to the group, who leads, and how far each is");
+  member.AddCommand("list", "List members, their roles and their replication progress");
 
   OptionSet& add = member.AddCommand(
-      "add", "Add a learner: it gets the log, and has no vote before it is promoted");
-  add.AddArgument("id", &arguments.id, "Its node_id; never one that was used before")
+      "add", "Add a learner, which replicates the log but does not vote until promoted");
+  add.AddArgument("id", &arguments.id, "The new node's node_id; IDs must not be reused")
       .Between(1, kIdMax);
   add.AddArgument("peer_address", &arguments.peer_address,
-                  "Where the other nodes reach it, host:port (its peer_listen)");
+                  "The node's address for peers, host:port (its peer_listen)");
   add.AddArgument("address", &arguments.address,
-                  "Where clients and agents reach it, host:port (its listen)");
+                  "The node's address for clients and agents, host:port (its listen)");
   AddReason(add, &arguments.reason);
-  OptionSet& promote = member.AddCommand("promote", "Make a learner that has caught up a voter");
-  promote.AddArgument("id", &arguments.id, "The learner").Between(1, kIdMax);
+  OptionSet& promote = member.AddCommand("promote", "Promote a caught-up learner to voter");
+  promote.AddArgument("id", &arguments.id, "The learner's node_id").Between(1, kIdMax);
   AddReason(promote, &arguments.reason);
-  OptionSet& remove = member.AddCommand("remove", "Remove a member for good, dead or alive");
-  remove.AddArgument("id", &arguments.id, "The member").Between(1, kIdMax);
-  remove.Add("force", &arguments.force,
-             "Also where fewer voters than a majority would be left that answer: then nothing is "
-             "decided until one comes back");
+  OptionSet& remove = member.AddCommand("remove", "Permanently remove a member, running or not");
+  remove.AddArgument("id", &arguments.id, "The member's node_id").Between(1, kIdMax);
+  remove.Add(
+      "force", &arguments.force,
+      "Remove it even if the group loses its quorum; commits then stop until a voter returns");
   AddReason(remove, &arguments.reason);
   OptionSet& transfer =
-      member.AddCommand("transfer", "Hand the lead over, once live transactions have ended");
-  transfer
-      .AddArgument("id", &arguments.id,
-                   "The voter that shall lead; without it, whoever is furthest")
+      member.AddCommand("transfer", "Transfer leadership after live transactions finish");
+  transfer.AddArgument("id", &arguments.id, "The new leader; by default the most up-to-date voter")
       .Between(1, kIdMax)
       .Optional();
   transfer
       .Add("drain_ms", &arguments.drain,
-           "How long live transactions may take to end; the rest aborts")
+           "Time allowed for live transactions to finish; the rest are aborted")
       .Between(1, 600'000);
   transfer.Add("if_leading", &arguments.if_leading,
-               "Ask the first endpoint alone, and do nothing if that node does not lead: for "
-               "whoever is about to stop it");
+               "Transfer only if the first endpoint is the leader; for use in shutdown hooks");
   AddReason(transfer, &arguments.reason);
 }
 
@@ -80,15 +77,15 @@ int RunMember(std::string_view command, const MemberArguments& arguments, Connec
     line = name + " is a voter now";
   } else if (command == "member remove") {
     done = connection.RemoveMember(arguments.id, arguments.force, arguments.reason);
-    line = name + " is no member any more: stop it, and never use its id again";
+    line = name + " was removed: stop it, and never reuse its ID";
   } else if (arguments.if_leading) {
     auto led = connection.TransferIfLeading(arguments.id, arguments.drain, arguments.reason);
     done = led.status();
-    line =
-        done.ok() && *led ? "the lead was handed over" : "it does not lead: nothing to hand over";
+    line = done.ok() && *led ? "leadership was transferred"
+                             : "the node is not the leader: nothing to transfer";
   } else {
     done = connection.TransferLeadership(arguments.id, arguments.drain, arguments.reason);
-    line = arguments.id == 0 ? "the lead was handed over" : name + " was handed the lead";
+    line = arguments.id == 0 ? "leadership was transferred" : name + " was given leadership";
   }
   return done.ok() ? io.Done(line) : io.Fail(done);
 }

@@ -44,13 +44,13 @@ std::vector<NodeChecks> CheckNodes(const std::vector<Nodes::Told>& told) {
       node.checks.push_back(ToProto({.level = checkup::Level::kProblem,
                                      .name = "answer",
                                      .found = one.status.message(),
-                                     .remedy = "start its program, or mend its machine or network: "
+                                     .remedy = "start assentd, or check its host and network: "
                                                "docs/operations/runbook.md, \"A node is gone\""}));
     } else if (one.reply.clock_ms() == 0) {
       node.checks.push_back(ToProto(
           {.level = checkup::Level::kAdvice,
            .name = "version",
-           .found = one.reply.version() + ", which says nothing of its disk and certificates",
+           .found = one.reply.version() + ", which does not report on its disk and certificates",
            .remedy = "upgrade it"}));
     } else if (told.size() > 1) {
       node.checks.push_back(

@@ -66,27 +66,27 @@ Nodes Nodes::Another() const {
 Status Nodes::Explain(const Node& node, const Status& status, const v1::ErrorDetail& detail) const {
   std::string who = "coordinator " + node.endpoint;
   if (detail.reason() == v1::REASON_NOT_LEADER) {
-    return {status.code(), who + " does not lead: " + status.message() + "; " +
-                               (detail.leader().empty() ? "it knows no leader"
-                                                        : "it names " + detail.leader() +
-                                                              ", which does not lead either") +
-                               ". Nobody did within " + std::to_string(options_.timeout.count()) +
-                               " ms; name more nodes with --endpoint, or wait longer with "
-                               "--timeout-ms"};
+    return {status.code(),
+            who + " is not the leader: " + status.message() + "; " +
+                (detail.leader().empty()
+                     ? "no leader is known"
+                     : "it redirects to " + detail.leader() + ", which is not the leader either") +
+                ". No leader was found within " + std::to_string(options_.timeout.count()) +
+                " ms; list more nodes with --endpoint, or increase --timeout-ms"};
   }
   // Without a word from the server, these come from the way there.
   bool silent = detail.ByteSizeLong() == 0;
   if (silent && status.code() == Code::kUnavailable) {
     const std::string hint = rpc::ConnectHint(status.message());
-    return Unavailable(who + " can't be reached: " + status.message() + hint +
+    return Unavailable(who + " cannot be reached: " + status.message() + hint +
                        (hint.empty() ? "; is assentd running there?" : ".") +
-                       " Another address is given with --endpoint or ASSENT_ENDPOINT, TLS files "
-                       "with --tls-ca-file, --tls-cert-file and --tls-key-file");
+                       " Set the address with --endpoint or ASSENT_ENDPOINT, and TLS files with "
+                       "--tls-ca-file, --tls-cert-file and --tls-key-file");
   }
   if (silent && status.code() == Code::kDeadlineExceeded) {
     return DeadlineExceeded(who + " did not answer within " +
                             std::to_string(options_.timeout.count()) +
-                            " ms; try again, or wait longer with --timeout-ms");
+                            " ms; try again, or increase --timeout-ms");
   }
   return {status.code(), who + ": " + status.message()};
 }
@@ -134,7 +134,7 @@ std::vector<Nodes::Told> Nodes::AskEach(const std::vector<std::string>& endpoint
     threads.emplace_back([&node = nodes_[nodes[i]], &told = all[i], limit, this] {
       told.endpoint = node.endpoint;
       if (IsKnownSilent(node)) {
-        told.status = DeadlineExceeded("it did not answer a moment ago");
+        told.status = DeadlineExceeded("the node did not answer the previous request");
         return;
       }
       grpc::ClientContext context;
@@ -147,7 +147,7 @@ std::vector<Nodes::Told> Nodes::AskEach(const std::vector<std::string>& endpoint
           adapters::ClockAhead(milliseconds(told.reply.clock_ms()), before, system_clock::now());
       if (told.status.ok()) return;
       told.status = told.status.code() == Code::kDeadlineExceeded
-                        ? DeadlineExceeded("it did not answer within " +
+                        ? DeadlineExceeded("the node did not answer within " +
                                            std::to_string(limit.count()) + " ms")
                         : Explain(node, told.status, detail);
     });

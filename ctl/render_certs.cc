@@ -42,15 +42,14 @@ std::string DaysText(const certs::Validity& validity, certs::WallTime now) {
 }
 
 std::string Warning(const certs::Facts& facts, certs::WallTime now) {
-  std::string remedy =
-      facts.role == certs::Role::kAuthority
-          ? "make another authority in a new directory, and certificates of it for everybody"
-          : "renew it, and start again what uses it";
+  std::string remedy = facts.role == certs::Role::kAuthority
+                           ? "create a CA in a new directory, and reissue all certificates"
+                           : "renew it, and restart the programs that use it";
   switch (certs::AgeOf(facts.validity, now)) {
     case Age::kValid:
       return "";
     case Age::kNotYetValid:
-      return "  WARNING: not valid yet; is this machine's clock right?\n";
+      return "  WARNING: not valid yet; check this machine's clock\n";
     case Age::kExpiring:
       return "  WARNING: " + DaysText(facts.validity, now) + " left; " + remedy + "\n";
     case Age::kExpired:
@@ -63,7 +62,7 @@ std::string FactsText(const std::string& file, const certs::Facts& facts, certs:
   std::string hosts;
   for (const std::string& host : facts.hosts) hosts += (hosts.empty() ? "" : ", ") + host;
   std::vector<Cells> rows = {{"subject", Visible(facts.subject)},
-                             {"role", facts.role ? RoleOf(facts) : "none of Assent's"}};
+                             {"role", facts.role ? RoleOf(facts) : "no Assent role"}};
   if (!hosts.empty()) rows.push_back({"hosts", Visible(hosts)});
   rows.push_back({"issuer", Visible(facts.issuer)});
   rows.push_back({"serial", facts.serial});
@@ -88,7 +87,7 @@ std::string CertificatesText(const std::vector<certs::Shown>& shown, certs::Wall
   std::string text;
   for (const certs::Shown& file : shown) {
     if (file.certificates.empty()) {
-      text += (text.empty() ? "" : "\n") + Visible(file.file) + "\n  holds no certificate\n";
+      text += (text.empty() ? "" : "\n") + Visible(file.file) + "\n  contains no certificate\n";
     }
     for (const certs::Facts& facts : file.certificates) {
       text += (text.empty() ? "" : "\n") + FactsText(file.file, facts, now);

@@ -46,7 +46,7 @@ std::string DatabaseText(const v1::BranchInspection* inspection) {
     case v1::BranchInspection::ROLLED_BACK:
       return "rolled back";
     default:
-      return "can't tell";
+      return "unknown";
   }
 }
 
@@ -84,7 +84,7 @@ std::string UnaskedText(const Unasked& unasked) {
       text += Visible(one.reason()) + "\n";
       continue;
     }
-    text += "resource " + Visible(one.resource()) + " could not be asked" +
+    text += "resource " + Visible(one.resource()) + " could not be queried" +
             (one.agent_id().empty() ? "" : " (agent " + Visible(one.agent_id()) + ")") + ": " +
             Visible(one.reason()) + "\n";
   }
@@ -94,16 +94,16 @@ std::string UnaskedText(const Unasked& unasked) {
 template <typename Unasked>
 std::string EmptyListText(const char* all_clear, const Unasked& unasked) {
   if (unasked.empty()) return all_clear;
-  return "unknown: a database that was not asked may hold prepared branches\n" +
+  return "unknown: a database that was not queried may hold prepared branches\n" +
          UnaskedText(unasked);
 }
 
 void AddDatabase(const v1::BranchInspection& inspection, std::vector<Cells>* rows) {
   rows->push_back({"database", DatabaseText(&inspection) + "; " + Visible(inspection.evidence())});
   if (inspection.among() > 1) {
-    rows->push_back({"", "what follows is of this branch and " +
+    rows->push_back({"", "the following covers this branch and " +
                              Plural(inspection.among() - 1, "other") +
-                             ", which the database can't tell apart"});
+                             ", which the database cannot distinguish"});
   }
   for (const v1::HeldLock& lock : inspection.locks()) {
     rows->push_back({"locks", Visible(lock.table()) + ": " + Visible(lock.mode())});
@@ -112,8 +112,8 @@ void AddDatabase(const v1::BranchInspection& inspection, std::vector<Cells>* row
     rows->push_back({"locks", Plural(inspection.rows_locked(), "row")});
   }
   if (inspection.uncleaned() > 0) {
-    rows->push_back({"old rows", "of the last " + Plural(inspection.uncleaned(), "transaction") +
-                                     " can't be removed"});
+    rows->push_back({"old rows", "from the last " + Plural(inspection.uncleaned(), "transaction") +
+                                     " cannot be removed"});
   }
   if (!inspection.untold().empty()) rows->push_back({"not shown", Visible(inspection.untold())});
 }
@@ -128,13 +128,14 @@ std::string WaitersTable(const v1::BranchInspection& inspection) {
     rows.push_back({waited + (one.perhaps() ? " *" : ""), OrDash(one.session()), OrDash(one.user()),
                     OrDash(one.statement())});
   }
-  std::string text = "  " + Plural(inspection.waiting_count(), "session") + " can't go on:\n";
+  std::string text = "  " + Plural(inspection.waiting_count(), "session") + " blocked:\n";
   text += Table(rows, "    ");
   const auto shown = static_cast<uint64_t>(inspection.waiting_size());
   if (inspection.waiting_count() > shown) {
     text += "    and " + std::to_string(inspection.waiting_count() - shown) + " more\n";
   }
-  if (perhaps) text += "    * the database does not say for whom: perhaps for this branch\n";
+  if (perhaps)
+    text += "    * the database does not identify the lock holder; it may be this branch\n";
   return text;
 }
 
@@ -150,7 +151,7 @@ std::string ActText(v1::ResolvedBranch::Act act) {
     case v1::ResolvedBranch::COMMIT:
       return "committed";
     default:
-      return "left as it is";
+      return "left unchanged";
   }
 }
 
@@ -202,7 +203,7 @@ bool HasPreparedBranch(const v1::InDoubtTransaction& transaction) {
 std::string InDoubtText(const v1::ListInDoubtReply& reply) {
   if (reply.transactions().empty()) return EmptyListText("nothing is in doubt\n", reply.unasked());
   std::vector<Cells> rows = {
-      {"GTRID", "RESOURCE", "DECIDED", "STATE", "DATABASE", "LOCKS", "KEEPS WAITING"}};
+      {"GTRID", "RESOURCE", "DECIDED", "STATE", "DATABASE", "LOCKS", "BLOCKED SESSIONS"}};
   for (const v1::InDoubtTransaction& one : reply.transactions()) {
     const v1::Transaction& transaction = one.transaction();
     for (const v1::Branch& branch : transaction.branches()) {
@@ -215,7 +216,7 @@ std::string InDoubtText(const v1::ListInDoubtReply& reply) {
   }
   std::string text = Table(rows) + UnaskedText(reply.unasked());
   if (reply.more()) {
-    text += "\nmore follow: --after " +
+    text += "\nmore results: --after " +
             Visible(reply.transactions(reply.transactions_size() - 1).transaction().gtrid()) + "\n";
   }
   return text;
@@ -244,7 +245,7 @@ std::string InDoubtDetails(const v1::ListInDoubtReply& reply) {
     if (one.has_advice() && DecisionIsLost(transaction) && HasPreparedBranch(one)) {
       text += "\nNext: " + NextStep(one.advice(), transaction.gtrid()) + "\n";
     } else if (transaction.state() == v1::STATE_HEURISTIC) {
-      text += "\nA person has to settle it: assentctl show " + Visible(transaction.gtrid()) +
+      text += "\nManual resolution is required: assentctl show " + Visible(transaction.gtrid()) +
               " has the SQL\n";
     }
   }
@@ -304,7 +305,7 @@ std::string OrphansText(const v1::ListOrphansReply& reply) {
     const v1::Outcome advised = AdvisedOutcome(orphan.advice(), orphan.gid());
     for (const HandSql& sql : HandSqlFor(branch)) {
       if (advised == v1::OUTCOME_UNKNOWN) break;
-      rows.push_back({"by hand", advised == v1::OUTCOME_COMMITTED ? sql.commit : sql.rollback});
+      rows.push_back({"manual SQL", advised == v1::OUTCOME_COMMITTED ? sql.commit : sql.rollback});
     }
     text += Visible(orphan.gid()) + "\n" + Table(rows, "  ");
   }
@@ -329,12 +330,12 @@ std::string OrphansJson(const v1::ListOrphansReply& reply) {
 // ---- Resolve ------------------------------------------------------------------------------------
 
 std::string ResolveText(const v1::ResolveReply& reply) {
-  std::vector<Cells> rows = {{"BRANCH", "WILL BE", "BECAUSE"}};
+  std::vector<Cells> rows = {{"BRANCH", "PLANNED RESULT", "REASON"}};
   for (const v1::ResolvedBranch& branch : reply.branches()) {
     rows.push_back({ResourceOf(branch.gid()), ActText(branch.act()), Visible(branch.why())});
   }
   const std::string breaks =
-      reply.breaks().empty() ? "" : "AGAINST ATOMICITY: " + Visible(reply.breaks()) + "\n";
+      reply.breaks().empty() ? "" : "BREAKS ATOMICITY: " + Visible(reply.breaks()) + "\n";
   const std::string advice =
       reply.has_advice() ? "advice  " + AdviceText(reply.advice()) + "\n" : "";
   return Table(rows) + advice + breaks + UnaskedText(reply.unasked());

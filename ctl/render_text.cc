@@ -26,7 +26,7 @@ std::string HandText(const v1::Branch& branch, v1::Outcome outcome, bool by_advi
                branch.state() == v1::BRANCH_STATE_HEURISTIC_COMMIT;
   std::string text;
   for (const HandSql& sql : sqls) {
-    text += "  by hand in " + Visible(branch.resource()) +
+    text += "  manual SQL for " + Visible(branch.resource()) +
             (sqls.size() == 1 ? "" : ", if it is " + sql.kind) + ":\n";
     std::vector<Cells> rows = {{"inspect", sql.inspect}};
     if (!ended && outcome == v1::OUTCOME_COMMITTED) rows.push_back({"commit", sql.commit});
@@ -37,22 +37,22 @@ std::string HandText(const v1::Branch& branch, v1::Outcome outcome, bool by_advi
   switch (branch.state()) {
     case v1::BRANCH_STATE_HEURISTIC_ROLLBACK:
       return text +
-             "  The database rolled this branch back although the transaction committed: "
-             "make its change again by hand.\n";
+             "  The database rolled this branch back although the transaction committed: reapply "
+             "its changes manually.\n";
     case v1::BRANCH_STATE_HEURISTIC_COMMIT:
       return text +
-             "  The database committed this branch although the transaction aborted: undo "
-             "its change by hand.\n";
+             "  The database committed this branch although the transaction aborted: undo its "
+             "changes manually.\n";
     case v1::BRANCH_STATE_HAZARD:
       return text +
-             "  The branch is gone or can't be accounted for: look whether its change is in "
-             "the data before you act.\n";
+             "  The branch's outcome is unknown: check whether the data contains its changes "
+             "before you act.\n";
     case v1::BRANCH_STATE_COMMITTING:
-      return text + "  It will be committed without help as soon as the database can be reached.\n";
+      return text + "  It will be committed automatically as soon as the database is reachable.\n";
     case v1::BRANCH_STATE_PREPARING:
     case v1::BRANCH_STATE_PREPARED:
       if (outcome == v1::OUTCOME_UNKNOWN || outcome == v1::OUTCOME_UNSPECIFIED) {
-        return text + "  Not decided yet: do not end it by hand.\n";
+        return text + "  Not decided yet: do not resolve it manually.\n";
       }
       return text;
     default:  // A state of a newer server, or one that MayBePrepared has ruled out.
@@ -97,7 +97,7 @@ namespace {
 // Of a log that is kept elsewhere; "" of one of the node's own.
 std::string LogText(const v1::LogStatus& log) {
   if (log.servers().empty()) return "";
-  std::vector<Cells> rows = {{"ETCD", "UP", "ASKED", "VERSION", "BYTES", "PROBLEM"}};
+  std::vector<Cells> rows = {{"ETCD", "UP", "ACTIVE", "VERSION", "BYTES", "PROBLEM"}};
   for (const v1::LogServer& server : log.servers()) {
     rows.push_back({OrDash(server.address()), server.up() ? "yes" : "no",
                     server.asked() ? "yes" : "-", OrDash(server.version()),
@@ -193,7 +193,7 @@ std::string ListText(const v1::ListReply& list) {
   std::string text = Table(rows);
   if (list.more()) {
     text +=
-        "the first " + std::to_string(list.transactions_size()) + "; more follow: raise --limit\n";
+        "showing " + std::to_string(list.transactions_size()) + "; more results: raise --limit\n";
   }
   return text;
 }
@@ -226,7 +226,7 @@ std::string TransactionText(const v1::Transaction& transaction, const v1::Advice
   std::string text = Table(head) + TimingText(transaction);
   for (const v1::Branch& branch : transaction.branches()) {
     text += "\nbranch " + Visible(branch.resource()) + " (" +
-            (branch.kind().empty() ? "kind not known" : Visible(branch.kind())) + ")  " +
+            (branch.kind().empty() ? "kind unknown" : Visible(branch.kind())) + ")  " +
             Name(branch.state()) + "\n";
     std::vector<Cells> rows = {{"gid", Visible(branch.gid())}};
     if (!branch.agent().empty()) rows.push_back({"agent", Visible(branch.agent())});
@@ -237,8 +237,8 @@ std::string TransactionText(const v1::Transaction& transaction, const v1::Advice
     text += Table(rows, "  ") + HandText(branch, outcome, lost);
   }
   if (transaction.state() == v1::STATE_HEURISTIC) {
-    text +=
-        "\nOnce the databases are settled: assentctl forget " + Visible(transaction.gtrid()) + "\n";
+    text += "\nOnce the databases are consistent: assentctl forget " +
+            Visible(transaction.gtrid()) + "\n";
   }
   return text;
 }
@@ -262,10 +262,10 @@ std::string MembersText(const v1::ListMembersReply& members) {
           std::to_string(members.commit_index()) + "\n";
   if (!by_leader) {
     text += "answered by node " + std::to_string(members.node()) +
-            ", which can't say how far the others are: " +
-            (members.leader() == 0 ? "it knows of no leader\n"
+            ", which cannot report replication progress: " +
+            (members.leader() == 0 ? "no leader is known\n"
                                    : "node " + std::to_string(members.leader()) +
-                                         ", which leads, can't be reached\n");
+                                         ", the leader, cannot be reached\n");
   }
   return text;
 }

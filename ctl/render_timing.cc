@@ -45,13 +45,13 @@ std::string MomentText(const v1::Transaction& transaction, const v1::Moment& mom
     case v1::MOMENT_KIND_REGISTERED:
       return branch + "registered";
     case v1::MOMENT_KIND_COMMIT:
-      return "Commit came";
+      return "Commit received";
     case v1::MOMENT_KIND_PREPARE:
       return branch + "asked to prepare";
     case v1::MOMENT_KIND_VOTE:
       return branch + "voted";
     case v1::MOMENT_KIND_PROPOSED:
-      return "every vote is in";
+      return "all votes received";
     case v1::MOMENT_KIND_DECIDED:
       return "decided: " + Name(transaction.outcome());
     case v1::MOMENT_KIND_CONFIRMED:
@@ -105,7 +105,7 @@ std::string TimingText(const v1::Transaction& transaction) {
 }
 
 std::string SlowText(const v1::ListReply& list) {
-  if (list.transactions().empty()) return "no commit is remembered\n";
+  if (list.transactions().empty()) return "no recent commits\n";
   std::vector<Cells> rows = {
       {"GTRID", "ENDED", "COMMIT", "PREPARE", "DECIDE", "APPLY", "LONGEST STEP", "LABEL"}};
   for (const v1::Transaction& one : list.transactions()) {
@@ -118,7 +118,7 @@ std::string SlowText(const v1::ListReply& list) {
 }
 
 std::string AbortedText(const v1::ListReply& list) {
-  if (list.transactions().empty()) return "no aborted transaction is remembered\n";
+  if (list.transactions().empty()) return "no recently aborted transactions\n";
   std::vector<Cells> rows = {{"GTRID", "ENDED", "WORK", "PREPARE", "LABEL", "CAUSE"}};
   for (const v1::Transaction& one : list.transactions()) {
     const v1::Timing& timing = one.timing();

@@ -24,12 +24,12 @@ namespace {
 
 Status CheckConfirmed(const Confirmed& confirmed) {
   if (!confirmed.yes || !confirmed.reason.empty()) return Ok();
-  return InvalidArgument("--yes needs --reason TEXT: it goes on record in place of the question");
+  return InvalidArgument("--yes needs --reason TEXT: the reason is recorded in the audit log");
 }
 
 // The operator types the action itself, so that it cannot be confirmed out of habit.
 bool Confirm(const std::string& word, const Io& io) {
-  io.out << "Type " << word << " to have it done: " << std::flush;
+  io.out << "Type " << word << " to confirm: " << std::flush;
   std::string typed;
   std::getline(io.in, typed);
   return typed == word;
@@ -75,8 +75,8 @@ bool IsUnclear(const v1::ResolveReply& plan) {
 }
 
 std::string WaitsForAnother(const v1::ResolveReply& reply) {
-  return "nothing is done yet: " + Visible(reply.asked_by()) +
-         " has asked for it, and another operator has to give the same command within " +
+  return "approval pending: " + Visible(reply.asked_by()) +
+         " requested this, and another operator must run the same command within " +
          Duration(reply.approve_within_ms()) + "\n";
 }
 
@@ -200,27 +200,27 @@ void Plan(const std::string& label, Connection& connection, Planned* one) {
   one->refusal.clear();
   if (!label.empty()) {
     const auto known = LabelOf(gtrid, connection);
-    if (!known.ok()) one->refusal = "left alone: " + known.status().message() + "\n";
+    if (!known.ok()) one->refusal = "skipped: " + known.status().message() + "\n";
     if (!known.ok() || *known != label) return;
   }
   auto plan = connection.Resolve(one->request);
   if (!plan.ok()) {
     one->again = plan.status().code() == Code::kDeadlineExceeded;
-    one->refusal = "left alone: " + plan.status().message() + "\n";
+    one->refusal = "skipped: " + plan.status().message() + "\n";
   } else if (!plan->unasked().empty()) {
     one->again = true;
-    one->refusal = "left alone: " + gtrid + ": resource " + Visible(plan->unasked(0).resource()) +
+    one->refusal = "skipped: " + gtrid + ": resource " + Visible(plan->unasked(0).resource()) +
                    ": " + Visible(plan->unasked(0).reason()) + "\n";
   } else if (plan->advice().action() == v1::Advice::INCOMPLETE) {
-    one->refusal = "left alone: " + gtrid + ": " + Visible(plan->advice().reason()) + "\n";
+    one->refusal = "skipped: " + gtrid + ": " + Visible(plan->advice().reason()) + "\n";
   } else if (!plan->advice().withheld().empty() ||
              (plan->plan().empty() && !plan->has_advice() && IsUnclear(*plan))) {
-    one->refusal = "left alone: " + gtrid +
+    one->refusal = "skipped: " + gtrid +
                    ": a branch waits for its agent, or that agent's journal has a gap; see "
                    "assentctl resolve " +
                    gtrid + " --commit\n";
   } else if (IsUnclear(*plan)) {
-    one->refusal = "left alone: " + gtrid + ": nothing tells how one of its branches ended; see " +
+    one->refusal = "skipped: " + gtrid + ": the outcome of one of its branches is unknown; see " +
                    "assentctl resolve " + gtrid + "\n";
   } else if (!plan->plan().empty()) {
     one->resources = ResourcesOf(*plan);
@@ -243,7 +243,7 @@ size_t PlanAll(const std::string& label, const char* doing, Connection& connecti
       Planned& one = *open[i];
       if (silent_in_a_row >= 2 * at_once) {
         one.again = true;
-        one.refusal = "left alone: " + one.request.gtrid() + ": a database does not answer\n";
+        one.refusal = "skipped: " + one.request.gtrid() + ": a database is not responding\n";
         return;
       }
       Plan(label, own, &one);
@@ -267,7 +267,7 @@ void CarryOut(Connection& connection, Planned* one) {
   auto done = connection.Resolve(one->request);
   one->ordered = one->ordered || done.ok() || IsTransient(done.status());
   if (!done.ok()) {
-    one->refusal = "left as it is: " + done.status().message() + "\n";
+    one->refusal = "left unchanged: " + done.status().message() + "\n";
     // ABORTED: it was not as confirmed, perhaps only since a database did not answer in time.
     one->again = IsTransient(done.status()) || done.status().code() == Code::kAborted;
     one->late = one->late || one->again;
@@ -294,7 +294,8 @@ void LookHowItEnded(Connection& connection, Planned* one) {
   one->ended = found.ok() ? EndedAsOrdered(*found, look.commit())
                           : one->ordered && found.status().code() == Code::kNotFound;
   if (!one->ended) {
-    if (!found.ok()) one->refusal = "not ended by you: " + found.status().message() + "\n";
+    if (!found.ok())
+      one->refusal = "not resolved by this command: " + found.status().message() + "\n";
     return;
   }
   one->refusal.clear();
@@ -368,7 +369,7 @@ int ResolveAll(const ResolveArguments& arguments, const v1::ResolveRequest& requ
   std::vector<Planned> all(gtrids->size(), Planned{.request = request});
   for (size_t i = 0; i < all.size(); ++i) all[i].request.set_gtrid(gtrids->at(i));
   const size_t at_once =
-      PlanAll(arguments.label, io.json ? nullptr : "looked at", connection, io.err, &all);
+      PlanAll(arguments.label, io.json ? nullptr : "inspected", connection, io.err, &all);
   Json refused = Json::array();
   for (const Planned& one : all) {
     if (!io.json) io.out << one.line;
@@ -382,7 +383,7 @@ int ResolveAll(const ResolveArguments& arguments, const v1::ResolveRequest& requ
     return io.Fail(NotConfirmed());
   }
   if (!io.json || arguments.confirmed.yes) {
-    DoMany(connection, all.size(), at_once, io.json ? nullptr : "tried", io.err,
+    DoMany(connection, all.size(), at_once, io.json ? nullptr : "attempted", io.err,
            [&](Connection& own, size_t i) { CarryOut(own, &all[i]); });
     WaitForLate(connection, at_once, !io.json, io.err, &all);
   }
@@ -393,8 +394,8 @@ int ResolveAll(const ResolveArguments& arguments, const v1::ResolveRequest& requ
     (one.ended ? ended : left).push_back(one.request.gtrid());
     io.err << one.refusal;
     if (one.late && one.refusal.empty()) {
-      io.err << "ordered, and not ended yet: see assentctl resolve " << one.request.gtrid() << " --"
-             << word << "\n";
+      io.err << "requested, but not finished yet: see assentctl resolve " << one.request.gtrid()
+             << " --" << word << "\n";
     }
     if (waits.empty()) waits = one.waits;
   }
@@ -425,8 +426,8 @@ int Resolve(v1::ResolveRequest request, const std::string& gtrid, const Confirme
   }
   if (!io.json) io.out << ResolveText(*plan);
   if (plan->plan().empty()) {
-    io.out << (looked == kExitOk ? "nothing is to be done\n"
-                                 : "nothing is to be done in the databases that answered\n");
+    io.out << (looked == kExitOk ? "nothing to do\n"
+                                 : "nothing to do in the databases that answered\n");
     return looked;
   }
   if (!confirmed.yes && !Confirm(request.commit() ? "commit" : "rollback", io)) {
@@ -448,44 +449,44 @@ int Resolve(v1::ResolveRequest request, const std::string& gtrid, const Confirme
   // anything left of it, and knows nothing of what it never had on record.
   if (Status forgotten = connection.Forget(gtrid, /*force=*/false, confirmed.reason);
       forgotten.ok() && !io.json && all_asked) {
-    io.out << "settled, and forgotten\n";
+    io.out << "resolved and forgotten\n";
   }
   return all_asked ? kExitOk : kExitNeedsOperator;
 }
 
 void DescribeResolve(OptionSet& program, ResolveArguments& arguments) {
   OptionSet& resolve = program.AddCommand(
-      "resolve", "End prepared branches of transactions that the group can't decide");
-  resolve.AddArgument("gtrid", &arguments.gtrid, "The transaction").Optional();
-  resolve.Add("rollback", &arguments.rollback, "Roll them back");
-  resolve.Add("commit", &arguments.commit, "Commit them");
-  resolve.Add("all", &arguments.all, "In place of one: all that `assentctl orphans` lists");
-  resolve.Add("resource", &arguments.resource, "With --all: only those with a branch there");
+      "resolve", "Commit or roll back transactions that the group cannot decide");
+  resolve.AddArgument("gtrid", &arguments.gtrid, "Global transaction ID").Optional();
+  resolve.Add("rollback", &arguments.rollback, "Roll back the prepared branches");
+  resolve.Add("commit", &arguments.commit, "Commit the prepared branches");
+  resolve.Add("all", &arguments.all, "Resolve every transaction that `assentctl orphans` lists");
+  resolve.Add("resource", &arguments.resource,
+              "With --all: only transactions with a branch on this resource");
   resolve.Add("older_than", &arguments.older_than,
-              "With --all: only what was prepared so long ago: 90s, 10m, 2d");
+              "With --all: minimum time since prepare: 90s, 10m, 2d");
   resolve.Add("label", &arguments.label,
-              "With --all: only with this label, as far as the leader remembers it");
-  resolve.Add(
-      "break_atomicity", &arguments.break_atomicity,
-      "Also where another branch has ended the other way: databases then disagree for good");
+              "With --all: only transactions with this label, if the leader still knows it");
+  resolve.Add("break_atomicity", &arguments.break_atomicity,
+              "Proceed even if another branch has the opposite outcome; leaves the databases "
+              "permanently inconsistent");
   resolve.Add("known_outcome", &arguments.known_outcome, kKnownOutcomeHelp);
-  resolve.Add("yes", &arguments.confirmed.yes, "Don't ask; needs --reason");
+  resolve.Add("yes", &arguments.confirmed.yes, "Skip the confirmation prompt; requires --reason");
   AddReason(resolve, &arguments.confirmed.reason);
 }
 
 int RunResolve(const ResolveArguments& arguments, Connection& connection, const Io& io) {
   if (arguments.commit == arguments.rollback) {
-    return io.Fail(InvalidArgument("give --rollback or --commit: what is to become of it"));
+    return io.Fail(InvalidArgument("specify exactly one of --rollback and --commit"));
   }
   if (arguments.all == !arguments.gtrid.empty()) {
-    return io.Fail(InvalidArgument("name the transaction, or give --all"));
+    return io.Fail(InvalidArgument("specify either a gtrid or --all"));
   }
   for (const auto& [option, given] : {std::pair("--resource", !arguments.resource.empty()),
                                       std::pair("--label", !arguments.label.empty()),
                                       std::pair("--older-than", arguments.older_than != "0s")}) {
     if (!given || arguments.all) continue;
-    return io.Fail(
-        InvalidArgument(std::string(option) + " narrows --all down, which is not given"));
+    return io.Fail(InvalidArgument(std::string(option) + " requires --all"));
   }
   if (Status s = CheckConfirmed(arguments.confirmed); !s.ok()) return io.Fail(s);
   v1::ResolveRequest request;

@@ -9,8 +9,8 @@
 namespace assent::ctl {
 
 inline constexpr char kKnownOutcomeHelp[] =
-    "You know the outcome from the data or the service, and the evidence does not prove it; needs "
-    "--reason";
+    "Assert an outcome that you know from the data or the service, but that the evidence does not "
+    "prove; requires --reason";
 
 // In place of the question at the terminal.
 struct Confirmed {

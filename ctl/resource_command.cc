@@ -62,18 +62,19 @@ int ListCatalog(Connection& connection, const Io& io) {
 }  // namespace
 
 void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
-  OptionSet& resource = program.AddCommand(
-      "resource", "The catalog of databases, and the tables that agents keep in them");
-  resource.AddCommand("list", "Every resource and its agents, connected or not");
+  OptionSet& resource =
+      program.AddCommand("resource", "Manage the resource catalog and witness tables");
+  resource.AddCommand("list", "List every resource and its agents, connected or not");
   OptionSet& remove =
       resource.AddCommand("remove", "Remove a retired database or agent from the catalog");
   remove.Add("agent", &arguments.agent, "Remove only this agent of the resource");
-  remove.Add("force", &arguments.force, "Even if transactions may still depend on it");
-  OptionSet& confirm = resource.AddCommand("confirm", "After a restore: declare the list complete");
+  remove.Add("force", &arguments.force, "Remove it even if transactions may still depend on it");
+  OptionSet& confirm =
+      resource.AddCommand("confirm", "Declare the catalog complete after a restore");
   OptionSet& init = resource.AddCommand(
-      "init", "Make the table of `witness = true` now, or say which SQL to run");
+      "init", "Create the table for `witness = true` now, or print the SQL to do so");
   for (OptionSet* command : {&remove, &init})
-    command->AddArgument("resource", &arguments.resource, "The resource");
+    command->AddArgument("resource", &arguments.resource, "Resource name");
   for (OptionSet* command : {&remove, &confirm, &init}) AddReason(*command, &arguments.reason);
 }
 

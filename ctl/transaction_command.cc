@@ -17,8 +17,8 @@ Result<v1::State> ParseState(const std::string& text) {
   v1::State state;
   if (v1::State_Parse(name, &state) && state != v1::STATE_UNSPECIFIED) return state;
   return InvalidArgument("--state '" + text +
-                         "' is no state; choose among active, preparing, proposed, committed, "
-                         "aborted, ended, heuristic, expired");
+                         "' is not a valid state; use one of active, preparing, proposed, "
+                         "committed, aborted, ended, heuristic, expired");
 }
 
 int DoList(const TransactionArguments& arguments, Connection& connection, const Io& io) {
@@ -52,8 +52,8 @@ int DoRollback(const TransactionArguments& arguments, Connection& connection, co
     return kExitOk;
   }
   const std::string why = outcome == v1::OUTCOME_UNKNOWN
-                              ? " is being decided: ask again, or see `assentctl show`"
-                              : " is not rolled back: its outcome is " + Name(outcome);
+                              ? " is being decided: retry, or see `assentctl show`"
+                              : " was not rolled back: its outcome is " + Name(outcome);
   return io.Fail(FailedPrecondition("transaction " + arguments.gtrid + why));
 }
 
@@ -69,30 +69,31 @@ int ListPast(bool slow, uint32_t limit, Connection& connection, const Io& io) {
 }  // namespace
 
 void DescribeTransactions(OptionSet& program, TransactionArguments& arguments) {
-  OptionSet& list = program.AddCommand("list", "Live and unfinished transactions, oldest first");
-  list.Add(
-      "state", &arguments.states,
-      "Only these: active, preparing, proposed, committed, aborted, ended, heuristic, expired");
-  list.Add("limit", &arguments.limit, "At most so many").Between(1, 1'000'000);
-  program.AddCommand("show", "One transaction, and the SQL to end its branches by hand")
-      .AddArgument("gtrid", &arguments.gtrid, "The transaction");
+  OptionSet& list =
+      program.AddCommand("list", "List live and unfinished transactions, oldest first");
+  list.Add("state", &arguments.states,
+           "Filter by state: active, preparing, proposed, committed, aborted, ended, heuristic, "
+           "expired");
+  list.Add("limit", &arguments.limit, "Maximum number of results").Between(1, 1'000'000);
+  program.AddCommand("show", "Show a transaction and the SQL to resolve its branches manually")
+      .AddArgument("gtrid", &arguments.gtrid, "Global transaction ID");
   for (const auto& [name, help] :
-       {std::pair("slow", "The slowest commits of the last hour, and where their time went"),
-        std::pair("aborted", "The last aborted transactions, and why")}) {
+       {std::pair("slow", "List the slowest commits of the last hour, with their phase timings"),
+        std::pair("aborted", "List recently aborted transactions and their causes")}) {
     program.AddCommand(name, help)
-        .Add("limit", &arguments.past_limit, "At most so many")
+        .Add("limit", &arguments.past_limit, "Maximum number of results")
         .Between(1, 1'000);
   }
   OptionSet& forget =
-      program.AddCommand("forget", "Drop a heuristic transaction that has been settled by hand");
-  forget.AddArgument("gtrid", &arguments.gtrid, "The transaction");
+      program.AddCommand("forget", "Forget a heuristic transaction after manual resolution");
+  forget.AddArgument("gtrid", &arguments.gtrid, "Global transaction ID");
   forget.Add("force", &arguments.force,
-             "Also while a database lists a branch of it: that one keeps its locks, and nothing "
-             "reminds of it");
+             "Forget it even if a branch is still prepared; that branch keeps its locks and is no "
+             "longer tracked");
   AddReason(forget, &arguments.reason);
   OptionSet& rollback = program.AddCommand(
-      "rollback", "End a live transaction, whose service hears ABORTED; never against a decision");
-  rollback.AddArgument("gtrid", &arguments.gtrid, "The transaction");
+      "rollback", "Abort a live transaction that is not yet decided; its client receives ABORTED");
+  rollback.AddArgument("gtrid", &arguments.gtrid, "Global transaction ID");
   AddReason(rollback, &arguments.reason);
 }
 

@@ -33,8 +33,8 @@ void AssessAgents(const v1::ResourceStatus& resource, Findings& out) {
   // An agent that reports an error is connected, even though it may not serve the resource.
   if (resource.agents() == 0 && resource.troubles().empty()) {
     out.push_back({kNoAgent, name, name + ": no agent serves it",
-                   "start one that has it in its configuration; until then its prepared branches "
-                   "are unknown. If one runs, see assentctl doctor " +
+                   "start an agent that is configured for it; until then its prepared branches are "
+                   "unknown. If one is running, see assentctl doctor " +
                        name});
     return;
   }
@@ -79,7 +79,7 @@ void AssessMaintenance(const v1::GetStatusReply& status, Findings& out) {
     for (const std::string& name : agent.resources()) {
       out.push_back(
           {kAgentDrained, name,
-           "agent " + agent.agent_id() + " is drained and takes no new branches of " + name,
+           "agent " + agent.agent_id() + " is drained and accepts no new branches on " + name,
            "restart it, or run assentctl drain agent " + agent.agent_id() + " --cancel"});
     }
   }
@@ -104,24 +104,26 @@ void AssessMembers(const GroupState& group, Findings& out) {
     if (!IsDown(member)) continue;
     const std::string id = std::to_string(member.id());
     out.push_back({member.voter() ? kNodeDown : kLearnerDown, id,
-                   NodeName(id, member.address()) + " does not answer the leader", kNodeRemedy});
+                   NodeName(id, member.address()) + " is not responding to the leader",
+                   kNodeRemedy});
   }
 }
 
 Findings AssessGroup(const GroupState& group) {
   if (!group.status) {
-    return {{kNoLeader, "", "no leader could be asked; without one, no transaction can commit",
+    return {{kNoLeader, "", "no leader is reachable; without one, no transaction can commit",
              "see docs/operations/runbook.md, \"Nobody can commit\" and \"A majority is lost for "
              "good\""},
             {kStateUnknown, "", "the state of transactions, databases and agents is unknown",
-             "prepared branches may hold locks until a leader is back; do not end them by hand"}};
+             "prepared branches may hold locks until a leader is elected; do not resolve them "
+             "manually"}};
   }
   const v1::GetStatusReply& status = *group.status;
   Findings out;
   if (status.readable_record_set() == 0) {
     out.push_back({kOldVersion, "",
-                   "the leader runs an older version: drains, ages of branches, backups and "
-                   "databases without an agent are unknown",
+                   "the leader runs an older version: drains, branch ages, backups and databases "
+                   "without an agent are unknown",
                    "upgrade the coordinators"});
   }
   if (!status.catalog_incomplete().empty()) {
@@ -152,7 +154,7 @@ void AssessLog(const NodeState& node, Findings& out) {
                                    ? "compact and defragment it or raise its --quota-backend-bytes"
                                    : "repair it (docs/operations/engines.md)";
     out.push_back({kEtcdAlarm, alarm,
-                   "etcd has raised the alarm " + alarm + ", so nothing can be decided",
+                   "etcd has raised the alarm " + alarm + ", so no transaction can commit",
                    repair + ", then etcdctl alarm disarm"});
   }
   for (const v1::LogServer& server : log.servers()) {
@@ -162,7 +164,7 @@ void AssessLog(const NodeState& node, Findings& out) {
   }
   if (!log.trouble().empty()) {
     out.push_back({kLogError, node.node,
-                   NodeName(node.node, node.address) + ": the log: " + log.trouble(),
+                   NodeName(node.node, node.address) + ": log error: " + log.trouble(),
                    "see docs/operations/engines.md"});
   }
 }
@@ -181,7 +183,7 @@ Findings AssessNode(const NodeState& node, const ClusterState& cluster) {
   if (node.node.empty()) {
     if (IsReportedDown(node.address, cluster)) return {};
     return {{kNodeUnchecked, node.address,
-             "the coordinator at " + node.address + " can't be reached from here", kNodeRemedy}};
+             "the coordinator at " + node.address + " cannot be reached from here", kNodeRemedy}};
   }
   const std::string name = NodeName(node.node, node.address);
   Findings out;

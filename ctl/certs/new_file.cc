@@ -9,26 +9,15 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/socket/fd.h"
+
 namespace assent::certs {
 namespace {
 
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  ~Descriptor() {
-    if (fd_ >= 0) close(fd_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-  int fd() const { return fd_; }
-
- private:
-  int fd_;
-};
-
 Status Failed(const std::string& path) {
-  return FailedPrecondition(path + ": cannot be written: " + strerror(errno) +
-                            "; the directory must exist, be writable for this user and have room");
+  return FailedPrecondition(
+      path + ": cannot be written: " + strerror(errno) +
+      "; the directory must exist, be writable by this user and have free space");
 }
 
 bool WriteAll(int fd, const std::string& text) {
@@ -44,18 +33,18 @@ bool WriteAll(int fd, const std::string& text) {
 Status SyncDirectory(const std::string& path) {
   std::filesystem::path directory = std::filesystem::path(path).parent_path();
   if (directory.empty()) directory = ".";
-  Descriptor opened(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  return opened.fd() >= 0 && fsync(opened.fd()) == 0 ? Ok() : Failed(path);
+  const net::Fd opened(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return opened.get() >= 0 && fsync(opened.get()) == 0 ? Ok() : Failed(path);
 }
 
 }  // namespace
 
 Status WriteWhole(const std::string& path, const std::string& text, mode_t mode, Write how) {
   std::string temporary = path + ".XXXXXX";
-  Descriptor file(mkostemp(temporary.data(), O_CLOEXEC));  // Mode 0600: never open to others.
-  if (file.fd() < 0) return Failed(path);
+  const net::Fd file(mkostemp(temporary.data(), O_CLOEXEC));  // Mode 0600: never open to others.
+  if (file.get() < 0) return Failed(path);
   Status status;
-  if (!WriteAll(file.fd(), text) || fchmod(file.fd(), mode) != 0 || fsync(file.fd()) != 0) {
+  if (!WriteAll(file.get(), text) || fchmod(file.get(), mode) != 0 || fsync(file.get()) != 0) {
     status = Failed(path);
   } else if (how == Write::kReplace) {
     if (rename(temporary.c_str(), path.c_str()) == 0) return SyncDirectory(path);

@@ -46,12 +46,12 @@ bool IsDnsName(const std::string& host) {
 Status CheckHosts(const Request& request) {
   if (request.role == Role::kNode && request.hosts.empty()) {
     return InvalidArgument("node " + request.name +
-                           " has no --host: give each name or address that clients, agents and "
-                           "other nodes dial it by, such as --host node1.example --host 127.0.0.1");
+                           " has no --host: specify every name or address that clients, agents and "
+                           "other nodes connect to, such as --host node1.example --host 127.0.0.1");
   }
   if (request.role == Role::kClient && !request.hosts.empty()) {
     return InvalidArgument("client " + request.name + " has a --host '" + request.hosts[0] +
-                           "', but nobody dials clients; leave it out");
+                           "', but clients accept no connections; omit it");
   }
   for (const std::string& host : request.hosts) {
     if (IsAddress(host) || IsDnsName(host)) continue;
@@ -124,11 +124,11 @@ Status CheckName(const std::string& name) {
               });
   if (!good) {
     return InvalidArgument("name '" + name +
-                           "' is no good: it names files too; give a letter or digit, then up to "
-                           "63 letters, digits, '.', '_', '-'");
+                           "' is invalid: it is also used as a file name; use a letter or digit, "
+                           "then up to 63 letters, digits, '.', '_', '-'");
   }
   if (name == "ca") {
-    return InvalidArgument("name 'ca' is that of the authority's own files; choose another");
+    return InvalidArgument("name 'ca' is reserved for the CA's files; choose another");
   }
   return Ok();
 }
@@ -138,18 +138,18 @@ Result<Plan> PlanCertificate(const Request& request, const Validity& authority, 
   if (Status hosts = CheckHosts(request); !hosts.ok()) return hosts;
   if (request.days < Days(1)) {
     return InvalidArgument("--days " + std::to_string(request.days.count()) +
-                           " is no good; give at least 1");
+                           " is invalid; it must be at least 1");
   }
   if (AgeOf(authority, now) == Age::kExpired) {
-    return FailedPrecondition("the authority has expired on " + Date(authority.not_after) +
-                              "; make another one in a new directory, with certs init");
+    return FailedPrecondition("the CA expired on " + Date(authority.not_after) +
+                              "; create a CA in a new directory with certs init");
   }
   if (request.days > DaysLeft(authority, now) * Days(1)) {
     return FailedPrecondition("--days " + std::to_string(request.days.count()) +
-                              " would outlive the authority, which ends on " +
-                              Date(authority.not_after) + "; give at most --days " +
+                              " would outlive the CA, which expires on " +
+                              Date(authority.not_after) + "; use at most --days " +
                               std::to_string(DaysLeft(authority, now)) +
-                              ", or make another authority in a new directory, with certs init");
+                              ", or create a CA in a new directory with certs init");
   }
   Plan plan{.role = request.role, .name = request.name, .hosts = {}, .validity = {}};
   for (const std::string& host : request.hosts) {

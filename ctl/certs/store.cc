@@ -40,17 +40,17 @@ Status WriteBoth(const Files& files, const Identity& identity, Write how) {
 Result<Authority> LoadAuthority(const std::string& directory) {
   const Files files = FilesOf(directory, "ca");
   if (!Exists(files.certificate) && !Exists(files.key)) {
-    return NotFound(directory + " holds no authority (ca.pem, ca.key); make one with: assentctl " +
+    return NotFound(directory + " contains no CA (ca.pem, ca.key); create one with: assentctl " +
                     "certs init " + directory);
   }
-  auto certificate = ReadFile("authority", files.certificate);
+  auto certificate = ReadFile("CA certificate", files.certificate);
   if (!certificate.ok()) return certificate.status();
-  auto key = ReadPrivateFile("key of the authority", files.key);
+  auto key = ReadPrivateFile("CA key", files.key);
   if (!key.ok()) return key.status();
   auto authority = Authority::Load({*certificate, *key});
   if (authority.ok()) return authority;
-  return FailedPrecondition("authority in " + directory + ": " + authority.status().message() +
-                            "; put the right files back from their backup");
+  return FailedPrecondition("CA in " + directory + ": " + authority.status().message() +
+                            "; restore its files from a backup");
 }
 
 // What may be replaced, and its hosts.
@@ -58,14 +58,14 @@ Result<Facts> CheckRenewal(const Files& files, const Request& request, const Aut
   auto pem = ReadFile("certificate", files.certificate);
   if (!pem.ok()) return pem.status();
   const std::string refusal =
-      "--force renews only what this authority has signed for the same "
-      "name and role; " +
+      "--force renews only a certificate that this CA issued for the same name and role; " +
       files.certificate;
   std::vector<Facts> all = ReadCertificates(*pem);
-  if (all.empty()) return FailedPrecondition(refusal + " holds no certificate");
-  if (!authority.HasSigned(*pem)) return FailedPrecondition(refusal + " is from another authority");
+  if (all.empty()) return FailedPrecondition(refusal + " contains no certificate");
+  if (!authority.HasSigned(*pem)) return FailedPrecondition(refusal + " was issued by another CA");
   if (all[0].role != request.role || all[0].name != request.name) {
-    return FailedPrecondition(refusal + " is of " + all[0].subject + "; choose another name");
+    return FailedPrecondition(refusal + " was issued to " + all[0].subject +
+                              "; choose another name");
   }
   return all[0];
 }
@@ -74,8 +74,8 @@ Status Taken(const Files& files) {
   const bool half = !Exists(files.certificate);
   if (half) {
     return AlreadyExists(files.key +
-                         " exists without its certificate, as a run that was cut short leaves it; "
-                         "move it away, or choose another name");
+                         " exists without its certificate, possibly from an interrupted run; move "
+                         "it away, or choose another name");
   }
   return AlreadyExists(files.certificate +
                        " exists; choose another name, or renew it with --force");
@@ -91,15 +91,15 @@ Result<Shown> ShowFile(const std::string& path) {
 
 Result<Files> InitAuthority(const std::string& directory, WallTime now) {
   if (mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
-    return FailedPrecondition("directory " + directory + ": cannot be made: " + strerror(errno) +
-                              "; its parent must exist and be writable for this user");
+    return FailedPrecondition("directory " + directory + ": cannot be created: " + strerror(errno) +
+                              "; its parent must exist and be writable by this user");
   }
   const Files files = FilesOf(directory, "ca");
   for (const std::string& file : {files.certificate, files.key}) {
     if (!Exists(file)) continue;
     return AlreadyExists(file +
-                         " exists: this directory has an authority, and what it has signed would "
-                         "be void without it; choose another directory");
+                         " exists: this directory already has a CA, and replacing it would "
+                         "invalidate its certificates; choose another directory");
   }
   char number[9];
   snprintf(number, sizeof(number), "%08x", static_cast<unsigned>(SystemRandom64() >> 32));
@@ -139,7 +139,7 @@ Result<std::vector<Shown>> Show(const std::string& path) {
     auto shown = ShowFile(path);
     if (!shown.ok()) return shown.status();
     if (shown->certificates.empty()) {
-      return FailedPrecondition(path + " holds no certificate in PEM form");
+      return FailedPrecondition(path + " contains no certificate in PEM format");
     }
     all.push_back(std::move(*shown));
     return all;
@@ -150,7 +150,7 @@ Result<std::vector<Shown>> Show(const std::string& path) {
   }
   if (error) return FailedPrecondition(path + ": cannot be listed: " + error.message());
   if (files.empty()) {
-    return NotFound(path + " holds no *.pem; make an authority with: assentctl certs init " + path);
+    return NotFound(path + " contains no *.pem; create a CA with: assentctl certs init " + path);
   }
   const std::string first = FilesOf(path, "ca").certificate;
   std::sort(files.begin(), files.end(), [&](const std::string& a, const std::string& b) {

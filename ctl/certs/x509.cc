@@ -94,7 +94,7 @@ bool AddExtensions(X509* certificate, X509* issuer, const Plan& plan) {
 
 // Without an issuer the certificate signs itself.
 Result<Identity> Make(const Plan& plan, X509* issuer, EVP_PKEY* issuer_key) {
-  const std::string doing = "certificate of " + plan.name;
+  const std::string doing = "creating the certificate for " + plan.name;
   Key key(EVP_EC_gen("P-256"));
   Certificate certificate(X509_new());
   if (!key || !certificate) return OpensslFailed(doing);
@@ -214,18 +214,19 @@ Result<Identity> MakeAuthority(const Plan& plan) { return Make(plan, nullptr, nu
 Result<Authority> Authority::Load(const Identity& identity) {
   auto impl = std::make_unique<Impl>();
   impl->certificate = ParseCertificate(identity.certificate_pem);
-  if (!impl->certificate) return FailedPrecondition("ca.pem holds no certificate in PEM form");
+  if (!impl->certificate) return FailedPrecondition("ca.pem contains no certificate in PEM format");
   impl->key.reset(
       PEM_read_bio_PrivateKey(BioOf(identity.key_pem).get(), nullptr, NoPassphrase, nullptr));
   ERR_clear_error();
-  if (!impl->key) return FailedPrecondition("ca.key holds no unencrypted private key in PEM form");
+  if (!impl->key)
+    return FailedPrecondition("ca.key contains no unencrypted private key in PEM format");
   if (X509_check_private_key(impl->certificate.get(), impl->key.get()) != 1) {
     ERR_clear_error();
-    return FailedPrecondition("ca.key is not the key of the certificate in ca.pem");
+    return FailedPrecondition("ca.key does not match the certificate in ca.pem");
   }
   // 1: by its basic constraints; other kinds are of before X.509 version 3.
   if (X509_check_ca(impl->certificate.get()) != 1) {
-    return FailedPrecondition("ca.pem is not the certificate of an authority");
+    return FailedPrecondition("ca.pem is not a CA certificate");
   }
   impl->validity = ValidityOf(impl->certificate.get());
   return Authority(std::move(impl));

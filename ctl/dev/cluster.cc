@@ -39,7 +39,7 @@ Status UpdateLocations(const std::vector<Database>& databases, const v1::GetStat
     err << "assentctl: warning: " << change << "; "
         << (pending[name] > 0 ? "committed transactions are unfinished there, and keep their locks"
                               : "a branch that is still prepared there keeps its locks")
-        << " until you give that database under this name again" << std::endl;
+        << " until you pass that database under this name again" << std::endl;
   }
   std::erase_if(state->locations, [&](const auto& one) { return pending[one.first] == 0; });
   for (const auto& [name, location] : given) state->locations[name] = location;
@@ -72,7 +72,7 @@ Result<std::string> ChooseAddress(const std::string& flag, const std::string& wa
     }
     return address;
   }
-  return FailedPrecondition("no free port was found on 127.0.0.1; give one with " + flag);
+  return FailedPrecondition("no free port was found on 127.0.0.1; specify one with " + flag);
 }
 
 // The coordinator refuses where transactions are unfinished; `status` then goes on naming it.

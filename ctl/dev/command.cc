@@ -25,7 +25,8 @@ Status CheckFlags(const Arguments& arguments, const std::vector<std::string>& wo
   }
   for (const std::string& value : {arguments.data_dir, arguments.listen, arguments.agent_listen}) {
     if (value.find("://") == std::string::npos) continue;
-    return InvalidArgument("a URL follows --data-dir, --listen or --agent-listen; give its value");
+    return InvalidArgument(
+        "a URL follows --data-dir, --listen or --agent-listen; that option needs its own value");
   }
   for (const std::string& address : {arguments.listen, arguments.agent_listen}) {
     if (address.empty() || (net::CheckDialAddress("", address).ok() &&
@@ -33,7 +34,7 @@ Status CheckFlags(const Arguments& arguments, const std::vector<std::string>& wo
       continue;
     }
     return InvalidArgument("cannot listen on \"" + Visible(address) +
-                           "\"; give a loopback address and a port, such as 127.0.0.1:7500");
+                           "\"; use a loopback address and a port, such as 127.0.0.1:7500");
   }
   return Ok();
 }
@@ -105,7 +106,7 @@ Result<bool> AwaitDoctor(Cluster& cluster, Supervisor& supervisor, bool once, st
 // A line for each database that does not accept transactions; empty if all do.
 std::string Outages(const Result<v1::GetStatusReply>& status,
                     const std::vector<Database>& databases) {
-  if (!status.ok()) return "waiting: the coordinator does not answer\n";
+  if (!status.ok()) return "waiting: the coordinator is not responding\n";
   std::string lines;
   for (const Database& database : databases) {
     std::string reason = "the agent is not connected";
@@ -145,15 +146,16 @@ void DescribeDev(OptionSet& program, Arguments& arguments) {
   command.AddArgument(
       "database", &arguments.databases,
       std::string("NAME=URL or NAME=env:VARIABLE, such as orders=") + adapters::kExampleUrl);
-  command.Add("data_dir", &arguments.data_dir, "Keeps decisions and logs between starts");
+  command.Add("data_dir", &arguments.data_dir,
+              "Directory for decisions and logs; persists across restarts");
   command.Add("listen", &arguments.listen,
               "The coordinator's address; by default the last one used, or 127.0.0.1:7400");
   command.Add("agent_listen", &arguments.agent_listen,
               "The agent's address; by default the last one used, or 127.0.0.1:7410");
   command.Add("check", &arguments.check,
-              "Stop after the doctor; exit code 3 if it finds a problem");
+              "Exit after the doctor checks, with code 3 if they find a problem");
   command.Add("moved", &arguments.moved,
-              "Each changed URL leads to the same database as at the last start");
+              "Confirm that each changed URL refers to the same database as at the last start");
 }
 
 int RunDev(const Arguments& arguments, const std::vector<std::string>& words, const Io& io) {

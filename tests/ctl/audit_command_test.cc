@@ -88,7 +88,7 @@ class AuditCommandTest : public testing::Test {
 
 TEST_F(AuditCommandTest, VerifiesEveryPage) {
   EXPECT_EQ(Audit({"verify", "--since", NewestLink()}), kExitOk);
-  EXPECT_THAT(said_, HasSubstr("acts 1 to 2500 are as they were recorded"));
+  EXPECT_THAT(said_, HasSubstr("entries 1 to 2500 are intact"));
 }
 
 TEST_F(AuditCommandTest, NamesAnEntryThatWasChanged) {
@@ -96,7 +96,7 @@ TEST_F(AuditCommandTest, NamesAnEntryThatWasChanged) {
   for (const uint64_t number : {uint64_t{1}, uint64_t{1'500}, uint64_t{1'501}, kRecorded}) {
     record_.kept[number - 1].who = "berta";
     EXPECT_EQ(Audit({"verify"}), kExitError);
-    EXPECT_THAT(said_, HasSubstr("act " + std::to_string(number) + " is not what was recorded"));
+    EXPECT_THAT(said_, HasSubstr("entry " + std::to_string(number) + " fails verification"));
     record_.kept[number - 1].who = "anna";
   }
 }
@@ -104,7 +104,7 @@ TEST_F(AuditCommandTest, NamesAnEntryThatWasChanged) {
 TEST_F(AuditCommandTest, FindsAGapWhetherOrNotTheChecksumsFit) {
   record_.kept.erase(record_.kept.begin() + 699);
   EXPECT_EQ(Audit({"verify"}), kExitError);
-  EXPECT_THAT(said_, HasSubstr("act 701 is not what was recorded, or one before it is missing"));
+  EXPECT_THAT(said_, HasSubstr("entry 701 fails verification, or an earlier entry is missing"));
   record_.Chain();
   EXPECT_EQ(Audit({"verify"}), kExitError);
 }
@@ -115,14 +115,14 @@ TEST_F(AuditCommandTest, ALinkThatWasKeptElsewhereShowsARecordWrittenAnew) {
   record_.Chain();
   EXPECT_EQ(Audit({"verify"}), kExitOk) << "it is sound in itself";
   EXPECT_EQ(Audit({"verify", "--since", link}), kExitError);
-  EXPECT_THAT(said_, HasSubstr("act 2500 has another chain"));
+  EXPECT_THAT(said_, HasSubstr("entry 2500 does not match the hash"));
 }
 
 TEST_F(AuditCommandTest, ALinkThatWasKeptElsewhereShowsThatTheNewestAreGone) {
   const std::string link = NewestLink();
   record_.kept.pop_back();
   EXPECT_EQ(Audit({"verify", "--since", link}), kExitError);
-  EXPECT_THAT(said_, HasSubstr("act 2500 of --since is not on record"));
+  EXPECT_THAT(said_, HasSubstr("entry 2500 from --since is not in the audit log"));
 }
 
 TEST_F(AuditCommandTest, ShowsARequestThatWaitsWithItsReason) {

@@ -161,7 +161,7 @@ TEST_F(BackupCommand, OneGroupOfSeveralIsNoBackup) {
   leader_.groups = 4;
   const Answer saved = Run({file_});
   EXPECT_EQ(saved.code, kExitError);
-  EXPECT_THAT(saved.err, HasSubstr("can't be restored without them"));
+  EXPECT_THAT(saved.err, HasSubstr("cannot be restored without them"));
 }
 
 TEST_F(BackupCommand, ReplacesAFileOnlyByForce) {
@@ -200,12 +200,12 @@ TEST_F(BackupCommand, BytesThatMakeNoBackupLeaveNoFile) {
   leader_.bytes[leader_.bytes.size() - 100] = 'S';
   Answer damaged = Run({file_});
   EXPECT_EQ(damaged.code, kExitError);
-  EXPECT_THAT(damaged.err, HasSubstr("what the coordinator sent is damaged"));
+  EXPECT_THAT(damaged.err, HasSubstr("the received backup is damaged"));
   ExpectNoFile();
   leader_.bytes.resize(400'000);
   Answer cut = Run({file_});
   EXPECT_EQ(cut.code, kExitError);
-  EXPECT_THAT(cut.err, HasSubstr("is cut short"));
+  EXPECT_THAT(cut.err, HasSubstr("is truncated"));
   ExpectNoFile();
 }
 
@@ -213,7 +213,7 @@ TEST_F(BackupCommand, AFileThatIsNoBackupIsNamed) {
   std::ofstream(file_) << SomeBackup().substr(0, 500'000);
   Answer shown = Run({"--show", file_});
   EXPECT_EQ(shown.code, kExitError);
-  EXPECT_THAT(shown.err, AllOf(HasSubstr(file_), HasSubstr("is cut short")));
+  EXPECT_THAT(shown.err, AllOf(HasSubstr(file_), HasSubstr("is truncated")));
   EXPECT_EQ(Run({"--show", directory_ + "/none"}).code, kExitError);
   EXPECT_EQ(Run({directory_ + "/no/such/directory/b"}).code, kExitError);
   EXPECT_EQ(Run({}).code, kExitUsage);

@@ -100,7 +100,7 @@ TEST_F(CertsCommandTest, TextOfEveryAge) {
   };
   EXPECT_THAT(text(now, now + certs::Days(31)),
               AllOf(HasSubstr("2026-03-01T00:00:00Z to 2026-04-01T00:00:00Z, 31 days left"),
-                    HasSubstr("none of Assent's"), HasSubstr("b.pem\n  holds no certificate"),
+                    HasSubstr("no Assent role"), HasSubstr("b.pem\n  contains no certificate"),
                     Not(HasSubstr("\x1b")), Not(HasSubstr("WARNING"))));
   EXPECT_THAT(text(now, now + certs::Days(1)), HasSubstr("WARNING: 1 day left"));
   EXPECT_THAT(text(now - certs::Days(2), now - certs::Days(1)),

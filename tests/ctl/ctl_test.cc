@@ -262,7 +262,7 @@ TEST_F(CtlTest, RollbackNeverGoesAgainstADecision) {
 TEST_F(CtlTest, AnOlderCoordinatorIsNamedWhereItCantDoACommand) {
   const CtlRan ran = Ctl({"resource", "init", "stock_my"});
   EXPECT_EQ(ran.exit_code, kExitError);
-  EXPECT_THAT(ran.err, HasSubstr("coordinator HOST:PORT is of an older version"));
+  EXPECT_THAT(ran.err, HasSubstr("coordinator HOST:PORT runs an older version"));
 }
 
 TEST_F(CtlTest, StatusTellsWhatIsUnderWay) {
@@ -301,14 +301,14 @@ TEST_F(CtlTest, StatusAsksForAnOperatorWhereADatabaseIsNotServed) {
   stock.set_agents(0);
   ran = Ctl({"status"});
   EXPECT_EQ(ran.exit_code, kExitNeedsOperator);
-  EXPECT_THAT(ran.out, HasSubstr("stock_my: no agent serves it\n  -> start one"));
+  EXPECT_THAT(ran.out, HasSubstr("stock_my: no agent serves it\n  -> start an agent"));
 }
 
 TEST_F(CtlTest, StatusAsksForAnOperatorWhereNobodyLeads) {
   admin_.status.set_leader(false);
   const CtlRan ran = Ctl({"status"});
   EXPECT_EQ(ran.exit_code, kExitNeedsOperator);
-  EXPECT_THAT(ran.out, HasSubstr("no leader could be asked"));
+  EXPECT_THAT(ran.out, HasSubstr("no leader is reachable"));
 }
 
 TEST_F(CtlTest, StatusShowsALogInEtcd) {
@@ -337,7 +337,7 @@ TEST_F(CtlTest, StatusShowsALogInEtcd) {
   log.set_trouble("etcd has no space");
   text = Ctl({"status"});
   EXPECT_EQ(text.exit_code, kExitNeedsOperator);
-  EXPECT_THAT(text.out, AllOf(HasSubstr("no lease"), HasSubstr("the log: etcd has no space"),
+  EXPECT_THAT(text.out, AllOf(HasSubstr("no lease"), HasSubstr("log error: etcd has no space"),
                               HasSubstr("etcdctl alarm disarm")));
 }
 
@@ -350,7 +350,7 @@ TEST_F(CtlTest, ListWalksThePagesInOrder) {
 
 TEST_F(CtlTest, ListSaysWhenMoreFollows) {
   CtlRan ran = Ctl({"list", "--limit", "1"});
-  EXPECT_THAT(ran.out, HasSubstr("the first 1; more follow: raise --limit"));
+  EXPECT_THAT(ran.out, HasSubstr("showing 1; more results: raise --limit"));
   EXPECT_TRUE(nlohmann::json::parse(Ctl({"list", "--limit=1", "--json"}).out)["more"]);
 }
 
@@ -382,7 +382,7 @@ TEST_F(CtlTest, ShowOffersNoVerbBeforeTheDecision) {
   transactions_.all[0].set_outcome(v1::OUTCOME_UNKNOWN);
   transactions_.all[0].mutable_branches(0)->set_state(v1::BRANCH_STATE_PREPARED);
   CtlRan ran = Ctl({"show", kCommitting});
-  EXPECT_THAT(ran.out, HasSubstr("do not end it by hand"));
+  EXPECT_THAT(ran.out, HasSubstr("do not resolve it manually"));
   EXPECT_THAT(ran.out, testing::Not(HasSubstr("COMMIT PREPARED")));
   EXPECT_THAT(ran.out, testing::Not(HasSubstr("ROLLBACK PREPARED")));
 }
@@ -412,7 +412,7 @@ TEST_F(CtlTest, MalformedGtridNamesItAndTheRemedyWithoutACall) {
     // What databases list is a gid.
     CtlRan gid = Ctl({verb, "assent:" + std::string(kCommitting) + ":A.orders_pg.001.0001"});
     EXPECT_EQ(gid.exit_code, kExitUsage);
-    EXPECT_THAT(gid.err, HasSubstr("give its transaction: " + std::string(kCommitting)));
+    EXPECT_THAT(gid.err, HasSubstr("use its gtrid: " + std::string(kCommitting)));
   }
 }
 
@@ -420,7 +420,7 @@ TEST_F(CtlTest, UnreachableCoordinatorNamesItAndTheRemedy) {
   server_->Shutdown();
   CtlRan ran = Ctl({"status"});
   EXPECT_EQ(ran.exit_code, kExitError);
-  EXPECT_THAT(ran.err, HasSubstr("coordinator HOST:PORT can't be reached"));
+  EXPECT_THAT(ran.err, HasSubstr("coordinator HOST:PORT cannot be reached"));
   EXPECT_THAT(ran.err, HasSubstr("--endpoint"));
   EXPECT_EQ(ran.out, "");
 }
@@ -436,15 +436,15 @@ TEST_F(CtlTest, SilentCoordinatorIsNotWaitedForLongerThanAsked) {
 TEST_F(CtlTest, AFollowerWithoutALeaderIsNamed) {
   transactions_.not_leader = true;
   EXPECT_THAT(Ctl({"list", "--timeout-ms", "3000"}).err,
-              HasSubstr("HOST:PORT does not lead: node-1 follows; it knows no leader"));
+              HasSubstr("HOST:PORT is not the leader: node-1 follows; no leader is known"));
 }
 
 TEST_F(CtlTest, ALeaderThatIsNotThereIsNamed) {
   transactions_.not_leader = true;
   transactions_.leader = "127.0.0.1:1";
-  EXPECT_THAT(
-      Ctl({"list", "--timeout-ms", "3000"}).err,
-      HasSubstr("it names 127.0.0.1:1, which does not lead either. Nobody did within 3000 ms"));
+  EXPECT_THAT(Ctl({"list", "--timeout-ms", "3000"}).err,
+              HasSubstr("it redirects to 127.0.0.1:1, which is not the leader either. No leader "
+                        "was found within 3000 ms"));
 }
 
 TEST_F(CtlTest, AGroupThatChoosesItsLeaderIsWaitedFor) {
@@ -458,7 +458,7 @@ TEST_F(CtlTest, AGroupThatChoosesItsLeaderIsWaitedFor) {
 TEST_F(CtlTest, ALeaderInACircleIsNotFollowedForEver) {
   transactions_.not_leader = true;
   transactions_.leader = endpoint_;
-  EXPECT_THAT(Ctl({"list", "--timeout-ms", "3000"}).err, HasSubstr("does not lead"));
+  EXPECT_THAT(Ctl({"list", "--timeout-ms", "3000"}).err, HasSubstr("is not the leader"));
 }
 
 TEST_F(CtlTest, AnotherNodeIsAskedWhereOneCantBeReached) {

@@ -342,7 +342,7 @@ TEST_F(InDoubtCommandTest, NothingIsRolledBackUnlessItIsConfirmed) {
   admin_.asked.clear();
   const DoubtRan ran = Ctl({"orphans", "--rollback", gid}, "rollback\n");
   EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
-  EXPECT_THAT(ran.out, HasSubstr("settled, and forgotten"));
+  EXPECT_THAT(ran.out, HasSubstr("resolved and forgotten"));
   EXPECT_THAT(admin_.asked,
               testing::ElementsAre("gid: \"" + gid + "\"", "gid: \"" + gid + "\" plan: \"77\"",
                                    "forget " + std::string(kHazard)));
@@ -367,7 +367,7 @@ TEST_F(InDoubtCommandTest, ManyAreResolvedTogetherAndTheFiltersNarrowThemDown) {
   };
   const DoubtRan plan = found({});
   EXPECT_THAT(plan.out, HasSubstr("\n250 transactions\n"));
-  EXPECT_THAT(plan.err, HasSubstr("looked at 100 of 250\nlooked at 200 of 250\n"));
+  EXPECT_THAT(plan.err, HasSubstr("inspected 100 of 250\ninspected 200 of 250\n"));
   EXPECT_LT(plan.out.find(gtrids.front()), plan.out.find(gtrids.back())) << "in their order";
   EXPECT_THAT(found({"--older-than", "5m"}).out, HasSubstr("\n50 transactions\n"))
       << "without the one whose age nobody knows";
@@ -418,7 +418,7 @@ TEST_F(InDoubtCommandTest, WhatSomebodyElseHasEndedIsNotCalledEnded) {
   const DoubtRan ran = Ctl({"resolve", "--all", "--commit", "--yes", "--reason", "ticket 4711"});
   EXPECT_EQ(ran.exit_code, kExitNeedsOperator);
   EXPECT_THAT(ran.out, HasSubstr("0 ended, 1 left"));
-  EXPECT_THAT(ran.err, HasSubstr("not ended by you"));
+  EXPECT_THAT(ran.err, HasSubstr("not resolved by this command"));
 }
 
 TEST_F(InDoubtCommandTest, ADatabaseThatDoesNotAnswerWantsAnOperator) {
@@ -452,9 +452,10 @@ TEST_F(InDoubtCommandTest, BadInputNamesItselfAndTheRemedy) {
       {{"orphans", "--rollback", kHazard}, "assentctl orphans"},
       {{"in-doubt", "show", "gone"}, "assentctl list"},
       {{"in-doubt", "list", "--after", "gone"}, "assentctl list"},
-      {{"in-doubt", "list", "--older-than", "soon"}, "'soon' is no time"},
-      {{"resolve", "--all", "--rollback", "--older-than", "soon"}, "'soon' is no time"},
-      {{"resolve", kHazard, "--rollback", "--label", "transfer"}, "--label narrows --all down"},
+      {{"in-doubt", "list", "--older-than", "soon"}, "'soon' is not a valid duration"},
+      {{"resolve", "--all", "--rollback", "--older-than", "soon"},
+       "'soon' is not a valid duration"},
+      {{"resolve", kHazard, "--rollback", "--label", "transfer"}, "--label requires --all"},
   };
   for (const auto& row : rows) {
     const DoubtRan ran = Ctl(row.call);

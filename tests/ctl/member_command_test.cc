@@ -188,16 +188,16 @@ TEST_F(MemberCommand, ChangesGoToTheLeader) {
 TEST_F(MemberCommand, TransferIfLeadingAsksNobodyElse) {
   Ran ran = Ctl({"member", "transfer", "--if-leading"});
   EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
-  EXPECT_THAT(ran.out, HasSubstr("does not lead"));
+  EXPECT_THAT(ran.out, HasSubstr("is not the leader"));
   EXPECT_THAT(leader_.asked, ElementsAre());
   ran = CtlOn(leader_.address, {"member", "transfer", "--if-leading"});
   EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
-  EXPECT_THAT(ran.out, HasSubstr("was handed over"));
+  EXPECT_THAT(ran.out, HasSubstr("leadership was transferred"));
   EXPECT_THAT(leader_.asked, ElementsAre("transfer 0 10000"));
   leader_.Stop();
   ran = CtlOn(leader_.address, {"member", "transfer", "--if-leading"});
   EXPECT_EQ(ran.exit_code, kExitError);
-  EXPECT_THAT(ran.err, HasSubstr("can't be reached"));
+  EXPECT_THAT(ran.err, HasSubstr("cannot be reached"));
 }
 
 TEST_F(MemberCommand, TransferIfLeadingHearsOfAFrozenNodeFromTheLeader) {
@@ -206,7 +206,7 @@ TEST_F(MemberCommand, TransferIfLeadingHearsOfAFrozenNodeFromTheLeader) {
                         {"member", "transfer", "--if-leading", "--timeout-ms", "600000"});
   follower_.frozen = false;
   EXPECT_EQ(ran.exit_code, kExitOk) << ran.err;
-  EXPECT_THAT(ran.out, HasSubstr("it does not lead"));
+  EXPECT_THAT(ran.out, HasSubstr("the node is not the leader"));
   EXPECT_THAT(leader_.asked, testing::IsEmpty());
 }
 
@@ -237,7 +237,7 @@ TEST_F(MemberCommand, StatusOfAFollowerHasTheLeadersFigures) {
   EXPECT_EQ(of_follower["agents"][0]["agent_id"], "agent-pg");
   leader_.Stop();
   EXPECT_EQ(json::parse(Ctl({"status", "--json"}).out)["by_leader"], false);
-  EXPECT_THAT(Ctl({"status"}).out, HasSubstr("no leader could be asked"));
+  EXPECT_THAT(Ctl({"status"}).out, HasSubstr("no leader is reachable"));
 }
 
 TEST_F(MemberCommand, StatusPassesAFrozenNodeOver) {

@@ -96,7 +96,7 @@ class PastCommandTest : public testing::Test {
 };
 
 TEST_F(PastCommandTest, SlowNamesTheStepThatTookLongest) {
-  EXPECT_EQ(Ctl({"slow"}), "no commit is remembered\n");
+  EXPECT_EQ(Ctl({"slow"}), "no recent commits\n");
   *transactions_.past.add_slowest() = Slow();
   EXPECT_EQ(
       Ctl({"slow", "--limit=7"}),
@@ -117,19 +117,19 @@ TEST_F(PastCommandTest, AbortedSaysWhy) {
   one.mutable_abort()->set_database_code("40001");
   *transactions_.past.add_aborted() = one;
   EXPECT_THAT(Ctl({"aborted"}), testing::HasSubstr("BRANCH_VOTED_NO by stock_my 40001\n"));
-  EXPECT_EQ(Ctl({"slow"}), "no commit is remembered\n");
+  EXPECT_EQ(Ctl({"slow"}), "no recent commits\n");
 }
 
 TEST_F(PastCommandTest, ShowTellsEachStep) {
   EXPECT_THAT(Ctl({"show", kGtrid}), testing::HasSubstr(R"(
 time: work 700 ms, prepare 30 ms, decide 5.0 ms, apply 8.0 ms
   0.4 ms  orders_pg: registered
-  700 ms  Commit came
+  700 ms  Commit received
   700 ms  orders_pg: asked to prepare
   700 ms  stock_my: asked to prepare
   710 ms  orders_pg: voted
   730 ms  stock_my: voted
-  730 ms  every vote is in
+  730 ms  all votes received
   735 ms  decided: COMMITTED
   737 ms  orders_pg: confirmed
   743 ms  stock_my: confirmed

@@ -81,7 +81,7 @@ TEST(PlanTest, BadInputIsNamedWithItsRemedy) {
       {"a line break", {Role::kClient, "a\nb"}, "'a\nb'", "letters, digits"},
       {"the authority's files", {Role::kNode, "ca", {"h"}}, "'ca'", "choose another"},
       {"a node that nobody can dial", {Role::kNode, "n"}, "node n", "--host node1.example"},
-      {"a client that is dialled", {Role::kClient, "c", {"h"}}, "'h'", "leave it out"},
+      {"a client that is dialled", {Role::kClient, "c", {"h"}}, "'h'", "omit it"},
       {"a port", {Role::kNode, "n", {"h:7400"}}, "'h:7400'", "without port"},
       {"brackets", {Role::kNode, "n", {"[::1]"}}, "'[::1]'", "without port, brackets"},
       {"a wildcard", {Role::kNode, "n", {"*.example"}}, "'*.example'", "wildcards"},

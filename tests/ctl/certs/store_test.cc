@@ -124,7 +124,7 @@ TEST_F(StoreTest, ARenewalReplacesNothingOfAnotherKind) {
   ASSERT_TRUE(Issue(dir_.File("other"), {Role::kNode, "one", {"h"}}, false, kNow).ok());
   fs::copy_file(dir_.File("other") + "/one.pem", File("one.pem"),
                 fs::copy_options::overwrite_existing);
-  EXPECT_THAT(Issued({Role::kNode, "one", {"h"}}, true).message(), HasSubstr("another authority"));
+  EXPECT_THAT(Issued({Role::kNode, "one", {"h"}}, true).message(), HasSubstr("another CA"));
   ASSERT_TRUE(WriteFile(File("one.pem"), "text").ok());
   EXPECT_THAT(Issued({Role::kNode, "one", {"h"}}, true).message(), HasSubstr("no certificate"));
   EXPECT_EQ(ReadFile(File("one.pem")), "text");

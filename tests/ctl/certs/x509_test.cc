@@ -133,8 +133,7 @@ TEST_F(X509Test, AnotherAuthorityAndAnotherTimeAreRefused) {
 
 TEST_F(X509Test, WhatIsSignedSignsNothing) {
   const Identity node = Sign({Role::kNode, "node1", {"h"}});
-  EXPECT_EQ(Authority::Load(node).status().message(),
-            "ca.pem is not the certificate of an authority");
+  EXPECT_EQ(Authority::Load(node).status().message(), "ca.pem is not a CA certificate");
 }
 
 TEST_F(X509Test, KeysAreNewAndFitAndSerialsAreRandom) {
@@ -184,7 +183,7 @@ TEST_F(X509Test, AnAuthorityKnowsItsOwnSignature) {
 TEST_F(X509Test, AuthoritiesThatAreNoGoodAreTold) {
   const Identity other = NewAuthority("2");
   EXPECT_THAT(Authority::Load({ca_.certificate_pem, other.key_pem}).status().message(),
-              HasSubstr("not the key"));
+              HasSubstr("does not match"));
   EXPECT_THAT(Authority::Load({"", ca_.key_pem}).status().message(), HasSubstr("ca.pem"));
   EXPECT_THAT(Authority::Load({ca_.certificate_pem, ""}).status().message(), HasSubstr("ca.key"));
 }
