@@ -1,12 +1,10 @@
 #include "base/rpc/dial.h"
 
 #include "base/rpc/proxy.h"
-#include "base/rpc/steady_waits.h"
 
 namespace assent::rpc {
 
 grpc::ChannelArguments DialArguments(const std::string& target) {
-  WaitBySteadyClock();
   grpc::ChannelArguments arguments;
   // The pause before the next try, which grows. Not less: gRPC takes 100 ms for anything below.
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);

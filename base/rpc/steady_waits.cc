@@ -20,7 +20,7 @@ using absl::synchronization_internal::Waiter;
 using std::chrono::nanoseconds;
 using std::chrono::steady_clock;
 
-// A Waiter then is a number of posts and nothing else, at which others wake who waits.
+// In this mode a Waiter is just the futex word, which counts posts.
 static_assert(ABSL_WAITER_MODE == ABSL_WAITER_MODE_FUTEX);
 static_assert(sizeof(Waiter) == sizeof(int32_t));
 

@@ -1,11 +1,11 @@
-// gRPC 1.51 waits for its timers through Abseil, and Abseil before 20230802 by the wall clock: once
-// that is set back, no deadline passes and nobody is dialled again until it has caught up.
+// gRPC 1.51 waits for its timers through Abseil, which uses the wall clock before release 20230802.
+// If that clock is set back, deadlines and reconnection attempts stall until it has caught up.
 #pragma once
 
 namespace assent::rpc {
 
-// From now on, what waits through Abseil in this process waits by the steady clock. Repeats do
-// nothing. Everybody who makes channels through base/rpc/dial.h has it.
+// Links in a replacement for Abseil's wait function that uses the monotonic clock. It overrides an
+// internal symbol for the whole process, so only Assent's own programs may call it, not libassent.
 void WaitBySteadyClock();
 
 }  // namespace assent::rpc

@@ -23,7 +23,7 @@ set(sources
   base/net/address.cc base/socket/plain_stream.cc base/socket/sockets.cc base/socket/tls_stream.cc
   base/tls/context.cc base/tls/files.cc
   base/rpc/connect_hint.cc base/rpc/credentials.cc base/rpc/dial.cc base/rpc/error_details.cc
-  base/rpc/keep_awake.cc base/rpc/proxy.cc base/rpc/status.cc base/rpc/steady_waits.cc)
+  base/rpc/proxy.cc base/rpc/status.cc)
 
 list(TRANSFORM client_sources PREPEND client/)
 list(APPEND sources ${client_sources})
