@@ -4,7 +4,7 @@ include(GNUInstallDirs)
 
 # Builds with stop points hold seeded bugs.
 if(ASSENT_FAILPOINTS)
-  install(CODE "message(FATAL_ERROR \"This build is for tests (ASSENT_FAILPOINTS): install that of --preset release\")"
+  install(CODE "message(FATAL_ERROR \"This build is for tests (ASSENT_FAILPOINTS): install a build made with --preset release\")"
           ALL_COMPONENTS)
   return()
 endif()
@@ -65,11 +65,11 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_COMPONENT_ASSENT-SERVER_DESCRIPTION "Distributed transaction coordinator
- One transaction across PostgreSQL, MariaDB and MySQL: this is the coordinator, which decides.")
+ The coordinator of Assent, which commits transactions atomically across PostgreSQL, MariaDB and MySQL.")
 set(CPACK_COMPONENT_ASSENT-AGENT_DESCRIPTION "Agent of the transaction coordinator Assent
- It runs beside databases, and prepares and ends their parts of distributed transactions.")
-set(CPACK_COMPONENT_ASSENTCTL_DESCRIPTION "Shows and settles the transactions of Assent
- What is under way, what is in doubt and why; members, backups, certificates.")
+ Runs next to a database and prepares, commits and rolls back its transaction branches.")
+set(CPACK_COMPONENT_ASSENTCTL_DESCRIPTION "Administration tool of the transaction coordinator Assent
+ Inspects and resolves transactions, and manages members, backups and certificates.")
 set(CPACK_COMPONENT_LIBASSENT-DEV_DESCRIPTION "C++ client library of the transaction coordinator Assent
  Headers, a static library, and files for CMake and pkg-config.")
 foreach(component IN LISTS CPACK_COMPONENTS_ALL)

@@ -6,7 +6,5 @@ add_subdirectory(simulation)
 add_compile_options(${ASSENT_TEST_FLAGS})
 foreach(room IN ITEMS
     support base http-api link quorum txlog coordinator adapters agent client clients/conformance clients/node ctl repo released system switchover chaos examples fuzz bench soak)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt)
-    add_subdirectory(${room})
-  endif()
+  add_subdirectory(${room})
 endforeach()
