@@ -1,4 +1,4 @@
-// How long to wait before the next attempt: doubling, bounded, and never the same for two nodes.
+// Capped exponential backoff with jitter.
 #pragma once
 
 #include <algorithm>
@@ -21,7 +21,7 @@ class Backoff {
     const auto step = std::exchange(next_, std::min(next_ * 2, max_)).count();
     return Duration(std::uniform_int_distribution<Duration::rep>(step / 2, step)(random_));
   }
-  // About the longest, at once: what a refusal calls for, since only people can end it.
+  // Skips to the longest delay, for errors that only an operator can fix.
   Duration Longest() {
     next_ = max_;
     return Next();

@@ -121,7 +121,8 @@ Result<Gtrid> ParseGtrid(std::string_view text) {
   auto e = Number(epoch, kEpochDigits);
   auto s = Number(seq, kSeqDigits);
   if (!i || !g || !e || !s) {
-    return Bad(kKind, text, "numbers are fixed-width base 32 (0-9a-v) of 13, 4, 8 and 8 digits");
+    return Bad(kKind, text,
+               "numbers must be fixed-width base 32 (0-9a-v) of 13, 4, 8 and 8 digits");
   }
   return Gtrid{.cluster = std::string(cluster),
                .incarnation = *i,
@@ -147,7 +148,7 @@ Result<Bqual> ParseBqual(std::string_view text) {
   auto b = Number(branch, kBranchDigits);
   auto a = Number(attempt, kAttemptDigits);
   if (!b || !a) {
-    return Bad(kKind, text, "numbers are fixed-width base 32 (0-9a-v) of 3 and 4 digits");
+    return Bad(kKind, text, "numbers must be fixed-width base 32 (0-9a-v) of 3 and 4 digits");
   }
   return Bqual{.mode = static_cast<Mode>(mode[0]),
                .resource = std::string(resource),

@@ -23,24 +23,24 @@ Result<std::string> Read(std::string_view what, const std::string& path, mode_t 
     int error = errno;
     std::string message = name + ": cannot be opened: " + strerror(error);
     if (error == ENOENT || error == ENOTDIR) {
-      return NotFound(message + "; create it or name another");
+      return NotFound(message + "; create it or specify another file");
     }
     if (error == EACCES) {
-      return PermissionDenied(message + "; let this user (uid " + std::to_string(geteuid()) +
-                              ") read it");
+      return PermissionDenied(message + "; grant this user (uid " + std::to_string(geteuid()) +
+                              ") read access");
     }
     return FailedPrecondition(message);
   }
   std::unique_ptr<FILE, int (*)(FILE*)> file(fdopen(fd, "r"), fclose);
   struct stat info = {};
   if (fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) {
-    return FailedPrecondition(name + ": is not a regular file; name one that is");
+    return FailedPrecondition(name + ": is not a regular file; specify another path");
   }
   if ((info.st_mode & forbidden) != 0) {
     char mode[8];
     snprintf(mode, sizeof(mode), "%04o", static_cast<unsigned>(info.st_mode & 07777));
-    return FailedPrecondition(name + ": its mode " + mode +
-                              " lets other users at a secret; run: chmod 0600 " + path);
+    return FailedPrecondition(name + ": mode " + mode +
+                              " makes it accessible to other users; run: chmod 0600 " + path);
   }
   std::string text(kBytesMax + 1, '\0');
   text.resize(fread(text.data(), 1, text.size(), file.get()));

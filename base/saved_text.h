@@ -18,7 +18,7 @@ size_t UnseenLength(std::string_view text);
 // Whether such a character begins or ends `text`; and what to say about it.
 bool HasUnseenEnd(std::string_view text);
 inline constexpr std::string_view kUnseenEnd =
-    "begins or ends with a character that nobody sees, such as a no-break space; type it anew";
+    "begins or ends with an invisible character, such as a no-break space; retype it";
 
 // Without spaces and tabs around it, nor such characters.
 std::string_view Trimmed(std::string_view text);

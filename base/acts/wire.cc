@@ -20,7 +20,7 @@ void Fill(const Act& from, v1::OperatorAct* to) {
 Result<Act> Read(const v1::OperatorAct& from) {
   if (!v1::OperatorAct::Kind_IsValid(from.kind()) ||
       from.kind() == v1::OperatorAct::KIND_UNSPECIFIED) {
-    return DataLoss("an operator's act of kind " + std::to_string(from.kind()));
+    return DataLoss("audit entry of unknown kind " + std::to_string(from.kind()));
   }
   return Act{.number = from.number(),
              .ends = from.ends(),

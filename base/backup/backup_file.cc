@@ -13,6 +13,7 @@
 
 #include "base/crc32c.h"
 #include "base/mutant.h"
+#include "base/socket/fd.h"
 
 namespace assent {
 namespace {
@@ -24,7 +25,7 @@ constexpr size_t kEndBytes = kCrcKey.size() + 9;
 constexpr size_t kPieceBytes = 256 << 10;
 
 Status Damaged(const std::string& what) {
-  return DataLoss("is damaged: " + what + ". Take another copy, or another backup");
+  return DataLoss("is damaged: " + what + ". Use another copy or another backup");
 }
 
 // Walks the lines of a header, in their order.
@@ -103,18 +104,18 @@ std::string EncodeBackupHeader(const BackupHeader& header) {
 Status BackupReader::ReadHeader() {
   const std::string_view text(lines_);
   if (!std::string_view(kMagic).starts_with(text.substr(0, kMagic.size()))) {
-    return DataLoss("is no backup of Assent: it does not begin with \"assent-backup\"");
+    return DataLoss("is not an Assent backup: it does not begin with \"assent-backup\"");
   }
   const size_t end = text.find("\n\n");
   if (end == std::string_view::npos) {
-    return text.size() < kBackupHeaderBytesMax ? Ok() : Damaged("its header has no end");
+    return text.size() < kBackupHeaderBytesMax ? Ok() : Damaged("the header is not terminated");
   }
   Lines lines(text.substr(kMagic.size(), end + 1 - kMagic.size()));
   uint64_t format = 0;
   lines.Take("format_version", &format);
   if (lines.good() && format > kBackupFormat) {
-    return FailedPrecondition("is of format " + std::to_string(format) +
-                              ", this program reads format " + std::to_string(kBackupFormat) +
+    return FailedPrecondition("has format " + std::to_string(format) +
+                              ", but this program reads format " + std::to_string(kBackupFormat) +
                               ": use the newer program that wrote it");
   }
   lines.Take("program", &header_.program);
@@ -129,8 +130,9 @@ Status BackupReader::ReadHeader() {
   lines.Take("unfinished", &header_.unfinished);
   lines.Take("state_bytes", &header_.state_bytes);
   if (!lines.good() || !lines.rest().empty() || format == 0) {
-    return Damaged("its header should have a line " +
-                   (lines.good() ? "less" : lines.missing() + "= with a value"));
+    return Damaged("invalid header: " + (lines.good()
+                                             ? "unexpected line"
+                                             : lines.missing() + "= is missing or invalid"));
   }
   crc_ = Crc32c(text.substr(0, end + 2));
   has_header_ = true;
@@ -153,8 +155,8 @@ Status BackupReader::Feed(std::string_view bytes) {
   if (keep_state_) state_ += state;
   end_ += bytes.substr(of_state, kEndBytes + 1);
   if (end_.size() > kEndBytes) {
-    return Damaged("it goes on behind its end, at byte " +
-                   std::to_string(header_.state_bytes + kEndBytes) + " behind its header");
+    return Damaged("unexpected trailing data at byte " +
+                   std::to_string(header_.state_bytes + kEndBytes) + " after the header");
   }
   return Ok();
 }
@@ -162,11 +164,11 @@ Status BackupReader::Feed(std::string_view bytes) {
 Status BackupReader::Finish() const {
   if (!has_header_ || end_.size() < kEndBytes) {
     return DataLoss(
-        "is cut short: it was not written or copied to its end. Take another copy, or another "
+        "is truncated: it was not completely written or copied. Use another copy or another "
         "backup");
   }
   if (end_ != EncodeBackupEnd(crc_) && !MutantOn(Mutant::kBackupUnchecked)) {
-    return Damaged("its bytes make the checksum " + Hex(crc_) + ", it ends with '" +
+    return Damaged("the computed checksum is " + Hex(crc_) + ", but the file ends with '" +
                    end_.substr(0, kEndBytes - 1) + "'");
   }
   return Ok();
@@ -175,30 +177,25 @@ Status BackupReader::Finish() const {
 Result<BackupHeader> ReadBackup(const std::string& path, std::string* state) {
   const std::string name = "backup " + path;
   auto failed = [&name](int error) {
-    const std::string why = name + " can't be read: " + std::strerror(error);
+    const std::string why = name + " cannot be read: " + std::strerror(error);
     if (error == ENOENT) return NotFound(why);
     return error == EACCES ? PermissionDenied(why) : Unavailable(why);
   };
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return failed(errno);
+  const net::Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!fd.valid()) return failed(errno);
   BackupReader reader(state != nullptr);
   const auto buffer = std::make_unique<char[]>(kPieceBytes);
   Status status;
   while (status.ok()) {
-    const ssize_t got = ::read(fd, buffer.get(), kPieceBytes);
+    const ssize_t got = ::read(fd.get(), buffer.get(), kPieceBytes);
     if (got < 0 && errno == EINTR) continue;
-    if (got < 0) {
-      status = failed(errno);
-      ::close(fd);
-      return status;
-    }
+    if (got < 0) return failed(errno);
     if (got == 0) {
       status = reader.Finish();
       break;
     }
     status = reader.Feed({buffer.get(), static_cast<size_t>(got)});
   }
-  ::close(fd);
   if (!status.ok()) return Status(status.code(), name + " " + status.message());
   if (state != nullptr) *state = reader.TakeState();
   return reader.header();

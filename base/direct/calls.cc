@@ -50,7 +50,7 @@ Calls::Call::~Call() {
 grpc::Status Calls::Call::Await(Message* reply, MonotonicTime deadline) {
   calls_->Await(*this, deadline);
   if (!status_.ok() || reply->ParseFromString(answer_)) return status_;
-  return {grpc::INTERNAL, "the server's answer is unreadable"};
+  return {grpc::INTERNAL, "cannot parse the server's response"};
 }
 
 bool Calls::Stands() {
@@ -115,14 +115,14 @@ void Calls::Read(MonotonicTime until, Sleepers* to_wake) {
   const MonotonicTime now = std::chrono::steady_clock::now();
   if (!ready && !waiting_.empty() && wake >= SilentUntil() && now >= wake) {
     if (pinged_ > std::max(expected_since_, connection_->heard())) {
-      connection_->Close({grpc::UNAVAILABLE, "the server answers nothing any more"});
+      connection_->Close({grpc::UNAVAILABLE, "the server stopped responding"});
     } else {
       pinged_ = now;
       connection_->Add(Kind::kPing, 0, nullptr);
       connection_->Flush();
     }
   }
-  if (retired_ && waiting_.empty()) connection_->Close({grpc::UNAVAILABLE, "connection given up"});
+  if (retired_ && waiting_.empty()) connection_->Close({grpc::UNAVAILABLE, "connection retired"});
   while (connection_->closed() && !waiting_.empty()) {
     Call& call = *waiting_.begin()->second;
     call.status_ = connection_->why_closed();
@@ -138,10 +138,10 @@ void Calls::Answer(Call& call, Sleepers* to_wake) {
 
 // Nobody may read its answer, for which the server would hold memory: the connection has to go.
 void Calls::GiveUp(Call& call, Sleepers* to_wake) {
-  call.status_ = {grpc::DEADLINE_EXCEEDED, "no answer in time"};
+  call.status_ = {grpc::DEADLINE_EXCEEDED, "timed out waiting for the response"};
   Answer(call, to_wake);
   retired_ = true;
-  if (waiting_.empty()) connection_->Close({grpc::UNAVAILABLE, "connection given up"});
+  if (waiting_.empty()) connection_->Close({grpc::UNAVAILABLE, "connection retired"});
 }
 
 // The youngest will most likely read for the longest.

@@ -20,7 +20,7 @@ constexpr size_t kKeptBytes = 64 << 10;
 grpc::Status ErrorIn(const Frame& frame) {
   v1::DirectError error;
   if (!Parse(frame, &error) || error.code() == 0 || error.code() > grpc::UNAUTHENTICATED) {
-    return {grpc::INTERNAL, "the server's error is unreadable"};
+    return {grpc::INTERNAL, "cannot parse the server's error"};
   }
   return {static_cast<grpc::StatusCode>(error.code()), error.message(), error.details()};
 }
@@ -159,9 +159,7 @@ const std::vector<Frame>& Connection::Receive() {
 
 // ---- The end ------------------------------------------------------------------------------------
 
-void Connection::Broke() {
-  Close({grpc::UNAVAILABLE, "the connection has ended: " + stream_->why()});
-}
+void Connection::Broke() { Close({grpc::UNAVAILABLE, "connection lost: " + stream_->why()}); }
 
 void Connection::Close(grpc::Status why) {
   MutexLock lock(mutex_);

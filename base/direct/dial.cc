@@ -23,7 +23,7 @@ constexpr std::chrono::milliseconds kSlice{20};
 Result<net::SocketAddress> AddressOf(const std::string& endpoint, const std::string& peer) {
   if (endpoint.starts_with(net::kUnixScheme)) return net::UnixAddress(endpoint);
   const auto at = net::SplitHostPort(rpc::AddressIn(peer));
-  if (!at) return Unavailable("gRPC names its peer " + peer);
+  if (!at) return Unavailable("unsupported gRPC peer address " + peer);
   auto addresses = net::Resolve(at->host, at->port, /*numeric_only=*/true);
   if (!addresses.ok()) return addresses.status();
   return addresses->front();
@@ -39,7 +39,7 @@ std::string NameOf(const Target& target) {
 
 Result<std::shared_ptr<Connection>> Dial::Run(const std::shared_ptr<grpc::Channel>& channel,
                                               const Target& target) {
-  if (rpc::GoesThroughProxy(target.endpoint)) return Unavailable("an HTTP proxy lies between");
+  if (rpc::GoesThroughProxy(target.endpoint)) return Unavailable("an HTTP proxy is in use");
   v1::DirectOffer offer;
   context_.set_deadline(std::chrono::system_clock::now() + kPatience);
   offer_status_ = v1::DirectService::Stub(channel).Offer(&context_, target.request, &offer);
@@ -48,13 +48,13 @@ Result<std::shared_ptr<Connection>> Dial::Run(const std::shared_ptr<grpc::Channe
   const bool tls = target.tls != nullptr && !target.endpoint.starts_with(net::kUnixScheme);
   const auto authenticated = context_.auth_context();
   if (!tls && authenticated != nullptr && authenticated->IsPeerAuthenticated()) {
-    return FailedPrecondition("the channel has TLS, and the direct connection would have none");
+    return FailedPrecondition("the channel uses TLS, but the direct connection would not");
   }
   const MonotonicTime until = steady_clock::now() + kPatience;
   Result<net::Fd> fd = Connect(target.endpoint, until);
   if (!fd.ok()) return fd.status();
   auto epoll = std::make_shared<const net::Epoll>();
-  if (!epoll->valid() || !epoll->Add(fd->get(), EPOLLIN, 0)) return Unavailable("no epoll");
+  if (!epoll->valid() || !epoll->Add(fd->get(), EPOLLIN, 0)) return Unavailable("epoll failed");
   auto connection = std::make_shared<Connection>(Connection::Setup{
       .stream = tls ? net::TlsClientStream(*std::move(fd), *target.tls, NameOf(target))
                     : net::PlainStream(*std::move(fd)),
@@ -68,10 +68,10 @@ Result<std::shared_ptr<Connection>> Dial::Run(const std::shared_ptr<grpc::Channe
     const std::vector<Frame>& frames = connection->Receive();
     if (connection->closed()) return Unavailable(connection->why_closed().error_message());
     if (frames.size() == 1 && frames.front().kind == Kind::kHello) return connection;
-    if (!frames.empty()) return Unavailable("something else answers at that address");
+    if (!frames.empty()) return Unavailable("unexpected handshake response");
     connection->Wait(steady_clock::now() + kSlice);
   }
-  return DeadlineExceeded("no answer to the hello");
+  return DeadlineExceeded("the handshake timed out");
 }
 
 Result<net::Fd> Dial::Connect(const std::string& endpoint, MonotonicTime until) {
@@ -81,10 +81,10 @@ Result<net::Fd> Dial::Connect(const std::string& endpoint, MonotonicTime until) 
   if (!fd.ok()) return fd;
   pollfd made{.fd = fd->get(), .events = POLLOUT, .revents = 0};
   while (::poll(&made, 1, kSlice.count()) <= 0) {
-    if (GivesUp(until)) return DeadlineExceeded("no connection");
+    if (GivesUp(until)) return DeadlineExceeded("the connection attempt timed out");
   }
   if (Status status = net::ConnectResult(fd->get()); !status.ok()) return status;
-  if (::send(fd->get(), &kFirstByte, 1, MSG_NOSIGNAL) != 1) return Unavailable("closed at once");
+  if (::send(fd->get(), &kFirstByte, 1, MSG_NOSIGNAL) != 1) return Unavailable("connection closed");
   return fd;
 }
 

@@ -50,8 +50,9 @@ Status FrameReader::Cut(size_t bytes, std::vector<Frame>* frames) {
     const char* header = buffer_.data() + begin_;
     const size_t size = NumberAt(header, kKindAt);
     if (size > payload_bytes_max_) {
-      return ResourceExhausted("a message has " + std::to_string(size) + " bytes: at most " +
-                               std::to_string(payload_bytes_max_) + " are allowed");
+      return ResourceExhausted("a message of " + std::to_string(size) +
+                               " bytes exceeds the limit of " + std::to_string(payload_bytes_max_) +
+                               " bytes");
     }
     if (end_ - begin_ < kHeaderBytes + size) break;
     frames->push_back({.kind = static_cast<Kind>(header[kKindAt]),

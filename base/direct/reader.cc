@@ -100,7 +100,7 @@ void Reader::Hear(Peer& peer, const std::vector<Frame>& frames) {
     if (peer.handler == nullptr) {
       peer.handler = greet_(peer.connection, frame);
       if (peer.handler == nullptr) {
-        return peer.connection->End({grpc::NOT_FOUND, "this server has made no such offer"});
+        return peer.connection->End({grpc::NOT_FOUND, "unknown direct connection offer"});
       }
       ++greeted_;
     } else if (frame.kind == Kind::kPing) {
@@ -118,7 +118,7 @@ void Reader::EndOverdue(MonotonicTime now) {
     const std::optional<MonotonicTime> stalled = peer.connection->StalledSince();
     if ((peer.handler == nullptr && now - peer.came > kHelloPatience) ||
         (stalled && now - *stalled > kStallPatience)) {
-      peer.connection->Close({grpc::DEADLINE_EXCEEDED, "the client does nothing"});
+      peer.connection->Close({grpc::DEADLINE_EXCEEDED, "timed out waiting for the client"});
     }
   }
 }

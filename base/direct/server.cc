@@ -50,10 +50,11 @@ grpc::ServerUnaryReactor* Server::Offer(grpc::CallbackServerContext* context,
       offer->set_ticket(RandomUuid());
       offered_.emplace(offer->ticket(), std::move(offered));
     } else {
-      status = {grpc::RESOURCE_EXHAUSTED, "too many offers are open: go on by gRPC"};
+      status = {grpc::RESOURCE_EXHAUSTED, "too many pending direct connection offers: use gRPC"};
     }
   } else {
-    status = {grpc::UNIMPLEMENTED, "no direct connections for this purpose: go on by gRPC"};
+    status = {grpc::UNIMPLEMENTED,
+              "direct connections are not supported for this purpose: use gRPC"};
   }
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   reactor->Finish(status);

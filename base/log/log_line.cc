@@ -20,7 +20,7 @@ std::optional<std::string> Shortened(std::string_view value) {
   size_t kept = 0;
   while (kept < kValueBytesMax) kept += std::max<size_t>(1, CharacterBytes(value.substr(kept)));
   return std::string(value.substr(0, kept)) + "... (" + std::to_string(value.size()) +
-         " bytes in all)";
+         " bytes total)";
 }
 
 // One event is one line, whatever a database's error message holds.

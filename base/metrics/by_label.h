@@ -12,12 +12,12 @@
 namespace assent::metrics {
 
 // `Metric` is one that can be read at any moment: Counter, Gauge, Histogram.
-template <typename Metric>
+template <typename Metric, size_t kLimit = 1'000>
 class ByLabel {
  public:
   // Series are never removed, since whoever watches one would miss it. More values than this share
   // the series kOthers: what a program exposes must not grow with what it is told.
-  static constexpr size_t kSeriesMax = 1'000;
+  static constexpr size_t kSeriesMax = kLimit;
   static constexpr const char* kOthers = "(others)";
 
   ByLabel() = default;

@@ -1,6 +1,6 @@
-// One answer to a scrape: metrics as text for Prometheus (exposition format 0.0.4). Made anew for
-// each scrape from counters that live elsewhere, so there is nothing to register and nothing that
-// outlives its owner.
+// The response to one scrape, built as prometheus-cpp metric families from counters that live
+// elsewhere. prometheus::Registry is not used: it owns its metrics, so it would need a copy of each
+// lock-free counter, and it keeps neither the order of labels nor that of series.
 //
 //   Page page;
 //   page.Counters("assent_transactions_total", "Transactions that ended, by outcome.")
@@ -10,8 +10,9 @@
 //   return page.Text();
 #pragma once
 
+#include <prometheus/metric_family.h>
+
 #include <cstddef>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -44,17 +45,18 @@ class Page {
    private:
     friend class Page;
     Family(Page& page, size_t index) : page_(page), index_(index) {}
+    prometheus::ClientMetric& Add(const Labels& labels, bool is_histogram);
+
     Page& page_;
     const size_t index_;
   };
 
-  Page();
-  ~Page();
+  Page() = default;
   Page(const Page&) = delete;
   Page& operator=(const Page&) = delete;
 
   // Every series from here on has these labels, too.
-  void LabelAll(Labels labels);
+  void LabelAll(Labels labels) { common_ = std::move(labels); }
 
   // The family of this name, begun if it is not there yet; a name has one type and one help text.
   // Counters are named ..._total and nothing else is; units are base units (seconds, bytes), named
@@ -66,12 +68,10 @@ class Page {
   std::string Text() const;
 
  private:
-  enum class Type { kCounter, kGauge, kHistogram };
-  struct Families;
+  Family Begin(std::string_view name, std::string_view help, prometheus::MetricType type);
 
-  Family Begin(std::string_view name, std::string_view help, Type type);
-
-  std::unique_ptr<Families> families_;
+  std::vector<prometheus::MetricFamily> families_;
+  Labels common_;
 };
 
 }  // namespace assent::metrics

@@ -89,22 +89,20 @@ void Process::Look() {
 
 void Process::Expose(Page& page) const {
   // The names that Prometheus' own libraries give to these.
-  page.Gauges("process_start_time_seconds", "When this process started, since 1970.")
+  page.Gauges("process_start_time_seconds", "Start time of this process, in Unix time.")
       .Series({}, static_cast<double>(started_ms_.value()) / kMillisecondsPerSecond);
-  page.Counters("process_cpu_seconds_total", "Processor time of this process.")
+  page.Counters("process_cpu_seconds_total", "CPU time used by this process.")
       .Series({}, static_cast<double>(cpu_ns_.value()) / kNanosecondsPerSecond);
-  page.Gauges("process_resident_memory_bytes", "Memory that this process holds.")
-      .Series({}, resident_bytes_);
-  page.Gauges("process_open_fds", "Files and connections that this process has open.")
-      .Series({}, open_files_);
-  page.Gauges("process_max_fds", "The most that it may have open.").Series({}, open_files_max_);
+  page.Gauges("process_resident_memory_bytes", "Resident memory size.").Series({}, resident_bytes_);
+  page.Gauges("process_open_fds", "Open file descriptors.").Series({}, open_files_);
+  page.Gauges("process_max_fds", "Limit on open file descriptors.").Series({}, open_files_max_);
   if (certificate_ends_) {
     page.Gauges("assent_certificate_end_timestamp_seconds",
-                "When the certificate in this file expires, since 1970.")
+                "Expiry of the certificate in this file, in Unix time.")
         .Series("file", ends_);
   }
   if (data_dir_.empty()) return;
-  page.Gauges("assent_data_dir_free_bytes", "Free room on the disk that holds data_dir.")
+  page.Gauges("assent_data_dir_free_bytes", "Free space on the disk that holds data_dir.")
       .Series({}, disk_free_bytes_);
   page.Gauges("assent_data_dir_size_bytes", "Size of the disk that holds data_dir.")
       .Series({}, disk_bytes_);

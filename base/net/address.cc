@@ -39,7 +39,7 @@ class Socket {
 
 Status InUse(const Place& place) {
   return AlreadyExists(place.option + " " + place.address +
-                       ": in use by another process; stop that one or choose another address");
+                       ": in use by another process; stop that process or choose another address");
 }
 
 Status CannotListen(const Place& place, const std::string& why) {
@@ -53,12 +53,12 @@ Status TryUnix(const Place& place, const std::string& path) {
   if (directory.empty()) directory = ".";
   if (access(directory.c_str(), W_OK | X_OK) != 0) {
     return CannotListen(place, "directory " + directory.string() + ": " + strerror(errno) +
-                                   "; create it, writable for this user");
+                                   "; the directory must exist and be writable by this user");
   }
   struct stat info = {};
   if (lstat(path.c_str(), &info) != 0) return Ok();
   if (!S_ISSOCK(info.st_mode)) {
-    return CannotListen(place, "a file that is no socket stands there; remove it");
+    return CannotListen(place, "the path exists and is not a socket; remove it");
   }
   Socket probe(AF_UNIX);
   sockaddr_un to = {};
@@ -134,23 +134,24 @@ Status CheckListenAddress(const std::string& option, const std::string& address,
   std::string name = option + " \"" + address + "\"";
   if (address.starts_with(kUnixScheme)) {
     size_t length = address.size() - kUnixScheme.size();
-    if (length == 0) return InvalidArgument(name + ": no path; write unix:/path/to/socket");
+    if (length == 0) return InvalidArgument(name + ": empty path; use unix:/path/to/socket");
     if (length <= kUnixPathBytesMax) return Ok();
     return InvalidArgument(name + ": the path has " + std::to_string(length) +
-                           " bytes, but a unix socket's has at most " +
+                           " bytes, but the limit for a Unix socket is " +
                            std::to_string(kUnixPathBytesMax) + "; choose a shorter one");
   }
   std::optional<HostPort> at = SplitHostPort(address);
   if (!at) {
     return InvalidArgument(name +
-                           ": not an address; write HOST:PORT with a port up to 65535, "
-                           "[IPv6]:PORT or unix:/path/to/socket");
+                           ": invalid address; use HOST:PORT with a port up to 65535, [IPv6]:PORT "
+                           "or unix:/path/to/socket");
   }
   if (has_tls || IsLoopback(at->host)) return Ok();
-  return FailedPrecondition(name +
-                            ": reachable from other machines, but no certificate protects it; set "
-                            "tls_cert_file, tls_key_file and tls_ca_file, or listen on 127.0.0.1:" +
-                            at->port);
+  return FailedPrecondition(
+      name +
+      ": an address reachable from other machines requires a TLS certificate; set tls_cert_file, "
+      "tls_key_file and tls_ca_file, or listen on 127.0.0.1:" +
+      at->port);
 }
 
 Status CheckCanListen(const std::string& option, const std::string& address, bool has_tls) {

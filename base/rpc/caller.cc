@@ -17,7 +17,7 @@ constexpr char kCommonName[] = "x509_common_name";
 constexpr char kOtherName[] = "x509_subject_alternative_name";
 // Of a connection that Port has handed to gRPC at a unix socket.
 constexpr std::string_view kDescriptor = "fd:";
-constexpr char kAtUnixSocket[] = "somebody at the unix socket";
+constexpr char kAtUnixSocket[] = "unknown user on the Unix socket";
 constexpr std::string_view kCertificate = "certificate ";
 
 // gRPC writes "ipv4:127.0.0.1:40000" or "ipv6:%5B::1%5D:40000", and something else for a channel

@@ -37,23 +37,23 @@ std::string ConnectHint(std::string_view grpc_message) {
   // Connections that broke later have other causes.
   if (!NeverConnected(grpc_message)) return "";
   if (says("DNS resolution failed")) {
-    return ": no such name, or the name server does not answer";
+    return ": unknown host name, or the DNS server is not responding";
   }
   if (says("wrong version number") || says("WRONG_VERSION_NUMBER")) {
-    return ": the server there speaks no TLS, but we do; give TLS files to both or to none";
+    return ": the client uses TLS, but the server does not; configure TLS on both or on neither";
   }
   if (says("certificate verify failed") || says("CERTIFICATE_VERIFY_FAILED")) {
-    return ": the server's certificate is not of the authority in our tls_ca_file, or has expired; "
-           "`assentctl certs show` tells";
+    return ": the server's certificate is not signed by the CA in tls_ca_file, or has expired; "
+           "check it with `assentctl certs show`";
   }
   if (says("is not in peer certificate") || says("Hostname Verification Check failed")) {
-    return ": the server's certificate does not name the host that was dialled; dial one of those "
-           "that `assentctl certs show` tells, or make it a certificate with that --host";
+    return ": the server's certificate does not match the host name; connect to a host that "
+           "`assentctl certs show` lists, or issue a certificate with that --host";
   }
   if (says("Socket closed") || says("Connection reset by peer") || says("Broken pipe")) {
-    return ": the server closed the connection at once, as it does when it wants TLS and a "
-           "certificate of its authority; are our tls_ca_file, tls_cert_file and tls_key_file "
-           "given, and from there? The server's log says what it missed";
+    return ": the server closed the connection immediately; it may require TLS and a client "
+           "certificate signed by its CA. Check tls_ca_file, tls_cert_file, tls_key_file and the "
+           "server's log";
   }
   return "";
 }

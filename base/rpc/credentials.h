@@ -10,7 +10,6 @@
 
 namespace assent::rpc {
 
-using tls::AddTlsOptions;
 using tls::CheckTlsFiles;
 using tls::Side;
 using tls::TlsFiles;

@@ -8,6 +8,12 @@ namespace {
 
 using Kind = LinkMetrics::Kind;
 
+// Label values, in the order of Kind.
+constexpr std::array kKindNames = {
+    "register", "vote",   "done",  "waiting", "lost",   "inquiry",    "voter_answer", "registered",
+    "prepare",  "commit", "abort", "answer",  "forget", "leadership", "voter_request"};
+static_assert(kKindNames.size() == LinkMetrics::kKinds);
+
 // Adds items to their kinds; a batch counts if it held any.
 class Tally {
  public:
@@ -30,64 +36,7 @@ class Tally {
 
 }  // namespace
 
-const char* LinkMetrics::KindName(Kind kind) {
-  switch (kind) {
-    case Kind::kRegister:
-      return "register";
-    case Kind::kVote:
-      return "vote";
-    case Kind::kDone:
-      return "done";
-    case Kind::kWaiting:
-      return "waiting";
-    case Kind::kLost:
-      return "lost";
-    case Kind::kInquiry:
-      return "inquiry";
-    case Kind::kRegistered:
-      return "registered";
-    case Kind::kPrepare:
-      return "prepare";
-    case Kind::kCommit:
-      return "commit";
-    case Kind::kAbort:
-      return "abort";
-    case Kind::kAnswer:
-      return "answer";
-    case Kind::kForget:
-      return "forget";
-    case Kind::kLeadership:
-      return "leadership";
-    case Kind::kVoterAnswer:
-      return "voter_answer";
-    case Kind::kVoterRequest:
-      return "voter_request";
-  }
-  return "";
-}
-
-bool LinkMetrics::SaidByAgent(Kind kind) {
-  switch (kind) {
-    case Kind::kRegister:
-    case Kind::kVote:
-    case Kind::kDone:
-    case Kind::kWaiting:
-    case Kind::kLost:
-    case Kind::kInquiry:
-    case Kind::kVoterAnswer:
-      return true;
-    case Kind::kRegistered:
-    case Kind::kPrepare:
-    case Kind::kCommit:
-    case Kind::kAbort:
-    case Kind::kAnswer:
-    case Kind::kForget:
-    case Kind::kLeadership:
-    case Kind::kVoterRequest:
-      break;
-  }
-  return false;
-}
+const char* LinkMetrics::KindName(Kind kind) { return kKindNames[static_cast<size_t>(kind)]; }
 
 void LinkMetrics::Count(const v1::AgentMessage& batch, OneWay& way) {
   Tally tally(way.messages, way.batches);
@@ -119,7 +68,7 @@ void LinkMetrics::Expose(End end, const std::vector<const LinkMetrics*>& links,
   auto messages = page.Counters("assent_link_messages_total",
                                 "Protocol messages between coordinator and agents, by kind.");
   auto batches = page.Counters("assent_link_batches_total",
-                               "Batches that carried them: each takes what had gathered.");
+                               "Batches of protocol messages between coordinator and agents.");
   for (const bool out : {false, true}) {
     const char* direction = out ? "out" : "in";
     const auto sum = [&](auto counter_of) {

@@ -27,7 +27,7 @@ class LinkMetrics {
   static void Expose(End end, const std::vector<const LinkMetrics*>& links, metrics::Page& page);
 
   enum class Kind {
-    // What an agent says.
+    // Sent by an agent.
     kRegister,
     kVote,
     kDone,     // How a branch ended, heuristically or not.
@@ -35,7 +35,7 @@ class LinkMetrics {
     kLost,
     kInquiry,
     kVoterAnswer,  // Of a three-phase commit, as kVoterRequest.
-    // What a coordinator says.
+    // Sent by a coordinator; kRegistered must be the first.
     kRegistered,
     kPrepare,
     kCommit,
@@ -47,7 +47,7 @@ class LinkMetrics {
   };
   static constexpr size_t kKinds = static_cast<size_t>(Kind::kVoterRequest) + 1;
   static const char* KindName(Kind kind);
-  static bool SaidByAgent(Kind kind);
+  static bool SaidByAgent(Kind kind) { return kind < Kind::kRegistered; }
 
  private:
   struct OneWay {

@@ -24,8 +24,8 @@ class Epoll {
   bool Add(int fd, uint32_t events, uint64_t token) const {
     return Control(EPOLL_CTL_ADD, fd, events, token);
   }
-  void Change(int fd, uint32_t events, uint64_t token) const {
-    Control(EPOLL_CTL_MOD, fd, events, token);
+  bool Change(int fd, uint32_t events, uint64_t token) const {
+    return Control(EPOLL_CTL_MOD, fd, events, token);
   }
   void Remove(int fd) const { Control(EPOLL_CTL_DEL, fd, 0, 0); }
 

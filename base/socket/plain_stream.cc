@@ -23,7 +23,7 @@ class Plain final : public Stream {
         const auto bytes = static_cast<size_t>(n);
         return {Io::kDone, bytes, bytes < into.size()};
       }
-      if (n == 0) return {Close("the other side closed the connection")};
+      if (n == 0) return {Close("the peer closed the connection")};
       if (errno == EINTR) continue;
       if (errno == EAGAIN || errno == EWOULDBLOCK) return {Io::kBlocked};
       return {Close(strerror(errno))};

@@ -84,7 +84,7 @@ Result<ListeningSocket> Listen(const std::string& option, const std::string& add
     return FailedPrecondition(option + " " + address + ": cannot listen: " + why);
   };
   const auto at = SplitHostPort(address);
-  if (!at) return fail("not HOST:PORT");
+  if (!at) return fail("expected HOST:PORT");
   Result<std::vector<SocketAddress>> addresses = Resolve(at->host, at->port, false);
   if (!addresses.ok()) return fail(addresses.status().message());
   const SocketAddress& first = addresses->front();

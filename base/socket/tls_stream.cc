@@ -145,10 +145,9 @@ class Tls final : public Stream {
         blocked_ = true;
         return Io::kBlocked;
       case SSL_ERROR_ZERO_RETURN:
-        return Close("the other side closed the connection");
+        return Close("the peer closed the connection");
       case SSL_ERROR_SYSCALL:
-        return Close(system_error == 0 ? "the other side closed the connection"
-                                       : strerror(system_error));
+        return Close(system_error == 0 ? "the peer closed the connection" : strerror(system_error));
       default:
         break;
     }
@@ -156,14 +155,14 @@ class Tls final : public Stream {
     const std::string errors = tls::TakeErrors();
     if (verified == X509_V_OK) {
       if (errors.find("alert") == std::string::npos) return Close("TLS: " + errors);
-      return Close("TLS: the other side refuses this node's certificate: " + errors +
-                   "; make both certificates from the same authority and renew expired ones");
+      return Close("TLS: the peer rejected this node's certificate: " + errors +
+                   "; issue both certificates from the same CA and renew expired ones");
     }
-    return Close(std::string("TLS: the other side's certificate is refused: ") +
+    return Close(std::string("TLS: the peer's certificate was rejected: ") +
                  X509_verify_cert_error_string(verified) +
                  (expected_.empty() ? "" : ", expected one for " + expected_) +
-                 "; make both certificates from the same authority, each for its own host, and "
-                 "renew expired ones");
+                 "; issue both certificates from the same CA, each for its own host, and renew "
+                 "expired ones");
   }
 
   const Fd fd_;

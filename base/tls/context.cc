@@ -13,7 +13,7 @@ int NoPassphrase(char*, int, int, void*) { return -1; }
 
 Status CannotUse(const char* option, const std::string& path) {
   return FailedPrecondition(std::string(option) + " " + path +
-                            ": OpenSSL refuses it: " + TakeErrors());
+                            ": rejected by OpenSSL: " + TakeErrors());
 }
 
 }  // namespace

@@ -50,7 +50,7 @@ class Reader {
         PEM_read_bio_X509(BioOf(text).get(), nullptr, RefusePassphrase, nullptr));
     if (!certificate) {
       problems.push_back(what + " " + path +
-                         ": holds no certificate in PEM form (-----BEGIN CERTIFICATE-----)");
+                         ": contains no certificate in PEM format (-----BEGIN CERTIFICATE-----)");
     } else if (X509_cmp_current_time(X509_get0_notAfter(certificate.get())) < 0) {
       problems.push_back(what + " " + path + ": the certificate has expired; renew it");
     }
@@ -61,9 +61,9 @@ class Reader {
     if (text.empty()) return nullptr;
     Key key(PEM_read_bio_PrivateKey(BioOf(text).get(), nullptr, RefusePassphrase, nullptr));
     if (!key) {
-      problems.push_back("tls_key_file " + path +
-                         ": holds no unencrypted private key in PEM form (-----BEGIN PRIVATE "
-                         "KEY-----)");
+      problems.push_back(
+          "tls_key_file " + path +
+          ": contains no unencrypted private key in PEM format (-----BEGIN PRIVATE KEY-----)");
     }
     return key;
   }
@@ -78,14 +78,14 @@ Pem Load(const TlsFiles& files, Side side, std::vector<std::string>* problems) {
   Reader reader;
   if (files.cert_file.empty() != files.key_file.empty()) {
     reader.problems.push_back(files.key_file.empty()
-                                  ? "tls_cert_file is given without tls_key_file; give both"
-                                  : "tls_key_file is given without tls_cert_file; give both");
+                                  ? "tls_cert_file is set without tls_key_file; set both"
+                                  : "tls_key_file is set without tls_cert_file; set both");
   } else if (side == Side::kServer && files.cert_file.empty()) {
     reader.problems.push_back(
-        "tls_ca_file is given, but a server also needs tls_cert_file and tls_key_file");
+        "tls_ca_file is set, but a server also needs tls_cert_file and tls_key_file");
   }
   if (side == Side::kClient && files.ca_file.empty()) {
-    reader.problems.push_back("tls_ca_file is needed, to know the server by");
+    reader.problems.push_back("tls_ca_file is required to verify the server");
   }
   Pem pem;
   pem.ca = reader.Read("tls_ca_file", files.ca_file, false);
@@ -96,7 +96,7 @@ Pem Load(const TlsFiles& files, Side side, std::vector<std::string>* problems) {
   Key key = reader.ReadKey(files.key_file, pem.key);
   if (cert && key && X509_check_private_key(cert.get(), key.get()) != 1) {
     reader.problems.push_back("tls_key_file " + files.key_file +
-                              ": is not the key of the certificate in " + files.cert_file);
+                              ": does not match the certificate in " + files.cert_file);
   }
   ERR_clear_error();  // Others in this thread would take ours for their own.
   *problems = std::move(reader.problems);

@@ -6,10 +6,6 @@
 
 #include "base/status.h"
 
-namespace assent {
-class OptionSet;
-}
-
 namespace assent::tls {
 
 // Paths; all empty means no TLS. A server needs cert_file and key_file, and with ca_file demands
@@ -23,9 +19,6 @@ struct TlsFiles {
 };
 
 enum class Side { kServer, kClient };
-
-// Adds tls_ca_file, tls_cert_file and tls_key_file.
-void AddTlsOptions(OptionSet& set, TlsFiles* files);
 
 // Every problem: a file is missing, unreadable or no PEM, the key is readable by others or does not
 // fit the certificate, the certificate has expired, a file of the set is not given. Reads the

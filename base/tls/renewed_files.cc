@@ -39,8 +39,8 @@ std::optional<Pem> RenewedFiles::News() {
   marks_ = std::move(marks);
   Result<Pem> pem = LoadTlsFiles(files_, side_);
   if (!pem.ok()) {
-    LogWarning("certificate_not_renewed",
-               {{"error", pem.status().message()}, {"effect", "the last good one is shown on"}});
+    LogWarning("certificate_not_renewed", {{"error", pem.status().message()},
+                                           {"effect", "the previous certificate remains in use"}});
     return std::nullopt;
   }
   if (!first) LogInfo("certificate_renewed", {{"file", files_.cert_file}});

@@ -10,7 +10,7 @@ Check OfDisk(const SelfFacts& facts) {
   const int64_t percent = facts.disk_free_bytes * 100 / facts.disk_bytes;
   Check check{.name = "disk",
               .found = std::to_string(facts.disk_free_bytes / kMegabyte) + " MB (" +
-                       std::to_string(percent) + " %) are free under " + facts.data_dir};
+                       std::to_string(percent) + "%) free in " + facts.data_dir};
   if (facts.disk_free_bytes < facts.disk_needed_bytes) {
     check.level = Level::kProblem;
   } else if (percent < 10) {
@@ -18,20 +18,20 @@ Check OfDisk(const SelfFacts& facts) {
   } else {
     return check;
   }
-  check.remedy = "make room: " + facts.without_room;
+  check.remedy = "free disk space: " + facts.without_room;
   return check;
 }
 
 Check OfCertificate(const std::string& name, int64_t end, int64_t now) {
   constexpr int64_t kSoon = 30 * kDay;  // As `assentctl certs show` counts.
   const int64_t left = end - now;
-  Check check{.name = "certificate: " + name, .found = "ended"};
-  if (left > 0) check.found = "ends in " + std::to_string(left / kDay) + " days";
+  Check check{.name = "certificate: " + name, .found = "expired"};
+  if (left > 0) check.found = "expires in " + std::to_string(left / kDay) + " days";
   if (left >= kSoon) return check;
   check.level = Level::kProblem;
   check.remedy =
-      "renew it (`assentctl certs`, with --force) in its place; running programs take it up by "
-      "themselves";
+      "renew the certificate in place (`assentctl certs`, with --force); running programs reload "
+      "it automatically";
   return check;
 }
 

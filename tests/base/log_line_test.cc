@@ -79,7 +79,7 @@ TEST(JsonLogLine, BytesThatAreNoUtf8AreShownAsInText) {
 TEST(JsonLogLine, AVeryLongValueIsCutAsInText) {
   const std::string text =
       json::parse(Line({{"text", std::string(1'000'000, 'x')}}))["fields"]["text"];
-  EXPECT_THAT(text, testing::EndsWith("x... (1000000 bytes in all)"));
+  EXPECT_THAT(text, testing::EndsWith("x... (1000000 bytes total)"));
   EXPECT_LT(text.size(), 8'500u);
 }
 

@@ -37,7 +37,7 @@ TEST(Log, AVeryLongValueIsCutBetweenCharacters) {
   while (value.size() < 1'000'000) value += "ü";
   const std::string line = Logged("event", {{"message", value}});
   EXPECT_LT(line.size(), 8'500u);
-  EXPECT_THAT(line, HasSubstr("ü... (1000001 bytes in all)\""));
+  EXPECT_THAT(line, HasSubstr("ü... (1000001 bytes total)\""));
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ TEST(SelfCheck, WhatAProgramNeedsIsItsOwn) {
                                  .without_room = "the log needs 60 GB"});
   ASSERT_EQ(checks.size(), 1u);
   EXPECT_EQ(checks[0].level, Level::kProblem);
-  EXPECT_EQ(checks[0].remedy, "make room: the log needs 60 GB");
+  EXPECT_EQ(checks[0].remedy, "free disk space: the log needs 60 GB");
 }
 
 TEST(SelfCheck, Certificates) {
@@ -40,8 +40,8 @@ TEST(SelfCheck, Certificates) {
       {.certificate_ends = {{"a", 1'000 * kDay}, {"b", 1'029 * kDay}, {"c", 1'030 * kDay}},
        .now = 1'000 * kDay});
   ASSERT_EQ(checks.size(), 3u);
-  EXPECT_EQ(checks[0].found, "ended");
-  EXPECT_EQ(checks[1].found, "ends in 29 days");
+  EXPECT_EQ(checks[0].found, "expired");
+  EXPECT_EQ(checks[1].found, "expires in 29 days");
   EXPECT_EQ(checks[1].level, Level::kProblem);
   EXPECT_EQ(checks[2].level, Level::kOk);
 }

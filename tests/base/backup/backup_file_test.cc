@@ -75,7 +75,7 @@ TEST(BackupFile, CutAnywhereItIsCutShort) {
   for (size_t size = 0; size < file.size(); ++size) {
     const Read read = Parse(file.substr(0, size), 16);
     EXPECT_EQ(read.status.code(), Code::kDataLoss) << size;
-    EXPECT_THAT(read.status.message(), HasSubstr("is cut short")) << size;
+    EXPECT_THAT(read.status.message(), HasSubstr("is truncated")) << size;
   }
 }
 
@@ -95,7 +95,7 @@ TEST(BackupFile, NoByteMayChange) {
 TEST(BackupFile, NothingMayFollow) {
   const Read read = Parse(File() + "x");
   EXPECT_EQ(read.status.code(), Code::kDataLoss);
-  EXPECT_THAT(read.status.message(), HasSubstr("goes on behind its end"));
+  EXPECT_THAT(read.status.message(), HasSubstr("unexpected trailing data"));
 }
 
 TEST(BackupFile, WhatIsNoneIsNamed) {
@@ -112,12 +112,12 @@ TEST(BackupFile, WhatIsNoneIsNamed) {
   std::string words = File();
   words.replace(words.find("index=1234"), 10, "index=many");
   const Case cases[] = {
-      {"another file", "PNG and so on", Code::kDataLoss, "is no backup of Assent"},
-      {"of a later program", newer, Code::kFailedPrecondition, "is of format 2"},
-      {"a line is missing", less, Code::kDataLoss, "should have a line term="},
-      {"no number", words, Code::kDataLoss, "should have a line index="},
+      {"another file", "PNG and so on", Code::kDataLoss, "is not an Assent backup"},
+      {"of a later program", newer, Code::kFailedPrecondition, "has format 2"},
+      {"a line is missing", less, Code::kDataLoss, "term= is missing"},
+      {"no number", words, Code::kDataLoss, "index= is missing or invalid"},
       {"a header without end", "assent-backup\n" + std::string(5'000, 'x'), Code::kDataLoss,
-       "its header has no end"},
+       "header is not terminated"},
   };
   for (const Case& c : cases) {
     const Read read = Parse(c.file, 100);
@@ -139,7 +139,7 @@ TEST(BackupFile, IsReadFromAPathThatMessagesName) {
   EXPECT_EQ(state, kState);
   std::ofstream(path) << File().substr(0, 200);
   EXPECT_THAT(ReadBackup(path, nullptr).status().message(),
-              AllOf(StartsWith("backup " + std::string(path) + " is cut short"),
+              AllOf(StartsWith("backup " + std::string(path) + " is truncated"),
                     HasSubstr("another backup")));
   unlink(path);
   EXPECT_EQ(ReadBackup(path, nullptr).status().code(), Code::kNotFound);

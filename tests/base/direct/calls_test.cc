@@ -64,7 +64,8 @@ TEST_P(DirectCallsTest, WhoGivesUpLeavesTheReadingToAnotherAndThenTheConnectionE
     std::this_thread::sleep_for(milliseconds(50));
     return Awaited(second);
   });
-  EXPECT_EQ(Awaited(first, milliseconds(300)), "DEADLINE_EXCEEDED no answer in time");
+  EXPECT_EQ(Awaited(first, milliseconds(300)),
+            "DEADLINE_EXCEEDED timed out waiting for the response");
   EXPECT_FALSE(calls_->Stands());
   server_.Release();
   EXPECT_EQ(patient.get(), "hold");
@@ -134,7 +135,7 @@ TEST(DirectSilenceTest, AServerThatAnswersNothingIsGivenUpAndOneThatIsSlowIsNot)
   auto waited = std::async(std::launch::async, [&] { return Ask(to_slow, "hold"); });
   ASSERT_TRUE(test_support::WaitUntil([&] { return slow.held() == 1; }));
   const MonotonicTime due = After(milliseconds(rpc::kPingEveryMs + rpc::kPingAnswerMs));
-  EXPECT_EQ(Ask(frozen.Connect(), "freeze"), "UNAVAILABLE the server answers nothing any more");
+  EXPECT_EQ(Ask(frozen.Connect(), "freeze"), "UNAVAILABLE the server stopped responding");
   EXPECT_GE(std::chrono::steady_clock::now(), due);
   slow.Release();
   EXPECT_EQ(waited.get(), "hold");

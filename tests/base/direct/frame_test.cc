@@ -62,7 +62,7 @@ TEST(DirectFrameTest, OneThatIsTooLargeIsRefusedByItsHeader) {
       reader, bytes, [] { return 1'000; }, &heard);
   EXPECT_EQ(heard.size(), 1U);
   EXPECT_EQ(status.code(), Code::kResourceExhausted);
-  EXPECT_EQ(status.message(), "a message has 101 bytes: at most 100 are allowed");
+  EXPECT_EQ(status.message(), "a message of 101 bytes exceeds the limit of 100 bytes");
 }
 
 TEST(DirectFrameTest, AHeaderAloneTakesNoMemory) {

@@ -50,7 +50,8 @@ TEST(DirectServerTest, ATicketServesOnceAndOnlyAtTheServerThatGaveIt) {
   v1::DirectOffer offer;
   ASSERT_TRUE(Offer(server, &offer).ok());
   const auto refused = [&](const EchoServer& at) {
-    return Heard(Sent(at.port(), HelloOf(offer))).find("no such offer") != std::string::npos;
+    return Heard(Sent(at.port(), HelloOf(offer))).find("unknown direct connection offer") !=
+           std::string::npos;
   };
   EXPECT_TRUE(refused(other));
   EXPECT_EQ(Heard(Sent(server.port(), HelloOf(offer))).size(), kHeaderBytes);
@@ -61,7 +62,7 @@ TEST(DirectServerTest, AStrangerCanSendNoLargeFrame) {
   const EchoServer server(Way::kPlain);
   std::string bytes(1, kFirstByte);
   AppendFrame(Kind::kHello, 0, 257, &bytes);
-  EXPECT_NE(Heard(Sent(server.port(), bytes)).find("at most 256 are allowed"), std::string::npos);
+  EXPECT_NE(Heard(Sent(server.port(), bytes)).find("limit of 256 bytes"), std::string::npos);
 }
 
 TEST(DirectServerTest, AClientIsKnownAsByGrpc) {
@@ -79,7 +80,7 @@ TEST(DirectServerTest, ATicketIsNoCertificate) {
   files.cert_file = files.key_file = "";
   EXPECT_FALSE(Dial().Run(server.Channel(), server.TargetWith(files)).ok());
   EXPECT_EQ(Dial().Run(server.Channel(), server.TargetWith({})).status().message(),
-            "the channel has TLS, and the direct connection would have none");
+            "the channel uses TLS, but the direct connection would not");
   EXPECT_EQ(server.connections(), 0);
 }
 
@@ -123,7 +124,8 @@ TEST(DirectRouteTest, IsDialledBesideTheCallsAndAgainAfterItsEnd) {
   };
   ASSERT_TRUE(test_support::WaitUntil(dialled));
   EXPECT_FALSE(Route::Takes(Text(std::string(Route::kRequestBytesMax, 'x'))));
-  EXPECT_EQ(Ask(route.Current(), "hold", {}), "DEADLINE_EXCEEDED no answer in time");
+  EXPECT_EQ(Ask(route.Current(), "hold", {}),
+            "DEADLINE_EXCEEDED timed out waiting for the response");
   EXPECT_EQ(route.Current(), nullptr);
   ASSERT_TRUE(test_support::WaitUntil(dialled));
   EXPECT_EQ(Ask(route.Current(), "again"), "again");

@@ -32,8 +32,9 @@ TEST(CheckListenAddressTest, EverythingElseNeedsOne) {
                               "126.0.0.1:1", "128.0.0.1:1"}) {
     Status refused = CheckListenAddress("listen", address, false);
     EXPECT_EQ(refused.code(), Code::kFailedPrecondition) << address;
-    EXPECT_THAT(refused.message(), AllOf(HasSubstr("listen"), HasSubstr(address),
-                                         HasSubstr("no certificate"), HasSubstr("tls_cert_file")));
+    EXPECT_THAT(refused.message(),
+                AllOf(HasSubstr("listen"), HasSubstr(address),
+                      HasSubstr("requires a TLS certificate"), HasSubstr("tls_cert_file")));
     EXPECT_TRUE(CheckListenAddress("listen", address, true).ok()) << address;
   }
 }
@@ -47,7 +48,7 @@ TEST(CheckListenAddressTest, MalformedAddressesAreRefused) {
   std::string longest = "unix:" + std::string(kUnixPathBytesMax, 'a');
   EXPECT_TRUE(CheckListenAddress("listen", longest, false).ok());
   EXPECT_THAT(CheckListenAddress("listen", longest + "a", false).message(),
-              AllOf(HasSubstr("108 bytes"), HasSubstr("at most 107")));
+              AllOf(HasSubstr("108 bytes"), HasSubstr("Unix socket is 107")));
 }
 
 TEST(DialAddress, IsHostAndPort) {

@@ -17,17 +17,17 @@ TEST(ConnectHintTest, TheCauseIsNamed) {
     const char* hint;
   };
   for (const Case& c :
-       {Case{"UNAVAILABLE: ipv4:127.0.0.1:7400: Socket closed", "certificate of its authority"},
+       {Case{"UNAVAILABLE: ipv4:127.0.0.1:7400: Socket closed", "certificate signed by its CA"},
         Case{
             "UNKNOWN: ipv4:127.0.0.1:7400: Ssl handshake failed: SSL_ERROR_SSL: error:0A00010B:SSL "
             "routines::wrong version number",
-            "speaks no TLS"},
+            "uses TLS, but the server does not"},
         Case{
             "UNKNOWN: ipv4:127.0.0.1:7400: Ssl handshake failed: SSL_ERROR_SSL: error:0A000086:SSL "
             "routines::certificate verify failed",
-            "not of the authority"},
+            "not signed by the CA"},
         Case{"UNKNOWN: ipv4:127.0.0.1:7400: Peer name localhost is not in peer certificate",
-             "does not name the host"}}) {
+             "does not match the host"}}) {
     EXPECT_THAT(ConnectHint(kFailed + c.message), HasSubstr(c.hint)) << c.message;
   }
 }

@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "base/rpc/listener.h"
+#include "tests/base/rpc/listening_server.h"
 #include "tests/support/test_certificate.h"
 #include "tests/support/wait.h"
 
@@ -37,20 +37,21 @@ class CredentialsTest : public ::testing::Test {
   }
   // One that demands certificates.
   struct Serving {
-    std::unique_ptr<grpc::Server> server;
+    ListeningServer server;
     std::string address;
   };
   Serving Serve() {
     auto server_credentials = ServerCredentials(files_);
     EXPECT_TRUE(server_credentials.ok()) << server_credentials.status().ToString();
-    std::vector<Listener> listeners = {{.option = "listen",
-                                        .address = "localhost:0",
-                                        .credentials = *server_credentials,
-                                        .has_tls = true}};
+    const Listener listener{.option = "listen",
+                            .address = "localhost:0",
+                            .credentials = *server_credentials,
+                            .has_tls = true};
     grpc::ServerBuilder builder;
-    auto server = StartServer(builder, listeners);
+    auto server = StartListening(builder, listener);
     EXPECT_TRUE(server.ok()) << server.status().ToString();
-    return {*std::move(server), "localhost:" + std::to_string(listeners[0].port)};
+    const int port = server->port->number();
+    return {*std::move(server), "localhost:" + std::to_string(port)};
   }
   static std::shared_ptr<grpc::ChannelCredentials> Client(const TlsFiles& files) {
     auto credentials = ChannelCredentials(files);

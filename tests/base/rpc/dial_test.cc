@@ -13,7 +13,7 @@
 #include <string>
 
 #include "base/rpc/connect_hint.h"
-#include "base/rpc/listener.h"
+#include "tests/base/rpc/listening_server.h"
 #include "tests/support/slow_way.h"
 #include "tests/support/wait.h"
 
@@ -26,9 +26,10 @@ using std::chrono::seconds;
 class DialTest : public testing::Test {
  protected:
   DialTest() {
-    listeners_[0].address = "127.0.0.1:" + std::to_string(ReservePort());
     grpc::ServerBuilder builder;
-    auto server = StartServer(builder, listeners_);
+    auto server = StartListening(builder, {.option = "listen",
+                                           .address = address(),
+                                           .credentials = grpc::InsecureServerCredentials()});
     EXPECT_TRUE(server.ok()) << server.status().ToString();
     if (server.ok()) server_ = std::move(*server);
   }
@@ -46,7 +47,7 @@ class DialTest : public testing::Test {
     EXPECT_EQ(getsockname(reservation_, reinterpret_cast<sockaddr*>(&bound), &size), 0);
     return ntohs(bound.sin_port);
   }
-  int port() const { return listeners_[0].port; }
+  int port() const { return port_; }
   std::string address() const { return "127.0.0.1:" + std::to_string(port()); }
 
   static std::shared_ptr<grpc::Channel> Channel(const std::string& target) {
@@ -73,10 +74,8 @@ class DialTest : public testing::Test {
   }
 
   const int reservation_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  std::vector<Listener> listeners_ = {{.option = "listen",
-                                       .address = "127.0.0.1:0",
-                                       .credentials = grpc::InsecureServerCredentials()}};
-  std::unique_ptr<grpc::Server> server_;
+  const int port_ = ReservePort();
+  ListeningServer server_;
 };
 
 TEST_F(DialTest, AServerThatIsFarAwayIsReached) {
@@ -92,7 +91,8 @@ TEST_F(DialTest, WaitingForASilentServerTimesOut) {
 }
 
 TEST_F(DialTest, WhoeverIsNotThereIsKnownAtOnce) {
-  server_->Shutdown(std::chrono::system_clock::now());
+  server_.port.reset();
+  server_.server->Shutdown(std::chrono::system_clock::now());
   auto channel = Channel(address());
   EXPECT_TRUE(IsDialled(*channel, test_support::kHangTimeout));
   EXPECT_NE(channel->GetState(false), GRPC_CHANNEL_READY);
@@ -106,7 +106,8 @@ TEST_F(DialTest, WhatWasNeverSentIsKnown) {
   // As when the server dies while it works.
   EXPECT_FALSE(NeverSent(served, {grpc::StatusCode::UNAVAILABLE, "Socket closed"}));
 
-  server_->Shutdown(std::chrono::system_clock::now());
+  server_.port.reset();
+  server_.server->Shutdown(std::chrono::system_clock::now());
   // A name that can't be one fails like one that nobody knows, and no name server is asked.
   const std::string no_name = std::string(64, 'x') + ":7400";
   for (const std::string& target : {address(), no_name, std::string("unix:/nowhere/socket")}) {

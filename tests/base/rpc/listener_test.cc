@@ -9,6 +9,7 @@
 #include <fstream>
 
 #include "base/rpc/services.h"
+#include "tests/base/rpc/listening_server.h"
 #include "tests/support/wait.h"
 
 namespace assent::rpc {
@@ -26,12 +27,12 @@ class StartServerTest : public ::testing::Test {
   }
   ~StartServerTest() override { std::filesystem::remove_all(directory_); }
 
-  Result<std::unique_ptr<grpc::Server>> Start(const std::string& address, int* port = nullptr) {
-    std::vector<Listener> listeners = {
-        {.option = "listen", .address = address, .credentials = grpc::InsecureServerCredentials()}};
+  Result<ListeningServer> Start(const std::string& address, int* port = nullptr) {
+    const Listener listener{
+        .option = "listen", .address = address, .credentials = grpc::InsecureServerCredentials()};
     grpc::ServerBuilder builder;
-    auto server = StartServer(builder, listeners);
-    if (port != nullptr) *port = listeners[0].port;
+    auto server = StartListening(builder, listener);
+    if (port != nullptr && server.ok()) *port = server->port->number();
     return server;
   }
   static bool Answers(const std::string& address) {
@@ -53,7 +54,8 @@ TEST_F(StartServerTest, APortInUseIsAnErrorThatNamesIt) {
   ASSERT_FALSE(second.ok());
   EXPECT_EQ(second.status().code(), Code::kAlreadyExists);
   EXPECT_THAT(second.status().message(), AllOf(HasSubstr(address), HasSubstr("in use")));
-  first.value().reset();
+  first->port.reset();
+  first->server.reset();
   EXPECT_TRUE(Start(address).ok()) << "a restart must get its port back at once";
 }
 
@@ -65,14 +67,15 @@ TEST_F(StartServerTest, AUnixSocketInUseIsKeptAndAStaleOneReplaced) {
   EXPECT_TRUE(Answers(address)) << "the first server must not have been displaced";
   // What a killed process leaves behind: the file without a listener.
   std::filesystem::rename(directory_ + "/s", directory_ + "/stale");
-  first.value().reset();
+  first->port.reset();
+  first->server.reset();
   EXPECT_TRUE(Start("unix:" + directory_ + "/stale").ok());
 }
 
 TEST_F(StartServerTest, APlaceThatCannotBeIsNamed) {
   std::ofstream(directory_ + "/file") << "precious";
   auto file = Start("unix:" + directory_ + "/file");
-  EXPECT_THAT(file.status().message(), HasSubstr("no socket"));
+  EXPECT_THAT(file.status().message(), HasSubstr("not a socket"));
   EXPECT_EQ(std::filesystem::file_size(directory_ + "/file"), 8u);
   EXPECT_THAT(Start("unix:/nowhere/s").status().message(),
               AllOf(HasSubstr("/nowhere"), HasSubstr("No such file")));

@@ -13,7 +13,7 @@
 
 #include "assent/v1/branch_service.grpc.pb.h"
 #include "base/rpc/error_details.h"
-#include "base/rpc/listener.h"
+#include "tests/base/rpc/listening_server.h"
 
 namespace assent::rpc {
 namespace {
@@ -136,14 +136,14 @@ class Refuser final : public v1::BranchService::CallbackService {
 // What a caller with that user agent is told by a server that refuses all.
 grpc::Status RefusalFor(const std::string& user_agent, bool bare_error_details = false) {
   Refuser refuser;
-  std::vector<Listener> listeners = {{.option = "listen",
-                                      .address = "127.0.0.1:0",
-                                      .credentials = grpc::InsecureServerCredentials()}};
+  const Listener listener{.option = "listen",
+                          .address = "127.0.0.1:0",
+                          .credentials = grpc::InsecureServerCredentials()};
   grpc::ServerBuilder builder;
   builder.RegisterService(&refuser);
-  auto server = StartServer(builder, listeners, bare_error_details);
+  auto server = StartListening(builder, listener, bare_error_details);
   if (!server.ok()) return {grpc::StatusCode::INTERNAL, server.status().ToString()};
-  const std::string address = "127.0.0.1:" + std::to_string(listeners[0].port);
+  const std::string address = "127.0.0.1:" + std::to_string(server->port->number());
   grpc::ChannelArguments arguments;
   if (!user_agent.empty()) arguments.SetUserAgentPrefix(user_agent);
   auto stub = v1::BranchService::NewStub(

@@ -67,13 +67,14 @@ TEST_F(TlsFilesTest, HalfASetIsTold) {
       ElementsAre(HasSubstr("without tls_key_file")));
   EXPECT_THAT(
       CheckTlsFiles({.cert_file = files_.cert_file, .key_file = files_.key_file}, Side::kClient),
-      ElementsAre(HasSubstr("tls_ca_file is needed")));
+      ElementsAre(HasSubstr("tls_ca_file is required")));
 }
 
 TEST_F(TlsFilesTest, AKeyOfAnotherCertificateAndAnExpiredOneAreTold) {
   TlsFiles wrong = files_;
   wrong.key_file = WriteKey("ca-key.pem", ca_);
-  EXPECT_THAT(CheckTlsFiles(wrong, Side::kServer), ElementsAre(HasSubstr("is not the key of")));
+  EXPECT_THAT(CheckTlsFiles(wrong, Side::kServer),
+              ElementsAre(HasSubstr("does not match the certificate")));
   TestCertificate expired(&ca_, "DNS:localhost", -60);
   wrong.cert_file = WriteCertificate("expired.pem", expired);
   wrong.key_file = WriteKey("expired-key.pem", expired);
