@@ -46,7 +46,7 @@ class Damage : public StoreTest {
   }
   void ExpectDataLoss(const std::string& path, uint64_t offset, const std::string& what) {
     ExpectRefused(Code::kDataLoss, path + " is damaged at offset " + std::to_string(offset), what,
-                  "Nothing was changed. Bring the whole directory back from a backup");
+                  "Nothing was changed. Restore the node from a backup");
   }
   void ExpectEndsAt(Index index) {
     Status s = TryOpen();
@@ -128,30 +128,31 @@ TEST_F(Damage, ATornBatchNeverComesBackBehindNewRecords) {
 TEST_F(Damage, FlippedByteBeforeADurableBatchIsDataLoss) {
   const uint64_t offset = At(6, 8);
   disk_.Flip(Segment(6), offset + kRecordHeaderBytes);
-  ExpectDataLoss(Segment(6), offset, "a record's checksum does not match its bytes");
+  ExpectDataLoss(Segment(6), offset, "a record's checksum does not match its contents");
 }
 
 TEST_F(Damage, FlippedLengthBeforeADurableBatchIsDataLoss) {
   const uint64_t offset = At(6, 8);
   disk_.Flip(Segment(6), offset + 6);
-  ExpectDataLoss(Segment(6), offset, "a record's length reaches beyond the end of the file");
+  ExpectDataLoss(Segment(6), offset, "a record extends beyond the end of the file");
 }
 
 TEST_F(Damage, ZeroedRecordBeforeADurableBatchIsDataLoss) {
   const uint64_t offset = At(6, 7);
   Zero(6, offset, At(6, 8));
-  ExpectDataLoss(Segment(6), offset, "a record's checksum does not match its bytes");
+  ExpectDataLoss(Segment(6), offset, "a record's checksum does not match its contents");
 }
 
 TEST_F(Damage, FlippedByteInAFormerSegmentIsDataLoss) {
   const uint64_t offset = At(4, 5);
   disk_.Flip(Segment(4), offset + 100);
-  ExpectDataLoss(Segment(4), offset, "a record's checksum does not match its bytes");
+  ExpectDataLoss(Segment(4), offset, "a record's checksum does not match its contents");
 }
 
 TEST_F(Damage, FlippedByteInTheFirstRecordOfAllIsDataLoss) {
   disk_.Flip(Segment(1), kSegmentHeaderBytes + kRecordHeaderBytes);
-  ExpectDataLoss(Segment(1), kSegmentHeaderBytes, "a record's checksum does not match its bytes");
+  ExpectDataLoss(Segment(1), kSegmentHeaderBytes,
+                 "a record's checksum does not match its contents");
 }
 
 TEST_F(Damage, FlippedByteInTheZeroesOfAFormerSegmentIsDataLoss) {
@@ -162,8 +163,9 @@ TEST_F(Damage, FlippedByteInTheZeroesOfAFormerSegmentIsDataLoss) {
 TEST_F(Damage, ShortenedFormerSegmentIsDataLoss) {
   const uint64_t offset = At(4, 5);
   Truncate(4, offset);
-  ExpectDataLoss(Segment(4), offset,
-                 "it ends at entry 4 of term 2, but the next segment begins at 6 after term 2");
+  ExpectDataLoss(
+      Segment(4), offset,
+      "the segment ends at entry 4 of term 2, but the next segment begins at 6 after term 2");
 }
 
 TEST_F(Damage, DamagedHeaderOfAFormerSegmentIsDataLoss) {
@@ -199,12 +201,12 @@ TEST_F(Damage, MissingFirstSegmentIsDataLoss) {
 
 TEST_F(Damage, NoSegmentAtAllIsDataLoss) {
   for (Index first : {1, 4, 6}) ASSERT_TRUE(disk_.Remove(Segment(first)).ok());
-  ExpectDataLoss(kDirectory, 0, "there is no segment of the log in it");
+  ExpectDataLoss(kDirectory, 0, "the directory contains no log segment");
 }
 
 TEST_F(Damage, SegmentUnderAnotherNameIsDataLoss) {
   disk_.SetContent(Segment(6), disk_.Content(Segment(4)));
-  ExpectDataLoss(Segment(6), 0, "it holds the segment of entry 4");
+  ExpectDataLoss(Segment(6), 0, "the file contains the segment starting at entry 4");
 }
 
 TEST_F(Damage, LogThatEndsBeforeItsFloorIsDataLossEvenIfItLooksTorn) {
@@ -214,7 +216,7 @@ TEST_F(Damage, LogThatEndsBeforeItsFloorIsDataLossEvenIfItLooksTorn) {
   store_.reset();
   const uint64_t offset = At(6, 10);
   disk_.Flip(Segment(6), offset + kRecordHeaderBytes);
-  ExpectDataLoss(Segment(6), offset, "a record's checksum does not match its bytes");
+  ExpectDataLoss(Segment(6), offset, "a record's checksum does not match its contents");
 }
 
 TEST_F(Damage, LastSegmentRemovedBelowTheFloorIsDataLoss) {
@@ -299,7 +301,7 @@ TEST_F(Damage, EntryOutOfPlaceIsDataLoss) {
   const uint64_t offset = At(6, 10) + RecordBytes(3);
   bytes.replace(offset, stray.size(), stray);
   disk_.SetContent(Segment(6), bytes);
-  ExpectDataLoss(Segment(6), offset, "entry 12 stands where entry 11 belongs");
+  ExpectDataLoss(Segment(6), offset, "entry 12 was found where entry 11 was expected");
 }
 
 TEST_F(Damage, EntryOfAnOlderTermIsDataLoss) {
@@ -309,7 +311,7 @@ TEST_F(Damage, EntryOfAnOlderTermIsDataLoss) {
   const uint64_t offset = At(6, 10) + RecordBytes(3);
   bytes.replace(offset, stray.size(), stray);
   disk_.SetContent(Segment(6), bytes);
-  ExpectDataLoss(Segment(6), offset, "entry 11 is of term 1, the one before it of term 2");
+  ExpectDataLoss(Segment(6), offset, "entry 11 has term 1, but the previous entry has term 2");
 }
 
 TEST_F(Damage, UnknownTypeOfEntryNeedsANewerProgram) {
@@ -318,7 +320,7 @@ TEST_F(Damage, UnknownTypeOfEntryNeedsANewerProgram) {
   AppendRecord(record, {.index = 11, .term = 2, .type = static_cast<EntryType>(9)}, 3000);
   bytes.replace(At(6, 10) + RecordBytes(3), record.size(), record);
   disk_.SetContent(Segment(6), bytes);
-  ExpectRefused(Code::kFailedPrecondition, Segment(6), "of type 9",
+  ExpectRefused(Code::kFailedPrecondition, Segment(6), "has type 9",
                 "start the newer program that wrote it");
 }
 
@@ -331,7 +333,7 @@ TEST_F(Damage, SegmentOfANewerFormatNeedsANewerProgram) {
   PutNumber(crc, Crc32c(std::string_view(bytes).substr(12, kSegmentHeaderBytes - 12)));
   bytes.replace(8, 4, crc);
   disk_.SetContent(Segment(6), bytes);
-  ExpectRefused(Code::kFailedPrecondition, Segment(6), "the segment is of format 2",
+  ExpectRefused(Code::kFailedPrecondition, Segment(6), "the segment has format 2",
                 "start the newer program that wrote it");
 }
 
@@ -353,20 +355,20 @@ TEST_F(Damage, HardStateMissingIsDataLoss) {
 TEST_F(Damage, HardStateOlderThanTheLogIsDataLoss) {
   disk_.SetContent(kDirectory + "/hard_state", EncodeHardState({.term = 1, .vote = 1}));
   ExpectDataLoss(kDirectory + "/hard_state", 0,
-                 "it is of term 1, older than the log's last term 2");
+                 "the file has term 1, older than the log's last term 2");
 }
 
 TEST_F(Damage, NodeFileEditedByHandIsDataLoss) {
   std::string text = disk_.Content(kDirectory + "/node");
   text.replace(text.find("node_id=1"), 9, "node_id=2");
   disk_.SetContent(kDirectory + "/node", text);
-  ExpectDataLoss(kDirectory + "/node", text.find("crc32c="), "nobody but the program may edit");
+  ExpectDataLoss(kDirectory + "/node", text.find("crc32c="), "must not be edited");
 }
 
 TEST_F(Damage, NodeFileLostIsRefused) {
   ASSERT_TRUE(disk_.Remove(kDirectory + "/node").ok());
   ExpectRefused(Code::kFailedPrecondition, kDirectory, "but no file 'node'",
-                "bring it back from a backup");
+                "restore it from a backup");
 }
 
 TEST_F(Damage, NodeFileOfANewerFormatNeedsANewerProgram) {
@@ -374,7 +376,7 @@ TEST_F(Damage, NodeFileOfANewerFormatNeedsANewerProgram) {
   char crc[32];
   std::snprintf(crc, sizeof crc, "crc32c=%08x\n", static_cast<unsigned>(Crc32c(text)));
   disk_.SetContent(kDirectory + "/node", text + crc);
-  ExpectRefused(Code::kFailedPrecondition, kDirectory + "/node", "of format 2",
+  ExpectRefused(Code::kFailedPrecondition, kDirectory + "/node", "has format 2",
                 "start the newer program that wrote it");
 }
 
@@ -427,7 +429,8 @@ TEST_F(SnapshotDamage, ShortenedSnapshotIsDataLoss) {
 
 TEST_F(SnapshotDamage, SnapshotUnderAnotherNameIsDataLoss) {
   disk_.SetContent(kDirectory + "/" + SnapshotName(7), disk_.Content(path_));
-  ExpectDataLoss(kDirectory + "/" + SnapshotName(7), 0, "it holds the snapshot of entry 5");
+  ExpectDataLoss(kDirectory + "/" + SnapshotName(7), 0,
+                 "the file contains the snapshot of entry 5");
 }
 
 TEST_F(SnapshotDamage, LogThatEndsBeforeTheSnapshotIsDataLoss) {

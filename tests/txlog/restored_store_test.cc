@@ -44,7 +44,7 @@ TEST_F(RestoredStore, NeedsAnEmptyDirectory) {
   CreateRestored();
   Status again = LogStore::CreateFromState(disk_, kDirectory, kRestored, kState);
   EXPECT_EQ(again.code(), Code::kFailedPrecondition);
-  EXPECT_THAT(again.message(), HasSubstr("it belongs to a node already; start that node without"));
+  EXPECT_THAT(again.message(), HasSubstr("it already belongs to a node; start that node without"));
 }
 
 TEST_F(RestoredStore, CutShortAnywhereRefusesToServeAndToStartAnew) {
@@ -83,7 +83,7 @@ TEST_F(RestoredStore, ADirectoryOfTheGroupBeforeIsRefused) {
   Status s = TryOpen(options).status();
   EXPECT_EQ(s.code(), Code::kFailedPrecondition);
   EXPECT_THAT(s.message(),
-              HasSubstr("belongs to group incarnation 0, this node is configured as 5"));
+              HasSubstr("belongs to group incarnation 0, but this node is configured as 5"));
 }
 
 TEST(RestoredNodeFile, NamesTheIncarnation) {

@@ -189,7 +189,7 @@ TEST(SharedWritesTest, ADamagedRecordBeforeAnotherIsNoTornOne) {
   for (int i = 0; i < 2; ++i) ASSERT_TRUE(node.Append(kAllGroups).ok());
   node.Die(/*power=*/true);
   node.disk.Flip(kSharedPath, 8'192 + 40);
-  EXPECT_THAT(node.Start().message(), testing::HasSubstr("a record that was forced can't be read"));
+  EXPECT_THAT(node.Start().message(), testing::HasSubstr("an fsynced record is unreadable"));
 }
 
 // As when a node stops: each group closes, whatever has become of the one before.
@@ -220,7 +220,7 @@ TEST(SharedWritesTest, ALostSegmentIsNamedAndItsEntriesAreKept) {
   node.Die(/*power=*/true);
   const std::string segment = SharingNode::DirectoryOf(2) + "/" + SegmentName(1);
   ASSERT_TRUE(node.disk.Rename(segment, segment + ".away").ok());
-  EXPECT_THAT(node.Start().message(), testing::HasSubstr("file " + segment + " is lost"));
+  EXPECT_THAT(node.Start().message(), testing::HasSubstr("file " + segment + " is missing"));
   node.Die(/*power=*/false);
   ASSERT_TRUE(node.disk.Rename(segment + ".away", segment).ok());
   EXPECT_EQ(node.Start().ToString(), Ok().ToString());

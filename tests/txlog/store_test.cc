@@ -30,14 +30,14 @@ TEST_F(Store, BootstrapRefusesADirectoryThatHoldsANode) {
   Create();
   Status s = LogStore::Create(disk_, kDirectory, kTestIdentity, First("first"));
   EXPECT_EQ(s.code(), Code::kFailedPrecondition);
-  EXPECT_THAT(s.message(), HasSubstr("it belongs to a node already; start that node"));
+  EXPECT_THAT(s.message(), HasSubstr("it already belongs to a node; start that node"));
 }
 
 TEST_F(Store, BootstrapRefusesADirectoryThatHoldsAnythingElse) {
   disk_.SetContent(kDirectory + "/precious", "letters");
   Status s = LogStore::Create(disk_, kDirectory, kTestIdentity, First("first"));
   EXPECT_EQ(s.code(), Code::kFailedPrecondition);
-  EXPECT_THAT(s.message(), HasSubstr("is not empty (it holds 'precious')"));
+  EXPECT_THAT(s.message(), HasSubstr("is not empty (it contains 'precious')"));
 }
 
 TEST_F(Store, BootstrapNamesWhatIsWrongWithAnIdentity) {
@@ -112,7 +112,7 @@ TEST_F(Store, AnObserverHearsOfEachForcedBatchAndOfNoOtherWrite) {
 
 TEST_F(Store, RefusesADirectoryThatWasNeverBootstrapped) {
   ExpectRefused(Options(), Code::kFailedPrecondition,
-                "/sim holds no node: bootstrap it if this is a new cluster");
+                "/sim is not initialized: bootstrap it only if this is a new cluster");
 }
 
 TEST_F(Store, RefusesADirectoryOfAnotherCluster) {
@@ -120,14 +120,14 @@ TEST_F(Store, RefusesADirectoryOfAnotherCluster) {
   LogStoreOptions options = Options();
   options.cluster = "shop";
   ExpectRefused(options, Code::kFailedPrecondition,
-                "belongs to cluster bank, this node is configured as shop");
+                "belongs to cluster bank, but this node is configured as shop");
 }
 
 TEST_F(Store, RefusesADirectoryOfANamesakeCluster) {
   Create();
   LogStoreOptions options = Options();
   options.cluster_uuid = "00000000-7a51-4d0b-9d7e-1c2b3a495867";
-  ExpectRefused(options, Code::kFailedPrecondition, "belongs to the cluster of uuid 3f0c2f4e");
+  ExpectRefused(options, Code::kFailedPrecondition, "belongs to cluster UUID 3f0c2f4e");
 }
 
 TEST_F(Store, RefusesADirectoryOfAnotherNode) {
@@ -135,7 +135,7 @@ TEST_F(Store, RefusesADirectoryOfAnotherNode) {
   LogStoreOptions options = Options();
   options.node_id = 2;
   ExpectRefused(options, Code::kFailedPrecondition,
-                "belongs to node 1, this node is configured as 2");
+                "belongs to node 1, but this node is configured as 2");
 }
 
 TEST_F(Store, RefusesADirectoryInUse) {

@@ -111,7 +111,7 @@ struct Client::WatchCall final : Client::Call {
       case 2:  // Read.
         if (!ok) return Finish();
         if (response.canceled()) {
-          reason = response.compact_revision() != 0 ? "what was asked for is compacted"
+          reason = response.compact_revision() != 0 ? "the requested revision has been compacted"
                                                     : response.cancel_reason();
           context.TryCancel();
           return Finish();
@@ -225,7 +225,7 @@ void Client::Judge(const Call& call) {
 Outcome Client::NotLoggedIn() {
   Authenticate();
   MutexLock lock(mutex_);
-  return NotDone{NotDone::Why::kBusy, "etcd has not accepted the user " +
+  return NotDone{NotDone::Why::kBusy, "etcd has not authenticated user " +
                                           endpoints_->options().user + " yet" +
                                           (login_problem_.empty() ? "" : ": " + login_problem_)};
 }

@@ -29,7 +29,7 @@ Endpoints::Endpoints(const ClientOptions& options, tls::Pem pem)
     : options_(options), pem_(std::move(pem)), password_(options.password), channels_(Dial(pem_)) {}
 
 Result<std::unique_ptr<Endpoints>> Endpoints::Open(const ClientOptions& options) {
-  if (options.endpoints.empty()) return InvalidArgument("no endpoint of etcd is given");
+  if (options.endpoints.empty()) return InvalidArgument("no etcd endpoint is configured");
   Result<tls::Pem> pem = Load(options.tls);
   if (!pem.ok()) return pem.status();
   return std::unique_ptr<Endpoints>(new Endpoints(options, *std::move(pem)));
@@ -66,7 +66,7 @@ void Endpoints::Renew(std::string password) {
   if (!pem.ok()) {
     if (!is_news) return;
     LogWarning("certificate_not_renewed",
-               {{"error", trouble}, {"effect", "the last good one is shown on"}});
+               {{"error", trouble}, {"effect", "the previous certificate remains in use"}});
     return;
   }
   if (std::tie(pem->ca, pem->cert, pem->key) == std::tie(pem_.ca, pem_.cert, pem_.key)) return;

@@ -55,7 +55,7 @@ struct MembersAsked {
 using Input = std::variant<ProposalAsked, BarrierAsked, SnapshotGiven, TransferAsked, MembersAsked,
                            etcd::Event>;
 
-Status NotLeading() { return Unavailable("this process does not lead the log"); }
+Status NotLeading() { return Unavailable("this process is not the leader"); }
 
 }  // namespace
 
@@ -388,10 +388,10 @@ EtcdLog::~EtcdLog() = default;
 Result<std::unique_ptr<EtcdLog>> EtcdLog::Open(EtcdLogOptions options, Listener& listener) {
   if (Status s = etcd::CheckPrefix(options.prefix); !s.ok()) return s;
   if (options.lease < kLeaseMin) {
-    return InvalidArgument("a lease of less than 2 s is shorter than etcd grants");
+    return InvalidArgument("the etcd lease must be at least 2 s");
   }
   if (options.address.find(' ') != std::string::npos) {
-    return InvalidArgument("address \"" + options.address + "\" holds a space");
+    return InvalidArgument("address \"" + options.address + "\" must not contain a space");
   }
   // A member of etcd that is silent must not cost the lease: there is time to ask others.
   options.client.request_timeout =
@@ -404,15 +404,15 @@ Result<std::unique_ptr<EtcdLog>> EtcdLog::Open(EtcdLogOptions options, Listener&
     return FailedPrecondition(identity.status().message());
   }
   if (identity->cluster != options.cluster) {
-    return FailedPrecondition("the group below " + options.prefix + " in etcd is of cluster " +
-                              identity->cluster + ", not of " + options.cluster +
-                              ": give the etcd_prefix of " + options.cluster +
-                              ", or correct cluster");
+    return FailedPrecondition("the group under " + options.prefix + " in etcd belongs to cluster " +
+                              identity->cluster + ", not " + options.cluster +
+                              ": use the etcd_prefix of " + options.cluster +
+                              ", or correct the cluster option");
   }
   if (!options.cluster_uuid.empty() && identity->cluster_uuid != options.cluster_uuid) {
-    return FailedPrecondition("the group below " + options.prefix + " in etcd is of the cluster " +
-                              identity->cluster_uuid + ", not of " + options.cluster_uuid +
-                              ": give that one's etcd_prefix, or correct cluster_uuid");
+    return FailedPrecondition("the group under " + options.prefix + " in etcd belongs to cluster " +
+                              identity->cluster_uuid + ", not " + options.cluster_uuid +
+                              ": correct etcd_prefix or cluster_uuid");
   }
   const Result<etcd::Lineage> lineage = etcd::CheckLineage(**endpoints, options.prefix);
   if (!lineage.ok()) return lineage.status();
@@ -441,14 +441,15 @@ void EtcdLog::SaveSnapshot(Index index, std::string state) {
   impl_->Post(SnapshotGiven{index, std::move(state)});
 }
 void EtcdLog::ChangeMembership(MembershipChange, std::function<void(Status)> done) {
-  done(FailedPrecondition(
-      "this log is kept in etcd: coordinators are no members of it, just start and stop them"));
+  done(
+      FailedPrecondition("the log is stored in etcd, so membership changes do not apply: start or "
+                         "stop coordinators instead"));
 }
 void EtcdLog::TransferLeadership(uint64_t to, std::function<void(Status)> done) {
   if (to != 0) {
     done(
-        NotFound("this log is kept in etcd: the lead can be given away, but not to a process "
-                 "that is named"));
+        NotFound("the log is stored in etcd: leadership can be released, but not transferred to a "
+                 "specific process"));
     return;
   }
   impl_->Post(TransferAsked{std::move(done)});

@@ -18,11 +18,10 @@ namespace {
 // `identity`: what was read of that key.
 Status Taken(const std::string& prefix, const std::vector<KeyValue>& identity) {
   if (identity.empty()) {
-    return AlreadyExists("somebody has just made a group below " + prefix + " in etcd");
+    return AlreadyExists("another process has just created a group under " + prefix + " in etcd");
   }
-  return AlreadyExists(
-      "there is a group below " + prefix + " in etcd already (" + identity[0].value +
-      "): start coordinators on it as they are started every day, or give another etcd_prefix");
+  return AlreadyExists("a group already exists under " + prefix + " in etcd (" + identity[0].value +
+                       "): start the coordinators normally, or use another etcd_prefix");
 }
 
 // Nothing of any group is there.
@@ -33,29 +32,28 @@ Status CheckVacant(Endpoints& endpoints, const std::string& prefix) {
                                                                         .limit = 1,
                                                                         .keys_only = true}}});
   if (!there.ok()) return there.status();
-  if (there->ranges.size() != 2) return Unavailable("etcd answered a read with something else");
+  if (there->ranges.size() != 2) return Unavailable("unexpected response from etcd to a read");
   if (!there->ranges[0].empty()) return Taken(prefix, there->ranges[0]);
   if (there->ranges[1].empty()) return Ok();
-  return FailedPrecondition(
-      "below " + prefix + " in etcd is what somebody has left of a group (" +
-      there->ranges[1][0].key +
-      "): if it is of no use any more, remove all of it (etcdctl del --prefix " + prefix +
-      "/), or give another etcd_prefix");
+  return FailedPrecondition("prefix " + prefix + " in etcd contains leftover keys of a group (" +
+                            there->ranges[1][0].key +
+                            "): if they are no longer needed, delete them (etcdctl del --prefix " +
+                            prefix + "/), or use another etcd_prefix");
 }
 
 // `refused`: the answer to a step of a restore that did not hold.
 Status NotRestored(const std::string& prefix, const Done& refused) {
-  if (refused.ranges.size() != 2) return Unavailable("etcd answered a write with something else");
+  if (refused.ranges.size() != 2) return Unavailable("unexpected response from etcd to a write");
   if (!refused.ranges[0].empty()) return Taken(prefix, refused.ranges[0]);
-  return FailedPrecondition("somebody has removed what this restore had written below " + prefix +
-                            ", or begun a group there: see what else works on that prefix, then "
-                            "restore once more");
+  return FailedPrecondition(
+      "another client deleted the keys of this restore under " + prefix +
+      ", or created a group there: check for other users of that prefix, then repeat the restore");
 }
 
 Status CheckGroup(const std::string& prefix, const Identity& identity) {
   if (Status s = CheckPrefix(prefix); !s.ok()) return s;
   if (ParseIdentity(Text(identity)) == identity) return Ok();
-  return InvalidArgument("a cluster's UUID and name are words");
+  return InvalidArgument("invalid cluster UUID or name: " + Text(identity));
 }
 
 Txn Bootstrapping(const std::string& prefix, const Identity& identity, std::string first_record) {
@@ -79,8 +77,9 @@ Status CheckPrefix(const std::string& prefix) {
   });
   if (prefix.empty() || prefix.size() > 200 || !fine || prefix.front() == '/' ||
       prefix.back() == '/') {
-    return InvalidArgument("prefix \"" + prefix +
-                           "\": 1 to 200 characters of [A-Za-z0-9_./-], with no slash at its ends");
+    return InvalidArgument(
+        "prefix \"" + prefix +
+        "\": must be 1 to 200 characters of [A-Za-z0-9_./-], without a leading or trailing slash");
   }
   return Ok();
 }
@@ -89,7 +88,7 @@ Status BootstrapGroup(const ClientOptions& options, const std::string& prefix,
                       const Identity& identity, std::string first_record) {
   if (Status s = CheckGroup(prefix, identity); !s.ok()) return s;
   if (first_record.empty() || first_record.size() > kRecordBytesMax) {
-    return InvalidArgument("the first record is empty, or too long");
+    return InvalidArgument("the first record is empty or too long");
   }
   auto endpoints = Endpoints::Open(options);
   if (!endpoints.ok()) return endpoints.status();
@@ -115,8 +114,9 @@ Status BootstrapGroupOnce(const ClientOptions& options, const std::string& prefi
   auto done = Ask(**endpoints, txn);
   if (!done.ok()) return done.status();
   if (done->succeeded || (!done->ranges.empty() && !done->ranges[0].empty())) return Ok();
-  return DataLoss("somebody has removed the keys below " + prefix +
-                  " from etcd, and the decisions in them: restore the cluster from a backup");
+  return DataLoss(
+      "the keys under " + prefix +
+      " were deleted from etcd, and their decisions are lost: restore the cluster from a backup");
 }
 
 Status RestoreGroup(const ClientOptions& options, const std::string& prefix,
@@ -149,14 +149,14 @@ Result<Identity> ReadIdentity(Endpoints& endpoints, const std::string& prefix) {
   }
   if (!done.ok()) return done.status();
   if (done->ranges.empty() || done->ranges[0].empty()) {
-    return NotFound("there is no group below " + prefix +
+    return NotFound("there is no group under " + prefix +
                     " in etcd: bootstrap it first, or correct etcd_prefix");
   }
   std::optional<Identity> identity = ParseIdentity(done->ranges[0][0].value);
   if (!identity)
-    return DataLoss(layout.identity() + " in etcd is no identity but '" +
+    return DataLoss(layout.identity() + " in etcd contains the invalid identity '" +
                     done->ranges[0][0].value.substr(0, 100) +
-                    "': something else writes there; give another etcd_prefix");
+                    "': another application uses this prefix; use another etcd_prefix");
   return *identity;
 }
 

@@ -7,8 +7,8 @@ namespace assent::txlog::etcd {
 namespace {
 
 std::string ForPeople(const Lineage& lineage) {
-  return "etcd " + std::to_string(lineage.cluster_id) + " in its raft term " +
-         std::to_string(lineage.raft_term) + " at entry " + std::to_string(lineage.raft_index);
+  return "etcd cluster " + std::to_string(lineage.cluster_id) + " at Raft term " +
+         std::to_string(lineage.raft_term) + ", index " + std::to_string(lineage.raft_index);
 }
 
 // What the member that has just answered `done` says of its etcd. Status also tells how far etcd's
@@ -34,27 +34,27 @@ Result<Lineage> Check(Endpoints& endpoints, const std::string& prefix, bool thro
   auto done = Ask(endpoints, through_log ? ReadThroughLog({Range{key}}, Delete{key, {}})
                                          : Txn{.then = {Range{key}}});
   if (!done.ok()) return done.status();
-  if (done->ranges.size() != 1) return Unavailable("etcd answered a read with something else");
+  if (done->ranges.size() != 1) return Unavailable("unexpected response from etcd to a read");
 
   Lineage before;  // Nothing, if nobody has led yet.
   if (!done->ranges[0].empty()) {
     const std::optional<Lineage> noted = ParseLineage(done->ranges[0][0].value);
     if (!noted) {
-      return DataLoss(key + " in etcd names no etcd but '" +
+      return DataLoss(key + " in etcd contains the invalid value '" +
                       done->ranges[0][0].value.substr(0, 100) +
-                      "': something else writes there; give another etcd_prefix");
+                      "': another application uses this prefix; use another etcd_prefix");
     }
     before = *noted;
   }
   const Lineage now = AskLineage(endpoints, *done, before);
   if (now.cluster_id == 0 || before.cluster_id == 0 || Continues(before, now)) return now;
   return FailedPrecondition(
-      "the group below " + prefix + " was in " + ForPeople(before) + ", and is in " +
+      "the group under " + prefix + " was in " + ForPeople(before) + ", but is now in " +
       ForPeople(now) +
-      " now: etcd was restored from a snapshot of its own, and may have forgotten decisions that "
-      "databases have carried out. Restore a backup of assentctl below another etcd_prefix "
-      "(assentd --restore). Only if all coordinators had been stopped before that snapshot was "
-      "taken, nothing is lost and they may go on: etcdctl del " +
+      ": etcd was restored from a snapshot and may have lost decisions that databases have already "
+      "applied. Restore an assentctl backup under another etcd_prefix (assentd --restore). "
+      "Continuing is safe only if all coordinators were stopped before that snapshot was taken; in "
+      "that case run: etcdctl del " +
       key);
 }
 

@@ -44,12 +44,12 @@ std::string EncodeConfig(const Config& config) {
 
 Result<Config> DecodeConfig(std::string_view bytes) {
   if (bytes.empty() || static_cast<uint8_t>(bytes[0]) != kConfigVersion) {
-    return DataLoss("membership entry of an unknown version");
+    return DataLoss("membership entry has an unknown version");
   }
   bytes.remove_prefix(1);
   Config config;
   while (!bytes.empty()) {
-    if (bytes.size() < 10) return DataLoss("membership entry ends within a member");
+    if (bytes.size() < 10) return DataLoss("membership entry is truncated");
     Member member;
     for (int i = 7; i >= 0; --i) member.id = member.id << 8 | static_cast<uint8_t>(bytes[i]);
     const uint8_t voter = bytes[8];
@@ -62,8 +62,8 @@ Result<Config> DecodeConfig(std::string_view bytes) {
     if (member.id == kNobody ||
         (!config.members.empty() && member.id <= config.members.back().id) ||
         config.members.size() == kMembersMax) {
-      return DataLoss("membership entry names member " + std::to_string(member.id) +
-                      " out of order, or too many");
+      return DataLoss("membership entry lists member " + std::to_string(member.id) +
+                      " out of order, or has too many members");
     }
     config.members.push_back(std::move(member));
   }

@@ -48,7 +48,7 @@ void Raft::Core::On(Start& event) {
     if (entry.index <= snapshot_.index) continue;
     if (entry.term < log_.last_term() || entry.term > hard_state_.term) {
       return Break("log entry " + std::to_string(entry.index) + " has term " +
-                   std::to_string(entry.term) + ", which cannot be");
+                   std::to_string(entry.term) + ", which is out of range");
     }
     unapplied_bytes_ += LogView::Cost(entry);
     NoteConfig(entry);
@@ -123,7 +123,8 @@ void Raft::Core::AppendToLog(std::vector<Entry> entries, bool truncate) {
 void Raft::Core::CutLog(Index last_kept) {
   if (last_kept >= log_.last_index()) return;
   if (last_kept < applied_) {
-    return Break("entry " + std::to_string(last_kept + 1) + " was applied and would be cut off");
+    return Break("entry " + std::to_string(last_kept + 1) +
+                 " is already applied and cannot be truncated");
   }
   const uint64_t dropped = log_.TruncateAfter(last_kept);
   unapplied_bytes_ -= dropped;

@@ -10,8 +10,8 @@ namespace assent::txlog::raft {
 
 void Raft::Core::FollowLeader(NodeId leader) {
   if (role_ == Role::kLeader) {
-    return Break("member " + std::to_string(leader) + " leads in term " +
-                 std::to_string(hard_state_.term) + ", and so does this one");
+    return Break("member " + std::to_string(leader) + " claims leadership in term " +
+                 std::to_string(hard_state_.term) + ", in which this node is the leader");
   }
   if (role_ != Role::kFollower || leader_ != leader) BecomeFollower(hard_state_.term, leader);
   ResetElectionTimer();
@@ -48,8 +48,8 @@ void Raft::Core::Handle(const Message& message, AppendEntries& body) {
   // Up to the commit index the logs are the same, if Raft holds.
   if (body.prev_index == commit_ && log_.TermAt(commit_) &&
       *log_.TermAt(commit_) != body.prev_term && body.prev_index > 0) {
-    return Break("the leader's entry " + std::to_string(commit_) + " is of term " +
-                 std::to_string(body.prev_term) + ", the one committed here of term " +
+    return Break("the leader's entry " + std::to_string(commit_) + " has term " +
+                 std::to_string(body.prev_term) + ", but the locally committed entry has term " +
                  std::to_string(*log_.TermAt(commit_)));
   }
   if (body.prev_index >= commit_ && log_.TermAt(body.prev_index) != body.prev_term &&

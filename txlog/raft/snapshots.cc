@@ -29,7 +29,8 @@ void Raft::Core::On(SnapshotSaved& event) {
   if (event.index <= snapshot_.index) return;
   std::optional<SnapshotMeta> meta = MetaAt(event.index);
   if (!meta)
-    return Break("a snapshot of entry " + std::to_string(event.index) + ", which is not applied");
+    return Break("cannot take a snapshot at entry " + std::to_string(event.index) +
+                 ", which is not applied");
   snapshot_ = std::move(*meta);
   while (configs_.size() > 1 && configs_[1].index <= snapshot_.index) {
     configs_.erase(configs_.begin());

@@ -39,7 +39,7 @@ raft::Options CoreOptions(const ReplicatedLogOptions& options) {
   return core;
 }
 
-Status NotLeading() { return Unavailable("this node does not lead the log"); }
+Status NotLeading() { return Unavailable("this node is not the leader"); }
 
 Status ToStatus(raft::MembershipAnswer answer, const MembershipChange& change) {
   const std::string member = "member " + std::to_string(change.member.id);
@@ -49,37 +49,38 @@ Status ToStatus(raft::MembershipAnswer answer, const MembershipChange& change) {
     case raft::MembershipAnswer::kNotLeader:
       return NotLeading();
     case raft::MembershipAnswer::kNotYet:
-      return FailedPrecondition("this leader has only just been elected: try again in a moment");
+      return FailedPrecondition("the leader was just elected: try again shortly");
     case raft::MembershipAnswer::kBusy:
       return FailedPrecondition(
-          "another change of members, or a transfer of the lead, is under way: try again when it "
-          "is "
-          "over");
+          "another membership change or a leadership transfer is in progress: try again when it "
+          "has "
+          "finished");
     case raft::MembershipAnswer::kNotCaughtUp:
-      return FailedPrecondition(member +
-                                " lacks too much of the log to vote yet: try again when it has "
-                                "caught up (assentctl member list shows how far it is)");
+      return FailedPrecondition(
+          member +
+          " is too far behind to become a voter: try again when it has caught up "
+          "(see assentctl member list)");
     case raft::MembershipAnswer::kWrongMember:
       switch (change.kind) {
         case MembershipChange::Kind::kAddLearner:
-          return AlreadyExists(member + " is a member already: list the members");
+          return AlreadyExists(member + " is already a member: see assentctl member list");
         case MembershipChange::Kind::kPromote:
-          return FailedPrecondition(member + " is no learner: list the members");
+          return FailedPrecondition(member + " is not a learner: see assentctl member list");
         case MembershipChange::Kind::kRemove:
-          return NotFound(member + " is no member: list the members");
+          return NotFound(member + " is not a member: see assentctl member list");
       }
-      return Internal("a change of members of no known kind");
+      return Internal("unknown kind of membership change");
     case raft::MembershipAnswer::kLastVoter:
-      return FailedPrecondition(member +
-                                " is the last voter: without it the group could decide nothing");
+      return FailedPrecondition(member + " is the last voter and cannot be removed");
     case raft::MembershipAnswer::kTooMany:
-      return FailedPrecondition("a group has at most " + std::to_string(raft::kMembersMax) +
+      return FailedPrecondition("a group can have at most " + std::to_string(raft::kMembersMax) +
                                 " members: remove one first");
     case raft::MembershipAnswer::kInDoubt:
       return Unavailable(
-          "this node lost the lead meanwhile: list the members to learn the outcome");
+          "this node lost leadership during the change: check the result with assentctl member "
+          "list");
   }
-  return Internal("an answer of no known kind");
+  return Internal("unknown result of a membership change");
 }
 
 raft::MembershipChange ToCore(MembershipChange::Kind kind) {
@@ -211,7 +212,7 @@ void ReplicatedEngine::ProposeGathered() {
 
 void ReplicatedEngine::On(BarrierAsked& input) {
   if (dead_.load()) {
-    input.done(Unavailable("the log of " + options_.directory + " has stopped"));
+    input.done(Unavailable("the log in " + options_.directory + " has stopped"));
     return;
   }
   barriers_.emplace(next_id_, std::move(input.done));
@@ -247,16 +248,17 @@ void ReplicatedEngine::On(TransferAsked& input) {
       to = peer.member.id;
     }
     if (to == 0) {
-      input.done(Unavailable("no other voter answers: there is nobody to hand the lead to"));
+      input.done(Unavailable("cannot transfer leadership: no other voter is responding"));
       return;
     }
   }
   if (!raft_.config().IsVoter(to)) {
-    input.done(NotFound("member " + std::to_string(to) + " is no voter: list the members"));
+    input.done(
+        NotFound("member " + std::to_string(to) + " is not a voter: see assentctl member list"));
     return;
   }
   if (to == options_.node_id) {
-    input.done(FailedPrecondition("member " + std::to_string(to) + " leads already"));
+    input.done(FailedPrecondition("member " + std::to_string(to) + " is already the leader"));
     return;
   }
   transfers_.emplace(next_id_, TransferAsked{to, std::move(input.done)});
@@ -389,13 +391,12 @@ void ReplicatedEngine::Perform(raft::LeadershipChanged& action) {
 // anew. (First: the removal of a voter whose log is whole may be taken back.)
 void ReplicatedEngine::Perform(raft::MembersChanged& action) {
   if (!was_member_ && action.config.IsVoter(options_.node_id)) {
-    Die(FailedPrecondition(
-        "node " + std::to_string(options_.node_id) + " was a voter of this group before " +
-        options_.directory +
-        " was made: what it had promised is lost. Stop it, remove it with assentctl member "
-        "remove " +
-        std::to_string(options_.node_id) +
-        ", and let a node with an id that was never used join from an empty directory"));
+    Die(FailedPrecondition("node " + std::to_string(options_.node_id) +
+                           " was a voter of this group before " + options_.directory +
+                           " was created: its votes and acknowledged entries are lost. Stop it, "
+                           "remove it with assentctl member remove " +
+                           std::to_string(options_.node_id) +
+                           ", and join a node with a new id and an empty directory"));
     return;
   }
   was_member_ = was_member_ || action.config.Find(options_.node_id) != nullptr;
@@ -424,14 +425,14 @@ void ReplicatedEngine::Perform(raft::TransferEnded& action) {
   transfer.mapped().done(action.moved
                              ? Ok()
                              : Unavailable("member " + std::to_string(transfer.mapped().to) +
-                                           " did not take the lead in time"));
+                                           " did not become the leader in time"));
 }
 
 void ReplicatedEngine::Perform(raft::ReadEntries& action) { after_writes_.emplace_back(action); }
 void ReplicatedEngine::Perform(raft::Compact& action) { after_writes_.emplace_back(action); }
 
 void ReplicatedEngine::Perform(raft::Halt& action) {
-  Die(Internal("the log of " + options_.directory + " must not go on: " + action.why));
+  Die(Internal("the log in " + options_.directory + " cannot continue: " + action.why));
 }
 
 // ---- Ends ---------------------------------------------------------------------------------------

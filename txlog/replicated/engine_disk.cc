@@ -137,8 +137,7 @@ Status ReplicatedEngine::DoEntries(std::vector<Entry> entries) {
   if (s.code() != Code::kResourceExhausted || store_->last_index() == before) return s;
   // A later start must not find the first part of what its owner is told was not written.
   if (Status back = store_->TruncateAfter(before); !back.ok()) {
-    return DataLoss(s.message() +
-                    "; then what had been written could not be taken back: " + back.message());
+    return DataLoss(s.message() + "; undoing the partial write also failed: " + back.message());
   }
   return s;
 }
@@ -162,7 +161,7 @@ Status ReplicatedEngine::DoInstall(const raft::InstallFromStaged& install) {
   // to be cut when the disk was full. It is cut when something is written in its place.
   Status s = store_->InstallIncoming(install.meta.index, install.meta.term);
   if (!s.ok()) {
-    return DataLoss("a snapshot could not be installed, the next start goes on with it: " +
+    return DataLoss("cannot install a snapshot; installation resumes at the next start: " +
                     s.message());
   }
   LogInfo("log_snapshot_installed", {{"index", install.meta.index}, {"term", install.meta.term}});

@@ -468,9 +468,8 @@ Status CheckFirstMembers(const NodeIdentity& identity, const std::vector<Member>
   std::set<uint64_t> ids;
   for (const Member& member : members) {
     if (member.id == 0 || !ids.insert(member.id).second) {
-      return InvalidArgument(
-          "member " + std::to_string(member.id) +
-          " is listed twice, or is 0: give each member an id of its own, from 1");
+      return InvalidArgument("member " + std::to_string(member.id) +
+                             " is listed twice or is 0: member ids must be unique and at least 1");
     }
     if (PackAddresses(member).size() > raft::kAddressBytesMax) {
       return InvalidArgument("the addresses of member " + std::to_string(member.id) +
@@ -480,11 +479,13 @@ Status CheckFirstMembers(const NodeIdentity& identity, const std::vector<Member>
     found = found || member.id == identity.node_id;
   }
   if (!found) {
-    return InvalidArgument("node " + std::to_string(identity.node_id) +
-                           " is not among the first members: list it, or let it join later");
+    return InvalidArgument(
+        "node " + std::to_string(identity.node_id) +
+        " is not one of the initial members: add it to the list, or join it later");
   }
   if (members.size() > raft::kMembersMax) {
-    return InvalidArgument("a group has at most " + std::to_string(raft::kMembersMax) + " members");
+    return InvalidArgument("a group can have at most " + std::to_string(raft::kMembersMax) +
+                           " members");
   }
   return Ok();
 }

@@ -3,7 +3,6 @@
 #include <string_view>
 #include <utility>
 
-#include "base/crc32c.h"
 #include "txlog/storage/bytes.h"
 #include "txlog/storage/format.h"
 
@@ -13,13 +12,7 @@ namespace {
 constexpr size_t kCommitMarkBytes = 32;
 
 std::string EncodeCommitMark(CommitMark::Position position) {
-  std::string body;
-  PutNumber(body, kFormatVersion);
-  PutNumber(body, position.index);
-  PutNumber(body, position.term);
-  std::string bytes = "assentcm";
-  PutNumber(bytes, Crc32c(body));
-  return bytes + body;
+  return EncodeEnvelope("assentcm", kFormatVersion, {position.index, position.term});
 }
 
 }  // namespace

@@ -12,8 +12,8 @@ constexpr std::string_view kIncomingPrefix = "incoming-";
 constexpr std::string_view kInstallPrefix = "install-";
 constexpr std::string_view kTemporarySuffix = ".tmp";
 constexpr char kDamageRemedy[] =
-    ". Nothing was changed. Bring the whole directory back from a backup, with a new "
-    "incarnation (docs/internals/log-format.md, \"When a file is damaged\")";
+    ". Nothing was changed. Restore the node from a backup, with a new incarnation "
+    "(docs/internals/log-format.md, \"When a file is damaged\")";
 constexpr size_t kDigits = 20;
 // A large snapshot is forced in pieces: one flush of everything would hold up the log's own.
 constexpr size_t kPieceBytes = 128 << 10;

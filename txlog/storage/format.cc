@@ -46,7 +46,7 @@ bool ReadRecord(std::string_view bytes, uint64_t offset, RawRecord* record, cons
   std::string_view header = bytes.substr(offset, kRecordHeaderBytes);
   uint32_t length = GetNumber<uint32_t>(header, kRecordLengthAt);
   if (length > bytes.size() - offset - kRecordHeaderBytes) {
-    *why = "a record's length reaches beyond the end of the file";
+    *why = "a record extends beyond the end of the file";
     return false;
   }
   std::string_view covered =
@@ -54,7 +54,7 @@ bool ReadRecord(std::string_view bytes, uint64_t offset, RawRecord* record, cons
   // The reserved bytes come first: they spare most checksums while looking for later records.
   if (header[kRecordZeroesAt] != 0 || header[kRecordZeroesAt + 1] != 0 ||
       header[kRecordZeroesAt + 2] != 0 || Crc32c(covered) != GetNumber<uint32_t>(header, 0)) {
-    *why = "a record's checksum does not match its bytes";
+    *why = "a record's checksum does not match its contents";
     return false;
   }
   record->index = GetNumber<uint64_t>(header, kRecordIndexAt);
@@ -152,12 +152,12 @@ SegmentScan ScanSegment(std::string_view bytes) {
     if (WasOnceDurable(bytes, 0, kSegmentHeaderBytes)) {
       return stop(SegmentScan::End::kDamaged, 0, "the segment's header is damaged");
     }
-    return stop(SegmentScan::End::kTorn, 0, "the segment's header was not written to its end");
+    return stop(SegmentScan::End::kTorn, 0, "the segment's header is incomplete");
   }
   if (uint32_t version = GetNumber<uint32_t>(bytes, kHeaderVersionAt); version != kFormatVersion) {
     return stop(SegmentScan::End::kForeign, 0,
-                "the segment is of format " + std::to_string(version) +
-                    ", this program reads format " + std::to_string(kFormatVersion));
+                "the segment has format " + std::to_string(version) +
+                    ", but this program reads format " + std::to_string(kFormatVersion));
   }
   scan.has_header = true;
   scan.header.first_index = GetNumber<uint64_t>(bytes, kHeaderFirstIndexAt);
@@ -176,19 +176,19 @@ SegmentScan ScanSegment(std::string_view bytes) {
     }
     if (record.index != next) {
       return stop(SegmentScan::End::kDamaged, at,
-                  "entry " + std::to_string(record.index) + " stands where entry " +
-                      std::to_string(next) + " belongs");
+                  "entry " + std::to_string(record.index) + " was found where entry " +
+                      std::to_string(next) + " was expected");
     }
     if (record.term < term) {
       return stop(SegmentScan::End::kDamaged, at,
-                  "entry " + std::to_string(record.index) + " is of term " +
-                      std::to_string(record.term) + ", the one before it of term " +
+                  "entry " + std::to_string(record.index) + " has term " +
+                      std::to_string(record.term) + ", but the previous entry has term " +
                       std::to_string(term));
     }
     if (!IsKnownType(record.type)) {
       return stop(SegmentScan::End::kForeign, at,
-                  "entry " + std::to_string(record.index) + " is of type " +
-                      std::to_string(record.type) + ", which this program does not know");
+                  "entry " + std::to_string(record.index) + " has type " +
+                      std::to_string(record.type) + ", which this program does not support");
     }
     scan.records.push_back({.offset = at,
                             .index = record.index,

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -159,5 +160,10 @@ std::string EncodeNodeFile(const NodeIdentity& identity);
 Result<NodeIdentity> DecodeNodeFile(std::string_view text, const std::string& path);
 // INVALID_ARGUMENT names the field, its value and what is allowed.
 Status CheckIdentity(const NodeIdentity& identity);
+
+// The layout that the small binary files share: magic, checksum, version, numbers. The checksum
+// also covers `payload`, which the caller writes next.
+std::string EncodeEnvelope(std::string_view magic, uint32_t version,
+                           std::initializer_list<uint64_t> numbers, std::string_view payload = {});
 
 }  // namespace assent::txlog

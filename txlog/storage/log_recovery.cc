@@ -15,11 +15,10 @@ constexpr uint64_t kSegmentBytesMin = 4 << 10;
 Status NotBootstrapped(const std::string& directory) {
   return FailedPrecondition(
       "directory " + directory +
-      " holds no node: bootstrap it if this is a new cluster. If a node did serve from here, its "
-      "disk is lost or not mounted: mount it, or restore a backup (--restore); bootstrapping would "
-      "make a stranger of it. Where others of its group live, remove this node (assentctl member "
-      "remove) "
-      "and let one with an id that was never used join from here (--join)");
+      " is not initialized: bootstrap it only if this is a new cluster. If a node has used it "
+      "before, its disk is lost or not mounted: mount it, or restore a backup (--restore); "
+      "bootstrapping would give the node a different identity. If other members of the group are "
+      "running, remove this node (assentctl member remove) and join with a new id (--join)");
 }
 
 Result<std::string> ReadFile(Disk& disk, const std::string& path) {
@@ -40,11 +39,10 @@ Result<NodeIdentity> LogStore::ReadIdentity(Disk& disk, const std::string& direc
     for (const std::string& name : *names) {
       if (name == kHardStateFile || ParseSegmentName(name).has_value()) {
         return FailedPrecondition(
-            "directory " + directory + " holds '" + name + "' but no file '" +
+            "directory " + directory + " contains '" + name + "' but no file '" +
             std::string(kNodeFile) +
-            "': either its bootstrap or restore was cut short (delete the directory and repeat it, "
-            "if no node ever served from here) or the file was lost (bring it "
-            "back from a backup)");
+            "': either a bootstrap or restore was interrupted (if no node has ever run here, "
+            "delete the directory and repeat it) or the file was lost (restore it from a backup)");
       }
     }
   }
@@ -136,12 +134,12 @@ Status LogStore::CheckOwner(const NodeIdentity& found) const {
   auto refuse = [this](const std::string& what, const std::string& theirs,
                        const std::string& ours) {
     return FailedPrecondition("directory " + options_.directory + " belongs to " + what + " " +
-                              theirs + ", this node is configured as " + ours +
-                              ": correct the configuration, or name this node's own directory");
+                              theirs + ", but this node is configured as " + ours +
+                              ": correct the configuration, or specify this node's own directory");
   };
   if (found.cluster != options_.cluster) return refuse("cluster", found.cluster, options_.cluster);
   if (!options_.cluster_uuid.empty() && found.cluster_uuid != options_.cluster_uuid) {
-    return refuse("the cluster of uuid", found.cluster_uuid, options_.cluster_uuid);
+    return refuse("cluster UUID", found.cluster_uuid, options_.cluster_uuid);
   }
   if (options_.group_incarnation != 0 && found.group_incarnation != options_.group_incarnation) {
     return refuse("group incarnation", std::to_string(found.group_incarnation),
@@ -164,8 +162,9 @@ Status LogStore::ResumeInstall(const std::vector<std::string>& names) {
     if (!snapshot.ok()) return snapshot.status();
     if (snapshot->index != *index || snapshot->term > hard_state_.term) {
       return DamagedFile(Path(name), 0,
-                         "it holds the snapshot of entry " + std::to_string(snapshot->index) +
-                             " of term " + std::to_string(snapshot->term));
+                         "the file contains the snapshot of entry " +
+                             std::to_string(snapshot->index) + " of term " +
+                             std::to_string(snapshot->term));
     }
     LogInfo("log_install_resumed", {{"index", *index}});
     return ReplaceEverything(*index, snapshot->term);
@@ -186,8 +185,8 @@ Status LogStore::LoadSnapshot(const std::vector<std::string>& names, Recovered* 
   Result<Snapshot> snapshot = DecodeSnapshot(*bytes, path);
   if (!snapshot.ok()) return snapshot.status();
   if (snapshot->index != snapshot_index_) {
-    return DamagedFile(path, 0,
-                       "it holds the snapshot of entry " + std::to_string(snapshot->index));
+    return DamagedFile(
+        path, 0, "the file contains the snapshot of entry " + std::to_string(snapshot->index));
   }
   snapshot_term_ = snapshot->term;
   recovered->snapshot = std::move(*snapshot);
@@ -201,7 +200,7 @@ Status LogStore::LoadSegments(const std::vector<std::string>& names, Recovered* 
   }
   std::sort(firsts.begin(), firsts.end());
   if (firsts.empty()) {
-    return DamagedFile(options_.directory, 0, "there is no segment of the log in it");
+    return DamagedFile(options_.directory, 0, "the directory contains no log segment");
   }
 
   // A roll-over that a crash cut short leaves a last segment without a header: nothing was ever
@@ -259,12 +258,13 @@ Status LogStore::LoadSegment(Index named, bool last, Recovered* recovered) {
   }
   if (scan.header.first_index != named) {
     return DamagedFile(segment->path, 0,
-                       "it holds the segment of entry " + std::to_string(scan.header.first_index));
+                       "the file contains the segment starting at entry " +
+                           std::to_string(scan.header.first_index));
   }
   if (!segments_.empty() &&
       (named != last_index_ + 1 || scan.header.previous_term != last_term())) {
     return DamagedFile(segments_.back()->path, segments_.back()->end,
-                       "it ends at entry " + std::to_string(last_index_) + " of term " +
+                       "the segment ends at entry " + std::to_string(last_index_) + " of term " +
                            std::to_string(last_term()) + ", but the next segment begins at " +
                            std::to_string(named) + " after term " +
                            std::to_string(scan.header.previous_term));
@@ -313,9 +313,9 @@ void LogStore::TellCut(const std::string& path, std::string_view bytes,
     const std::string cut =
         options_.explain ? options_.explain(bytes.substr(scan.bad_offset)) : std::string();
     meaning =
-        "a crash of the machine leaves this, and so does later damage to the disk: then decisions "
-        "are lost, and what was committed reads ABORTED. Named in what was cut: " +
-        (cut.empty() ? "nothing that can be read" : cut) +
+        "the cause is a machine crash or later disk damage. In the latter case decisions are lost, "
+        "and committed transactions are reported as ABORTED. Found in the truncated data: " +
+        (cut.empty() ? "nothing readable" : cut) +
         ". Compare with the databases (docs/internals/log-format.md, \"Torn or damaged?\")";
   }
   LogWarning("log_tail_cut", {{"file", path},
@@ -335,7 +335,7 @@ Status LogStore::CheckLoaded() const {
   }
   if (last_term() > hard_state_.term) {
     return DamagedFile(Path(kHardStateFile), 0,
-                       "it is of term " + std::to_string(hard_state_.term) +
+                       "the file has term " + std::to_string(hard_state_.term) +
                            ", older than the log's last term " + std::to_string(last_term()));
   }
   return Ok();

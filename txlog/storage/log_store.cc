@@ -38,12 +38,11 @@ Result<std::unique_ptr<DirectoryLock>> LockEmpty(Disk& disk, const std::string& 
     if (name == kLockFile) continue;
     bool whole = std::find(names->begin(), names->end(), kNodeFile) != names->end();
     return FailedPrecondition(
-        "directory " + directory + " is not empty (it holds '" + name + "'): " +
-        (whole ? "it belongs to a node already; start that node without bootstrap or restore, or "
-                 "name another directory"
-               : "if these are the traces of a bootstrap or restore that was cut short, and no "
-                 "node ever served from here, delete the directory and repeat it; otherwise name "
-                 "another one"));
+        "directory " + directory + " is not empty (it contains '" + name + "'): " +
+        (whole ? "it already belongs to a node; start that node without bootstrap or restore, or "
+                 "specify another directory"
+               : "if a bootstrap or restore was interrupted and no node has ever run here, delete "
+                 "the directory and repeat it; otherwise specify another directory"));
   }
   return lock;
 }
@@ -76,7 +75,7 @@ Status LogStore::Create(Disk& disk, const std::string& directory, const NodeIden
   if (Status s = CheckIdentity(identity); !s.ok()) return s;
   for (const Entry& entry : first) {
     if (entry.payload.empty() || entry.payload.size() > kRecordBytesMax) {
-      return InvalidArgument("a first record of " + std::to_string(entry.payload.size()) +
+      return InvalidArgument("the first record has " + std::to_string(entry.payload.size()) +
                              " bytes: 1 to " + std::to_string(kRecordBytesMax) + " are allowed");
     }
   }
@@ -172,8 +171,7 @@ Status LogStore::Write(std::span<const Entry> entries) {
     // Part of the batch may stand in the file, even whole records: a later start must not take for
     // written what its owner was told is refused.
     if (Status back = TakeBack(rolls); !back.ok()) {
-      return DataLoss(s.message() +
-                      "; then the half-written records could not be taken back: " + back.message());
+      return DataLoss(s.message() + "; undoing the partial write also failed: " + back.message());
     }
     return s;
   }
@@ -319,7 +317,7 @@ Result<std::vector<Entry>> LogStore::Read(Index from, Index to) {
 
 Result<std::vector<Entry>> LogStore::ReadWithin(Index from, Index to, uint64_t bytes_max) {
   if (from < segments_.front()->first_index) {
-    return NotFound("entry " + std::to_string(from) + " is compacted away");
+    return NotFound("entry " + std::to_string(from) + " has been compacted");
   }
   // Halving needs few steps, and BytesAfter looks at each segment once.
   const uint64_t all = BytesAfter(from - 1);

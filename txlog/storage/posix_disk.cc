@@ -11,6 +11,8 @@
 #include <cerrno>
 #include <system_error>
 
+#include "base/socket/fd.h"
+
 namespace assent::txlog {
 namespace {
 
@@ -38,23 +40,6 @@ Status Failed(const char* what, const std::string& path, int error) {
   }
 }
 
-class Descriptor {
- public:
-  explicit Descriptor(int fd) : fd_(fd) {}
-  ~Descriptor() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  Descriptor(const Descriptor&) = delete;
-  Descriptor& operator=(const Descriptor&) = delete;
-
-  int get() const { return fd_; }
-  bool ok() const { return fd_ >= 0; }
-  int Release() { return std::exchange(fd_, -1); }
-
- private:
-  int fd_;
-};
-
 int OpenRetrying(const std::string& path, int flags) {
   int fd = -1;
   do {
@@ -69,7 +54,7 @@ class PosixFile final : public File {
 
   Result<uint64_t> Size() override {
     struct stat about {};
-    if (::fstat(fd_.get(), &about) != 0) return Failed("looking at", path_, errno);
+    if (::fstat(fd_.get(), &about) != 0) return Failed("getting the size of", path_, errno);
     return static_cast<uint64_t>(about.st_size);
   }
 
@@ -112,7 +97,7 @@ class PosixFile final : public File {
     // Asked for all at once, so that a full disk answers before anything is written.
     int error =
         ::posix_fallocate(fd_.get(), static_cast<off_t>(*now), static_cast<off_t>(size - *now));
-    if (error != 0) return Failed("allocating room for", path_, error);
+    if (error != 0) return Failed("allocating space for", path_, error);
     const std::string zeroes(std::min<uint64_t>(kAllocateBytes, size - *now), '\0');
     for (uint64_t at = *now; at < size; at += zeroes.size()) {
       size_t piece = std::min<uint64_t>(zeroes.size(), size - at);
@@ -132,12 +117,12 @@ class PosixFile final : public File {
   Status Sync() override {
     // Never repeated, whatever the error: the first failure may have dropped the dirty pages.
     if (::fdatasync(fd_.get()) == 0) return Ok();
-    return DataLoss(Failed("forcing to disk", path_, errno).message());
+    return DataLoss(Failed("fsync of", path_, errno).message());
   }
 
  private:
   const std::string path_;
-  Descriptor fd_;
+  net::Fd fd_;
 };
 
 class PosixLock final : public DirectoryLock {
@@ -145,7 +130,7 @@ class PosixLock final : public DirectoryLock {
   explicit PosixLock(int fd) : fd_(fd) {}
 
  private:
-  Descriptor fd_;
+  net::Fd fd_;
 };
 
 }  // namespace
@@ -207,17 +192,17 @@ Status PosixDisk::Remove(const std::string& path) {
 }
 
 Status PosixDisk::SyncDirectory(const std::string& path) {
-  Descriptor fd(OpenRetrying(path, O_RDONLY | O_DIRECTORY));
-  if (!fd.ok()) return Failed("opening directory", path, errno);
+  net::Fd fd(OpenRetrying(path, O_RDONLY | O_DIRECTORY));
+  if (!fd.valid()) return Failed("opening directory", path, errno);
   if (::fsync(fd.get()) == 0) return Ok();
-  return DataLoss(Failed("forcing to disk", path, errno).message());
+  return DataLoss(Failed("fsync of", path, errno).message());
 }
 
 // The kernel draws an id each time it starts.
 uint64_t PosixDisk::CacheLife() {
-  Descriptor fd(OpenRetrying("/proc/sys/kernel/random/boot_id", O_RDONLY));
+  net::Fd fd(OpenRetrying("/proc/sys/kernel/random/boot_id", O_RDONLY));
   char digits[sizeof "01234567-0123"] = {};
-  if (!fd.ok() || ::read(fd.get(), digits, sizeof digits - 1) != sizeof digits - 1) return 0;
+  if (!fd.valid() || ::read(fd.get(), digits, sizeof digits - 1) != sizeof digits - 1) return 0;
   uint64_t life = 0;
   for (const char digit : std::string_view(digits)) {
     if (std::isxdigit(static_cast<unsigned char>(digit)) == 0) continue;
@@ -229,8 +214,8 @@ uint64_t PosixDisk::CacheLife() {
 
 Result<std::unique_ptr<DirectoryLock>> PosixDisk::Lock(const std::string& directory) {
   const std::string path = directory + "/" + std::string(kLockFile);
-  Descriptor fd(OpenRetrying(path, O_RDWR | O_CREAT));
-  if (!fd.ok()) return Failed("opening", path, errno);
+  net::Fd fd(OpenRetrying(path, O_RDWR | O_CREAT));
+  if (!fd.valid()) return Failed("opening", path, errno);
   // flock, not fcntl: it also keeps out a second opener in the same process, and it is not lost
   // when an unrelated descriptor of the file is closed.
   if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0) {
@@ -240,7 +225,7 @@ Result<std::unique_ptr<DirectoryLock>> PosixDisk::Lock(const std::string& direct
     std::string holder = got > 0 ? std::string(pid, static_cast<size_t>(got)) : "unknown";
     while (!holder.empty() && holder.back() == '\n') holder.pop_back();
     return FailedPrecondition("directory " + directory + " is in use by process " + holder +
-                              ": stop that process, or give this one another directory");
+                              ": stop that process, or use another directory");
   }
   const std::string pid = std::to_string(::getpid()) + "\n";
   if (::ftruncate(fd.get(), 0) != 0 || ::pwrite(fd.get(), pid.data(), pid.size(), 0) < 0) {

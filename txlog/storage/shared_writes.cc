@@ -41,13 +41,7 @@ std::string SharedPath(const std::string& directory) {
 uint64_t InSectors(uint64_t bytes) { return (bytes + kSector - 1) / kSector * kSector; }
 
 std::string EncodeHead(const Head& head) {
-  std::string rest;
-  PutNumber(rest, head.format);
-  PutNumber(rest, head.round);
-  PutNumber(rest, head.salt);
-  std::string bytes(kHeadMagic);
-  PutNumber(bytes, Crc32c(rest));
-  bytes += rest;
+  std::string bytes = EncodeEnvelope(kHeadMagic, head.format, {head.round, head.salt});
   bytes.resize(kHeadRoom);
   return bytes;
 }
@@ -110,9 +104,9 @@ Result<std::vector<SharedWrites::Piece>> PiecesIn(std::string_view file, const s
   std::optional<Head> head = HeadAt(file, 0);
   const std::optional<Head> second = HeadAt(file, kHeadRoom);
   if (!head || (second && second->round > head->round)) head = second;
-  if (!head) return DamagedFile(path, 0, "neither of its heads can be read");
+  if (!head) return DamagedFile(path, 0, "both copies of the header are unreadable");
   if (head->format != kSharedFormat) {
-    return FailedPrecondition(path + " is of format " + std::to_string(head->format) +
+    return FailedPrecondition(path + " has format " + std::to_string(head->format) +
                               ": start the newer program that wrote it");
   }
   std::vector<SharedWrites::Piece> pieces;
@@ -120,8 +114,8 @@ Result<std::vector<SharedWrites::Piece>> PiecesIn(std::string_view file, const s
   for (uint64_t at = end; at < file.size(); at = std::max(end, at + kSector)) {
     const std::optional<std::string_view> record = SharedAt(file, at, head->salt);
     if (!record) continue;
-    if (at != end) return DamagedFile(path, end, "a record that was forced can't be read");
-    if (!DecodePieces(*record, &pieces)) return DamagedFile(path, at, "a record names no segments");
+    if (at != end) return DamagedFile(path, end, "an fsynced record is unreadable");
+    if (!DecodePieces(*record, &pieces)) return DamagedFile(path, at, "invalid segment reference");
     end += InSectors(kRecordHeadBytes + record->size());
   }
   return pieces;
@@ -168,9 +162,9 @@ Status SharedWrites::Replay(Disk& disk, const std::string& directory) {
     const std::string place = directory + "/" + std::string(piece.path);
     Result<std::unique_ptr<File>> file = disk.Open(place);
     if (file.status().code() == Code::kNotFound) {
-      return DataLoss("file " + place + " is lost, and " + path +
-                      " has entries of it: bring it back, or remove the node from the cluster "
-                      "(assentctl member remove) and let one with a new id join");
+      return DataLoss("file " + place + " is missing, but " + path +
+                      " contains entries for it: restore the file, or remove the node from the "
+                      "cluster (assentctl member remove) and join with a new id");
     }
     if (!file.ok()) return file.status();
     files[piece.path] = *std::move(file);
@@ -203,7 +197,7 @@ Status SharedWrites::Force(std::span<const Piece> pieces) {
     encoded.append(below).append(piece.bytes);
   }
   const uint64_t room = InSectors(kRecordHeadBytes + encoded.size());
-  if (kFirstRecord + room > file_bytes_) return ResourceExhausted("too much for one shared write");
+  if (kFirstRecord + room > file_bytes_) return ResourceExhausted("the shared write is too large");
   MutexLock lock(mutex_);
   if (!failed_.ok()) return failed_;
   if (end_ + room > file_bytes_) {

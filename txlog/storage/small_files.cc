@@ -26,7 +26,7 @@ constexpr size_t kCrcFrom = 12;
 constexpr size_t kVersionAt = 12;
 
 Status Newer(const std::string& path, const std::string& version) {
-  return FailedPrecondition(path + " is of format " + version + ", this program reads format " +
+  return FailedPrecondition(path + " has format " + version + ", but this program reads format " +
                             std::to_string(kFormatVersion) +
                             ": start the newer program that wrote it");
 }
@@ -37,10 +37,10 @@ Status CheckEnvelope(std::string_view bytes, std::string_view magic, const std::
     return DamagedFile(path, bytes.size(), "the file ends inside its header");
   }
   if (bytes.substr(0, magic.size()) != magic) {
-    return DamagedFile(path, 0, "it does not begin with \"" + std::string(magic) + "\"");
+    return DamagedFile(path, 0, "the file does not begin with \"" + std::string(magic) + "\"");
   }
   if (Crc32c(bytes.substr(kCrcFrom)) != GetNumber<uint32_t>(bytes, kCrcAt)) {
-    return DamagedFile(path, kCrcAt, "the checksum does not match the file's bytes");
+    return DamagedFile(path, kCrcAt, "the checksum does not match the file's contents");
   }
   if (uint32_t version = GetNumber<uint32_t>(bytes, kVersionAt); version != kFormatVersion) {
     return Newer(path, std::to_string(version));
@@ -82,22 +82,25 @@ bool IsUuid(std::string_view text) {
 
 }  // namespace
 
-std::string EncodeHardState(const HardState& state) {
+std::string EncodeEnvelope(std::string_view magic, uint32_t version,
+                           std::initializer_list<uint64_t> numbers, std::string_view payload) {
   std::string covered;
-  PutNumber(covered, kFormatVersion);
-  PutNumber(covered, state.term);
-  PutNumber(covered, state.vote);
-  PutNumber(covered, state.log_floor);
-  std::string out(kHardStateMagic);
-  PutNumber(out, Crc32c(covered));
+  PutNumber(covered, version);
+  for (const uint64_t number : numbers) PutNumber(covered, number);
+  std::string out(magic);
+  PutNumber(out, Crc32c(payload, Crc32c(covered)));
   return out + covered;
+}
+
+std::string EncodeHardState(const HardState& state) {
+  return EncodeEnvelope(kHardStateMagic, kFormatVersion, {state.term, state.vote, state.log_floor});
 }
 
 Result<HardState> DecodeHardState(std::string_view bytes, const std::string& path) {
   if (Status s = CheckEnvelope(bytes, kHardStateMagic, path); !s.ok()) return s;
   if (bytes.size() != kHardStateBytes) {
     return DamagedFile(path, bytes.size(),
-                       "it should be " + std::to_string(kHardStateBytes) + " bytes long");
+                       "the file must be " + std::to_string(kHardStateBytes) + " bytes long");
   }
   HardState state;
   state.term = GetNumber<uint64_t>(bytes, 16);
@@ -107,14 +110,7 @@ Result<HardState> DecodeHardState(std::string_view bytes, const std::string& pat
 }
 
 std::string EncodeForcedNote(const ForcedNote& note) {
-  std::string covered;
-  PutNumber(covered, kFormatVersion);
-  PutNumber(covered, note.cache_life);
-  PutNumber(covered, note.term);
-  PutNumber(covered, note.index);
-  std::string out(kForcedMagic);
-  PutNumber(out, Crc32c(covered));
-  return out + covered;
+  return EncodeEnvelope(kForcedMagic, kFormatVersion, {note.cache_life, note.term, note.index});
 }
 
 ForcedNote DecodeForcedNote(std::string_view bytes) {
@@ -125,14 +121,8 @@ ForcedNote DecodeForcedNote(std::string_view bytes) {
 }
 
 std::string EncodeSnapshotHeader(Index index, Term term, std::string_view state) {
-  std::string covered;
-  PutNumber(covered, kFormatVersion);
-  PutNumber(covered, index);
-  PutNumber(covered, term);
-  PutNumber(covered, static_cast<uint64_t>(state.size()));
-  std::string out(kSnapshotMagic);
-  PutNumber(out, Crc32c(state, Crc32c(covered)));
-  out += covered;
+  std::string out =
+      EncodeEnvelope(kSnapshotMagic, kFormatVersion, {index, term, state.size()}, state);
   ASSENT_CHECK(out.size() == kSnapshotHeaderBytes);
   return out;
 }
@@ -141,7 +131,7 @@ Result<Snapshot> DecodeSnapshot(std::string_view bytes, const std::string& path)
   if (Status s = CheckEnvelope(bytes, kSnapshotMagic, path); !s.ok()) return s;
   if (bytes.size() < kSnapshotHeaderBytes ||
       GetNumber<uint64_t>(bytes, 32) != bytes.size() - kSnapshotHeaderBytes) {
-    return DamagedFile(path, bytes.size(), "its length differs from the one in its header");
+    return DamagedFile(path, bytes.size(), "the file's length does not match its header");
   }
   Snapshot snapshot;
   snapshot.index = GetNumber<uint64_t>(bytes, 16);
@@ -169,9 +159,9 @@ Result<NodeIdentity> DecodeNodeFile(std::string_view text, const std::string& pa
     return DamagedFile(path, text.size(), "the line crc32c= is missing");
   }
   if (text.substr(crc_at) != CrcLine(text.substr(0, crc_at))) {
-    return DamagedFile(path, crc_at,
-                       "the checksum does not match the lines above it (nobody but the "
-                       "program may edit this file)");
+    return DamagedFile(
+        path, crc_at,
+        "the checksum does not match the lines above it (this file must not be edited)");
   }
   std::string_view rest = text.substr(0, crc_at);
   std::string_view version, cluster, uuid, node_id;
@@ -189,10 +179,10 @@ Result<NodeIdentity> DecodeNodeFile(std::string_view text, const std::string& pa
       !take(kIncarnationKey, &identity.group_incarnation) ||
       !take(kFirstMembersKey, &identity.first_members) ||
       !take(kDirectoryKey, &identity.directory) || !rest.empty()) {
-    return DamagedFile(path, 0,
-                       "it should have the lines format_version, cluster, cluster_uuid, "
-                       "node_id, crc32c, and before the last, where there are such, "
-                       "group_incarnation, first_members and directory");
+    return DamagedFile(
+        path, 0,
+        "expected the lines format_version, cluster, cluster_uuid and node_id, optionally "
+        "group_incarnation, first_members and directory, and then crc32c");
   }
   identity.cluster = cluster;
   identity.cluster_uuid = uuid;
@@ -202,14 +192,15 @@ Result<NodeIdentity> DecodeNodeFile(std::string_view text, const std::string& pa
 
 Status CheckIdentity(const NodeIdentity& identity) {
   if (!IsClusterName(identity.cluster)) {
-    return InvalidArgument("cluster '" + identity.cluster +
-                           "': a cluster's name is 1 to 16 of a-z, 0-9 and '-', a letter first");
+    return InvalidArgument(
+        "cluster '" + identity.cluster +
+        "': the name must be 1 to 16 characters of a-z, 0-9 and '-', starting with a letter");
   }
   if (!IsUuid(identity.cluster_uuid)) {
     return InvalidArgument("cluster_uuid '" + identity.cluster_uuid +
                            "': expected 36 characters like 3f0c2f4e-7a51-4d0b-9d7e-1c2b3a495867");
   }
-  if (identity.node_id == 0) return InvalidArgument("node_id 0: node ids begin at 1");
+  if (identity.node_id == 0) return InvalidArgument("node_id 0: must be at least 1");
   return Ok();
 }
 

@@ -28,7 +28,8 @@ std::string FromPeer(MemberId member) { return "from " + std::to_string(member);
 
 }  // namespace
 
-Acceptor::Acceptor(Shared& shared, ListeningSocket listening, std::function<void(MemberId)> heard)
+Acceptor::Acceptor(Shared& shared, net::ListeningSocket listening,
+                   std::function<void(MemberId)> heard)
     : shared_(shared), listening_(std::move(listening)), heard_(std::move(heard)) {
   token_ = shared_.poller.Add(listening_.fd.get(), EPOLLIN, this);
 }
@@ -44,9 +45,9 @@ void Acceptor::OnReady(uint32_t) { AcceptAll(); }
 
 void Acceptor::AcceptAll() {
   while (true) {
-    SocketAddress from;
+    net::SocketAddress from;
     bool exhausted = false;
-    Fd fd = Accept(listening_.fd.get(), &from, &exhausted);
+    net::Fd fd = net::Accept(listening_.fd.get(), &from, &exhausted);
     if (!fd.valid()) {
       if (!exhausted) return;
       // Else it would be ready, and fail, for ever.
@@ -111,14 +112,14 @@ void Acceptor::OnReady(Accepted& accepted, uint32_t events) {
 
 void Acceptor::Shake(Accepted& accepted, MonotonicTime now) {
   switch (accepted.link.Shake()) {
-    case Stream::Io::kClosed:
+    case net::Stream::Io::kClosed:
       Warn(accepted, "tls", accepted.link.why());
       End(accepted);
       return;
-    case Stream::Io::kBlocked:
+    case net::Stream::Io::kBlocked:
       Watch(accepted);
       return;
-    case Stream::Io::kDone:
+    case net::Stream::Io::kDone:
       break;
   }
   accepted.phase = Phase::kGreeting;
@@ -170,7 +171,7 @@ FrameLink::Take Acceptor::OnFrame(Accepted& accepted, Frame& frame) {
     if (frame.type == FrameType::kHeartbeat) return FrameLink::Take::kTaken;
   }
   accepted.problem =
-      "a frame of type " + std::to_string(static_cast<int>(frame.type)) + " came that should not";
+      "a frame of type " + std::to_string(static_cast<int>(frame.type)) + " was not expected";
   return FrameLink::Take::kClose;
 }
 
@@ -213,18 +214,19 @@ std::optional<Refusal> Acceptor::Judge(const Accepted& accepted, const Hello& he
   const std::string expected = ExpectedName(hello.from);
   if (!accepted.link.stream().PeerIs(expected)) {
     return Refusal{RefusalReason::kCertificate,
-                   "the certificate of member " + std::to_string(hello.from) + " is not for " +
-                       expected + ", as member " + std::to_string(shared_.us.member) +
-                       " expects; give it one that names this host (subjectAltName), or correct "
-                       "its address in the list of members"};
+                   "the certificate of member " + std::to_string(hello.from) +
+                       " is not valid for " + expected + ", as member " +
+                       std::to_string(shared_.us.member) +
+                       " expects; issue a certificate for this host (subjectAltName), or correct "
+                       "the address in the member list"};
   }
   const auto newest = newest_.find(hello.from);
   if (newest != newest_.end()) {
     const Newest& seen = newest->second;
     if (seen.incarnation == hello.incarnation ? hello.attempt <= seen.attempt
                                               : accepted.number <= seen.number) {
-      return Refusal{RefusalReason::kOld, "a newer connection of member " +
-                                              std::to_string(hello.from) + " is there already"};
+      return Refusal{RefusalReason::kOld, "a newer connection from member " +
+                                              std::to_string(hello.from) + " already exists"};
     }
   }
   if (!known && !talking_.contains(hello.from)) {
@@ -232,9 +234,9 @@ std::optional<Refusal> Acceptor::Judge(const Accepted& accepted, const Hello& he
         talking_.begin(), talking_.end(),
         [this](const auto& talking) { return !shared_.peers.contains(talking.first); });
     if (static_cast<size_t>(strangers) >= kStrangersMax) {
-      return Refusal{RefusalReason::kMember, std::to_string(kStrangersMax) +
-                                                 " members that are not in the list of members "
-                                                 "are connected already"};
+      return Refusal{RefusalReason::kMember,
+                     std::to_string(kStrangersMax) +
+                         " nodes that are not in the member list are already connected"};
     }
   }
   return std::nullopt;
@@ -386,7 +388,7 @@ void Acceptor::Tick(MonotonicTime now) {
   }
   for (Accepted* accepted : silent) {
     if (accepted->phase == Phase::kShaking || accepted->phase == Phase::kGreeting) {
-      Warn(*accepted, "handshake", "no complete handshake in time");
+      Warn(*accepted, "handshake", "the handshake timed out");
     }
     Drop(*accepted);
   }

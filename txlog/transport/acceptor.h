@@ -9,9 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "base/socket/sockets.h"
+#include "base/socket/stream.h"
 #include "txlog/transport/frame_link.h"
 #include "txlog/transport/shared.h"
-#include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
 
@@ -24,7 +25,7 @@ class Acceptor final : public Poller::Watcher {
   static constexpr size_t kStrangersMax = 16;
 
   // `heard`: a peer was welcomed, so it lives.
-  Acceptor(Shared& shared, ListeningSocket listening, std::function<void(MemberId)> heard);
+  Acceptor(Shared& shared, net::ListeningSocket listening, std::function<void(MemberId)> heard);
   ~Acceptor() override;
 
   uint16_t port() const { return listening_.port; }
@@ -46,7 +47,7 @@ class Acceptor final : public Poller::Watcher {
     kEnding,  // All is said: what still comes is thrown away, so that the last word arrives.
   };
   struct Accepted final : Poller::Watcher {
-    Accepted(Acceptor& o, uint64_t n, std::unique_ptr<Stream> stream, MonotonicTime now)
+    Accepted(Acceptor& o, uint64_t n, std::unique_ptr<net::Stream> stream, MonotonicTime now)
         : owner(o), number(n), link(std::move(stream), now) {}
     void OnReady(uint32_t events) override { owner.OnReady(*this, events); }
 
@@ -94,7 +95,7 @@ class Acceptor final : public Poller::Watcher {
   void Warn(const Accepted& accepted, const std::string& reason, const std::string& problem);
 
   Shared& shared_;
-  ListeningSocket listening_;
+  net::ListeningSocket listening_;
   const std::function<void(MemberId)> heard_;
   Poller::Token token_ = 0;
   std::optional<MonotonicTime> accept_again_;  // The system had no room for a connection.

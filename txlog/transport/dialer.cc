@@ -94,7 +94,7 @@ void Dialer::Begin(MonotonicTime now) {
   phase_ = Phase::kResolving;
   addresses_.clear();
   next_address_ = 0;
-  if (auto numeric = Resolve(at_.host, at_.port, true); numeric.ok()) {
+  if (auto numeric = net::Resolve(at_.host, at_.port, true); numeric.ok()) {
     OnResolved(numeric);
     return;
   }
@@ -105,7 +105,7 @@ void Dialer::Begin(MonotonicTime now) {
   resolver_.Ask(question_, at_.host, at_.port);
 }
 
-void Dialer::OnResolved(const Result<std::vector<SocketAddress>>& addresses) {
+void Dialer::OnResolved(const Result<std::vector<net::SocketAddress>>& addresses) {
   asked_ = false;
   if (phase_ != Phase::kResolving) return;
   if (!addresses.ok()) {
@@ -119,7 +119,7 @@ void Dialer::OnResolved(const Result<std::vector<SocketAddress>>& addresses) {
 void Dialer::ConnectNext(MonotonicTime now) {
   deadline_ = now + shared_.options.greeting_max;
   phase_ = Phase::kConnecting;
-  Result<Fd> begun = BeginConnect(addresses_[next_address_++]);
+  Result<net::Fd> begun = BeginConnect(addresses_[next_address_++]);
   if (!begun.ok()) {
     Fail(begun.status().message());
     return;
@@ -132,7 +132,7 @@ void Dialer::OnReady(uint32_t events) {
   if (broken_) return;
   const MonotonicTime now = shared_.Now();
   if (phase_ == Phase::kConnecting) {
-    if (Status status = ConnectResult(connecting_.get()); !status.ok()) {
+    if (Status status = net::ConnectResult(connecting_.get()); !status.ok()) {
       Fail(status.message());
       return;
     }
@@ -153,13 +153,13 @@ void Dialer::OnReady(uint32_t events) {
 
 void Dialer::Shake(MonotonicTime now) {
   switch (link_->Shake()) {
-    case Stream::Io::kClosed:
+    case net::Stream::Io::kClosed:
       Fail(link_->why());
       return;
-    case Stream::Io::kBlocked:
+    case net::Stream::Io::kBlocked:
       Watch();
       return;
-    case Stream::Io::kDone:
+    case net::Stream::Io::kDone:
       break;
   }
   phase_ = Phase::kGreeting;
@@ -186,7 +186,7 @@ void Dialer::Receive(MonotonicTime now) {
   }
   std::string why = frame_problem_.empty() ? link_->why() : std::exchange(frame_problem_, "");
   if (phase_ == Phase::kGreeting) {
-    why += " (before its welcome; do both have the same tls_* options?)";
+    why += " (during the handshake; check that the tls_* options of both nodes match)";
   }
   Fail(why);
 }
@@ -217,7 +217,7 @@ FrameLink::Take Dialer::OnFrame(Frame& frame) {
     return FrameLink::Take::kClose;
   }
   frame_problem_ =
-      "a frame of type " + std::to_string(static_cast<int>(frame.type)) + " came that should not";
+      "a frame of type " + std::to_string(static_cast<int>(frame.type)) + " was not expected";
   return FrameLink::Take::kClose;
 }
 
@@ -272,7 +272,7 @@ void Dialer::Tick(MonotonicTime now) {
     case Phase::kConnecting:
     case Phase::kShaking:
     case Phase::kGreeting:
-      if (now >= deadline_) Fail("no welcome within " + Milliseconds(options.greeting_max));
+      if (now >= deadline_) Fail("no handshake within " + Milliseconds(options.greeting_max));
       return;
     case Phase::kUp:
       break;
@@ -280,7 +280,7 @@ void Dialer::Tick(MonotonicTime now) {
   if (broken_) {
     Fail(link_->why());
   } else if (now - link_->last_received() >= options.silence_max) {
-    Fail("silent for " + Milliseconds(options.silence_max));
+    Fail("no data received for " + Milliseconds(options.silence_max));
   } else if (link_->idle() && now - link_->last_sent() >= options.heartbeat_interval) {
     link_->Queue(FrameType::kHeartbeat, Message());
     Flush(now);

@@ -34,7 +34,7 @@ class Dialer final : public Poller::Watcher {
 
   void OnReady(uint32_t events) override;
   // The answer to the question that has the number question().
-  void OnResolved(const Result<std::vector<SocketAddress>>& addresses);
+  void OnResolved(const Result<std::vector<net::SocketAddress>>& addresses);
   uint64_t question() const { return question_; }
 
   void Tick(MonotonicTime now);
@@ -73,10 +73,10 @@ class Dialer final : public Poller::Watcher {
   uint64_t attempts_ = 0;
   uint64_t question_ = 0;
   bool asked_ = false;  // And not answered yet.
-  std::vector<SocketAddress> addresses_;
+  std::vector<net::SocketAddress> addresses_;
   size_t next_address_ = 0;
 
-  Fd connecting_;
+  net::Fd connecting_;
   std::unique_ptr<FrameLink> link_;  // From kShaking on.
   Poller::Token token_ = 0;          // 0: none.
   bool broken_ = false;              // A write to link_ has failed.

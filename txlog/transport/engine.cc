@@ -5,7 +5,7 @@
 
 namespace assent::txlog {
 
-Engine::Engine(Shared& shared, ListeningSocket listening)
+Engine::Engine(Shared& shared, net::ListeningSocket listening)
     : shared_(shared),
       resolver_(shared.poller.waker()),
       acceptor_(shared, std::move(listening), [this](MemberId member) {

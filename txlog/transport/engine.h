@@ -17,7 +17,7 @@ namespace assent::txlog {
 
 class Engine {
  public:
-  Engine(Shared& shared, ListeningSocket listening);
+  Engine(Shared& shared, net::ListeningSocket listening);
 
   // The loop, until Stop.
   void Run() EXCLUDES(seat_);

@@ -79,7 +79,7 @@ FrameReader::Found FrameReader::Next(Frame* frame) {
   if (checksum != GetNumber<uint32_t>(View(header_), 0) &&
       !MutantOn(Mutant::kFrameChecksumIgnored)) {
     return Bad("a frame of " + std::to_string(frame_.payload.size()) +
-               " bytes has a wrong checksum");
+               " bytes has an invalid checksum");
   }
   in_payload_ = false;
   *frame = std::exchange(frame_, {});
@@ -95,11 +95,11 @@ bool FrameReader::ReadHeader() {
   if (type < static_cast<uint8_t>(FrameType::kHello) ||
       type > static_cast<uint8_t>(FrameType::kHeartbeat) || GetNumber<uint8_t>(header, 9) != 0 ||
       GetNumber<uint16_t>(header, 10) != 0) {
-    Bad("what came is no frame");
+    Bad("invalid frame header");
     return false;
   }
   if (length > payload_max_) {
-    Bad("a frame of " + std::to_string(length) + " bytes, of at most " +
+    Bad("a frame of " + std::to_string(length) + " bytes exceeds the limit of " +
         std::to_string(payload_max_));
     return false;
   }

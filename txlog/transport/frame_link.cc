@@ -13,7 +13,7 @@ constexpr size_t kReceiveBytesAtOnce = 1 << 20;
 
 }  // namespace
 
-FrameLink::FrameLink(std::unique_ptr<Stream> stream, MonotonicTime now)
+FrameLink::FrameLink(std::unique_ptr<net::Stream> stream, MonotonicTime now)
     : stream_(std::move(stream)),
       reader_(kHandshakeBytesMax),
       last_received_(now),
@@ -46,9 +46,9 @@ FrameLink::Received FrameLink::Receive(MonotonicTime now, const std::function<Ta
     }
     if (drained) return Received::kAll;
     if (read >= kReceiveBytesAtOnce) return Received::kMore;
-    const Stream::Progress progress = stream_->Read(reader_.Space());
-    if (progress.io == Stream::Io::kBlocked) return Received::kAll;
-    if (progress.io == Stream::Io::kClosed) return Received::kClosed;
+    const net::Stream::Progress progress = stream_->Read(reader_.Space());
+    if (progress.io == net::Stream::Io::kBlocked) return Received::kAll;
+    if (progress.io == net::Stream::Io::kClosed) return Received::kClosed;
     reader_.Filled(progress.bytes);
     read += progress.bytes;
     bytes_received_ += progress.bytes;
@@ -104,13 +104,13 @@ bool FrameLink::Flush(MonotonicTime now) {
   std::array<iovec, kPartsMax> parts;
   while (wants_write()) {
     const size_t count = Gather(parts);
-    const Stream::Progress progress = stream_->Write({parts.data(), count});
+    const net::Stream::Progress progress = stream_->Write({parts.data(), count});
     if (progress.bytes > 0) {
       Sent(progress.bytes);
       last_sent_ = now;
     }
-    if (progress.io == Stream::Io::kClosed) return false;
-    if (progress.io == Stream::Io::kBlocked || stream_->wants_write()) return true;
+    if (progress.io == net::Stream::Io::kClosed) return false;
+    if (progress.io == net::Stream::Io::kBlocked || stream_->wants_write()) return true;
   }
   return true;
 }

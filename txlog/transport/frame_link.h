@@ -11,18 +11,18 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "base/socket/stream.h"
 #include "txlog/transport/frame.h"
-#include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
 
 // Not thread-safe.
 class FrameLink {
  public:
-  FrameLink(std::unique_ptr<Stream> stream, MonotonicTime now);
+  FrameLink(std::unique_ptr<net::Stream> stream, MonotonicTime now);
 
   // TLS's handshake. Nothing else before kDone.
-  Stream::Io Shake() { return stream_->Shake(); }
+  net::Stream::Io Shake() { return stream_->Shake(); }
 
   // What becomes of a frame that was read.
   enum class Take {
@@ -59,7 +59,7 @@ class FrameLink {
   MonotonicTime last_sent() const { return last_sent_; }
   uint64_t bytes_received() const { return bytes_received_; }
   uint64_t bytes_sent() const { return bytes_sent_; }
-  const Stream& stream() const { return *stream_; }
+  const net::Stream& stream() const { return *stream_; }
   std::string why() const { return why_.empty() ? stream_->why() : why_; }
 
  private:
@@ -73,7 +73,7 @@ class FrameLink {
   size_t Gather(std::array<iovec, kPartsMax>& parts) const;
   void Sent(size_t bytes);
 
-  std::unique_ptr<Stream> stream_;
+  std::unique_ptr<net::Stream> stream_;
   FrameReader reader_;
   std::optional<Frame> held_;  // Read, and not taken yet.
   std::deque<Outgoing> queue_;

@@ -11,43 +11,15 @@ namespace {
 constexpr std::string_view kMagic = "ASNTPEER";
 constexpr size_t kTextBytesMax = 1024;
 
-// Takes fields off the front. Once one is missing, every later one is too.
-class Fields {
- public:
-  explicit Fields(std::string_view bytes) : bytes_(bytes) {}
-
-  template <typename Number>
-  Number Take() {
-    if (bytes_.size() < sizeof(Number)) {
-      good_ = false;
-      bytes_ = {};
-      return 0;
-    }
-    const auto value = GetNumber<Number>(bytes_, 0);
-    bytes_.remove_prefix(sizeof(Number));
-    return value;
+std::string TakeText(ByteReader& fields) {
+  const size_t length = fields.Take<uint16_t>();
+  if (length > kTextBytesMax) fields.Fail();
+  std::string text(fields.TakeBytes(length));
+  for (char& c : text) {
+    if (c < ' ' || c > '~') c = '?';
   }
-  std::string TakeText() {
-    const size_t length = Take<uint16_t>();
-    if (length > bytes_.size() || length > kTextBytesMax) {
-      good_ = false;
-      bytes_ = {};
-      return "";
-    }
-    std::string text(bytes_.substr(0, length));
-    bytes_.remove_prefix(length);
-    for (char& c : text) {
-      if (c < ' ' || c > '~') c = '?';
-    }
-    return text;
-  }
-  bool good() const { return good_; }
-  bool done() const { return good_ && bytes_.empty(); }
-
- private:
-  std::string_view bytes_;
-  bool good_ = true;
-};
+  return text;
+}
 
 void PutText(std::string& out, std::string_view text) {
   text = text.substr(0, kTextBytesMax);
@@ -72,7 +44,7 @@ void PutOrigin(std::string& out, const Origin& origin) {
   PutNumber(out, origin.directory);
 }
 
-Origin TakeOrigin(Fields& fields) {
+Origin TakeOrigin(ByteReader& fields) {
   Origin origin;
   origin.first_members = fields.Take<uint64_t>();
   origin.directory = fields.Take<uint64_t>();
@@ -80,20 +52,21 @@ Origin TakeOrigin(Fields& fields) {
 }
 
 Status NotA(const char* what) {
-  return InvalidArgument(std::string("what came is no ") + what + " of an assentd");
+  return InvalidArgument(std::string("the received data is not a valid ") + what +
+                         " message from assentd");
 }
 
 std::string Versions(uint32_t theirs, MemberId us) {
-  return "protocol version " + std::to_string(theirs) + " meets version " +
+  return "protocol version " + std::to_string(theirs) + " is incompatible with version " +
          std::to_string(kTransportVersion) + " of member " + std::to_string(us) +
-         "; run the same release on both, or a pair that docs/operations/cluster.md allows";
+         "; run the same release on both, or a pair that docs/operations/upgrade.md allows";
 }
 
 std::string Clusters(const std::string& theirs, const std::string& ours) {
-  return "cluster " + theirs + " meets cluster " + ours +
-         "; correct the address in the list of members, or the data directory of one node. Behind "
-         "a slash stands the group_incarnation of a group that was restored: a node that joins it "
-         "is made with the same, and a node of the group before must stay stopped";
+  return "cluster " + theirs + " does not match cluster " + ours +
+         "; correct the address in the member list, or the data directory of one node. A number "
+         "after a slash is the group_incarnation of a restored group: joining nodes must use the "
+         "same value, and nodes from before the restore must stay stopped";
 }
 
 std::optional<Refusal> JudgeFirstMembers(MemberId from, const Origin& origin, const LocalNode& us) {
@@ -103,8 +76,8 @@ std::optional<Refusal> JudgeFirstMembers(MemberId from, const Origin& origin, co
   }
   return Refusal{RefusalReason::kFirstMembers,
                  "member " + std::to_string(from) + " and member " + std::to_string(us.member) +
-                     " were bootstrapped with different members, and would decide without each "
-                     "other; before anything is decided, stop all nodes, empty their data "
+                     " were bootstrapped with different members and could make conflicting "
+                     "decisions; before running any transaction, stop all nodes, empty their data "
                      "directories, and bootstrap each with the same members"};
 }
 
@@ -162,16 +135,16 @@ std::string EncodeRefusal(const Refusal& refusal) {
 
 Result<Hello> DecodeHello(std::string_view bytes) {
   if (!TakeMagic(&bytes)) return NotA("Hello");
-  Fields fields(bytes);
+  ByteReader fields(bytes);
   Hello hello;
   hello.version = fields.Take<uint32_t>();
-  if (fields.good() && hello.version != kTransportVersion) return hello;
-  hello.cluster_uuid = fields.TakeText();
+  if (fields.ok() && hello.version != kTransportVersion) return hello;
+  hello.cluster_uuid = TakeText(fields);
   hello.from = fields.Take<uint64_t>();
   hello.incarnation = fields.Take<uint64_t>();
   hello.to = fields.Take<uint64_t>();
   hello.attempt = fields.Take<uint64_t>();
-  hello.address = fields.TakeText();
+  hello.address = TakeText(fields);
   hello.origin = TakeOrigin(fields);
   if (!fields.done()) return NotA("Hello");
   return hello;
@@ -179,11 +152,11 @@ Result<Hello> DecodeHello(std::string_view bytes) {
 
 Result<Welcome> DecodeWelcome(std::string_view bytes) {
   if (!TakeMagic(&bytes)) return NotA("Welcome");
-  Fields fields(bytes);
+  ByteReader fields(bytes);
   Welcome welcome;
   welcome.version = fields.Take<uint32_t>();
-  if (fields.good() && welcome.version != kTransportVersion) return welcome;
-  welcome.cluster_uuid = fields.TakeText();
+  if (fields.ok() && welcome.version != kTransportVersion) return welcome;
+  welcome.cluster_uuid = TakeText(fields);
   welcome.from = fields.Take<uint64_t>();
   welcome.incarnation = fields.Take<uint64_t>();
   welcome.origin = TakeOrigin(fields);
@@ -193,11 +166,11 @@ Result<Welcome> DecodeWelcome(std::string_view bytes) {
 
 Result<Refusal> DecodeRefusal(std::string_view bytes) {
   if (!TakeMagic(&bytes)) return NotA("Refusal");
-  Fields fields(bytes);
+  ByteReader fields(bytes);
   fields.Take<uint32_t>();  // A Refusal is the same in all versions.
   Refusal refusal;
   refusal.reason = static_cast<RefusalReason>(fields.Take<uint8_t>());
-  refusal.text = fields.TakeText();
+  refusal.text = TakeText(fields);
   if (!fields.done()) return NotA("Refusal");
   return refusal;
 }
@@ -211,22 +184,22 @@ std::optional<Refusal> JudgeHello(const Hello& hello, const LocalNode& us, bool 
   }
   if (hello.to != us.member) {
     return Refusal{RefusalReason::kReceiver,
-                   "member " + std::to_string(hello.to) + " was dialled, but member " +
+                   "member " + std::to_string(hello.to) + " was expected, but member " +
                        std::to_string(us.member) +
-                       " answers; correct the address in the list of members"};
+                       " responded; correct the address in the member list"};
   }
   if (hello.from == us.member || hello.from == 0) {
     return Refusal{RefusalReason::kMember,
-                   "the sender says that it is member " + std::to_string(hello.from) +
-                       ", which is " + (hello.from == 0 ? "none" : "the receiver itself") +
-                       "; give each node a member id and a data directory of its own"};
+                   "the sender identifies itself as member " + std::to_string(hello.from) +
+                       ", which is " + (hello.from == 0 ? "invalid" : "the receiver itself") +
+                       "; each node needs its own member id and data directory"};
   }
   if (auto refusal = JudgeFirstMembers(hello.from, hello.origin, us)) return refusal;
   if (!is_peer) {
     return Refusal{RefusalReason::kMember,
-                   "member " + std::to_string(hello.from) + " is not in the list of members that " +
+                   "member " + std::to_string(hello.from) + " is not in the member list of " +
                        "member " + std::to_string(us.member) +
-                       " knows; add it to the group first (assentctl member add)"};
+                       "; add it to the group first (assentctl member add)"};
   }
   return std::nullopt;
 }
@@ -240,9 +213,9 @@ std::optional<Refusal> JudgeWelcome(const Welcome& welcome, const LocalNode& us,
   }
   if (welcome.from != to) {
     return Refusal{RefusalReason::kReceiver,
-                   "member " + std::to_string(to) + " was dialled, but member " +
+                   "member " + std::to_string(to) + " was expected, but member " +
                        std::to_string(welcome.from) +
-                       " answers; correct the address in the list of members"};
+                       " responded; correct the address in the member list"};
   }
   return JudgeFirstMembers(welcome.from, welcome.origin, us);
 }
@@ -253,9 +226,9 @@ std::optional<Refusal> PeerDirectories::Judge(MemberId peer, const Origin& origi
   if (joined || shown == shown_.end() || origin.directory == shown->second) return std::nullopt;
   return Refusal{RefusalReason::kDirectory,
                  "member " + std::to_string(peer) +
-                     " has another data directory than before: how it had voted is lost. Stop it, "
+                     " has a different data directory than before: its votes are lost. Stop it, "
                      "remove it (assentctl member remove " +
-                     std::to_string(peer) + "), and let a node with a new id join"};
+                     std::to_string(peer) + "), and join a node with a new id"};
 }
 
 void PeerDirectories::Remember(MemberId peer, const Origin& origin) {

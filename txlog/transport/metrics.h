@@ -1,12 +1,10 @@
 // What crosses the connections between nodes, counted by peer.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
-#include <map>
-#include <memory>
 #include <string>
 
+#include "base/metrics/by_label.h"
 #include "base/metrics/counter.h"
 #include "txlog/transport/message.h"
 
@@ -28,40 +26,25 @@ struct PeerCounters {
 
 class TransportMetrics {
  public:
-  // Series are never removed, since whoever watches one would miss it. More members than this share
-  // one: member ids are never used again.
+  // Further members share one series. Member ids are never reused, so their number is unbounded.
   static constexpr size_t kSeriesMax = 64;
 
-  TransportMetrics() = default;
-  TransportMetrics(const TransportMetrics&) = delete;
-  TransportMetrics& operator=(const TransportMetrics&) = delete;
+  // The transport's thread only. The reference is valid for the life of this object.
+  PeerCounters& Of(MemberId member) { return peers_.Of(std::to_string(member)); }
 
-  // The transport's thread only. Good for the life of this object.
-  PeerCounters& Of(MemberId member);
-  // Connections that were refused before we knew whose they are, or because of whose they are.
+  // Incoming connections that were rejected before or during the handshake.
   metrics::Counter& refused() { return refused_; }
   const metrics::Counter& refused() const { return refused_; }
 
-  // Calls `visit(label value, counters)` for each. Any thread.
+  // Calls `visit(label value, counters)` for each peer. Any thread.
   template <typename Visit>
-  void ForEach(Visit&& visit) const {
-    for (const Series* series = newest_.load(std::memory_order_acquire); series != nullptr;
-         series = series->older) {
-      visit(series->label, series->counters);
-    }
+  void ForEach(const Visit& visit) const {
+    peers_.ForEachMetric(visit);
   }
 
  private:
-  // Linked from the newest to the oldest, and complete before it is linked.
-  struct Series {
-    std::string label;
-    PeerCounters counters;
-    const Series* older = nullptr;
-  };
-
   metrics::Counter refused_;
-  std::map<MemberId, std::unique_ptr<Series>> by_member_;  // The transport's thread only.
-  std::atomic<const Series*> newest_{nullptr};
+  metrics::ByLabel<PeerCounters, kSeriesMax> peers_;
 };
 
 }  // namespace assent::txlog

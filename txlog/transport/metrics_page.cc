@@ -6,16 +6,14 @@ void Expose(const TransportMetrics& counters, metrics::Page& page) {
   auto messages = page.Counters("assent_peer_messages_total",
                                 "Messages between coordinator nodes, by peer and direction.");
   auto bytes = page.Counters("assent_peer_bytes_total",
-                             "Bytes between coordinator nodes, without what TLS adds.");
-  auto dropped =
-      page.Counters("assent_peer_messages_dropped_total",
-                    "Messages that were not sent: no connection, a full queue, or it broke.");
-  auto connects =
-      page.Counters("assent_peer_connects_total", "Connections to the peer that it has welcomed.");
+                             "Bytes between coordinator nodes, excluding TLS overhead.");
+  auto dropped = page.Counters("assent_peer_messages_dropped_total",
+                               "Messages dropped because of a full queue or no connection.");
+  auto connects = page.Counters("assent_peer_connects_total", "Connections accepted by the peer.");
   auto failures = page.Counters("assent_peer_connect_failures_total",
                                 "Attempts to connect to the peer that failed or were refused.");
   auto up = page.Gauges("assent_peer_up", "1 while there is a connection to the peer.");
-  auto queued = page.Gauges("assent_peer_queued_bytes", "What waits to be sent to the peer.");
+  auto queued = page.Gauges("assent_peer_queued_bytes", "Bytes queued for the peer.");
   counters.ForEach([&](const std::string& peer, const PeerCounters& of) {
     messages.Series({{"peer", peer}, {"direction", "in"}}, of.messages_in);
     messages.Series({{"peer", peer}, {"direction", "out"}}, of.messages_out);
@@ -27,7 +25,7 @@ void Expose(const TransportMetrics& counters, metrics::Page& page) {
     up.Series({{"peer", peer}}, of.up);
     queued.Series({{"peer", peer}}, of.queued_bytes);
   });
-  page.Counters("assent_peer_refused_total", "Connections from others that were refused.")
+  page.Counters("assent_peer_refused_total", "Incoming peer connections refused.")
       .Series({}, counters.refused());
 }
 

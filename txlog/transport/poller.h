@@ -1,8 +1,6 @@
 // Waits for sockets (epoll), and can be woken by other threads.
 #pragma once
 
-#include <sys/epoll.h>
-
 #include <cstdint>
 #include <memory>
 #include <unordered_map>
@@ -10,11 +8,12 @@
 
 #include "base/clock.h"
 #include "base/mutex.h"
-#include "txlog/transport/sockets.h"
+#include "base/socket/epoll.h"
+#include "base/socket/fd.h"
 
 namespace assent::txlog {
 
-// Wakes whoever waits in a Poller. Thread-safe; a wake that comes early is not lost.
+// Interrupts Poller::Wait. Thread-safe; a wake that comes early is not lost.
 class Waker {
  public:
   Waker();
@@ -23,10 +22,10 @@ class Waker {
   int fd() const { return fd_.get(); }
 
  private:
-  const Fd fd_;
+  const net::Fd fd_;
 };
 
-// Of one thread at a time.
+// Not thread-safe.
 class Poller {
  public:
   class Watcher {
@@ -39,18 +38,18 @@ class Poller {
 
   Poller();
 
-  // As long as the socket is so, its watcher hears of it in each Wait (level-triggered).
+  // Level-triggered: each Wait calls the watcher while the socket is ready.
   Token Add(int fd, uint32_t events, Watcher* watcher);
   void Change(Token token, uint32_t events);
-  // Before the socket is closed. What was ready is not told any more.
+  // Call before closing the socket. Pending events are discarded.
   void Remove(Token token);
 
-  // Once more in the next Wait, whatever the socket says.
+  // Calls the watcher in the next Wait even if the socket is not ready.
   void CallAgain(Token token);
 
-  // Waits until something is ready, the waker wakes, or `until`; tells the watchers. While it
-  // sleeps `seat` is free, and whoever has that may call the others.
-  void Wait(MonotonicTime until, Mutex& seat) REQUIRES(seat);
+  // Waits until something is ready, the waker wakes, or `until`; calls the watchers. `mutex` is
+  // released during the wait, and its holder may call the other methods.
+  void Wait(MonotonicTime until, Mutex& mutex) REQUIRES(mutex);
 
   // Shared with threads that may outlive this object.
   const std::shared_ptr<Waker>& waker() const { return waker_; }
@@ -62,9 +61,9 @@ class Poller {
     Watcher* watcher;
     bool again = false;
   };
-  void Tell(Token token, uint32_t events);
+  void Dispatch(Token token, uint32_t events);
 
-  const Fd epoll_;
+  const net::Epoll epoll_;
   const std::shared_ptr<Waker> waker_;
   Token last_ = 0;  // 0 is the waker's.
   std::unordered_map<Token, Watched> watched_;

@@ -11,7 +11,7 @@ Resolver::Resolver(std::shared_ptr<Waker> waker) : state_(std::make_shared<State
 
 void Resolver::Ask(uint64_t question, const std::string& host, const std::string& port) {
   std::thread([state = state_, question, host, port] {
-    Answer answer{question, Resolve(host, port, false)};
+    Answer answer{question, net::Resolve(host, port, false)};
     {
       MutexLock lock(state->mutex);
       state->answers.push_back(std::move(answer));

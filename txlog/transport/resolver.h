@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "base/socket/sockets.h"
 #include "base/status.h"
 #include "txlog/transport/poller.h"
-#include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
 
@@ -18,7 +18,7 @@ class Resolver {
  public:
   struct Answer {
     uint64_t question = 0;
-    Result<std::vector<SocketAddress>> addresses;
+    Result<std::vector<net::SocketAddress>> addresses;
   };
 
   explicit Resolver(std::shared_ptr<Waker> waker);

@@ -19,33 +19,33 @@ Status CheckOptions(const TransportOptions& options) {
   const tls::TlsFiles& files = options.tls;
   if (!files.empty() && files.ca_file.empty()) {
     return FailedPrecondition(
-        "tls_ca_file is needed, since nodes of a group must know each other by it");
+        "tls_ca_file is required so that the nodes of a group can verify each other");
   }
   if (options.cluster_uuid.empty() || options.cluster_uuid.size() > 64) {
-    return InvalidArgument("cluster_uuid \"" + options.cluster_uuid + "\": not 1 to 64 bytes");
+    return InvalidArgument("cluster_uuid \"" + options.cluster_uuid + "\": must be 1 to 64 bytes");
   }
-  if (options.member == 0) return InvalidArgument("member 0: ids begin with 1");
+  if (options.member == 0) return InvalidArgument("member 0: the id must be at least 1");
   if (options.queue_bytes_max < options.message_bytes_max + 1024 ||
       options.message_bytes_max < kHandshakeBytesMax ||
       options.message_bytes_max > (size_t{1} << 30)) {
     return InvalidArgument(
         "message_bytes_max " + std::to_string(options.message_bytes_max) + " and queue_bytes_max " +
         std::to_string(options.queue_bytes_max) +
-        ": a message may have 4 KiB to 1 GiB, and the queue must hold one and 1 KiB more");
+        ": the message limit must be 4 KiB to 1 GiB, and the queue limit at least 1 KiB larger");
   }
   if (options.heartbeat_interval.count() <= 0 ||
       options.silence_max < 2 * options.heartbeat_interval || options.greeting_max.count() <= 0 ||
       options.backoff_min.count() <= 0 || options.backoff_max < options.backoff_min) {
     return InvalidArgument(
-        "times must be above zero, silence_max at least twice heartbeat_interval, and backoff_max "
-        "not below backoff_min");
+        "durations must be positive, silence_max at least twice heartbeat_interval, and "
+        "backoff_max at least backoff_min");
   }
   if (!files.empty() && options.accept_strangers && options.stranger_certificate_name.empty()) {
-    return InvalidArgument("accept_strangers needs stranger_certificate_name where there is TLS");
+    return InvalidArgument("with TLS, accept_strangers requires stranger_certificate_name");
   }
   if (options.listen.starts_with("unix:")) {
     return InvalidArgument(options.listen_option + " \"" + options.listen +
-                           "\": other nodes can't reach a unix socket; write HOST:PORT");
+                           "\": other nodes cannot reach a Unix socket; use HOST:PORT");
   }
   return net::CheckCanListen(options.listen_option, options.listen, !files.empty());
 }
@@ -56,19 +56,19 @@ Status CheckPeers(const TransportOptions& options, const std::vector<Peer>& peer
     const std::string name =
         "member " + std::to_string(peer.member) + " at \"" + peer.address + "\"";
     if (peer.member == 0 || peer.member == options.member) {
-      return InvalidArgument(name + ": the id is " + (peer.member == 0 ? "none" : "our own"));
+      return InvalidArgument(name + ": the id is " +
+                             (peer.member == 0 ? "invalid" : "this node's own"));
     }
     if (!members.insert(peer.member).second) return InvalidArgument(name + ": listed twice");
     const auto at = net::SplitHostPort(peer.address);
     if (!at || std::stoi(at->port) == 0) {
-      return InvalidArgument(name +
-                             ": not an address; write HOST:PORT with a port of 1 to 65535, or "
-                             "[IPv6]:PORT");
+      return InvalidArgument(
+          name + ": invalid address; use HOST:PORT with a port of 1 to 65535, or [IPv6]:PORT");
     }
     if (options.tls.empty() && !net::IsLoopback(at->host)) {
       return FailedPrecondition(name +
-                                ": on another machine, but no certificate protects the way "
-                                "there; set tls_cert_file, tls_key_file and tls_ca_file");
+                                ": a member on another machine requires a TLS certificate; set "
+                                "tls_cert_file, tls_key_file and tls_ca_file");
     }
   }
   return Ok();
@@ -94,7 +94,7 @@ class Transport::Impl {
       if (!context.ok()) return context.status();
       shared_.tls = std::move(*context);
     }
-    Result<ListeningSocket> listening = Listen(options.listen_option, options.listen);
+    Result<net::ListeningSocket> listening = net::Listen(options.listen_option, options.listen);
     if (!listening.ok()) return listening.status();
     port_ = listening->port;
     engine_ = std::make_unique<Engine>(shared_, std::move(*listening));

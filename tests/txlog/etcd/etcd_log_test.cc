@@ -112,7 +112,7 @@ TEST_F(EtcdLogTest, WantsAGroupThatIsItsOwn) {
   ContractListener listener;
   Status s = EtcdLog::Open(Options(), listener).status();
   EXPECT_EQ(s.code(), Code::kFailedPrecondition);
-  EXPECT_THAT(s.message(), HasSubstr("there is no group below assent/bank in etcd: bootstrap it"));
+  EXPECT_THAT(s.message(), HasSubstr("there is no group under assent/bank in etcd: bootstrap it"));
   Bootstrap();
   s = etcd::BootstrapGroup(client_, kPrefix, {"another-uuid", "bank"}, "first");
   EXPECT_EQ(s.code(), Code::kAlreadyExists);
@@ -122,13 +122,13 @@ TEST_F(EtcdLogTest, WantsAGroupThatIsItsOwn) {
   options.cluster = "shop";
   s = EtcdLog::Open(options, listener).status();
   EXPECT_EQ(s.code(), Code::kFailedPrecondition);
-  EXPECT_THAT(s.message(), HasSubstr("is of cluster bank, not of shop: give the etcd_prefix"));
+  EXPECT_THAT(s.message(), HasSubstr("belongs to cluster bank, not shop: use the etcd_prefix"));
   options = Options();
   options.cluster_uuid = "another-uuid";
   s = EtcdLog::Open(options, listener).status();
   EXPECT_EQ(s.code(), Code::kFailedPrecondition);
-  EXPECT_THAT(s.message(), HasSubstr("is of the cluster " + kIdentity.cluster_uuid +
-                                     ", not of another-uuid: give that one's etcd_prefix"));
+  EXPECT_THAT(s.message(), HasSubstr("belongs to cluster " + kIdentity.cluster_uuid +
+                                     ", not another-uuid: correct etcd_prefix"));
   for (const char* prefix : {"", "/a", "a/", "a b"}) {
     options = Options();
     options.prefix = prefix;
@@ -162,8 +162,8 @@ TEST_F(EtcdLogTest, AGroupBeginsWithARestoredState) {
   }
   made = etcd::RestoreGroup(client_, kPrefix, kIdentity, state);
   EXPECT_EQ(made.code(), Code::kAlreadyExists);
-  EXPECT_THAT(made.message(), HasSubstr("there is a group below assent/bank in etcd already (" +
-                                        kIdentity.cluster_uuid + " bank): start coordinators"));
+  EXPECT_THAT(made.message(), HasSubstr("a group already exists under assent/bank in etcd (" +
+                                        kIdentity.cluster_uuid + " bank): start the coordinators"));
   auto process = Open();
   ASSERT_TRUE(WaitReady(*process));
   EXPECT_THAT(process->listener.seen().Records(), ElementsAre("r0", "r1"));
@@ -191,8 +191,9 @@ TEST_F(EtcdLogTest, WhatSomebodyElseWroteIsNoGroup) {
   ContractListener listener;
   const Status s = EtcdLog::Open(Options(), listener).status();
   EXPECT_EQ(s.code(), Code::kDataLoss);
-  EXPECT_THAT(s.message(),
-              HasSubstr("assent/bank/group/identity in etcd is no identity but 'hello'"));
+  EXPECT_THAT(
+      s.message(),
+      HasSubstr("assent/bank/group/identity in etcd contains the invalid identity 'hello'"));
 }
 
 TEST_F(EtcdLogTest, NobodyAnswers) {
@@ -455,7 +456,7 @@ TEST_F(EtcdLogTest, NoProcessStartsOnAnEtcdThatWasRestored) {
     ContractListener listener;
     const Status s = EtcdLog::Open(Options(), listener).status();
     EXPECT_EQ(s.code(), Code::kFailedPrecondition) << token;
-    EXPECT_THAT(s.message(), HasSubstr("etcd was restored from a snapshot of its own"));
+    EXPECT_THAT(s.message(), HasSubstr("etcd was restored from a snapshot"));
     EXPECT_THAT(s.message(), HasSubstr("etcdctl del " + key));
   }
   // Whoever knows that nothing was lost.
@@ -501,7 +502,7 @@ TEST_F(EtcdLogTest, AProcessThatRunsSeesWhatARestoredEtcdHasForgotten) {
     ASSERT_EQ(why.wait_for(test_support::kHangTimeout), std::future_status::ready);
     const Status s = why.get();
     EXPECT_EQ(s.code(), Code::kDataLoss);
-    EXPECT_THAT(s.message(), HasSubstr("etcd has gone back from revision"));
+    EXPECT_THAT(s.message(), HasSubstr("etcd revision decreased from"));
   }
 }
 

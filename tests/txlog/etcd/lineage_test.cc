@@ -82,7 +82,7 @@ TEST_F(LineageTest, WhatDoesNotContinueIsRefused) {
     etcd_.now = now;
     const Status s = Check().status();
     EXPECT_EQ(s.code(), Code::kFailedPrecondition) << Text(now);
-    EXPECT_THAT(s.message(), HasSubstr("was in etcd 7 in its raft term 3 at entry 100"));
+    EXPECT_THAT(s.message(), HasSubstr("was in etcd cluster 7 at Raft term 3, index 100"));
   }
 }
 
@@ -110,7 +110,8 @@ TEST_F(LineageTest, WhatSomebodyElseWroteIsNamed) {
   etcd_.noted = "hello";
   const Status s = Check().status();
   EXPECT_EQ(s.code(), Code::kDataLoss);
-  EXPECT_THAT(s.message(), HasSubstr("assent/bank/group/etcd in etcd names no etcd but 'hello'"));
+  EXPECT_THAT(s.message(),
+              HasSubstr("assent/bank/group/etcd in etcd contains the invalid value 'hello'"));
 }
 
 }  // namespace

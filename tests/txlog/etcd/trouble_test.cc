@@ -21,10 +21,9 @@ TEST(Trouble, NamesTheAlarmAndTheRemedy) {
 }
 
 TEST(Trouble, KnowsVersionsThatAreNotToBeRun) {
-  for (const char* bad : {"3.5.0", "3.5.2"})
-    EXPECT_THAT(FaultsOf(bad), HasSubstr("different data"));
+  for (const char* bad : {"3.5.0", "3.5.2"}) EXPECT_THAT(FaultsOf(bad), HasSubstr("inconsistent"));
   for (const char* full : {"3.4.0", "3.4.19", "3.5.3", "3.5.6", "3.5.6+git"}) {
-    EXPECT_THAT(FaultsOf(full), HasSubstr("once its quota is used up")) << full;
+    EXPECT_THAT(FaultsOf(full), HasSubstr("once its quota is exceeded")) << full;
   }
   for (const char* fine : {"3.4.20", "3.4.45", "3.5.7", "3.5.33", "3.6.0", "3.10.1", "4.0.0", ""}) {
     EXPECT_EQ(FaultsOf(fine), "") << fine;

@@ -112,7 +112,7 @@ TEST_F(EtcdVersionsTest, AnOrdinaryUserIsEnoughWhereStatusWantsTheRoleRoot) {
   etcd_.SetRaft(1, 5);
   const Status refused = Open();
   EXPECT_EQ(refused.code(), Code::kFailedPrecondition);
-  EXPECT_THAT(refused.message(), HasSubstr("etcd was restored from a snapshot of its own"));
+  EXPECT_THAT(refused.message(), HasSubstr("etcd was restored from a snapshot"));
 }
 
 // Later ones only want a user.
@@ -240,7 +240,7 @@ TEST_F(EtcdVersionsTest, AStaleReadEndsNobody) {
   etcd_.Change([](auto& model) { model.SetLag(3); });
   EXPECT_TRUE(WaitUntil([&] {
     etcd_.EndWatches();  // Again, since ours may not have begun when the first one ended.
-    return log_->health().trouble.find("etcd has gone back from revision") != std::string::npos;
+    return log_->health().trouble.find("etcd revision decreased from") != std::string::npos;
   })) << log_->health().trouble;
   // However long it lasts: etcd's log says otherwise.
   EXPECT_EQ(death_.wait_for(lease_ + seconds(1)), std::future_status::timeout);

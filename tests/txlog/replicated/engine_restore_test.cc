@@ -73,7 +73,7 @@ TEST_F(EngineRestore, TheOnlyMemberIsTheNodeItself) {
   SimDisk disk(1);
   Status s = RestoreGroup(disk, "/sim", {"bank", kUuid, 1, kIncarnation}, "all", MemberOf(2));
   EXPECT_EQ(s.code(), Code::kInvalidArgument);
-  EXPECT_THAT(s.message(), HasSubstr("node 1 is not among the first members"));
+  EXPECT_THAT(s.message(), HasSubstr("node 1 is not one of the initial members"));
 }
 
 }  // namespace

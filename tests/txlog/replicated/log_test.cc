@@ -237,7 +237,7 @@ TEST_F(LogInARealDirectory, IsRefusedUnlessItWasBootstrapped) {
   RecordingListener listener;
   Status s = TryOpen(listener).status();
   EXPECT_EQ(s.code(), Code::kFailedPrecondition) << s.ToString();
-  EXPECT_THAT(s.message(), HasSubstr(options_.directory + " holds no node: bootstrap it"));
+  EXPECT_THAT(s.message(), HasSubstr(options_.directory + " is not initialized: bootstrap it"));
   std::filesystem::create_directory(options_.directory);
   s = TryOpen(listener).status();
   EXPECT_EQ(s.code(), Code::kFailedPrecondition) << s.ToString();

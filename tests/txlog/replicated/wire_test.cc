@@ -66,6 +66,30 @@ TEST(Wire, EveryKindComesBack) {
   EXPECT_EQ(kinds.size(), std::variant_size_v<raft::Body>);
 }
 
+// A round trip cannot detect reordered fields, since both directions use one list.
+TEST(Wire, FieldsKeepTheirReleasedOrder) {
+  using namespace raft;
+  const auto u8 = [](size_t small) { return std::string(1, static_cast<char>(small)); };
+  const auto u32 = [&](size_t small) { return u8(small) + std::string(3, '\0'); };
+  const auto u64 = [&](size_t small) { return u8(small) + std::string(7, '\0'); };
+  const std::pair<Body, std::string> cases[] = {
+      {RequestVote{true, false, 2, 3, 4}, u8(1) + u8(0) + u64(2) + u64(3) + u64(4)},
+      {VoteReply{true, 2, false}, u8(1) + u64(2) + u8(0)},
+      {AppendEntries{2, 3, 4, {{3, 5, EntryType::kRecord, Bytes("abc")}}},
+       u64(2) + u64(3) + u64(4) + u32(1) + u64(5) + u8(2) + u32(3) + "abc"},
+      {AppendReply{true, 2, 3, false, 4, 5}, u8(1) + u64(2) + u64(3) + u8(0) + u64(4) + u64(5)},
+      {Heartbeat{2, 3, 4}, u64(2) + u64(3) + u64(4)},
+      {HeartbeatReply{2, 3, 4, 5}, u64(2) + u64(3) + u64(4) + u64(5)},
+      {InstallSnapshot{{2, 3, {}}, 4, Bytes("abc"), true},
+       u64(2) + u64(3) + u32(1) + u8(1) + u64(4) + u32(3) + "abc" + u8(1)},
+      {InstallSnapshotReply{2, 3, true}, u64(2) + u64(3) + u8(1)},
+      {TimeoutNow{}, ""}};
+  size_t kind = 0;
+  for (const auto& [body, fields] : cases) {
+    EXPECT_EQ(EncodeMessage({.term = 9, .body = body}), u8(1) + u8(kind++) + u64(9) + fields);
+  }
+}
+
 TEST(Wire, NoPieceOfAMessageIsOne) {
   for (const raft::Message& message : OneOfEach()) {
     const std::string bytes = EncodeMessage(message);
@@ -98,7 +122,7 @@ TEST(Wire, AnotherVersionIsNamed) {
   std::string bytes = EncodeMessage({.term = 5, .body = raft::TimeoutNow{}});
   bytes[0] = 2;
   EXPECT_EQ(DecodeMessage(bytes).status().message(),
-            "a message of version 2, this program speaks version 1");
+            "unsupported message version 2; expected version 1");
 }
 
 TEST(Members, BothAddressesComeBack) {

@@ -104,15 +104,16 @@ TEST(FrameTest, TheLimitIsExact) {
   EXPECT_EQ(ReadAll(stream, 100, 1000).frames.size(), 1u);
   Outcome outcome = ReadAll(stream, 100, 999);
   EXPECT_TRUE(outcome.frames.empty());
-  EXPECT_THAT(outcome.problem, HasSubstr("1000 bytes, of at most 999"));
+  EXPECT_THAT(outcome.problem, HasSubstr("1000 bytes exceeds the limit of 999"));
 }
 
 TEST(FrameTest, WhatIsNoFrameIsNoticedAtItsHeader) {
-  EXPECT_THAT(ReadAll("GET / HTTP/1.1\r\nHost: x\r\n\r\n", 100).problem, HasSubstr("no frame"));
+  EXPECT_THAT(ReadAll("GET / HTTP/1.1\r\nHost: x\r\n\r\n", 100).problem,
+              HasSubstr("invalid frame"));
   for (uint8_t type : {0, 6, 255}) {
     std::string frame = EncodeFrame(FrameType::kMessage, "x");
     frame[8] = static_cast<char>(type);
-    EXPECT_THAT(ReadAll(frame, 100).problem, HasSubstr("no frame")) << int{type};
+    EXPECT_THAT(ReadAll(frame, 100).problem, HasSubstr("invalid frame")) << int{type};
   }
 }
 

@@ -117,9 +117,9 @@ INSTANTIATE_TEST_SUITE_P(
     All, WrongHelloTest,
     ::testing::Values(
         Case{"another cluster", [](Hello& h) { h.cluster_uuid = "cluster-b"; }, true,
-             RefusalReason::kCluster, "cluster cluster-b meets cluster cluster-a"},
+             RefusalReason::kCluster, "cluster cluster-b does not match cluster cluster-a"},
         Case{"meant for another node", [](Hello& h) { h.to = 3; }, true, RefusalReason::kReceiver,
-             "member 3 was dialled, but member 1 answers"},
+             "member 3 was expected, but member 1 responded"},
         Case{"a node with our own id", [](Hello& h) { h.from = 1; }, true, RefusalReason::kMember,
              "member 1, which is the receiver itself"},
         Case{"no id", [](Hello& h) { h.from = 0; }, true, RefusalReason::kMember, "member 0"},
@@ -127,7 +127,7 @@ INSTANTIATE_TEST_SUITE_P(
              RefusalReason::kFirstMembers,
              "member 2 and member 1 were bootstrapped with different members"},
         Case{"none of ours", [](Hello& h) { h.from = 9; }, false, RefusalReason::kMember,
-             "member 9 is not in the list of members"}));
+             "member 9 is not in the member list"}));
 
 TEST(HandshakeTest, WhoeverAnswersMustBeWhomWeDialled) {
   Welcome welcome;

@@ -26,13 +26,13 @@ sockaddr_in Loopback(uint16_t port) {
 
 }  // namespace
 
-RawPeer::RawPeer(Fd fd) : fd_(std::move(fd)), reader_(64 << 20) {
+RawPeer::RawPeer(net::Fd fd) : fd_(std::move(fd)), reader_(64 << 20) {
   setsockopt(fd_.get(), SOL_SOCKET, SO_RCVTIMEO, &kSocketPatience, sizeof kSocketPatience);
   setsockopt(fd_.get(), SOL_SOCKET, SO_SNDTIMEO, &kSocketPatience, sizeof kSocketPatience);
 }
 
 RawPeer RawPeer::Dial(uint16_t port) {
-  Fd fd(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  net::Fd fd(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const sockaddr_in to = Loopback(port);
   ASSENT_CHECK(connect(fd.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0);
   return RawPeer(std::move(fd));
@@ -98,6 +98,6 @@ RawListener::RawListener(int backlog) : fd_(socket(AF_INET, SOCK_STREAM | SOCK_C
   setsockopt(fd_.get(), SOL_SOCKET, SO_RCVTIMEO, &kSocketPatience, sizeof kSocketPatience);
 }
 
-RawPeer RawListener::Accept() { return RawPeer(Fd(accept(fd_.get(), nullptr, nullptr))); }
+RawPeer RawListener::Accept() { return RawPeer(net::Fd(accept(fd_.get(), nullptr, nullptr))); }
 
 }  // namespace assent::txlog

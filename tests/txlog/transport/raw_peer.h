@@ -6,10 +6,10 @@
 #include <optional>
 #include <string>
 
+#include "base/socket/fd.h"
 #include "tests/support/wait.h"
 #include "txlog/transport/frame.h"
 #include "txlog/transport/handshake.h"
-#include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
 
@@ -18,7 +18,7 @@ class RawPeer {
  public:
   // Dials 127.0.0.1.
   static RawPeer Dial(uint16_t port);
-  explicit RawPeer(Fd fd);
+  explicit RawPeer(net::Fd fd);
 
   bool Write(const std::string& bytes);
   // The next frame that is no heartbeat; nullopt at the end of the connection, or if none came.
@@ -28,7 +28,7 @@ class RawPeer {
   int fd() const { return fd_.get(); }
 
  private:
-  Fd fd_;
+  net::Fd fd_;
   FrameReader reader_;
 };
 
@@ -40,7 +40,7 @@ class RawListener {
   RawPeer Accept();
 
  private:
-  Fd fd_;
+  net::Fd fd_;
   uint16_t port_ = 0;
 };
 

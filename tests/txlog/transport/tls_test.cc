@@ -4,11 +4,11 @@
 #include <openssl/ssl.h>
 #include <poll.h>
 
+#include "base/socket/stream.h"
 #include "tests/support/wait.h"
 #include "tests/txlog/transport/raw_peer.h"
 #include "tests/txlog/transport/test_certificates.h"
 #include "tests/txlog/transport/test_node.h"
-#include "txlog/transport/sockets.h"
 
 namespace assent::txlog {
 namespace {
@@ -70,8 +70,9 @@ TEST_F(TlsTest, WhoDialsWithACertificateForAnotherNameIsRefusedAndToldSo) {
   ASSERT_TRUE(b->SetPeers({Named(a, "node-1")}).ok());
   EXPECT_FALSE(Connects(b, 1));
   const std::string log = ::testing::internal::GetCapturedStderr();
-  EXPECT_THAT(log, AllOf(HasSubstr("reason=certificate"), HasSubstr("member 2 is not for node-2"),
-                         HasSubstr("subjectAltName")));
+  EXPECT_THAT(log,
+              AllOf(HasSubstr("reason=certificate"), HasSubstr("member 2 is not valid for node-2"),
+                    HasSubstr("subjectAltName")));
 }
 
 TEST_F(TlsTest, AnotherAuthorityIsNotTrustedByEither) {
@@ -83,7 +84,7 @@ TEST_F(TlsTest, AnotherAuthorityIsNotTrustedByEither) {
   EXPECT_FALSE(Connects(a, 2));
   EXPECT_FALSE(Connects(b, 1));
   const std::string log = ::testing::internal::GetCapturedStderr();
-  EXPECT_THAT(log, HasSubstr("the same authority"));
+  EXPECT_THAT(log, HasSubstr("the same CA"));
 }
 
 TEST_F(TlsTest, PlainAndTlsDoNotMixAndSaySo) {
@@ -126,14 +127,14 @@ bool Welcomed(TestNode& node, const tls::TlsFiles& files, int version = TLS1_3_V
   }
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   RawPeer socket = RawPeer::Dial(node->port());
-  auto stream = TlsClientStream(Fd(dup(socket.fd())), *context, "node-1");
+  auto stream = TlsClientStream(net::Fd(dup(socket.fd())), *context, "node-1");
   bool welcomed = false;
-  if (stream->Shake() == Stream::Io::kDone) {
+  if (stream->Shake() == net::Stream::Io::kDone) {
     std::string hello = EncodeFrame(FrameType::kHello, EncodeHello(TestHello(kTestCluster)));
     const iovec part = {hello.data(), hello.size()};
     stream->Write({&part, 1});
     FrameReader reader(kHandshakeBytesMax);
-    const Stream::Progress progress = stream->Read(reader.Space());
+    const net::Stream::Progress progress = stream->Read(reader.Space());
     reader.Filled(progress.bytes);
     Frame frame;
     welcomed =
@@ -164,8 +165,8 @@ TEST_F(TlsTest, ADialledNodeWithAnExpiredCertificateIsLeft) {
   TestNode node(Options(1, certificates_.Node("DNS:node-1")));
   ASSERT_TRUE(node->SetPeers({{2, "127.0.0.1:" + std::to_string(listener.port()), "node-2"}}).ok());
   RawPeer socket = listener.Accept();
-  auto stream = TlsServerStream(Fd(dup(socket.fd())), *context);
-  EXPECT_EQ(stream->Shake(), Stream::Io::kClosed);
+  auto stream = TlsServerStream(net::Fd(dup(socket.fd())), *context);
+  EXPECT_EQ(stream->Shake(), net::Stream::Io::kClosed);
   EXPECT_THAT(stream->why(), HasSubstr("certificate"));
   ASSERT_TRUE(test_support::WaitUntil([&] { return node.counters(2).failures.value() > 0; }));
   EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr("certificate has expired"));

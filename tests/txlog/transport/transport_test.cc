@@ -331,7 +331,7 @@ TEST_P(TransportTest, PeersThatCannotBeAreNamed) {
     return a->SetPeers(std::move(peers)).message();
   };
   EXPECT_THAT(problem({{0, "127.0.0.1:1", ""}}), HasSubstr("member 0"));
-  EXPECT_THAT(problem({{1, "127.0.0.1:1", ""}}), HasSubstr("our own"));
+  EXPECT_THAT(problem({{1, "127.0.0.1:1", ""}}), HasSubstr("this node's own"));
   EXPECT_THAT(problem({{2, "127.0.0.1:1", ""}, {2, "127.0.0.1:2", ""}}), HasSubstr("twice"));
   EXPECT_THAT(problem({{2, "127.0.0.1", ""}}), HasSubstr("HOST:PORT"));
   EXPECT_THAT(problem({{2, "127.0.0.1:0", ""}}), HasSubstr("1 to 65535"));
@@ -367,8 +367,9 @@ TEST(TransportOptionsTest, WhatCannotWorkIsNamed) {
   EXPECT_THAT(problem([](TransportOptions& o) {
                 o.peers = {{1, "127.0.0.1:1", ""}};
               }),
-              HasSubstr("our own"));
-  EXPECT_THAT(problem([](TransportOptions& o) { o.listen = "unix:/tmp/x"; }), HasSubstr("unix"));
+              HasSubstr("this node's own"));
+  EXPECT_THAT(problem([](TransportOptions& o) { o.listen = "unix:/tmp/x"; }),
+              HasSubstr("Unix socket"));
   TestNode first(TestOptions(1));
   TransportOptions taken = TestOptions(2);
   taken.listen = first.AsPeer().address;

@@ -34,7 +34,7 @@ void Member::On(Watched& event) {
 
 void Member::On(WatchEnded& event) {
   if (event.watch != watch_ || phase_ != Phase::kFollowing) return;
-  if (!event.message.empty()) Tell({"etcd's news have stopped: " + event.message, {}});
+  if (!event.message.empty()) Tell({"the etcd watch was interrupted: " + event.message, {}});
   StartLoad(true);
 }
 
@@ -51,8 +51,8 @@ bool Member::IsOurVictory(const Change& change) const {
 bool Member::TakeChange(const Change& change, std::vector<Applied>* entries) {
   const KeyValue& now = change.now;
   if (now.key == layout_.identity()) {
-    Break("the group below " + options_.prefix +
-          " in etcd was removed or replaced (restored from a backup?): start this process anew");
+    Break("the group under " + options_.prefix +
+          " in etcd was removed or replaced, possibly by a restore: restart this process");
     return true;
   }
   if (now.key == layout_.leader()) {
@@ -147,7 +147,7 @@ void Member::CampaignAnswered(Outcome& outcome) {
   }
   Failed(campaign_retry_);
   // If it was taken all the same, the watch says so, and RemoveOwnKey gives it up.
-  Tell(TroubleWith("the lead can't be taken in etcd", outcome));
+  Tell(TroubleWith("cannot acquire leadership in etcd", outcome));
 }
 
 }  // namespace assent::txlog::etcd

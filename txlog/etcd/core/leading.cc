@@ -79,7 +79,7 @@ void Member::StepDown(Trouble why) {
   announced_ = false;
   Do(LeaderKnown{term_, 0, {}});
   Do(LeadershipChanged{term_, false});
-  Tell({"this process no longer leads: " + why.what, std::move(why.alarm)});
+  Tell({"this process lost leadership: " + why.what, std::move(why.alarm)});
   for (uint64_t id : std::exchange(resigning_, {})) {
     hold_off_until_ = now_ + options_.lease;
     Do(Resigned{id, true});
@@ -98,7 +98,7 @@ void Member::StepDown(Trouble why) {
 
 void Member::ReignIsOver() {
   if (settling_ != 0) return;  // Perhaps by that; its answer tells more.
-  StepDown({"another process has taken the lead, or its lease has ended", {}});
+  StepDown({"another process became the leader, or the lease expired", {}});
 }
 
 // Steps down because etcd takes nothing, once it is known what became of what was sent. The lease
@@ -258,7 +258,7 @@ void Member::BatchAnswered(Slot slot, uint64_t request, Outcome& outcome) {
   Failed(batch_retry_);
   if (not_done == nullptr || not_done->why == NotDone::Why::kBusy) return NothingTaken(outcome);
   if (not_done->why != NotDone::Why::kTooLarge) {
-    return Settle(TroubleWith("etcd takes no records", outcome));
+    return Settle(TroubleWith("etcd rejected a log write", outcome));
   }
   batch_bytes_max_ = std::max<uint64_t>(batch_bytes_max_ / 2, 1);
   Settle(TroubleWith("etcd's max-request-bytes is too small", outcome));
@@ -269,11 +269,11 @@ void Member::BatchAnswered(Slot slot, uint64_t request, Outcome& outcome) {
 void Member::NothingTaken(const Outcome& outcome) {
   if (!nothing_taken_since_) nothing_taken_since_ = now_;
   if (now_ - *nothing_taken_since_ < kLeasesWithoutAWrite * options_.lease) return;
-  Settle(TroubleWith("etcd has taken nothing for long", outcome));
+  Settle(TroubleWith("writes to etcd have failed for too long", outcome));
 }
 
 void Member::BatchFailed(Sent& sent, const Done& done) {
-  if (done.ranges.size() != 2) return Break("etcd answered a write with something else");
+  if (done.ranges.size() != 2) return Break("unexpected response from etcd to a write");
   const auto& leader = done.ranges[0];
   if (leader.empty() || leader[0].create_revision != reign_) {
     return ReignIsOver();
@@ -285,9 +285,9 @@ void Member::BatchFailed(Sent& sent, const Done& done) {
     // The last batch that is applied stays: no leader deletes that one.
     Failed(batch_retry_);
     if (++sent.times_unfounded < kTimesUnfoundedMax) return;
-    return StepDown({"the group is damaged: somebody else has deleted " +
-                         layout_.Log(sent.slot - 1) + " in etcd",
-                     {}});
+    return StepDown(
+        {"the group is damaged: another client deleted " + layout_.Log(sent.slot - 1) + " in etcd",
+         {}});
   }
   // It has overtaken the batch before, which is on its way or must be sent again.
   in_flight_limit_ = std::max<uint64_t>(in_flight_limit_ / 2, 1);
@@ -357,7 +357,7 @@ void Member::ProofAnswered(Outcome& outcome) {
     Failed(proof_retry_);
     const auto* no = std::get_if<NotDone>(&outcome);
     if (no == nullptr || no->why == NotDone::Why::kBusy) return NothingTaken(outcome);
-    return Settle(TroubleWith("etcd takes no records", outcome));
+    return Settle(TroubleWith("etcd rejected a log write", outcome));
   }
   const bool leads = done->ranges.size() == 1 && done->ranges[0].size() == 1 &&
                      done->ranges[0][0].create_revision == reign_;

@@ -51,7 +51,7 @@ void Member::LoadAnswered(Kind kind, Outcome& outcome) {
   auto* done = std::get_if<Done>(&outcome);
   if (done == nullptr) {
     // Also when the revision is compacted meanwhile: then from the beginning, as of now.
-    Tell(TroubleWith("the log can't be read from etcd", outcome));
+    Tell(TroubleWith("cannot read the log from etcd", outcome));
     if (kind == Kind::kLoadLog && MayBeTooLong(outcome)) PageTooLong();
     return StartLoad(true);
   }
@@ -62,26 +62,26 @@ void Member::LoadAnswered(Kind kind, Outcome& outcome) {
 // Why a member whose group this was can't go on; empty: it can.
 std::string Member::WhatIsLost(const Done& head) const {
   if (head.ranges[0].empty() || head.ranges[1].empty()) {
-    return "there is no group below " + options_.prefix +
-           " in etcd: it was never bootstrapped, or somebody has removed it";
+    return "there is no group under " + options_.prefix +
+           " in etcd: it was never bootstrapped, or was removed";
   }
   // Neither its name nor its revision tells alone: a restored group keeps the name, and an etcd
   // that is begun anew has the same revisions once more.
   const KeyValue& identity = head.ranges[0][0];
   if (!identity_.empty() && identity.value != identity_) {
-    return "below " + options_.prefix + " in etcd is the group '" + identity.value.substr(0, 100) +
-           "' in place of ours, '" + identity_ +
-           "': start this process anew if it shall serve that one";
+    return "prefix " + options_.prefix + " in etcd contains group '" +
+           identity.value.substr(0, 100) + "' instead of '" + identity_ +
+           "': restart this process to serve the new group";
   }
   if (identity_made_ != 0 && identity.mod_revision != identity_made_) {
-    return "another group has taken the place of ours below " + options_.prefix +
-           " in etcd (restored from a backup?): start this process anew";
+    return "the group was replaced under " + options_.prefix +
+           " in etcd, possibly by a restore: restart this process";
   }
   if (head.revision < load_.known) {
-    return "etcd has gone back from revision " + std::to_string(load_.known) + " to " +
+    return "the etcd revision decreased from " + std::to_string(load_.known) + " to " +
            std::to_string(head.revision) +
-           ": it was restored from an older copy, or begun anew, and may have forgotten "
-           "decisions. Restore a backup of assentctl below an empty prefix";
+           ": etcd was restored from an older copy or reinitialized, and may have lost decisions. "
+           "Restore an assentctl backup under an empty prefix";
   }
   return "";
 }
@@ -91,14 +91,14 @@ void Member::BelieveWhenLasting(std::string why) {
   if (doubt_->times++ >= kTimesToBelieve && now_ - doubt_->since >= options_.lease) {
     return Break(std::move(why));
   }
-  Tell({"etcd is asked once more, since it said: " + why, {}});
+  Tell({"reading etcd again to confirm: " + why, {}});
   StartLoad(true);
 }
 
 void Member::HeadRead(Done& done) {
-  if (done.ranges.size() != 4) return Break("etcd answered a read with something else");
+  if (done.ranges.size() != 4) return Break("unexpected response from etcd to a read");
   for (const auto& range : done.ranges) {
-    if (range.size() > 1) return Break("etcd answered a read with something else");
+    if (range.size() > 1) return Break("unexpected response from etcd to a read");
   }
   if (std::string lost = WhatIsLost(done); !lost.empty())
     return BelieveWhenLasting(std::move(lost));
@@ -108,20 +108,20 @@ void Member::HeadRead(Done& done) {
   identity_made_ = identity.mod_revision;
   const KeyValue& term = done.ranges[1][0];
   const std::optional<Term> number = ParseTerm(term.value);
-  if (!number) return Break(term.key + " in etcd holds no number");
+  if (!number) return Break(term.key + " in etcd is not a valid number");
   term_ = std::max(term_, *number);
   term_changed_ = term.mod_revision;
   if (!done.ranges[2].empty()) {
     const KeyValue& leader = done.ranges[2][0];
     std::optional<LeaderValue> value = ParseLeader(leader.value);
-    if (!value) return Break(leader.key + " in etcd names no leader");
+    if (!value) return Break(leader.key + " in etcd is not a valid leader record");
     load_.leader = {leader.create_revision, std::move(*value)};
   }
   load_.revision = done.revision;
   if (!done.ranges[3].empty()) {
     const KeyValue& snapshot = done.ranges[3][0];
     std::optional<SnapshotValue> value = ParseSnapshot(snapshot.value);
-    if (!value) return Break(snapshot.key + " in etcd names no snapshot");
+    if (!value) return Break(snapshot.key + " in etcd is not a valid snapshot record");
     load_.snapshot = std::move(*value);
     load_.snapshot_changed = snapshot.mod_revision;
   }
@@ -137,8 +137,8 @@ void Member::SendLoadChunk() {
 
 void Member::ChunkRead(Done& done) {
   const SnapshotValue& snapshot = *pieces_.of;
-  const std::string damaged = "snapshot " + snapshot.name + " below " + options_.prefix +
-                              " in etcd is damaged, or not whole";
+  const std::string damaged = "snapshot " + snapshot.name + " under " + options_.prefix +
+                              " in etcd is damaged or incomplete";
   if (done.ranges.size() != 1 || done.ranges[0].size() != 1) return Break(damaged);
   pieces_.state += done.ranges[0][0].value;
   if (++pieces_.count < snapshot.chunks) return SendLoadChunk();
@@ -166,7 +166,7 @@ void Member::SendLoadLog() {
 }
 
 void Member::LogRead(Done& done) {
-  if (done.ranges.size() != 1) return Break("etcd answered a read with something else");
+  if (done.ranges.size() != 1) return Break("unexpected response from etcd to a read");
   std::vector<Applied> entries;
   uint64_t bytes = 0;
   const bool joins = !std::exchange(load_.joined, true);
@@ -174,15 +174,15 @@ void Member::LogRead(Done& done) {
     return Break(
         "entry " + std::to_string(applied_.index) + " was applied here, but " +
         layout_.Log(applied_.slot) +
-        " in etcd does not hold it: somebody else has deleted or replaced it, or etcd was "
-        "restored from an older copy. The group is damaged: restore a backup in its place");
+        " in etcd does not contain it: another client deleted or replaced the key, or etcd was "
+        "restored from an older copy. The group is damaged: restore it from a backup");
   }
   for (const KeyValue& one : done.ranges[0]) {
     if (joins && &one == &done.ranges[0].front()) continue;
     bytes += one.value.size();
     const std::optional<Slot> slot = layout_.SlotOf(one.key);
     if (slot && Take(*slot, one.value, &entries)) continue;
-    return Break(one.key + " in etcd is damaged, or does not follow what is before it: entry " +
+    return Break(one.key + " in etcd is damaged, or does not follow entry " +
                  std::to_string(applied_.index) + " of slot " + std::to_string(applied_.slot));
   }
   if (!entries.empty()) Do(Apply{std::move(entries)});

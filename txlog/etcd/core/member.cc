@@ -35,7 +35,7 @@ std::vector<Action> Member::Step(MonotonicTime now, Event event) {
   may_send_batch_ = false;
   // Before anything else: whoever was held up for long must not go on as if it had not been.
   if (phase_ == Phase::kLeading && !LeaseHolds())
-    StepDown({"its lease has run out by its own clock", {}});
+    StepDown({"the lease expired according to the local clock", {}});
   std::visit([this](auto& one) { On(one); }, event);
   if (!broken_) Advance();
   return std::exchange(actions_, {});
@@ -112,7 +112,7 @@ void Member::On(TxnAnswered& event) {
       removal_ = 0;
       if (std::holds_alternative<Done>(event.outcome)) return;
       Failed(campaign_retry_);
-      Tell(TroubleWith("a lead that is over can't be given up in etcd", event.outcome));
+      Tell(TroubleWith("cannot release a stale leader key in etcd", event.outcome));
       return;
     case Kind::kBatch:
       return BatchAnswered(found.mapped().slot, event.request, event.outcome);
@@ -125,7 +125,7 @@ void Member::On(TxnAnswered& event) {
     case Kind::kResign:
       // Done or not: after this nothing is written here. If the key is still there, it is removed
       // as any other key of ours that leads nothing.
-      return StepDown({"it was asked to give the lead away", {}});
+      return StepDown({"a leadership transfer was requested", {}});
   }
 }
 
@@ -163,12 +163,12 @@ void Member::On(LeaseAnswered& event) {
       lease_ = 0;
       lease_until_ = {};
       lease_retry_ = {};
-      if (phase_ == Phase::kLeading) StepDown({"etcd has ended its lease", {}});
+      if (phase_ == Phase::kLeading) StepDown({"the lease expired or was revoked in etcd", {}});
       return;
     case LeaseAnswered::What::kNotGiven:
       Failed(lease_retry_);
       if (phase_ != Phase::kLeading && !LeaseHolds()) {
-        Tell({"no lease from etcd: " + event.message, event.alarm});
+        Tell({"cannot obtain a lease from etcd: " + event.message, event.alarm});
         DoubtLeader();
       }
       return;

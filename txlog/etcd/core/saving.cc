@@ -102,7 +102,7 @@ void Member::SavingAnswered(Outcome& outcome) {
   }
   if (const auto* no = std::get_if<NotDone>(&outcome);
       no != nullptr && no->why != NotDone::Why::kBusy) {
-    return Settle(TroubleWith("etcd takes no snapshot", outcome));
+    return Settle(TroubleWith("etcd rejected a snapshot", outcome));
   }
   Failed(saving_.retry);
 }

@@ -26,19 +26,19 @@ std::optional<Version> ParseVersion(std::string_view text) {
 
 std::string Explain(std::string_view alarm) {
   const std::string raised =
-      "etcd has raised the alarm " + std::string(alarm) + ", so nothing can be decided: ";
+      "etcd has raised the alarm " + std::string(alarm) + ", so no decision can be logged: ";
   if (alarm == kNoSpaceAlarm) {
     return raised +
-           "compact and defragment it or raise its --quota-backend-bytes, then etcdctl alarm "
+           "compact and defragment etcd or raise its --quota-backend-bytes, then run etcdctl alarm "
            "disarm";
   }
   if (alarm == kCorruptAlarm) {
     return raised +
-           "its members hold different data. See which one differs (etcdctl endpoint hashkv "
-           "--cluster), remove it and add it anew with an empty directory, then etcdctl alarm "
+           "its members hold different data. Find the member that differs (etcdctl endpoint hashkv "
+           "--cluster), remove it and add it again with an empty directory, then run etcdctl alarm "
            "disarm";
   }
-  return raised + "see etcd's documentation of it, then etcdctl alarm disarm";
+  return raised + "see the etcd documentation for this alarm, then run etcdctl alarm disarm";
 }
 
 std::string AlarmOf(const Outcome& outcome) {
@@ -57,8 +57,8 @@ std::string InWords(const Outcome& outcome) {
   }
   if (no->why != NotDone::Why::kNotAllowed) return no->message;
   return no->message +
-         "; etcd_user and etcd_password_file, or the certificate's name, must be those of a user "
-         "whose role may read and write below etcd_prefix";
+         "; etcd_user and etcd_password_file, or the certificate's name, must identify a user with "
+         "read and write permission on etcd_prefix";
 }
 
 Trouble TroubleWith(const std::string& what, const Outcome& outcome) {
@@ -73,14 +73,14 @@ std::string FaultsOf(std::string_view version) {
   const auto within = [&](const Version& from, const Version& to) {
     return from <= *parsed && *parsed <= to;
   };
-  const std::string update = "; run 3.4.42, 3.5.32, 3.6.12 or a later one of these lines";
+  const std::string update = "; upgrade to 3.4.42, 3.5.32, 3.6.12 or a later patch release";
   if (within({3, 5, 0}, {3, 5, 2})) {
     return "etcd " + std::string(version) +
-           "'s members can come to hold different data when one is killed under load" + update;
+           " members can become inconsistent if one is killed under load" + update;
   }
   if (*parsed <= Version(3, 4, 19) || within({3, 5, 0}, {3, 5, 6})) {
     return "etcd " + std::string(version) +
-           " answers neither reads nor deletes once its quota is used up" + update;
+           " rejects reads and deletes once its quota is exceeded" + update;
   }
   return "";
 }
