@@ -25,11 +25,12 @@ struct OfflineArguments {
 };
 
 void DescribeOfflineCommands(OptionSet& program, OfflineArguments& arguments) {
-  OptionSet& inspect = program.AddCommand("inspect", "Show what a stopped node's directory holds");
-  OptionSet& backup =
-      program.AddCommand("backup", "Make a backup for --restore from a stopped node's directory");
+  OptionSet& inspect =
+      program.AddCommand("inspect", "Show the contents of a stopped node's data directory");
+  OptionSet& backup = program.AddCommand(
+      "backup", "Create a backup for --restore from a stopped node's data directory");
   for (OptionSet* command : {&inspect, &backup}) {
-    command->AddArgument("data_dir", &arguments.data_dir, "The directory; it is only read").Path();
+    command->AddArgument("data_dir", &arguments.data_dir, "Data directory; not modified").Path();
     command->Add("json", &arguments.json, "Print JSON");
   }
   inspect.AddFooter("Exit code 3: the log is damaged, and only its intact part is shown.");

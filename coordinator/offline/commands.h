@@ -7,8 +7,8 @@
 namespace assent::coordinator {
 
 inline constexpr char kOfflineCommandsHelp[] =
-    "For a stopped node: `assentd inspect DATA_DIR` shows what its directory holds, and `assentd "
-    "backup DATA_DIR FILE` makes a backup of it without a quorum. Each has its own help.";
+    "For a stopped node: `assentd inspect DATA_DIR` shows the contents of its data directory, and "
+    "`assentd backup DATA_DIR FILE` backs it up without a quorum. Both accept --help.";
 
 // The exit code, or nothing if the first argument is not one of these commands.
 std::optional<int> RunOfflineCommand(int argc, char** argv);

@@ -28,15 +28,16 @@ Status CheckDestination(const std::string& data_dir, const std::string& file, bo
   const fs::file_status existing = fs::symlink_status(file, error);
   if (file.empty() || parent.empty() || (fs::exists(existing) && !fs::is_regular_file(existing))) {
     return InvalidArgument("cannot write '" + file +
-                           "': name a regular file in an existing directory");
+                           "': specify a regular file in an existing directory");
   }
   const fs::path source = fs::canonical(data_dir, error);
   if (std::mismatch(source.begin(), source.end(), parent.begin(), parent.end()).first ==
       source.end()) {
-    return InvalidArgument(file + " is inside the data directory: name a file outside " + data_dir);
+    return InvalidArgument(file + " is inside the data directory: specify a file outside " +
+                           data_dir);
   }
   if (fs::exists(existing) && !force) {
-    return AlreadyExists(file + " exists: name another file, or replace it with --force");
+    return AlreadyExists(file + " exists: specify another file, or replace it with --force");
   }
   return Ok();
 }

@@ -50,8 +50,8 @@ Result<StoredGroup> ReadGroupZero(txlog::OverlayDisk& disk, const std::string& d
   if (group.status().code() == Code::kNotFound) {
     return NotFound(
         directory +
-        " is not a coordinator's data directory: give the data_dir of its "
-        "configuration. With engine = \"etcd\" the log is in etcd (docs/operations/engines.md)");
+        " is not a coordinator's data directory: specify the data_dir from its configuration. With "
+        "engine = \"etcd\" the log is in etcd (docs/operations/engines.md)");
   }
   if (!group.ok()) return group;
   const auto& start = group->proven.state.group;
@@ -63,7 +63,7 @@ Result<StoredGroup> ReadGroupZero(txlog::OverlayDisk& disk, const std::string& d
   }
   if (start->group != 0) {
     return InvalidArgument(directory + " holds only group " + std::to_string(start->group) +
-                           ": give the node's data_dir, which contains it");
+                           ": specify the node's data_dir, which contains it");
   }
   return group;
 }
@@ -82,7 +82,7 @@ Result<StoredGroup> ReadFurtherGroup(txlog::OverlayDisk& disk, const std::string
   auto group = ReadStoredGroup(disk, directory);
   if (group.status().code() == Code::kNotFound) {
     group = StoredGroup{};
-    if (GroupWasCreated(data_dir, expected.group)) group->damage = directory + " is lost";
+    if (GroupWasCreated(data_dir, expected.group)) group->damage = directory + " is missing";
   }
   if (!group.ok()) return group;
   auto& start = group->proven.state.group;

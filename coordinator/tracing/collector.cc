@@ -131,7 +131,8 @@ bool IsCertificateError(HttpError error) {
 
 std::string WhyNot(httplib::Error error, bool tls) {
   if (IsCertificateError(error)) {
-    return "its certificate is refused: see otlp_tls_ca_file, and the host in otlp_endpoint";
+    return "the collector's certificate was rejected: check otlp_tls_ca_file and the host in "
+           "otlp_endpoint";
   }
   // With TLS 1.3, a server rejects a client certificate after the client has finished its
   // handshake.
@@ -140,13 +141,13 @@ std::string WhyNot(httplib::Error error, bool tls) {
   switch (error) {
     case httplib::Error::Connection:
     case httplib::Error::ConnectionTimeout:
-      return "nobody answers there";
+      return "cannot connect to the collector";
     case httplib::Error::Read:
-      return "no answer came in time, or none of HTTP" + hint;
+      return "the collector timed out or sent no valid HTTP response" + hint;
     case httplib::Error::Write:
       return "the request could not be sent" + hint;
     case httplib::Error::SSLConnection:
-      return "TLS can't be agreed on" + hint;
+      return "the TLS handshake failed" + hint;
     default:
       return httplib::to_string(error);
   }
@@ -165,13 +166,13 @@ Result<CollectorUrl> ParseCollectorUrl(const std::string& text, UrlPath path,
   } else if (AsciiLower(rest.substr(0, 7)) == "http://") {
     rest.remove_prefix(7);
   } else {
-    return InvalidArgument(quoted +
-                           "must begin with http:// or https://, as http://127.0.0.1:4318 does");
+    return InvalidArgument(
+        quoted + "must begin with http:// or https://, for example http://127.0.0.1:4318");
   }
   if (!std::all_of(rest.begin(), rest.end(), StandsInUrl) ||
       rest.find_first_of("?#@") != std::string_view::npos) {
-    return InvalidArgument(quoted +
-                           "takes a host, a port and a path alone, as http://127.0.0.1:4318 does");
+    return InvalidArgument(
+        quoted + "must contain only a host, a port and a path, for example http://127.0.0.1:4318");
   }
   const size_t slash = std::min(rest.find('/'), rest.size());
   std::string authority(rest.substr(0, slash));
@@ -184,17 +185,16 @@ Result<CollectorUrl> ParseCollectorUrl(const std::string& text, UrlPath path,
   const bool has_port = authority.find(':', authority.rfind(']') + 1) != std::string::npos;
   if (!has_port) authority += url.tls ? ":443" : ":80";
   if (Status dial = net::CheckDialAddress("otlp_endpoint", authority); !dial.ok()) {
-    return InvalidArgument(quoted +
-                           "no HOST:PORT stands behind the scheme, as in "
-                           "http://127.0.0.1:4318");
+    return InvalidArgument(
+        quoted + "expected HOST:PORT after the scheme, for example http://127.0.0.1:4318");
   }
   const net::HostPort at = *net::SplitHostPort(authority);
   url.host = at.host;
   url.port = at.port;
   if (!url.tls && !net::IsLoopback(url.host)) {
     return FailedPrecondition(quoted +
-                              "spans go in clear text to this machine alone: use https://, or a "
-                              "collector on 127.0.0.1 that passes them on");
+                              "unencrypted export is allowed only on loopback: use https://, or a "
+                              "forwarding collector on 127.0.0.1");
   }
   return url;
 }

@@ -125,10 +125,11 @@ class SettingsResolver {
                                               {"otlp_tls_key_file", options_.tls.key_file}}) {
       if (path.empty()) continue;
       if (!has_endpoint) {
-        problems.push_back(name + " is given, and otlp_endpoint is empty: name the collector, too");
+        problems.push_back(name +
+                           " is set, but otlp_endpoint is empty: set it to the collector's URL");
       } else if (url && !url->tls && name.starts_with("otlp_tls")) {
-        problems.push_back(name + " is given, and otlp_endpoint = \"" + exporter_.endpoint +
-                           "\" has no TLS: write https://, or leave the file out");
+        problems.push_back(name + " is set, but otlp_endpoint = \"" + exporter_.endpoint +
+                           "\" does not use TLS: use https://, or unset the option");
       }
     }
     if (!has_endpoint) return;
@@ -203,7 +204,8 @@ class SettingsResolver {
     const char* end = timeout.value.data() + timeout.value.size();
     int ms = -1;
     if (std::from_chars(timeout.value.data(), end, ms).ptr != end || ms < 0) {
-      return Warn(timeout.Shown() + " is ignored: give a number of milliseconds, such as 10000");
+      return Warn(timeout.Shown() +
+                  " is ignored: expected a number of milliseconds, such as 10000");
     }
     exporter_.answer_within =
         std::chrono::milliseconds(ms == 0 ? std::numeric_limits<int>::max() : ms);

@@ -156,14 +156,14 @@ std::optional<Duration> SpanExporter::Try(const std::string& body, size_t spans)
     const size_t rejected = std::min<size_t>(answer->rejected, spans);
     metrics_.sent.Add(spans - rejected);
     metrics_.dropped.Add(rejected);
-    NoteTrouble(rejected == 0 ? "" : "it refuses some of the spans" + said);
+    NoteTrouble(rejected == 0 ? "" : "the collector rejected some of the spans" + said);
     if (rejected == 0 && !said.empty() && std::exchange(warning_, said) != said) {
       LogWarning("collector_warning",
                  {{"otlp_endpoint", options_.endpoint}, {"warning", answer->message}});
     }
     return std::nullopt;
   }
-  NoteTrouble("it answers HTTP " + std::to_string(answer->status) + said +
+  NoteTrouble("the collector returned HTTP " + std::to_string(answer->status) + said +
               RemedyFor(answer->status));
   if (MayRepeat(answer->status)) {
     return std::min<Duration>(std::chrono::seconds(answer->retry_after_s), kRetryAfterMax);

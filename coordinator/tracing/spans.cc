@@ -100,7 +100,7 @@ class Drawing {
     const bool blamed = ended_.abort && ended_.abort->gid == branch.gid;
     if (!IsSet(times.voted)) {
       span.failed = true;
-      span.error = "no vote until the transaction was aborted";
+      span.error = "no vote was received before the transaction was aborted";
     } else if (branch.state == BranchState::kFailed || blamed) {
       span.attributes.emplace_back("assent.vote", "no");
       span.failed = true;

@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "coordinator/core/trace_context.h"
-#include "coordinator/server/driver/events.h"
+#include "coordinator/core/transaction_view.h"
 
 namespace assent::coordinator {
 

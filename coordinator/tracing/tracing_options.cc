@@ -1,6 +1,5 @@
 #include "coordinator/tracing/tracing_options.h"
 
-#include "base/config/options.h"
 #include "coordinator/tracing/export_settings.h"
 
 namespace assent::coordinator {
@@ -14,8 +13,8 @@ void DescribeTracingOptions(OptionSet& set, TracingOptions& options) {
   set.Add("otlp_headers_file", &options.headers_file,
           "Private file with HTTP headers for the collector, one \"Name: value\" per line.");
   set.Add("otlp_tls_ca_file", &options.tls.ca_file,
-          "PEM file with the certificates of the authorities that the collector's must come from. "
-          "Empty: those that this machine trusts.");
+          "PEM file with the CA certificates that verify the collector. Empty: the system trust "
+          "store.");
   set.Add("otlp_tls_cert_file", &options.tls.cert_file,
           "PEM file with the client certificate for the collector, followed by its intermediates.");
   set.Add("otlp_tls_key_file", &options.tls.key_file,

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/config/options.h"
 #include "base/tls/files.h"
 
 namespace assent::coordinator {

@@ -53,7 +53,7 @@ assent_test(NAME scrape_test LABEL unit LIBS assent::test_scrape SOURCES scrape_
 add_library(assent_test_span_collector STATIC span_collector.cc)
 add_library(assent::test_span_collector ALIAS assent_test_span_collector)
 target_link_libraries(assent_test_span_collector
-  PUBLIC assent::test_support nlohmann_json::nlohmann_json
+  PUBLIC assent::socket assent::test_support nlohmann_json::nlohmann_json
   PRIVATE PkgConfig::HTTPLIB assent::warnings)
 
 # A browser, for what people see.

@@ -4,12 +4,12 @@
 #include <gmock/gmock.h>
 #include <sys/stat.h>
 
+#include "base/socket/sockets.h"
 #include "tests/coordinator/tracing/ended_transactions.h"
 #include "tests/support/process.h"
 #include "tests/support/span_collector.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/wait.h"
-#include "txlog/transport/sockets.h"
 
 namespace assent::coordinator {
 namespace {
@@ -89,7 +89,7 @@ class SpanExporterTest : public testing::Test {
   Times ExportToSilentCollector() {
     answer_within_ = 200ms;
     // The kernel takes connections for it, and that is all.
-    auto silent = txlog::Listen("test", "127.0.0.1:0");
+    auto silent = net::Listen("test", "127.0.0.1:0");
     EXPECT_TRUE(silent.ok()) << silent.status().ToString();
     if (!silent.ok()) return {};
     return Overflow("http://127.0.0.1:" + std::to_string(silent->port));
@@ -147,7 +147,7 @@ TEST_F(SpanExporterTest, WhatIsRefusedIsNotRepeated) {
   EXPECT_EQ(metrics_.sent.value(), kSpans - 2);
   EXPECT_THAT(testing::internal::GetCapturedStderr(),
               testing::AllOf(testing::HasSubstr("HTTP 400: no such tenant"),
-                             testing::HasSubstr("refuses some of the spans")));
+                             testing::HasSubstr("rejected some of the spans")));
 }
 
 TEST_F(SpanExporterTest, EverySuccessStatusCountsAsSent) {
@@ -274,12 +274,12 @@ TEST_F(SpanExporterTest, OverTlsOnlyToWhomTheAuthorityKnows) {
     exporter->Take(CommittedOfThree());
     // Stopping abandons the handshake, so wait for the message first. Captured stderr is a file.
     test_support::WaitUntil([] {
-      return test_support::ReadFile("/proc/self/fd/2").find("certificate is refused") !=
+      return test_support::ReadFile("/proc/self/fd/2").find("certificate was rejected") !=
              std::string::npos;
     });
     exporter.reset();
     EXPECT_THAT(testing::internal::GetCapturedStderr(),
-                testing::HasSubstr("certificate is refused"));
+                testing::HasSubstr("certificate was rejected"));
   }
   EXPECT_EQ(collector.requests(), 1u);
 }
