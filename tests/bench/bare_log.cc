@@ -22,7 +22,7 @@ constexpr off_t kFileBytes = 4 << 20;
 using Bytes = std::array<BareLog::Ask, 256>;
 
 Status LogFailed(const std::string& what) {
-  return Unavailable("the bare log: " + what + ": " + std::generic_category().message(errno));
+  return Unavailable("baseline log: " + what + ": " + std::generic_category().message(errno));
 }
 
 }  // namespace
@@ -83,7 +83,7 @@ BareLog::~BareLog() {
 Status BareLog::Call(const net::Fd& connection, Ask ask) {
   char answer = 0;
   if (SendByte(connection, static_cast<char>(ask)) && ReceiveByte(connection, &answer)) return Ok();
-  return Unavailable("the bare log does not answer");
+  return Unavailable("the baseline log is not responding");
 }
 
 int BareLog::Holding(uint64_t records) const {

@@ -62,7 +62,7 @@ bool Write(const std::string& name, const std::string& text) {
   std::ofstream file(name);
   file << text;
   file.close();
-  if (!file) Fail("can't write " + name);
+  if (!file) Fail("cannot write " + name);
   return static_cast<bool>(file);
 }
 
@@ -89,7 +89,7 @@ int Transfer(const Arguments& arguments) {
     if (IsBitronix(name)) {
       auto class_path = FindBitronix();
       if (!class_path.ok()) {
-        Fail("mode " + name + " is left out: " + class_path.status().message());
+        Fail("mode " + name + " is skipped: " + class_path.status().message());
         continue;
       }
       options.bitronix_class_path = *std::move(class_path);
@@ -113,11 +113,11 @@ int Transfer(const Arguments& arguments) {
     distance = *std::move(put);
     auto round_trip = MeasureRoundTrip();
     if (!round_trip.ok()) return Fail(round_trip.status().message());
-    std::fprintf(stderr, "A message there and its answer back take %.2f ms.\n",
+    std::fprintf(stderr, "Round-trip time: %.2f ms.\n",
                  static_cast<double>(round_trip->count()) / 1000);
   }
 
-  std::fprintf(stderr, "%u processors, load %.1f before; starting the house ...\n",
+  std::fprintf(stderr, "%u CPUs, initial load %.1f; starting the test cluster ...\n",
                std::thread::hardware_concurrency(), LoadAverage());
   auto measured = RunTransfer(options, [](const Measurement& m) {
     std::fprintf(stderr, "round %d  c%-3d %-15s %8.0f transfers/s\n", m.round, m.concurrency,
@@ -126,13 +126,13 @@ int Transfer(const Arguments& arguments) {
   if (!measured.ok()) return Fail(measured.status().message());
   const std::vector<Line> lines = Summarize(*measured);
   std::printf("%s", Table(lines).c_str());
-  PrintFigures("Rate, of the other build's", FiguresTable(lines, &Line::against, ""));
+  PrintFigures("Throughput relative to the other build", FiguresTable(lines, &Line::against, ""));
   PrintFigures("Per transfer", FiguresTable(lines, &Line::counts, ""));
   if (arguments.calls) {
     PrintFigures("Calls, p50 ms", FiguresTable(lines, &Line::calls, ""));
   }
   if (arguments.cpu) {
-    PrintFigures("Processor time, us per transfer", FiguresTable(lines, &Line::cpu, "all"));
+    PrintFigures("CPU time, us per transfer", FiguresTable(lines, &Line::cpu, "all"));
   }
   const bool written = Write(arguments.json, Json(options, lines, *measured)) &&
                        Write(arguments.svg, Plot(lines, Conditions(options)));
@@ -150,7 +150,7 @@ int Lists(const RecoveryOptions& options) {
 }
 
 void PrintBeside(const std::vector<Recovered>& all) {
-  std::printf("| database   | usual, ms | beside, ms | times | slowest, ms | first after, s |\n");
+  std::printf("| database   |  idle, ms | during, ms | ratio | slowest, ms | first after, s |\n");
   std::printf("| :--------- | --------: | ---------: | ----: | ----------: | -------------: |\n");
   for (const Recovered& one : all) {
     std::printf("| %-10s | %9.2f | %10.2f | %5.2f | %11.1f | %14.2f |\n", one.database.c_str(),
@@ -161,7 +161,7 @@ void PrintBeside(const std::vector<Recovered>& all) {
 
 void PrintRates(const std::vector<Recovered>& all) {
   std::printf(
-      "| database   | start, s | all, s | branches/s | by hand, s | branches/s | ratio |\n");
+      "| database   | start, s | all, s | branches/s | raw SQL, s | branches/s | ratio |\n");
   std::printf(
       "| :--------- | -------: | -----: | ---------: | ---------: | ---------: | ----: |\n");
   for (const Recovered& one : all) {
@@ -198,52 +198,52 @@ int Recovery(const RecoveryOptions& options) {
 int main(int argc, char** argv) {
   using namespace assent;
   assent::bench::Arguments arguments;
-  OptionSet set("assent-bench", "measures Assent beside the same work committed by hand",
+  OptionSet set("assent-bench", "compares Assent with two-phase commit in raw SQL",
                 ProgramKind::kTool);
   OptionSet& transfer = set.AddCommand(
-      "transfer", "One UPDATE and one INSERT in PostgreSQL and in MariaDB, all or nothing");
-  transfer.Add(
-      "mode", &arguments.modes,
-      "raw-seq, raw-overlapped, raw-logged, raw-checked, raw-relayed, app-held, agent-held, "
-      "three-phase, and, "
-      "with Java, bitronix and bitronix-overlapped; with \"-watched\" behind it all programs are "
-      "scraped each second, and the console is open; several are measured in turns; none: all that "
-      "need no Java");
-  transfer.Add("concurrency", &arguments.concurrencies, "Clients at once").Between(1, 60);
-  transfer.Add("seconds", &arguments.seconds, "Of one measurement").Between(1, 3600);
-  transfer.Add("rounds", &arguments.rounds, "The table has their medians").Between(1, 100);
-  transfer.Add("coordinators", &arguments.coordinators, "Nodes in the group that decides")
+      "transfer", "One UPDATE and one INSERT in PostgreSQL and in MariaDB, committed atomically");
+  transfer.Add("mode", &arguments.modes,
+               "raw-seq, raw-overlapped, raw-logged, raw-checked, raw-relayed, app-held, "
+               "agent-held, three-phase, and, with Java, bitronix and bitronix-overlapped. The "
+               "suffix \"-watched\" adds a metrics scrape per second and an open console. Modes "
+               "run alternately. Default: all that need no Java");
+  transfer.Add("concurrency", &arguments.concurrencies, "Number of concurrent clients")
+      .Between(1, 60);
+  transfer.Add("seconds", &arguments.seconds, "Duration of one measurement").Between(1, 3600);
+  transfer.Add("rounds", &arguments.rounds, "Rounds; the median is reported").Between(1, 100);
+  transfer.Add("coordinators", &arguments.coordinators, "Number of coordinator nodes")
       .Between(1, 5);
   transfer
       .Add("branches", &arguments.branches,
-           "Databases that a transfer changes: one of MariaDB, the others of PostgreSQL")
+           "Databases per transfer: one MariaDB, the rest PostgreSQL")
       .Between(2, 5);
   transfer.Add("delay_ms", &arguments.delay_ms,
-               "How long what one program sends is on its way to another, such as 0.5");
+               "One-way network delay between programs, such as 0.5");
   transfer.AddCheck([&arguments]() -> std::vector<std::string> {
     if (assent::bench::ParseDelay(arguments.delay_ms)) return {};
     return {"--delay-ms \"" + arguments.delay_ms +
-            "\" is no number of milliseconds from 0 to 1000; give one like 0.5"};
+            "\" is invalid: must be 0 to 1000 milliseconds, such as 0.5"};
   });
-  transfer.Add("ack", &arguments.ack, "When Commit answers").OneOf({"applied", "decided"});
+  transfer.Add("ack", &arguments.ack, "When Commit returns").OneOf({"applied", "decided"});
   transfer.Add("against", &arguments.against,
                "Also measure the assentd and assent-agent in this folder, and compare");
-  transfer.Add("cpu", &arguments.cpu, "Also print each program's processor time");
-  transfer.Add("calls", &arguments.calls, "Also print how long each call takes");
+  transfer.Add("cpu", &arguments.cpu, "Also print each program's CPU time");
+  transfer.Add("calls", &arguments.calls, "Also print the latency of each call");
   transfer.Add("json", &arguments.json, "Also write the results to this file");
-  transfer.Add("svg", &arguments.svg, "Also draw transfers per second into this file");
+  transfer.Add("svg", &arguments.svg, "Also write a throughput chart to this file");
   assent::bench::RecoveryOptions in_doubt;
   OptionSet& recovery = set.AddCommand(
-      "recovery", "Agents come back and end what was decided without them, beside a bare loop");
-  recovery.Add("transactions", &in_doubt.transactions, "Decided, with a branch in each database")
+      "recovery", "Recovery of in-doubt branches after an agent restart, compared with raw SQL");
+  recovery
+      .Add("transactions", &in_doubt.transactions,
+           "Committed transactions to recover, with a branch in each database")
       .Between(1, 100'000);
-  recovery.Add("rounds", &in_doubt.rounds, "Each on new databases").Between(1, 100);
+  recovery.Add("rounds", &in_doubt.rounds, "Rounds, each on new databases").Between(1, 100);
   recovery.Add("beside", &in_doubt.beside,
-               "Measure what new transactions take while an agent ends the old ones");
+               "Measure the latency of new transactions during recovery");
   recovery.Add("lists", &in_doubt.lists,
-               "Measure what each page of `assentctl in-doubt list` takes while nobody ends them");
-  recovery.Add("sessions", &in_doubt.sessions, "That end branches, at each database")
-      .Between(1, 16);
+               "Measure the latency of each page of `assentctl in-doubt list` before recovery");
+  recovery.Add("sessions", &in_doubt.sessions, "Recovery sessions per database").Between(1, 16);
   std::string command;
   if (std::optional<int> exit_code = set.ParseMain(argc, argv, &command)) return *exit_code;
   std::signal(SIGPIPE, SIG_IGN);

@@ -32,7 +32,7 @@ Result<std::vector<Tally>> ParseTallies(const std::string& text) {
     std::istringstream numbers(line);
     Tally tally;
     if (!(numbers >> tally.committed >> tally.to_mariadb)) {
-      return Internal("Bitronix' runner answered: " + text.substr(0, 200));
+      return Internal("unexpected response from the Bitronix runner: " + text.substr(0, 200));
     }
     for (int64_t us = 0; numbers >> us;) tally.histogram.Add(std::chrono::microseconds(us));
     tallies.push_back(tally);
@@ -69,7 +69,7 @@ Result<std::string> FindBitronix() {
     script.replace(at, 1, "'\\''");
   }
   FILE* pipe = popen(("'" + script + "' 2>&1").c_str(), "r");
-  if (pipe == nullptr) return Internal("no shell can be started");
+  if (pipe == nullptr) return Internal("cannot start a shell");
   std::string output;
   std::array<char, 4096> part;
   while (const size_t got = fread(part.data(), 1, part.size(), pipe))
@@ -108,7 +108,7 @@ Result<std::unique_ptr<Bitronix>> Bitronix::Start(const std::string& mode,
   const bool answers = test_support::WaitUntil(
       kJavaPatience, [&] { return !made->process_->Running() || client.Get("/") != nullptr; });
   if (answers && made->process_->Running()) return made;
-  return Unavailable("Bitronix' runner does not start: " + test_support::Tail(log));
+  return Unavailable("cannot start the Bitronix runner: " + test_support::Tail(log));
 }
 
 Result<std::string> Bitronix::Ask(const std::string& what, milliseconds timeout) const {
@@ -116,7 +116,7 @@ Result<std::string> Bitronix::Ask(const std::string& what, milliseconds timeout)
   client.set_read_timeout(timeout);
   auto answer = client.Post(what);
   if (!answer) {
-    return Unavailable("Bitronix' runner: " + httplib::to_string(answer.error()) +
+    return Unavailable("Bitronix runner: " + httplib::to_string(answer.error()) +
                        "; its log: " + test_support::Tail(dir_.File("log")));
   }
   if (answer->status != 200) return Unavailable("Bitronix: " + answer->body);

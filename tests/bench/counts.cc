@@ -20,7 +20,7 @@ Status AddCoordinator(const std::string& endpoint, Figures* counts) {
   httplib::Client client("http://" + endpoint);
   auto answer = client.Get("/metrics");
   if (!answer || answer->status != 200) {
-    return Unavailable("http://" + endpoint + "/metrics can't be read: " +
+    return Unavailable("http://" + endpoint + "/metrics cannot be read: " +
                        (answer ? std::to_string(answer->status) : to_string(answer.error())));
   }
   for (size_t i = 0; i < std::size(kOfCoordinators); ++i) {

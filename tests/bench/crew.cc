@@ -112,7 +112,7 @@ Result<Mode> FindMode(const std::string& name) {
     if (mode.name + "-watched" == name) return Mode{name, mode.make, /*watched=*/true};
     known += (known.empty() ? "" : ", ") + mode.name;
   }
-  return InvalidArgument("mode \"" + name + "\" is not known; give one of " + known);
+  return InvalidArgument("mode \"" + name + "\" is unknown; use one of " + known);
 }
 
 }  // namespace assent::bench

@@ -33,7 +33,7 @@ namespace {
 constexpr std::chrono::seconds kRelayPatience{10};
 
 Status Failed(const std::string& what) {
-  return Unavailable("can't " + what + ": " + std::strerror(errno));
+  return Unavailable("cannot " + what + ": " + std::strerror(errno));
 }
 
 // A program that is not root may have a network of its own where it is root of a user namespace. It
@@ -41,7 +41,7 @@ Status Failed(const std::string& what) {
 Status BecomeOwnMaster() {
   const std::string user = std::to_string(geteuid());
   const std::string group = std::to_string(getegid());
-  if (unshare(CLONE_NEWUSER) != 0) return Failed("make a user namespace");
+  if (unshare(CLONE_NEWUSER) != 0) return Failed("create a user namespace");
   for (const auto& [file, text] :
        {std::pair("uid_map", user + " " + user + " 1"), std::pair("setgroups", std::string("deny")),
         std::pair("gid_map", group + " " + group + " 1")}) {
@@ -54,7 +54,7 @@ Status BecomeOwnMaster() {
   rights[0].inheritable |= 1U << CAP_NET_ADMIN;
   if (syscall(SYS_capset, &header, rights.data()) != 0 ||
       prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, CAP_NET_ADMIN, 0, 0) != 0) {
-    return Failed("hand on CAP_NET_ADMIN");
+    return Failed("make CAP_NET_ADMIN ambient");
   }
   return Ok();
 }
@@ -78,7 +78,7 @@ Status CheckProgramsStartHere() {
   auto there = Run({"readlink", "/proc/self/ns/net"});
   if (!there.ok()) return there.status();
   if (!here.empty() && *there == here + "\n") return Ok();
-  return FailedPrecondition("programs were started before the distance was put between them");
+  return FailedPrecondition("programs were started before the network delay was set up");
 }
 
 // A port of loopback that the kernel chose.
@@ -106,7 +106,7 @@ Result<std::unique_ptr<Distance>> Distance::Put(std::chrono::nanoseconds delay) 
   if (geteuid() != 0) {
     if (Status master = BecomeOwnMaster(); !master.ok()) return master;
   }
-  if (unshare(CLONE_NEWNET) != 0) return Failed("make a network of its own");
+  if (unshare(CLONE_NEWNET) != 0) return Failed("create a network namespace");
   if (Status here = CheckProgramsStartHere(); !here.ok()) return here;
   if (auto up = Run({"ip", "link", "set", "lo", "up"}); !up.ok()) return up.status();
   auto listener = Listen();
@@ -164,7 +164,7 @@ Result<std::chrono::microseconds> MeasureRoundTrip() {
   close(listener->socket);
   if (well) return Median(std::move(times));
   errno = error;
-  return Failed("reach a port of loopback");
+  return Failed("connect to a loopback port");
 }
 
 }  // namespace assent::bench

@@ -99,7 +99,7 @@ Result<size_t> FindLeader(const std::vector<std::string>& addresses,
     return leader.has_value();
   });
   if (leader) return *leader;
-  return DeadlineExceeded("none of " + std::to_string(addresses.size()) + " nodes leads");
+  return DeadlineExceeded("none of " + std::to_string(addresses.size()) + " nodes is the leader");
 }
 
 }  // namespace assent::bench

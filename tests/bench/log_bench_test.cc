@@ -26,8 +26,8 @@ Result<Rates> UntilCounted(Load load, const Run& run) {
   for (;; load.length *= 2) {
     Result<Rates> rates = run(load);
     const std::string why = rates.ok() ? "" : rates.status().ToString();
-    const bool lead_moved = why.find("lost the lead") != std::string::npos ||
-                            why.find("does not lead") != std::string::npos ||
+    const bool lead_moved = why.find("lost leadership") != std::string::npos ||
+                            why.find("is not the leader") != std::string::npos ||
                             why.find("is in doubt") != std::string::npos;
     const bool in_vain = rates.ok() ? rates->per_second <= 0 : lead_moved;
     if (!in_vain || load.length > test_support::kHangTimeout / 4) return rates;

@@ -38,7 +38,7 @@ void LogDriver::Start(txlog::DecisionLog& log) {
           }
           return MonotonicTime::max();
         },
-        [this] { Fail(Aborted("the node stops")); });
+        [this] { Fail(Aborted("the node is stopping")); });
   });
 }
 
@@ -69,7 +69,7 @@ void LogDriver::OnApplied(std::vector<txlog::Applied> entries) {
 // ---- The driver thread --------------------------------------------------------------------------
 
 void LogDriver::On(PutAsked& input) {
-  if (term_ == 0) return input.done(FailedPrecondition("this node does not lead"));
+  if (term_ == 0) return input.done(FailedPrecondition("this node is not the leader"));
   puts_.push_back(std::move(input.done));
   input.record[0] = kPut;
   Propose(std::move(input.record), term_);
@@ -78,7 +78,7 @@ void LogDriver::On(PutAsked& input) {
 void LogDriver::On(RunAsked& input) {
   MutexLock lock(mutex_);
   if (term_ == 0 || running_) {
-    return input.done(FailedPrecondition("this node does not lead, or is loaded already"));
+    return input.done(FailedPrecondition("this node is not the leader, or is already under load"));
   }
   const auto now = steady_clock::now();
   const Load load = input.load;
@@ -99,7 +99,7 @@ void LogDriver::On(AppliedCame& input) {
 
 void LogDriver::On(LeadershipCame& input) {
   term_ = input.leader ? input.term : 0;
-  if (!input.leader) Fail(Aborted("this node lost the lead"));
+  if (!input.leader) Fail(Aborted("this node lost leadership"));
 }
 
 void LogDriver::On(SnapshotWanted&) {

@@ -156,7 +156,7 @@ Result<Rates> LogGroup::LoadInside(const Load& load) {
   request.set_by_log_thread(load.proposer == Proposer::kLog);
   v1::LoadReply reply;
   const grpc::Status status = stub->Run(&context, request, &reply);
-  if (!status.ok()) return Unavailable("load from within: " + status.error_message());
+  if (!status.ok()) return Unavailable("in-process load: " + status.error_message());
   using std::chrono::microseconds;
   return Rates{reply.per_second(), microseconds(reply.p50_us()), microseconds(reply.p99_us()),
                microseconds(reply.p999_us())};

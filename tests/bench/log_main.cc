@@ -110,7 +110,7 @@ int Compare(const Arguments& arguments) {
     return [group](const Load& load) { return group->LoadThroughSocket(load); };
   };
   const LogRun run = {LoadAverage(), arguments.realtime};
-  std::fprintf(stderr, "%u processors, load %.1f before\n", std::thread::hardware_concurrency(),
+  std::fprintf(stderr, "%u CPUs, initial load %.1f\n", std::thread::hardware_concurrency(),
                run.load_before);
   if (arguments.realtime && !GoBeforeOthers()) {
     return Fail(std::string("--realtime: ") + strerror(errno));
@@ -158,19 +158,19 @@ int Compare(const Arguments& arguments) {
   std::ofstream file(arguments.json);
   file << LogJson(run, *samples);
   file.close();
-  return file ? 0 : Fail("can't write " + arguments.json);
+  return file ? 0 : Fail("cannot write " + arguments.json);
 }
 
 // One node, which this program started.
 int RunNode(int argc, char** argv) {
   LogNodeOptions node;
   OptionSet set("assent-log-bench node", "one node of the log", ProgramKind::kTool);
-  set.Add("id", &node.id, "Its number");
-  set.Add("directory", &node.directory, "Made at the first start").Required("/tmp/log");
+  set.Add("id", &node.id, "Node id");
+  set.Add("directory", &node.directory, "Created at the first start").Required("/tmp/log");
   set.Add("door", &node.door, "HOST:PORT").Required("127.0.0.1:7400");
-  set.Add("peers", &node.peers, "Where the members listen").Required("127.0.0.1:7401");
-  set.Add("etcd", &node.etcd, "Instead: the etcd in which the log is kept");
-  set.Add("snapshot_after_bytes", &node.snapshot_after_bytes, "So much log");
+  set.Add("peers", &node.peers, "Member addresses").Required("127.0.0.1:7401");
+  set.Add("etcd", &node.etcd, "Store the log in this etcd instead");
+  set.Add("snapshot_after_bytes", &node.snapshot_after_bytes, "Log size between snapshots");
   if (std::optional<int> exit_code = set.ParseMain(argc, argv)) return *exit_code;
   return RunLogNode(node);
 }
@@ -186,26 +186,28 @@ int main(int argc, char** argv) {
   std::vector<int> in_flight(arguments.in_flight.begin(), arguments.in_flight.end());
   int soak_minutes = 0;
   bool no_socket = false;
-  assent::OptionSet set("assent-log-bench", "measures the replicated log beside the disk and etcd",
+  assent::OptionSet set("assent-log-bench",
+                        "compares the replicated log with the raw disk and etcd",
                         assent::ProgramKind::kTool);
-  set.Add("in_flight", &in_flight, "Entries under way").Between(1, 4096);
-  set.Add("seconds", &arguments.seconds, "Of one measurement").Between(1, 3600);
-  set.Add("rounds", &arguments.rounds, "The table has their medians").Between(1, 100);
-  set.Add("etcd", &arguments.etcd, "The program etcd; without it, etcd is left out");
-  set.Add("engine", &arguments.engine, "\"etcd\": our log in an etcd, beside plain puts there")
+  set.Add("in_flight", &in_flight, "Entries in flight").Between(1, 4096);
+  set.Add("seconds", &arguments.seconds, "Duration of one measurement").Between(1, 3600);
+  set.Add("rounds", &arguments.rounds, "Rounds; the median is reported").Between(1, 100);
+  set.Add("etcd", &arguments.etcd, "Path of the etcd binary; without it, etcd is skipped");
+  set.Add("engine", &arguments.engine, "\"etcd\": compare Assent's log in etcd with plain puts")
       .OneOf({"raft", "etcd"});
-  set.Add("no_socket", &no_socket, "Do not measure ours through gRPC as well");
+  set.Add("no_socket", &no_socket, "Skip the measurement of Assent's log through gRPC");
   set.Add("realtime", &arguments.realtime,
-          "Run everything measured before all other programs, on a machine that is not quiet");
+          "Run the measured processes with real-time priority, for a busy machine");
   set.Add("json", &arguments.json, "Also write the results to this file");
   set.Add("soak", &soak_minutes,
-          "Instead: load three nodes for so many minutes, one of them dead, and watch memory and "
-          "disk");
+          "Instead, load a three-node group with one node down for this many minutes, and check "
+          "memory and disk use");
   if (std::optional<int> exit_code = set.ParseMain(argc, argv)) return *exit_code;
   arguments.in_flight.assign(in_flight.begin(), in_flight.end());
   arguments.socket = !no_socket;
   if (arguments.engine == "etcd" && arguments.etcd.empty()) {
-    return bench::Fail("--engine etcd: give the program etcd with --etcd, as tests/bench/log does");
+    return bench::Fail(
+        "--engine etcd: specify the etcd binary with --etcd, as tests/bench/log does");
   }
   if (soak_minutes > 0) return bench::SoakLog(std::chrono::minutes(soak_minutes));
   return bench::Compare(arguments);

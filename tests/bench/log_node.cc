@@ -160,7 +160,7 @@ int RunLogNode(const LogNodeOptions& options) {
   builder.RegisterService(&status);
   builder.RegisterService(&load);
   std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
-  if (server == nullptr) return Fail(Unavailable("can't listen on " + options.door));
+  if (server == nullptr) return Fail(Unavailable("cannot listen on " + options.door));
   int signal = 0;
   sigwait(&ends, &signal);
   driver.Stop();

@@ -51,8 +51,8 @@ Status Onlookers::Look() const {
     const auto answer = test_support::HttpGet(endpoint, path);
     if (!answer.ok()) return answer.status();
     if (answer->status != 200) {
-      return Unavailable(endpoint + path + " answers " + std::to_string(answer->status) + ": " +
-                         answer->body);
+      return Unavailable(endpoint + path + " returned HTTP " + std::to_string(answer->status) +
+                         ": " + answer->body);
     }
   }
   return Ok();

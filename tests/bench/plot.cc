@@ -157,7 +157,7 @@ class Picture {
   std::string Words() const {
     std::string text = "<title id=\"title\">" + Title() + "</title>\n<desc id=\"desc\">";
     if (!conditions_.empty()) text += "With " + conditions_ + ". ";
-    text += "Transfers per second of each mode, by the number of workers at once.";
+    text += "Transfers per second of each mode, by the number of concurrent workers.";
     for (const Series& series : all_) {
       text += "\n" + series.mode + ":";
       const char* before = " ";
@@ -200,7 +200,7 @@ class Picture {
       free_from = x + kTickDistance;
       text += At("soft middle", x, kBottom + 20, std::to_string(concurrency));
     }
-    return text + At("soft middle", (kLeft + 20 + kRight) / 2, kBottom + 42, "workers at once");
+    return text + At("soft middle", (kLeft + 20 + kRight) / 2, kBottom + 42, "concurrent workers");
   }
   std::string Lines() const {
     std::string text;

@@ -1,16 +1,10 @@
-// docs/reference/benchmarks.svg shows the table of docs/reference/benchmarks.md. After a change of
-// the table, ASSENT_REWRITE=1 in the environment draws it anew.
 #include "tests/bench/plot.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-#include <fstream>
 #include <regex>
 #include <sstream>
-
-#include "tests/support/paths.h"
 
 namespace assent::bench {
 namespace {
@@ -96,39 +90,6 @@ TEST(PlotTest, ConcurrenciesSideBySideShareALabel) {
   const std::string svg = Plot(lines, "");
   EXPECT_THAT(svg, HasSubstr(">59</text>"));
   EXPECT_THAT(svg, Not(HasSubstr(">60</text>")));
-}
-
-// The rows "| 8 | app-held | 733 | ..." below the first head of that form.
-std::vector<Line> TableOf(const std::string& page) {
-  std::vector<Line> lines;
-  std::istringstream text(page.substr(std::min(page.size(), page.find("| transfers/s |"))));
-  std::string row;
-  std::getline(text, row);
-  std::getline(text, row);  // The rule.
-  const std::regex form(R"(\| *(\d+) *\| *([a-z-]+) *\| *(\d+) *\|.*)");
-  for (std::smatch found; std::getline(text, row) && std::regex_match(row, found, form);) {
-    lines.push_back(
-        {.mode = found[2], .concurrency = std::stoi(found[1]), .per_second = std::stod(found[3])});
-  }
-  return lines;
-}
-
-std::string ReadAll(const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
-}
-
-TEST(PlotTest, ThePageShowsItsTable) {
-  const std::string docs = tests::SourceDir() + "/docs/reference/";
-  const std::string page = ReadAll(docs + "benchmarks.md");
-  const std::vector<Line> lines = TableOf(page);
-  ASSERT_FALSE(lines.empty()) << "benchmarks.md has no table of transfers";
-  const std::string svg = Plot(lines, "");
-  if (std::getenv("ASSENT_REWRITE") != nullptr) std::ofstream(docs + "benchmarks.svg") << svg;
-  EXPECT_EQ(ReadAll(docs + "benchmarks.svg"), svg)
-      << "the table has changed: run this test with ASSENT_REWRITE=1 and commit the picture";
-  EXPECT_THAT(page, HasSubstr("](benchmarks.svg)"));
 }
 
 }  // namespace

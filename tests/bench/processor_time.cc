@@ -14,7 +14,7 @@ namespace {
 
 Result<Ticks> TicksOf(pid_t pid) {
   const std::string stat = test_support::ReadFile("/proc/" + std::to_string(pid) + "/stat");
-  if (stat.empty()) return NotFound("process " + std::to_string(pid) + " is gone");
+  if (stat.empty()) return NotFound("process " + std::to_string(pid) + " has exited");
   return ParseStat(stat);
 }
 
@@ -35,13 +35,13 @@ Result<long> TicksOfTree(pid_t parent) {
 Result<Ticks> ParseStat(const std::string& stat) {
   // The second field is a name in parentheses, which may hold anything.
   const size_t name_end = stat.rfind(')');
-  if (name_end == std::string::npos) return InvalidArgument("no /proc/PID/stat: " + stat);
+  if (name_end == std::string::npos) return InvalidArgument("invalid /proc/PID/stat: " + stat);
   std::istringstream fields(stat.substr(name_end + 1));
   std::string skipped;
   for (int field = 3; field < 14; ++field) fields >> skipped;
   long user = 0, system = 0, children_user = 0, children_system = 0;
   if (!(fields >> user >> system >> children_user >> children_system)) {
-    return InvalidArgument("no /proc/PID/stat: " + stat);
+    return InvalidArgument("invalid /proc/PID/stat: " + stat);
   }
   return Ticks{user + system, children_user + children_system};
 }

@@ -62,7 +62,7 @@ class Newcomer {
     constexpr size_t kLeast = 5;
     if (took_.size() >= kLeast) return Median(took_);
     return Unavailable("only " + std::to_string(took_.size()) +
-                       " transactions were made beside the recovery: take more in doubt" +
+                       " transactions ran during recovery: increase --transactions" +
                        (failure_.empty() ? "" : "; " + failure_));
   }
   double slowest() const { return *std::max_element(took_.begin(), took_.end()); }
@@ -187,7 +187,7 @@ Status LeftInDoubt::UntilAllCommitted(const std::string& agent, const Count& com
   double first = 0;
   double step = 0;  // The most that were committed between two looks.
   while (done < options_.transactions) {
-    if (to->by_agent > kPatience) return Unavailable("branches are left after minutes");
+    if (to->by_agent > kPatience) return Unavailable("recovery timed out");
     const auto began = steady_clock::now();
     // A look costs the agent time, so it is taken often only where the moment counts.
     const bool soon = beside != nullptr || first == 0 || done + 2 * step >= options_.transactions;
@@ -211,12 +211,12 @@ Status LeftInDoubt::UntilAllCommitted(const std::string& agent, const Count& com
     if (Status used = between(static_cast<int>(done)); !used.ok()) return used;
   }
   if (done == first)
-    return InvalidArgument("all had ended at the first look: take more --transactions");
+    return InvalidArgument("recovery finished before the first sample: increase --transactions");
   to->rate = (done - first) / (to->by_agent - to->until_first).count();
   auto count = committed();
   if (!count.ok()) return count.status();
   if (*count != std::to_string(options_.transactions)) {
-    return Internal("the agent has committed all, and its database holds " + *count);
+    return Internal("the agent committed all branches, but the row count is " + *count);
   }
   return Ok();
 }

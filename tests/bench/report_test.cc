@@ -143,7 +143,7 @@ TEST(ModesTest, AllAreFoundAndOthersRefusedByName) {
   for (const Mode& mode : Modes()) EXPECT_TRUE(FindMode(mode.name).ok()) << mode.name;
   EXPECT_THAT(
       FindMode("fast").status().message(),
-      HasSubstr("mode \"fast\" is not known; give one of raw-overlapped, raw-seq, raw-logged"));
+      HasSubstr("mode \"fast\" is unknown; use one of raw-overlapped, raw-seq, raw-logged"));
 }
 
 TEST(Modes, EachMayBeWatched) {

@@ -33,8 +33,8 @@ std::string SoakJudge::Add(double seconds, double per_second, const std::vector<
 std::string SoakJudge::Judge(double per_second, const std::vector<NodeUse>& living) const {
   // A rate that is no number is none, either.
   if (!(per_second >= bounds_.per_second_min)) {
-    return "an interval carried " + Rounded(per_second) + " entries/s; below " +
-           Rounded(bounds_.per_second_min) + " it is no load";
+    return "an interval reached " + Rounded(per_second) + " entries/s; at least " +
+           Rounded(bounds_.per_second_min) + " are required";
   }
   if (living.size() != bounds_.living) {
     return std::to_string(living.size()) + " nodes were measured, not " +
@@ -43,14 +43,14 @@ std::string SoakJudge::Judge(double per_second, const std::vector<NodeUse>& livi
   for (const NodeUse& use : living) {
     const std::string node = "node " + std::to_string(use.node);
     // Of a process that is gone, both are 0.
-    if (use.memory_bytes == 0) return node + " holds no memory: it is gone";
-    if (use.disk_bytes == 0) return node + " holds no file";
+    if (use.memory_bytes == 0) return node + " uses no memory: it has exited";
+    if (use.disk_bytes == 0) return node + " has no files";
     if (use.memory_bytes > bounds_.memory_bytes_max) {
-      return node + " holds " + MiB(use.memory_bytes) + " of memory, more than " +
+      return node + " uses " + MiB(use.memory_bytes) + " of memory, more than " +
              MiB(bounds_.memory_bytes_max);
     }
     if (use.disk_bytes > bounds_.disk_bytes_max) {
-      return node + " holds " + MiB(use.disk_bytes) + " of disk, more than " +
+      return node + " uses " + MiB(use.disk_bytes) + " of disk, more than " +
              MiB(bounds_.disk_bytes_max);
     }
   }

@@ -31,15 +31,15 @@ TEST(SoakJudge, WhatGoesBeyondABoundIsNamed) {
     std::vector<NodeUse> living;
     const char* complaint;
   } cases[] = {
-      {"no load at all", 0, kFine, "carried 0 entries/s"},
-      {"nearly none", 999, kFine, "below 1000 it is no load"},
-      {"no number", std::nan(""), kFine, "it is no load"},
+      {"no load at all", 0, kFine, "reached 0 entries/s"},
+      {"nearly none", 999, kFine, "at least 1000 are required"},
+      {"no number", std::nan(""), kFine, "are required"},
       {"nobody is measured", 5000, {}, "0 nodes were measured, not 2"},
       {"one is left out", 5000, {kFine[0]}, "1 nodes were measured, not 2"},
-      {"a process is gone", 5000, {kFine[0], {3, 0, 9}}, "node 3 holds no memory"},
-      {"its directory is gone", 5000, {kFine[0], {3, 9, 0}}, "node 3 holds no file"},
+      {"a process is gone", 5000, {kFine[0], {3, 0, 9}}, "node 3 uses no memory"},
+      {"its directory is gone", 5000, {kFine[0], {3, 9, 0}}, "node 3 has no files"},
       {"memory", 5000, {kFine[0], {3, 101 * kMiB, 1}}, "101 MiB of memory, more than 100 MiB"},
-      {"disk", 5000, {{1, 1, 201 * kMiB}, kFine[1]}, "node 1 holds 201 MiB of disk"},
+      {"disk", 5000, {{1, 1, 201 * kMiB}, kFine[1]}, "node 1 uses 201 MiB of disk"},
   };
   for (const auto& one : cases) {
     SCOPED_TRACE(one.why);

@@ -35,7 +35,7 @@ struct Worked {
   Figures after;
 };
 Result<Worked> Work(const House& house, const Times& times, Crew* crew) {
-  Result<std::vector<Tally>> tallies = Internal("not ended");
+  Result<std::vector<Tally>> tallies = Internal("not finished");
   std::thread working([&] { tallies = crew->Work(times); });
   std::this_thread::sleep_until(times.measure_from);
   auto before = ReadProcessorTime(house, crew->pid());
@@ -152,7 +152,7 @@ Result<Measurement> Bench::Measure(const Mode& mode, int concurrency, millisecon
 }
 
 Status Bench::WaitAllEnded() const {
-  std::string last = "no answer";
+  std::string last = "no response";
   size_t asked = 0;
   const bool ended = test_support::WaitUntil(kSettle, [&] {
     grpc::ClientContext context;
@@ -200,14 +200,14 @@ Status Bench::CheckOne(const std::string& database, const Result<Rows>& transfer
   const uint64_t committed = Committed(tallies);
   if (const std::string& found = transfers->at(0).at(0); found != std::to_string(committed)) {
     return Internal(database + " holds " + found + " transfers, but " + std::to_string(committed) +
-                    " were told committed");
+                    " were reported committed");
   }
   if (accounts->size() != tallies.size()) return Internal(database + " lost an account");
   for (size_t i = 0; i < tallies.size(); ++i) {
     const int64_t wanted = kInitialBalance + times * tallies[i].to_mariadb;
     if (const std::string& found = accounts->at(i).at(1); found != std::to_string(wanted)) {
       return Internal(database + ": account " + std::to_string(i) + " holds " + found +
-                      ", but by what was told committed it should hold " + std::to_string(wanted));
+                      ", but the committed transfers add up to " + std::to_string(wanted));
     }
   }
   return Ok();

@@ -252,9 +252,9 @@ Status WireBenchImpl::NeedAgent() {
   for (const auto& server : servers_) nodes.push_back(server->endpoint());
   agent_ = std::make_unique<WireAgent>(nodes, groups_);
   constexpr std::chrono::minutes kPatience{1};
-  if (!agent_->WaitWelcomed(kPatience)) return Unavailable("no welcome for the agent");
+  if (!agent_->WaitWelcomed(kPatience)) return Unavailable("the agent's handshake timed out");
   if (!test_support::WaitUntil(kPatience, [this] { return AreSpread(); })) {
-    return Unavailable("the leaders of the groups do not spread over the nodes");
+    return Unavailable("the group leaders are not balanced across the nodes");
   }
   return Ok();
 }

@@ -86,7 +86,7 @@ Status WireAgent::Register(const std::string& gtrid_text) {
   {
     MutexLock lock(mutex_);
     leader = LeaderOf(gtrid->group);
-    if (leader == nullptr) return Unavailable("its group has no leader");
+    if (leader == nullptr) return Unavailable("the group has no leader");
     Ask(next_request_, *gtrid, &said);
     waiting_.emplace(next_request_++, waiter);
   }
@@ -94,7 +94,7 @@ Status WireAgent::Register(const std::string& gtrid_text) {
   MutexLock lock(mutex_);
   while (!waiter->status) {
     if (!waiter->answered.WaitUntil(mutex_, until)) {
-      return DeadlineExceeded("a registration is unanswered");
+      return DeadlineExceeded("a registration timed out");
     }
   }
   return *waiter->status;
@@ -119,7 +119,7 @@ Result<WireAgent::Echo> WireAgent::EchoRegistrations(const std::vector<std::stri
   for (auto& [link, asked] : said) link->Send(std::move(asked));
   while (!loops_.empty()) {
     if (!changed_.WaitUntil(mutex_, loops_end_ + std::chrono::seconds(10))) {
-      return DeadlineExceeded("a registration is unanswered");
+      return DeadlineExceeded("a registration timed out");
     }
   }
   if (!echo_failed_.ok()) return echo_failed_;

@@ -142,18 +142,17 @@ int main(int argc, char** argv) {
       {"whole", WireOp::kWhole}, {"own", WireOp::kOwn},       {"bare", WireOp::kBare},
       {"lock", WireOp::kLock}};
   std::vector<std::string> ops;
-  OptionSet set("assent-wire-bench",
-                "measures the calls of clients and the link of an agent, without databases",
+  OptionSet set("assent-wire-bench", "measures client calls and the agent link, without databases",
                 ProgramKind::kTool);
-  set.Add("op", &ops, "begin, commit, link, whole, own, bare, lock; none: all but lock");
-  set.Add("concurrency", &arguments.concurrencies, "Calls at once").Between(1, 1000);
+  set.Add("op", &ops, "begin, commit, link, whole, own, bare, lock; default: all but lock");
+  set.Add("concurrency", &arguments.concurrencies, "Concurrent calls").Between(1, 1000);
   set.Add("side", &arguments.bin_dirs,
-          "Directories with an assentd each, to be measured in turns; none: this one's");
-  set.Add("nodes", &arguments.nodes, "Of the cluster").Between(1, 9);
-  set.Add("groups", &arguments.groups, "Of coordinators on these nodes; several: in turns")
+          "Directories that each contain an assentd, measured alternately; default: this build");
+  set.Add("nodes", &arguments.nodes, "Number of nodes").Between(1, 9);
+  set.Add("groups", &arguments.groups, "Number of groups; several values are measured alternately")
       .Between(1, 64);
-  set.Add("ms", &arguments.milliseconds, "Of one measurement").Between(10, 60'000);
-  set.Add("rounds", &arguments.rounds, "The table has their medians").Between(1, 1000);
+  set.Add("ms", &arguments.milliseconds, "Duration of one measurement").Between(10, 60'000);
+  set.Add("rounds", &arguments.rounds, "Rounds; the median is reported").Between(1, 1000);
   set.AddCheck([&]() -> std::vector<std::string> {
     if (!ops.empty()) arguments.ops.clear();
     for (const std::string& op : ops) {
