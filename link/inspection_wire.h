@@ -1,4 +1,4 @@
-// What is asked and told of databases for an operator, on the wire; a part of link/wire.h.
+// Encodes and decodes operators' inspections of databases; part of link/wire.h.
 #pragma once
 
 #include "assent/v1/agent_link.pb.h"

@@ -1,4 +1,4 @@
-// Queries and what they answer, on the wire; a part of link/wire.h.
+// Encodes and decodes queries and their results; part of link/wire.h.
 #pragma once
 
 #include "assent/v1/agent_link.pb.h"

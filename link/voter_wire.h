@@ -1,5 +1,4 @@
-// What the voters of a three-phase commit are asked and answer, on the wire
-// (assent/v1/voter_service.proto), and back.
+// Encodes and decodes the voter messages of three-phase commit (assent/v1/voter_service.proto).
 #pragma once
 
 #include "assent/v1/voter_service.pb.h"

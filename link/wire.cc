@@ -83,7 +83,7 @@ Result<AppHeldNews> FromProto(const v1::AppHeld& from) {
   const std::string& id = from.connection_id();
   if (id.size() > kDigitsMax || id.find_first_not_of("0123456789") != std::string::npos) {
     return InvalidArgument("app_held.connection_id '" + id.substr(0, 32) +
-                           "': must be the decimal number of the session at its database, from "
+                           "': must be the decimal id of the database session, from "
                            "pg_backend_pid() or CONNECTION_ID() + 0");
   }
   AppHeldNews news{.connection_id = id, .age = std::chrono::milliseconds(from.age_ms())};
@@ -461,7 +461,7 @@ RegisterAnswer Read(const v1::BranchRegistered& from) {
     answer.remaining = std::chrono::milliseconds(from.remaining_ms());
   } else {
     answer.refusal.status =
-        Internal("the coordinator registered what is no branch: " + gid.status().message());
+        Internal("the coordinator registered an invalid gid: " + gid.status().message());
   }
   return answer;
 }
@@ -585,7 +585,7 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
     PrepareOrder order{.gid = *std::move(gid),
                        .remaining = std::chrono::milliseconds(one.remaining_ms())};
     if (!ReadVoters(one, &order.voters)) {
-      read.problems.push_back("voters of " + one.gid());
+      read.problems.push_back("invalid voters for " + one.gid());
       continue;
     }
     if (read_app_held(one, &order.app_held)) output.prepares.push_back(std::move(order));

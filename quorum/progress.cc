@@ -15,7 +15,7 @@ const char* Text(Value value) { return value == Value::kCommit ? "commit" : "abo
 
 struct Words {
   std::string operator()(const Promised& said) const {
-    const std::string promise = "voter: takes part in " + Text(said.ballot) + ", had accepted ";
+    const std::string promise = "voter: has promised " + Text(said.ballot) + ", had accepted ";
     if (!said.accepted) return promise + "nothing";
     return promise + Text(said.accepted->value) + " in " + Text(said.accepted->ballot);
   }
@@ -23,14 +23,14 @@ struct Words {
     return "voter: has accepted in " + Text(said.ballot);
   }
   std::string operator()(const Outranked& said) const {
-    return "voter: takes part in " + Text(said.by) + ", of somebody else";
+    return "voter: has promised " + Text(said.by) + " to another proposer";
   }
   std::string operator()(const Decided& said) const {
     return std::string("voter: knows the outcome, ") + Text(said.outcome);
   }
   std::string operator()(const Refused&) const { return "voter: has refused to vote yes"; }
   std::string operator()(const NoWord&) const {
-    return "voter: can't tell how it voted; is the journal of its agent the old one?";
+    return "voter: has no record of its vote; check that the agent has its original journal";
   }
 };
 
@@ -43,16 +43,15 @@ std::string ProgressOf(const Proposer& proposer) {
                             std::to_string(proposer.voters() / 2 + 1) + " are needed";
   switch (proposer.stage()) {
     case Proposer::Stage::kIdle:
-      return "the voters will be asked what they have accepted";
+      return "the voters will be asked for their accepted proposals";
     case Proposer::Stage::kElecting:
-      return "the voters are asked in " + Text(proposer.ballot()) + " what they have accepted" +
-             count;
+      return "the voters are asked in " + Text(proposer.ballot()) +
+             " for their accepted proposals" + count;
     case Proposer::Stage::kProposing:
       return "the voters are asked in " + Text(proposer.ballot()) + " to accept " +
              Text(proposer.value()) + count;
     case Proposer::Stage::kOutranked:
-      return "somebody else is asking the voters, in a higher ballot than " +
-             Number(proposer.ballot());
+      return "another proposer is running a higher ballot than " + Number(proposer.ballot());
   }
   return "";
 }

@@ -1,4 +1,4 @@
-// How far a three-phase commit has come, in words for operators.
+// Describes the progress of a three-phase commit to operators.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,5 @@
-// The life of one branch at its agent, as a pure protocol (docs/internals/protocols.md 4.2): told
-// what happened, it answers what must happen next. It waits for nothing, sends nothing, reads no
-// clock.
+// The state machine of one branch at its agent (docs/internals/protocols.md 4.2). Pure: it takes
+// events and returns actions, with no I/O and no clock.
 //
 // How a branch comes to its vote depends on who holds its session: agent_held.h and app_held.h. How
 // its decision is carried out does not: ending.h.

@@ -1,5 +1,4 @@
-// What can happen to a branch at its agent, and what must happen next: the words of its state
-// machines (branch.h).
+// The events and actions of the branch state machines (branch.h).
 #pragma once
 
 #include <cstdint>

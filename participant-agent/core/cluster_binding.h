@@ -1,6 +1,5 @@
-// Which cluster of coordinators an agent follows, and which of its transactions may still begin a
-// branch here: those that somebody will decide, and each gid once. Each group of the cluster has
-// terms of its own.
+// The cluster that an agent is bound to, and the current term of each of its groups. A branch may
+// be opened only once, and only while its transaction's leader can still decide it.
 #pragma once
 
 #include <cstdint>

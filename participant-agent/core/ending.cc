@@ -84,7 +84,7 @@ void Ending::Done(const FinishAnswered& answer, Actions& actions) {
   }
   if (against_) {
     return End(commit ? BranchState::kHeuristicCommit : BranchState::kHeuristicRollback,
-               "an operator had it ended so, against the decision", actions);
+               "an operator forced this outcome, against the decision", actions);
   }
   End(commit ? BranchState::kCommitted : BranchState::kRolledBack, "", actions);
 }

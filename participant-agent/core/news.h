@@ -1,5 +1,4 @@
-// Whether something is worth saying again, in a log that people read: when it is new or has
-// changed, and once more after a long while. What happens five times a second is said once.
+// Detects duplicate log lines: a line is logged when it is new or changed, and then hourly.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// The vote of a branch, and who waits to hear it: the coordinator, or a caller at this agent.
+// A branch's vote and its pending recipients: the coordinator, or a caller of this agent.
 #pragma once
 
 #include <string>
@@ -38,7 +38,7 @@ struct PendingVote {
 inline Refusal GoneFromListing() {
   return {.cause = Cause::kConnectionLost,
           .code = "",
-          .message = "the database does not list this prepared branch any more"};
+          .message = "the database no longer lists this prepared branch"};
 }
 
 }  // namespace assent::agent

@@ -1,5 +1,4 @@
-// How long to leave a database alone that did not serve: longer each time, up to a most, and no
-// time at all after a success.
+// Capped backoff for an unavailable database; a success resets it.
 #pragma once
 
 #include <algorithm>

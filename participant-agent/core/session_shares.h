@@ -1,5 +1,4 @@
-// Who holds the sessions of each resource, and who of them waits for more: says of each wish for a
-// session whether it can be had now, later, or never. Pure: it only counts.
+// Allocates each resource's sessions: a request is granted now, later or never. Pure.
 //
 // Transactions that hold sessions and wait for more of them may wait for each other for ever. The
 // one that closes such a ring hears so and begins anew; what it frees goes to the others first.

@@ -1,5 +1,5 @@
-// One three-phase commit that agents end among themselves (docs/internals/protocols.md 7.2): whom
-// to ask what, and when again. Pure: it is told the time, and what chance has drawn.
+// The termination protocol of one three-phase commit without a coordinator
+// (docs/internals/protocols.md 7.2). Pure: time and randomness are inputs.
 #pragma once
 
 #include <cstdint>

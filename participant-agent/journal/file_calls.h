@@ -1,4 +1,4 @@
-// The system below the journal's file.
+// The system calls of the journal, replaceable in tests.
 #pragma once
 
 #include <sys/types.h>

@@ -28,7 +28,7 @@ void Forcer::Run() {
     for (const Task& task : tasks) {
       Status status;
       if (task.fd < 0 || calls_.Sync(task.fd) != 0) {
-        status = FailedPrecondition("can't force " + path_ + ": " + std::strerror(errno));
+        status = FailedPrecondition("can't fsync " + path_ + ": " + std::strerror(errno));
       }
       if (task.fd >= 0) ::close(task.fd);
       task.done(std::move(status));

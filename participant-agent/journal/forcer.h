@@ -1,5 +1,4 @@
-// Forces a file to disk on a thread of its own: whoever asks goes on, and what gathers while one
-// force is under way goes with the next.
+// Runs fsync on its own thread. Requests that arrive during one fsync share the next.
 #pragma once
 
 #include <functional>

@@ -144,13 +144,13 @@ Status Journal::Load() {
 
   JournalContents contents = DecodeJournal(bytes);
   auto damaged = [&](const std::string& what) {
-    return DataLoss(
-        path + " is damaged at offset " + std::to_string(contents.good_bytes) + ": " + what +
-        ". Remedy: move the file away, and put no older copy in its place; the agent then "
-        "starts with an empty journal, which costs the proof of who committed branches "
-        "that were being finished, and its votes in three-phase commits");
+    return DataLoss(path + " is damaged at offset " + std::to_string(contents.good_bytes) + ": " +
+                    what +
+                    ". Remedy: move the file away, and do not restore an older copy; the agent "
+                    "then starts with an empty journal, and loses its commit records for "
+                    "unfinished transactions and its votes in three-phase commits");
   };
-  if (contents.corrupt) return damaged("an unreadable record in the part that was forced to disk");
+  if (contents.corrupt) return damaged("an unreadable record in the part that was fsynced");
   // The file is put in place whole, so its first record is never the torn one.
   if (contents.records.empty() || contents.records.front().type != RecordType::kFormat) {
     return damaged("no format record at its beginning");
@@ -179,12 +179,12 @@ Status Journal::Load() {
         if (record.payload != agent_id_) {
           return FailedPrecondition("the journal " + path + " belongs to agent \"" +
                                     record.payload + "\", this agent is \"" + agent_id_ +
-                                    "\": set agent_id or data_dir right");
+                                    "\": correct agent_id or data_dir");
         }
         break;
       case RecordType::kPin: {
         pin_ = ParsePin(record.payload);
-        if (!pin_.has_value()) return damaged("a pin record with the text " + record.payload);
+        if (!pin_.has_value()) return damaged("an invalid pin record: " + record.payload);
         break;
       }
       case RecordType::kWill:
@@ -218,7 +218,7 @@ Status Journal::Load() {
       case RecordType::kAccepted:
       case RecordType::kReader: {
         const std::optional<VoterEntry> entry = ParseVoterEntry(record);
-        if (!entry) return damaged("a vote with the text " + record.payload);
+        if (!entry) return damaged("an invalid vote record: " + record.payload);
         Remember(*entry);
         break;
       }
@@ -413,8 +413,8 @@ void Journal::Say(const Status& status) {
     trouble_ = std::move(trouble);
     LogError("journal_not_writable",
              {{"error", trouble_},
-              {"effect", "no new branches; what is under way goes on"},
-              {"remedy", "make room or mend the disk; the agent then goes on by itself"}});
+              {"effect", "new branches are refused; existing branches continue"},
+              {"remedy", "free disk space or repair the disk; the agent resumes automatically"}});
   }
 }
 

@@ -1,6 +1,5 @@
-// The file below the journal. Room for what is appended is set aside beforehand, where the file
-// system can do so: a disk that is full then shows while every branch that was begun can still have
-// its words.
+// The journal's file. Space is preallocated where possible, so that a full disk is detected while
+// the records of all open branches still fit.
 #pragma once
 
 #include <cstddef>

@@ -1,8 +1,10 @@
 # participant-agent/server: the shell around the cores. The driver needs neither gRPC nor .proto, so
 # that ThreadSanitizer can watch it and the simulator run it; what does is below.
 add_library(assent_agent_driver STATIC
-  state/agent_metrics.cc state/convert.cc driver/driver.cc driver/driver_app_held.cc driver/driver_evidence.cc driver/driver_inspect.cc driver/driver_link.cc driver/driver_locks.cc driver/driver_voters.cc driver/driver_work.cc
-  state/voter_seats.cc)
+  driver/branch_table.cc driver/coordinators.cc driver/driver.cc driver/health_reporter.cc
+  driver/lock_monitor.cc driver/openings.cc driver/operator_requests.cc driver/orders.cc driver/recovery.cc
+  driver/resource.cc driver/resources.cc driver/statement_calls.cc driver/vote_calls.cc state/agent_metrics.cc
+  state/convert.cc state/voter_seats.cc)
 add_library(assent::agent_driver ALIAS assent_agent_driver)
 target_link_libraries(assent_agent_driver
   PUBLIC assent::agent_core assent::agent_journal assent::adapters_common assent::metrics_page
@@ -11,15 +13,16 @@ target_link_libraries(assent_agent_driver
 
 if(ASSENT_GRPC)
   add_library(assent_agent_server STATIC
-    api/branch_service.cc database/database_threads.cc api/direct_branches.cc links/direct_link_stream.cc database/finish_pool.cc links/grpc_link_stream.cc
-    api/http_calls.cc database/inspector.cc links/link.cc links/link_stream.cc database/lock_reader.cc database/login_gate.cc database/looker.cc
-    database/loss_review.cc
-    database/measured_manager.cc config/options.cc api/proto_convert.cc database/query_desk.cc database/replica_router.cc database/replica_set.cc
-    database/address_watcher.cc config/resource_url.cc database/resource_watcher.cc api/row_writer.cc server.cc
-    links/voter_links.cc api/voter_service.cc database/work_session.cc)
+    api/admission.cc api/direct_branches.cc api/grpc_services.cc api/http_calls.cc api/proto_convert.cc
+    api/row_writer.cc config/options.cc config/resource_url.cc database/address_watcher.cc
+    database/database_threads.cc database/finish_pool.cc database/inspector.cc database/lock_reader.cc
+    database/login_gate.cc database/looker.cc database/loss_review.cc database/measured_manager.cc
+    database/query_desk.cc database/replica_router.cc database/replica_set.cc database/resource_watcher.cc
+    database/work_session.cc links/direct_link_stream.cc links/grpc_link_stream.cc links/link.cc
+    links/link_stream.cc links/voter_links.cc server.cc state/results.cc)
   add_library(assent::agent_server ALIAS assent_agent_server)
   target_link_libraries(assent_agent_server
-    PUBLIC assent::agent_driver assent::direct_server assent::http assent::http_api assent::link assent::link_metrics assent::proto assent::rpc
+    PUBLIC assent::agent_driver assent::common_options assent::direct_server assent::http assent::http_api assent::link assent::link_metrics assent::proto assent::rpc
     PRIVATE assent::warnings)
 
   # Only the program links the adapters.

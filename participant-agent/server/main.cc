@@ -95,7 +95,7 @@ int main(int argc, char** argv) {
   assent::rpc::PrepareProcess();
   using namespace assent;
   agent::Options options;
-  OptionSet set("assent-agent", "participant agent of Assent, beside its databases");
+  OptionSet set("assent-agent", "participant agent of Assent; runs alongside its databases");
   agent::AddOptions(set, &options);
   if (std::optional<int> exit_code = set.ParseMain(argc, argv)) return *exit_code;
   LogLevel level = LogLevel::kInfo;

@@ -86,7 +86,7 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFac
   if (Status pages = server->OpenPages(); !pages.ok()) return pages;
   server->sampler_ =
       std::make_unique<metrics::Sampler>([process = &server->process_] { process->Look(); });
-  server->driver_->LookAtSelfWith([own = server.get()] { return own->LookAtSelf(); });
+  server->driver_->CheckSelfWith([own = server.get()] { return own->LookAtSelf(); });
   server->driver_thread_ = std::thread([driver = server->driver_.get()] { driver->Run(); });
   return server;
 }
@@ -145,7 +145,7 @@ Status Server::OpenPages() {
   auto scrape = [this]() -> http::Reply {
     metrics::Page page;
     driver_->metrics().Expose(page);
-    page.Gauges("assent_queue_depth", "What waits in a queue of this process.")
+    page.Gauges("assent_queue_depth", "Items waiting in an internal queue.")
         .Series({{"queue", "driver"}}, static_cast<double>(inbox_.size()));
     std::vector<const rpc::LinkMetrics*> links;
     for (const Link* link : links_->All()) links.push_back(&link->metrics());
@@ -166,7 +166,7 @@ std::vector<checkup::Check> Server::LookAtSelf() const {
   checkup::SelfFacts facts{.data_dir = options_.data_dir,
                            .disk_free_bytes = process_.disk_free_bytes(),
                            .disk_bytes = process_.disk_bytes(),
-                           .without_room = "without any, the agent takes no new work",
+                           .without_room = "the agent refuses new branches when the disk is full",
                            .now = std::chrono::duration_cast<std::chrono::seconds>(
                                       std::chrono::system_clock::now().time_since_epoch())
                                       .count()};

@@ -160,7 +160,7 @@ TEST_F(AppHeldTest, BadEnlistsAreRefusedByName) {
   EXPECT_THAT(refused([](auto& r) { r.mutable_app_held()->set_connection_id("7; x"); }),
               HasSubstr("7; x"));
   EXPECT_THAT(refused([](auto& r) { r.mutable_app_held()->clear_connection_id(); }),
-              HasSubstr("names it"));
+              HasSubstr("returns the id"));
   EXPECT_THAT(refused([](auto& r) { r.set_open_id(""); }), HasSubstr("open_id"));
   EXPECT_THAT(refused([](auto& r) { r.set_role(std::string(64, 'r')); }), HasSubstr("role"));
   EXPECT_THAT(refused([](auto& r) { r.set_again("nonsense"); }), HasSubstr("again"));

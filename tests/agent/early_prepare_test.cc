@@ -310,7 +310,7 @@ TEST_F(EarlyPrepareTest, AnOpenOfAnEpochThatIsOverIsRefused) {
   v1::OpenReply reply;
   const grpc::Status status = OpenRegistered(gid, {"write a"}, &reply, true);
   EXPECT_EQ(DetailOf(status).reason(), v1::REASON_NOT_ACTIVE);
-  EXPECT_THAT(status.error_message(), HasSubstr("begin anew"));
+  EXPECT_THAT(status.error_message(), HasSubstr("start a new transaction"));
 #if defined(ASSENT_FAILPOINTS)
   // The seeded bug: a vote of a transaction that nobody can decide any more.
   const ScopedMutant mutant(Mutant::kOldEpochOpened);

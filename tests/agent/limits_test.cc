@@ -115,7 +115,7 @@ TEST_F(LimitsTest, AChangeWhoseRowsFindNoRoomEndsTheBranch) {
 TEST_F(LimitsTest, LargeAnswersAreKeptForRepeatsUpToALimit) {
   StartServing();
   TakeLargeAnswers();
-  const size_t most = Driver::kLargeAnswersMax / (4 << 20);  // Of "bulk".
+  const size_t most = StatementCalls::kLargeAnswersMax / (4 << 20);  // Of "bulk".
   v1::OpenReply opened;
   const std::string gtrid = ToString(coordinator_->NextGtrid());
   ASSERT_TRUE(Open(gtrid, "1", {"bulk"}, &opened).ok());
@@ -218,7 +218,7 @@ TEST_F(LimitsTest, AClientThatHoldsAllSessionsLeavesTheNextToAnother) {
   ASSERT_EQ(coordinator_->NextVote()->vote(), v1::BranchVote::YES);
   const grpc::Status refused = TryOpen(&reply);
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
-  EXPECT_THAT(refused.error_message(), HasSubstr("kept for clients that have fewer"));
+  EXPECT_THAT(refused.error_message(), HasSubstr("reserved for clients that have fewer"));
   const auto opened = other.Post("/v1/branches", body, "application/json");
   ASSERT_TRUE(opened) << httplib::to_string(opened.error());
   EXPECT_EQ(opened->status, 200) << opened->body;
@@ -299,7 +299,7 @@ TEST_F(LimitsTest, EveryProblemOfTheOptionsIsToldAtOnce) {
   EXPECT_THAT(problems, Contains(AllOf(HasSubstr("http_listen \"0.0.0.0:7412\""),
                                        HasSubstr("listen on 127.0.0.1:7412"))));
   EXPECT_THAT(problems, Contains(HasSubstr("\"Orders\"")));
-  EXPECT_THAT(problems, Contains(HasSubstr("stands twice")));
+  EXPECT_THAT(problems, Contains(HasSubstr("is used twice")));
   EXPECT_THAT(problems, Contains(HasSubstr("chmod 0600")));
   EXPECT_THAT(problems, Contains(HasSubstr("NOT_SET_ANYWHERE")));
 }

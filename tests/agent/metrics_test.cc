@@ -290,18 +290,18 @@ TEST_F(AgentMetricsTest, HealthNamesWhatIsMissing) {
   coordinator_->Lead(1, false);
   database_.SetDown(true);
   StartAgent();
-  EXPECT_THAT(HealthNow(503), HasSubstr("no link to a coordinator that leads"));
+  EXPECT_THAT(HealthNow(503), HasSubstr("not connected to a coordinator leader"));
   EXPECT_TRUE(Becomes("assent_agent_link_up", {{"coordinator", coordinator_->address()}}, 1));
   EXPECT_EQ(Page().Sum("assent_agent_linked_to_leader"), 0);
   EXPECT_EQ(Page().Sum("assent_agent_resource_served"), 0);
   coordinator_->Lead(7, true);
   ASSERT_TRUE(Becomes("assent_agent_linked_to_leader", {}, 1));
-  EXPECT_THAT(HealthNow(503), AllOf(HasSubstr("orders_pg"), Not(HasSubstr("no link"))));
+  EXPECT_THAT(HealthNow(503), AllOf(HasSubstr("orders_pg"), Not(HasSubstr("not connected"))));
   database_.SetDown(false);
   EXPECT_EQ(HealthNow(200), "{\"status\":\"serving\"}\n");
   EXPECT_TRUE(Becomes("assent_agent_resource_served", {}, 1));
   coordinator_.reset();
-  EXPECT_THAT(HealthNow(503), HasSubstr("no link to a coordinator that leads"));
+  EXPECT_THAT(HealthNow(503), HasSubstr("not connected to a coordinator leader"));
   EXPECT_TRUE(Becomes("assent_agent_link_up", {}, 0));
 }
 
@@ -317,7 +317,7 @@ TEST_F(AgentMetricsTest, ATakenPortIsNamedWithItsKey) {
   ASSERT_FALSE(refused.ok());
   EXPECT_EQ(refused.status().message(),
             "http_listen " + options_.http_listen +
-                ": in use by another process; stop that one or choose another address");
+                ": in use by another process; stop that process or choose another address");
 }
 
 }  // namespace

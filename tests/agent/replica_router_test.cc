@@ -167,7 +167,7 @@ TEST_F(ReplicaRouterTest, ThePrimaryStandsInForOneThatGivesNoSession) {
   const std::vector<adapters::Finding> findings = set_->Findings();
   ASSERT_EQ(findings.size(), 2u);
   EXPECT_EQ(findings[0].name, "replica silent:1");
-  EXPECT_EQ(findings[1].value, "gets no work: too many connections");
+  EXPECT_EQ(findings[1].value, "not in use: too many connections");
 }
 
 }  // namespace

@@ -156,7 +156,7 @@ TEST_F(StreamTest, AReaderThatLeavesDoomsTheBranch) {
   auto lost = coordinator_->NextLost();
   ASSERT_TRUE(lost.has_value());
   EXPECT_EQ(lost->gid(), gid);
-  EXPECT_THAT(lost->message(), HasSubstr("reader"));
+  EXPECT_THAT(lost->message(), HasSubstr("stopped reading"));
   v1::ExecuteReply reply;
   EXPECT_EQ(DetailOf(Execute(gid, 3, {"write b"}, &reply)).reason(), v1::REASON_BRANCH_LOST);
 }
@@ -210,8 +210,8 @@ TEST_F(StreamTest, ARepeatIsRefusedWhileItRunsAndAfter) {
     return streamed.error_message();
   };
   EXPECT_THAT(refused(1), HasSubstr("not repeated"));
-  EXPECT_THAT(refused(2), HasSubstr("still runs"));
-  EXPECT_THAT(refused(3), HasSubstr("neither"));
+  EXPECT_THAT(refused(2), HasSubstr("still running"));
+  EXPECT_THAT(refused(3), HasSubstr("out of order"));
   database_.LetGo();
   EXPECT_TRUE(stream->ReadAll().ok());
   EXPECT_THAT(refused(1), HasSubstr("not repeated"));

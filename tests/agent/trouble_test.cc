@@ -162,8 +162,9 @@ TEST_F(TroubleTest, OnAFullDiskWhatIsUnderWayEndsAndNothingBegins) {
   EXPECT_EQ(full.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
   EXPECT_EQ(DetailOf(full).reason(), v1::REASON_LIMIT);
   EXPECT_GT(DetailOf(full).retry_delay_ms(), 0u);
-  EXPECT_THAT(full.error_message(), AllOf(HasSubstr("No space left on device"),
-                                          HasSubstr(options_.data_dir), HasSubstr("make room")));
+  EXPECT_THAT(full.error_message(),
+              AllOf(HasSubstr("No space left on device"), HasSubstr(options_.data_dir),
+                    HasSubstr("free disk space")));
   disk_.room = SIZE_MAX;
   EXPECT_TRUE(OpensOnceAgain());
   EXPECT_EQ(coordinator_->NextTrouble()->problem(), "") << "it is over";

@@ -96,7 +96,7 @@ TEST_F(Witness, ARestoredGroupCantProveARollback) {
   auto finished = coordinator_->NextFinished();
   EXPECT_EQ(finished->gid(), ToString(gid));
   EXPECT_EQ(finished->state(), v1::BRANCH_STATE_HAZARD);
-  EXPECT_THAT(finished->detail(), AllOf(HasSubstr("its row is gone"), HasSubstr("look at the")));
+  EXPECT_THAT(finished->detail(), AllOf(HasSubstr("its row is gone"), HasSubstr("check the data")));
 }
 
 TEST_F(Witness, NorCanAGroupThatRemembersTheTransactionNoMore) {
@@ -191,7 +191,7 @@ TEST_F(Witness, PostgresqlNeedsNone) {
   options_.resources.front().database = "orders";
   const std::vector<std::string> problems = ValidateOptions(options_);
   ASSERT_EQ(problems.size(), 1u) << testing::PrintToString(problems);
-  EXPECT_THAT(problems.front(), HasSubstr("resource[0].witness is true, and PostgreSQL "));
+  EXPECT_THAT(problems.front(), HasSubstr("resource[0].witness is true, but PostgreSQL "));
   options_.resources.front().kind = "mysql";
   EXPECT_THAT(ValidateOptions(options_), IsEmpty());
 }

@@ -8,7 +8,7 @@ namespace {
 
 TEST(Progress, SaysWhoIsAskedWhatAndWhoIsMissing) {
   Proposer proposer(3, 7);
-  EXPECT_EQ(ProgressOf(proposer), "the voters will be asked what they have accepted");
+  EXPECT_EQ(ProgressOf(proposer), "the voters will be asked for their accepted proposals");
   proposer.PreCommit();
   proposer.Take(1, Accepted{{0, 7}});
   EXPECT_EQ(ProgressOf(proposer),
@@ -26,16 +26,15 @@ TEST(Progress, SaysWhatVotersHadAcceptedBeforeAndWhoOutranksIt) {
   proposer.Take(0, Promised{{1, 9}, Proposal{{0, 7}, Value::kCommit}});
   proposer.Take(1, NoWord{});
   EXPECT_EQ(ProgressOf(proposer),
-            "the voters are asked in ballot 1.9 what they have accepted: 1 of 3 voters have "
+            "the voters are asked in ballot 1.9 for their accepted proposals: 1 of 3 voters have "
             "answered, 2 are needed");
   EXPECT_EQ(WordOf(proposer, 0),
-            "voter: takes part in ballot 1.9, had accepted commit in ballot 0.7");
+            "voter: has promised ballot 1.9, had accepted commit in ballot 0.7");
   EXPECT_EQ(WordOf(proposer, 1),
-            "voter: can't tell how it voted; is the journal of its agent the old one?");
+            "voter: has no record of its vote; check that the agent has its original journal");
   proposer.Take(2, Outranked{{1, 9}, {4, 2}});
-  EXPECT_EQ(ProgressOf(proposer),
-            "somebody else is asking the voters, in a higher ballot than 1.9");
-  EXPECT_EQ(WordOf(proposer, 2), "voter: takes part in ballot 4.2, of somebody else");
+  EXPECT_EQ(ProgressOf(proposer), "another proposer is running a higher ballot than 1.9");
+  EXPECT_EQ(WordOf(proposer, 2), "voter: has promised ballot 4.2 to another proposer");
 }
 
 }  // namespace

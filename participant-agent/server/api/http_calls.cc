@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "participant-agent/server/api/branch_service.h"
+#include "participant-agent/server/api/admission.h"
 
 namespace assent::agent {
 
@@ -10,11 +10,11 @@ std::vector<http_api::Route> HttpRoutes() {
   const std::string branches = "assent.v1.BranchService.";
   return {
       {"POST", "/v1/branches", branches + "Open",
-       "Opens a branch of a transaction, and may run its first statements"},
+       "Opens a branch of a transaction and optionally runs its first statements"},
       {"POST", "/v1/branches/{gid}/execute", branches + "Execute",
-       "Runs statements, and answers with their rows"},
+       "Runs statements and returns their rows"},
       {"POST", "/v1/branches/{gid}/stream", branches + "ExecuteStream",
-       "Runs one statement, and answers with its rows as they come"},
+       "Runs one statement and streams its rows"},
       {"POST", "/v1/branches/{gid}/vote", branches + "Vote",
        "Looks up an app-held branch that is prepared"},
       {"POST", "/v1/app-held-branches", branches + "Enlist",

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/rpc/status.h"
+#include "link/voter_wire.h"
 #include "link/wire.h"
 
 namespace assent::agent {
@@ -29,49 +30,6 @@ adapters::Value FromProto(const v1::Value& value) {
       return std::monostate{};
   }
   return std::monostate{};
-}
-
-namespace {
-
-struct ValueWriter {
-  v1::Value* out;
-  void operator()(std::monostate) const {}
-  void operator()(bool value) const { out->set_boolean(value); }
-  void operator()(int64_t value) const { out->set_integer(value); }
-  void operator()(double value) const { out->set_real(value); }
-  void operator()(std::string& value) const { out->set_text(std::move(value)); }
-  void operator()(adapters::Bytes& value) const { out->set_blob(std::move(value.value)); }
-  void operator()(adapters::Decimal& value) const { out->set_text(std::move(value.value)); }
-};
-
-}  // namespace
-
-void ToProto(adapters::Value value, v1::Value* out) { std::visit(ValueWriter{out}, value); }
-
-void ToProto(adapters::Column column, v1::Column* out) {
-  out->set_name(std::move(column.name));
-  out->set_type(std::move(column.type));
-}
-
-namespace {
-
-template <typename Message>
-void MoveRows(adapters::ResultSet& result, Message* out) {
-  for (adapters::Column& column : result.columns) ToProto(std::move(column), out->add_columns());
-  for (auto& row : result.rows) {
-    v1::Row* to = out->add_rows();
-    for (adapters::Value& value : row) ToProto(std::move(value), to->add_values());
-  }
-}
-
-}  // namespace
-
-void ToProto(adapters::ResultSet result, v1::ResultSet* out) { MoveRows(result, out); }
-
-void ToProto(adapters::ResultSet result, v1::StatementResult* out) {
-  MoveRows(result, out);
-  out->set_rows_affected(result.rows_affected);
-  for (adapters::ResultSet& more : result.more_results) MoveRows(more, out->add_more_results());
 }
 
 void ToProto(const StatementError& error, v1::StatementError* out) {
@@ -119,6 +77,47 @@ adapters::Isolation FromProto(v1::IsolationLevel level) {
   if (level == v1::ISOLATION_LEVEL_REPEATABLE_READ) return adapters::Isolation::kRepeatableRead;
   if (level == v1::ISOLATION_LEVEL_SERIALIZABLE) return adapters::Isolation::kSerializable;
   return adapters::Isolation::kDefault;
+}
+
+namespace {
+
+template <typename Reply>
+void FillWorked(const Worked& worked, Reply* reply) {
+  if (worked.results != nullptr) {
+    const std::vector<v1::StatementResult>& results = worked.results->statements;
+    reply->mutable_results()->Add(results.begin(), results.end());
+  }
+  if (worked.error.has_value()) {
+    ToProto(*worked.error, reply->add_results()->mutable_error());
+  }
+  if (worked.verdict.has_value()) ToProto(*worked.verdict, reply->mutable_verdict());
+}
+
+}  // namespace
+
+void Fill(const OpenAnswer& answer, v1::OpenReply* reply) {
+  reply->set_gid(ToString(answer.gid));
+  reply->set_remaining_ms(link::Milliseconds(answer.remaining));
+  FillWorked(answer.worked, reply);
+}
+
+void Fill(const ExecuteAnswer& answer, v1::ExecuteReply* reply) {
+  FillWorked(answer.worked, reply);
+}
+
+void Fill(const EnlistAnswer& answer, v1::EnlistReply* reply) {
+  reply->set_gid(ToString(answer.gid));
+  reply->set_remaining_ms(link::Milliseconds(answer.remaining));
+  reply->set_kind(answer.kind);
+  link::Fill(answer.statements, reply->mutable_statements());
+}
+
+void Fill(const Verdict& verdict, v1::VoteReply* reply) {
+  ToProto(verdict, reply->mutable_verdict());
+}
+
+void Fill(const std::vector<link::VoterReplied>& answers, v1::AskVotersReply* reply) {
+  for (const link::VoterReplied& one : answers) link::Fill(one, reply->add_answers());
 }
 
 grpc::Status ToGrpc(const CallError& error) {

@@ -1,4 +1,4 @@
-// Between the messages of BranchService and the values of the driver and of the adapters. Pure.
+// Converts between the API's messages and the values of the driver and the adapters.
 #pragma once
 
 #include <google/protobuf/repeated_field.h>
@@ -8,7 +8,9 @@
 
 #include "adapters/resource_manager.h"
 #include "assent/v1/branch_service.pb.h"
+#include "assent/v1/voter_service.pb.h"
 #include "participant-agent/server/state/events.h"
+#include "participant-agent/server/state/results.h"
 
 namespace assent::agent {
 
@@ -18,12 +20,14 @@ std::vector<adapters::Statement> FromProto(
     const google::protobuf::RepeatedPtrField<v1::Statement>& statements);
 adapters::Isolation FromProto(v1::IsolationLevel level);
 
-void ToProto(adapters::Value value, v1::Value* out);
-void ToProto(adapters::Column column, v1::Column* out);
-void ToProto(adapters::ResultSet result, v1::ResultSet* out);
-void ToProto(adapters::ResultSet result, v1::StatementResult* out);
 void ToProto(const StatementError& error, v1::StatementError* out);
 void ToProto(const Verdict& verdict, v1::BranchVerdict* out);
+
+void Fill(const OpenAnswer& answer, v1::OpenReply* reply);
+void Fill(const ExecuteAnswer& answer, v1::ExecuteReply* reply);
+void Fill(const EnlistAnswer& answer, v1::EnlistReply* reply);
+void Fill(const Verdict& verdict, v1::VoteReply* reply);
+void Fill(const std::vector<link::VoterReplied>& answers, v1::AskVotersReply* reply);
 
 grpc::Status ToGrpc(const CallError& error);
 

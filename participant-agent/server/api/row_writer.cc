@@ -24,8 +24,8 @@ bool RowWriter::Admit(const char* what, size_t bytes) {
     refused_row_ = {.cause = Cause::kStatementFailed,
                     .code = std::string(CodeName(Code::kOutOfRange)),
                     .message = std::string(what) + " has " + std::to_string(bytes) +
-                               " bytes: at most " + std::to_string(kReplyBytesMax) +
-                               "; select less of it"};
+                               " bytes: the limit is " + std::to_string(kReplyBytesMax) +
+                               "; select less data"};
   } else if (!memory_->Take(bytes, &filling_.share)) {
     refused_row_ = {.cause = Cause::kUnavailable,
                     .code = std::string(CodeName(Code::kResourceExhausted)),
@@ -67,7 +67,7 @@ std::optional<Refusal> RowWriter::WhyStopped() {
   if (!abandoned_) return std::nullopt;
   return Refusal{.cause = Cause::kStatementFailed,
                  .code = std::string(CodeName(Code::kCancelled)),
-                 .message = reader_left_ ? "the reader of the rows left before their end"
+                 .message = reader_left_ ? "the client stopped reading before the last row"
                                          : "the branch ended before its rows were read"};
 }
 

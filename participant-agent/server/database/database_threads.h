@@ -1,6 +1,5 @@
-// The database of one resource, with the threads that wait for it: one for each session of work, a
-// few that finish, one that looks for what applications prepared, one that reads who waits for
-// locks, one that answers operators, some that answer queries, one that watches.
+// The database of one resource and its threads: one per work session, and others for finishing,
+// lookups, lock waits, inspections, queries and recovery scans.
 #pragma once
 
 #include <chrono>

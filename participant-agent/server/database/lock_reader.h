@@ -1,5 +1,4 @@
-// Asks one resource who waits for whose locks. A thread and a session of its own: a database in
-// which many wait may take its time.
+// Reads the lock waits of one resource. It has its own thread and session, as this can be slow.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
-// A resource manager that does not ask a database for a session again and again after it has
-// refused one (wrong password, no privilege): whoever asks too early hears the last refusal.
+// A resource manager that backs off after a refused login (wrong password, missing privilege).
+// Attempts during the backoff fail with the last error.
 #pragma once
 
 #include <memory>

@@ -1,6 +1,5 @@
-// What a database has committed lately, to be looked at again when another server may stand in its
-// place: one that took over without the end of the log lacks branches whose transactions are over,
-// so that nobody else would ever ask about them. A thread of its own: nothing waits for it.
+// Rechecks recent commits after a possible failover, on its own thread. A promoted server may lack
+// branches of ended transactions, which nothing else would detect.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// A resource manager that counts and times each verb of another one: no caller needs to.
+// A resource manager that counts and times the operations of another one.
 #pragma once
 
 #include <memory>

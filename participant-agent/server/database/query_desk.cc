@@ -92,8 +92,8 @@ void QueryDesk::Post(Query query) {
       return;
     }
   }
-  Tell(query, {.problem = "it answers " + std::to_string(kAtOnce) +
-                          " other queries, and more wait: ask again in a moment"});
+  Tell(query, {.problem = "the resource is running " + std::to_string(kAtOnce) +
+                          " other queries and its queue is full: retry later"});
 }
 
 void QueryDesk::Run() {
@@ -146,9 +146,8 @@ void QueryDesk::TellRows(const Query& query, ResultSet result, const std::string
     query::Row row;
     for (adapters::Value& value : values) row.push_back(ValueOf(std::move(value)));
     if (BytesOf(row) > kRowBytesMax) {
-      return Tell(query, {.problem = "a row of its answer has more than " +
-                                     std::to_string(kRowBytesMax >> 20) +
-                                     " MiB: leave out its largest columns"});
+      return Tell(query, {.problem = "a result row exceeds " + std::to_string(kRowBytesMax >> 20) +
+                                     " MiB: omit its largest columns"});
     }
     bytes += BytesOf(row);
     if (bytes > kAnswerPartBytes && !part.rows.rows.empty()) {

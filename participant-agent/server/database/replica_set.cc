@@ -15,8 +15,8 @@ using adapters::Hindrance;
 using adapters::LogPlace;
 
 constexpr char kCatchUp[] =
-    "see that its replication runs and keeps up, or raise replica_lag_max_ms; it gets work again "
-    "by itself";
+    "check that replication is running and keeping up, or raise replica_lag_max_ms; the replica is "
+    "used again automatically";
 
 std::string InMilliseconds(Duration time) {
   return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(time).count()) +
@@ -25,9 +25,10 @@ std::string InMilliseconds(Duration time) {
 
 Hindrance Lagging(const LogPlace& replayed, const LogPlace& written, Duration lag_max) {
   constexpr size_t kShownMax = 200;
-  return {.found = "it is not known to have what the primary had " + InMilliseconds(lag_max) +
-                   " ago: it stands at " + replayed.position.substr(0, kShownMax) +
-                   ", the primary at " + written.position.substr(0, kShownMax),
+  return {.found = "the replica is not known to have reached the primary's position of " +
+                   InMilliseconds(lag_max) + " ago: the replica is at " +
+                   replayed.position.substr(0, kShownMax) + ", the primary at " +
+                   written.position.substr(0, kShownMax),
           .remedy = kCatchUp};
 }
 
@@ -74,7 +75,7 @@ std::vector<adapters::Finding> ReplicaSet::Findings() {
   for (size_t i = 0; i < replicas_.size(); ++i) {
     if (std::optional<Hindrance> why = WhyNoWork(i)) {
       findings.push_back({.name = "replica " + replicas_[i].address,
-                          .value = "gets no work: " + why->found,
+                          .value = "not in use: " + why->found,
                           .remedy = std::move(why->remedy)});
     }
   }
@@ -89,8 +90,10 @@ std::optional<Hindrance> ReplicaSet::WhyNoWork(size_t index) {
   if (news.looked.has_value()) return news.looked;
   if (choice_.Rests(index, now)) return news.refusal;
   return Hindrance{
-      .found = "it or the primary has not answered in the last " + InMilliseconds(lag_max_),
-      .remedy = "see that both run, or raise replica_lag_max_ms if they are far away"};
+      .found =
+          "the replica or the primary has not responded in the last " + InMilliseconds(lag_max_),
+      .remedy =
+          "check that both are running, or raise replica_lag_max_ms if network latency is high"};
 }
 
 void ReplicaSet::Watch(size_t index) {

@@ -1,5 +1,4 @@
-// The read replicas of one resource: watches how far they have followed, lends the best one, and
-// says in the log when one gets work or no more.
+// The read replicas of one resource: tracks their lag, picks one, and logs changes in their use.
 #pragma once
 
 #include <memory>

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/failpoint.h"
-#include "participant-agent/server/api/proto_convert.h"
 #include "participant-agent/server/state/convert.h"
 #include "participant-agent/server/state/results.h"
 
@@ -177,9 +176,9 @@ bool SessionThread::RunStatements(const std::vector<adapters::Statement>& statem
           fits ? NoMemory()
                : adapters::WorkError{.cause = adapters::Cause::kStatementFailed,
                                      .code = std::string(CodeName(Code::kOutOfRange)),
-                                     .detail = "the results of this call have more than " +
+                                     .detail = "the results of this call exceed " +
                                                std::to_string(kReplyBytesMax) +
-                                               " bytes together: send the statements one by one"};
+                                               " bytes in total: send the statements one by one"};
     }
     const auto& error = std::get<adapters::WorkError>(answer);
     Failed(error, !statement.keep_on_error || changed || EndsTransaction(error), done);

@@ -1,5 +1,5 @@
-// The way to one coordinator node: dials, says hello, and dials again when the stream has ended.
-// What it hears it posts to the driver; what it shall say the driver hands over in batches.
+// The link to one coordinator node: connects, sends the hello, and reconnects. It posts received
+// messages to the driver and sends the driver's batches.
 //
 // A thread of its own dials, waits between two tries and keeps a silent stream alive. The stream
 // runs over a direct connection where the coordinator offers one, and else by gRPC.

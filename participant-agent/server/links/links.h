@@ -1,4 +1,4 @@
-// All links of an agent, for whoever makes, reads or ends them.
+// Owns the agent's links to coordinators.
 #pragma once
 
 #include <memory>

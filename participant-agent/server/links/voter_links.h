@@ -1,5 +1,4 @@
-// The way to other agents over gRPC: a call for each batch of questions. What is lost is asked
-// again by whoever needs it.
+// gRPC calls to other agents, one per batch of voter requests. The proposer retries lost ones.
 #pragma once
 
 #include <grpcpp/channel.h>

@@ -1,4 +1,4 @@
-// Between the words of the adapters and those of the cores. Pure.
+// Converts between the types of the adapters and those of the cores.
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// The way to one coordinator, as the driver sees it.
+// The driver's interface to one coordinator.
 #pragma once
 
 #include <string>

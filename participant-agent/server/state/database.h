@@ -1,5 +1,4 @@
-// What the driver has done at the database of one resource. Nothing here blocks: what came of it
-// returns as an event.
+// The driver's interface to the database of one resource. Non-blocking: results return as events.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,5 @@
-// What the driver thread is told by all others, and what it answers, as plain values: no gRPC and
-// no .proto here, so that the driver can be simulated, and watched by ThreadSanitizer, without
-// either.
+// The driver's events and replies, as plain values. They use neither gRPC nor protobuf, so that the
+// simulator and ThreadSanitizer can run the driver.
 #pragma once
 
 #include <functional>

@@ -10,17 +10,44 @@ namespace assent::agent {
 inline constexpr uint32_t kRetrySoonMs = 50;
 inline constexpr uint32_t kRetryLaterMs = 500;
 
+inline CallError InvalidCall(std::string message) {
+  return {Code::kInvalidArgument, Reason::kNone, std::move(message)};
+}
+inline CallError NotActive(std::string message) {
+  return {Code::kFailedPrecondition, Reason::kNotActive, std::move(message)};
+}
+inline CallError SequenceGap(std::string message) {
+  return {Code::kFailedPrecondition, Reason::kSequenceGap, std::move(message)};
+}
+inline CallError BranchLost(std::string message) {
+  return {Code::kNotFound, Reason::kBranchLost, std::move(message)};
+}
+inline CallError LimitReached(std::string message, uint32_t retry_delay_ms) {
+  return {Code::kResourceExhausted, Reason::kLimit, std::move(message), retry_delay_ms};
+}
+
 inline CallError NoLeader() {
   return {.code = Code::kUnavailable,
           .reason = Reason::kNotLeader,
-          .message = "no link to a coordinator that leads; retry",
+          .message = "no link to the coordinator leader; retry",
           .retry_delay_ms = 200};
 }
 
 inline CallError KeyIsTaken(const std::string& by) {
-  return {.code = Code::kInvalidArgument,
-          .reason = Reason::kNone,
-          .message = "open_id is that of " + by + " of this transaction: give each its own"};
+  return InvalidCall("open_id is already used by " + by +
+                     " of this transaction: use a unique open_id for each branch");
+}
+
+// For a branch that accepts no statements.
+inline CallError WhyNoWork(const Branch& branch) {
+  if (branch.app_held()) {
+    return InvalidCall("the branch is app-held: run statements on the enlisted session");
+  }
+  if (branch.phase() != BranchPhase::kRollingBack && branch.phase() != BranchPhase::kGone) {
+    return NotActive("the transaction accepts no more statements: Commit or Rollback was called");
+  }
+  return BranchLost("the branch is lost (" + std::string(CauseName(branch.refusal().cause)) + ": " +
+                    branch.refusal().message + "); roll back and start a new transaction");
 }
 
 }  // namespace assent::agent

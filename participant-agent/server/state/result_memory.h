@@ -1,6 +1,4 @@
-// How much of the agent's memory large results may take, all together: from when a session has one
-// until its reader does. Past it another one is refused; small ones always pass, so that the work
-// of others goes on.
+// Limits the total memory of large results until they are sent. Small results always pass.
 #pragma once
 
 #include <atomic>
@@ -12,8 +10,8 @@
 namespace assent::agent {
 
 inline constexpr std::string_view kNoResultMemory =
-    "other clients' large results take all the memory that the agent has for them: try again, or "
-    "select less";
+    "other clients' large results have exhausted the agent's result memory: retry, or select less "
+    "data";
 
 // Thread-safe. Outlives its shares.
 class ResultMemory {

@@ -1,5 +1,4 @@
-// The answer of one ExecuteStream, as the driver and a session's thread see it: rows on their way
-// to their reader.
+// The rows of one ExecuteStream, on their way from a session's thread to the client.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The way to the agents of other branches, for when no coordinator ends a three-phase commit.
+// The driver's interface to other agents, to end a three-phase commit without a coordinator.
 #pragma once
 
 #include <string>

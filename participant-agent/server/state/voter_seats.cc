@@ -1,6 +1,7 @@
 #include "participant-agent/server/state/voter_seats.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "base/log/log.h"
@@ -62,6 +63,17 @@ void VoterSeats::Ask(const link::VoterAsked& asked, const Answered& answered) {
   auto answer = [answered, reply = link::VoterReplied{gid, step.answer}] { answered(reply); };
   if (MutantOn(Mutant::kQuorumUnforcedAnswers)) return answer();
   journal_.WhenVoteForced(gid, std::move(answer));
+}
+
+void VoterSeats::AskAll(const std::vector<link::VoterAsked>& asks,
+                        const std::function<void(std::vector<link::VoterReplied>)>& reply) {
+  if (asks.empty()) return reply({});
+  const auto replies = std::make_shared<std::vector<link::VoterReplied>>();
+  const Answered collect = [replies, reply, expected = asks.size()](link::VoterReplied one) {
+    replies->push_back(std::move(one));
+    if (replies->size() == expected) reply(std::move(*replies));
+  };
+  for (const link::VoterAsked& asked : asks) Ask(asked, collect);
 }
 
 void VoterSeats::Learn(const Gid& gid, quorum::Value outcome) {

@@ -1,6 +1,5 @@
-// The votes that this agent has in three-phase commits (docs/internals/protocols.md 7): what the
-// journal keeps of each, answers to whoever asks, and, while no coordinator leads, ending them with
-// other agents.
+// This agent's voters in three-phase commits (docs/internals/protocols.md 7): journals their state,
+// answers ballots, and runs the termination protocol while there is no leader.
 #pragma once
 
 #include <functional>
@@ -45,6 +44,9 @@ class VoterSeats {
   void Vote(const link::VoteCast& vote, std::function<void()> send);
   // `answered` runs once, when the answer may leave.
   void Ask(const link::VoterAsked& asked, const Answered& answered);
+  // `reply` runs once, when all answers may be sent.
+  void AskAll(const std::vector<link::VoterAsked>& asks,
+              const std::function<void(std::vector<link::VoterReplied>)>& reply);
   void Take(const link::VoterReplied& reply);
 
   // The coordinator has told the outcome.

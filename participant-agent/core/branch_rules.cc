@@ -1,0 +1,86 @@
+#include "participant-agent/core/branch_rules.h"
+
+#include "link/absence_words.h"
+
+namespace assent::agent {
+
+link::FinishReported FinishReport(const Gid& gid, const SendFinished& action,
+                                  const FinishEvidence& evidence) {
+  link::FinishReported report{.gid = gid, .state = action.state, .detail = action.detail};
+  if (report.state == BranchState::kCommitted && evidence.word == JournalWord::kWill) {
+    report.detail = link::kCommitUnconfirmed;
+  }
+  if (evidence.rollback_unproven) {
+    report.state = BranchState::kHazard;
+    report.detail +=
+        ", unless the row was deleted because its transaction had ended, which the group can no "
+        "longer determine: check the data";
+  }
+  if (evidence.commit_undone) {
+    report.detail += "; it was prepared again after this agent had committed it";
+  }
+  return report;
+}
+
+void RepeatCommit(const Gid& gid, JournalWord word, const Branch* branch, bool is_voter,
+                  link::AgentInput* out) {
+  if (branch != nullptr && !branch->over()) return;  // Listed again: it must be done again.
+  if (word == JournalWord::kDone) {
+    out->finished.push_back({.gid = gid, .state = BranchState::kCommitted, .detail = ""});
+  } else if (branch == nullptr && !is_voter) {
+    out->finished.push_back({.gid = gid,
+                             .state = BranchState::kCommitting,
+                             .detail = "its agent restarted during the commit"});
+  }
+}
+
+void RepeatVote(const Gid& gid, const quorum::Voter& voter, const Branch* branch, JournalWord word,
+                link::AgentInput* out) {
+  const std::optional<quorum::Value>& outcome = voter.outcome();
+  // A reader agrees with any outcome, and a transaction of readers commits without a ballot.
+  if (!outcome || voter.reader()) {
+    out->inquiries.push_back({.gid = gid, .evidence = {}, .voter = true});
+  } else if (branch == nullptr || (branch->over() && !branch->heuristic())) {
+    const bool commit = *outcome == quorum::Value::kCommit;
+    const bool will_alone = commit && word == JournalWord::kWill;
+    out->finished.push_back({.gid = gid,
+                             .state = commit ? BranchState::kCommitted : BranchState::kRolledBack,
+                             .detail = std::string(will_alone ? link::kCommitUnconfirmed : "")});
+  }
+}
+
+link::BranchFact FactOfVoter(const Gid& gid, const quorum::Voter& voter) {
+  using FactKind = link::BranchFact::Kind;
+  // A reader agrees with any outcome, so the outcome that it was told proves nothing.
+  if (voter.outcome() == quorum::Value::kCommit && !voter.reader()) {
+    return {gid, FactKind::kCommitOrdered};
+  }
+  if (!voter.accepted()) return {gid, FactKind::kExists};
+  const bool commit = voter.accepted()->value == quorum::Value::kCommit;
+  return {gid, commit ? FactKind::kAcceptedCommit : FactKind::kAcceptedAbort,
+          voter.accepted()->ballot};
+}
+
+Known KnownOf(const Branch& branch, MonotonicTime since) {
+  if (branch.unclaimed()) return {};
+  switch (branch.phase()) {
+    case Branch::Phase::kOpen:
+    case Branch::Phase::kPreparing:
+    case Branch::Phase::kRollingBack:
+      return {.knowledge = Knowledge::kAtWork, .since = since};
+    case Branch::Phase::kPrepared:
+      return {.knowledge = Knowledge::kPrepared, .since = since};
+    case Branch::Phase::kFinishing:
+      return {.knowledge = Knowledge::kFinishing, .since = since};
+    case Branch::Phase::kFinished:
+    case Branch::Phase::kGone:
+      break;
+  }
+  return {.knowledge = Knowledge::kOver, .since = since};
+}
+
+Known KnownOf(JournalWord word) {
+  return {.knowledge = word == JournalWord::kDone ? Knowledge::kOver : Knowledge::kNothing};
+}
+
+}  // namespace assent::agent

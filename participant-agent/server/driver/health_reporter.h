@@ -1,0 +1,57 @@
+// Reports the most serious problem of each resource to the coordinators.
+#pragma once
+
+#include "base/types/checkup.h"
+#include "participant-agent/server/driver/branch_table.h"
+
+namespace assent::agent {
+
+class HealthReporter {
+ public:
+  HealthReporter(Journal& journal, const Clock& clock, DedupLog& log, AgentMetrics& metrics,
+                 Coordinators& coordinators, Resources& resources, BranchTable& branches)
+      : journal_(journal),
+        clock_(clock),
+        log_(log),
+        metrics_(metrics),
+        coordinators_(coordinators),
+        resources_(resources),
+        branches_(branches) {}
+
+  using SelfCheck = std::function<std::vector<checkup::Check>()>;
+  void CheckSelfWith(SelfCheck check) { check_self_ = std::move(check); }
+  std::vector<checkup::Check> CheckSelf() const {
+    return check_self_ ? check_self_() : std::vector<checkup::Check>();
+  }
+
+  void Tick(MonotonicTime now);
+  // Reports the resource's problem if it has changed.
+  void Update(const std::string& name);
+  void RepeatTo(const Peer& peer);
+  void On(BranchesMissing& event);
+
+ private:
+  struct State {
+    std::string reported;
+    size_t lost = 0;  // Commits of this agent that the database has lost.
+    Gtrid last_lost;
+  };
+
+  void UpdateAll();
+  std::string ProblemOf(const Resource& resource, const State& state) const;
+
+  Journal& journal_;
+  const Clock& clock_;
+  DedupLog& log_;
+  AgentMetrics& metrics_;
+  Coordinators& coordinators_;
+  Resources& resources_;
+  BranchTable& branches_;
+  std::map<std::string, State> states_;  // By resource.
+  SelfCheck check_self_;
+  MonotonicTime self_check_due_;
+  std::string own_problem_;  // On the agent's machine.
+  bool journal_failing_ = false;
+};
+
+}  // namespace assent::agent

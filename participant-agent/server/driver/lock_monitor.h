@@ -1,0 +1,48 @@
+// Reads the lock waits of databases with slow statements, for the leader's deadlock detection.
+#pragma once
+
+#include "participant-agent/core/lock_watch.h"
+#include "participant-agent/server/driver/branch_table.h"
+
+namespace assent::agent {
+
+class LockMonitor {
+ public:
+  LockMonitor(const Options& options, const Clock& clock, DedupLog& log, Timers& timers,
+              Coordinators& coordinators, Resources& resources, BranchTable& branches,
+              uint64_t seed)
+      : options_(options),
+        clock_(clock),
+        log_(log),
+        timers_(timers),
+        coordinators_(coordinators),
+        resources_(resources),
+        branches_(branches) {
+    for (const ResourceOptions& one : options.resources) watches_.try_emplace(one.name, seed++);
+  }
+
+  // Returns when it must be called again.
+  MonotonicTime Tick(MonotonicTime now);
+  void Ask(link::LocksAsked asked, uint32_t group);
+  void On(LocksRead& event);
+  void OnNewLeader(const std::string& resource) { watches_.at(resource).LeaderCame(); }
+  // Cancels the waiting statement of a deadlock victim on an application's session.
+  void EndWait(Resource& resource, const std::string& connection_id, const Gtrid& gtrid);
+
+ private:
+  MonotonicTime FindLongWork(MonotonicTime now);
+  LockWatch::Owners OwnersOf(const Resource& resource) const;
+
+  const Options& options_;
+  const Clock& clock_;
+  DedupLog& log_;
+  Timers& timers_;
+  Coordinators& coordinators_;
+  Resources& resources_;
+  BranchTable& branches_;
+  std::map<std::string, LockWatch> watches_;  // By resource.
+  std::set<const Resource*> slow_;            // Resources with a slow statement.
+  MonotonicTime long_work_due_;               // The next call of FindLongWork.
+};
+
+}  // namespace assent::agent
