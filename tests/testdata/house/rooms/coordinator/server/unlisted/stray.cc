@@ -1,0 +1,1 @@
+// Its folder is in no layer.
