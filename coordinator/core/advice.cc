@@ -15,16 +15,16 @@ std::string BranchName(const Gid& gid) { return "branch " + ToString(gid.bqual);
 // The functions that return a string return an empty one if there is no such evidence.
 std::string ProofOfCommit(const Evidence& evidence) {
   for (const KnownBranch& known : evidence.branches) {
-    if (known.Committed()) return BranchName(known.gid) + " is committed already";
+    if (known.Committed()) return BranchName(known.gid) + " is already committed";
   }
   for (const auto& [agent, journal] : evidence.journals) {
     for (const link::BranchFact& fact : journal.facts) {
       if (fact.kind == FactKind::kCommitted || fact.kind == FactKind::kCommitOrdered) {
-        return "agent " + agent + " was told to commit " + BranchName(fact.gid);
+        return "agent " + agent + " was instructed to commit " + BranchName(fact.gid);
       }
     }
   }
-  return evidence.operator_committed ? "an operator has had it committed" : "";
+  return evidence.operator_committed ? "an operator has ordered it committed" : "";
 }
 
 std::string ObstacleToCommit(const Evidence& evidence) {
@@ -33,10 +33,10 @@ std::string ObstacleToCommit(const Evidence& evidence) {
       return BranchName(known.gid) + " was replaced by a later attempt";
     }
     if (!known.replaced && known.RolledBack()) {
-      return BranchName(known.gid) + " is rolled back already";
+      return BranchName(known.gid) + " is already rolled back";
     }
   }
-  return evidence.operator_rolled_back ? "an operator has had it rolled back" : "";
+  return evidence.operator_rolled_back ? "an operator has ordered it rolled back" : "";
 }
 
 // If the voters have chosen an outcome, the accepted proposal of the highest ballot has it.
@@ -132,7 +132,7 @@ Advice Advise(const Evidence& evidence) {
     return CommitUnlessContradicted(evidence, proof);
   }
   if (evidence.operator_rolled_back) {
-    return {Advice::Kind::kRollBack, "an operator has had it rolled back"};
+    return {Advice::Kind::kRollBack, "an operator has ordered it rolled back"};
   }
   if (!evidence.missing.empty() && !MutantOn(Mutant::kAdviceIgnoresMissing)) {
     return {Advice::Kind::kIncomplete, MissingList(evidence.missing)};

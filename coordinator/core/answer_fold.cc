@@ -32,8 +32,8 @@ Status CheckColumns(const std::map<std::string, Rows>& answers) {
   for (const auto& [name, answer] : answers) {
     const std::vector<std::string> names = ColumnNames(answer);
     if (names.size() != expected.size()) {
-      return InvalidArgument(name + " answers with " + std::to_string(names.size()) +
-                             " columns and " + first + " with " + std::to_string(expected.size()) +
+      return InvalidArgument(name + " returns " + std::to_string(names.size()) + " columns and " +
+                             first + " returns " + std::to_string(expected.size()) +
                              ": name the columns in the query");
     }
     if (names != expected && std::ranges::is_permutation(names, expected)) {
@@ -81,11 +81,10 @@ Result<AnswerFold> AnswerFold::Make(std::string_view how) {
   AnswerFold fold;
   if (how.empty() || how == "union") return fold;
   const auto wrong = [how] {
-    return InvalidArgument("reduce '" + std::string(how) +
-                           "': give union, count, top:N with N from 1 to " +
-                           std::to_string(kTopMax) +
-                           ", or sum, min and max with commas between, one for each of the last "
-                           "columns");
+    return InvalidArgument(
+        "reduce '" + std::string(how) + "': must be union, count, top:N with N from 1 to " +
+        std::to_string(kTopMax) +
+        ", or a comma-separated list of sum, min and max, one for each of the last columns");
   };
   if (how == "count") {
     fold.kind_ = Kind::kCount;
@@ -155,7 +154,7 @@ Result<Rows> AnswerFold::FoldColumns(const std::map<std::string, Rows>& answers)
   const size_t columns = folded.columns.size();
   if (steps_.size() > columns) {
     return InvalidArgument("reduce names " + std::to_string(steps_.size()) +
-                           " columns, and the answer has " + std::to_string(columns));
+                           " columns, but the result has " + std::to_string(columns));
   }
   const size_t key_columns = columns - steps_.size();
   const bool counts = kind_ == Kind::kCount;

@@ -12,13 +12,13 @@ std::optional<BranchEnd> EndOf(const KnownBranch& known) {
 }
 
 std::string WhyNothing(const KnownBranch& known) {
-  if (known.Committed()) return "it is committed already";
-  if (known.RolledBack()) return "it is rolled back already";
-  if (!known.found) return "its database could not be asked: resolve it again later";
-  return "its database does not list it, and nothing tells how it ended: look at the data";
+  if (known.Committed()) return "it is already committed";
+  if (known.RolledBack()) return "it is already rolled back";
+  if (!known.found) return "its database could not be queried: resolve it again later";
+  return "its database does not list it, and its outcome is unknown: check the data";
 }
 
-constexpr char kDisagree[] = ": its databases would disagree for good";
+constexpr char kDisagree[] = ": its databases would be permanently inconsistent";
 
 // Of a branch that its agent is ending the other way.
 Result<BranchPlan> Overrule(const KnownBranch& known, const Wish& wish,
@@ -75,11 +75,11 @@ Status NotProven(const Advice& advice) {
 
 // Of a prepared branch.
 Result<BranchPlan> PlanBranch(const KnownBranch& known, const Wish& wish, const Advice& advice) {
-  const std::string decided = "this is what was decided: its agent does it without help";
+  const std::string decided = "this matches the decision, which its agent applies automatically";
   switch (known.answer) {
     case AgentAnswer::kLeftToApp:
       return FailedPrecondition(
-          "it is committed, and its application is ending it: wait some seconds");
+          "it is committed, and its application is finishing it: wait a few seconds");
     case AgentAnswer::kPending:
     case AgentAnswer::kRetry:
       return FailedPrecondition(
@@ -98,7 +98,7 @@ Result<BranchPlan> PlanBranch(const KnownBranch& known, const Wish& wish, const 
   if (!known.replaced) {
     return BranchPlan{.gid = known.gid,
                       .act = wish.commit ? Act::kCommit : Act::kRollBack,
-                      .why = "this group can't tell what was decided: you do"};
+                      .why = "decision unknown; using the operator's choice"};
   }
   if (wish.commit) {
     return FailedPrecondition("the transaction was committed without branch " +
@@ -117,12 +117,12 @@ Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, 
                                       const Advice& advice) {
   const bool contrary = wish.committed_before.value_or(wish.commit) != wish.commit;
   const std::string ordered =
-      std::string("an operator has had it ") + (wish.commit ? "rolled back" : "committed");
+      std::string("an operator has ordered it ") + (wish.commit ? "rolled back" : "committed");
   if (branches.empty()) {
     if (contrary && !wish.break_atomicity) {
       return FailedPrecondition(ordered + ", and no database lists a prepared branch of it");
     }
-    return NotFound("nothing is on record of it, and no database lists a prepared branch of it");
+    return NotFound("it is not in the log, and no database lists a prepared branch of it");
   }
   ResolutionPlan plan;
   std::string other_way;
@@ -141,8 +141,8 @@ Result<ResolutionPlan> PlanResolution(const std::vector<KnownBranch>& branches, 
     }
     plan.branches.push_back({.gid = known.gid, .why = WhyNothing(known), .ended = EndOf(known)});
     if (wish.commit ? known.RolledBack() && !known.replaced : known.Committed()) {
-      other_way = "branch " + ToString(known.gid.bqual) + " is " +
-                  (wish.commit ? "rolled back" : "committed") + " already";
+      other_way = "branch " + ToString(known.gid.bqual) + " is already " +
+                  (wish.commit ? "rolled back" : "committed");
     }
   }
   if (contrary) other_way = ordered + " before, which may still be under way";

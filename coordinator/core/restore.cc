@@ -9,12 +9,13 @@ namespace assent::coordinator {
 
 Result<DecisionTable::State> RestoredState(DecisionTable::State backup, uint64_t incarnation) {
   if (!backup.group) {
-    return FailedPrecondition("the backup holds the state of no group: it was never bootstrapped");
+    return FailedPrecondition(
+        "the backup contains no group state: the group was never bootstrapped");
   }
   const uint64_t before = backup.group->incarnation;
   if (incarnation == 0 || incarnation == before || backup.older.contains(incarnation)) {
     return InvalidArgument("group incarnation " + std::to_string(incarnation) +
-                           " is none that a restored group may have: it is 0, or was had before");
+                           " is invalid for a restored group: it is 0, or was used before");
   }
   if (MutantOn(Mutant::kRestoreKeepsIncarnation)) return backup;
   EndedTransactions ended = std::exchange(backup.ended, {});

@@ -328,7 +328,7 @@ Result<Value> TypedColumn::Sum(std::span<const size_t> rows) const {
     if (IsNull(cell.value) || (addable && AddTo(&sum, cell.value))) continue;
     return InvalidArgument("reduce sum: column " + cell.column.name + " of " + cell.resource +
                            " holds " + QuoteCell(cell) +
-                           ", which is no number: convert it in the query, with CAST, "
+                           ", which is not a number: convert it in the query, with CAST, "
                            "extract(epoch FROM x) or TIME_TO_SEC(x)");
   }
   return sum;

@@ -1,10 +1,23 @@
 # coordinator/server: the shell around the cores. The driver needs neither gRPC nor .proto, so that
 # ThreadSanitizer can watch it; what does is below.
 add_library(assent_coordinator_driver STATIC
-  transactions/absent_branches.cc audit/audit_recorder.cc transactions/admission.cc state/agent_registry.cc transactions/attending_clients.cc backup/backup_points.cc backup/backups.cc resources/catalog_keeper.cc locks/deadlock_breaker.cc driver/driver.cc state/driver_metrics.cc driver/drivers.cc transactions/end_batch.cc
-  resources/examinations.cc transactions/finishing_transactions.cc audit/found_text.cc cluster/group_count.cc driver/group_keeper.cc monitoring/group_metrics.cc cluster/group_share.cc cluster/group_upkeep.cc cluster/handover.cc recovery/evidence.cc recovery/in_doubt.cc recovery/inspections.cc joins/joins.cc state/left_keys.cc transactions/live_transactions.cc
-  locks/locks.cc driver/log_follower.cc cluster/member_guard.cc state/node.cc resources/resource_maintenance.cc state/past_transactions.cc queries/queries.cc transactions/commit_barrier.cc transactions/recorded_transactions.cc recovery/resolutions.cc
-  locks/transaction_ages.cc transactions/transaction_views.cc transactions/views.cc locks/watched_owners.cc)
+  audit/audit_recorder.cc audit/found_text.cc
+  backup/backup_points.cc backup/backups.cc
+  cluster/group_count.cc cluster/group_share.cc cluster/group_upkeep.cc cluster/handover.cc cluster/member_guard.cc
+  cluster/membership.cc
+  driver/driver.cc driver/drivers.cc driver/group_keeper.cc driver/log_follower.cc
+  joins/joins.cc
+  locks/deadlock_breaker.cc locks/locks.cc locks/transaction_ages.cc locks/watched_owners.cc
+  monitoring/group_metrics.cc
+  queries/queries.cc
+  recovery/evidence.cc recovery/in_doubt.cc recovery/inspections.cc recovery/interventions.cc recovery/resolutions.cc
+  resources/catalog_keeper.cc resources/examinations.cc resources/resource_maintenance.cc
+  state/agent_registry.cc state/driver_metrics.cc state/left_keys.cc state/node.cc state/past_transactions.cc
+  status/group_status.cc
+  transactions/absent_branches.cc transactions/admission.cc transactions/attending_clients.cc
+  transactions/commit_barrier.cc transactions/end_batch.cc transactions/finishing_transactions.cc
+  transactions/live_transactions.cc transactions/recorded_transactions.cc transactions/transaction_views.cc
+  transactions/views.cc)
 add_library(assent::coordinator_driver ALIAS assent_coordinator_driver)
 target_link_libraries(assent_coordinator_driver
   PUBLIC assent::base assent::coordinator_core assent::metrics
@@ -20,16 +33,31 @@ if(ASSENT_GRPC)
             -D HEADER=coordinator/server/api/console_files.h -D NAMESPACE=assent::coordinator
             -P ${PROJECT_SOURCE_DIR}/cmake/EmbedFiles.cmake ${console_files})
 
-  add_library(assent_coordinator_server STATIC ${CMAKE_CURRENT_BINARY_DIR}/console_files.cc api/console.cc api/console_survey.cc monitoring/health_metrics.cc
-    api/admin_service.cc links/agent_link.cc links/agent_links.cc api/attend_stream.cc api/backup_stream.cc resources/records.cc api/client_stream.cc api/conversation.cc
-    api/direct_client.cc links/direct_link.cc monitoring/etcd_health.cc config/etcd_options.cc links/grpc_link.cc
-    config/first_members.cc further_groups.cc further_logs.cc cluster/records.cc api/http_calls.cc joins/calls.cc locks/calls.cc api/lock_service.cc driver/member_versions.cc monitoring/metrics_page.cc recovery/calls.cc config/options.cc transactions/calls.cc records/record_codec.cc records/record_proto.cc restore_node.cc
-    server.cc api/transaction_service.cc)
+  add_library(assent_coordinator_server STATIC ${CMAKE_CURRENT_BINARY_DIR}/console_files.cc
+    further_groups.cc further_logs.cc restore_node.cc server.cc
+    api/attend_stream.cc api/backup_stream.cc api/client_stream.cc api/console.cc api/console_survey.cc
+    api/conversation.cc api/direct_client.cc api/entry_point.cc api/grpc_services.cc api/http_calls.cc
+    audit/calls.cc audit/records.cc
+    backup/calls.cc
+    cluster/calls.cc cluster/records.cc
+    config/etcd_options.cc config/first_members.cc config/options.cc
+    driver/member_versions.cc
+    joins/calls.cc
+    links/agent_link.cc links/agent_links.cc links/direct_link.cc links/grpc_link.cc
+    locks/calls.cc locks/records.cc
+    monitoring/etcd_health.cc monitoring/health_metrics.cc monitoring/metrics_page.cc
+    queries/calls.cc
+    records/record_codec.cc records/record_proto.cc
+    recovery/calls.cc
+    resources/calls.cc resources/records.cc
+    status/calls.cc
+    transactions/calls.cc transactions/records.cc
+    wire/fields.cc)
   add_library(assent::coordinator_server ALIAS assent_coordinator_server)
   target_link_libraries(assent_coordinator_server
     PUBLIC assent::acts_wire assent::backup assent::coordinator_driver assent::direct_server assent::health assent::http assent::http_api assent::link assent::link_metrics
            assent::tracing assent::transport_page assent::txlog_etcd assent::txlog_replicated assent::rpc
-           assent::proto assent::options
+           assent::proto assent::common_options
     PRIVATE assent::adapters_common assent::warnings)
 
   add_executable(assentd main.cc)

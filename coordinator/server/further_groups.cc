@@ -75,7 +75,7 @@ void FurtherGroups::Run() {
       Status opened = OpenAll(*told);
       if (opened.code() == Code::kResourceExhausted || opened.code() == Code::kUnavailable) {
         LogWarning("groups_not_opened",
-                   {{"error", opened.message()}, {"effect", "it is tried again every second"}});
+                   {{"error", opened.message()}, {"effect", "retrying every second"}});
         again = std::move(told);
       } else if (!opened.ok()) {
         return options_.on_fatal(opened);
@@ -93,7 +93,7 @@ Status FurtherGroups::OpenAll(const GroupsTold& told) {
   uint32_t next = 1;
   Status opened;
   for (const MoreGroups& more : told.more) {
-    while (opened.ok() && next < std::min(more.count, Drivers::kGroupsMax)) {
+    while (opened.ok() && next < std::min(more.count, kGroupsMax)) {
       GroupStart start = told.first;
       start.group = next;
       if (drivers_.Find(next) == nullptr) opened = OpenOne(start, more);

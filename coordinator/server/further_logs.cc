@@ -65,13 +65,12 @@ Status FurtherRaftLogs::Make(const GroupStart& start, const MoreGroups& with) {
   if (!fs::exists(place, error)) {
     if (fs::exists(home + "/" + made, error)) {
       return DataLoss("directory " + place +
-                      " is lost, and what this node has voted with it: bring it back, or remove "
-                      "the node from the cluster (assentctl member remove) and let one with a new "
-                      "id join");
+                      " is missing, along with this node's votes: restore it, or remove the node "
+                      "from the cluster (assentctl member remove) and add one with a new id");
     }
     if (with.restored && first) {
-      return DataLoss("directory " + place + " is not there: the restore was cut short. Empty " +
-                      home + ", and repeat it");
+      return DataLoss("directory " + place + " is missing: the restore was interrupted. Empty " +
+                      home + ", and retry");
     }
     const std::string beside = place + ".new";
     fs::remove_all(beside, error);
@@ -117,8 +116,9 @@ Result<std::unique_ptr<txlog::DecisionLog>> FurtherEtcdLogs::Open(const GroupSta
   }
   auto opened = txlog::EtcdLog::Open(std::move(log), listener);
   if (with.restored && opened.status().code() == Code::kFailedPrecondition) {
-    return DataLoss(opened.status().message() +
-                    ". If the restore was cut short, remove all below etcd_prefix, and repeat it");
+    return DataLoss(
+        opened.status().message() +
+        ". If the restore was interrupted, remove all keys under etcd_prefix, and retry");
   }
   if (!opened.ok()) return opened.status();
   const MutexLock lock(mutex_);

@@ -40,14 +40,14 @@ int Bootstrap(const assent::coordinator::Options& options) {
   if (!uuid.ok()) return Fail(uuid.status());
   if (UsesEtcd(options)) {
     std::printf(
-        "%s in etcd is now the home of cluster %s (%s). Start any number of coordinators with the "
-        "same options, without --bootstrap.\n",
+        "%s in etcd is now initialized for cluster %s (%s). Start any number of coordinators with "
+        "the same options, without --bootstrap.\n",
         assent::coordinator::EtcdPrefix(options).c_str(), options.cluster.c_str(), uuid->c_str());
     return 0;
   }
   std::printf(
-      "%s is now the home of cluster %s (%s), node %llu. Start it with the same options, without "
-      "--bootstrap.\n",
+      "%s is now initialized for cluster %s (%s), node %llu. Start it with the same options, "
+      "without --bootstrap.\n",
       options.data_dir.c_str(), options.cluster.c_str(), uuid->c_str(),
       static_cast<unsigned long long>(options.node_id));
   return 0;
@@ -57,9 +57,8 @@ int Join(const assent::coordinator::Options& options) {
   assent::Status joined = assent::coordinator::JoinNode(options);
   if (!joined.ok()) return Fail(joined);
   std::printf(
-      "%s is now the home of node %llu of cluster %s. Add it with assentctl member add, and start "
-      "it "
-      "with the same options, without --join.\n",
+      "%s is now initialized for node %llu of cluster %s. Add it with assentctl member add, and "
+      "start it with the same options, without --join.\n",
       options.data_dir.c_str(), static_cast<unsigned long long>(options.node_id),
       options.cluster.c_str());
   return 0;
@@ -73,11 +72,11 @@ int Restore(const assent::coordinator::Options& options) {
       etcd ? assent::coordinator::EtcdPrefix(options) + " in etcd" : options.data_dir;
   const std::string node = etcd ? "" : ", node " + std::to_string(options.node_id);
   std::printf(
-      "%s is now the home of cluster %s (%s)%s, restored from %s of %s with %llu decisions. Its "
-      "group incarnation is %llu. %s with the same options, without --restore; start each agent "
-      "once with --repin%s. %s of the group before must stay stopped. Then check `assentctl "
-      "resource list`, run `assentctl resource confirm`, and resolve what `assentctl orphans` "
-      "shows (docs/operations/cluster.md, \"Restore\").\n",
+      "%s is now initialized for cluster %s (%s)%s, restored from %s of %s with %llu decisions. "
+      "Its group incarnation is %llu. %s with the same options, without --restore; start each "
+      "agent once with --repin%s. %s of the previous group must stay stopped. Then check "
+      "`assentctl resource list`, run `assentctl resource confirm`, and resolve the transactions "
+      "that `assentctl orphans` lists (docs/operations/cluster.md, \"Restore\").\n",
       home.c_str(), restored->backup.cluster.c_str(), restored->backup.cluster_uuid.c_str(),
       node.c_str(), options.restore.c_str(), restored->backup.taken.c_str(),
       static_cast<unsigned long long>(restored->backup.decisions),
@@ -101,7 +100,7 @@ int main(int argc, char** argv) {
   if (const auto exit_code = assent::coordinator::RunOfflineCommand(argc, argv)) return *exit_code;
   assent::rpc::PrepareProcess();
   assent::coordinator::Options options;
-  assent::OptionSet set("assentd", "coordinator node of Assent");
+  assent::OptionSet set("assentd", "Assent coordinator");
   assent::coordinator::DescribeOptions(set, options);
   set.AddFooter(assent::coordinator::kOfflineCommandsHelp);
   if (std::optional<int> exit_code = set.ParseMain(argc, argv)) return *exit_code;

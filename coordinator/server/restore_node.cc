@@ -22,15 +22,15 @@ namespace {
 Status CheckCluster(const Options& options, const BackupHeader& backup) {
   auto refuse = [&options](const std::string& what, const std::string& theirs,
                            const std::string& ours) {
-    return FailedPrecondition("backup " + options.restore + " is of " + what + " " + theirs +
-                              ", this node is configured as " + ours +
-                              ": name another backup, or correct the configuration");
+    return FailedPrecondition("backup " + options.restore + " belongs to " + what + " " + theirs +
+                              ", but this node is configured as " + ours +
+                              ": use another backup, or correct the configuration");
   };
   if (backup.cluster != options.cluster) {
     return refuse("cluster", backup.cluster, options.cluster);
   }
   if (!options.cluster_uuid.empty() && backup.cluster_uuid != options.cluster_uuid) {
-    return refuse("the cluster of uuid", backup.cluster_uuid, options.cluster_uuid);
+    return refuse("the cluster with UUID", backup.cluster_uuid, options.cluster_uuid);
   }
   return Ok();
 }
@@ -44,7 +44,7 @@ Status CheckState(const Options& options, const BackupHeader& header,
     return Ok();
   }
   return DataLoss("backup " + options.restore +
-                  " is damaged: its state is not of the group that its header names. Take another "
+                  " is damaged: its state does not match the group in its header. Use another "
                   "copy, or another backup");
 }
 
@@ -118,9 +118,10 @@ Result<std::vector<Restored>> ReadFurther(const Options& options, const Restored
     if (!one.ok()) return one.status();
     if (one->header.group != group ||
         one->header.group_incarnation != first.header.group_incarnation) {
-      return FailedPrecondition("backup " + path + " is not of group " + std::to_string(group) +
-                                " of the cluster that " + options.restore +
-                                " is of: keep the files of one assentctl backup together");
+      return FailedPrecondition("backup " + path + " does not contain group " +
+                                std::to_string(group) + " of the same cluster as " +
+                                options.restore +
+                                ": keep the files of one assentctl backup together");
     }
     further.push_back(*std::move(one));
   }

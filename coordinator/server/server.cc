@@ -36,10 +36,6 @@ constexpr std::chrono::milliseconds kGrace{500};
 // do not know (a new member, or the one that is new to them) can be told from everybody else.
 constexpr char kPeerCertificateName[] = "assent-node";
 
-}  // namespace
-
-namespace {
-
 uint32_t ReadableRecordSet(const Options& options) {
   return options.record_set == 0 ? kRecordSet : options.record_set;
 }
@@ -140,12 +136,9 @@ Server::Server(const Options& options, std::function<void(Status)> on_fatal)
                 on_fatal_(std::move(why));
               }),
       process_(UsesEtcd(options) ? "" : options.data_dir, CertificateEndsOf(options)),
-      transactions_(drivers_),
-      admin_(
-          drivers_, options.node_id, ApiAddress(options),
-          [this](v1::GetStatusReply* status) { TellNode(status); },
-          [this] { return MetricsText(); }),
-      locks_(driver_),
+      entry_(drivers_, {.node_id = options.node_id,
+                        .describe = std::bind_front(&Server::TellNode, this),
+                        .metrics_text = std::bind_front(&Server::MetricsText, this)}),
       links_(drivers_, options.node_id, clock_, {.silence_max = options.link_silence_max}) {
   driver_.OnServing([this](bool serving) { OnServing(serving); });
 }
@@ -211,7 +204,6 @@ std::string Server::MetricsText() const {
   Expose(span_metrics_, page);
   process_.Expose(page);
   v1::GetStatusReply own;
-  own.set_node(std::to_string(options_.node_id));
   TellNode(&own);
   health_metrics_.Expose(own, page);
   if (const auto* peers = peer_metrics_.load()) {
@@ -346,9 +338,7 @@ Status Server::Listen() {
   auto credentials = rpc::ServerCredentials(options_.tls);
   if (!credentials.ok()) return credentials.status();
   grpc::ServerBuilder builder;
-  builder.RegisterService(checked_.Wrap<v1::TransactionService>(transactions_));
-  builder.RegisterService(checked_.Wrap<v1::AdminService>(admin_));
-  builder.RegisterService(checked_.Wrap<v1::LockService>(locks_));
+  services_.Register(builder, checked_);
   builder.RegisterService(&links_);
   builder.SetMaxReceiveMessageSize(static_cast<int>(options_.message_bytes_max));
   const bool local = options_.listen.starts_with(net::kUnixScheme);
@@ -356,7 +346,7 @@ Status Server::Listen() {
                                .payload_bytes_max = options_.message_bytes_max,
                                .purposes = {}};
   if (options_.direct_connections) {
-    direct.purposes = {{v1::DIRECT_PURPOSE_TRANSACTIONS, DirectClients(drivers_)},
+    direct.purposes = {{v1::DIRECT_PURPOSE_TRANSACTIONS, DirectClients(entry_)},
                        {v1::DIRECT_PURPOSE_LINK, links_.DirectLinks()}};
   }
   auto direct_server = direct::Server::Start(std::move(direct));
@@ -391,6 +381,10 @@ Status Server::Listen() {
 }
 
 void Server::TellNode(v1::GetStatusReply* status) const {
+  status->set_version(std::string(Version()));
+  status->set_node(std::to_string(options_.node_id));
+  status->set_api_address(ApiAddress(options_));
+  status->set_uptime_ms(LongMilliseconds(clock_.Now() - started_));
   status->mutable_log()->set_engine(options_.engine);
   status->set_readable_record_set(ReadableRecordSet(options_));
   if (const auto* etcd = etcd_log_.load()) Fill(etcd->health(), status->mutable_log());
@@ -401,14 +395,14 @@ void Server::TellNode(v1::GetStatusReply* status) const {
   const auto log =
       static_cast<int64_t>(options_.snapshot_log_bytes + options_.segment_bytes) * drivers_.count();
   const int64_t needed = log + snapshot_bytes_.value();
-  checkup::SelfFacts facts{.data_dir = options_.data_dir,
-                           .disk_free_bytes = process_.disk_free_bytes(),
-                           .disk_bytes = process_.disk_bytes(),
-                           .disk_needed_bytes = needed,
-                           .without_room = "the log may need " +
-                                           std::to_string(needed / 1'000'000) +
-                                           " MB more, and without room commits are refused",
-                           .now = std::chrono::duration_cast<std::chrono::seconds>(now).count()};
+  checkup::SelfFacts facts{
+      .data_dir = options_.data_dir,
+      .disk_free_bytes = process_.disk_free_bytes(),
+      .disk_bytes = process_.disk_bytes(),
+      .disk_needed_bytes = needed,
+      .without_room = "the log may need " + std::to_string(needed / 1'000'000) +
+                      " MB more, and commits are refused when the disk is full",
+      .now = std::chrono::duration_cast<std::chrono::seconds>(now).count()};
   process_.certificate_ends().ForEach(
       [&](const std::string& option, int64_t end) { facts.certificate_ends[option] = end; });
   for (const checkup::Check& check : CheckSelf(facts)) link::Fill(check, status->add_checks());
@@ -439,7 +433,7 @@ Server::~Server() {
   driver_.Stop();
   if (driver_thread_.joinable()) driver_thread_.join();
   if (further_) further_->Stop();
-  transactions_.CloseStreams();
+  services_.CloseStreams();
   if (http_calls_) http_calls_->RefuseCalls();
   port_.reset();
   if (direct_) direct_->Stop({grpc::UNAVAILABLE, "this coordinator is stopping: retry"});

@@ -20,9 +20,7 @@
 #include "base/rpc/keep_awake.h"
 #include "base/rpc/port.h"
 #include "base/status.h"
-#include "coordinator/server/api/admin_service.h"
-#include "coordinator/server/api/lock_service.h"
-#include "coordinator/server/api/transaction_service.h"
+#include "coordinator/server/api/grpc_services.h"
 #include "coordinator/server/config/options.h"
 #include "coordinator/server/driver/driver.h"
 #include "coordinator/server/driver/drivers.h"
@@ -91,6 +89,7 @@ class Server {
   const std::function<void(Status)> on_fatal_;
   std::string address_;
   SystemClock clock_;
+  const MonotonicTime started_ = clock_.Now();
   RecordCodec codec_;
 
   Mutex mutex_;
@@ -120,9 +119,8 @@ class Server {
   std::atomic<FurtherEtcdLogs*> further_etcd_logs_ = nullptr;  // The same, with that engine.
   std::unique_ptr<FurtherGroups> further_;  // Its logs may use the connections of log_.
   std::thread driver_thread_;
-  TransactionService transactions_;
-  AdminService admin_;
-  LockService locks_;
+  EntryPoint entry_;
+  GrpcServices services_{entry_};
   AgentLinks links_;
   rpc::KeepAwake keep_awake_;
   std::unique_ptr<direct::Server> direct_;

@@ -1,5 +1,2 @@
-foreach(part IN ITEMS core server)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}.cmake)
-    include(${part}.cmake)
-  endif()
-endforeach()
+include(core.cmake)
+include(server.cmake)

@@ -50,7 +50,7 @@ TEST_F(AdviceTest, ResolveAllowsOnlyWhatTheEvidenceProves) {
   };
   const std::vector<Row> rows = {
       {Kind::kRollBack, "no branch was committed; it also had a branch number 0", [] {}},
-      {Kind::kCommit, "committed already", [&] { Add(0, branch::Found::kCommitted); }},
+      {Kind::kCommit, "already committed", [&] { Add(0, branch::Found::kCommitted); }},
       {Kind::kCommit, "agent one was told", [&] { Report(Fact::kCommitOrdered); }},
       {Kind::kCommit, "agent one",
        [&] {

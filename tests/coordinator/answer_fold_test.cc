@@ -78,11 +78,11 @@ TEST(AnswerFold, TopTakesTheGreatestNumbersAndNotTheLongestTexts) {
 
 TEST(AnswerFold, WhatCantBeFoldedIsNamed) {
   EXPECT_THAT(Folded("sum", {{"de", Of({{"EUR", "ten"}})}}).status().message(),
-              HasSubstr("column c1 of de holds 'ten', which is no number"));
+              HasSubstr("column c1 of de holds 'ten', which is not a number"));
   EXPECT_THAT(Folded("", {{"a", Of({{"x"}})}, {"b", Of({{"x", "y"}})}}).status().message(),
-              HasSubstr("b answers with 2 columns and a with 1"));
+              HasSubstr("b returns 2 columns and a returns 1"));
   EXPECT_THAT(Folded("sum,sum", {{"a", Of({{"x"}})}}).status().message(),
-              HasSubstr("reduce names 2 columns, and the answer has 1"));
+              HasSubstr("reduce names 2 columns, but the result has 1"));
   for (const char* wrong : {"avg", "top", "top:0", "top:x", "top:10001", "sum,", "sum,avg"}) {
     EXPECT_THAT(Folded(wrong, {}).status().message(),
                 HasSubstr("reduce '" + std::string(wrong) + "'"));

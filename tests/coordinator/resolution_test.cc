@@ -117,7 +117,7 @@ TEST(Resolution, SaysWhyItRefuses) {
   const auto other = PlanResolution({Branch("pg", AgentAnswer::kHazard, Found::kPrepared),
                                      Branch("my", AgentAnswer::kHazard, Found::kCommitted)},
                                     {});
-  EXPECT_THAT(other.status().message(), HasSubstr("my.001.0001 is committed already"));
+  EXPECT_THAT(other.status().message(), HasSubstr("my.001.0001 is already committed"));
 }
 
 }  // namespace

@@ -174,7 +174,7 @@ TEST(Restore, NoIncarnationIsHadTwice) {
     EXPECT_EQ(RestoredState(table.state(), incarnation).status().code(), Code::kInvalidArgument)
         << incarnation;
   }
-  EXPECT_EQ(RestoredState({}, 5).status().code(), Code::kFailedPrecondition) << "of no group";
+  EXPECT_EQ(RestoredState({}, 5).status().code(), Code::kFailedPrecondition) << "no group state";
 }
 
 TEST(Restore, WhatIsForgottenIsNotCounted) {

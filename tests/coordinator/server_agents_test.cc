@@ -245,7 +245,7 @@ TEST_F(AgentsTest, AnAbortThatFoundNoLinkIsSaidOnTheNextOne) {
 }
 
 // Agents whose ids are made up by whatever starts them come once and never again.
-TEST_F(AgentsTest, UnsaidAbortsOfAgentsThatNeverComeBackAreDropped) {
+TEST_F(AgentsTest, PendingAbortsOfAgentsThatNeverComeBackAreDropped) {
   Boot();
   auto other = Connect("agent-lost", {"pg"});
   auto later = Connect("agent-back", {"pg"});

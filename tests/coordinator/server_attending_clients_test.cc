@@ -141,7 +141,7 @@ TEST_F(AttendingClientsTest, ACommitThatIsHeldBackGoesOn) {
   EXPECT_FALSE(pg_->ToldToPrepare(gid));
   Pass(1ms);
   EXPECT_EQ(pg_->ToldToAbort(gid), 0u);
-  Pass(QuietMoments::kHeldMax);
+  Pass(CommitBarrier::kHeldMax);
   EXPECT_TRUE(pg_->ToldToPrepare(gid));
 }
 

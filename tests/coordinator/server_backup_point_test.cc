@@ -118,7 +118,7 @@ TEST_F(BackupPointTest, GivesUpBeforeCommitsHaveWaitedForLong) {
   const Pair other = Begun();
   auto point = Make();
   Commit(other.gtrid);
-  Pass(QuietMoments::kHeldMax - 1ms);
+  Pass(CommitBarrier::kHeldMax - 1ms);
   EXPECT_FALSE(point.answered());
   EXPECT_FALSE(pg_->ToldToPrepare(other.pg));
   Pass(1ms);
@@ -213,8 +213,8 @@ TEST_F(BackupPointTest, NamesTheDatabasesThatAreNotPartOfIt) {
     unasked.push_back(one.resource + ": " + one.reason);
   }
   EXPECT_THAT(unasked, testing::UnorderedElementsAre(
-                           "my: no agent of it is connected",
-                           "pg: its agent is of an older version, which can't be asked",
+                           "my: none of its agents is connected",
+                           "pg: its agent runs an older version that does not support this request",
                            "third: its agent has not served it yet"));
 }
 

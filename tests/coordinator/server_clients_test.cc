@@ -206,7 +206,8 @@ TEST_F(ClientsTest, AClientThatEndsNothingShutsOutNobodyElse) {
   for (int i = 0; i < 20; ++i) left.push_back(begin("greedy")->gtrid);
   const auto refused = begin("greedy");
   EXPECT_EQ(refused.code(), Code::kResourceExhausted);
-  EXPECT_THAT(refused.refusal().status.message(), testing::HasSubstr("20 of them begun from here"));
+  EXPECT_THAT(refused.refusal().status.message(),
+              testing::HasSubstr("20 of them begun by this client"));
   EXPECT_FALSE(begin("modest").refused());
   EXPECT_FALSE(begin("modest").refused());
   EXPECT_EQ(begin("modest").code(), Code::kResourceExhausted) << "a tenth more is the most";

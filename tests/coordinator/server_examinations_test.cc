@@ -70,7 +70,7 @@ TEST_F(ExaminationsTest, OneThatHangsDoesNotHoldUpTheOthers) {
   EXPECT_EQ(answer->examinations.size(), 2u);
   ASSERT_EQ(answer->unasked.size(), 2u);
   EXPECT_EQ(answer->unasked[0].agent, "agent-my");
-  EXPECT_THAT(answer->unasked[0].reason, HasSubstr("did not answer within 10 s"));
+  EXPECT_THAT(answer->unasked[0].reason, HasSubstr("did not respond within 10 s"));
   AnswerAll(*my);  // Too late, and harmless.
 }
 

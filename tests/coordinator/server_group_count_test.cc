@@ -240,7 +240,7 @@ TEST_F(HoldOfAllGroupsTest, TheWordOfALaterLeaderConfirmsNothing) {
 TEST_F(HoldOfAllGroupsTest, AGroupThatIsSilentIsNamedAndAllAreReleased) {
   AskForPoint();
   Tell(GroupNote::Kind::kHeld, /*term=*/2, /*from=*/2);
-  Pass(QuietMoments::kHeldMax);
+  Pass(CommitBarrier::kHeldMax);
   ASSERT_TRUE(point_.refused());
   EXPECT_THAT(point_.refusal().status.message(), testing::HasSubstr("group 1 has not answered"));
   EXPECT_EQ(std::get<GroupNote>(codec_.records().back()).kind, GroupNote::Kind::kRelease);

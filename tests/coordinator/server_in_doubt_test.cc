@@ -155,7 +155,7 @@ TEST_F(InDoubtTest, AsksTheDatabasesAndNamesWhoeverIsSilent) {
   ASSERT_EQ(list->unasked.size(), 1u);
   EXPECT_EQ(list->unasked[0].resource, "my");
   EXPECT_EQ(list->unasked[0].agent, "agent-my");
-  EXPECT_THAT(list->unasked[0].reason, HasSubstr("did not answer within 2 s"));
+  EXPECT_THAT(list->unasked[0].reason, HasSubstr("did not respond within 2 s"));
   Answer(*my_, {pair.my});  // Too late, and harmless.
 }
 
@@ -169,7 +169,7 @@ TEST_F(InDoubtTest, DoesNotAskOlderAgents) {
   ASSERT_TRUE(list.answered()) << "there is nobody to wait for";
   EXPECT_THAT(pg_->told.inspects, IsEmpty());
   ASSERT_EQ(list->unasked.size(), 2u);
-  EXPECT_THAT(list->unasked[0].reason, HasSubstr("no agent of it is connected"));
+  EXPECT_THAT(list->unasked[0].reason, HasSubstr("none of its agents is connected"));
   EXPECT_THAT(list->unasked[1].reason, HasSubstr("older version"));
 }
 
@@ -189,7 +189,7 @@ TEST_F(InDoubtTest, OrphansAreWhatNobodyWillEnd) {
   std::map<Gid, std::string> found;
   for (const Orphan& one : orphans->orphans) found[one.gid] = one.reason;
   EXPECT_EQ(found.size(), 2u);
-  EXPECT_THAT(found[lost], HasSubstr("not on record"));
+  EXPECT_THAT(found[lost], HasSubstr("not in the log"));
   EXPECT_THAT(found[of_other_group], HasSubstr("of group 7"));
 }
 
@@ -204,7 +204,7 @@ TEST_F(InDoubtTest, ForgetRefusesWhileADatabaseListsABranch) {
   forget = Forget(gid.gtrid, /*force=*/false);
   Pass(kTooLong);
   ASSERT_TRUE(forget.refused()) << "nobody knows";
-  EXPECT_THAT(forget.refusal().status.message(), HasSubstr("did not answer"));
+  EXPECT_THAT(forget.refusal().status.message(), HasSubstr("did not respond"));
 
   forget = Forget(gid.gtrid, /*force=*/false);
   Answer(*pg_, {});
@@ -317,7 +317,7 @@ TEST_F(InDoubtTest, AnOrderThatNobodyAnswersIsNotCalledDone) {
   Pass(std::chrono::milliseconds(2'501));
   ASSERT_TRUE(done.answered());
   EXPECT_FALSE(done->branches[0].state);
-  EXPECT_THAT(done->branches[0].detail, HasSubstr("not answered yet"));
+  EXPECT_THAT(done->branches[0].detail, HasSubstr("not acknowledged yet"));
 }
 
 TEST_F(InDoubtTest, WhatIsDecidedIsNotForAPersonToEnd) {

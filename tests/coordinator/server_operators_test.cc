@@ -159,7 +159,7 @@ TEST_F(OperatorsTest, TheRecordTellsWhatWasThereBefore) {
   Post<ForgetAnswer>(ForgetCall{.gtrid = gid.gtrid, .force = true, .by = By("anna")});
   const std::vector<acts::Act> acts = Acts();
   ASSERT_FALSE(acts.empty());
-  EXPECT_THAT(acts.back().found, HasSubstr(ToString(gid.bqual) + " lost from sight"));
+  EXPECT_THAT(acts.back().found, HasSubstr(ToString(gid.bqual) + " outcome unknown"));
 }
 
 TEST_F(OperatorsTest, TheRecordTellsWhatWasForced) {
@@ -194,7 +194,7 @@ TEST_F(OperatorsTest, ADecisionIsOverruledOnlyOnPurposeAndOnRecord) {
   break_atomicity_ = true;
   auto plan = Resolve(*pg, gid, "", "anna");
   ASSERT_TRUE(plan.answered() && !plan.refused());
-  EXPECT_THAT(plan->breaks, HasSubstr("would disagree for good"));
+  EXPECT_THAT(plan->breaks, HasSubstr("would be permanently inconsistent"));
   EXPECT_EQ(pg->ToldToAbort(gid), 0u) << "a dry run";
   auto done = Resolve(*pg, gid, plan->plan, "anna");
   ASSERT_EQ(pg->ToldToAbort(gid), 1u);
@@ -347,7 +347,7 @@ TEST_F(OperatorsTest, NobodyOrdersTheOppositeOfWhatWasOrderedBefore) {
   pg = Inspecting();
   auto refused = Resolve(*pg, gid, "", "berta");
   ASSERT_TRUE(refused.refused());
-  EXPECT_THAT(refused.refusal().status.message(), HasSubstr("has had it committed before"));
+  EXPECT_THAT(refused.refusal().status.message(), HasSubstr("has ordered it committed before"));
   EXPECT_FALSE(Resolve(*pg, gid, "", "berta", true).refused());
 }
 
@@ -387,7 +387,7 @@ TEST_F(OperatorsTest, WhereTwoAreNeededASecondOneHasToAgree) {
   const std::string plan = Resolve(*pg, gid, "", "anna")->plan;
   auto unnamed = Resolve(*pg, gid, plan, kUnnamed);
   ASSERT_TRUE(unnamed.refused());
-  EXPECT_THAT(unnamed.refusal().status.message(), HasSubstr("nobody can tell who you are"));
+  EXPECT_THAT(unnamed.refusal().status.message(), HasSubstr("the caller is anonymous"));
   for (int times = 0; times < 2; ++times) {
     auto asked = Resolve(*pg, gid, plan, "anna");
     ASSERT_TRUE(asked.answered() && !asked.refused());
@@ -408,7 +408,7 @@ TEST_F(OperatorsTest, WhereTwoAreNeededASecondOneHasToAgree) {
   EXPECT_EQ(pg->ToldToAbort(gid), 1u);
   Report(*pg, gid, BranchState::kRolledBack);
   EXPECT_EQ(done->asked_by, "");
-  EXPECT_THAT(Acts().at(1).found, HasSubstr("also asked for by berta"));
+  EXPECT_THAT(Acts().at(1).found, HasSubstr("also requested by berta"));
 }
 
 TEST_F(OperatorsTest, ARequestThatTheLogDoesNotTakeIsNoFirstOne) {

@@ -20,7 +20,7 @@ class ServerOptionsTest : public ::testing::Test {
  protected:
   ParseResult Parse(std::vector<std::string> args, std::vector<std::string> environment = {}) {
     options_ = {};
-    set_ = std::make_unique<OptionSet>("assentd", "coordinator node of Assent");
+    set_ = std::make_unique<OptionSet>("assentd", "Assent coordinator");
     DescribeOptions(*set_, options_);
     return set_->Parse(args, environment);
   }

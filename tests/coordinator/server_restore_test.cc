@@ -141,15 +141,16 @@ TEST_F(RestoreTest, TheConfigMayNameTheIncarnationOnceItIsKnown) {
 TEST_F(RestoreTest, ABackupThatDoesNotFitIsRefusedAndNothingIsMade) {
   Save();
   options_.cluster = "shop";
-  ExpectRefused(Code::kFailedPrecondition, "is of cluster bank, this node is configured as shop");
+  ExpectRefused(Code::kFailedPrecondition,
+                "belongs to cluster bank, but this node is configured as shop");
   options_.cluster = "bank";
   options_.cluster_uuid = "3f0c2f4e-7a51-4d0b-9d7e-1c2b3a495867";
-  ExpectRefused(Code::kFailedPrecondition, "is of the cluster of uuid");
+  ExpectRefused(Code::kFailedPrecondition, "belongs to the cluster with UUID");
   options_.cluster_uuid = "";
 
   const std::string good = bytes_;
   Write(good.substr(0, good.size() - 20));
-  ExpectRefused(Code::kDataLoss, "is cut short");
+  ExpectRefused(Code::kDataLoss, "is truncated");
   std::string damaged = good;
   damaged[good.size() - 30] ^= 1;
   Write(damaged);
@@ -157,9 +158,9 @@ TEST_F(RestoreTest, ABackupThatDoesNotFitIsRefusedAndNothingIsMade) {
   std::string newer = good;
   newer.replace(newer.find("format_version=1"), 16, "format_version=2");
   Write(newer);
-  ExpectRefused(Code::kFailedPrecondition, "is of format 2");
+  ExpectRefused(Code::kFailedPrecondition, "has format 2");
   Write("anything");
-  ExpectRefused(Code::kDataLoss, "is no backup of Assent");
+  ExpectRefused(Code::kDataLoss, "is not an Assent backup");
   // A right checksum over what this version does not know, and over the state of another group.
   auto with = [](BackupHeader header, const std::string& state) {
     header.state_bytes = state.size();
@@ -167,9 +168,9 @@ TEST_F(RestoreTest, ABackupThatDoesNotFitIsRefusedAndNothingIsMade) {
     return bytes + EncodeBackupEnd(Crc32c(bytes));
   };
   Write(with({.cluster = "bank"}, "\xfa\x3f\x01x"));
-  ExpectRefused(Code::kFailedPrecondition, "was written by a newer one");
+  ExpectRefused(Code::kFailedPrecondition, "was written by a newer version");
   Write(with({.cluster = "bank"}, ""));
-  ExpectRefused(Code::kDataLoss, "its state is not of the group that its header names");
+  ExpectRefused(Code::kDataLoss, "its state does not match the group in its header");
   std::filesystem::remove(options_.restore);
   ExpectRefused(Code::kNotFound, options_.restore);
 }
@@ -192,13 +193,13 @@ TEST_F(RestoreTest, ItExcludesOtherFirstStarts) {
     EXPECT_THAT(CheckGroupOptions(both), testing::IsEmpty());
     both.*other = true;
     EXPECT_THAT(CheckGroupOptions(both),
-                testing::ElementsAre(HasSubstr("bootstrap, join, restore: give one of them")));
+                testing::ElementsAre(HasSubstr("bootstrap, join, restore: use only one")));
   }
   Options odd = options_;
   odd.group_incarnation = "77x";
-  EXPECT_THAT(CheckGroupOptions(odd), testing::ElementsAre(HasSubstr("'77x' is no number")));
+  EXPECT_THAT(CheckGroupOptions(odd), testing::ElementsAre(HasSubstr("'77x' must be an")));
   odd.group_incarnation = "77";
-  EXPECT_THAT(CheckGroupOptions(odd), testing::ElementsAre(HasSubstr("the group before")));
+  EXPECT_THAT(CheckGroupOptions(odd), testing::ElementsAre(HasSubstr("used with --restore")));
 }
 
 TEST(BackupSlotTest, OneAtATime) {

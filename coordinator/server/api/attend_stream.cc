@@ -3,26 +3,20 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/server/api/call.h"
+#include "coordinator/server/api/entry_point.h"
 
 namespace assent::coordinator {
 
-grpc::ServerWriteReactor<v1::AttendReply>* AttendStream::Start(Drivers& drivers,
-                                                               const v1::AttendRequest& request) {
+grpc::ServerWriteReactor<v1::AttendReply>* AttendStream::Start(Drivers& drivers, Driver& driver,
+                                                               uint64_t client) {
   const std::shared_ptr<AttendStream> stream(new AttendStream(drivers));
   stream->self_ = stream;
-  if (request.client() == 0) {
-    stream->End(rpc::ToGrpc(InvalidArgument(
-        "client is 0: give this process a random number, and name it in Begin, too")));
-    return stream.get();
-  }
   // One driver answers the call, and ends it with its lead. The others only notice the client.
-  Driver& driver = drivers.ForBegin("");
   for (Driver* other : drivers.all()) {
     if (other == &driver) continue;
-    other->Post(ClientCame{.connection = stream->number_, .client = request.client()});
+    other->Post(ClientCame{.connection = stream->number_, .client = client});
   }
-  stream->AttendAt(driver, request.client());
+  stream->AttendAt(driver, client);
   return stream.get();
 }
 
@@ -33,7 +27,7 @@ void AttendStream::AttendAt(Driver& driver, uint64_t client) {
                  .kept = [stream = shared_from_this()] { stream->SayKept(); },
                  .end = [stream = shared_from_this(), &driver,
                          client](const Refusal& why) { stream->Dismissed(driver, client, why); }});
-  if (!taken) End(ToGrpc(NotTaken(driver)));
+  if (!taken) End(ToGrpc(EntryPoint::NotQueued(driver)));
 }
 
 void AttendStream::Dismissed(const Driver& by, uint64_t client, const Refusal& why) {
@@ -45,7 +39,7 @@ void AttendStream::Dismissed(const Driver& by, uint64_t client, const Refusal& w
   for (Driver* other : may_move ? drivers_.all() : std::vector<Driver*>()) {
     if (other != &by && other->metrics().leading.value() != 0) return AttendAt(*other, client);
   }
-  End(ToGrpc(why));
+  End(ToGrpc(RefusedCalls::Count(why)));
 }
 
 void AttendStream::SayKept() {

@@ -18,8 +18,8 @@ class AttendStream final : public grpc::ServerWriteReactor<v1::AttendReply>,
                            public std::enable_shared_from_this<AttendStream> {
  public:
   // `drivers` must outlive the call.
-  static grpc::ServerWriteReactor<v1::AttendReply>* Start(Drivers& drivers,
-                                                          const v1::AttendRequest& request);
+  static grpc::ServerWriteReactor<v1::AttendReply>* Start(Drivers& drivers, Driver& driver,
+                                                          uint64_t client);
 
  private:
   explicit AttendStream(Drivers& drivers)

@@ -10,7 +10,7 @@
 #include "base/backup/backup_time.h"
 #include "base/config/options.h"
 #include "base/crc32c.h"
-#include "coordinator/server/api/call.h"
+#include "coordinator/server/api/entry_point.h"
 
 namespace assent::coordinator {
 namespace {
@@ -57,30 +57,31 @@ void BackupSlot::Release() {
 
 grpc::ServerWriteReactor<v1::BackupChunk>* BackupStream::Refuse(const Refusal& why) {
   auto* refused = new BackupStream(nullptr);
-  refused->Finish(ToGrpc(why));
+  refused->Finish(ToGrpc(RefusedCalls::Count(why)));
   return refused;
 }
 
 grpc::ServerWriteReactor<v1::BackupChunk>* BackupStream::Start(grpc::CallbackServerContext& context,
                                                                Driver& driver, BackupSlot& slot) {
   if (!slot.Take(context)) {
-    return Refuse({ResourceExhausted("another backup of this coordinator is being sent: repeat "
-                                     "this one when that is over"),
-                   Reason::kLimit,
-                   1000,
-                   {}});
+    return Refuse(
+        {ResourceExhausted(
+             "another backup of this coordinator is in progress: retry when it has finished"),
+         Reason::kLimit,
+         1000,
+         {}});
   }
   auto* stream = new BackupStream(&slot);
   stream->driver_ = &driver;
   const bool taken = driver.TryPost(
       BackupCall{[stream](Answer<BackupAnswer> answer) { stream->Begin(std::move(answer)); }});
-  if (!taken) stream->End(ToGrpc(NotTaken(driver)));
+  if (!taken) stream->End(ToGrpc(EntryPoint::NotQueued(driver)));
   return stream;
 }
 
 void BackupStream::Begin(Answer<BackupAnswer> answer) {
   if (const auto* refusal = std::get_if<Refusal>(&answer)) {
-    End(ToGrpc(*refusal));
+    End(ToGrpc(RefusedCalls::Count(*refusal)));
     return;
   }
   auto& backup = std::get<BackupAnswer>(answer);

@@ -35,9 +35,9 @@ class BackupStream final : public grpc::ServerWriteReactor<v1::BackupChunk> {
  public:
   static grpc::ServerWriteReactor<v1::BackupChunk>* Start(grpc::CallbackServerContext& context,
                                                           Driver& driver, BackupSlot& slot);
-  static grpc::ServerWriteReactor<v1::BackupChunk>* Refuse(const Refusal& why);
 
  private:
+  static grpc::ServerWriteReactor<v1::BackupChunk>* Refuse(const Refusal& why);
   explicit BackupStream(BackupSlot* slot) : slot_(slot) {}
 
   // On the driver's thread.

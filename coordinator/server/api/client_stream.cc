@@ -7,9 +7,9 @@
 
 namespace assent::coordinator {
 
-std::shared_ptr<ClientStream> ClientStream::Make(Drivers& drivers, std::string client, Gone gone) {
-  std::shared_ptr<ClientStream> stream(
-      new ClientStream(drivers, std::move(client), std::move(gone)));
+std::shared_ptr<ClientStream> ClientStream::Make(const EntryPoint& entry, std::string client,
+                                                 Gone gone) {
+  std::shared_ptr<ClientStream> stream(new ClientStream(entry, std::move(client), std::move(gone)));
   stream->self_ = stream;
   return stream;
 }
@@ -57,7 +57,8 @@ void ClientStream::Flush() {
     }
   }
   if (slow) {
-    return End({grpc::StatusCode::RESOURCE_EXHAUSTED, "the client reads no answers: stream ended"});
+    return End({grpc::StatusCode::RESOURCE_EXHAUSTED,
+                "the client is not reading its responses: stream closed"});
   }
   StartWrite(&outgoing_);
 }

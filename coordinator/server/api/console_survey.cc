@@ -5,7 +5,7 @@
 #include <future>
 
 #include "base/check.h"
-#include "coordinator/server/api/call.h"
+#include "coordinator/server/api/caller.h"
 #include "http-api/forward.h"
 
 namespace assent::coordinator {
@@ -14,7 +14,7 @@ grpc::Status AskedNode::Ask(const std::string& method, const google::protobuf::M
                             google::protobuf::Message* reply) const {
   // The page has to show within two seconds that a leader is gone.
   constexpr std::chrono::milliseconds kAnswerMax{700};
-  if (channel == nullptr) return {grpc::UNAVAILABLE, "no leader can be asked"};
+  if (channel == nullptr) return {grpc::UNAVAILABLE, "no leader is reachable"};
   const auto* described =
       google::protobuf::DescriptorPool::generated_pool()->FindMethodByName("assent.v1." + method);
   ASSENT_CHECK(described != nullptr);

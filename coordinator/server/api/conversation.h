@@ -10,15 +10,13 @@
 #include <vector>
 
 #include "assent/v1/transaction_service.pb.h"
-#include "coordinator/server/driver/drivers.h"
+#include "coordinator/server/api/entry_point.h"
 
 namespace assent::coordinator {
 
 // Shared with the calls that are still to be answered.
-class Conversation : public std::enable_shared_from_this<Conversation> {
+class Conversation : public Caller, public std::enable_shared_from_this<Conversation> {
  public:
-  virtual ~Conversation() = default;
-
   // ---- Of one thread at a time
 
   // The connection is also an Attend of this client, until Leave. Only the first counts, and not 0.
@@ -31,9 +29,9 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   void Post();
 
  protected:
-  // `client`: as rpc::ClientOf. `drivers` must outlive the connection.
-  Conversation(Drivers& drivers, std::string client)
-      : drivers_(drivers), client_(std::move(client)) {}
+  // `client`: as rpc::ClientOf. `entry` must outlive the connection.
+  Conversation(const EntryPoint& entry, std::string client)
+      : entry_(entry), client_(std::move(client)) {}
 
   // ---- Thread-safe
 
@@ -48,14 +46,15 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
     std::vector<uint64_t> ids;
   };
 
-  template <typename Request>
-  void Read(uint64_t id, const Request& request);
-  // For a call that `driver` answers.
-  template <typename T>
-  Reply<T> AnswerTo(uint64_t id, Driver& driver);
+  std::string Client() const override { return client_; }
+  uint64_t WatchCancellation() override;
+  // `field` selects the place of the reply in the answer.
+  template <typename Request, typename Proto>
+  void Read(uint64_t id, const Request& request, Proto* (v1::ClientAnswer::*field)());
+  void FlushAfterBatch(Driver& driver);
   void Refuse(uint64_t id, const Refusal& why);
 
-  Drivers& drivers_;
+  const EntryPoint& entry_;
   const std::string client_;
   uint64_t connection_ = 0;   // As in ClientCame; 0: nobody was introduced.
   uint64_t lock_caller_ = 0;  // As in LockCallerGone; 0: no lock was requested.

@@ -12,9 +12,9 @@ namespace {
 
 class DirectConversation final : public Conversation {
  public:
-  DirectConversation(Drivers& drivers, std::string client,
+  DirectConversation(const EntryPoint& entry, std::string client,
                      std::shared_ptr<direct::Connection> connection)
-      : Conversation(drivers, std::move(client)), connection_(std::move(connection)) {}
+      : Conversation(entry, std::move(client)), connection_(std::move(connection)) {}
 
  private:
   void Gather(const v1::ClientAnswer& answer) override {
@@ -27,10 +27,10 @@ class DirectConversation final : public Conversation {
 
 class DirectClient final : public direct::Handler {
  public:
-  DirectClient(Drivers& drivers, std::shared_ptr<direct::Connection> connection,
+  DirectClient(const EntryPoint& entry, std::shared_ptr<direct::Connection> connection,
                const direct::Origin& origin)
       : connection_(std::move(connection)),
-        conversation_(std::make_shared<DirectConversation>(drivers, origin.client, connection_)) {
+        conversation_(std::make_shared<DirectConversation>(entry, origin.client, connection_)) {
     conversation_->Introduce(origin.request.client());
   }
   ~DirectClient() override { conversation_->Leave(); }
@@ -44,8 +44,9 @@ class DirectClient final : public direct::Handler {
       rpc::StackArena arena;
       auto& call = arena.Make<v1::ClientCall>();
       if (frame.kind != direct::Kind::kMessage || !Parse(frame, &call)) {
-        connection_->AddError(direct::Kind::kError, frame.id,
-                              {grpc::INTERNAL, "the call is unreadable: is each text UTF-8?"});
+        connection_->AddError(
+            direct::Kind::kError, frame.id,
+            {grpc::INTERNAL, "the request is unreadable: check that all text is UTF-8"});
         continue;
       }
       call.set_id(frame.id);
@@ -61,9 +62,9 @@ class DirectClient final : public direct::Handler {
 
 }  // namespace
 
-direct::MakeHandler DirectClients(Drivers& drivers) {
-  return [&drivers](std::shared_ptr<direct::Connection> connection, const direct::Origin& origin) {
-    return std::make_unique<DirectClient>(drivers, std::move(connection), origin);
+direct::MakeHandler DirectClients(const EntryPoint& entry) {
+  return [&entry](std::shared_ptr<direct::Connection> connection, const direct::Origin& origin) {
+    return std::make_unique<DirectClient>(entry, std::move(connection), origin);
   };
 }
 

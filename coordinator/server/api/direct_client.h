@@ -4,11 +4,11 @@
 #include <memory>
 
 #include "base/direct/server.h"
-#include "coordinator/server/driver/drivers.h"
+#include "coordinator/server/api/entry_point.h"
 
 namespace assent::coordinator {
 
-// For DIRECT_PURPOSE_TRANSACTIONS. `drivers` must outlive the connections.
-direct::MakeHandler DirectClients(Drivers& drivers);
+// For DIRECT_PURPOSE_TRANSACTIONS. `entry` must outlive the connections.
+direct::MakeHandler DirectClients(const EntryPoint& entry);
 
 }  // namespace assent::coordinator

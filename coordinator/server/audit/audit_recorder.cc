@@ -34,22 +34,22 @@ std::string TakePart(std::string* list) {
 
 }  // namespace
 
-std::optional<Refusal> ActRecorder::WhyNot(const Operator& by, acts::Kind kind) const {
+std::optional<Refusal> AuditRecorder::WhyNot(const Operator& by, acts::Kind kind) const {
   if (by.who.empty() || by.named) return std::nullopt;
-  if (!acts::NeedsName(kind) && !node_.limits.named_operators) return std::nullopt;
+  if (!acts::NeedsName(kind) && !node_.limits().named_operators) return std::nullopt;
   return Refusal{PermissionDenied(
-      std::string(acts::NameOf(kind)) + " goes on record with a name, and " + by.who +
-      " is none: show a client certificate, or call from the coordinator's machine")};
+      std::string(acts::NameOf(kind)) + " requires an operator name for the audit log, but " +
+      by.who + " is anonymous: use a client certificate, or call from the coordinator's machine")};
 }
 
-void ActRecorder::Begin(const Operator& by, acts::Kind kind, std::string subject, std::string found,
-                        Then then) {
+void AuditRecorder::Begin(const Operator& by, acts::Kind kind, std::string subject,
+                          std::string found, Then then) {
   Note(by, kind, std::move(subject), std::move(found), /*result=*/"", std::move(then));
 }
 
-void ActRecorder::Note(const Operator& by, acts::Kind kind, std::string subject, std::string found,
-                       std::string result, Then then) {
-  if (by.who.empty() || !node_.leader) return then(std::nullopt, 0);
+void AuditRecorder::Note(const Operator& by, acts::Kind kind, std::string subject,
+                         std::string found, std::string result, Then then) {
+  if (by.who.empty() || !node_.leader()) return then(std::nullopt, 0);
   if (!node_.Ready()) return then(node_.NotLeading(), 0);
   if (auto no = WhyNot(by, kind)) return then(std::move(no), 0);
   LogInfo(
@@ -58,10 +58,8 @@ void ActRecorder::Note(const Operator& by, acts::Kind kind, std::string subject,
   if (!node_.KeepsActs()) return then(std::nullopt, 0);
   if (waiting_.size() >= kWaitingMax) {
     return then(Refusal{ResourceExhausted(std::to_string(kWaitingMax) +
-                                          " acts of operators wait to be recorded: try again"),
-                        Reason::kLimit,
-                        kRetryMs,
-                        {}},
+                                          " audit entries are waiting to be logged: retry later"),
+                        Reason::kLimit, kRetryMs},
                 0);
   }
   Shorten(&found);
@@ -75,13 +73,13 @@ void ActRecorder::Note(const Operator& by, acts::Kind kind, std::string subject,
            .then = std::move(then)});
 }
 
-void ActRecorder::End(const ActEnded& ended) {
+void AuditRecorder::End(const ActEnded& ended) {
   const auto since = under_way_.extract(ended.number);
-  const acts::Act* begun = node_.table.state().acts.Find(ended.number);
+  const acts::Act* begun = node_.table().state().acts.Find(ended.number);
   // The next leader knows of no result.
   if (since.empty() || begun == nullptr || !node_.Ready()) return;
   const auto took =
-      std::chrono::duration_cast<std::chrono::milliseconds>(node_.now - since.mapped());
+      std::chrono::duration_cast<std::chrono::milliseconds>(node_.now() - since.mapped());
   acts::Act act{.ends = ended.number,
                 .at_ms = begun->at_ms + static_cast<uint64_t>(took.count()),
                 .kind = begun->kind,
@@ -95,44 +93,57 @@ void ActRecorder::End(const ActEnded& ended) {
   } while (!rest.empty());
 }
 
-void ActRecorder::Enqueue(Waiting waiting) {
+void AuditRecorder::Enqueue(Waiting waiting) {
   waiting_.push_back(std::move(waiting));
   if (waiting_.size() == 1) ProposeFirst();
 }
 
-void ActRecorder::ProposeFirst() {
-  const OperatorActs& known = node_.table.state().acts;
+void AuditRecorder::ProposeFirst() {
+  const OperatorActs& known = node_.table().state().acts;
   acts::Act& act = waiting_.front().act;
   act.number = known.next_number();
   if (act.ends == 0 && !act.result.empty()) act.ends = act.number;
   act.chain = acts::ChainOf(known.chain(), act);
-  node_.Propose(act, node_.term, ActProposal{act.chain});
+  node_.Propose(act, [this, chain = act.chain] { Refused(chain); });
 }
 
-void ActRecorder::Applied(const acts::Act& act) {
+void AuditRecorder::Applied(const acts::Act& act) {
   if (waiting_.empty() || waiting_.front().act != act) return;  // Of an earlier leader.
   const Then then = std::move(waiting_.front().then);
   waiting_.pop_front();
   if (!waiting_.empty()) ProposeFirst();
-  if (act.ends == 0) under_way_.emplace(act.number, node_.now);
+  if (act.ends == 0) under_way_.emplace(act.number, node_.now());
   then(std::nullopt, act.number);
 }
 
-void ActRecorder::Refused(const ActProposal& act) {
-  if (waiting_.empty() || waiting_.front().act.chain != act.chain) return;  // Of an earlier term.
+void AuditRecorder::Refused(const std::string& chain) {
+  if (waiting_.empty() || waiting_.front().act.chain != chain) return;  // Of an earlier term.
   const Then then = std::move(waiting_.front().then);
   waiting_.pop_front();
   if (!waiting_.empty()) ProposeFirst();
-  then(Refusal{Unavailable("the log did not take the record of it, and nothing was done: repeat"),
-               Reason::kNone,
-               kRetryMs,
-               {}},
+  then(Refusal{Unavailable("the log refused the record, and nothing was done: retry"),
+               Reason::kNone, kRetryMs},
        0);
 }
 
-void ActRecorder::LeadLost(const Refusal& why) {
+void AuditRecorder::LeadLost(const Refusal& why) {
   under_way_.clear();
   for (const Waiting& waiting : std::exchange(waiting_, {})) waiting.then(why, 0);
+}
+
+void AuditRecorder::Show(ActsCall& call) const {
+  const OperatorActs& acts = node_.table().state().acts;
+  ActsAnswer answer{.audit = node_.KeepsActs(), .before = acts.before};
+  for (auto act = acts.kept.rbegin(); act != acts.kept.rend(); ++act) {
+    if (call.before != 0 && act->number >= call.before) continue;
+    if (answer.acts.size() == call.limit) {
+      answer.more = true;
+      answer.before = act->chain;
+      break;
+    }
+    answer.acts.push_back(*act);
+  }
+  call.reply(std::move(answer));
 }
 
 }  // namespace assent::coordinator

@@ -10,18 +10,20 @@
 #include <type_traits>
 #include <utility>
 
-#include "coordinator/server/driver/events.h"
 #include "coordinator/server/state/node.h"
+
+#include "coordinator/server/audit/messages.h"
+#include "coordinator/server/transactions/messages.h"
 
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
-class ActRecorder {
+class AuditRecorder {
  public:
   // Hears the act's number, to be handed to End; 0: it leaves no record. Or why it may not be done.
   using Then = std::function<void(std::optional<Refusal> no, uint64_t number)>;
 
-  explicit ActRecorder(Node& node) : node_(node) {}
+  explicit AuditRecorder(Node& node) : node_(node) {}
 
   // Some acts need somebody with a name; so do those that go on with one and leave no record.
   std::optional<Refusal> WhyNot(const Operator& by, acts::Kind kind) const;
@@ -41,23 +43,25 @@ class ActRecorder {
   void Around(Call& call, acts::Kind kind, std::string subject, std::string found,
               std::function<void(Call&)> go_on) {
     auto kept = std::make_shared<Call>(std::move(call));
-    Begin(kept->by, kind, std::move(subject), std::move(found),
-          [this, kept, go_on = std::move(go_on)](std::optional<Refusal> no, uint64_t number) {
-            if (no) return kept->reply(*std::move(no));
-            if (number != 0) {
-              kept->reply = [this, number, reply = std::move(kept->reply)](auto answer) {
-                // The log's thread may be the one that answers.
-                node_.post_and_wake(ActEnded{number, ResultOf(answer)});
-                reply(std::move(answer));
-              };
-            }
-            go_on(*kept);
-          });
+    Begin(
+        kept->by, kind, std::move(subject), std::move(found),
+        [this, kept, go_on = std::move(go_on)](std::optional<Refusal> no, uint64_t number) {
+          if (no) return kept->reply(*std::move(no));
+          if (number != 0) {
+            kept->reply = [this, number, reply = std::move(kept->reply)](auto answer) {
+              // The log's thread may be the one that answers.
+              node_.PostAndWake([this, ended = ActEnded{number, ResultOf(answer)}] { End(ended); });
+              reply(std::move(answer));
+            };
+          }
+          go_on(*kept);
+        });
   }
+
+  void Show(ActsCall& call) const;
 
   // ---- The log ----
   void Applied(const acts::Act& act);
-  void Refused(const ActProposal& act);
   void LeadLost(const Refusal& why);
 
  private:
@@ -80,6 +84,7 @@ class ActRecorder {
 
   void Enqueue(Waiting waiting);
   void ProposeFirst();
+  void Refused(const std::string& chain);
 
   Node& node_;
   // One at a time is on its way to the log, since each needs the chain of the one before.

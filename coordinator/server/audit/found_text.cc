@@ -22,7 +22,7 @@ std::string_view Words(ViewState state) {
     case ViewState::kEnded:
       return "ended";
     case ViewState::kHeuristic:
-      return "ended against the decision";
+      return "heuristic outcome";
     case ViewState::kExpired:
       return "expired";
   }
@@ -48,11 +48,11 @@ std::string_view Words(BranchState state) {
     case BranchState::kRolledBack:
       return "rolled back";
     case BranchState::kHeuristicRollback:
-      return "rolled back by somebody";
+      return "rolled back externally";
     case BranchState::kHeuristicCommit:
-      return "committed by somebody";
+      return "committed externally";
     case BranchState::kHazard:
-      return "lost from sight";
+      return "outcome unknown";
   }
   return "unknown";
 }
@@ -77,8 +77,8 @@ std::string FoundText(const txlog::Group& group) {
   std::string text;
   for (const txlog::Member& member : group.members) {
     text += (text.empty() ? "node " : ", node ") + std::to_string(member.id);
-    if (member.id == group.leader) text += " (leads)";
-    if (!member.voter) text += " (no vote)";
+    if (member.id == group.leader) text += " (leader)";
+    if (!member.voter) text += " (learner)";
   }
   return text;
 }

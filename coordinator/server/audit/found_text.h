@@ -3,7 +3,8 @@
 
 #include <string>
 
-#include "coordinator/server/driver/events.h"
+#include "coordinator/core/transaction_view.h"
+#include "txlog/decision_log.h"
 
 namespace assent::coordinator {
 

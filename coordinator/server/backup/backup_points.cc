@@ -25,16 +25,16 @@ void BackupPoints::Make(BackupPointCall& call) {
     call.reply(node_.NotLeading());
     return;
   }
-  acts_.Begin(call.by, acts::Kind::kBackupPoint, call.name, "",
-              [this, call](std::optional<Refusal> no, uint64_t act) mutable {
-                if (no) return call.reply(*std::move(no));
-                Begin(call, act);
-              });
+  audit_.Begin(call.by, acts::Kind::kBackupPoint, call.name, "",
+               [this, call](std::optional<Refusal> no, uint64_t act) mutable {
+                 if (no) return call.reply(*std::move(no));
+                 Begin(call, act);
+               });
 }
 
 void BackupPoints::Begin(BackupPointCall& call, uint64_t act) {
   const auto point = std::make_shared<Point>(Point{.call = std::move(call), .act = act});
-  moments_.Begin(
+  barrier_.Begin(
       {.at_rest =
            [this, point](std::function<void()> done) {
              inspections_.AskPositions(
@@ -43,7 +43,7 @@ void BackupPoints::Begin(BackupPointCall& call, uint64_t act) {
                    done();
                  });
            },
-       .over = [this, point](QuietMoments::Over over) { End(*point, std::move(over)); }});
+       .over = [this, point](CommitBarrier::Over over) { End(*point, std::move(over)); }});
 }
 
 void BackupPoints::Told(Inspections::Findings findings, BackupPointAnswer* answer) const {
@@ -55,7 +55,8 @@ void BackupPoints::Told(Inspections::Findings findings, BackupPointAnswer* answe
     } else if (std::none_of(answer->unasked.begin(), answer->unasked.end(),
                             [&](const auto& one) { return one.resource == name; })) {
       answer->unasked.push_back(
-          {.resource = name, .reason = "its agent is of an older version, which can't be asked"});
+          {.resource = name,
+           .reason = "its agent runs an older version that does not support this request"});
     }
   }
   if (std::ranges::count(answer->unasked, std::string("*"), &UnaskedResource::resource) == 0) {
@@ -63,11 +64,11 @@ void BackupPoints::Told(Inspections::Findings findings, BackupPointAnswer* answe
   }
 }
 
-void BackupPoints::End(Point& point, QuietMoments::Over over) {
+void BackupPoints::End(Point& point, CommitBarrier::Over over) {
   point.answer.held = over.held;
   const std::string result = over.refusal ? over.refusal->status.message() : Summary(point.answer);
   LogInfo("backup_point", {{"name", point.call.name}, {"held", over.commits}, {"result", result}});
-  if (point.act != 0) acts_.End({.number = point.act, .result = result, .whole = true});
+  if (point.act != 0) audit_.End({.number = point.act, .result = result, .whole = true});
   if (over.refusal) return point.call.reply(*std::move(over.refusal));
   point.call.reply(std::move(point.answer));
 }

@@ -9,13 +9,15 @@
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/commit_barrier.h"
 
+#include "coordinator/server/backup/messages.h"
+
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
 class BackupPoints {
  public:
-  BackupPoints(Node& node, QuietMoments& moments, Inspections& inspections, ActRecorder& acts)
-      : node_(node), moments_(moments), inspections_(inspections), acts_(acts) {}
+  BackupPoints(Node& node, CommitBarrier& barrier, Inspections& inspections, AuditRecorder& acts)
+      : node_(node), barrier_(barrier), inspections_(inspections), audit_(acts) {}
 
   void Make(BackupPointCall& call);
 
@@ -28,12 +30,12 @@ class BackupPoints {
 
   void Begin(BackupPointCall& call, uint64_t act);
   void Told(Inspections::Findings findings, BackupPointAnswer* answer) const;
-  void End(Point& point, QuietMoments::Over over);
+  void End(Point& point, CommitBarrier::Over over);
 
   Node& node_;
-  QuietMoments& moments_;
+  CommitBarrier& barrier_;
   Inspections& inspections_;
-  ActRecorder& acts_;
+  AuditRecorder& audit_;
 };
 
 }  // namespace assent::coordinator

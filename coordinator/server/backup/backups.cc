@@ -18,20 +18,16 @@ void Backups::Ask(BackupCall& call) {
     if (transaction.core.AllDone()) ends.push_back(gtrid);
   }
   finishing_.ends().Flush();
-  auto proved = [this, reply = std::move(call.reply), term = node_.term,
+  auto proved = [this, reply = std::move(call.reply), term = node_.term(),
                  ends = std::move(ends)](Status status) {
     // Encoding a large state takes long: not on the log's thread.
-    if (node_.post_and_wake(BackupProved{std::move(status), reply, term, ends})) return;
-    reply(Refusal{Unavailable("this coordinator is stopping: repeat the backup"),
-                  Reason::kNotLeader,
-                  200,
-                  {},
-                  {}});
+    BackupProved event{std::move(status), reply, term, ends};
+    if (!node_.PostAndWake([this, event]() mutable { Proved(event); })) reply(Stopping());
   };
   if (MutantOn(Mutant::kBackupUnproved)) {
     proved(Ok());
   } else {
-    node_.log->ReadBarrier(std::move(proved));
+    node_.log().ReadBarrier(std::move(proved));
   }
 }
 
@@ -40,9 +36,9 @@ void Backups::Proved(BackupProved& event) {
     event.reply(node_.NotLeader(std::move(event.status)));
     return;
   }
-  if (!node_.Ready() || event.term != node_.term) {
+  if (!node_.Ready() || event.term != node_.term()) {
     event.reply(
-        node_.NotLeader(Unavailable("this coordinator lost leadership: ask the new leader")));
+        node_.NotLeader(Unavailable("this coordinator lost leadership: retry at the new leader")));
     return;
   }
   std::erase_if(event.ends,
@@ -51,13 +47,13 @@ void Backups::Proved(BackupProved& event) {
     waiting_.push_back(std::move(event));
     return;
   }
-  const DecisionTable::State& state = node_.table.state();
-  BackupAnswer answer{.group = *node_.table.group(),
-                      .term = node_.term,
-                      .index = node_.applied_index,
+  const DecisionTable::State& state = node_.table().state();
+  BackupAnswer answer{.group = *node_.table().group(),
+                      .term = node_.term(),
+                      .index = node_.applied_index(),
                       .decisions = CountDecisions(state),
                       .unfinished = state.unfinished.size(),
-                      .state = node_.codec.EncodeState(state)};
+                      .state = node_.codec().EncodeState(state)};
   LogInfo("backup", {{"index", answer.index},
                      {"decisions", answer.decisions},
                      {"unfinished", answer.unfinished},
@@ -76,6 +72,10 @@ void Backups::EndsRefused() {
 
 void Backups::AnswerWaiting(const Refusal& why) {
   for (BackupProved& waiting : std::exchange(waiting_, {})) waiting.reply(why);
+}
+
+void Backups::Record(const BackupTaken& backup) {
+  if (node_.Ready() && node_.Has(LogFeature::kMaintenance)) node_.Propose(backup);
 }
 
 }  // namespace assent::coordinator

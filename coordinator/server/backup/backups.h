@@ -13,14 +13,19 @@
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/finishing_transactions.h"
 
+#include "coordinator/server/backup/messages.h"
+
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
 class Backups {
  public:
-  Backups(Node& node, FinishingTransactions& finishing) : node_(node), finishing_(finishing) {}
+  Backups(Node& node, FinishingTransactions& finishing) : node_(node), finishing_(finishing) {
+    finishing_.ends().OnRefused([this] { EndsRefused(); });
+  }
 
   void Ask(BackupCall& call);
+  void Record(const BackupTaken& backup);
   void Proved(BackupProved& event);
   // ENDs were applied: it may be what one waits for.
   void GiveWaiting();

@@ -9,6 +9,10 @@
 
 #include "coordinator/server/state/node.h"
 
+#include "coordinator/server/cluster/messages.h"
+
+#include "coordinator/server/audit/audit_recorder.h"
+
 namespace assent::coordinator {
 
 // What the log of group 0 says of all.
@@ -23,25 +27,27 @@ class GroupCount {
  public:
   using Told = std::function<void(GroupsTold)>;
 
-  explicit GroupCount(Node& node) : node_(node) {}
+  GroupCount(Node& node, AuditRecorder& audit) : node_(node), audit_(audit) {}
 
   // Called with every new layout; must not block.
   void OnMore(Told tell) { tell_ = std::move(tell); }
 
   // This node leads and has read its log. Again from time to time: the log may have refused.
   void Raise();
-  std::optional<Refusal> WhyNot(const SetGroupsCall& call) const;
   void Set(SetGroupsCall& call);
 
   // ---- The log ----
   void Applied();
-  void Refused();
   void LeadLost(const Refusal& why);
 
  private:
+  std::optional<Refusal> WhyNot(const SetGroupsCall& call) const;
+  void SetAudited(SetGroupsCall& call);
   void Propose(uint32_t count);
+  void Refused();
 
   Node& node_;
+  AuditRecorder& audit_;
   Told tell_ = [](const GroupsTold&) {};
   Term changing_in_ = 0;            // A change is proposed in this term.
   Reply<SetGroupsAnswer> waiting_;  // For it; may be null.

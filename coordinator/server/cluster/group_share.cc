@@ -30,13 +30,13 @@ void GroupShare::Hear(const LayoutTold& told) {
 }
 
 const GroupLayout& GroupShare::Newest() const {
-  const GroupLayout& own = node_.table.state().layout;
+  const GroupLayout& own = node_.table().state().layout;
   const GroupLayout& known = own.number > told_.number ? own : told_;
   return known.number > OnRecord().number ? known : OnRecord();
 }
 
 bool GroupShare::IsRetired() const {
-  const uint32_t own = node_.table.group() ? node_.table.group()->group : 0;
+  const uint32_t own = node_.table().group() ? node_.table().group()->group : 0;
   const auto closes = [own](const GroupLayout& layout) {
     return layout.number != 0 && own >= layout.open;
   };
@@ -44,25 +44,26 @@ bool GroupShare::IsRetired() const {
 }
 
 void GroupShare::GoOn() {
-  const bool settled = Newest() == OnRecord() && node_.table.state().moved.in_use.empty();
-  if (settled || !node_.Ready() || node_.now < next_look_) return;
-  next_look_ = node_.now + kKeysMove;
-  node_.timers.Add(next_look_, {TimerKind::kOtherGroups, {}});
-  if (proposing_in_ == node_.term) return;
+  const bool settled = Newest() == OnRecord() && node_.table().state().moved.in_use.empty();
+  if (settled || !node_.Ready() || node_.now() < next_look_) return;
+  next_look_ = node_.now() + kKeysMove;
+  node_.timers().Add(next_look_);
+  if (proposing_in_ == node_.term()) return;
   const KeysMoved moved{.layout = Newest(), .in_use = KeysInUse(Newest())};
-  if (moved == node_.table.state().moved || moved.in_use.size() > kInUseMax) return;
-  proposing_in_ = node_.term;
-  node_.Propose(moved, node_.term, KeysProposal{});
+  if (moved == node_.table().state().moved || moved.in_use.size() > kInUseMax) return;
+  proposing_in_ = node_.term();
+  node_.Propose(moved, [this] { Answered(); });
 }
 
 std::vector<std::string> GroupShare::KeysInUse(const GroupLayout& layout) const {
   std::vector<std::string> keys;
   if (MutantOn(Mutant::kMovedKeyInUse)) return keys;
   const auto add = [&](const std::string& key) {
-    if (!key.empty() && HomeOf(key, layout.open) != node_.table.group()->group) keys.push_back(key);
+    if (!key.empty() && HomeOf(key, layout.open) != node_.table().group()->group)
+      keys.push_back(key);
   };
   for (const auto& [gtrid, live] : live_.all()) add(live.core->client_key());
-  for (const auto& [gtrid, begun] : node_.table.state().begun) {
+  for (const auto& [gtrid, begun] : node_.table().state().begun) {
     if (!begun.aborted) add(begun.begin.client_key);
   }
   std::ranges::sort(keys);
@@ -75,8 +76,9 @@ std::optional<Answer<BeginAnswer>> GroupShare::Instead(const BeginCall& call) co
   if (call.client_key.empty()) return std::nullopt;
   // A key that is begun now would be missing in a record that is on its way.
   if (Newest() != OnRecord()) return GroupsChange();
-  if (HomeOf(call.client_key, OnRecord().open) != node_.table.group()->group) return GroupsChange();
-  if (const DecisionTable::Key* known = node_.table.FindKey(call.client_key)) {
+  if (HomeOf(call.client_key, OnRecord().open) != node_.table().group()->group)
+    return GroupsChange();
+  if (const DecisionTable::Key* known = node_.table().FindKey(call.client_key)) {
     return BeginAnswer{.gtrid = known->gtrid, .committed_before = true, .mode = call.mode};
   }
   return OnRecord().number == 0 ? std::nullopt : AskOldHomes(call);
@@ -86,8 +88,8 @@ std::optional<Answer<BeginAnswer>> GroupShare::Instead(const BeginCall& call) co
 // group has begun with the key, however far behind it is otherwise.
 std::optional<Answer<BeginAnswer>> GroupShare::AskOldHomes(const BeginCall& call) const {
   for (const uint32_t group : HomesOf(call.client_key, OnRecord().count)) {
-    if (group == node_.table.group()->group || MutantOn(Mutant::kOldHomeNotAsked)) continue;
-    const LeftKeys* left = node_.others == nullptr ? nullptr : node_.others->KeysLeftIn(group);
+    if (group == node_.table().group()->group || MutantOn(Mutant::kOldHomeNotAsked)) continue;
+    const LeftKeys* left = node_.others() == nullptr ? nullptr : node_.others()->KeysLeftIn(group);
     if (left == nullptr) return GroupsChange();
     const LeftKeys::Found found = left->Look(call.client_key);
     if (found.committed) {

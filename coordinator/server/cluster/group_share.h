@@ -10,6 +10,8 @@
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/live_transactions.h"
 
+#include "coordinator/server/cluster/messages.h"
+
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
@@ -18,7 +20,7 @@ class GroupShare {
   GroupShare(Node& node, const LiveTransactions& live) : node_(node), live_(live) {}
 
   void Hear(const LayoutTold& told);
-  // After each batch of events: the leader puts the newest layout on record. Also kOtherGroups.
+  // After each batch of events: the leader puts the newest layout on record.
   void GoOn();
   // KeysMoved was applied, or the log has refused it.
   void Answered() { proposing_in_ = 0; }
@@ -31,7 +33,7 @@ class GroupShare {
   const LeftKeys& left() const { return left_; }
 
  private:
-  const GroupLayout& OnRecord() const { return node_.table.state().moved.layout; }
+  const GroupLayout& OnRecord() const { return node_.table().state().moved.layout; }
   const GroupLayout& Newest() const;
   std::optional<Answer<BeginAnswer>> AskOldHomes(const BeginCall& call) const;
   std::vector<std::string> KeysInUse(const GroupLayout& layout) const;

@@ -8,43 +8,43 @@
 namespace assent::coordinator {
 
 void Handover::Ask(TransferCall& call) {
-  if (!node_.leader) {
+  if (!node_.leader()) {
     call.reply(node_.NotLeading());
     return;
   }
   if (transfer_ && transfer_->spares_live && !transfer_->asked && !call.spares_live) {
     // That one could wait, and this one may be the end of the node.
-    Answered(Unavailable("somebody else hands the lead over"));
+    Answered(Unavailable("superseded by another leadership transfer"));
   }
   if (transfer_) {
     if (transfer_->to != call.to && call.to != 0) {
       call.reply(Refusal{
-          FailedPrecondition("the lead is being handed over to " +
+          FailedPrecondition("a leadership transfer to " +
                              (transfer_->to == 0 ? std::string("another node")
                                                  : "node " + std::to_string(transfer_->to)) +
-                             " already: wait for that")});
+                             " is already in progress: wait for it")});
       return;
     }
     transfer_->replies.push_back(std::move(call.reply));
     return;
   }
   LogInfo("transfer_begins", {{"to", call.to}, {"live", live_.all().size()}});
-  transfer_.emplace(
-      Transfer{.to = call.to,
-               .spares_live = call.spares_live,
-               .drain_timer = node_.timers.Add(node_.now + call.drain, {TimerKind::kDrained, {}})});
+  transfer_.emplace(Transfer{.to = call.to,
+                             .spares_live = call.spares_live,
+                             .drain_timer = node_.timers().Add(
+                                 node_.now() + call.drain, [this] { GoOn(/*in_time=*/false); })});
   transfer_->replies.push_back(std::move(call.reply));
 }
 
 void Handover::GoOn(bool in_time) {
   if (!transfer_ || transfer_->asked || (in_time && !live_.all().empty())) return;
   if (transfer_->spares_live && !live_.all().empty()) {
-    return Answered(Unavailable("transactions are alive that would abort"));
+    return Answered(Unavailable("live transactions would be aborted"));
   }
-  node_.timers.Cancel(transfer_->drain_timer);
+  node_.timers().Cancel(transfer_->drain_timer);
   transfer_->asked = true;
-  node_.log->TransferLeadership(
-      transfer_->to, [this](Status status) { node_.post(TransferAnswered{std::move(status)}); });
+  node_.log().TransferLeadership(
+      transfer_->to, [this](Status status) { node_.Post([this, status] { Answered(status); }); });
 }
 
 void Handover::Answered(const Status& status) {
@@ -54,7 +54,7 @@ void Handover::Answered(const Status& status) {
   } else {
     LogWarning("transfer_failed", {{"to", transfer_->to}, {"reason", status.message()}});
   }
-  node_.timers.Cancel(transfer_->drain_timer);
+  node_.timers().Cancel(transfer_->drain_timer);
   for (auto& reply : transfer_->replies) {
     if (status.ok()) {
       reply(MembershipAnswer{});
@@ -68,8 +68,8 @@ void Handover::Answered(const Status& status) {
 void Handover::LeadLost() {
   if (!transfer_ || transfer_->asked) return;  // The log answers.
   Answered(
-      Unavailable("this coordinator lost the lead before it could hand it over: see assentctl "
-                  "member list for who has it"));
+      Unavailable("this coordinator lost leadership before the transfer: assentctl member list "
+                  "shows the leader"));
 }
 
 }  // namespace assent::coordinator

@@ -8,6 +8,8 @@
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/live_transactions.h"
 
+#include "coordinator/server/cluster/messages.h"
+
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.

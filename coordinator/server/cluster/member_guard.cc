@@ -21,11 +21,11 @@ std::optional<Status> WhyNotRemove(const txlog::GroupProgress& group, uint64_t m
   const size_t majority = left / 2 + 1;
   // Where nobody answers, this node does not lead, and the log says so.
   if (answer == 0 || answer >= majority) return std::nullopt;
-  return FailedPrecondition("without member " + std::to_string(member) + " only " +
-                            std::to_string(answer) + " of " + std::to_string(left) +
-                            " voters would answer, and " + std::to_string(majority) +
-                            " are needed for every decision: first start member " + silent +
-                            " or remove it; or force it, and nothing is decided until then");
+  return FailedPrecondition(
+      "without member " + std::to_string(member) + " only " + std::to_string(answer) + " of " +
+      std::to_string(left) + " voters would be reachable, and " + std::to_string(majority) +
+      " are needed for a quorum: first start member " + silent +
+      " or remove it; with --force, nothing commits until a quorum is restored");
 }
 
 }  // namespace assent::coordinator

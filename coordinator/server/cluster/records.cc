@@ -4,9 +4,10 @@
 #include <string>
 #include <utility>
 
-namespace assent::coordinator::group_proto {
+namespace assent::coordinator {
+namespace {
 
-void Fill(const MoreGroups& from, v1::MoreGroups* to) {
+void FillRecord(const MoreGroups& from, v1::MoreGroups* to) {
   to->set_count(from.count);
   to->set_restored(from.restored);
   for (const MoreGroups::Member& member : from.members) {
@@ -15,6 +16,49 @@ void Fill(const MoreGroups& from, v1::MoreGroups* to) {
     one->set_peer_address(member.peer_address);
     one->set_address(member.address);
   }
+}
+
+void FillRecord(const GroupLayout& from, v1::GroupLayout* to) {
+  to->set_number(from.number);
+  to->set_count(from.count);
+  to->set_open(from.open);
+}
+
+void FillRecord(const KeysMoved& from, v1::KeysMoved* to) {
+  FillRecord(from.layout, to->mutable_layout());
+  for (const std::string& key : from.in_use) to->add_in_use(key);
+}
+
+void FillRecord(const GroupNote& from, v1::GroupNote* to) {
+  to->set_kind(static_cast<v1::GroupNote::Kind>(from.kind));
+  for (const Gtrid& gtrid : from.gtrids) to->add_gtrids(ToString(gtrid));
+  to->set_hold_term(from.hold.term);
+  to->set_hold_number(from.hold.number);
+  to->set_resource(from.resource);
+  to->set_message(from.message);
+  to->mutable_ages_us()->Add(from.ages_us.begin(), from.ages_us.end());
+}
+
+}  // namespace
+
+void Write(const MoreGroups& record, v1::LogRecord* to) {
+  FillRecord(record, to->mutable_more_groups());
+}
+
+void Write(const OpenGroups& record, v1::LogRecord* to) {
+  to->mutable_open_groups()->set_count(record.count);
+}
+
+void Write(const KeysMoved& record, v1::LogRecord* to) {
+  FillRecord(record, to->mutable_keys_moved());
+}
+
+void Write(const GroupNote& record, v1::LogRecord* to) {
+  FillRecord(record, to->mutable_group_note());
+}
+
+void Write(const RecordSetRaised& record, v1::LogRecord* to) {
+  to->mutable_record_set_raised()->set_record_set(record.record_set);
 }
 
 Result<MoreGroups> Read(const v1::MoreGroups& from) {
@@ -30,12 +74,6 @@ Result<MoreGroups> Read(const v1::MoreGroups& from) {
   return groups;
 }
 
-void Fill(const GroupLayout& from, v1::GroupLayout* to) {
-  to->set_number(from.number);
-  to->set_count(from.count);
-  to->set_open(from.open);
-}
-
 Result<GroupLayout> Read(const v1::GroupLayout& from) {
   if (from.open() == 0 || from.open() > from.count()) {
     return DataLoss(std::to_string(from.open()) + " open groups of " +
@@ -44,27 +82,12 @@ Result<GroupLayout> Read(const v1::GroupLayout& from) {
   return GroupLayout{.number = from.number(), .count = from.count(), .open = from.open()};
 }
 
-void Fill(const KeysMoved& from, v1::KeysMoved* to) {
-  Fill(from.layout, to->mutable_layout());
-  for (const std::string& key : from.in_use) to->add_in_use(key);
-}
-
 Result<KeysMoved> Read(const v1::KeysMoved& from) {
   const Result<GroupLayout> layout = Read(from.layout());
   if (!layout.ok()) return layout.status();
   KeysMoved moved{.layout = *layout, .in_use = {from.in_use().begin(), from.in_use().end()}};
-  if (!std::ranges::is_sorted(moved.in_use)) return DataLoss("client keys out of order");
+  if (!std::ranges::is_sorted(moved.in_use)) return DataLoss("idempotency keys out of order");
   return moved;
-}
-
-void Fill(const GroupNote& from, v1::GroupNote* to) {
-  to->set_kind(static_cast<v1::GroupNote::Kind>(from.kind));
-  for (const Gtrid& gtrid : from.gtrids) to->add_gtrids(ToString(gtrid));
-  to->set_hold_term(from.hold.term);
-  to->set_hold_number(from.hold.number);
-  to->set_resource(from.resource);
-  to->set_message(from.message);
-  to->mutable_ages_us()->Add(from.ages_us.begin(), from.ages_us.end());
 }
 
 Result<GroupNote> Read(const v1::GroupNote& from) {
@@ -88,4 +111,33 @@ Result<GroupNote> Read(const v1::GroupNote& from) {
   return note;
 }
 
-}  // namespace assent::coordinator::group_proto
+void WriteGroups(const DecisionTable::State& state, v1::TableSnapshot* to) {
+  for (const MoreGroups& more : state.more_groups) FillRecord(more, to->add_more_groups());
+
+  // With one group they are left out, so that older versions can read the snapshot.
+  if (state.layout.number != 0) FillRecord(state.layout, to->mutable_layout());
+  if (state.moved.layout.number != 0) FillRecord(state.moved, to->mutable_keys_moved());
+}
+
+Status ReadGroups(const v1::TableSnapshot& proto, DecisionTable::State* state) {
+  for (const v1::MoreGroups& more : proto.more_groups()) {
+    Result<MoreGroups> groups = Read(more);
+    if (!groups.ok()) return groups.status();
+    // As its record makes it, for a snapshot that names no layout.
+    state->layout = {
+        .number = state->layout.number + 1, .count = more.count(), .open = more.count()};
+    state->more_groups.push_back(*std::move(groups));
+  }
+  if (proto.has_layout()) {
+    const Result<GroupLayout> layout = Read(proto.layout());
+    if (!layout.ok()) return layout.status();
+    state->layout = *layout;
+  }
+  if (!proto.has_keys_moved()) return Ok();
+  Result<KeysMoved> moved = Read(proto.keys_moved());
+  if (!moved.ok()) return moved.status();
+  state->moved = *std::move(moved);
+  return Ok();
+}
+
+}  // namespace assent::coordinator

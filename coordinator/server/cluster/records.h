@@ -1,21 +1,22 @@
-// The records of core/group_records.h to and from their messages, for record_proto.h.
+// Encodes the log records and the snapshot state of groups. Read errors are DATA_LOSS.
 #pragma once
 
 #include "assent/v1/log_records.pb.h"
 #include "base/status.h"
-#include "coordinator/core/group_records.h"
+#include "coordinator/core/decision_table.h"
 
-namespace assent::coordinator::group_proto {
+namespace assent::coordinator {
 
-void Fill(const MoreGroups& from, v1::MoreGroups* to);
-void Fill(const GroupLayout& from, v1::GroupLayout* to);
-void Fill(const KeysMoved& from, v1::KeysMoved* to);
-void Fill(const GroupNote& from, v1::GroupNote* to);
-
-// DATA_LOSS for each.
+void Write(const MoreGroups& record, v1::LogRecord* to);
+void Write(const OpenGroups& record, v1::LogRecord* to);
+void Write(const KeysMoved& record, v1::LogRecord* to);
+void Write(const GroupNote& record, v1::LogRecord* to);
+void Write(const RecordSetRaised& record, v1::LogRecord* to);
 Result<MoreGroups> Read(const v1::MoreGroups& from);
 Result<GroupLayout> Read(const v1::GroupLayout& from);
 Result<KeysMoved> Read(const v1::KeysMoved& from);
 Result<GroupNote> Read(const v1::GroupNote& from);
+void WriteGroups(const DecisionTable::State& state, v1::TableSnapshot* to);
+Status ReadGroups(const v1::TableSnapshot& proto, DecisionTable::State* state);
 
-}  // namespace assent::coordinator::group_proto
+}  // namespace assent::coordinator

@@ -1,27 +1,16 @@
 #include "coordinator/server/driver/driver.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/failpoint.h"
 #include "base/log/log.h"
 #include "base/mutant.h"
-#include "coordinator/server/audit/found_text.h"
-#include "coordinator/server/cluster/member_guard.h"
 
 namespace assent::coordinator {
 namespace {
 
 // How long the loop may sleep when no timer is set.
 constexpr std::chrono::hours kIdle{1};
-
-Refusal Stopping() {
-  return {Unavailable("this coordinator is stopping: retry; Commit and Rollback with the same "
-                      "gtrid"),
-          Reason::kNotLeader,
-          200,
-          {}};
-}
 
 }  // namespace
 
@@ -31,17 +20,11 @@ Driver::Driver(const Limits& limits, const Clock& clock, const Codec& codec,
       clock_(clock),
       on_fatal_(std::move(on_fatal)),
       inbox_(limits.queue_max),
-      node_{.limits = limits_,
-            .codec = codec,
-            .metrics = metrics_,
-            .post = [this](DriverEvent event) { return Post(std::move(event)); },
-            .post_and_wake = [this](DriverEvent event) { return PostAndWake(std::move(event)); },
-            .now = clock.Now()} {
-  node_.decided = [this](const Gtrid& gtrid, bool end_follows) {
-    locks_.TransactionOver(gtrid, end_follows);
-    joins_.TransactionDecided(gtrid);
-  };
-}
+      replica_{.now = clock.Now(), .table = DecisionTable(limits_.table)},
+      node_(limits_, codec, metrics_, replica_, [this](Task task, bool wake) {
+        PostedTask event{std::move(task)};
+        return wake ? PostAndWake(std::move(event)) : Post(std::move(event));
+      }) {}
 
 Driver::~Driver() = default;
 
@@ -51,7 +34,7 @@ void Driver::Run() {
   inbox_.Run(
       [this](std::vector<DriverEvent> events) {
         Handle(std::move(events));
-        return node_.timers.NextOr(clock_.Now() + kIdle);
+        return node_.timers().NextOr(clock_.Now() + kIdle);
       },
       [this] { ShutDown(); });
 }
@@ -72,118 +55,43 @@ void Driver::Flush() {
 }
 
 void Driver::HandleEach(std::vector<DriverEvent>& events) {
-  node_.now = clock_.Now();
+  replica_.now = clock_.Now();
 
   for (DriverEvent& event : events) {
     if (dead_) return;
-    std::visit([this](auto& e) { On(e); }, event);
+    std::visit([this](auto& e) { this->On(e); }, event);
   }
   if (dead_) return;
-  FireTimers();
+  while (const std::optional<Task> due = node_.timers().PopDue(node_.now())) (*due)();
   handover_.GoOn(/*in_time=*/true);
-  moments_.GoOn();
+  barrier_.GoOn();
   deadlocks_.GoOn();
   locks_.GoOn();
   share_.GoOn();
   catalog_.GoOn();
-  node_.agents.Flush();
+  node_.agents().Flush();
   PublishGauges();
-}
-
-void Driver::FireTimers() {
-  while (std::optional<Timer> timer = node_.timers.PopDue(node_.now)) Fire(*timer);
-}
-
-void Driver::Fire(const Timer& timer) {
-  switch (timer.kind) {
-    case TimerKind::kDeadline:
-      live_.Deliver(timer.gtrid, DeadlinePassed{});
-      break;
-    case TimerKind::kJoinWait:
-      joins_.TimerFired(timer.gtrid);
-      break;
-    case TimerKind::kPrepareTimeout:
-      live_.PrepareTimedOut(timer.gtrid);
-      break;
-    case TimerKind::kApplyWait:
-      finishing_.ApplyWaited(timer.gtrid);
-      break;
-    case TimerKind::kFinishGrace:
-      finishing_.GracePassed(timer.gtrid);
-      break;
-    case TimerKind::kResend:
-      finishing_.ResendDue(timer.gtrid);
-      break;
-    case TimerKind::kRetryHeuristic:
-      finishing_.RetryHeuristics(timer.gtrid);
-      break;
-    case TimerKind::kAbsentBranches:
-      absent_.TimerFired();
-      break;
-    case TimerKind::kFlushEnds:
-      finishing_.ends().Flush();
-      break;
-    case TimerKind::kDrained:
-      handover_.GoOn(/*in_time=*/false);
-      break;
-    case TimerKind::kDrawAgain:
-      log_.DrawAgain();
-      break;
-    case TimerKind::kAskVoters:
-      live_.AskVoters(timer.gtrid);
-      break;
-    case TimerKind::kRetryOutcome:
-      finishing_.RetryOutcome(timer.gtrid);
-      break;
-    case TimerKind::kClientGrace:
-      clients_.LookForVanished();
-      break;
-    case TimerKind::kOperatorWaits:
-      inspections_.GiveUpDue();
-      examinations_.GiveUpDue();
-      resolutions_.GiveUpDue();
-      queries_.GiveUpDue();
-      break;
-    case TimerKind::kQuietMoment:
-      moments_.TimeIsUp();
-      break;
-    case TimerKind::kUpkeep:
-      operators_.ExpireDrains();
-      break;
-    case TimerKind::kAppHeldWork:
-      deadlocks_.LookAtApplications();
-      break;
-    case TimerKind::kLockWaits:
-    case TimerKind::kLocks:
-    case TimerKind::kOtherGroups:
-      break;  // After each batch.
-    case TimerKind::kTick:
-      if (node_.Ready()) node_.Propose(node_.NextTick(), node_.term, TickProposal{});
-      if (node_.Ready()) groups_.Raise();
-      node_.timers.Add(node_.now + limits_.tick, {TimerKind::kTick, {}});
-      break;
-  }
 }
 
 void Driver::PublishGauges() {
   awaits_record_set_ = node_.Ready() && node_.RecordSet() < kRecordSet;
   metrics_.live.Set(static_cast<int64_t>(live_.all().size()));
   metrics_.unfinished.Set(static_cast<int64_t>(finishing_.all().size()));
-  metrics_.strays.Set(static_cast<int64_t>(node_.table.state().strays.size()));
-  metrics_.locks_held.Set(static_cast<int64_t>(node_.table.state().locks.all().size()));
+  metrics_.strays.Set(static_cast<int64_t>(node_.table().state().strays.size()));
+  metrics_.locks_held.Set(static_cast<int64_t>(node_.table().state().locks.all().size()));
   metrics_.lock_waiters.Set(static_cast<int64_t>(locks_.waiting()));
-  metrics_.agents.Set(static_cast<int64_t>(node_.agents.links().size()));
-  metrics_.term.Set(static_cast<int64_t>(node_.term));
+  metrics_.agents.Set(static_cast<int64_t>(node_.agents().links().size()));
+  metrics_.term.Set(static_cast<int64_t>(node_.term()));
   metrics_.leading.Set(node_.Ready() && !dead_ ? 1 : 0);
   metrics_.begins.Set(node_.Ready() && !dead_ && !handover_.under_way() && !share_.IsRetired() ? 1
                                                                                                : 0);
-  metrics_.leader_reading.Set(node_.leader && !node_.Ready() ? 1 : 0);
-  metrics_.following.Set(!node_.leader && node_.group.leader != 0 ? 1 : 0);
+  metrics_.leader_reading.Set(node_.leader() && !node_.Ready() ? 1 : 0);
+  metrics_.following.Set(!node_.leader() && node_.group().leader != 0 ? 1 : 0);
 }
 
 void Driver::ShutDown() {
   const Refusal stopping = Stopping();
-  moments_.Stop(stopping);
+  barrier_.Stop(stopping);
   live_.Destroy(stopping);
   joins_.LeadLost(stopping);
   clients_.Dismiss(stopping);
@@ -192,14 +100,14 @@ void Driver::ShutDown() {
   recorded_.AnswerForgetters(stopping);
   groups_.LeadLost(stopping);
   catalog_.Fail(stopping);
-  acts_.LeadLost(stopping);
+  audit_.LeadLost(stopping);
   backups_.AnswerWaiting(stopping);
-  node_.agents.CloseAll(Unavailable("this coordinator is stopping"));
+  node_.agents().CloseAll(Unavailable("this coordinator is stopping"));
   inspections_.GiveUpAll();
   examinations_.GiveUpAll();
   resolutions_.GiveUpAll();
   queries_.GiveUpAll();
-  acts_.LeadLost(stopping);  // What those have begun meanwhile.
+  audit_.LeadLost(stopping);  // What those have begun meanwhile.
   PublishGauges();
   Flush();
 }
@@ -221,8 +129,8 @@ void Driver::On(BeginCall& call) {
   }
   if (auto answer = share_.Instead(call)) return call.reply(*std::move(answer));
   if (handover_.under_way()) {
-    call.reply(node_.NotLeader(Unavailable(
-        "this coordinator is handing over the lead: retry, and the new leader answers")));
+    call.reply(node_.NotLeader(
+        Unavailable("this coordinator is transferring leadership: retry at the new leader")));
     return;
   }
   live_.Begin(call);
@@ -236,7 +144,7 @@ void Driver::On(CommitCall& call) {
   }
   const std::vector<Gid> finished = std::exchange(call.finished, {});
   live_.CommitCame(call.gtrid);
-  if (!joins_.Holds(call) && !moments_.Holds(call)) {
+  if (!joins_.Holds(call) && !barrier_.Holds(call)) {
     if (call.next) BeginNext(call);
     live_.Commit(call);
   }
@@ -259,6 +167,11 @@ void Driver::BeginNext(CommitCall& call) {
   };
 }
 
+void Driver::Decided(const Gtrid& gtrid, bool end_follows) {
+  locks_.TransactionOver(gtrid, end_follows);
+  joins_.TransactionDecided(gtrid);
+}
+
 void Driver::On(RollbackCall& call) {
   if (live_.contains(call.gtrid)) {
     live_.Rollback(call);
@@ -278,17 +191,6 @@ void Driver::On(ReportCall& call) {
   call.reply(ReportAnswer{});
 }
 
-void Driver::On(StatusCall& call) {
-  call.reply = [this, reply = std::move(call.reply)](Answer<StatusAnswer> answer) {
-    if (auto* status = std::get_if<StatusAnswer>(&answer)) {
-      status->retired = share_.IsRetired();
-      status->groups = node_.table.groups();
-    }
-    reply(std::move(answer));
-  };
-  views_.Show(call);
-}
-
 // Only what is decided can have been committed by anybody who keeps the rules: a report about
 // anything else says nothing, above all it is no vote.
 void Driver::NoteReports(const std::vector<Gid>& gids) {
@@ -300,127 +202,7 @@ void Driver::NoteReports(const std::vector<Gid>& gids) {
   }
 }
 
-// ---- Operators ----------------------------------------------------------------------------------
-
-std::string Driver::Found(const Gtrid& gtrid) const {
-  std::string found;
-  GetCall look{gtrid, [&found](const Answer<TransactionView>& answer) {
-                 const auto* view = std::get_if<TransactionView>(&answer);
-                 if (view != nullptr) found = FoundText(*view);
-               }};
-  views_.Show(look);
-  return found;
-}
-
-void Driver::On(ForgetCall& call) {
-  acts_.Around<ForgetCall>(call, acts::Kind::kForget, ToString(call.gtrid),
-                           WithForce(call.force, Found(call.gtrid)),
-                           [this](ForgetCall& recorded) { resolutions_.Forget(recorded); });
-}
-
-void Driver::On(EndCall& call) {
-  acts_.Around<EndCall>(call, acts::Kind::kRollback, ToString(call.gtrid), Found(call.gtrid),
-                        [this](EndCall& recorded) {
-                          RollbackCall rollback{recorded.gtrid, std::move(recorded.reply)};
-                          rollback.message = "rolled back by operator " + recorded.by.who;
-                          if (!recorded.by.reason.empty())
-                            rollback.message += ": " + recorded.by.reason;
-                          On(rollback);
-                        });
-}
-
-void Driver::On(TransferCall& call) {
-  acts_.Around<TransferCall>(call, acts::Kind::kTransferLead,
-                             call.to == 0 ? "whoever is furthest" : std::to_string(call.to),
-                             FoundText(node_.group),
-                             [this](TransferCall& recorded) { handover_.Ask(recorded); });
-}
-
-// ---- The group ----------------------------------------------------------------------------------
-
-void Driver::On(LogGroup& event) {
-  const bool changed = node_.group.members != event.group.members;
-  node_.group = std::move(event.group);
-  if (!changed) return;
-  for (auto& [id, link] : node_.agents.links()) link.gathered.members = node_.NodesToDial();
-}
-
-void Driver::On(MembersCall& call) {
-  node_.log->ListMembers([reply = std::move(call.reply)](txlog::GroupProgress progress) {
-    reply(std::move(progress));
-  });
-}
-
-void Driver::On(MembersRead& event) {
-  const bool all = std::ranges::all_of(node_.group.members, [&](const txlog::Member& member) {
-    return event.members.contains(member.id);
-  });
-  if (!all || !node_.Ready() || node_.RecordSet() >= event.record_set) return;
-  node_.Propose(RecordSetRaised{event.record_set}, node_.term, NoteProposal{});
-}
-
-void Driver::On(BackupTaken& event) {
-  if (node_.Ready() && node_.Has(LogFeature::kMaintenance))
-    node_.Propose(event, node_.term, NoteProposal{});
-}
-
-void Driver::On(ChangeCall& call) {
-  if (!node_.leader) {
-    call.reply(node_.NotLeading());
-    return;
-  }
-  using Kind = txlog::MembershipChange::Kind;
-  const Kind what = call.change.kind;
-  acts_.Around<ChangeCall>(call,
-                           what == Kind::kAddLearner ? acts::Kind::kAddMember
-                           : what == Kind::kPromote  ? acts::Kind::kPromoteMember
-                                                     : acts::Kind::kRemoveMember,
-                           std::to_string(call.change.member.id),
-                           WithForce(call.force, FoundText(node_.group)),
-                           [this](ChangeCall& recorded) { Change(recorded); });
-}
-
-void Driver::Change(ChangeCall& call) {
-  if (call.change.kind == txlog::MembershipChange::Kind::kRemove && !call.force) {
-    return CheckRemoval(std::move(call));
-  }
-  // No word of another leader, even where the lead was lost meanwhile: the change may be done, and
-  // whoever follows such a word would ask for it once more.
-  node_.log->ChangeMembership(std::move(call.change),
-                              [reply = std::move(call.reply)](Status status) {
-                                if (status.ok()) {
-                                  reply(MembershipAnswer{});
-                                } else {
-                                  reply(Refusal{std::move(status), Reason::kNone, 0, {}, {}});
-                                }
-                              });
-}
-
-void Driver::CheckRemoval(ChangeCall call) {
-  const uint64_t member = call.change.member.id;
-  node_.log->ListMembers(
-      [this, member, call = std::move(call)](txlog::GroupProgress group) mutable {
-        if (std::optional<Status> why = WhyNotRemove(group, member)) {
-          return call.reply(Refusal{*std::move(why), Reason::kNone, 0, {}, {}});
-        }
-        call.force = true;
-        call.by = {};  // It is on record.
-        const Reply<MembershipAnswer> reply = call.reply;
-        if (!PostAndWake(std::move(call))) reply(Stopping());
-      });
-}
-
 // ---- Other groups -------------------------------------------------------------------------------
-
-void Driver::On(SetGroupsCall& call) {
-  // Before the act is recorded, which an older node could not read either.
-  if (auto refusal = groups_.WhyNot(call)) return call.reply(*std::move(refusal));
-  const GroupLayout& layout = node_.table.state().layout;
-  acts_.Around<SetGroupsCall>(
-      call, acts::Kind::kSetGroups, std::to_string(call.count),
-      std::to_string(layout.open) + " open of " + std::to_string(layout.count),
-      [this](SetGroupsCall& recorded) { groups_.Set(recorded); });
-}
 
 void Driver::On(NoteHeard& event) {
   if (!node_.Ready()) return;
@@ -437,23 +219,21 @@ void Driver::On(NoteHeard& event) {
     case GroupNote::Kind::kRelease:
     case GroupNote::Kind::kWasHeld:
     case GroupNote::Kind::kNotHeld:
-      return moments_.Hear(event);
+      return barrier_.Hear(event);
   }
 }
 
 // ---- Agents -------------------------------------------------------------------------------------
 
 void Driver::On(LinkOpened& event) {
-  const std::optional<GroupStart>& group = node_.table.group();
+  const std::optional<GroupStart>& group = node_.table().group();
   if (!group) {
-    event.reply(Refusal{Unavailable("this coordinator has not read its log yet: dial again"),
-                        Reason::kNotLeader,
-                        200,
-                        {}});
+    event.reply(Refusal{Unavailable("this coordinator has not read its log yet: reconnect"),
+                        Reason::kNotLeader, 200});
     return;
   }
   catalog_.Sighted();
-  if (auto refusal = node_.agents.Open(event, *group, node_.now)) {
+  if (auto refusal = node_.agents().Open(event, *group, node_.now())) {
     metrics_.agents_refused[static_cast<size_t>(refusal->status.code())].Add();
     LogWarning("agent_refused", {{"agent", event.hello.agent_id},
                                  {"peer", event.hello.peer},
@@ -474,10 +254,10 @@ void Driver::On(LinkOpened& event) {
                                      .cluster_uuid = group->cluster_uuid,
                                      .group = group->group,
                                      .incarnation = group->incarnation},
-                           .leadership = {node_.term, node_.Ready(), node_.next_seq},
+                           .leadership = {node_.term(), node_.Ready(), node_.next_seq()},
                            .members = node_.NodesToDial(),
                            .takes_lock_waits = true});
-  if (AgentRegistry::Link* link = node_.agents.Find(event.link)) {
+  if (AgentRegistry::Link* link = node_.agents().Find(event.link)) {
     live_.ResumeWith(*link);
     if (node_.Ready()) finishing_.ResumeWith(*link);
   }
@@ -485,7 +265,7 @@ void Driver::On(LinkOpened& event) {
 
 void Driver::On(LinkClosed& event) {
   deadlocks_.Close(event.link);
-  if (std::optional<AgentHello> hello = node_.agents.Close(event.link)) {
+  if (std::optional<AgentHello> hello = node_.agents().Close(event.link)) {
     LogWarning("agent_disconnected", {{"agent", hello->agent_id}, {"peer", hello->peer}});
     catalog_.CountAgents();
     live_.AskOthers(hello->agent_id);
@@ -493,7 +273,7 @@ void Driver::On(LinkClosed& event) {
 }
 
 void Driver::On(LinkInput& event) {
-  AgentRegistry::Link* link = node_.agents.Find(event.link);
+  AgentRegistry::Link* link = node_.agents().Find(event.link);
   if (link == nullptr) return;  // Replaced by a newer link, or refused.
   for (const RegisterAsked& asked : event.input.registers) OnRegister(*link, asked);
   for (const VoteCast& vote : event.input.votes) {
@@ -530,11 +310,9 @@ void Driver::On(LinkInput& event) {
 void Driver::OnRegister(AgentRegistry::Link& link, const RegisterAsked& asked) {
   if (!link.Serves(asked.resource)) {
     RegisterAnswer refused{.request = asked.request};
-    refused.refusal = {InvalidArgument("resource '" + asked.resource +
-                                       "' is not among those of agent " + link.hello.agent_id),
-                       Reason::kUnknownResource,
-                       0,
-                       {}};
+    refused.refusal = {InvalidArgument("resource '" + asked.resource + "' is not served by agent " +
+                                       link.hello.agent_id),
+                       Reason::kUnknownResource, 0};
     link.gathered.registered.push_back(std::move(refused));
   } else if (auto refusal = live_.WhyNotHeldBy(link, asked)) {
     link.gathered.registered.push_back({.request = asked.request, .refusal = *std::move(refusal)});

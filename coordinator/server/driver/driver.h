@@ -1,7 +1,6 @@
-// The driver: one thread that owns every transaction of this node (docs/architecture.md, "What
-// flows where"). Clients, agent links and the log post events; it hands each to the part that owns
-// what the event is about, which steps the pure cores and performs their actions dully. No decision
-// about the protocol is made here.
+// The driver: one thread that owns every transaction of a group (docs/architecture.md). Clients,
+// agent links and the log post events, and the driver passes each to its feature. It makes no
+// protocol decisions.
 #pragma once
 
 #include <atomic>
@@ -42,6 +41,10 @@
 #include "coordinator/server/transactions/recorded_transactions.h"
 #include "coordinator/server/transactions/views.h"
 #include "txlog/decision_log.h"
+
+#include "coordinator/server/cluster/membership.h"
+#include "coordinator/server/recovery/interventions.h"
+#include "coordinator/server/status/group_status.h"
 
 namespace assent::coordinator {
 
@@ -89,15 +92,15 @@ class Driver final : public txlog::Listener {
   // ---- The driver thread, or who handles in its place ------------------------------------------
 
   // The log to propose to; before Run, and for as long as Run runs.
-  void Attach(txlog::DecisionLog& log) { node_.log = &log; }
+  void Attach(txlog::DecisionLog& log) { node_.Attach(log); }
   // The same of the node's other groups.
-  void Attach(OtherGroups& others) { node_.others = &others; }
+  void Attach(OtherGroups& others) { node_.Attach(others); }
   // Called on the driver thread when the node begins (true) or ceases to serve; set before Run.
   void OnServing(std::function<void(bool)> tell) { log_.OnServing(std::move(tell)); }
   // As GroupCount::OnMore; before Run.
   void OnMoreGroups(GroupCount::Told tell) { groups_.OnMore(std::move(tell)); }
-  // As Node::take_traced; before Run.
-  void OnTraced(std::function<void(TransactionView)> take) { node_.take_traced = std::move(take); }
+  // As Node::OnTraced; before Run.
+  void OnTraced(std::function<void(TransactionView)> take) { node_.OnTraced(std::move(take)); }
   void Run();
   // For a Reply: runs `flush` when all is handled that is handled together with what it answers.
   void AfterBatch(std::function<void()> flush) { after_batch_.push_back(std::move(flush)); }
@@ -108,11 +111,10 @@ class Driver final : public txlog::Listener {
   void Handle(std::vector<DriverEvent> events);
   void HandleEach(std::vector<DriverEvent>& events);
   void Flush();
-  void FireTimers();
-  void Fire(const Timer& timer);
   void PublishGauges();
   void ShutDown();
   void Die(Status why);
+  static void On(PostedTask& task) { task.run(); }
 
   // Clients.
   void On(BeginCall& call);
@@ -127,7 +129,10 @@ class Driver final : public txlog::Listener {
   void On(GetCall& call) { views_.Show(call); }
   void On(ListCall& call) { views_.Show(call); }
   void On(PastCall& call) { views_.Show(call); }
-  void On(StatusCall& call);
+  void On(StatusCall& call) {
+    call.reply(GroupStatus(node_, live_, finishing_, share_.IsRetired()));
+  }
+  void Decided(const Gtrid& gtrid, bool end_follows);
   void NoteReports(const std::vector<Gid>& gids);
 
   // Named locks.
@@ -140,41 +145,31 @@ class Driver final : public txlog::Listener {
   void On(LockCallerGone& event) { locks_.CallerGone(event.caller); }
 
   // Operators.
-  void On(ForgetCall& call);
-  void On(EndCall& call);
+  void On(ForgetCall& call) { interventions_.Forget(call); }
+  void On(EndCall& call) { interventions_.RollBack(call); }
   void On(ResourcesCall& call) { catalog_.List(call); }
   void On(CatalogCall& call) { catalog_.Change(call); }
-  void On(PauseCall& call) { operators_.Pause(call); }
-  void On(DrainCall& call) { operators_.Drain(call); }
-  void On(ActsCall& call) { operators_.Show(call); }
-  void On(ActEnded& event) { acts_.End(event); }
+  void On(PauseCall& call) { maintenance_.Pause(call); }
+  void On(DrainCall& call) { maintenance_.Drain(call); }
+  void On(ActsCall& call) { audit_.Show(call); }
   void On(InDoubtCall& call) { in_doubt_.Show(call); }
   void On(OrphansCall& call) { in_doubt_.Show(call); }
   void On(ResolveCall& call) { resolutions_.Resolve(call); }
   void On(ExamineCall& call) { examinations_.Examine(call); }
-  void On(InitResourceCall& call) { operators_.Init(call); }
+  void On(InitResourceCall& call) { maintenance_.Init(call); }
   void On(BackupPointCall& call) { backup_points_.Make(call); }
-  void On(QuietMomentProved& event) { moments_.Proved(event); }
   void On(AskCall& call) { queries_.Ask(call); }
 
   // The group.
-  void On(MembersCall& call);
-  void On(MembersRead& event);
-  void On(BackupTaken& event);
-  void On(ChangeCall& call);
-  // What there is of it, for the record.
-  std::string Found(const Gtrid& gtrid) const;
-  void Change(ChangeCall& call);
-  // Removes the member if enough others answer.
-  void CheckRemoval(ChangeCall call);
-  void On(TransferCall& call);
-  void On(TransferAnswered& event) { handover_.Answered(event.status); }
+  void On(MembersCall& call) { membership_.List(call); }
+  void On(MembersRead& event) { membership_.RaiseRecordSet(event); }
+  void On(ChangeCall& call) { membership_.Change(call); }
+  void On(TransferCall& call) { membership_.Transfer(call); }
   void On(BackupCall& call) { backups_.Ask(call); }
-  void On(BackupProved& event) { backups_.Proved(event); }
-  void On(LogGroup& event);
+  void On(BackupTaken& event) { backups_.Record(event); }
 
   // Other groups.
-  void On(SetGroupsCall& call);
+  void On(SetGroupsCall& call) { groups_.Set(call); }
   void On(LayoutTold& event) { share_.Hear(event); }
   void On(NoteHeard& event);
 
@@ -202,34 +197,44 @@ class Driver final : public txlog::Listener {
   bool dead_ = false;
   std::vector<std::function<void()>> after_batch_;
 
+  Replica replica_;
   Node node_;
   FinishingTransactions finishing_{node_};
-  LiveTransactions live_{node_, finishing_};
+  LiveTransactions live_{node_,
+                         finishing_,
+                         {.decided = std::bind_front(&Driver::Decided, this),
+                          .app_held = std::bind_front(&DeadlockBreaker::NoteAppHeld, &deadlocks_)}};
   RecordedTransactions recorded_{node_, live_, finishing_};
   AbsentBranches absent_{node_, finishing_, recorded_};
   Handover handover_{node_, live_};
   Backups backups_{node_, finishing_};
-  ActRecorder acts_{node_};
-  CatalogKeeper catalog_{node_, acts_};
+  AuditRecorder audit_{node_};
+  CatalogKeeper catalog_{node_, audit_};
   AttendingClients clients_{node_, live_};
   Joins joins_{node_, live_, recorded_, clients_, [this](CommitCall& call) { On(call); }};
   Locks locks_{node_, live_};
   DeadlockBreaker deadlocks_{node_, live_, locks_};
-  GroupCount groups_{node_};
+  Membership membership_{node_, audit_, handover_};
+  GroupCount groups_{node_, audit_};
   GroupShare share_{node_, live_};
   LogFollower log_{node_,
-                   {live_, finishing_, recorded_, handover_, backups_, acts_, clients_, joins_,
-                    locks_, groups_, share_, absent_, catalog_, operators_}};
+                   replica_,
+                   {live_, finishing_, recorded_, handover_, backups_, audit_, clients_, joins_,
+                    locks_, groups_, share_, absent_, catalog_, maintenance_}};
   Views views_{node_, live_, finishing_};
   Inspections inspections_{node_};
   Examinations examinations_{node_};
   InDoubt in_doubt_{node_, {live_, finishing_, recorded_, views_, inspections_}};
-  Resolutions resolutions_{node_, {finishing_, recorded_, inspections_, acts_, moments_}};
-  OperatorCalls operators_{node_, live_, finishing_, acts_, examinations_};
-  QuietMoments moments_{
-      node_, {live_, finishing_, resolutions_}, [this](CommitCall& call) { On(call); }};
-  BackupPoints backup_points_{node_, moments_, inspections_, acts_};
-  Queries queries_{node_, moments_};
+  Resolutions resolutions_{node_, {finishing_, recorded_, inspections_, audit_, barrier_}};
+  Interventions interventions_{audit_, views_, resolutions_,
+                               [this](RollbackCall& call) { On(call); }};
+  ResourceMaintenance maintenance_{node_, live_, finishing_, audit_, examinations_};
+  CommitBarrier barrier_{
+      node_,
+      {live_, finishing_, std::bind_front(&Resolutions::Committing, &resolutions_)},
+      [this](CommitCall& call) { On(call); }};
+  BackupPoints backup_points_{node_, barrier_, inspections_, audit_};
+  Queries queries_{node_, barrier_};
 };
 
 }  // namespace assent::coordinator

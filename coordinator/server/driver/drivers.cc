@@ -74,7 +74,7 @@ Result<Driver*> Drivers::Named(const std::string& text) const {
   const char* end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, group);
   if (error != std::errc() || stop != end || text.empty() || group >= count()) {
-    return InvalidArgument("group '" + text + "': this cluster has the groups 0 to " +
+    return InvalidArgument("group '" + text + "': this cluster has groups 0 to " +
                            std::to_string(count() - 1));
   }
   Driver* driver = Find(group);

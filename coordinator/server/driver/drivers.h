@@ -18,7 +18,6 @@ namespace assent::coordinator {
 // Thread-safe.
 class Drivers final : public OtherGroups {
  public:
-  static constexpr uint32_t kGroupsMax = 64;
   // Transactions of one group share messages and forced writes.
   static constexpr int64_t kTogether = 1024;
 

@@ -10,8 +10,6 @@
 namespace assent::coordinator {
 namespace {
 
-constexpr std::chrono::seconds kRefusedRetry{1};
-
 AbortCause CauseOf(ApplyAnswer answer) {
   return answer == ApplyAnswer::kKeyConflict ? AbortCause::kKeyConflict : AbortCause::kPresumed;
 }
@@ -35,17 +33,17 @@ std::string_view NameOf(BranchEnd end) {
 // ---- Entries ------------------------------------------------------------------------------------
 
 Status LogFollower::Take(const LogSnapshot& event) {
-  Result<DecisionTable::State> state = node_.codec.DecodeState(event.state);
+  Result<DecisionTable::State> state = node_.codec().DecodeState(event.state);
   if (!state.ok()) {
     return {state.status().code(), "snapshot of the log up to entry " +
                                        std::to_string(event.index) + ": " +
                                        state.status().message()};
   }
-  node_.table.Restore(std::move(*state));
-  node_.applied_index = event.index;
-  node_.applied_term = event.term;
+  replica_.table.Restore(std::move(*state));
+  replica_.applied_index = event.index;
+  replica_.applied_term = event.term;
   parts_.catalog.CountAgents();
-  parts_.share.left().Rebuild(node_.table);
+  parts_.share.left().Rebuild(node_.table());
   parts_.groups.Applied();
   parts_.live.LookIntoSnapshot();
   parts_.live.SettleOlderThan(event.term);
@@ -60,14 +58,14 @@ Status LogFollower::Take(const LogApplied& event) {
 }
 
 Status LogFollower::Apply(const txlog::Applied& entry) {
-  node_.applied_index = entry.index;
-  node_.applied_term = entry.term;
+  replica_.applied_index = entry.index;
+  replica_.applied_term = entry.term;
   if (entry.record.empty()) {
     parts_.live.SettleOlderThan(entry.term);
-    const bool own = node_.leader && entry.term == node_.term && !node_.own_entry_applied;
+    const bool own = node_.leader() && entry.term == node_.term() && !replica_.own_entry_applied;
     return own ? BecomeReady() : Ok();
   }
-  Result<Record> record = node_.codec.Decode(entry.record);
+  Result<Record> record = node_.codec().Decode(entry.record);
   if (!record.ok()) {
     return {record.status().code(), "log entry " + std::to_string(entry.index) + " of term " +
                                         std::to_string(entry.term) + ": " +
@@ -76,17 +74,17 @@ Status LogFollower::Apply(const txlog::Applied& entry) {
   // Not while the past is replayed: a step belongs to the transaction that takes it.
   const bool deciding = node_.Ready() && std::holds_alternative<Decision>(*record);
   if (deciding) ASSENT_FAILPOINT("coord.apply.before");
-  const ApplyAnswer answer = node_.table.Apply(entry.term, *record);
+  const ApplyAnswer answer = replica_.table.Apply(entry.term, *record);
   if (deciding) ASSENT_FAILPOINT("coord.apply.after");
   Status status = std::visit([&](const auto& r) { return AfterApply(r, answer); }, *record);
   if (status.ok()) parts_.live.SettleOlderThan(entry.term);
-  parts_.locks.Applied();
+  parts_.locks.Applied(replica_.table.TakeChangedLocks());
   return status;
 }
 
 Status LogFollower::AfterApply(const GroupStart& record, ApplyAnswer answer) {
   if (answer == ApplyAnswer::kAccepted) {
-    return node_.leader && drawing_ && node_.table.group() ? BecomeReady() : Ok();
+    return node_.leader() && drawing_ && node_.table().group() ? BecomeReady() : Ok();
   }
   LogError("group_start_ignored", {{"cluster", record.cluster}, {"uuid", record.cluster_uuid}});
   return Ok();
@@ -97,10 +95,10 @@ Status LogFollower::AfterApply(const Decision& record, ApplyAnswer answer) {
   if (!node_.Has(LogFeature::kCatalog)) {
     // Finds a resource whose agent is down throughout the upgrade.
     for (const DecidedBranch& branch : record.branches) {
-      node_.agents.unrecorded().Add({.name = branch.bqual.resource});
+      node_.agents().unrecorded().Add({.name = branch.bqual.resource});
     }
   }
-  if (accepted) parts_.share.left().Committed(node_.table, record.client_key);
+  if (accepted) parts_.share.left().Committed(node_.table(), record.client_key);
   parts_.finishing.Recorded(record.gtrid);
   if (parts_.live.contains(record.gtrid)) {
     // A first record that was accepted stands, also when it is seen twice.
@@ -114,7 +112,7 @@ Status LogFollower::AfterApply(const Decision& record, ApplyAnswer answer) {
 
 Status LogFollower::AfterApply(const End& record, ApplyAnswer) {
   for (const Gtrid& gtrid : record.gtrids) {
-    const DecisionTable::Word word = node_.table.Look(gtrid);
+    const DecisionTable::Word word = node_.table().Look(gtrid);
     const bool open =
         word == DecisionTable::Word::kUnfinished || word == DecisionTable::Word::kBegun;
     if (!open) parts_.finishing.Drop(gtrid);
@@ -127,7 +125,7 @@ Status LogFollower::AfterApply(const End& record, ApplyAnswer) {
 
 Status LogFollower::AfterApply(const Heuristic& record, ApplyAnswer answer) {
   if (answer == ApplyAnswer::kAccepted) {
-    if (node_.Ready()) node_.metrics.heuristics[static_cast<size_t>(record.end)].Add();
+    if (node_.Ready()) node_.metrics().heuristics[static_cast<size_t>(record.end)].Add();
     const auto* finishing = parts_.finishing.Find(record.gid.gtrid);
     LogWarning("heuristic", {{"gtrid", ToString(record.gid.gtrid)},
                              {"trace_id", finishing ? TraceIdOf(finishing->trace) : ""},
@@ -135,16 +133,16 @@ Status LogFollower::AfterApply(const Heuristic& record, ApplyAnswer answer) {
                              {"state", NameOf(record.end)},
                              {"detail", record.detail}});
   }
-  if (node_.table.ListsCommit(record.gid) || parts_.finishing.Find(record.gid.gtrid) != nullptr) {
+  if (node_.table().ListsCommit(record.gid) || parts_.finishing.Find(record.gid.gtrid) != nullptr) {
     parts_.finishing.Deliver(record.gid.gtrid,
                              HeuristicLogged{record.gid, record.end, record.detail});
   } else if (AgentRegistry::Link* link =
-                 node_.agents.Serving(record.gid.bqual.resource, /*preferred=*/"")) {
+                 node_.agents().Serving(record.gid.bqual.resource, /*preferred=*/"")) {
     // It is on record: whoever reported it need not repeat it. If another agent did, its next
     // report is answered so.
     if (!record.detail.starts_with(kListedAsPrepared)) link->gathered.forget.push_back(record.gid);
   }
-  node_.unapplied_heuristics.erase(record.gid);
+  parts_.finishing.HeuristicApplied(record.gid);
   parts_.absent.Recorded(record.gid);
   return Ok();
 }
@@ -153,14 +151,14 @@ Status LogFollower::AfterApply(const ForgetHeuristic& record, ApplyAnswer answer
   if (answer == ApplyAnswer::kAccepted) {
     LogInfo("heuristic_forgotten", {{"gtrid", ToString(record.gtrid)}});
   }
-  if (node_.table.Find(record.gtrid) == nullptr) parts_.finishing.Drop(record.gtrid);
+  if (node_.table().Find(record.gtrid) == nullptr) parts_.finishing.Drop(record.gtrid);
   parts_.recorded.Forgotten(record.gtrid);
   parts_.absent.Forgotten(record.gtrid);
   return Ok();
 }
 
 Status LogFollower::AfterApply(const Tick&, ApplyAnswer) {
-  parts_.share.left().DropExpired(node_.table);
+  parts_.share.left().DropExpired(node_.table());
   return Ok();
 }
 
@@ -172,7 +170,7 @@ Status LogFollower::AfterApply(const QuorumBegin& record, ApplyAnswer answer) {
 }
 
 Status LogFollower::AfterApply(const QuorumAsked& record, ApplyAnswer) {
-  if (const std::optional<quorum::Answer> answer = node_.table.GroupAnswers(record)) {
+  if (const std::optional<quorum::Answer> answer = node_.table().GroupAnswers(record)) {
     parts_.live.GroupAnswered(record.gtrid, *answer);
   }
   return Ok();
@@ -192,7 +190,7 @@ Status LogFollower::AfterApply(const acts::Act& record, ApplyAnswer answer) {
 }
 
 Status LogFollower::AfterApply(const LockChanges& record, ApplyAnswer) {
-  parts_.locks.Applied(record.changes);
+  parts_.locks.Applied(replica_.table.TakeChangedLocks(), record.changes);
   return Ok();
 }
 
@@ -209,16 +207,16 @@ Status LogFollower::AfterApply(const OpenGroups&, ApplyAnswer) {
 }
 
 Status LogFollower::AfterApply(const KeysMoved&, ApplyAnswer) {
-  parts_.share.left().Moved(node_.table);
+  parts_.share.left().Moved(node_.table());
   parts_.share.Answered();
   TellFollowersNow();
   return Ok();
 }
 
 Status LogFollower::AfterApply(const GroupNote& record, ApplyAnswer) {
-  if (node_.others != nullptr && node_.table.group()) {
-    node_.others->Pass(
-        {.group = node_.table.group()->group, .term = node_.applied_term, .note = record});
+  if (node_.others() != nullptr && node_.table().group()) {
+    node_.others()->Pass(
+        {.group = node_.table().group()->group, .term = node_.applied_term(), .note = record});
   }
   TellFollowersNow();
   return Ok();
@@ -232,7 +230,7 @@ Status LogFollower::AfterApply(const CatalogChange& record, ApplyAnswer) {
 Status LogFollower::AfterApply(const RecordSetRaised& record, ApplyAnswer answer) {
   if (answer == ApplyAnswer::kAccepted && node_.Ready()) {
     LogInfo("record_set_raised",
-            {{"group", node_.table.group()->group}, {"record_set", record.record_set}});
+            {{"group", node_.table().group()->group}, {"record_set", record.record_set}});
   }
   return Ok();
 }
@@ -240,40 +238,39 @@ Status LogFollower::AfterApply(const RecordSetRaised& record, ApplyAnswer answer
 // Other groups' leaders wait for the entry. Without a barrier, followers would only learn with the
 // next heartbeat that it is committed.
 void LogFollower::TellFollowersNow() {
-  if (node_.Ready()) node_.log->ReadBarrier([](const Status&) {});
+  if (node_.Ready()) node_.log().ReadBarrier([](const Status&) {});
 }
 
 // ---- Leadership ---------------------------------------------------------------------------------
 
 Status LogFollower::Take(const LogLeadership& event) {
-  if (event.term == node_.term && event.leader == node_.leader) return Ok();
-  if (node_.leader) LoseLeadership();
-  node_.term = event.term;
-  node_.leader = event.leader;
-  node_.own_entry_applied = false;
-  node_.next_seq = 0;
+  if (event.term == node_.term() && event.leader == node_.leader()) return Ok();
+  if (node_.leader()) LoseLeadership();
+  replica_.term = event.term;
+  replica_.leader = event.leader;
+  replica_.own_entry_applied = false;
+  node_.RestartSequence();
   drawing_ = false;
-  if (!node_.leader) AnnounceLeadership();
+  if (!node_.leader()) AnnounceLeadership();
   return Ok();
 }
 
 void LogFollower::LoseLeadership() {
-  LogWarning("leadership_lost", {{"term", node_.term},
+  LogWarning("leadership_lost", {{"term", node_.term()},
                                  {"live", parts_.live.all().size()},
                                  {"unfinished", parts_.finishing.all().size()}});
   tell_serving_(false);
   // A later term must never find a transaction of an older one alive: another leader may have
   // answered ABORT for it meanwhile.
   if (!MutantOn(Mutant::kLiveKeptAcrossTerms)) {
-    node_.metrics.unknown.Add(parts_.live.all().size());
+    node_.metrics().unknown.Add(parts_.live.all().size());
     parts_.live.Destroy(node_.NotLeader(Unavailable(
         "this coordinator lost leadership: retry with the same gtrid at the new leader")));
   }
   parts_.finishing.Destroy();
   parts_.absent.LeadLost();
-  node_.unapplied_heuristics.clear();
   const Refusal lost =
-      node_.NotLeader(Unavailable("this coordinator lost leadership: ask the new leader"));
+      node_.NotLeader(Unavailable("this coordinator lost leadership: retry at the new leader"));
   parts_.backups.AnswerWaiting(lost);
   parts_.handover.LeadLost();
   parts_.recorded.AnswerForgetters(lost);
@@ -288,33 +285,33 @@ void LogFollower::LoseLeadership() {
 // The no-op of our own term is applied: every decision of older terms is in the table, and what is
 // not there never will be.
 Status LogFollower::BecomeReady() {
-  if (!node_.table.state().group) {
+  if (!node_.table().state().group) {
     return FailedPrecondition(
-        "the log has no group start record: the data directory was not made by assentd "
+        "the log has no group start record: the data directory was not created by assentd "
         "--bootstrap");
   }
-  if (!node_.table.group()) {
+  if (!node_.table().group()) {
     DrawIncarnation();
     return Ok();
   }
-  node_.own_entry_applied = true;
-  node_.ready_at = node_.now;
-  LogInfo("leading", {{"term", node_.term},
-                      {"applied_index", node_.applied_index},
-                      {"unfinished", node_.table.state().unfinished.size()}});
+  replica_.own_entry_applied = true;
+  replica_.ready_at = node_.now();
+  LogInfo("leading", {{"term", node_.term()},
+                      {"applied_index", node_.applied_index()},
+                      {"unfinished", node_.table().state().unfinished.size()}});
   parts_.groups.Raise();
   AnnounceLeadership();
-  for (const auto& [gtrid, entry] : node_.table.state().unfinished) {
+  for (const auto& [gtrid, entry] : node_.table().state().unfinished) {
     if (MutantOn(Mutant::kPhaseTwoNotResumed)) break;
     parts_.finishing.Begin(entry, std::nullopt);
   }
-  for (const auto& [gtrid, begun] : node_.table.state().begun) parts_.live.Resume(begun);
+  for (const auto& [gtrid, begun] : node_.table().state().begun) parts_.live.Resume(begun);
   parts_.locks.LeadTaken();
   parts_.absent.LeadTaken();
   parts_.catalog.LeadTaken();
   parts_.operators.ResumeDrains();
   if (!std::exchange(tick_set_, true)) {
-    node_.timers.Add(node_.now + node_.limits.tick, {TimerKind::kTick, {}});
+    node_.timers().Add(node_.now() + node_.limits().tick, [this] { OnTick(); });
   }
   tell_serving_(true);
   return Ok();
@@ -325,105 +322,43 @@ Status LogFollower::BecomeReady() {
 // (docs/internals/protocols.md 1.1, 14.9).
 void LogFollower::DrawIncarnation() {
   drawing_ = true;
-  GroupStart start = *node_.table.state().group;
-  while (start.incarnation == 0) start.incarnation = node_.limits.draw();
+  GroupStart start = *node_.table().state().group;
+  while (start.incarnation == 0) start.incarnation = node_.limits().draw();
   start.record_set = kInitialRecordSet;
-  node_.Propose(start, node_.term, StartProposal{});
+  node_.Propose(start, [this] {
+    if (!node_.leader() || node_.table().group()) return;
+    LogWarning("group_start_refused", {{"term", node_.term()}});
+    node_.timers().Add(node_.now() + kRefusedRetry, [this] {
+      if (node_.leader() && drawing_ && !node_.table().group()) DrawIncarnation();
+    });
+  });
 }
 
-void LogFollower::DrawAgain() {
-  if (node_.leader && drawing_ && !node_.table.group()) DrawIncarnation();
+// Ticks are the group's clock for retention.
+void LogFollower::OnTick() {
+  if (node_.Ready()) {
+    node_.Propose(node_.NextTick());
+    parts_.groups.Raise();
+  }
+  node_.timers().Add(node_.now() + node_.limits().tick, [this] { OnTick(); });
 }
 
 void LogFollower::AnnounceLeadership() {
-  for (auto& [id, link] : node_.agents.links()) {
-    link.gathered.leadership = LeadershipNews{node_.term, node_.Ready(), node_.next_seq};
+  for (auto& [id, link] : node_.agents().links()) {
+    link.gathered.leadership = LeadershipNews{node_.term(), node_.Ready(), node_.next_seq()};
   }
 }
 
-// ---- Proposals and snapshots --------------------------------------------------------------------
-
-Status LogFollower::Take(const ProposalAnswered& event) {
-  std::visit([&](const auto& about) { Answered(about, event.fate); }, event.about);
+Status LogFollower::Take(const LogGroup& event) {
+  const bool changed = replica_.group.members != event.group.members;
+  replica_.group = event.group;
+  if (!changed) return Ok();
+  for (auto& [id, link] : node_.agents().links()) link.gathered.members = node_.NodesToDial();
   return Ok();
 }
 
-void LogFollower::Answered(const DecisionProposal& about, txlog::Fate fate) {
-  switch (fate) {
-    case txlog::Fate::kDurable:
-      // Only with this seeded bug does anybody listen to durability.
-      if (MutantOn(Mutant::kActOnDurability)) {
-        parts_.live.Deliver(about.gtrid, DecisionApplied{true, {}});
-      }
-      return;
-    case txlog::Fate::kRefused:
-      LogWarning("proposal_refused", {{"gtrid", ToString(about.gtrid)}});
-      parts_.live.Deliver(about.gtrid, ProposalRefused{});
-      return;
-    case txlog::Fate::kInDoubt:
-      parts_.live.Deliver(about.gtrid, ProposalInDoubt{});
-      return;
-  }
-}
-
-void LogFollower::Answered(const HeuristicProposal& about, txlog::Fate fate) {
-  if (fate != txlog::Fate::kRefused || !node_.Ready()) return;
-  parts_.finishing.HeuristicRefused(about.record.gid.gtrid, kRefusedRetry);
-}
-
-void LogFollower::Answered(const EndProposal& about, txlog::Fate fate) {
-  if (fate != txlog::Fate::kRefused || !node_.Ready()) return;
-  parts_.backups.EndsRefused();
-  parts_.finishing.ends().Refused(about.gtrids, kRefusedRetry);
-}
-
-void LogFollower::Answered(const ForgetProposal& about, txlog::Fate fate) {
-  if (fate != txlog::Fate::kDurable) parts_.recorded.ForgetRefused(about.gtrid);
-}
-
-void LogFollower::Answered(const TickProposal&, txlog::Fate) {}
-
-void LogFollower::Answered(const BeginProposal& about, txlog::Fate fate) {
-  if (fate == txlog::Fate::kRefused) parts_.live.Deliver(about.gtrid, ProposalRefused{});
-}
-
-void LogFollower::Answered(const AskProposal& about, txlog::Fate fate) {
-  if (fate == txlog::Fate::kRefused) parts_.live.GroupRefused(about.gtrid);
-}
-
-void LogFollower::Answered(const OutcomeProposal& about, txlog::Fate fate) {
-  if (fate == txlog::Fate::kRefused) parts_.finishing.RecordIn(about.gtrid, kRefusedRetry);
-}
-
-void LogFollower::Answered(const ActProposal& about, txlog::Fate fate) {
-  if (fate == txlog::Fate::kRefused) parts_.acts.Refused(about);
-}
-
-void LogFollower::Answered(const LockProposal& about, txlog::Fate fate) {
-  if (fate == txlog::Fate::kRefused && node_.Ready()) parts_.locks.Refused(about);
-}
-
-void LogFollower::Answered(const GroupsProposal&, txlog::Fate fate) {
-  if (fate == txlog::Fate::kRefused) parts_.groups.Refused();
-}
-
-void LogFollower::Answered(const CatalogProposal&, txlog::Fate fate) {
-  if (fate != txlog::Fate::kRefused) return;
-  parts_.catalog.Fail({Unavailable("the log refused the record, and nothing was done: retry")});
-}
-
-void LogFollower::Answered(const KeysProposal&, txlog::Fate fate) {
-  if (fate == txlog::Fate::kRefused) parts_.share.Answered();
-}
-
-void LogFollower::Answered(const StartProposal&, txlog::Fate fate) {
-  if (fate != txlog::Fate::kRefused || !node_.leader || node_.table.group()) return;
-  LogWarning("group_start_refused", {{"term", node_.term}});
-  node_.timers.Add(node_.now + kRefusedRetry, {TimerKind::kDrawAgain, {}});
-}
-
 Status LogFollower::Take(const SnapshotWanted&) {
-  node_.log->SaveSnapshot(node_.applied_index, node_.codec.EncodeState(node_.table.state()));
+  node_.log().SaveSnapshot(node_.applied_index(), node_.codec().EncodeState(node_.table().state()));
   return Ok();
 }
 

@@ -1,4 +1,4 @@
-// What the log says: entries that take effect, who leads, the fate of proposals, snapshots.
+// Applies log entries, snapshots and leadership changes to the replica, and notifies the features.
 #pragma once
 
 #include <functional>
@@ -20,19 +20,21 @@
 #include "coordinator/server/transactions/live_transactions.h"
 #include "coordinator/server/transactions/recorded_transactions.h"
 
+#include "coordinator/server/driver/events.h"
+
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
 class LogFollower {
  public:
-  // Whoever hears of it.
+  // The features to notify.
   struct Parts {
     LiveTransactions& live;
     FinishingTransactions& finishing;
     RecordedTransactions& recorded;
     Handover& handover;
     Backups& backups;
-    ActRecorder& acts;
+    AuditRecorder& acts;
     AttendingClients& clients;
     Joins& joins;
     Locks& locks;
@@ -40,10 +42,11 @@ class LogFollower {
     GroupShare& share;
     AbsentBranches& absent;
     CatalogKeeper& catalog;
-    OperatorCalls& operators;
+    ResourceMaintenance& operators;
   };
 
-  LogFollower(Node& node, Parts parts) : node_(node), parts_(parts) {}
+  LogFollower(Node& node, Replica& replica, Parts parts)
+      : node_(node), replica_(replica), parts_(parts) {}
 
   // Called when the node begins (true) or ceases to serve.
   void OnServing(std::function<void(bool)> tell) { tell_serving_ = std::move(tell); }
@@ -52,11 +55,8 @@ class LogFollower {
   Status Take(const LogSnapshot& event);
   Status Take(const LogApplied& event);
   Status Take(const LogLeadership& event);
+  Status Take(const LogGroup& event);
   Status Take(const SnapshotWanted& event);
-  Status Take(const ProposalAnswered& event);
-
-  // The log refused the group's incarnation a while ago.
-  void DrawAgain();
 
  private:
   Status Apply(const txlog::Applied& entry);
@@ -80,29 +80,16 @@ class LogFollower {
   static Status AfterApply(const BackupTaken&, ApplyAnswer) { return Ok(); }
   Status AfterApply(const GroupNote& record, ApplyAnswer answer);
 
-  void Answered(const DecisionProposal& about, txlog::Fate fate);
-  void Answered(const HeuristicProposal& about, txlog::Fate fate);
-  void Answered(const EndProposal& about, txlog::Fate fate);
-  void Answered(const ForgetProposal& about, txlog::Fate fate);
-  void Answered(const TickProposal& about, txlog::Fate fate);
-  void Answered(const StartProposal& about, txlog::Fate fate);
-  void Answered(const BeginProposal& about, txlog::Fate fate);
-  void Answered(const AskProposal& about, txlog::Fate fate);
-  void Answered(const OutcomeProposal& about, txlog::Fate fate);
-  void Answered(const ActProposal& about, txlog::Fate fate);
-  void Answered(const LockProposal& about, txlog::Fate fate);
-  void Answered(const GroupsProposal& about, txlog::Fate fate);
-  void Answered(const CatalogProposal& about, txlog::Fate fate);
-  void Answered(const KeysProposal& about, txlog::Fate fate);
-  static void Answered(const NoteProposal&, txlog::Fate) {}
   void TellFollowersNow();
 
   Status BecomeReady();
   void LoseLeadership();
   void DrawIncarnation();
+  void OnTick();
   void AnnounceLeadership();
 
   Node& node_;
+  Replica& replica_;
   Parts parts_;
   std::function<void(bool)> tell_serving_ = [](bool) {};
   bool drawing_ = false;  // The group has no incarnation, and gets one from this leader.

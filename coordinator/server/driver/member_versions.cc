@@ -56,7 +56,7 @@ std::optional<std::string> MemberVersions::WhyWait(const txlog::GroupProgress& p
     if (reads.ok() ? *reads >= kRecordSet : settings_.vouched) continue;
     return "node " + std::to_string(member.id) + " at " + member.address +
            (reads.ok() ? " runs an older version, or has a lower record_set"
-                       : " can't be asked: " + reads.status().message());
+                       : " is unreachable: " + reads.status().message());
   }
   return std::nullopt;
 }
@@ -71,7 +71,8 @@ Result<uint32_t> MemberVersions::RecordSetOf(const txlog::Member& member) const 
   v1::GetStatusReply reply;
   const grpc::Status asked = v1::AdminService::NewStub(channel)->GetStatus(&context, {}, &reply);
   if (!asked.ok()) return Unavailable(asked.error_message());
-  if (reply.node() != std::to_string(member.id)) return Unavailable("another node answers there");
+  if (reply.node() != std::to_string(member.id))
+    return Unavailable("another node has that address");
   return reply.readable_record_set();
 }
 

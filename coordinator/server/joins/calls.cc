@@ -4,8 +4,9 @@
 #include <utility>
 
 #include "base/utf8_prefix.h"
-#include "coordinator/server/transactions/calls.h"
 #include "link/wire.h"
+
+#include "coordinator/server/wire/fields.h"
 
 namespace assent::coordinator {
 namespace {

@@ -21,7 +21,7 @@ constexpr int kOpenEndedWaitDivisor = 8;
 void Joins::Start(StartJoinCall& call) {
   if (!live_.IsActive(call.gtrid)) return call.reply(NotActive(call.gtrid));
   // A retry must never be told that unfinished work is complete.
-  if (node_.limits.strict_joins || !call.join.key.empty()) call.join.open_ended_client = 0;
+  if (node_.limits().strict_joins || !call.join.key.empty()) call.join.open_ended_client = 0;
   Joined& joined = all_[call.gtrid];
   JoinTable::Started started = joined.table.Start(call.join);
   Schedule(call.gtrid, joined);
@@ -32,7 +32,7 @@ void Joins::Start(StartJoinCall& call) {
       return call.reply(
           StartJoinAnswer{.already_finished = started.admission == Admission::kAlreadyFinished,
                           .result = std::move(started.result),
-                          .remaining = live_.all().at(call.gtrid).deadline - node_.now});
+                          .remaining = live_.all().at(call.gtrid).deadline - node_.now()});
     case Admission::kKeyInUse:
       return call.reply(
           Refusal{.status = Status(Code::kAlreadyExists, "the join with key '" + call.join.key +
@@ -77,11 +77,11 @@ bool Joins::Holds(CommitCall& call) {
   const auto it = all_.find(call.gtrid);
   if (it == all_.end() || it->second.table.AllFinished()) return false;
   Joined& joined = it->second;
-  if (joined.held.size() >= node_.limits.waiters_max) {
+  if (joined.held.size() >= node_.limits().waiters_max) {
     call.reply(CommitAnswer{.outcome = Outcome::kUnknown});
     return true;
   }
-  if (!joined.held_since) joined.held_since = node_.now;
+  if (!joined.held_since) joined.held_since = node_.now();
   joined.held.push_back(std::move(call));
   Schedule(it->first, joined);
   return true;
@@ -89,15 +89,15 @@ bool Joins::Holds(CommitCall& call) {
 
 void Joins::Schedule(const Gtrid& gtrid, Joined& joined) {
   if (joined.held.empty()) return;
-  MonotonicTime due = node_.now;
+  MonotonicTime due = node_.now();
   if (live_.IsActive(gtrid) && !joined.table.AllFinished()) {
     const Duration wait =
-        node_.limits.join_wait / (joined.table.OnlyOpenEnded() ? kOpenEndedWaitDivisor : 1);
+        node_.limits().join_wait / (joined.table.OnlyOpenEnded() ? kOpenEndedWaitDivisor : 1);
     due = std::min(joined.held_since.value_or(due) + wait,
                    live_.all().at(gtrid).deadline - kJoinDeadlineMargin);
   }
-  node_.timers.Cancel(joined.timer);
-  joined.timer = node_.timers.Add(due, {TimerKind::kJoinWait, gtrid});
+  node_.timers().Cancel(joined.timer);
+  joined.timer = node_.timers().Add(due, [this, gtrid] { TimerFired(gtrid); });
 }
 
 void Joins::TimerFired(const Gtrid& gtrid) {
@@ -136,7 +136,7 @@ void Joins::TransactionDecided(const Gtrid& gtrid) {
 
 void Joins::LeadLost(const Refusal& why) {
   for (const auto& [gtrid, joined] : std::exchange(all_, {})) {
-    node_.timers.Cancel(joined.timer);
+    node_.timers().Cancel(joined.timer);
     for (const CommitCall& call : joined.held) call.reply(why);
   }
 }

@@ -15,6 +15,8 @@
 #include "coordinator/server/transactions/live_transactions.h"
 #include "coordinator/server/transactions/recorded_transactions.h"
 
+#include "coordinator/server/joins/messages.h"
+
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
@@ -34,7 +36,6 @@ class Joins {
   // Returns true if it has taken the call, because a join is unfinished.
   bool Holds(CommitCall& call);
 
-  // TimerKind::kJoinWait.
   void TimerFired(const Gtrid& gtrid);
   void TransactionDecided(const Gtrid& gtrid);
   // Forgets all joins, and refuses the held calls.

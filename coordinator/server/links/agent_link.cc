@@ -4,8 +4,9 @@
 
 #include "base/config/options.h"
 #include "base/log/log.h"
-#include "coordinator/server/transactions/calls.h"
 #include "link/wire.h"
+
+#include "coordinator/server/wire/refused_calls.h"
 
 namespace assent::coordinator {
 
@@ -19,14 +20,14 @@ AgentLink::AgentLink(LinkId id, std::string peer, const LinkShared& shared)
 void AgentLink::HearHello(const v1::AgentMessage* first) {
   heard_.store(shared_.clock.Now(), std::memory_order_relaxed);
   if (first == nullptr || !first->has_hello()) {
-    Answered(Refusal{InvalidArgument("the first message of a link must carry hello")});
+    Answered(Refusal{InvalidArgument("the first message of a link must contain hello")});
     return;
   }
   if (Driver* driver = shared_.drivers.Find(first->hello().group())) {
     driver_ = driver;
   } else {
     const std::string group = std::to_string(first->hello().group());
-    Answered(Refusal{Unavailable("group " + group + " is not open at this coordinator: dial again"),
+    Answered(Refusal{Unavailable("group " + group + " is not open at this coordinator: reconnect"),
                      Reason::kNotLeader,
                      200,
                      {}});
@@ -44,7 +45,8 @@ void AgentLink::HearHello(const v1::AgentMessage* first) {
 }
 
 void AgentLink::Answered(Answer<AgentWelcome> answer) {
-  if (const auto* refusal = std::get_if<Refusal>(&answer)) return Refuse(ToGrpc(*refusal));
+  if (const auto* refusal = std::get_if<Refusal>(&answer))
+    return Refuse(ToGrpc(RefusedCalls::Count(*refusal)));
   auto& welcome = std::get<AgentWelcome>(answer);
   welcome.node_id = shared_.node_id;
   welcome.groups = shared_.drivers.count();

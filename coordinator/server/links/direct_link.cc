@@ -51,7 +51,7 @@ void DirectLink::Add(v1::CoordinatorMessage& message) {
 }
 
 void DirectLink::Close(Status) {
-  connection_->End({grpc::CANCELLED, "the coordinator has ended the link"});
+  connection_->End({grpc::CANCELLED, "the coordinator has closed the link"});
 }
 
 void DirectLink::Drop(const char* why) {

@@ -4,8 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "coordinator/server/transactions/calls.h"
 #include "link/wire.h"
+
+#include "coordinator/server/wire/fields.h"
 
 namespace assent::coordinator {
 namespace {
@@ -42,11 +43,8 @@ void FillLock(const LockView& from, v1::Lock* to) {
 }
 
 Status CheckName(const std::string& name) {
-  if (name.empty()) return InvalidArgument("name is empty: give the lock one");
-  if (name.size() <= kLockNameBytesMax) return Ok();
-  return InvalidArgument("name has " + std::to_string(name.size()) + " bytes, at most " +
-                         std::to_string(kLockNameBytesMax) + " are allowed: '" +
-                         name.substr(0, 32) + "...'");
+  if (name.empty()) return InvalidArgument("name is empty: specify the name of the lock");
+  return CheckLength("name", name, kLockNameBytesMax);
 }
 
 Status CheckWait(uint32_t wait_ms) {
@@ -58,9 +56,8 @@ Status CheckWait(uint32_t wait_ms) {
 Result<LockOwner> ReadOwner(const v1::LockOwner& from) {
   if ((from.client() == 0) == from.gtrid().empty()) {
     return InvalidArgument(
-        from.client() == 0
-            ? "owner names nobody: set `client`, a random number of your own, or `gtrid`"
-            : "owner names a client and a transaction: set one of them");
+        from.client() == 0 ? "owner is empty: set `client`, a random number of your own, or `gtrid`"
+                           : "owner names a client and a transaction: set one of them");
   }
   if (from.client() != 0) return LockOwner{.client = from.client(), .number = from.number()};
   Result<Gtrid> gtrid = ParseGtrid(from.gtrid());
@@ -76,13 +73,9 @@ void Fill(const AcquireLockAnswer& from, v1::AcquireLockReply* to) {
   FillHolders(from.holders, to->mutable_holders());
 }
 
-void Fill(const ReleaseLockAnswer&, v1::ReleaseLockReply*) {}
-
 void Fill(const RenewLeaseAnswer& from, v1::RenewLeaseReply* to) {
   to->set_lease_ms(link::Milliseconds(from.lease));
 }
-
-void Fill(const CheckLockAnswer&, v1::CheckLockReply*) {}
 
 void Fill(const WatchLockAnswer& from, v1::WatchLockReply* to) {
   FillLock(from.lock, to->mutable_lock());
@@ -97,10 +90,8 @@ void Fill(const ListLocksAnswer& from, v1::ListLocksReply* to) {
 Result<AcquireLockCall> FromProto(const v1::AcquireLockRequest& request) {
   if (Status name = CheckName(request.name()); !name.ok()) return name;
   if (Status wait = CheckWait(request.wait_ms()); !wait.ok()) return wait;
-  if (request.label().size() > kLabelBytesMax) {
-    return InvalidArgument("label has " + std::to_string(request.label().size()) +
-                           " bytes, at most " + std::to_string(kLabelBytesMax) + " are allowed");
-  }
+  if (Status label = CheckLength("label", request.label(), kLabelBytesMax); !label.ok())
+    return label;
   Result<LockOwner> owner = ReadOwner(request.owner());
   if (!owner.ok()) return owner.status();
   return AcquireLockCall{.name = request.name(),
@@ -119,7 +110,7 @@ Result<ReleaseLockCall> FromProto(const v1::ReleaseLockRequest& request) {
 
 Result<RenewLeaseCall> FromProto(const v1::RenewLeaseRequest& request) {
   if (request.client() == 0) {
-    return InvalidArgument("client is 0: name the one whose locks are to be kept");
+    return InvalidArgument("client is 0: specify the client whose lease to renew");
   }
   return RenewLeaseCall{.client = request.client()};
 }
@@ -127,7 +118,7 @@ Result<RenewLeaseCall> FromProto(const v1::RenewLeaseRequest& request) {
 Result<CheckLockCall> FromProto(const v1::CheckLockRequest& request) {
   if (Status name = CheckName(request.name()); !name.ok()) return name;
   if (request.token() == 0) {
-    return InvalidArgument("token is 0: hand in the one that came with the lock");
+    return InvalidArgument("token is 0: pass the fencing token that AcquireLock returned");
   }
   return CheckLockCall{.name = request.name(), .token = request.token()};
 }
@@ -141,13 +132,9 @@ Result<WatchLockCall> FromProto(const v1::WatchLockRequest& request) {
 }
 
 Result<ListLocksCall> FromProto(const v1::ListLocksRequest& request) {
-  if (request.limit() > kListMax) {
-    return InvalidArgument("limit " + std::to_string(request.limit()) + ": at most " +
-                           std::to_string(kListMax) + " at once; go on with `after`");
-  }
-  return ListLocksCall{.limit = request.limit() == 0 ? kListDefault : request.limit(),
-                       .after = request.after(),
-                       .prefix = request.prefix()};
+  const Result<uint32_t> limit = PageSize(request.limit(), "after");
+  if (!limit.ok()) return limit.status();
+  return ListLocksCall{.limit = *limit, .after = request.after(), .prefix = request.prefix()};
 }
 
 }  // namespace assent::coordinator

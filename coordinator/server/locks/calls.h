@@ -12,9 +12,7 @@ namespace assent::coordinator {
 inline constexpr size_t kLockNameBytesMax = 256;
 
 void Fill(const AcquireLockAnswer& from, v1::AcquireLockReply* to);
-void Fill(const ReleaseLockAnswer& from, v1::ReleaseLockReply* to);
 void Fill(const RenewLeaseAnswer& from, v1::RenewLeaseReply* to);
-void Fill(const CheckLockAnswer& from, v1::CheckLockReply* to);
 void Fill(const WatchLockAnswer& from, v1::WatchLockReply* to);
 void Fill(const ListLocksAnswer& from, v1::ListLocksReply* to);
 

@@ -31,7 +31,7 @@ bool DeadlockBreaker::IsUndecided(const Gtrid& gtrid) const {
 }
 
 Deadlocks::Known DeadlockBreaker::Known() {
-  std::erase_if(victims_, [this](const auto& one) { return one.second <= node_.now; });
+  std::erase_if(victims_, [this](const auto& one) { return one.second <= node_.now(); });
   return {.undecided = [this](const Gtrid& gtrid) { return IsUndecided(gtrid); },
           .begun_at = [this](const Gtrid& gtrid) { return ages_.BegunAt(gtrid); }};
 }
@@ -48,10 +48,11 @@ void DeadlockBreaker::GoOn() {
 void DeadlockBreaker::ActOn(const Deadlocks::Findings& found) {
   for (const auto& deadlock : found.deadlocks) Break(deadlock);
   if (found.look_again.empty()) return;
-  const AppWork work = live_.AppHeldWork();
+  const AppWork work = AppHeldWork();
   bool own = false;
   for (const Deadlocks::Source& asked : found.look_again) {
-    if (AgentRegistry::Link* link = node_.agents.Find(asked.link)) Ask(*link, asked.resource, work);
+    if (AgentRegistry::Link* link = node_.agents().Find(asked.link))
+      Ask(*link, asked.resource, work);
     own = own || asked == kNamedLocks;
   }
   if (own) HearLocks();
@@ -62,11 +63,11 @@ void DeadlockBreaker::LookAtLocks() {
     next_look_.reset();
     return;
   }
-  if (next_look_ && node_.now < *next_look_) return;
+  if (next_look_ && node_.now() < *next_look_) return;
   // Not at once: most wait for a moment only.
   if (next_look_) HearLocks();
-  next_look_ = node_.now + kAgain;
-  node_.timers.Add(*next_look_, {TimerKind::kLockWaits, {}});
+  next_look_ = node_.now() + kAgain;
+  node_.timers().Add(*next_look_);
 }
 
 void DeadlockBreaker::HearLocks() {
@@ -79,22 +80,23 @@ void DeadlockBreaker::HearLocks() {
 }
 
 void DeadlockBreaker::LookAtApplications() {
-  const AppWork work = live_.AppHeldWork();
+  const AppWork work = AppHeldWork();
   std::set<std::string> told = std::exchange(named_in_, {});
   // Group 0 names its sessions anew with each round. The others have to say when theirs are free.
-  if (!node_.table.group() || node_.table.group()->group == 0) told.clear();
+  if (!node_.table().group() || node_.table().group()->group == 0) told.clear();
   for (const auto& [resource, held] : work) {
-    if (node_.now - LiveTransactions::kAppHeldPatience >= held.since) named_in_.insert(resource);
+    if (node_.now() - kFirstLook >= held.since) named_in_.insert(resource);
   }
   told.insert(named_in_.begin(), named_in_.end());
   for (const std::string& resource : told) {
     // Each of its agents sees all sessions, and knows whose they are only of its own and of those
     // that it is told. The one that is to end a wait must have seen it.
-    for (const LinkId link : node_.agents.ServingLinks(resource)) {
-      Ask(*node_.agents.Find(link), resource, work);
+    for (const LinkId link : node_.agents().ServingLinks(resource)) {
+      Ask(*node_.agents().Find(link), resource, work);
     }
   }
-  live_.WatchAppHeldAgain(kAgain);
+  watches_app_held_ = !with_app_held_.empty();
+  if (watches_app_held_) node_.timers().Add(node_.now() + kAgain, [this] { LookAtApplications(); });
 }
 
 void DeadlockBreaker::Ask(AgentRegistry::Link& link, const std::string& resource,
@@ -130,8 +132,33 @@ void DeadlockBreaker::Break(const std::vector<Deadlocks::Step>& deadlock) {
   if (!node_.IsOfFurtherGroup(note.gtrids.front())) return Hear(note);
   // By then agents have seen it go, unless its group has not heard.
   constexpr std::chrono::seconds kGone{2};
-  victims_[note.gtrids.front()] = node_.now + kGone;
+  victims_[note.gtrids.front()] = node_.now() + kGone;
   node_.Note(note);
+}
+
+void DeadlockBreaker::NoteAppHeld(const Gtrid& gtrid) {
+  if (!std::exchange(watches_app_held_, true)) {
+    node_.timers().Add(node_.now() + kFirstLook, [this] { LookAtApplications(); });
+  }
+  // Several branches are mostly registered one after the other.
+  if (with_app_held_.empty() || with_app_held_.back() != gtrid) with_app_held_.push_back(gtrid);
+}
+
+DeadlockBreaker::AppWork DeadlockBreaker::AppHeldWork() {
+  AppWork work;
+  std::erase_if(with_app_held_, [&](const Gtrid& gtrid) {
+    if (!live_.IsUndecided(gtrid)) return true;
+    const LiveTransactions::Transaction& live = live_.all().at(gtrid);
+    for (const CommitProtocol::Branch& branch : live.core->branches()) {
+      if (!branch.app_held || branch.app_held->connection_id.empty()) continue;
+      AppSessions& there = work[branch.gid.bqual.resource];
+      there.sessions.push_back({branch.app_held->connection_id, gtrid});
+      if (branch.phase != CommitProtocol::BranchPhase::kOpen) continue;
+      there.since = std::min(there.since, live.holders[branch.gid.bqual.branch].times.registered);
+    }
+    return false;
+  });
+  return work;
 }
 
 }  // namespace assent::coordinator

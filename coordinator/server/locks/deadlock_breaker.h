@@ -26,19 +26,24 @@ class DeadlockBreaker {
         live_(live),
         locks_(locks),
         ages_(node, live),
-        deadlocks_(static_cast<uint64_t>(node.now.time_since_epoch().count())) {}
+        deadlocks_(static_cast<uint64_t>(node.now().time_since_epoch().count())) {}
 
   void Hear(const AgentRegistry::Link& link, const link::LockWaits& seen);
   // kDeadlock, kHowOld and kAges.
   void Hear(const GroupNote& note);
   void Close(LinkId link) { deadlocks_.Close(link); }
-  // kAppHeldWork: what happens on sessions of applications no agent sees by itself.
-  void LookAtApplications();
-  // After each batch of events; also kLockWaits.
+  // Agents do not watch the sessions of applications, so they are asked periodically.
+  void NoteAppHeld(const Gtrid& gtrid);
+  // After each batch of events.
   void GoOn();
 
  private:
-  using AppWork = std::map<std::string, LiveTransactions::AppWork>;
+  struct AppSessions {
+    std::vector<link::AppSession> sessions;
+    MonotonicTime since = MonotonicTime::max();  // Of the oldest open branch.
+  };
+  using AppWork = std::map<std::string, AppSessions>;  // Of undecided transactions, by resource.
+  static constexpr std::chrono::milliseconds kFirstLook{200};
 
   // From one look to the next while applications hold branches.
   static constexpr std::chrono::milliseconds kAgain{150};
@@ -49,6 +54,8 @@ class DeadlockBreaker {
   void ActOn(const Deadlocks::Findings& found);
   // At transactions that wait for named locks.
   void LookAtLocks();
+  void LookAtApplications();
+  AppWork AppHeldWork();
   void HearLocks();
   void Ask(AgentRegistry::Link& link, const std::string& resource, const AppWork& work) const;
   void Break(const std::vector<Deadlocks::Step>& deadlock);
@@ -63,6 +70,8 @@ class DeadlockBreaker {
       victims_;  // Of other groups, and until when they count as aborted.
   std::set<std::string>
       named_in_;  // Resources whose agents were told of sessions at the last look.
+  std::vector<Gtrid> with_app_held_;  // Some may have ended.
+  bool watches_app_held_ = false;     // The timer is set.
   Deadlocks deadlocks_;
 };
 

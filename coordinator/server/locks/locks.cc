@@ -17,9 +17,7 @@ constexpr size_t kChangesMax = 1'000;
 // Shown of one lock.
 constexpr size_t kWaitersShown = 100;
 
-Refusal Lost(const std::string& what) {
-  return {FailedPrecondition(what), Reason::kLockLost, 0, {}, {}};
-}
+Refusal Lost(const std::string& what) { return {FailedPrecondition(what), Reason::kLockLost, 0}; }
 
 }  // namespace
 
@@ -28,12 +26,9 @@ Refusal Lost(const std::string& what) {
 std::optional<Refusal> Locks::WhyNot() const {
   if (!node_.Ready()) return node_.NotLeading();
   if (!node_.HasLocks()) {
-    return Refusal{FailedPrecondition("this group has no named locks: set locks = true on every "
-                                      "coordinator, once all of them know that option"),
-                   Reason::kNone,
-                   0,
-                   {},
-                   {}};
+    return Refusal{
+        FailedPrecondition("named locks are disabled in this group: set locks = true on every "
+                           "coordinator, once all of them are upgraded")};
   }
   return std::nullopt;
 }
@@ -43,15 +38,12 @@ std::optional<Refusal> Locks::WhyNotFor(const LockOwner& owner) const {
   if (owner.client != 0 || live_.IsActive(owner.transaction)) return std::nullopt;
   // If that one is over, its group says so in a moment.
   if (node_.IsOfFurtherGroup(owner.transaction)) return std::nullopt;
-  if (owner.transaction.group != node_.table.group()->group) {
+  if (owner.transaction.group != node_.table().group()->group) {
     return node_.RefusalFor(ClientAnswer::kForeign, owner.transaction);
   }
   return Refusal{FailedPrecondition("transaction " + ToString(owner.transaction) +
-                                    " takes no locks: it is being committed, or is over"),
-                 Reason::kNotActive,
-                 0,
-                 {},
-                 {}};
+                                    " cannot acquire locks: it is being committed, or has ended"),
+                 Reason::kNotActive, 0};
 }
 
 LockQueues::Call Locks::Await(Heard heard) {
@@ -71,26 +63,16 @@ LockQueues::Call Locks::AwaitFor(uint64_t caller, const std::string& name, Heard
 Refusal Locks::RefusalFor(LockQueues::Result result) const {
   switch (result) {
     case LockQueues::Result::kOver:
-      return {FailedPrecondition("the transaction takes no locks any more: it is over"),
-              Reason::kNotActive,
-              0,
-              {},
-              {}};
+      return {FailedPrecondition("the transaction cannot acquire locks: it has ended"),
+              Reason::kNotActive, 0};
     case LockQueues::Result::kShared:
-      return {FailedPrecondition("the lock is shared, and this owner is one of those who have it: "
-                                 "release it, and then take it alone"),
-              Reason::kNone,
-              0,
-              {},
-              {}};
+      return {
+          FailedPrecondition("this owner already holds the lock in shared mode: release it, then "
+                             "acquire it exclusively")};
     case LockQueues::Result::kLeadLost:
       return lost_;
     case LockQueues::Result::kCancelled:
-      return {Unavailable("the call was cancelled while it waited for the lock: retry"),
-              Reason::kNone,
-              0,
-              {},
-              {}};
+      return {Unavailable("the call was cancelled while it waited for the lock: retry")};
     case LockQueues::Result::kHeld:
     case LockQueues::Result::kReleased:
     case LockQueues::Result::kTimeUp:
@@ -98,38 +80,29 @@ Refusal Locks::RefusalFor(LockQueues::Result result) const {
     case LockQueues::Result::kRefused:
       break;
   }
-  return {Unavailable("the log did not take the record of it, and nothing was done: repeat"),
-          Reason::kNone,
-          kLockRetryMs,
-          {},
-          {}};
+  return {Unavailable("the log refused the record, and nothing was done: retry"), Reason::kNone,
+          kLockRetryMs};
 }
 
 void Locks::Acquire(AcquireLockCall& call) {
   if (auto refusal = WhyNotFor(call.owner)) return call.reply(*std::move(refusal));
-  const NamedLocks& locks = node_.table.state().locks;
+  const NamedLocks& locks = node_.table().state().locks;
   if (queues_.waiting() >= kWaitingMax || locks.all().size() >= kHeldMax) {
-    return call.reply(
-        Refusal{ResourceExhausted(std::to_string(locks.all().size()) + " locks are held, of " +
-                                  std::to_string(kHeldMax) + ", and " +
-                                  std::to_string(queues_.waiting()) + " calls wait for one, of " +
-                                  std::to_string(kWaitingMax) + ": release some, or retry later"),
-                Reason::kLimit,
-                kLockRetryMs,
-                {},
-                {}});
+    return call.reply(Refusal{
+        ResourceExhausted(std::to_string(locks.all().size()) + " locks are held, of at most " +
+                          std::to_string(kHeldMax) + ", and " + std::to_string(queues_.waiting()) +
+                          " calls are waiting, of at most " + std::to_string(kWaitingMax) +
+                          ": release some, or retry later"),
+        Reason::kLimit, kLockRetryMs});
   }
   if (queues_.LoadOf(call.name) >= kOfOneNameMax) {
     return call.reply(Refusal{
-        ResourceExhausted(std::to_string(kOfOneNameMax) + " have lock '" + call.name +
-                          "' or wait for it, the most that may: retry later, or use more names"),
-        Reason::kLimit,
-        kLockRetryMs,
-        {},
-        {}});
+        ResourceExhausted(std::to_string(kOfOneNameMax) + " owners hold lock '" + call.name +
+                          "' or wait for it, which is the maximum: retry later, or use more names"),
+        Reason::kLimit, kLockRetryMs});
   }
   if (node_.IsOfFurtherGroup(call.owner.transaction)) watched_.Watch(call.owner.transaction);
-  const Duration lease = call.owner.client == 0 ? Duration{} : Duration(node_.limits.lock_lease);
+  const Duration lease = call.owner.client == 0 ? Duration{} : Duration(node_.limits().lock_lease);
   const LockQueues::Call number =
       AwaitFor(call.caller, call.name,
                [this, lease, name = call.name, reply = std::move(call.reply)](const auto& heard) {
@@ -141,7 +114,7 @@ void Locks::Acquire(AcquireLockCall& call) {
                    return reply(RefusalFor(heard.result));
                  }
                  AcquireLockAnswer answer;
-                 const NamedLocks::Holders* holders = node_.table.state().locks.Find(name);
+                 const NamedLocks::Holders* holders = node_.table().state().locks.Find(name);
                  if (holders != nullptr) answer.holders = *holders;
                  reply(std::move(answer));
                });
@@ -150,7 +123,7 @@ void Locks::Acquire(AcquireLockCall& call) {
                    .owner = std::move(call.owner),
                    .shared = call.shared,
                    .label = std::move(call.label)},
-                  node_.now + call.wait, node_.now);
+                  node_.now() + call.wait, node_.now());
 }
 
 void Locks::Release(ReleaseLockCall& call) {
@@ -158,12 +131,8 @@ void Locks::Release(ReleaseLockCall& call) {
   if (call.owner.client == 0) {
     // Its branches may still have to end, and another would be let in between.
     return call.reply(
-        Refusal{InvalidArgument("a lock of a transaction is released when its last branch has "
-                                "ended, and not before: commit it, or roll it back"),
-                Reason::kNone,
-                0,
-                {},
-                {}});
+        Refusal{InvalidArgument("a transaction's lock is released only when its last branch has "
+                                "ended: commit it, or roll it back")});
   }
   const LockQueues::Call number = Await([this, reply = std::move(call.reply)](const auto& heard) {
     if (heard.result == LockQueues::Result::kReleased) return reply(ReleaseLockAnswer{});
@@ -173,43 +142,42 @@ void Locks::Release(ReleaseLockCall& call) {
 }
 
 template <typename Call>
-void Locks::Prove(const Call& call) {
-  const Refusal refusal{Unavailable("this coordinator does not lead any more: ask the new leader"),
-                        Reason::kNotLeader,
-                        kLockRetryMs,
-                        {},
-                        {}};
+void Locks::Prove(const Call& call, void (Locks::*again)(Call&)) {
+  const Refusal refusal{
+      Unavailable("this coordinator is no longer the leader: retry at the new leader"),
+      Reason::kNotLeader, kLockRetryMs};
   if (call.refuted) return call.reply(refusal);
-  node_.log->ReadBarrier([this, refusal, call = call](const Status& status) mutable {
+  node_.log().ReadBarrier([this, refusal, again, call = call](const Status& status) mutable {
     call.proved = status.ok();
     call.refuted = !call.proved;
     // Answers are given on the driver thread, unless it takes nothing any more.
-    if (!node_.post_and_wake(call)) call.reply(refusal);
+    if (!node_.PostAndWake([this, again, call]() mutable { (this->*again)(call); }))
+      call.reply(refusal);
   });
 }
 
 void Locks::Renew(RenewLeaseCall& call) {
   if (auto refusal = WhyNot()) return call.reply(*std::move(refusal));
-  if (!call.proved) return Prove(call);
-  if (queues_.Renew(call.client, node_.now)) {
-    return call.reply(RenewLeaseAnswer{node_.limits.lock_lease});
+  if (!call.proved) return Prove(call, &Locks::Renew);
+  if (queues_.Renew(call.client, node_.now())) {
+    return call.reply(RenewLeaseAnswer{node_.limits().lock_lease});
   }
   call.reply(Lost("client " + std::to_string(call.client) +
-                  " has no lease: it ended, and others may have its locks"));
+                  " has no lease: it has expired, and other clients may hold its locks"));
 }
 
 void Locks::Check(CheckLockCall& call) {
   if (auto refusal = WhyNot()) return call.reply(*std::move(refusal));
-  if (!call.proved) return Prove(call);
-  const NamedLocks::Holders* holders = node_.table.state().locks.Find(call.name);
+  if (!call.proved) return Prove(call, &Locks::Check);
+  const NamedLocks::Holders* holders = node_.table().state().locks.Find(call.name);
   const bool held = holders != nullptr &&
                     std::any_of(holders->begin(), holders->end(),
                                 [&](const auto& holder) { return holder.token == call.token; });
   if (held) return call.reply(CheckLockAnswer{});
   call.reply(Lost("lock '" + call.name + "' is not held with token " + std::to_string(call.token) +
                   (holders == nullptr
-                       ? ": nobody has it"
-                       : ": somebody has it with token " + std::to_string(holders->back().token))));
+                       ? ": it is free"
+                       : ": it is held with token " + std::to_string(holders->back().token))));
 }
 
 void Locks::Watch(WatchLockCall& call) {
@@ -221,13 +189,13 @@ void Locks::Watch(WatchLockCall& call) {
                  if (heard.result == LockQueues::Result::kLeadLost) return reply(lost_);
                  reply(WatchLockAnswer{.lock = ViewOf(name), .state = queues_.StateOf(name)});
                });
-  queues_.Watch(number, call.name, call.seen, node_.now + call.wait);
+  queues_.Watch(number, call.name, call.seen, node_.now() + call.wait);
 }
 
 void Locks::List(ListLocksCall& call) {
   if (auto refusal = WhyNot()) return call.reply(*std::move(refusal));
   ListLocksAnswer answer;
-  const auto& all = node_.table.state().locks.all();
+  const auto& all = node_.table().state().locks.all();
   for (auto it = std::max(call.after, call.prefix) == call.after ? all.upper_bound(call.after)
                                                                  : all.lower_bound(call.prefix);
        it != all.end() && it->first.starts_with(call.prefix); ++it) {
@@ -242,24 +210,23 @@ void Locks::List(ListLocksCall& call) {
 
 LockView Locks::ViewOf(const std::string& name) const {
   LockView view{.name = name, .holders = {}, .waiters = {}};
-  const NamedLocks::Holders* holders = node_.table.state().locks.Find(name);
+  const NamedLocks::Holders* holders = node_.table().state().locks.Find(name);
   if (holders != nullptr) view.holders = *holders;
   for (const LockQueues::Waiter& waiter : queues_.WaitersOf(name)) {
     if (view.waiters.size() == kWaitersShown) break;
     view.waiters.push_back({.owner = waiter.wish.owner,
                             .shared = waiter.wish.shared,
                             .label = waiter.wish.label,
-                            .waited = node_.now - waiter.since});
+                            .waited = node_.now() - waiter.since});
   }
   return view;
 }
 
 // ---- What happens -------------------------------------------------------------------------------
 
-void Locks::Applied(const std::vector<LockChange>& own) {
-  const std::vector<std::string> names = node_.table.TakeChangedLocks();
+void Locks::Applied(const std::vector<std::string>& names, const std::vector<LockChange>& own) {
   const bool any = !names.empty() || !own.empty();
-  if (any && node_.Ready()) queues_.Applied(own, names, node_.now);
+  if (any && node_.Ready()) queues_.Applied(own, names, node_.now());
 }
 
 void Locks::TransactionOver(const Gtrid& gtrid, bool committed) {
@@ -284,12 +251,12 @@ void Locks::Hear(const GroupNote& note) {
 }
 
 void Locks::LeadTaken() {
-  queues_.LeadTaken(node_.now, [this](const Gtrid& gtrid) {
+  queues_.LeadTaken(node_.now(), [this](const Gtrid& gtrid) {
     if (node_.IsOfFurtherGroup(gtrid)) {
       if (!MutantOn(Mutant::kOwnerNotWatched)) watched_.Watch(gtrid);
       return false;
     }
-    const DecisionTable::Word word = node_.table.Look(gtrid);
+    const DecisionTable::Word word = node_.table().Look(gtrid);
     return word == DecisionTable::Word::kNoRecord || word == DecisionTable::Word::kForgotten;
   });
 }
@@ -303,18 +270,21 @@ void Locks::LeadLost(const Refusal& why) {
 
 void Locks::GoOn() {
   watched_.GoOn();
-  if (const auto next = queues_.Next(); next && *next <= node_.now) queues_.TimePassed(node_.now);
+  if (const auto next = queues_.Next(); next && *next <= node_.now())
+    queues_.TimePassed(node_.now());
   std::vector<LockChange> changes = queues_.TakeChanges();
   for (const LockChange& change : changes) {
     const bool lease = change.kind == LockChange::Kind::kLeaseEnded && change.owner.client != 0;
-    if (lease) node_.metrics.leases_ended.Add();
+    if (lease) node_.metrics().leases_ended.Add();
   }
   for (size_t from = 0; from < changes.size(); from += kChangesMax) {
     const auto begin = changes.begin() + static_cast<ptrdiff_t>(from);
     const auto end =
         changes.begin() + static_cast<ptrdiff_t>(std::min(changes.size(), from + kChangesMax));
     const LockChanges record{.changes = {begin, end}};
-    node_.Propose(record, node_.term, LockProposal{record.changes});
+    node_.Propose(record, [this, changes = record.changes] {
+      if (node_.Ready()) queues_.Refused(changes, node_.now());
+    });
   }
   for (const LockQueues::Answer& answer : queues_.TakeAnswers()) {
     auto heard = waiting_.extract(answer.call);
@@ -322,8 +292,8 @@ void Locks::GoOn() {
   }
   const std::optional<MonotonicTime> next = queues_.Next();
   if (timer_ && next && timer_->first == *next) return;
-  node_.timers.Cancel(std::exchange(timer_, std::nullopt));
-  if (next) timer_ = node_.timers.Add(*next, {TimerKind::kLocks, {}});
+  node_.timers().Cancel(std::exchange(timer_, std::nullopt));
+  if (next) timer_ = node_.timers().Add(*next);
 }
 
 }  // namespace assent::coordinator

@@ -11,10 +11,11 @@
 #include <vector>
 
 #include "coordinator/core/lock_queues.h"
-#include "coordinator/server/driver/events.h"
 #include "coordinator/server/locks/watched_owners.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/live_transactions.h"
+
+#include "coordinator/server/locks/messages.h"
 
 namespace assent::coordinator {
 
@@ -30,7 +31,7 @@ class Locks {
       : node_(node),
         live_(live),
         watched_(node, live),
-        queues_(node.table.state().locks, node.limits.lock_lease) {}
+        queues_(node.table().state().locks, node.limits().lock_lease) {}
 
   // ---- Calls ----
   void Acquire(AcquireLockCall& call);
@@ -41,9 +42,8 @@ class Locks {
   void List(ListLocksCall& call);
 
   // ---- What happens ----
-  // A record took effect, whichever. `own`: as in LockQueues.
-  void Applied(const std::vector<LockChange>& own = {});
-  void Refused(const LockProposal& proposal) { queues_.Refused(proposal.changes, node_.now); }
+  // A record was applied, and changed these locks. `own`: as in LockQueues.
+  void Applied(const std::vector<std::string>& names, const std::vector<LockChange>& own = {});
   // As LockQueues::TransactionOver.
   void TransactionOver(const Gtrid& gtrid, bool committed);
   // Its END was applied.
@@ -54,7 +54,7 @@ class Locks {
   void Hear(const GroupNote& note);
   void LeadTaken();
   void LeadLost(const Refusal& why);
-  // Says and proposes what has gathered, once the events of a batch are handled. Also kLocks.
+  // Says and proposes what has gathered, once the events of a batch are handled.
   void GoOn();
 
   size_t waiting() const { return queues_.waiting(); }
@@ -72,7 +72,7 @@ class Locks {
   // The call comes again once this node has proved that it leads. A leader that was replaced just
   // now does not know who got a lock since, and can't keep anybody's.
   template <typename Call>
-  void Prove(const Call& call);
+  void Prove(const Call& call, void (Locks::*again)(Call&));
   Refusal RefusalFor(LockQueues::Result result) const;
   LockView ViewOf(const std::string& name) const;
 

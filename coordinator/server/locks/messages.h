@@ -17,6 +17,7 @@ struct AcquireLockAnswer {
   NamedLocks::Holders holders{};
 };
 struct AcquireLockCall {
+  static constexpr Scope kScope = Scope::kFirstGroup;
   std::string name;
   LockOwner owner;
   bool shared = false;
@@ -28,6 +29,7 @@ struct AcquireLockCall {
 
 struct ReleaseLockAnswer {};
 struct ReleaseLockCall {
+  static constexpr Scope kScope = Scope::kFirstGroup;
   std::string name;
   LockOwner owner;
   Reply<ReleaseLockAnswer> reply{};
@@ -37,6 +39,7 @@ struct RenewLeaseAnswer {
   Duration lease{};
 };
 struct RenewLeaseCall {
+  static constexpr Scope kScope = Scope::kFirstGroup;
   uint64_t client = 0;
   Reply<RenewLeaseAnswer> reply{};
   bool proved = false;  // This node led after the call had come.
@@ -45,6 +48,7 @@ struct RenewLeaseCall {
 
 struct CheckLockAnswer {};
 struct CheckLockCall {
+  static constexpr Scope kScope = Scope::kFirstGroup;
   std::string name;
   uint64_t token = 0;
   Reply<CheckLockAnswer> reply{};
@@ -69,6 +73,7 @@ struct WatchLockAnswer {
   uint64_t state = 0;
 };
 struct WatchLockCall {
+  static constexpr Scope kScope = Scope::kFirstGroup;
   std::string name;
   uint64_t seen = 0;
   Duration wait{};
@@ -86,6 +91,7 @@ struct ListLocksAnswer {
   bool more = false;
 };
 struct ListLocksCall {
+  static constexpr Scope kScope = Scope::kFirstGroup;
   uint32_t limit = 100;
   std::string after;
   std::string prefix;

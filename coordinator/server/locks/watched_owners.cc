@@ -12,7 +12,7 @@ void WatchedOwners::Watch(const Gtrid& gtrid) {
 
 void WatchedOwners::Asked(const std::vector<Gtrid>& gtrids) {
   for (const Gtrid& gtrid : gtrids) {
-    if (gtrid.group != node_.table.group()->group) continue;
+    if (gtrid.group != node_.table().group()->group) continue;
     asked_.insert(gtrid);
     changed_.push_back(gtrid);
   }
@@ -22,7 +22,7 @@ void WatchedOwners::Asked(const std::vector<Gtrid>& gtrids) {
 // any more.
 bool WatchedOwners::IsOver(const Gtrid& gtrid) const {
   if (live_.contains(gtrid)) return false;
-  const DecisionTable::Word word = node_.table.Look(gtrid);
+  const DecisionTable::Word word = node_.table().Look(gtrid);
   if (word == DecisionTable::Word::kUnfinished) return MutantOn(Mutant::kOverAtDecision);
   return word != DecisionTable::Word::kBegun;
 }
@@ -31,10 +31,10 @@ void WatchedOwners::GoOn() {
   std::vector<Gtrid> over = std::exchange(changed_, {});
   std::erase_if(over, [this](const Gtrid& one) { return !IsOver(one) || asked_.erase(one) == 0; });
   node_.Note(GroupNote::Kind::kOver, over);
-  if (!elsewhere_.empty() && node_.now >= again_) {
+  if (!elsewhere_.empty() && node_.now() >= again_) {
     unnamed_.assign(elsewhere_.begin(), elsewhere_.end());
-    again_ = node_.now + kAgain;
-    node_.timers.Add(again_, {TimerKind::kOtherGroups, {}});
+    again_ = node_.now() + kAgain;
+    node_.timers().Add(again_);
   }
   node_.Note(GroupNote::Kind::kWatch, std::exchange(unnamed_, {}));
 }

@@ -32,7 +32,7 @@ class WatchedOwners {
     if (asked_.contains(gtrid)) changed_.push_back(gtrid);
   }
 
-  // After each batch of events. Also kOtherGroups.
+  // After each batch of events.
   void GoOn();
   void LeadLost();
 

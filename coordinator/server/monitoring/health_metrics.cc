@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/health/assess.h"
-#include "coordinator/server/transactions/calls.h"
+
+#include "coordinator/server/cluster/calls.h"
+#include "coordinator/server/status/calls.h"
 
 namespace assent::coordinator {
 namespace {
@@ -95,7 +97,7 @@ void HealthMetrics::Expose(const v1::GetStatusReply& own, metrics::Page& page) c
   }
   ExposeFindings(health::Assess(cluster), page);
   page.Gauges("assent_last_backup_timestamp_seconds",
-              "When the last backup of all groups was taken, since 1970; 0: none is recorded.")
+              "Unix time of the last backup of all groups; 0 if none is recorded.")
       .Series({}, static_cast<double>(backup_ms) / 1000);
 }
 

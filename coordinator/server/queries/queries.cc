@@ -79,7 +79,7 @@ void Queries::Ask(AskCall& call) {
   const auto answer = [call, known] {
     if (known->findings && known->held) Answer(call, *std::move(known->findings), *known->held);
   };
-  moments_.Begin({.at_rest =
+  barrier_.Begin({.at_rest =
                       [this, call, resources, known, answer](const std::function<void()>& done) {
                         AskAll(call, resources, done, [known, answer](Findings findings) {
                           known->findings = std::move(findings);
@@ -87,7 +87,7 @@ void Queries::Ask(AskCall& call) {
                         });
                       },
                   .over =
-                      [call, known, answer](QuietMoments::Over over) {
+                      [call, known, answer](CommitBarrier::Over over) {
                         if (over.refusal) return call.reply(*std::move(over.refusal));
                         known->held = over.held;
                         answer();
@@ -134,14 +134,14 @@ void Queries::Take(link::QueryTold& told) {
   findings.bytes += BytesOf(told.rows);
   if (findings.rows > kRowsMax || findings.bytes > kBytesMax) {
     return questions_.Close(
-        told.request, "all databases together answer with more than " + std::to_string(kRowsMax) +
-                          " rows or " + std::to_string(kBytesMax >> 20) +
-                          " MiB: let the query group them, or name fewer databases");
+        told.request, "the combined result exceeds " + std::to_string(kRowsMax) + " rows or " +
+                          std::to_string(kBytesMax >> 20) +
+                          " MiB: aggregate in the query, or select fewer databases");
   }
   std::move(told.rows.rows.begin(), told.rows.rows.end(), std::back_inserter(rows.rows));
   if (told.more) return;
   if (told.problem.empty() && rows.rows.size() != told.rows_in_all) {
-    return questions_.Close(told.request, "a part of its answer was lost: ask again");
+    return questions_.Close(told.request, "part of its result was lost: retry");
   }
   if (told.problem.empty()) findings.answers.emplace(question->resource, std::move(rows));
   questions_.Close(told.request, told.problem);

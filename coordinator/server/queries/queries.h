@@ -11,10 +11,11 @@
 #include <vector>
 
 #include "base/types/query_rows.h"
-#include "coordinator/server/driver/events.h"
 #include "coordinator/server/state/agent_questions.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/commit_barrier.h"
+
+#include "coordinator/server/queries/messages.h"
 
 namespace assent::coordinator {
 
@@ -25,13 +26,11 @@ class Queries {
   static constexpr size_t kRowsMax = 50'000;
   static constexpr size_t kBytesMax = 32 << 20;
 
-  Queries(Node& node, QuietMoments& moments) : node_(node), moments_(moments) {}
+  Queries(Node& node, CommitBarrier& barrier) : node_(node), barrier_(barrier) {}
 
   void Ask(AskCall& call);
 
   void Take(link::QueryTold& told);
-  // kOperatorWaits.
-  void GiveUpDue() { questions_.GiveUpDue(); }
   // The node stops: nobody answers any more.
   void GiveUpAll() { questions_.GiveUpAll(); }
 
@@ -65,7 +64,7 @@ class Queries {
   static void Answer(const AskCall& call, Findings findings, Duration held);
 
   Node& node_;
-  QuietMoments& moments_;
+  CommitBarrier& barrier_;
   AgentQuestions<Findings, Progress> questions_{node_, std::chrono::seconds(10)};
 };
 

@@ -20,14 +20,14 @@ std::string Serialize(const google::protobuf::MessageLite& message) {
 
 Status Damaged(const std::string& what) {
   return DataLoss(what +
-                  " can't be read: the bytes make no record although their checksum is right. "
-                  "Keep the data directory and report it");
+                  " can't be read: the encoding is invalid although the checksum matches. Keep the "
+                  "data directory and report it");
 }
 
 Status TooNew(const std::string& what) {
   return FailedPrecondition(what +
-                            " holds what this version of assentd does not know: it was "
-                            "written by a newer one; run that, or a later one");
+                            " contains fields unknown to this version of assentd: it was written "
+                            "by a newer version; run that version or a later one");
 }
 
 // Of the message itself, not of those within it.
@@ -62,9 +62,7 @@ bool IsOfNewerVersion(const v1::LogRecord& record) {
 
 }  // namespace
 
-std::string RecordCodec::Encode(const Record& record) const {
-  return Serialize(std::visit([](const auto& r) { return ToProto(r); }, record));
-}
+std::string RecordCodec::Encode(const Record& record) const { return Serialize(ToProto(record)); }
 
 Result<Record> RecordCodec::Decode(std::string_view bytes) const {
   rpc::StackArena arena;

@@ -17,7 +17,7 @@ void AddLoggedEnds(const EvidenceSources& sources, const Gtrid& gtrid, BranchesB
       if (branch.phase != PhaseTwo::BranchPhase::kPending) one.end = branch.end;
     }
   }
-  if (const std::vector<Heuristic>* strays = sources.node.table.FindStrays(gtrid)) {
+  if (const std::vector<Heuristic>* strays = sources.node.table().FindStrays(gtrid)) {
     for (const Heuristic& stray : *strays) (*known)[stray.gid].end = stray.end;
   }
 }
@@ -57,7 +57,7 @@ void MarkReplacedAttempts(const Node& node, const Inspections::Findings& finding
   }
   for (KnownBranch& known : evidence->branches) {
     known.replaced = known.gid.bqual.attempt < newest[known.gid.bqual.branch];
-    const CatalogResource* resource = node.table.state().catalog.Find(known.gid.bqual.resource);
+    const CatalogResource* resource = node.table().state().catalog.Find(known.gid.bqual.resource);
     if (resource == nullptr || known.end == BranchEnd::kCommitted) continue;
     for (const auto& [agent, journal] : findings.journals) {
       // A three-phase commit has no branches of applications, and so no second attempts.
@@ -93,19 +93,6 @@ void AddMissing(const Node& node, const Inspections::Findings& findings, Evidenc
 
 }  // namespace
 
-Evidence::Decision DecisionStatus(const Node& node, const Gtrid& gtrid) {
-  const GroupStart& group = *node.table.group();
-  if (gtrid.cluster != group.cluster || gtrid.group != group.group) {
-    return node.IsOfFurtherGroup(gtrid) ? Evidence::Decision::kKnown : Evidence::Decision::kForeign;
-  }
-  if (node.table.Look(gtrid) != DecisionTable::Word::kForgotten) return Evidence::Decision::kKnown;
-  const auto& older = node.table.state().older;
-  const auto ended = older.find(gtrid.incarnation);
-  const bool expired = gtrid.incarnation == group.incarnation ||
-                       (ended != older.end() && ended->second.Forgot(PositionOf(gtrid)));
-  return expired ? Evidence::Decision::kExpired : Evidence::Decision::kLost;
-}
-
 std::vector<link::InspectedBranch> RecordedBranches(const EvidenceSources& sources,
                                                     const Gtrid& gtrid) {
   std::vector<link::InspectedBranch> branches;
@@ -114,7 +101,7 @@ std::vector<link::InspectedBranch> RecordedBranches(const EvidenceSources& sourc
       branches.push_back({{gtrid, branch.decided.bqual}, branch.decided.evidence});
     }
   }
-  if (const std::vector<Heuristic>* strays = sources.node.table.FindStrays(gtrid)) {
+  if (const std::vector<Heuristic>* strays = sources.node.table().FindStrays(gtrid)) {
     for (const Heuristic& stray : *strays) branches.push_back({stray.gid});
   }
   return branches;
@@ -137,21 +124,22 @@ Evidence CollectEvidence(const EvidenceSources& sources, const Gtrid& gtrid,
     KnownBranch& branch = known[it->second.gid];
     if (!branch.Prepared()) branch.found = branch::Found::kPrepared;
   }
-  const DecisionTable::Word word = node.table.Look(gtrid);
+  const DecisionTable::Word word = node.table().Look(gtrid);
   const bool committed =
       word == DecisionTable::Word::kUnfinished || word == DecisionTable::Word::kEnded;
   for (auto& [gid, branch] : known) {
     branch.gid = gid;
     branch.answer = sources.recorded.AnswerFor(gid);
-    branch.replaced = committed && !node.table.ListsCommit(gid);
+    branch.replaced = committed && !node.table().ListsCommit(gid);
     evidence.branches.push_back(std::move(branch));
   }
   if (!unknown) return evidence;
   MarkReplacedAttempts(node, findings, &evidence);
   AddMissing(node, findings, &evidence);
-  evidence.catalog_shrunk = node.table.state().catalog.shrunk;
+  evidence.catalog_shrunk = node.table().state().catalog.shrunk;
   auto ordered = [&](bool commit) {
-    return node.table.state().acts.ResolvedBefore(ToString(gtrid), ~uint64_t{0}, !commit) == commit;
+    return node.table().state().acts.ResolvedBefore(ToString(gtrid), ~uint64_t{0}, !commit) ==
+           commit;
   };
   evidence.operator_committed = ordered(true);
   evidence.operator_rolled_back = ordered(false);
@@ -172,10 +160,10 @@ void ReleaseEvidence(Node& node, const Inspections::Findings& findings) {
   if (!node.Ready() || !findings.unasked.empty() || !findings.unread.empty()) return;
   for (const auto& [gtrid, reported] : findings.facts) {
     if (DecisionStatus(node, gtrid) != Evidence::Decision::kLost ||
-        findings.listed.contains(gtrid) || node.table.FindStrays(gtrid) != nullptr) {
+        findings.listed.contains(gtrid) || node.table().FindStrays(gtrid) != nullptr) {
       continue;
     }
-    if (AgentRegistry::Link* link = node.agents.FindAgent(reported.agent)) {
+    if (AgentRegistry::Link* link = node.agents().FindAgent(reported.agent)) {
       link->gathered.forget.push_back(reported.fact.gid);
     }
   }

@@ -18,8 +18,6 @@ struct EvidenceSources {
   const RecordedTransactions& recorded;
 };
 
-Evidence::Decision DecisionStatus(const Node& node, const Gtrid& gtrid);
-
 // The branches that the log names.
 std::vector<link::InspectedBranch> RecordedBranches(const EvidenceSources& sources,
                                                     const Gtrid& gtrid);

@@ -56,13 +56,13 @@ void TakeInspections(const Inspections::Findings& findings, InDoubtAnswer* answe
 
 std::optional<Duration> InDoubt::Decided(const Gtrid& gtrid) const {
   if (const auto* finishing = parts_.finishing.Find(gtrid))
-    return node_.now - finishing->times.decided;
+    return node_.now() - finishing->times.decided;
   if (auto live = parts_.live.all().find(gtrid); live != parts_.live.all().end()) {
-    return node_.now - live->second.times.begun;
+    return node_.now() - live->second.times.begun;
   }
-  const std::optional<uint64_t> ticks = node_.table.TicksSince(gtrid);
+  const std::optional<uint64_t> ticks = node_.table().TicksSince(gtrid);
   if (!ticks) return std::nullopt;
-  return node_.limits.tick * *ticks;
+  return node_.limits().tick * *ticks;
 }
 
 std::vector<Gtrid> InDoubt::Find(const InDoubtCall& call, const Inspections::Findings& findings,
@@ -81,7 +81,7 @@ std::vector<Gtrid> InDoubt::Find(const InDoubtCall& call, const Inspections::Fin
   for (const auto& [gtrid, finishing] : parts_.finishing.all()) {
     if (HasOpen(finishing.core, call.resource)) add(gtrid, finishing.label);
   }
-  for (const auto& [gtrid, strays] : node_.table.state().strays) {
+  for (const auto& [gtrid, strays] : node_.table().state().strays) {
     const bool wanted = std::any_of(strays.begin(), strays.end(), [&](const Heuristic& stray) {
       return IsOn(call.resource, stray.gid.bqual);
     });
@@ -89,7 +89,7 @@ std::vector<Gtrid> InDoubt::Find(const InDoubtCall& call, const Inspections::Fin
   }
   // Three-phase commits whose voters may have decided, and do not answer.
   for (const auto& [gtrid, live] : parts_.live.all()) {
-    if (node_.table.FindBegun(gtrid) == nullptr) continue;
+    if (node_.table().FindBegun(gtrid) == nullptr) continue;
     const auto& branches = live.core->branches();
     if (std::any_of(branches.begin(), branches.end(), [&](const CommitProtocol::Branch& branch) {
           return IsOn(call.resource, branch.gid.bqual);
@@ -103,11 +103,11 @@ std::vector<Gtrid> InDoubt::Find(const InDoubtCall& call, const Inspections::Fin
     const AgentAnswer answer = parts_.recorded.AnswerFor(one.gid);
     // A transaction that ended while its database was being listed is not in doubt.
     const bool relisted = one.prepared_for > Inspections::kPatience &&
-                          node_.table.Look(gtrid) == DecisionTable::Word::kEnded;
+                          node_.table().Look(gtrid) == DecisionTable::Word::kEnded;
     if (answer != AgentAnswer::kAbort && answer != AgentAnswer::kHazard && !relisted) continue;
     if (!IsOn(call.resource, one.gid.bqual) || (call.after && !(*call.after < gtrid))) continue;
     if (one.prepared_for && *one.prepared_for < call.older_than) continue;
-    const TransactionView* past = node_.past.Find(gtrid);
+    const TransactionView* past = node_.past().Find(gtrid);
     if (call.label.empty() || (past != nullptr && past->label == call.label))
       unlogged.insert(gtrid);
   }
@@ -239,23 +239,23 @@ void InDoubt::Respond(InDoubtCall& call, const Inspections::Findings& findings) 
 std::optional<std::string> InDoubt::WhyOrphan(const Gid& gid,
                                               const Inspections::Findings& findings) const {
   const std::string& resource = gid.bqual.resource;
-  const bool served = node_.agents.AgentsOf(resource) > 0;
+  const bool served = node_.agents().AgentsOf(resource) > 0;
   switch (parts_.recorded.AnswerFor(gid)) {
     case AgentAnswer::kForeign:
       return "of group " + std::to_string(gid.gtrid.group) +
-             ", which this coordinator can't ask: an orphan only if that group is gone for good";
+             ", which this coordinator cannot query: an orphan only if that group is permanently "
+             "gone";
     case AgentAnswer::kHazard:
-      if (gid.gtrid.incarnation != node_.table.group()->incarnation) {
-        return "begun before this group was restored or set up anew, and not on record";
+      if (gid.gtrid.incarnation != node_.table().group()->incarnation) {
+        return "begun before this group was restored or recreated, and not in the log";
       }
-      return "nobody remembers what was decided";
+      return "its decision has expired from the log";
     case AgentAnswer::kAbort:
       if (const std::string error = RollbackError(gid, findings); !error.empty()) {
         return "aborted, and " + error;
       }
       if (served) break;
-      return "aborted, and no agent of resource " + resource +
-             " is connected, which would roll it back";
+      return "aborted, and no agent of resource " + resource + " is connected to roll it back";
     case AgentAnswer::kCommit:  // Unfinished, and listed as such.
     case AgentAnswer::kPending:
     case AgentAnswer::kLeftToApp:
@@ -272,7 +272,7 @@ void InDoubt::Show(OrphansCall& call) {
   }
   // Agents report on transactions of this incarnation only if they are named.
   std::vector<link::InspectedBranch> expired;
-  for (const auto& [gtrid, strays] : node_.table.state().strays) {
+  for (const auto& [gtrid, strays] : node_.table().state().strays) {
     if (DecisionStatus(node_, gtrid) != Evidence::Decision::kExpired) continue;
     for (const Heuristic& stray : strays) expired.push_back({stray.gid});
   }
@@ -304,7 +304,7 @@ OrphansAnswer InDoubt::OrphansOf(const Inspections::Findings& findings) const {
         Advise(CollectEvidence({node_, parts_.finishing, parts_.recorded}, gid.gtrid, findings));
     if (orphan.advice.kind == Advice::Kind::kNone) {
       orphan.advice = {Advice::Kind::kRollBack,
-                       "the log shows that this branch is part of no commit"};
+                       "the log shows that this branch is not part of any commit"};
     }
     answer.orphans.push_back(std::move(orphan));
   }

@@ -9,6 +9,8 @@
 #include "coordinator/server/transactions/recorded_transactions.h"
 #include "coordinator/server/transactions/views.h"
 
+#include "coordinator/server/recovery/messages.h"
+
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.

@@ -55,7 +55,7 @@ void Inspections::AskJournals(uint64_t round, const ByResource& by_resource) {
   for (const auto& [resource, branches] : by_resource) {
     for (const InspectedBranch& one : branches) question.branches.push_back({one.gid});
   }
-  for (auto& [id, link] : node_.agents.links()) {
+  for (auto& [id, link] : node_.agents().links()) {
     const std::string& agent = link.hello.agent_id;
     if (!link.hello.reports_journal) {
       questions_.FindingsOf(round).unread.push_back({.agent = agent, .reason = kOlderAgent});

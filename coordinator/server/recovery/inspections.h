@@ -9,7 +9,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "coordinator/server/driver/events.h"
 #include "coordinator/server/state/agent_questions.h"
 #include "coordinator/server/state/node.h"
 
@@ -57,8 +56,6 @@ class Inspections {
   void AskPositions(Done done);
 
   void Take(const link::Inspected& told);
-  // kOperatorWaits.
-  void GiveUpDue() { questions_.GiveUpDue(); }
   // The node stops: nobody answers any more.
   void GiveUpAll() { questions_.GiveUpAll(); }
 

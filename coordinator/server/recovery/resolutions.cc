@@ -7,7 +7,6 @@
 #include "base/crc32c.h"
 #include "base/log/log.h"
 #include "coordinator/server/recovery/evidence.h"
-#include "coordinator/server/transactions/commit_barrier.h"
 
 namespace assent::coordinator {
 namespace {
@@ -33,7 +32,7 @@ acts::Kind KindOf(const ResolveCall& call) {
 // For the record, which cuts long texts off: what matters most stands first.
 std::string PlanText(const ResolveAnswer& answer, const std::string& first) {
   std::string text = answer.breaks.empty() ? "" : "against atomicity: " + answer.breaks + "; ";
-  if (!first.empty()) text += "also asked for by " + first + "; ";
+  if (!first.empty()) text += "also requested by " + first + "; ";
   for (const ResolvedBranch& one : answer.branches) {
     if (one.plan.act == Act::kNothing) continue;
     text += (one.plan.act == Act::kCommit ? "commit " : "roll back ") +
@@ -64,7 +63,7 @@ Status CheckAgentsCanAbort(const Node& node, const Evidence& evidence,
                            const Inspections::Findings& findings) {
   for (const KnownBranch& known : evidence.branches) {
     if (!known.Prepared() || known.answer != AgentAnswer::kAbort) continue;
-    const std::string error = node.agents.AgentsOf(known.gid.bqual.resource) == 0
+    const std::string error = node.agents().AgentsOf(known.gid.bqual.resource) == 0
                                   ? "no agent of its resource is connected"
                                   : RollbackError(known.gid, findings);
     if (error.empty()) continue;
@@ -98,10 +97,10 @@ void Resolutions::Decide(ResolveCall& call, const Inspections::Findings& finding
   }
   const std::string who = "transaction " + ToString(call.gtrid) + ": ";
   if (call.wish.commit && !node_.KeepsActs()) {
-    call.reply(Refusal{FailedPrecondition(
-        who +
-        "a commit has to be on record, so that nobody rolls another branch back later: set "
-        "audit = true on every node of the group, once all of them know it")});
+    call.reply(
+        Refusal{FailedPrecondition(
+            who + "a manual commit must be audited, so that no other branch is rolled back later: "
+                  "set audit = true on every node of the group, once all of them are upgraded")});
     return;
   }
   call.wish.committed_before = OrderedBefore(call.gtrid, ~uint64_t{0}, call.wish.commit);
@@ -122,7 +121,7 @@ void Resolutions::Decide(ResolveCall& call, const Inspections::Findings& finding
   for (BranchPlan& branch : plan->branches) {
     if (call.only && branch.gid.bqual != *call.only && branch.act != Act::kNothing) {
       branch.act = Act::kNothing;
-      branch.why = "left as it is: only another branch is to be ended";
+      branch.why = "skipped: another branch was selected";
     }
     std::optional<BranchState> ended;
     if (branch.ended) ended = static_cast<BranchState>(*branch.ended);
@@ -132,14 +131,14 @@ void Resolutions::Decide(ResolveCall& call, const Inspections::Findings& finding
   if (call.plan.empty()) {
     call.reply(std::move(answer));
   } else if (call.plan != answer.plan) {
-    call.reply(Refusal{Status(Code::kAborted, who + "it has changed since you looked, and nothing "
-                                                    "was done: look again")});
-  } else if (node_.limits.two_person && !call.by.named) {
-    call.reply(Refusal{FailedPrecondition(
-        who +
-        "two_person is on, and nobody can tell who you are: come with a certificate, or from "
-        "the coordinator's own machine")});
-  } else if (node_.limits.two_person) {
+    call.reply(
+        Refusal{Status(Code::kAborted, who + "its state has changed since the plan was made, and "
+                                             "nothing was done: review it again")});
+  } else if (node_.limits().two_person && !call.by.named) {
+    call.reply(Refusal{
+        FailedPrecondition(who + "two_person is on, and the caller is anonymous: use a client "
+                                 "certificate, or call from the coordinator's own machine")});
+  } else if (node_.limits().two_person) {
     CarryOutIfApproved(call, std::move(answer));
   } else {
     CarryOut(call, std::move(answer), "");
@@ -148,11 +147,11 @@ void Resolutions::Decide(ResolveCall& call, const Inspections::Findings& finding
 
 std::optional<bool> Resolutions::OrderedBefore(const Gtrid& gtrid, uint64_t number,
                                                bool wish) const {
-  return node_.table.state().acts.ResolvedBefore(ToString(gtrid), number, wish);
+  return node_.table().state().acts.ResolvedBefore(ToString(gtrid), number, wish);
 }
 
 void Resolutions::CarryOutIfApproved(ResolveCall& call, ResolveAnswer answer) {
-  std::erase_if(asked_, [this](const auto& one) { return one.second.until <= node_.now; });
+  std::erase_if(asked_, [this](const auto& one) { return one.second.until <= node_.now(); });
   const std::string what = SubjectOf(call) + " " + answer.plan;
   const auto asked = asked_.find(what);
   if (asked != asked_.end() && asked->second.who != call.by.who) {
@@ -162,35 +161,35 @@ void Resolutions::CarryOutIfApproved(ResolveCall& call, ResolveAnswer answer) {
   }
   answer.asked_by = call.by.who;
   if (asked != asked_.end()) {
-    answer.approve_within = asked->second.until - node_.now;
+    answer.approve_within = asked->second.until - node_.now();
     return call.reply(std::move(answer));
   }
   answer.approve_within = kApproval;
-  asked_[what] = {.who = call.by.who, .until = node_.now + kApproval};
+  asked_[what] = {.who = call.by.who, .until = node_.now() + kApproval};
   std::string found = PlanText(answer, "");
-  acts_.Note(call.by, KindOf(call), SubjectOf(call), std::move(found), acts::kWaitsForSecond,
-             [this, what, answer = std::move(answer), reply = std::move(call.reply)](
-                 std::optional<Refusal> no, uint64_t) {
-               if (!no) return reply(answer);
-               asked_.erase(what);
-               reply(*std::move(no));
-             });
+  audit_.Note(call.by, KindOf(call), SubjectOf(call), std::move(found), acts::kWaitsForSecond,
+              [this, what, answer = std::move(answer), reply = std::move(call.reply)](
+                  std::optional<Refusal> no, uint64_t) {
+                if (!no) return reply(answer);
+                asked_.erase(what);
+                reply(*std::move(no));
+              });
 }
 
 void Resolutions::CarryOut(ResolveCall& call, ResolveAnswer answer, const std::string& first) {
   std::string found = PlanText(answer, first);
-  acts_.Begin(call.by, KindOf(call), SubjectOf(call), std::move(found),
-              [this, wish = call.wish, gtrid = call.gtrid, answer = std::move(answer),
-               reply = std::move(call.reply)](std::optional<Refusal> no, uint64_t act) {
-                if (no) return reply(*std::move(no));
-                // Of two that were recorded at the same time the first counts.
-                if (act != 0 && OrderedBefore(gtrid, act, wish.commit) != wish.committed_before) {
-                  acts_.End({.number = act, .result = acts::kTooLate});
-                  return reply(Refusal{Status(
-                      Code::kAborted, "transaction " + ToString(gtrid) + ": " + acts::kTooLate)});
-                }
-                TellAgents(act, answer, reply);
-              });
+  audit_.Begin(call.by, KindOf(call), SubjectOf(call), std::move(found),
+               [this, wish = call.wish, gtrid = call.gtrid, answer = std::move(answer),
+                reply = std::move(call.reply)](std::optional<Refusal> no, uint64_t act) {
+                 if (no) return reply(*std::move(no));
+                 // Of two that were recorded at the same time the first counts.
+                 if (act != 0 && OrderedBefore(gtrid, act, wish.commit) != wish.committed_before) {
+                   audit_.End({.number = act, .result = acts::kTooLate});
+                   return reply(Refusal{Status(
+                       Code::kAborted, "transaction " + ToString(gtrid) + ": " + acts::kTooLate)});
+                 }
+                 TellAgents(act, answer, reply);
+               });
 }
 
 void Resolutions::TellAgents(uint64_t act, ResolveAnswer answer, Reply<ResolveAnswer> reply) {
@@ -198,52 +197,52 @@ void Resolutions::TellAgents(uint64_t act, ResolveAnswer answer, Reply<ResolveAn
   const bool commits =
       std::any_of(answer.branches.begin(), answer.branches.end(),
                   [](const ResolvedBranch& one) { return one.plan.act == Act::kCommit; });
-  if (commits && moments_.Holds([this, act, answer, reply] { TellAgents(act, answer, reply); })) {
+  if (commits && barrier_.Holds([this, act, answer, reply] { TellAgents(act, answer, reply); })) {
     return;
   }
   const uint64_t id = next_++;
   Work work{.answer = std::move(answer),
             .reply = std::move(reply),
-            .until = node_.now + kPatience,
+            .until = node_.now() + kPatience,
             .act = act};
   for (ResolvedBranch& branch : work.answer.branches) {
     if (branch.plan.act != Act::kNothing) Tell(id, &work, &branch);
   }
   if (work.open == 0) return Finish(std::move(work));
-  node_.timers.Add(work.until, {TimerKind::kOperatorWaits, {}});
+  node_.timers().Add(work.until, [this] { GiveUp(node_.now()); });
   works_.emplace(id, std::move(work));
 }
 
 void Resolutions::Finish(Work over) {
-  if (over.act != 0) acts_.End({.number = over.act, .result = ResultText(over.answer)});
+  if (over.act != 0) audit_.End({.number = over.act, .result = ResultText(over.answer)});
   over.reply(std::move(over.answer));
 }
 
 void Resolutions::Tell(uint64_t id, Work* work, ResolvedBranch* branch) {
   const Gid& gid = branch->plan.gid;
-  AgentRegistry::Link* link = node_.agents.Serving(gid.bqual.resource, /*preferred=*/"");
+  AgentRegistry::Link* link = node_.agents().Serving(gid.bqual.resource, /*preferred=*/"");
   if (link == nullptr) {
     branch->detail = "not done: no agent of resource " + gid.bqual.resource +
-                     " is connected. Start one, or end the branch by hand";
+                     " is connected. Start one, or resolve the branch manually";
     return;
   }
   if (told_.contains(gid)) {
-    branch->detail = "not done: another operator is ending it just now";
+    branch->detail = "not done: another operator is resolving it";
     return;
   }
   const bool commit = branch->plan.act == Act::kCommit;
   if (branch->plan.overrules && !link->hello.overrules) {
-    branch->detail = "not done: its agent is of an older version, which keeps to what was decided";
+    branch->detail = "not done: its agent runs an older version that cannot override a decision";
     return;
   }
   LogWarning(commit ? "committed_by_operator" : "rolled_back_by_operator",
              {{"gid", ToString(gid)}});
   link->gathered.finishes.push_back({.gid = gid,
                                      .commit = commit,
-                                     .evidence = node_.table.EvidenceOf(gid),
+                                     .evidence = node_.table().EvidenceOf(gid),
                                      .overrule = branch->plan.overrules});
   if (commit) committing_[gid] = link->hello.incarnation;
-  branch->detail = "told, and not answered yet: look again";
+  branch->detail = "sent, not acknowledged yet: check again";
   told_.emplace(gid, id);
   ++work->open;
 }
@@ -252,8 +251,8 @@ const std::map<Gid, uint64_t>& Resolutions::Committing() {
   // An agent that has died took the order with it.
   std::erase_if(committing_, [this](const auto& one) {
     const std::string& resource = one.first.bqual.resource;
-    return node_.agents.AgentsOf(resource) > 0 &&
-           node_.agents.FindIncarnation(resource, one.second) == nullptr;
+    return node_.agents().AgentsOf(resource) > 0 &&
+           node_.agents().FindIncarnation(resource, one.second) == nullptr;
   });
   return committing_;
 }
@@ -300,49 +299,46 @@ void Resolutions::Forget(ForgetCall& call) {
     };
   }
   std::vector<link::InspectedBranch> ended;
-  if (const DecisionTable::Unfinished* entry = node_.table.Find(call.gtrid)) {
+  if (const DecisionTable::Unfinished* entry = node_.table().Find(call.gtrid)) {
     for (const Heuristic& one : entry->heuristics) ended.push_back({one.gid});
   }
-  if (const std::vector<Heuristic>* strays = node_.table.FindStrays(call.gtrid)) {
+  if (const std::vector<Heuristic>* strays = node_.table().FindStrays(call.gtrid)) {
     for (const Heuristic& one : *strays) ended.push_back({one.gid});
   }
   if (call.force || !node_.Ready() || ended.empty()) return recorded_.Forget(call);
   const auto shared = std::make_shared<ForgetCall>(std::move(call));
-  looks_before_forget_.Add(ended, [this, ended,
-                                   call = shared](const Inspections::Findings& findings) {
-    const std::string gtrid = ToString(call->gtrid);
-    const std::string forced =
-        "; --force forgets it all the same, and then nothing reminds of a branch that still holds "
-        "its locks";
-    for (const auto& [gid, found] : findings.of) {
-      if (gid.gtrid != call->gtrid || !IsPrepared(found.found)) continue;
-      call->reply(Refusal{FailedPrecondition(
-          "transaction " + gtrid + ": resource " + gid.bqual.resource + " still lists branch " +
-          ToString(gid) + " as prepared, with its locks. End it first: assentctl show " + gtrid +
-          " says how" + forced)});
-      return;
-    }
-    for (const UnaskedResource& one : findings.unasked) {
-      if (std::ranges::none_of(ended, [&](const link::InspectedBranch& branch) {
-            return branch.gid.bqual.resource == one.resource;
-          })) {
-        continue;
-      }
-      const std::string& agent =
-          one.agent.empty() ? node_.agents.LastAgentOf(one.resource) : one.agent;
-      call->reply(Refusal{FailedPrecondition(
-          "transaction " + gtrid + ": whether resource " + one.resource +
-          " still lists a branch of it can't be told: " + one.reason + ". See to " +
-          (agent.empty() ? "its agent" : "agent " + agent) + ", and try again" + forced)});
-      return;
-    }
-    recorded_.Forget(*call);
-  });
+  looks_before_forget_.Add(
+      ended, [this, ended, call = shared](const Inspections::Findings& findings) {
+        const std::string gtrid = ToString(call->gtrid);
+        const std::string forced =
+            "; --force forgets it anyway, even if a branch still holds its locks";
+        for (const auto& [gid, found] : findings.of) {
+          if (gid.gtrid != call->gtrid || !IsPrepared(found.found)) continue;
+          call->reply(Refusal{FailedPrecondition(
+              "transaction " + gtrid + ": resource " + gid.bqual.resource + " still lists branch " +
+              ToString(gid) + " as prepared, with its locks. Resolve it first: assentctl show " +
+              gtrid + " explains how" + forced)});
+          return;
+        }
+        for (const UnaskedResource& one : findings.unasked) {
+          if (std::ranges::none_of(ended, [&](const link::InspectedBranch& branch) {
+                return branch.gid.bqual.resource == one.resource;
+              })) {
+            continue;
+          }
+          const std::string& agent =
+              one.agent.empty() ? node_.agents().LastAgentOf(one.resource) : one.agent;
+          call->reply(Refusal{FailedPrecondition(
+              "transaction " + gtrid + ": cannot determine whether resource " + one.resource +
+              " still lists one of its branches: " + one.reason + ". Check " +
+              (agent.empty() ? "its agent" : "agent " + agent) + ", and try again" + forced)});
+          return;
+        }
+        recorded_.Forget(*call);
+      });
 }
 
 // ---- Waiting ------------------------------------------------------------------------------------
-
-void Resolutions::GiveUpDue() { GiveUp(node_.now); }
 
 void Resolutions::GiveUpAll() { GiveUp(MonotonicTime::max()); }
 

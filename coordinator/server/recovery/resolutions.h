@@ -14,9 +14,11 @@
 #include "coordinator/server/transactions/finishing_transactions.h"
 #include "coordinator/server/transactions/recorded_transactions.h"
 
-namespace assent::coordinator {
+#include "coordinator/server/recovery/messages.h"
 
-class QuietMoments;
+#include "coordinator/server/transactions/commit_barrier.h"
+
+namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
 class Resolutions {
@@ -30,8 +32,8 @@ class Resolutions {
     FinishingTransactions& finishing;
     RecordedTransactions& recorded;
     Inspections& inspections;
-    ActRecorder& acts;
-    QuietMoments& moments;  // Hold commits back.
+    AuditRecorder& acts;
+    CommitBarrier& barrier;  // Hold commits back.
   };
   Resolutions(Node& node, const Parts& parts)
       : node_(node),
@@ -39,8 +41,8 @@ class Resolutions {
         recorded_(parts.recorded),
         looks_(parts.inspections, /*all=*/true),
         looks_before_forget_(parts.inspections, /*all=*/false),
-        acts_(parts.acts),
-        moments_(parts.moments) {}
+        audit_(parts.acts),
+        barrier_(parts.barrier) {}
 
   void Resolve(ResolveCall& call);
   void Forget(ForgetCall& call);
@@ -50,8 +52,6 @@ class Resolutions {
   // Branches that agents may be committing for operators, also when nobody waits for it any more;
   // and the incarnation of each agent.
   const std::map<Gid, uint64_t>& Committing();
-  // kOperatorWaits.
-  void GiveUpDue();
   void GiveUpAll();
 
  private:
@@ -87,8 +87,8 @@ class Resolutions {
   RecordedTransactions& recorded_;
   SharedLook looks_;
   SharedLook looks_before_forget_;
-  ActRecorder& acts_;
-  QuietMoments& moments_;
+  AuditRecorder& audit_;
+  CommitBarrier& barrier_;
   uint64_t next_ = 1;
   std::map<std::string, Asked> asked_;  // By transaction or branch, and plan.
   std::map<uint64_t, Work> works_;

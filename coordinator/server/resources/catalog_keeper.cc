@@ -8,29 +8,30 @@
 namespace assent::coordinator {
 
 void CatalogKeeper::GoOn() {
-  auto& unrecorded = node_.agents.unrecorded().resources;
-  if (unrecorded.empty() || node_.now < due_ || !node_.Has(LogFeature::kCatalog)) return;
-  std::erase_if(unrecorded,
-                [this](const auto& one) { return node_.table.state().catalog.Covers(one.second); });
-  due_ = node_.now + node_.limits.resend;
+  auto& unrecorded = node_.agents().unrecorded().resources;
+  if (unrecorded.empty() || node_.now() < due_ || !node_.Has(LogFeature::kCatalog)) return;
+  std::erase_if(unrecorded, [this](const auto& one) {
+    return node_.table().state().catalog.Covers(one.second);
+  });
+  due_ = node_.now() + node_.limits().resend;
   if (unrecorded.empty() || !node_.Ready()) return;
   for (const auto& [name, resource] : unrecorded) {
-    node_.Propose(CatalogChange{.resource = resource}, node_.term, NoteProposal{});
+    node_.Propose(CatalogChange{.resource = resource});
   }
-  node_.timers.Add(due_, {TimerKind::kUpkeep, {}});  // The log may refuse.
+  node_.timers().Add(due_);  // The log may refuse.
 }
 
 void CatalogKeeper::CountAgents() {
   for (const auto& [name, resource] : node_.Resources()) {
-    node_.metrics.agents_of.Of(name).Set(node_.agents.AgentsOf(name));
+    node_.metrics().agents_of.Of(name).Set(node_.agents().AgentsOf(name));
   }
 }
 
 void CatalogKeeper::LeadTaken() {
   due_ = {};
   // The snapshot of an older version has no other trace of a resource whose agent is down.
-  if (!node_.table.state().catalog.resources.empty()) return;
-  for (const auto& [name, reason] : InUse()) node_.agents.unrecorded().Add({.name = name});
+  if (!node_.table().state().catalog.resources.empty()) return;
+  for (const auto& [name, reason] : InUse()) node_.agents().unrecorded().Add({.name = name});
 }
 
 void CatalogKeeper::List(ResourcesCall& call) const {
@@ -38,8 +39,8 @@ void CatalogKeeper::List(ResourcesCall& call) const {
   ResourcesAnswer answer{.incomplete = node_.WhyCatalogIncomplete()};
   for (auto& [name, resource] : node_.Resources()) {
     answer.resources.push_back({.entry = std::move(resource)});
-    for (const LinkId id : node_.agents.ServingLinks(name)) {
-      answer.resources.back().connected.push_back(node_.agents.Find(id)->hello.agent_id);
+    for (const LinkId id : node_.agents().ServingLinks(name)) {
+      answer.resources.back().connected.push_back(node_.agents().Find(id)->hello.agent_id);
     }
   }
   call.reply(std::move(answer));
@@ -52,7 +53,7 @@ std::map<std::string, std::string> CatalogKeeper::InUse() const {
     if (reason.empty())
       reason = "transaction " + ToString(gtrid) + " has a branch there: see `assentctl show`";
   };
-  const DecisionTable::State& state = node_.table.state();
+  const DecisionTable::State& state = node_.table().state();
   for (const auto& [gtrid, entry] : state.unfinished) {
     for (const DecidedBranch& branch : entry.decision.branches) note(gtrid, branch.bqual);
   }
@@ -72,22 +73,22 @@ std::optional<Refusal> CatalogKeeper::WhyNot(const CatalogCall& call) const {
   if (proposed_)
     return Refusal{FailedPrecondition("another change of the catalog is under way: retry")};
   if (call.change.kind == CatalogChange::Kind::kConfirm) {
-    for (const auto& [name, resource] : node_.agents.unrecorded().resources) {
-      if (node_.table.state().catalog.Covers(resource)) continue;
+    for (const auto& [name, resource] : node_.agents().unrecorded().resources) {
+      if (node_.table().state().catalog.Covers(resource)) continue;
       return Refusal{FailedPrecondition("resource " + name + " is not in the log yet: retry")};
     }
     return std::nullopt;
   }
   const std::string& name = call.change.resource.name;
   const std::set<std::string>& agents = call.change.resource.agents;
-  const CatalogResource* entry = node_.table.state().catalog.Find(name);
+  const CatalogResource* entry = node_.table().state().catalog.Find(name);
   if (entry == nullptr) return node_.UnknownResource(name);
   const std::string subject = "resource " + name + ": ";
   if (!std::ranges::includes(entry->agents, agents)) {
     return Refusal{NotFound(subject + "it has no agent '" + *agents.begin() +
                             "'; see `assentctl resource list`")};
   }
-  for (const auto& [id, link] : node_.agents.links()) {
+  for (const auto& [id, link] : node_.agents().links()) {
     if (!agents.empty() && !agents.contains(link.hello.agent_id)) continue;
     if (!link.Serves(name) && std::ranges::count(link.hello.configured, name) == 0) continue;
     return Refusal{FailedPrecondition(
@@ -96,7 +97,7 @@ std::optional<Refusal> CatalogKeeper::WhyNot(const CatalogCall& call) const {
   }
   if (call.force) return std::nullopt;
   std::string reason = agents.empty() ? InUse()[name] : "";
-  const DecisionTable::State& state = node_.table.state();
+  const DecisionTable::State& state = node_.table().state();
   if (reason.empty() &&
       (!state.strays.empty() || state.catalog.unconfirmed || !state.older.empty())) {
     reason =
@@ -118,23 +119,24 @@ void CatalogKeeper::Change(CatalogCall& call) {
   if (confirm) {
     for (const auto& [name, entry] : node_.Resources()) found += (found.empty() ? "" : ", ") + name;
   }
-  acts_.Around<CatalogCall>(call,
-                            confirm ? acts::Kind::kConfirmResources : acts::Kind::kRemoveResource,
-                            confirm ? "catalog" : resource.name, WithForce(call.force, found),
-                            [this](CatalogCall& recorded) {
-                              if (auto refusal = WhyNot(recorded))
-                                return recorded.reply(*std::move(refusal));
-                              proposed_ = std::move(recorded);
-                              node_.Propose(proposed_->change, node_.term, CatalogProposal{});
-                            });
+  audit_.Around<CatalogCall>(
+      call, confirm ? acts::Kind::kConfirmResources : acts::Kind::kRemoveResource,
+      confirm ? "catalog" : resource.name, WithForce(call.force, found),
+      [this](CatalogCall& recorded) {
+        if (auto refusal = WhyNot(recorded)) return recorded.reply(*std::move(refusal));
+        proposed_ = std::move(recorded);
+        node_.Propose(proposed_->change, [this] {
+          Fail({Unavailable("the log refused the record, and nothing was done: retry")});
+        });
+      });
 }
 
 void CatalogKeeper::Applied(const CatalogChange& change) {
-  if (change.kind != CatalogChange::Kind::kAdd) node_.agents.Removed(change);
+  if (change.kind != CatalogChange::Kind::kAdd) node_.agents().Removed(change);
   if (const std::string& name = change.resource.name; !name.empty()) {
     constexpr int64_t kNoSeries = -1;
-    node_.metrics.agents_of.Of(name).Set(node_.HasResource(name) ? node_.agents.AgentsOf(name)
-                                                                 : kNoSeries);
+    node_.metrics().agents_of.Of(name).Set(node_.HasResource(name) ? node_.agents().AgentsOf(name)
+                                                                   : kNoSeries);
   }
   if (!proposed_ || proposed_->change != change) return;
   std::exchange(proposed_, std::nullopt)->reply(CatalogAnswer{});

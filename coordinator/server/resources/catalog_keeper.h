@@ -8,12 +8,14 @@
 #include "coordinator/server/audit/audit_recorder.h"
 #include "coordinator/server/state/node.h"
 
+#include "coordinator/server/resources/messages.h"
+
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
 class CatalogKeeper {
  public:
-  CatalogKeeper(Node& node, ActRecorder& acts) : node_(node), acts_(acts) {}
+  CatalogKeeper(Node& node, AuditRecorder& acts) : node_(node), audit_(acts) {}
 
   // An agent has said hello.
   void Sighted() { due_ = {}; }
@@ -37,7 +39,7 @@ class CatalogKeeper {
   std::optional<Refusal> WhyNot(const CatalogCall& call) const;
 
   Node& node_;
-  ActRecorder& acts_;
+  AuditRecorder& audit_;
   MonotonicTime due_{};
   std::optional<CatalogCall> proposed_;
 };

@@ -24,7 +24,7 @@ void Examinations::Ask(std::set<std::string> wanted, bool make_tables, Reply<Exa
               }),
               .wanted = std::move(wanted),
               .make_tables = make_tables};
-  for (auto& [id, link] : node_.agents.links()) Ask(link, round);
+  for (auto& [id, link] : node_.agents().links()) Ask(link, round);
 
   if (round.wanted.empty()) {
     for (const auto& [name, resource] : node_.Resources()) round.wanted.insert(name);
@@ -36,7 +36,7 @@ void Examinations::Ask(std::set<std::string> wanted, bool make_tables, Reply<Exa
   for (const std::string& name : round.wanted) {
     if (round.found.contains(name)) continue;
     questions_.FindingsOf(round.id).unasked.push_back(
-        {.resource = name, .reason = "no agent that is connected has it in its configuration"});
+        {.resource = name, .reason = "no connected agent has it in its configuration"});
   }
   questions_.Wait(round.id);
 }
@@ -57,7 +57,7 @@ void Examinations::Ask(AgentRegistry::Link& link, Round& round) {
       questions_.FindingsOf(round.id).unasked.push_back(
           {.resource = name,
            .agent = agent,
-           .reason = "its agent is of an older version, which can't be asked"});
+           .reason = "its agent runs an older version that does not support this request"});
     }
     return;
   }

@@ -8,9 +8,10 @@
 #include <string>
 #include <utility>
 
-#include "coordinator/server/driver/events.h"
 #include "coordinator/server/state/agent_questions.h"
 #include "coordinator/server/state/node.h"
+
+#include "coordinator/server/resources/messages.h"
 
 namespace assent::coordinator {
 
@@ -33,8 +34,6 @@ class Examinations {
   }
 
   void Take(const link::Examined& told);
-  // kOperatorWaits.
-  void GiveUpDue() { questions_.GiveUpDue(); }
   // The node stops: nobody answers any more.
   void GiveUpAll() { questions_.GiveUpAll(); }
 

@@ -1,29 +1,29 @@
-// The catalog and the maintenance state to and from their messages, in the log and in AdminService.
+// Encodes the log records and the snapshot state of the catalog and of maintenance. Read errors are
+// DATA_LOSS.
 #pragma once
 
-#include "assent/v1/admin_service.pb.h"
+#include <string>
+
 #include "assent/v1/log_records.pb.h"
 #include "base/status.h"
-#include "coordinator/server/driver/events.h"
+#include "coordinator/core/decision_table.h"
 
 namespace assent::coordinator {
 
-v1::LogRecord ToProto(const RecordSetRaised& record);
-v1::LogRecord ToProto(const CatalogChange& record);
-v1::LogRecord ToProto(const AgentDrained& record);
-v1::LogRecord ToProto(const BackupTaken& record);
-// DATA_LOSS: it is of no known kind.
-Result<CatalogChange> FromProto(const v1::CatalogChange& proto);
+template <typename Proto>
+void WriteCatalogEntry(const CatalogResource& from, Proto* to) {
+  to->set_name(from.name);
+  to->set_kind(from.kind);
+  to->set_identity(from.identity);
+  to->set_server(from.server);
+  for (const std::string& agent : from.agents) to->add_agents(agent);
+}
 
-// Writes no field for a state without these records, so that older versions can read the snapshot.
+void Write(const CatalogChange& record, v1::LogRecord* to);
+void Write(const AgentDrained& record, v1::LogRecord* to);
+void Write(const BackupTaken& record, v1::LogRecord* to);
+Result<CatalogChange> Read(const v1::CatalogChange& proto);
 void WriteCatalog(const DecisionTable::State& state, v1::TableSnapshot* proto);
 void ReadCatalog(const v1::TableSnapshot& proto, DecisionTable::State* state);
-
-// Without `reply`. INVALID_ARGUMENT names the field.
-Result<CatalogCall> FromProto(const v1::RemoveResourceRequest& request);
-Result<CatalogCall> FromProto(const v1::ConfirmResourcesRequest& request);
-void Fill(const ResourcesAnswer& from, v1::ListResourcesReply* to);
-inline void Fill(const CatalogAnswer&, v1::RemoveResourceReply*) {}
-inline void Fill(const CatalogAnswer&, v1::ConfirmResourcesReply*) {}
 
 }  // namespace assent::coordinator

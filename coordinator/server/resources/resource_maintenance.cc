@@ -28,93 +28,94 @@ std::string WhatWasFound(const ExamineAnswer& answer) {
 
 }  // namespace
 
-void OperatorCalls::Pause(PauseCall& call) {
+void ResourceMaintenance::Pause(PauseCall& call) {
   if (!node_.Ready()) {
     call.reply(node_.NotLeading());
     return;
   }
-  const bool paused = node_.table.state().acts.FindPause(call.resource) != nullptr;
+  const bool paused = node_.table().state().acts.FindPause(call.resource) != nullptr;
   if (!paused && !node_.HasResource(call.resource)) {
     // Group 0 is asked first, and knows the resources from before a further group was added.
-    if (node_.table.group()->group == 0) return call.reply(node_.UnknownResource(call.resource));
+    if (node_.table().group()->group == 0) return call.reply(node_.UnknownResource(call.resource));
   }
   if (paused == call.pause) {
     call.reply(PauseAnswer{});
     return;
   }
   if (!node_.KeepsActs()) {
-    call.reply(Refusal{FailedPrecondition(
-        "resource " + call.resource +
-        ": whether it is paused stands in the log with what operators do, which is off here: set "
-        "audit = true on every node of the group, once all of them know it")});
+    call.reply(Refusal{
+        FailedPrecondition("resource " + call.resource +
+                           ": pausing requires the audit log, which is disabled: set audit = true "
+                           "on every node of the group, once all of them are upgraded")});
     return;
   }
   // It takes effect with its record.
-  acts_.Begin(call.by, call.pause ? acts::Kind::kPause : acts::Kind::kResume, call.resource, "",
-              [this, reply = std::move(call.reply)](std::optional<Refusal> no, uint64_t act) {
-                if (no) return reply(*std::move(no));
-                acts_.End({.number = act, .result = acts::kDone});
-                reply(PauseAnswer{});
-              });
+  audit_.Begin(call.by, call.pause ? acts::Kind::kPause : acts::Kind::kResume, call.resource, "",
+               [this, reply = std::move(call.reply)](std::optional<Refusal> no, uint64_t act) {
+                 if (no) return reply(*std::move(no));
+                 audit_.End({.number = act, .result = acts::kDone});
+                 reply(PauseAnswer{});
+               });
 }
 
-void OperatorCalls::Drain(DrainCall& call) {
+void ResourceMaintenance::Drain(DrainCall& call) {
   if (!node_.Ready()) {
     call.reply(node_.NotLeading());
     return;
   }
-  AgentRegistry::Link* link = node_.agents.FindAgent(call.agent);
+  AgentRegistry::Link* link = node_.agents().FindAgent(call.agent);
   if (link == nullptr) {
-    call.reply(Refusal{NotFound("agent '" + call.agent +
-                                "' is not connected: assentctl status lists those that are")});
+    call.reply(
+        Refusal{NotFound("agent '" + call.agent +
+                         "' is not connected: assentctl status lists the connected agents")});
     return;
   }
-  if (auto no = acts_.WhyNot(call.by, acts::Kind::kDrainAgent)) {
+  if (auto no = audit_.WhyNot(call.by, acts::Kind::kDrainAgent)) {
     call.reply(*std::move(no));
     return;
   }
   const bool cancel = call.keep == Duration::zero();
   const uint64_t incarnation = link->hello.incarnation;
-  if (node_.agents.IsDrained(*link, node_.now) != cancel) {  // A repeated call.
+  if (node_.agents().IsDrained(*link, node_.now()) != cancel) {  // A repeated call.
     SetDrain(incarnation, call.keep);
     call.reply(LeftAt(call.agent));
     return;
   }
-  acts_.Around<DrainCall>(call, acts::Kind::kDrainAgent, call.agent, cancel ? "--cancel" : "",
-                          [this, incarnation](DrainCall& recorded) {
-                            SetDrain(incarnation, recorded.keep);
-                            recorded.reply(LeftAt(recorded.agent));
-                          });
+  audit_.Around<DrainCall>(call, acts::Kind::kDrainAgent, call.agent, cancel ? "--cancel" : "",
+                           [this, incarnation](DrainCall& recorded) {
+                             SetDrain(incarnation, recorded.keep);
+                             recorded.reply(LeftAt(recorded.agent));
+                           });
 }
 
-void OperatorCalls::SetDrain(uint64_t incarnation, Duration keep) {
-  node_.agents.Drain(incarnation, node_.now + keep);
+void ResourceMaintenance::SetDrain(uint64_t incarnation, Duration keep) {
+  node_.agents().Drain(incarnation, node_.now() + keep);
   if (!node_.Has(LogFeature::kMaintenance)) return;
-  node_.timers.Add(node_.now + keep, {TimerKind::kUpkeep, {}});
+  node_.timers().Add(node_.now() + keep, [this] { ExpireDrains(); });
   const auto keep_ms = static_cast<uint64_t>(keep / std::chrono::milliseconds(1));
-  const auto& drains = node_.table.state().maintenance.drains;
+  const auto& drains = node_.table().state().maintenance.drains;
   if (drains.contains(incarnation) && drains.at(incarnation) == keep_ms) return;
-  node_.Propose(AgentDrained{incarnation, keep_ms}, node_.term, NoteProposal{});
+  node_.Propose(AgentDrained{incarnation, keep_ms});
 }
 
-void OperatorCalls::ResumeDrains() {
-  node_.agents.ClearDrains();  // Another leader may have cancelled them.
-  for (const auto& [incarnation, keep_ms] : node_.table.state().maintenance.drains) {
+void ResourceMaintenance::ResumeDrains() {
+  node_.agents().ClearDrains();  // Another leader may have cancelled them.
+  for (const auto& [incarnation, keep_ms] : node_.table().state().maintenance.drains) {
     SetDrain(incarnation, std::chrono::milliseconds(keep_ms));
   }
 }
 
-void OperatorCalls::ExpireDrains() {
+void ResourceMaintenance::ExpireDrains() {
   if (!node_.Ready()) return;
-  for (const auto& [incarnation, keep_ms] : node_.table.state().maintenance.drains) {
-    if (node_.agents.IsDrained(incarnation, node_.now)) continue;
-    node_.Propose(AgentDrained{.incarnation = incarnation}, node_.term, NoteProposal{});
+  for (const auto& [incarnation, keep_ms] : node_.table().state().maintenance.drains) {
+    if (node_.agents().IsDrained(incarnation, node_.now())) continue;
+    node_.Propose(AgentDrained{.incarnation = incarnation});
   }
 }
 
-DrainAnswer OperatorCalls::LeftAt(const std::string& agent) {
+DrainAnswer ResourceMaintenance::LeftAt(const std::string& agent) {
   DrainAnswer left;
-  const AgentRegistry::Link* link = node_.agents.FindAgent(agent);
+  const AgentRegistry::Link* link = node_.agents().FindAgent(agent);
   // After a change of the leader nobody knows who held a branch: it may be this one.
   const auto may_hold = [&](const FinishingTransactions::Transaction& finishing,
                             const Bqual& bqual) {
@@ -137,39 +138,24 @@ DrainAnswer OperatorCalls::LeftAt(const std::string& agent) {
   return left;
 }
 
-void OperatorCalls::Init(InitResourceCall& call) {
+void ResourceMaintenance::Init(InitResourceCall& call) {
   if (!node_.Ready()) {
     call.reply(node_.NotLeading());
     return;
   }
-  acts_.Begin(call.by, acts::Kind::kInitResource, call.resource, "",
-              [this, resource = call.resource, reply = std::move(call.reply)](
-                  std::optional<Refusal> no, uint64_t act) {
-                if (no) return reply(*std::move(no));
-                examinations_.MakeTables(resource, [this, act, reply](Answer<ExamineAnswer> told) {
-                  const auto& answer = std::get<ExamineAnswer>(told);
-                  std::optional<Refusal> nobody = WhyNobodyAnswered(answer);
-                  acts_.End({.number = act,
-                             .result = nobody ? nobody->status.message() : WhatWasFound(answer)});
-                  if (nobody) return reply(*std::move(nobody));
-                  reply(std::move(told));
-                });
-              });
-}
-
-void OperatorCalls::Show(ActsCall& call) const {
-  const OperatorActs& acts = node_.table.state().acts;
-  ActsAnswer answer{.audit = node_.KeepsActs(), .before = acts.before};
-  for (auto act = acts.kept.rbegin(); act != acts.kept.rend(); ++act) {
-    if (call.before != 0 && act->number >= call.before) continue;
-    if (answer.acts.size() == call.limit) {
-      answer.more = true;
-      answer.before = act->chain;
-      break;
-    }
-    answer.acts.push_back(*act);
-  }
-  call.reply(std::move(answer));
+  audit_.Begin(call.by, acts::Kind::kInitResource, call.resource, "",
+               [this, resource = call.resource, reply = std::move(call.reply)](
+                   std::optional<Refusal> no, uint64_t act) {
+                 if (no) return reply(*std::move(no));
+                 examinations_.MakeTables(resource, [this, act, reply](Answer<ExamineAnswer> told) {
+                   const auto& answer = std::get<ExamineAnswer>(told);
+                   std::optional<Refusal> nobody = WhyNobodyAnswered(answer);
+                   audit_.End({.number = act,
+                               .result = nobody ? nobody->status.message() : WhatWasFound(answer)});
+                   if (nobody) return reply(*std::move(nobody));
+                   reply(std::move(told));
+                 });
+               });
 }
 
 }  // namespace assent::coordinator

@@ -1,4 +1,4 @@
-// Calls of operators that keep new work away for a while or make tables, and what operators did.
+// Pauses resources, drains agents, and creates the tables that agents need.
 #pragma once
 
 #include <optional>
@@ -13,20 +13,23 @@
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
-class OperatorCalls {
+class ResourceMaintenance {
  public:
-  OperatorCalls(Node& node, const LiveTransactions& live, const FinishingTransactions& finishing,
-                ActRecorder& acts, Examinations& examinations)
-      : node_(node), live_(live), finishing_(finishing), acts_(acts), examinations_(examinations) {}
+  ResourceMaintenance(Node& node, const LiveTransactions& live,
+                      const FinishingTransactions& finishing, AuditRecorder& acts,
+                      Examinations& examinations)
+      : node_(node),
+        live_(live),
+        finishing_(finishing),
+        audit_(acts),
+        examinations_(examinations) {}
 
   void Pause(PauseCall& call);
   void Drain(DrainCall& call);
   void Init(InitResourceCall& call);
-  void Show(ActsCall& call) const;
 
   // This node has taken the lead.
   void ResumeDrains();
-  // kUpkeep.
   void ExpireDrains();
 
  private:
@@ -36,7 +39,7 @@ class OperatorCalls {
   Node& node_;
   const LiveTransactions& live_;
   const FinishingTransactions& finishing_;
-  ActRecorder& acts_;
+  AuditRecorder& audit_;
   Examinations& examinations_;
 };
 

@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "coordinator/server/driver/events.h"
 #include "coordinator/server/state/node.h"
 
 namespace assent::coordinator {
@@ -33,14 +32,14 @@ class AgentQuestions {
       : node_(node),
         patience_(patience),
         // An answer to this program's last life must not be taken for one to this.
-        next_(static_cast<uint64_t>(node.now.time_since_epoch().count())) {}
+        next_(static_cast<uint64_t>(node.now().time_since_epoch().count())) {}
 
   // To an agent of the resource whose hello says that it is `able` to answer. Null: `unasked` has
   // why.
   AgentRegistry::Link* LinkTo(const std::string& resource, bool AgentHello::*able,
                               UnaskedResource* unasked) {
-    unasked->reason = "no agent of it is connected";
-    for (auto& [id, link] : node_.agents.links()) {
+    unasked->reason = "none of its agents is connected";
+    for (auto& [id, link] : node_.agents().links()) {
       if (!link.Serves(resource)) {
         if (std::ranges::count(link.hello.configured, resource) == 0) continue;
         unasked->agent = link.hello.agent_id;
@@ -49,7 +48,7 @@ class AgentQuestions {
       }
       if (link.hello.*able) return &link;
       unasked->agent = link.hello.agent_id;
-      unasked->reason = "its agent is of an older version, which can't be asked";
+      unasked->reason = "its agent runs an older version that does not support this request";
     }
     return nullptr;
   }
@@ -71,8 +70,8 @@ class AgentQuestions {
   void Wait(uint64_t id) {
     auto round = rounds_.find(id);
     if (round->second.open == 0) return End(round);
-    round->second.until = node_.now + round->second.patience;
-    node_.timers.Add(round->second.until, {TimerKind::kOperatorWaits, {}});
+    round->second.until = node_.now() + round->second.patience;
+    node_.timers().Add(round->second.until, [this] { GiveUp(node_.now()); });
   }
 
   // Null: its answer comes too late.
@@ -92,8 +91,6 @@ class AgentQuestions {
     if (--round->second.open == 0) End(round);
   }
 
-  // kOperatorWaits.
-  void GiveUpDue() { GiveUp(node_.now); }
   // The node stops: nobody answers any more.
   void GiveUpAll() { GiveUp(MonotonicTime::max()); }
 
@@ -120,7 +117,7 @@ class AgentQuestions {
     for (uint64_t id : late) {
       const Duration patience = rounds_.at(questions_.at(id).round).patience;
       Close(id,
-            "did not answer within " +
+            "did not respond within " +
                 std::to_string(std::chrono::duration_cast<std::chrono::seconds>(patience).count()) +
                 " s");
     }

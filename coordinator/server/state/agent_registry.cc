@@ -49,16 +49,16 @@ std::optional<Refusal> AgentRegistry::CheckHello(const AgentHello& hello,
                                                  const GroupStart& group) const {
   if (!IsAgentId(hello.agent_id)) {
     return Refuse(InvalidArgument("agent id '" + hello.agent_id +
-                                  "': must be 1 to 64 of letters, digits, '_', '-', '.'; mend "
-                                  "agent_id in the agent's configuration"));
+                                  "': must be 1 to 64 letters, digits, '_', '-', '.'; fix agent_id "
+                                  "in the agent's configuration"));
   }
   if (hello.incarnation == 0) {
-    return Refuse(InvalidArgument("agent " + hello.agent_id + " gave agent_incarnation 0"));
+    return Refuse(InvalidArgument("agent " + hello.agent_id + " sent agent_incarnation 0"));
   }
   if (hello.resources.size() > limits_.resources_per_agent_max) {
     return Refuse(ResourceExhausted("agent " + hello.agent_id + " serves " +
                                     std::to_string(hello.resources.size()) +
-                                    " resources, more than resources_per_agent_max (" +
+                                    " resources, more than the maximum (" +
                                     std::to_string(limits_.resources_per_agent_max) +
                                     "); use several agents"),
                   60'000, Reason::kLimit);
@@ -78,15 +78,15 @@ std::optional<Refusal> AgentRegistry::CheckHello(const AgentHello& hello,
     return Refuse(FailedPrecondition(
         "agent " + hello.agent_id + " is pinned to cluster " + hello.cluster_uuid +
         ", this coordinator belongs to cluster " + group.cluster + " (" + group.cluster_uuid +
-        "): point the agent at its own coordinators, or re-pin it by hand"));
+        "): point the agent at its own coordinators, or start it once with --repin"));
   }
   if (hello.group_incarnation != 0 && hello.group_incarnation != group.incarnation) {
-    return Refuse(FailedPrecondition(
-        "agent " + hello.agent_id + " is pinned to group incarnation " +
-        std::to_string(hello.group_incarnation) + ", this group has " +
-        std::to_string(group.incarnation) +
-        ": the group was set up anew or restored; if that is meant, start the agent once with "
-        "--repin"));
+    return Refuse(FailedPrecondition("agent " + hello.agent_id +
+                                     " is pinned to group incarnation " +
+                                     std::to_string(hello.group_incarnation) + ", this group has " +
+                                     std::to_string(group.incarnation) +
+                                     ": the group was recreated or restored; if that was intended, "
+                                     "start the agent once with --repin"));
   }
   return std::nullopt;
 }
@@ -123,7 +123,7 @@ std::optional<Refusal> AgentRegistry::Open(const LinkOpened& opened, const Group
     if (older->hello.incarnation != hello.incarnation &&
         now - older->outbox->LastHeard() < limits_.link_takeover) {
       return Refuse(AlreadyExists("agent id " + hello.agent_id + " is in use by a live agent at " +
-                                  older->hello.peer + ": give each agent an id of its own"),
+                                  older->hello.peer + ": give each agent a unique id"),
                     static_cast<uint32_t>(limits_.link_takeover.count()));
     }
     LogWarning("agent_link_replaced",
@@ -131,7 +131,7 @@ std::optional<Refusal> AgentRegistry::Open(const LinkOpened& opened, const Group
                 {"old_peer", older->hello.peer},
                 {"restarted", older->hello.incarnation != hello.incarnation}});
     LinkId id = older->id;
-    older->outbox->Close(Unavailable("a newer link of this agent took over"));
+    older->outbox->Close(Unavailable("replaced by a newer link from this agent"));
     Close(id);
   } else if (links_.size() >= limits_.agents_max) {
     return Refuse(ResourceExhausted("agents_max (" + std::to_string(limits_.agents_max) +

@@ -12,8 +12,10 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "coordinator/server/driver/events.h"
 #include "coordinator/server/state/limits.h"
+
+#include "coordinator/core/timeline.h"
+#include "coordinator/server/state/link_events.h"
 
 namespace assent::coordinator {
 

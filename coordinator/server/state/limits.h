@@ -11,6 +11,8 @@
 
 namespace assent::coordinator {
 
+inline constexpr uint32_t kGroupsMax = 64;
+
 struct Limits {
   // Random bits, for the incarnation of a new group.
   std::function<uint64_t()> draw = SystemRandom64;

@@ -12,29 +12,38 @@ namespace assent::coordinator {
 // Nodes of an older version stop at a record that has fields which they don't know.
 Tick Node::NextTick() const {
   if (!KeepsActs()) return {};
-  return {.outcome_retention = limits.table.outcome_retention_ticks,
-          .key_retention = limits.table.key_retention_ticks};
+  return {.outcome_retention = limits_.table.outcome_retention_ticks,
+          .key_retention = limits_.table.key_retention_ticks};
 }
 
 NodeView Node::View() const {
-  return {
-      .leader = leader, .term = term, .own_entry_applied = own_entry_applied, .next_seq = next_seq};
+  return {.leader = leader(),
+          .term = term(),
+          .own_entry_applied = replica_.own_entry_applied,
+          .next_seq = next_seq_};
 }
 
-void Node::Propose(const Record& record, Term meant_for, Proposal about, bool with_next) {
-  metrics.Proposed(record);
-  if (const auto* one = std::get_if<Heuristic>(&record)) unapplied_heuristics.insert(one->gid);
-  auto done = [this, about = std::move(about)](txlog::Fate fate) {
-    metrics.proposals_waiting.Add(-1);
+void Node::Propose(const Record& record, Task refused, bool with_next) {
+  auto failed = [refused = std::move(refused)](txlog::Fate fate) {
+    if (fate == txlog::Fate::kRefused) refused();
+  };
+  ProposeIn(term(), record, std::move(failed), with_next);
+}
+
+void Node::ProposeIn(Term meant_for, const Record& record, std::function<void(txlog::Fate)> failed,
+                     bool with_next) {
+  metrics_.Proposed(record);
+  auto done = [this, failed = std::move(failed)](txlog::Fate fate) {
+    metrics_.proposals_waiting.Add(-1);
     // What happens next is what applying answers. Durable alone decides nothing, so it is not even
     // worth an event.
     if (fate == txlog::Fate::kDurable && !MutantOn(Mutant::kActOnDurability)) return;
-    post(ProposalAnswered{about, fate});
+    Post([failed, fate] { failed(fate); });
   };
   if (with_next) {
-    log->ProposeWithNext(codec.Encode(record), meant_for, std::move(done));
+    log_->ProposeWithNext(codec_.Encode(record), meant_for, std::move(done));
   } else {
-    log->Propose(codec.Encode(record), meant_for, std::move(done));
+    log_->Propose(codec_.Encode(record), meant_for, std::move(done));
   }
 }
 
@@ -48,25 +57,26 @@ void Node::Note(GroupNote::Kind kind, const std::vector<Gtrid>& gtrids) {
 }
 
 std::map<std::string, CatalogResource> Node::Resources() const {
-  ResourceCatalog all = table.state().catalog;
-  for (const auto& [name, resource] : agents.unrecorded().resources) all.Add(resource);
+  ResourceCatalog all = table().state().catalog;
+  for (const auto& [name, resource] : agents_.unrecorded().resources) all.Add(resource);
   return std::move(all.resources);
 }
 
 bool Node::HasResource(const std::string& name) const {
-  return table.state().catalog.Find(name) != nullptr || agents.unrecorded().Find(name) != nullptr;
+  return table().state().catalog.Find(name) != nullptr ||
+         agents_.unrecorded().Find(name) != nullptr;
 }
 
 std::string Node::WhyCatalogIncomplete() const {
   constexpr Term kFirstLeaderTerm = 2;  // Bootstrap writes term 1.
   const std::string prefix = "databases may be missing: ";
-  if (!Ready() && (group.leader == 0 || applied_term < group.term)) {
+  if (!Ready() && (group().leader == 0 || applied_term() < group().term)) {
     return prefix + "this coordinator has not caught up with a leader; see `assentctl member list`";
   }
   // The first leader has seen every agent that took part in a transaction.
-  if (!Has(LogFeature::kCatalog) && !(leader && term <= kFirstLeaderTerm))
+  if (!Has(LogFeature::kCatalog) && !(leader() && term() <= kFirstLeaderTerm))
     return prefix + kCatalogNotStored;
-  if (!table.state().catalog.unconfirmed) return "";
+  if (!table().state().catalog.unconfirmed) return "";
   return prefix +
          "the catalog is from a backup (or has overflowed); start every agent, check `assentctl "
          "resource list`, then run `assentctl resource confirm`";
@@ -87,14 +97,14 @@ Refusal Node::UnknownResource(const std::string& name) const {
 }
 
 std::string Node::KindOf(const std::string& resource) const {
-  if (const ServedResource* known = agents.Known(resource)) return known->kind;
-  const CatalogResource* entry = table.state().catalog.Find(resource);
+  if (const ServedResource* known = agents_.Known(resource)) return known->kind;
+  const CatalogResource* entry = table().state().catalog.Find(resource);
   return entry == nullptr ? "" : entry->kind;
 }
 
 std::vector<link::GroupNode> Node::NodesToDial() const {
   std::vector<link::GroupNode> nodes;
-  for (const txlog::Member& member : group.members) nodes.push_back({member.id, member.address});
+  for (const txlog::Member& member : group().members) nodes.push_back({member.id, member.address});
   return nodes;
 }
 
@@ -106,19 +116,19 @@ std::string Node::LaterEvidenceOf(const Gid& gid, const std::string& evidence) c
 
 std::optional<AppHeldNews> Node::NewsOf(const std::optional<AppHeld>& app_held) const {
   if (!app_held) return std::nullopt;
-  return AppHeldNews{app_held->connection_id, app_held->finisher, now - app_held->named};
+  return AppHeldNews{app_held->connection_id, app_held->finisher, now() - app_held->named};
 }
 
 std::optional<AppHeld> Node::AppHeldOf(const std::optional<AppHeldNews>& news) const {
   if (!news) return std::nullopt;
-  return AppHeld{news->connection_id, news->finisher, now - news->age};
+  return AppHeld{news->connection_id, news->finisher, now() - news->age};
 }
 
 // Whoever is refused for this goes on at once where the leader is, if that is known.
 Refusal Node::NotLeader(Status why, uint32_t retry_delay_ms) const {
-  Refusal refusal{std::move(why), Reason::kNotLeader, retry_delay_ms, {}, {}};
+  Refusal refusal{std::move(why), Reason::kNotLeader, retry_delay_ms};
   // This node may hold itself for the leader still, or again; then the hint would lead in a circle.
-  const txlog::Member* led_by = leader ? nullptr : group.Leader();
+  const txlog::Member* led_by = leader() ? nullptr : group().Leader();
   if (led_by != nullptr) {
     refusal.leader = led_by->address;
     if (!refusal.leader.empty()) refusal.retry_delay_ms = 0;
@@ -127,41 +137,39 @@ Refusal Node::NotLeader(Status why, uint32_t retry_delay_ms) const {
 }
 
 Refusal Node::NotLeading() const {
-  if (leader) {
+  if (leader()) {
     return NotLeader(Unavailable("this coordinator has not read its log yet: retry"));
   }
-  const txlog::Member* led_by = group.Leader();
+  const txlog::Member* led_by = group().Leader();
   if (led_by == nullptr) {
-    return NotLeader(Unavailable(
-        "this coordinator does not lead, and knows of no leader: retry, or see assentctl status"));
+    return NotLeader(
+        Unavailable("this coordinator is not the leader, and knows of no leader: retry, or see "
+                    "assentctl status"));
   }
-  return NotLeader(Unavailable("this coordinator does not lead: ask node " +
+  return NotLeader(Unavailable("this coordinator is not the leader: use node " +
                                std::to_string(led_by->id) + " at " + led_by->address));
 }
 
 Refusal Node::RefusalFor(ClientAnswer answer, const Gtrid& gtrid) const {
   switch (answer) {
     case ClientAnswer::kForeign: {
-      if (table.group() && gtrid.cluster == table.group()->cluster &&
-          gtrid.group < table.groups()) {
+      if (table().group() && gtrid.cluster == table().group()->cluster &&
+          gtrid.group < table().groups()) {
         return NotLeader(Unavailable("group " + std::to_string(gtrid.group) +
                                      " is being opened at this coordinator: retry"));
       }
-      std::string ours =
-          table.group() ? table.group()->cluster + ", group " + std::to_string(table.group()->group)
-                        : "(not known yet)";
+      std::string ours = table().group() ? table().group()->cluster + ", group " +
+                                               std::to_string(table().group()->group)
+                                         : "(not known yet)";
       return {FailedPrecondition("gtrid " + ToString(gtrid) + " belongs to cluster " +
                                  gtrid.cluster + ", group " + std::to_string(gtrid.group) +
                                  "; this coordinator serves cluster " + ours +
-                                 ": ask the one that began it"),
-              Reason::kForeignGtrid,
-              0,
-              {}};
+                                 ": use the cluster that began it"),
+              Reason::kForeignGtrid, 0};
     }
     case ClientAnswer::kNeverIssued:
       return {NotFound("gtrid " + ToString(gtrid) +
-                       " was never given out by this coordinator: use the gtrid that Begin "
-                       "answered with")};
+                       " was never issued by this coordinator: use the gtrid that Begin returned")};
     case ClientAnswer::kRetry:
     case ClientAnswer::kCommitted:
     case ClientAnswer::kAborted:
@@ -170,11 +178,11 @@ Refusal Node::RefusalFor(ClientAnswer answer, const Gtrid& gtrid) const {
     case ClientAnswer::kExpired:
       break;
   }
-  if (Ready() && gtrid.epoch > term) {
-    return NotLeader(Unavailable("gtrid " + ToString(gtrid) + " is of term " +
-                                 std::to_string(gtrid.epoch) + ", this coordinator leads in term " +
-                                 std::to_string(term) +
-                                 ": ask the leader, or use the gtrid that Begin answered with"));
+  if (Ready() && gtrid.epoch > term()) {
+    return NotLeader(
+        Unavailable("gtrid " + ToString(gtrid) + " is from term " + std::to_string(gtrid.epoch) +
+                    ", but this coordinator is the leader of term " + std::to_string(term()) +
+                    ": retry at the leader, or use the gtrid that Begin returned"));
   }
   return NotLeading();
 }

@@ -1,18 +1,16 @@
-// What the parts of the driver share: the node's place in its group, what the log has said, its
-// agents, its timers, and the way to the log.
+// The services that every feature uses: a read-only view of the replica, proposals to the log,
+// timers and the connected agents.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
 #include "coordinator/core/decision_table.h"
 #include "coordinator/core/inquiry.h"
-#include "coordinator/server/driver/events.h"
 #include "coordinator/server/state/abort_memory.h"
 #include "coordinator/server/state/agent_registry.h"
 #include "coordinator/server/state/codec.h"
@@ -23,71 +21,111 @@
 #include "coordinator/server/state/timers.h"
 #include "txlog/decision_log.h"
 
+#include <utility>
+
 namespace assent::coordinator {
 
 inline constexpr char kCatalogNotStored[] =
     "the resource catalog is not stored until every coordinator is upgraded and reachable; see "
     "record_set_waits in the leader's log";
 
-// Not thread-safe: the driver thread only.
-struct Node {
-  const Limits& limits;
-  const Codec& codec;
-  DriverMetrics& metrics;
-  // As Driver::Post and Driver::PostAndWake.
-  std::function<bool(DriverEvent)> post;
-  std::function<bool(DriverEvent)> post_and_wake;
-  txlog::DecisionLog* log = nullptr;
-  OtherGroups* others = nullptr;  // Null: there are none.
+// The delay before a record that the log refused is proposed again.
+inline constexpr std::chrono::seconds kRefusedRetry{1};
 
-  MonotonicTime now{};  // When the events that are being handled were taken.
-  TimerQueue timers{};
-  AgentRegistry agents{limits};
-
-  // ---- The lead ----
+// This node's copy of the group's state. Only the driver and its LogFollower can change it.
+struct Replica {
+  MonotonicTime now{};  // When the current batch of events was taken.
   Term term = 0;
   bool leader = false;
   bool own_entry_applied = false;
-  MonotonicTime ready_at{};  // When the own entry was applied.
-  uint64_t next_seq = 0;
+  MonotonicTime ready_at{};  // When the leader applied the first entry of its term.
   txlog::Group group{};
-
-  // ---- What is known of transactions that are not alive ----
-  DecisionTable table{limits.table};
+  DecisionTable table;
   txlog::Index applied_index = 0;
   Term applied_term = 0;
-  std::set<Gid> unapplied_heuristics{};  // HEUR was proposed in this term.
-  AbortMemory aborts{limits.remembered_aborts_max};
-  PastTransactions past{};
-  // Null: no spans are made. Otherwise it hears of each transaction that has a trace to be
-  // recorded, once it has ended, and must not block.
-  std::function<void(TransactionView)> take_traced{};
-  // Hears of every transaction that is decided. `end_follows`: its branches have yet to end, and an
-  // END to be applied.
-  std::function<void(const Gtrid&, bool end_follows)> decided = [](const Gtrid&, bool) {};
+};
 
+// Not thread-safe, except for Post and PostAndWake: the driver thread only.
+class Node {
+ public:
+  using Poster = std::function<bool(Task, bool wake)>;
+  using TraceSink = std::function<void(TransactionView)>;
+
+  Node(const Limits& limits, const Codec& codec, DriverMetrics& metrics, const Replica& replica,
+       Poster post)
+      : limits_(limits),
+        codec_(codec),
+        metrics_(metrics),
+        replica_(replica),
+        post_(std::move(post)) {}
+
+  // ---- Before the driver runs ----
+  void Attach(txlog::DecisionLog& log) { log_ = &log; }
+  void Attach(OtherGroups& others) { others_ = &others; }
+  // `sink` receives each traced transaction when it ends, and must not block.
+  void OnTraced(TraceSink sink) { trace_sink_ = std::move(sink); }
+
+  // ---- Services ----
+  const Limits& limits() const { return limits_; }
+  const Codec& codec() const { return codec_; }
+  DriverMetrics& metrics() const { return metrics_; }
+  txlog::DecisionLog& log() { return *log_; }
+  OtherGroups* others() const { return others_; }              // Null: there are none.
+  const TraceSink& trace_sink() const { return trace_sink_; }  // Null: tracing is off.
+  TimerQueue& timers() { return timers_; }
+  AgentRegistry& agents() { return agents_; }
+  const AgentRegistry& agents() const { return agents_; }
+  AbortMemory& aborts() { return aborts_; }
+  const AbortMemory& aborts() const { return aborts_; }
+  PastTransactions& past() { return past_; }
+  const PastTransactions& past() const { return past_; }
+  // Runs `task` as an event of the driver; see Driver::Post. False once the driver is stopping.
+  bool Post(Task task) const { return post_(std::move(task), /*wake=*/false); }
+  bool PostAndWake(Task task) const { return post_(std::move(task), /*wake=*/true); }
+
+  // ---- The sequence numbers of this term's transactions ----
+  uint64_t next_seq() const { return next_seq_; }
+  uint64_t TakeSequenceNumber() { return next_seq_++; }
+  void RestartSequence() { next_seq_ = 0; }
+
+  // ---- The replica ----
+  MonotonicTime now() const { return replica_.now; }
+  Term term() const { return replica_.term; }
+  bool leader() const { return replica_.leader; }
+  MonotonicTime ready_at() const { return replica_.ready_at; }
+  const txlog::Group& group() const { return replica_.group; }
+  const DecisionTable& table() const { return replica_.table; }
+  txlog::Index applied_index() const { return replica_.applied_index; }
+  Term applied_term() const { return replica_.applied_term; }
   // It leads, and knows every decision of older terms.
-  bool Ready() const { return leader && own_entry_applied; }
+  bool Ready() const { return leader() && replica_.own_entry_applied; }
   // Whether the group keeps what operators do, and labels: every node can read such records.
-  bool KeepsActs() const { return limits.audit || Has(LogFeature::kAudit); }
+  bool KeepsActs() const { return limits_.audit || Has(LogFeature::kAudit); }
   // Named ones. Group 0 has them for all.
   bool HasLocks() const {
-    return limits.locks || (Has(LogFeature::kLocks) && table.group()->group == 0);
+    return limits_.locks || (Has(LogFeature::kLocks) && table().group()->group == 0);
   }
   bool Has(LogFeature feature) const { return RecordSet() >= MinimumRecordSet(feature); }
-  uint32_t RecordSet() const { return table.group() ? table.group()->record_set : 0; }
+  uint32_t RecordSet() const { return table().group() ? table().group()->record_set : 0; }
   Tick NextTick() const;
   NodeView View() const;
-  // `with_next`: not alone, but behind the next record that is.
-  void Propose(const Record& record, Term term, Proposal about, bool with_next = false);
+
+  // ---- Proposals ----
+  // `refused` runs if the log certainly did not take the record. With `with_next` the record waits
+  // for the next one, and needs no fsync of its own.
+  void Propose(
+      const Record& record, Task refused = [] {}, bool with_next = false);
+  // `failed` also runs if the result is in doubt.
+  void ProposeIn(Term meant_for, const Record& record, std::function<void(txlog::Fate)> failed,
+                 bool with_next = false);
   // For the leader of another group. It is lost if the log does not take it.
-  void Note(const GroupNote& note) { Propose(note, term, NoteProposal{}); }
+  void Note(const GroupNote& note) { Propose(note); }
   // As many notes as it takes to name them all.
   void Note(GroupNote::Kind kind, const std::vector<Gtrid>& gtrids);
   // In group 0: whether the transaction is of one of the cluster's other groups.
   bool IsOfFurtherGroup(const Gtrid& gtrid) const {
-    return gtrid.group != 0 && gtrid.group < table.groups() &&
-           gtrid.cluster == table.group()->cluster;
+    return gtrid.group != 0 && gtrid.group < table().groups() &&
+           gtrid.cluster == table().group()->cluster;
   }
 
   // ---- Resources ----
@@ -112,6 +150,21 @@ struct Node {
   Refusal NotLeading() const;
   // For RETRY, FOREIGN and NEVER_ISSUED.
   Refusal RefusalFor(ClientAnswer answer, const Gtrid& gtrid) const;
+
+ private:
+  const Limits& limits_;
+  const Codec& codec_;
+  DriverMetrics& metrics_;
+  const Replica& replica_;
+  const Poster post_;
+  txlog::DecisionLog* log_ = nullptr;
+  OtherGroups* others_ = nullptr;
+  TraceSink trace_sink_;
+  TimerQueue timers_;
+  AgentRegistry agents_{limits_};
+  AbortMemory aborts_{limits_.remembered_aborts_max};
+  PastTransactions past_;
+  uint64_t next_seq_ = 0;
 };
 
 }  // namespace assent::coordinator

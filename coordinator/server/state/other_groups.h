@@ -3,10 +3,16 @@
 
 #include <cstdint>
 
-#include "coordinator/server/driver/events.h"
 #include "coordinator/server/state/left_keys.h"
 
 namespace assent::coordinator {
+
+// This node's copy of another group's log has applied it.
+struct NoteHeard {
+  uint32_t group = 0;
+  Term term = 0;  // Of its entry.
+  GroupNote note;
+};
 
 // Thread-safe; never blocks.
 class OtherGroups {

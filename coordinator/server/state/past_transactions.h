@@ -9,9 +9,16 @@
 
 #include "base/clock.h"
 #include "coordinator/core/timeline.h"
-#include "coordinator/server/driver/events.h"
+
+#include "coordinator/core/transaction_view.h"
 
 namespace assent::coordinator {
+
+// As v1::ListPastReply.
+struct PastAnswer {
+  std::vector<TransactionView> slowest;
+  std::vector<TransactionView> aborted;
+};
 
 // Not thread-safe.
 class PastTransactions {

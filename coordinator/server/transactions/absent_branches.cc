@@ -93,17 +93,17 @@ void AbsentBranches::Forgotten(const Gtrid& gtrid) {
 }
 
 void AbsentBranches::LeadTaken() {
-  for (const auto& [gtrid, unfinished] : node_.table.state().unfinished) {
+  for (const auto& [gtrid, unfinished] : node_.table().state().unfinished) {
     for (const Heuristic& record : unfinished.heuristics) Recorded(record.gid);
   }
-  for (const auto& [gtrid, strays] : node_.table.state().strays) {
+  for (const auto& [gtrid, strays] : node_.table().state().strays) {
     for (const Heuristic& record : strays) Recorded(record.gid);
   }
 }
 
 void AbsentBranches::LeadLost() {
   entries_.clear();
-  node_.timers.Cancel(std::exchange(timer_, std::nullopt));
+  node_.timers().Cancel(std::exchange(timer_, std::nullopt));
 }
 
 void AbsentBranches::TimerFired() {
@@ -125,9 +125,9 @@ AbsentBranches::Entry* AbsentBranches::Add(const Gid& gid, const std::string& re
   const std::optional<bool> commit = IsToCommit(gid);
   if (!commit) return nullptr;
   // No record would remind a later leader of an aborted transaction, so its wait is short.
-  const Duration wait = *commit ? node_.limits.absence_wait : node_.limits.resend;
+  const Duration wait = *commit ? node_.limits().absence_wait : node_.limits().resend;
   Entry& entry =
-      entries_.emplace(gid, Entry{Absence(*commit), detail, node_.now + wait}).first->second;
+      entries_.emplace(gid, Entry{Absence(*commit), detail, node_.now() + wait}).first->second;
   entry.core.Reported(reporter);
   Ask(gid, entry);
   SetTimer();
@@ -135,8 +135,8 @@ AbsentBranches::Entry* AbsentBranches::Add(const Gid& gid, const std::string& re
 }
 
 void AbsentBranches::Ask(const Gid& gid, const Entry& entry) {
-  for (const LinkId id : node_.agents.ServingLinks(gid.bqual.resource)) {
-    AgentRegistry::Link& link = *node_.agents.Find(id);
+  for (const LinkId id : node_.agents().ServingLinks(gid.bqual.resource)) {
+    AgentRegistry::Link& link = *node_.agents().Find(id);
     if (entry.core.ShouldAsk(link.hello.agent_id)) link.gathered.absent.push_back(gid);
   }
 }
@@ -174,7 +174,7 @@ void AbsentBranches::Review(const Gid& gid) {
                           {gid, BranchState::kHazard, entry.detail});
       } else if (!entry.core.commits()) {
         const Heuristic stray{gid, BranchEnd::kHazard, entry.detail};
-        node_.Propose(stray, node_.term, HeuristicProposal{stray});
+        finishing_.LogHeuristic(stray);
       }
       break;
   }
@@ -192,7 +192,7 @@ void AbsentBranches::ReviewRecorded(const Gid& gid, Entry& entry) {
   LogWarning("hazard_withdrawn", {{"gtrid", ToString(gid.gtrid)},
                                   {"branch", ToString(gid.bqual)},
                                   {"finished_by", entry.core.finisher()}});
-  node_.Propose(ForgetHeuristic{gid.gtrid}, node_.term, ForgetProposal{gid.gtrid});
+  recorded_.LogForget(gid.gtrid);
 }
 
 // Any agent may hold a contradiction that only an earlier leader has heard.
@@ -200,8 +200,8 @@ bool AbsentBranches::IsRefuted(const Gid& gid) const {
   const auto known = entries_.find(gid);
   if (known == entries_.end()) return false;
   std::set<std::string> awaited = Awaited(gid, known->second);
-  for (const LinkId id : node_.agents.ServingLinks(gid.bqual.resource)) {
-    awaited.insert(node_.agents.Find(id)->hello.agent_id);
+  for (const LinkId id : node_.agents().ServingLinks(gid.bqual.resource)) {
+    awaited.insert(node_.agents().Find(id)->hello.agent_id);
   }
   return known->second.core.IsRefuted(awaited);
 }
@@ -209,9 +209,9 @@ bool AbsentBranches::IsRefuted(const Gid& gid) const {
 // FORGET ends the transaction and drops all of its heuristic outcomes, including any that reach the
 // log before it.
 bool AbsentBranches::MayWithdraw(const Gtrid& gtrid) const {
-  if (std::ranges::count(node_.unapplied_heuristics, gtrid, &Gid::gtrid) > 0) return false;
+  if (finishing_.HasUnappliedHeuristic(gtrid)) return false;
   if (const FinishingTransactions::Transaction* finishing = finishing_.Find(gtrid)) {
-    const bool decided_commit = node_.table.Find(gtrid) != nullptr;
+    const bool decided_commit = node_.table().Find(gtrid) != nullptr;
     if (!decided_commit || !finishing->core.Pending().empty()) return false;
   }
   return std::ranges::all_of(RecordsOf(gtrid),
@@ -221,7 +221,7 @@ bool AbsentBranches::MayWithdraw(const Gtrid& gtrid) const {
 // An agent that is away repeats its report when it returns.
 void AbsentBranches::Acknowledge(const Gid& gid, Entry& entry) {
   for (const std::string& agent : std::exchange(entry.unacknowledged, {})) {
-    if (AgentRegistry::Link* link = node_.agents.FindAgent(agent)) {
+    if (AgentRegistry::Link* link = node_.agents().FindAgent(agent)) {
       link->gathered.forget.push_back(gid);
     }
   }
@@ -229,7 +229,7 @@ void AbsentBranches::Acknowledge(const Gid& gid, Entry& entry) {
 
 void AbsentBranches::SetTimer() {
   if (timer_ || entries_.empty()) return;
-  timer_ = node_.timers.Add(node_.now + node_.limits.resend, {TimerKind::kAbsentBranches, {}});
+  timer_ = node_.timers().Add(node_.now() + node_.limits().resend, [this] { TimerFired(); });
 }
 
 // ---- What the leader knows ----------------------------------------------------------------------
@@ -250,14 +250,14 @@ bool AbsentBranches::IsPending(const Gid& gid) const {
 }
 
 std::set<std::string> AbsentBranches::Awaited(const Gid& gid, const Entry& entry) const {
-  if (node_.now >= entry.wait_until) return {};
-  return node_.agents.EverServing(gid.bqual.resource);
+  if (node_.now() >= entry.wait_until) return {};
+  return node_.agents().EverServing(gid.bqual.resource);
 }
 
 std::vector<Heuristic> AbsentBranches::RecordsOf(const Gtrid& gtrid) const {
   std::vector<Heuristic> records;
-  if (const auto* unfinished = node_.table.Find(gtrid)) records = unfinished->heuristics;
-  if (const auto* strays = node_.table.FindStrays(gtrid)) {
+  if (const auto* unfinished = node_.table().Find(gtrid)) records = unfinished->heuristics;
+  if (const auto* strays = node_.table().FindStrays(gtrid)) {
     records.insert(records.end(), strays->begin(), strays->end());
   }
   return records;

@@ -19,7 +19,7 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class AbsentBranches {
  public:
-  AbsentBranches(Node& node, FinishingTransactions& finishing, const RecordedTransactions& recorded)
+  AbsentBranches(Node& node, FinishingTransactions& finishing, RecordedTransactions& recorded)
       : node_(node), finishing_(finishing), recorded_(recorded) {}
 
   // ---- Agents ----
@@ -68,7 +68,7 @@ class AbsentBranches {
 
   Node& node_;
   FinishingTransactions& finishing_;
-  const RecordedTransactions& recorded_;
+  RecordedTransactions& recorded_;
   std::map<Gid, Entry> entries_;
   std::optional<TimerQueue::Id> timer_;
 };

@@ -17,10 +17,10 @@ constexpr std::chrono::seconds kAgentsReconnect{5};
 // For a resource that no agent has served at this node.
 Refusal WhyUnserved(const Node& node, const std::string& resource) {
   const bool may_return =
-      node.now - node.ready_at < kAgentsReconnect && !node.WhyCatalogIncomplete().empty();
+      node.now() - node.ready_at() < kAgentsReconnect && !node.WhyCatalogIncomplete().empty();
   if (!node.HasResource(resource) && !may_return) return node.UnknownResource(resource);
   std::string why = "no agent has connected to this leader for it yet";
-  for (const auto& [id, link] : node.agents.links()) {
+  for (const auto& [id, link] : node.agents().links()) {
     if (std::ranges::count(link.hello.configured, resource) == 0) continue;
     why = "agent " + link.hello.agent_id + " can't serve it yet";
   }
@@ -30,10 +30,10 @@ Refusal WhyUnserved(const Node& node, const std::string& resource) {
 }
 
 std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
-  const ServedResource* known = node.agents.Known(asked.resource);
+  const ServedResource* known = node.agents().Known(asked.resource);
   if (known == nullptr) return WhyUnserved(node, asked.resource);
   if (auto refusal =
-          WhyNotNewBranch(node, asked.resource, node.agents.OnlyOneServing(asked.resource))) {
+          WhyNotNewBranch(node, asked.resource, node.agents().OnlyOneServing(asked.resource))) {
     return refusal;
   }
   // Where a setting ties branches to sessions, the agent looks.
@@ -43,7 +43,7 @@ std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
     return Refusal{
         InvalidArgument("resource " + asked.resource + ": app_held needs connection_id, since " +
                         std::string(kind->product) + " ties a prepared branch to its session: " +
-                        std::string(kind->session_id_sql) + " names it")};
+                        std::string(kind->session_id_sql) + " returns it")};
   }
   return std::nullopt;
 }
@@ -52,10 +52,10 @@ std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
 std::optional<Refusal> WhyNotVoter(const Node& node, const BranchAsked& asked) {
   if (asked.app_held) {
     return Refusal{InvalidArgument("resource " + asked.resource +
-                                   ": a three-phase commit takes no app-held branches: let its "
-                                   "agent hold the branch, or begin with two-phase commit")};
+                                   ": a three-phase commit does not support app-held branches: let "
+                                   "its agent hold the branch, or begin with two-phase commit")};
   }
-  for (const auto& [id, link] : node.agents.links()) {
+  for (const auto& [id, link] : node.agents().links()) {
     if (!link.Serves(asked.resource)) continue;
     if (auto refusal = WhyNotVoter(link, asked.resource)) return refusal;
   }
@@ -72,15 +72,13 @@ std::optional<Refusal> WhyNotKey(const Node& node, const LiveLoad& live,
         Reason::kKeyInUse, kFullRetryMs, ToString(it->second)};
   }
   // Live ones count too: each of them may become a kept key.
-  const size_t keys_max = node.limits.table.keys_max;
-  if (node.table.KeysFull() ||
-      node.table.state().keys.size() + live.client_keys.size() >= keys_max) {
+  const size_t keys_max = node.limits().table.keys_max;
+  if (node.table().KeysFull() ||
+      node.table().state().keys.size() + live.client_keys.size() >= keys_max) {
     return Refusal{ResourceExhausted("client_keys_max (" + std::to_string(keys_max) +
-                                     ") client keys are kept: retry when older ones have expired, "
-                                     "or begin without a key"),
-                   Reason::kLimit,
-                   kKeysRetryMs,
-                   {}};
+                                     ") idempotency keys are retained: retry when older ones have "
+                                     "expired, or begin without a key"),
+                   Reason::kLimit, kKeysRetryMs};
   }
   return std::nullopt;
 }
@@ -97,11 +95,9 @@ std::optional<Refusal> WhyNotOneMore(const Limits& limits, const LiveLoad& live,
   }
   return Refusal{
       ResourceExhausted("live_transactions_max (" + std::to_string(most) +
-                        ") transactions are alive, " + std::to_string(live.shares.Of(client)) +
-                        " of them begun from here: end some, or retry later"),
-      Reason::kLimit,
-      kFullRetryMs,
-      {}};
+                        ") transactions are live, " + std::to_string(live.shares.Of(client)) +
+                        " of them begun by this client: end some, or retry later"),
+      Reason::kLimit, kFullRetryMs};
 }
 
 }  // namespace
@@ -109,20 +105,16 @@ std::optional<Refusal> WhyNotOneMore(const Limits& limits, const LiveLoad& live,
 // A limit, to clients: they wait, and try again.
 std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& resource,
                                        const AgentRegistry::Link* link) {
-  if (const acts::Act* pause = node.table.state().acts.FindPause(resource)) {
+  if (const acts::Act* pause = node.table().state().acts.FindPause(resource)) {
     return Refusal{ResourceExhausted("resource " + resource + " is paused by " + pause->who +
                                      (pause->reason.empty() ? "" : " (" + pause->reason + ")") +
                                      ": retry later"),
-                   Reason::kLimit,
-                   kPausedRetryMs,
-                   {}};
+                   Reason::kLimit, kPausedRetryMs};
   }
-  if (link != nullptr && node.agents.IsDrained(*link, node.now)) {
+  if (link != nullptr && node.agents().IsDrained(*link, node.now())) {
     return Refusal{ResourceExhausted("agent " + link->hello.agent_id + " of resource " + resource +
-                                     " is about to be stopped: retry later"),
-                   Reason::kLimit,
-                   kPausedRetryMs,
-                   {}};
+                                     " is being drained: retry later"),
+                   Reason::kLimit, kPausedRetryMs};
   }
   return std::nullopt;
 }
@@ -131,17 +123,17 @@ std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::s
   if (!link.hello.voter_address.empty()) return std::nullopt;
   return Refusal{FailedPrecondition(
       "agent " + link.hello.agent_id + " of resource " + resource +
-      " takes part in no three-phase commit: set voter_listen in its configuration (an older "
+      " is not configured for three-phase commit: set voter_listen in its configuration (an older "
       "agent has to be upgraded first), or begin with two-phase commit")};
 }
 
 std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const BeginCall& call) {
-  const Limits& limits = node.limits;
+  const Limits& limits = node.limits();
   if (call.timeout > limits.transaction_timeout_max) {
     auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(call.timeout).count();
     return Refusal{InvalidArgument(
         "timeout_ms " + std::to_string(ms) + " is more than transaction_timeout_max_ms (" +
-        std::to_string(limits.transaction_timeout_max.count()) + "): ask for less")};
+        std::to_string(limits.transaction_timeout_max.count()) + "): use a lower value")};
   }
   if (auto refusal = WhyNotOneMore(limits, live, call.from)) return refusal;
   if (call.mode == Mode::kQuorum && !limits.three_phase) {
@@ -152,7 +144,7 @@ std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const Begin
   if (call.branches.size() > kBranchesMax) {
     return Refusal{InvalidArgument("branches has " + std::to_string(call.branches.size()) +
                                    " entries, at most " + std::to_string(kBranchesMax) +
-                                   " branches can make one transaction")};
+                                   " branches are allowed in one transaction")};
   }
   for (const BranchAsked& asked : call.branches) {
     if (auto refusal = WhyNotBranch(node, asked)) return refusal;

@@ -8,6 +8,8 @@
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/client_shares.h"
 
+#include "coordinator/server/transactions/messages.h"
+
 namespace assent::coordinator {
 
 // What is alive.

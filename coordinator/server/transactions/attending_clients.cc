@@ -15,13 +15,13 @@ void AttendingClients::Take(ClientCame& event) {
 void AttendingClients::Take(const ClientWent& event) {
   const auto gone = connections_.extract(event.connection);
   if (gone.empty()) return;  // It was refused, or dismissed.
-  if (const auto due = attendance_.Went(gone.mapped().client, node_.now)) {
-    node_.timers.Add(*due, {TimerKind::kClientGrace, {}});
+  if (const auto due = attendance_.Went(gone.mapped().client, node_.now())) {
+    node_.timers().Add(*due, [this] { LookForVanished(); });
   }
 }
 
 void AttendingClients::LookForVanished() {
-  for (const uint64_t client : attendance_.TakeVanished(node_.now)) live_.ClientVanished(client);
+  for (const uint64_t client : attendance_.TakeVanished(node_.now())) live_.ClientVanished(client);
 }
 
 void AttendingClients::Dismiss(const Refusal& why) {

@@ -16,7 +16,7 @@ namespace assent::coordinator {
 class AttendingClients {
  public:
   AttendingClients(Node& node, LiveTransactions& live)
-      : node_(node), live_(live), attendance_(node.limits.client_grace) {}
+      : node_(node), live_(live), attendance_(node.limits().client_grace) {}
 
   void Take(ClientCame& event);
   void Take(const ClientWent& event);

@@ -1,29 +1,18 @@
 #include "coordinator/server/transactions/calls.h"
 
 #include <algorithm>
-#include <limits>
 #include <optional>
 #include <string_view>
 #include <tuple>
 #include <utility>
 
 #include "adapters/common/kinds.h"
-#include "base/utf8_prefix.h"
-#include "coordinator/server/wire/refused_calls.h"
 #include "link/wire.h"
 
 namespace assent::coordinator {
 namespace {
 
 using link::Milliseconds;
-
-void FillDetail(const Refusal& from, v1::ErrorDetail* to) {
-  RefusedCalls::OfProcess().by_reason[static_cast<size_t>(from.reason)].Add();
-  to->set_reason(static_cast<v1::Reason>(from.reason));
-  to->set_retry_delay_ms(from.retry_delay_ms);
-  to->set_gtrid(from.gtrid);
-  to->set_leader(from.leader);
-}
 
 uint64_t Microseconds(Duration duration) {
   const auto us = std::chrono::duration_cast<std::chrono::microseconds>(duration).count();
@@ -102,40 +91,11 @@ void FillWhole(const TransactionView& from, v1::Transaction* to) {
 
 }  // namespace
 
-Status CheckLength(const std::string& field, const std::string& value, size_t max) {
-  if (value.size() <= max) return Ok();
-  return InvalidArgument(field + " has " + std::to_string(value.size()) + " bytes, at most " +
-                         std::to_string(max) + " are allowed: '" + Utf8Prefix(value, 32) + "...'");
-}
-
-void FillAbort(const AbortReason& from, v1::Abort* to) {
-  to->set_cause(static_cast<v1::AbortCause>(from.cause));
-  to->set_branch_cause(static_cast<v1::BranchCause>(from.failure.cause));
-  to->set_database_code(from.failure.code);
-  to->set_message(from.failure.message);
-  if (!from.gid) return;
-  to->set_resource(from.gid->bqual.resource);
-  to->set_gid(ToString(*from.gid));
-}
-
-grpc::Status ToGrpc(const Refusal& refusal) {
-  v1::ErrorDetail detail;
-  FillDetail(refusal, &detail);
-  return rpc::ToGrpc(refusal.status, detail);
-}
-
-void Fill(const Refusal& from, v1::CallError* to) {
-  to->set_code(static_cast<uint32_t>(from.status.code()));
-  to->set_message(from.status.message());
-  FillDetail(from, to->mutable_detail());
-}
-
 void Fill(const BeginAnswer& from, v1::BeginReply* to) {
   to->set_gtrid(ToString(from.gtrid));
   to->set_remaining_ms(Milliseconds(from.remaining));
   to->set_protocol(from.mode == Mode::kQuorum ? v1::PROTOCOL_THREE_PHASE : v1::PROTOCOL_TWO_PHASE);
   if (from.committed_before) to->set_outcome(v1::OUTCOME_COMMITTED);
-  if (from.groups > 1) to->set_groups(from.groups);
 
   for (const BegunBranch& branch : from.branches) {
     v1::RegisteredBranch* one = to->add_branches();
@@ -179,8 +139,6 @@ void Fill(const CommitAnswer& from, v1::CommitReply* to) {
   }
 }
 
-void Fill(const ReportAnswer&, v1::ReportFinishedReply*) {}
-
 void Fill(const RollbackAnswer& from, v1::RollbackReply* to) {
   to->set_outcome(static_cast<v1::Outcome>(from.outcome));
   if (from.abort) FillAbort(*from.abort, to->mutable_abort());
@@ -198,78 +156,6 @@ void Fill(const PastAnswer& from, v1::ListPastReply* to) {
 void Fill(const ListAnswer& from, v1::ListReply* to) {
   for (const TransactionView& view : from.transactions) FillView(view, to->add_transactions());
   to->set_more(from.more);
-}
-
-void Fill(const StatusAnswer& from, v1::GetStatusReply* to) {
-  to->set_cluster(from.cluster);
-  to->set_cluster_uuid(from.cluster_uuid);
-  to->set_group(from.group);
-  to->set_group_incarnation(from.incarnation);
-  to->set_term(from.term);
-  to->set_leader(from.leader);
-  to->set_applied_index(from.applied_index);
-  for (const AgentStatusView& agent : from.agents) {
-    v1::AgentStatus* one = to->add_agents();
-    one->set_agent_id(agent.agent_id);
-    one->set_peer(agent.peer);
-    one->set_version(agent.version);
-    one->set_connected_ms(Milliseconds(agent.connected));
-    one->set_drained(agent.drained);
-    for (const std::string& resource : agent.resources) one->add_resources(resource);
-  }
-  for (const ResourceStatusView& resource : from.resources) {
-    v1::ResourceStatus* one = to->add_resources();
-    one->set_name(resource.name);
-    one->set_kind(resource.kind);
-    one->set_identity(resource.identity);
-    one->set_server(resource.server);
-    one->set_agents(resource.agents);
-    one->set_pending_branches(resource.pending_branches);
-    one->set_oldest_pending_ms(Milliseconds(resource.oldest_pending));
-    one->set_oldest_undecided_ms(Milliseconds(resource.oldest_undecided));
-    for (const std::string& agent : resource.absent_agents) one->add_absent_agents(agent);
-    if (resource.paused) {
-      one->set_paused_by(resource.paused->who);
-      one->set_pause_reason(resource.paused->reason);
-      one->set_paused_at_ms(resource.paused->at_ms);
-    }
-    for (const AgentTroubleView& trouble : resource.troubles) {
-      v1::AgentTrouble* told = one->add_troubles();
-      told->set_agent_id(trouble.agent_id);
-      told->set_problem(trouble.problem);
-    }
-  }
-  to->set_live_transactions(from.live);
-  to->set_unfinished_transactions(from.unfinished);
-  to->set_heuristic_transactions(from.heuristic);
-  to->set_retired(from.retired);
-  to->set_catalog_incomplete(from.catalog_incomplete);
-  to->set_catalog_awaits_upgrade(from.catalog_awaits_upgrade);
-  to->set_last_backup_ms(from.last_backup_ms);
-  if (from.groups > 1) to->set_groups(from.groups);
-}
-
-void Fill(const ForgetAnswer&, v1::ForgetReply*) {}
-void Fill(const MembershipAnswer&, v1::AddMemberReply*) {}
-void Fill(const MembershipAnswer&, v1::PromoteMemberReply*) {}
-void Fill(const MembershipAnswer&, v1::RemoveMemberReply*) {}
-void Fill(const MembershipAnswer&, v1::TransferLeadershipReply*) {}
-
-void Fill(const txlog::GroupProgress& from, v1::ListMembersReply* to) {
-  to->set_term(from.group.term);
-  to->set_leader(from.group.leader);
-  to->set_last_index(from.last_index);
-  to->set_commit_index(from.commit_index);
-  for (const txlog::MemberProgress& progress : from.members) {
-    v1::Member* one = to->add_members();
-    one->set_id(progress.member.id);
-    one->set_peer_address(progress.member.peer_address);
-    one->set_address(progress.member.address);
-    one->set_voter(progress.member.voter);
-    one->set_leader(progress.member.id == from.group.leader);
-    one->set_match_index(progress.match_index);
-    one->set_reachable(progress.reachable);
-  }
 }
 
 // ---- What clients ask for -----------------------------------------------------------------------
@@ -310,7 +196,7 @@ Result<std::vector<Ticket>> ReadTickets(
   if (tickets.size() > kTicketsMax) {
     return InvalidArgument("tickets has " + std::to_string(tickets.size()) + " entries, at most " +
                            std::to_string(kTicketsMax) +
-                           " are taken: one for each branch is enough");
+                           " are allowed: one for each branch is enough");
   }
   std::vector<Ticket> read;
   for (const v1::Ticket& one : tickets) {
@@ -320,7 +206,7 @@ Result<std::vector<Ticket>> ReadTickets(
       return InvalidArgument("ticket of " + one.gid() + ": evidence has " +
                              std::to_string(one.evidence().size()) + " bytes, at most " +
                              std::to_string(link::kEvidenceBytesMax) +
-                             " are allowed: hand in the ticket as the agent gave it");
+                             " are allowed: pass the agent's ticket unchanged");
     }
     read.push_back({.gid = std::move(*gid),
                     .agent_incarnation = one.agent_incarnation(),
@@ -336,7 +222,7 @@ Result<std::vector<Gid>> ReadGids(const std::string& field,
   if (gids.size() > kFinishedMax) {
     return InvalidArgument(field + " has " + std::to_string(gids.size()) + " gids, at most " +
                            std::to_string(kFinishedMax) +
-                           " are taken at once: send the others with another call");
+                           " are allowed at once: send the others with another call");
   }
   std::vector<Gid> read;
   for (const std::string& text : gids) {
@@ -390,8 +276,9 @@ Result<CommitCall> FromProto(const v1::CommitRequest& request) {
                   .finished = std::move(*finished)};
   if (!request.has_next()) return call;
   if (!request.next().client_key().empty()) {
-    return InvalidArgument("next: client_key '" + request.next().client_key() +
-                           "' is not taken here, since its answer would come too late: call Begin");
+    return InvalidArgument(
+        "next: client_key '" + request.next().client_key() +
+        "' is not allowed here, because its result would arrive too late: call Begin");
   }
   Result<BeginCall> next = FromProto(request.next());
   if (!next.ok()) return InvalidArgument("next: " + next.status().message());
@@ -417,7 +304,7 @@ Result<ReportCall> FromProto(const v1::ReportFinishedRequest& request) {
   if (request.unused_size() > kFinishedMax) {
     return InvalidArgument("unused has " + std::to_string(request.unused_size()) +
                            " gtrids, at most " + std::to_string(kFinishedMax) +
-                           " are taken at once: send the others with another call");
+                           " are allowed at once: send the others with another call");
   }
   ReportCall call{.gids = std::move(*gids), .leaving = request.leaving()};
   for (const std::string& text : request.unused()) {
@@ -429,14 +316,12 @@ Result<ReportCall> FromProto(const v1::ReportFinishedRequest& request) {
 }
 
 Result<ListCall> FromProto(const v1::ListRequest& request) {
-  ListCall call{.limit = request.limit() == 0 ? kListDefault : request.limit()};
-  if (call.limit > kListMax) {
-    return InvalidArgument("limit " + std::to_string(call.limit) + ": at most " +
-                           std::to_string(kListMax) + " at once; go on with `after`");
-  }
+  const Result<uint32_t> limit = PageSize(request.limit(), "after");
+  if (!limit.ok()) return limit.status();
+  ListCall call{.limit = *limit};
   for (int state : request.states()) {
     if (state < v1::STATE_ACTIVE || state > v1::STATE_EXPIRED) {
-      return InvalidArgument("state " + std::to_string(state) + " is none of assent.v1.State");
+      return InvalidArgument("state " + std::to_string(state) + " is not a valid assent.v1.State");
     }
     call.states.push_back(static_cast<ViewState>(state));
   }
@@ -452,6 +337,12 @@ Result<ListCall> FromProto(const v1::ListRequest& request) {
 
 Result<PastCall> FromProto(const v1::ListPastRequest& request) {
   return PastCall{.limit = request.limit() == 0 ? kListMax : request.limit()};
+}
+
+Result<ClientCame> FromProto(const v1::AttendRequest& request) {
+  if (request.client() != 0) return ClientCame{.client = request.client()};
+  return InvalidArgument(
+      "client is 0: give this process a random number, and pass it to Begin too");
 }
 
 }  // namespace assent::coordinator

@@ -14,47 +14,46 @@ constexpr std::chrono::milliseconds kBeforeDeadline{100};
 
 }  // namespace
 
-void QuietMoments::Begin(Work work) {
+void CommitBarrier::Begin(Work work) {
   if (!node_.Ready()) return work.over({.refusal = node_.NotLeading()});
   if (moment_) {
     return work.over({.refusal = Refusal{FailedPrecondition(
-                          "a backup point is being made, or a consistent question asked, already: "
-                          "repeat it")}});
+                          "a backup point or a consistent query is already in progress: retry")}});
   }
   moment_.emplace(
       Moment{.number = ++moments_,
              .work = std::move(work),
-             .term = node_.term,
-             .since = node_.now,
-             .timer = node_.timers.Add(node_.now + kHeldMax, {TimerKind::kQuietMoment, {}}),
-             .groups = node_.table.groups()});
+             .term = node_.term(),
+             .since = node_.now(),
+             .timer = node_.timers().Add(node_.now() + kHeldMax, [this] { TimeIsUp(); }),
+             .groups = node_.table().groups()});
   if (moment_->groups > 1) {
-    node_.Note({.kind = GroupNote::Kind::kHold, .hold = {node_.term, moment_->number}});
+    node_.Note({.kind = GroupNote::Kind::kHold, .hold = {node_.term(), moment_->number}});
   }
   // GoOn follows, when all else of this batch is done.
 }
 
-bool QuietMoments::Holds(CommitCall& call) {
+bool CommitBarrier::Holds(CommitCall& call) {
   if (!moment_ || !live_.IsActive(call.gtrid) || MutantOn(Mutant::kBackupPointUnheld)) return false;
   EndBefore(live_.all().at(call.gtrid).deadline);
   moment_->held.push_back(std::move(call));
   return true;
 }
 
-bool QuietMoments::Holds(std::function<void()> commit) {
+bool CommitBarrier::Holds(std::function<void()> commit) {
   if (moment_) moment_->held_acts.push_back(std::move(commit));
   return moment_.has_value();
 }
 
-void QuietMoments::EndBefore(MonotonicTime deadline) {
+void CommitBarrier::EndBefore(MonotonicTime deadline) {
   const MonotonicTime until = deadline - kBeforeDeadline;
   if (moment_->timer.first <= until) return;
-  node_.timers.Cancel(moment_->timer);
-  moment_->timer = node_.timers.Add(until, {TimerKind::kQuietMoment, {}});
+  node_.timers().Cancel(moment_->timer);
+  moment_->timer = node_.timers().Add(until, [this] { TimeIsUp(); });
 }
 
-bool QuietMoments::IsQuiet() const {
-  if (!resolutions_.Committing().empty()) return false;
+bool CommitBarrier::IsQuiet() const {
+  if (!operator_commits_().empty()) return false;
   const auto& live = live_.all();
   const auto& finishing = finishing_.all();
   return std::all_of(live.begin(), live.end(),
@@ -65,20 +64,21 @@ bool QuietMoments::IsQuiet() const {
                      [](const auto& one) { return one.second.core.Pending().empty(); });
 }
 
-std::string QuietMoments::FindUnreachable() const {
+std::string CommitBarrier::FindUnreachable() const {
   for (const auto& [gtrid, finishing] : finishing_.all()) {
     for (const Gid& gid : finishing.core.Pending()) {
       const std::string& resource = gid.bqual.resource;
-      if (!finishing.core.IsLeftToApp(gid) && node_.agents.AgentsOf(resource) == 0) return resource;
+      if (!finishing.core.IsLeftToApp(gid) && node_.agents().AgentsOf(resource) == 0)
+        return resource;
     }
   }
-  for (const auto& [gid, agent] : resolutions_.Committing()) {
-    if (node_.agents.AgentsOf(gid.bqual.resource) == 0) return gid.bqual.resource;
+  for (const auto& [gid, agent] : operator_commits_()) {
+    if (node_.agents().AgentsOf(gid.bqual.resource) == 0) return gid.bqual.resource;
   }
   return "";
 }
 
-std::string QuietMoments::FindStuck() const {
+std::string CommitBarrier::FindStuck() const {
   for (const auto& [gtrid, finishing] : finishing_.all()) {
     if (finishing.told_since + kHeldMax > moment_->since) continue;
     for (const Gid& gid : finishing.core.Pending()) {
@@ -88,7 +88,7 @@ std::string QuietMoments::FindStuck() const {
   return "";
 }
 
-std::string QuietMoments::UnderWay() const {
+std::string CommitBarrier::UnderWay() const {
   const auto voting = std::count_if(live_.all().begin(), live_.all().end(), [](const auto& one) {
     return one.second.core->phase() != CommitProtocol::Phase::kActive;
   });
@@ -96,7 +96,7 @@ std::string QuietMoments::UnderWay() const {
   for (const auto& [gtrid, finishing] : finishing_.all()) {
     for (const Gid& gid : finishing.core.Pending()) ++pending[gid.bqual.resource];
   }
-  for (const auto& [gid, agent] : resolutions_.Committing()) ++pending[gid.bqual.resource];
+  for (const auto& [gid, agent] : operator_commits_()) ++pending[gid.bqual.resource];
   std::string text;
   if (voting > 0) text = std::to_string(voting) + " transactions are being decided";
   for (const auto& [resource, branches] : pending) {
@@ -110,41 +110,40 @@ std::string QuietMoments::UnderWay() const {
   return text;
 }
 
-void QuietMoments::GoOn() {
+void CommitBarrier::GoOn() {
   if (!moment_) return;
-  if (!node_.Ready() || node_.term != moment_->term) return End(node_.NotLeading());
+  if (!node_.Ready() || node_.term() != moment_->term) return End(node_.NotLeading());
   if (moment_->step != Step::kDraining) return;
   const bool all_hold = moment_->holding.size() + 1 == moment_->groups;
   if ((all_hold || MutantOn(Mutant::kGroupNotAwaited)) && IsQuiet()) return Ask();
   if (const std::string away = FindUnreachable(); !away.empty()) {
-    return End(
-        Refusal{FailedPrecondition("resource " + away +
-                                   " has branches to commit, and no agent of it is connected: "
-                                   "start its agent, then repeat it")});
+    return End(Refusal{FailedPrecondition("resource " + away +
+                                          " has branches to commit, and none of its agents is "
+                                          "connected: start its agent, then retry")});
   }
   if (const std::string stuck = FindStuck(); !stuck.empty()) {
     // In vain all Commits would wait.
     return End(Refusal{FailedPrecondition(
         "resource " + stuck +
-        " has had branches to commit for some time: see assentctl in-doubt list, then repeat it")});
+        " has had branches to commit for some time: see assentctl in-doubt list, then retry")});
   }
 }
 
-void QuietMoments::Ask() {
+void CommitBarrier::Ask() {
   moment_->step = Step::kAsking;
   moment_->work.at_rest([this, number = moment_->number] {
     if (moment_ && moment_->number == number && moment_->step == Step::kAsking) Confirm();
   });
 }
 
-void QuietMoments::Confirm() {
+void CommitBarrier::Confirm() {
   if (moment_->groups == 1) return Prove();
   moment_->step = Step::kConfirming;
   node_.Note({.kind = GroupNote::Kind::kRelease, .hold = {moment_->term, moment_->number}});
   if (MutantOn(Mutant::kHoldUnconfirmed)) Prove();
 }
 
-void QuietMoments::Hear(const NoteHeard& heard) {
+void CommitBarrier::Hear(const NoteHeard& heard) {
   const GroupNote& note = heard.note;
   if (note.kind == GroupNote::Kind::kHold) return Hold(note.hold);
   if (note.kind == GroupNote::Kind::kRelease) return Release(note.hold);
@@ -155,14 +154,14 @@ void QuietMoments::Hear(const NoteHeard& heard) {
   };
   if (note.kind == GroupNote::Kind::kNotHeld) return fail(note.message);
   if (moment_->holding.try_emplace(heard.group, heard.term).first->second != heard.term) {
-    return fail("its leader has changed: repeat it");
+    return fail("its leader has changed: retry");
   }
   if (note.kind != GroupNote::Kind::kWasHeld || moment_->step != Step::kConfirming) return;
   moment_->confirmed.insert(heard.group);
   if (moment_->confirmed.size() + 1 == moment_->groups) Prove();
 }
 
-void QuietMoments::Hold(const HoldId& hold) {
+void CommitBarrier::Hold(const HoldId& hold) {
   if (hold <= newest_hold_) return;
   newest_hold_ = hold;
   if (moment_) End(std::nullopt);  // Group 0 has given that one up.
@@ -179,58 +178,57 @@ void QuietMoments::Hold(const HoldId& hold) {
              }});
 }
 
-void QuietMoments::Release(const HoldId& hold) {
+void CommitBarrier::Release(const HoldId& hold) {
   if (!moment_ || hold != newest_hold_) return;
-  if (moment_->step == Step::kAsking && moment_->term == node_.term) {
+  if (moment_->step == Step::kAsking && moment_->term == node_.term()) {
     node_.Note({.kind = GroupNote::Kind::kWasHeld, .hold = hold});
   }
   End(std::nullopt);
 }
 
-void QuietMoments::Prove() {
+void CommitBarrier::Prove() {
   moment_->step = Step::kProving;
-  node_.log->ReadBarrier([this, number = moment_->number](Status status) {
-    node_.post_and_wake(QuietMomentProved{number, std::move(status)});
+  node_.log().ReadBarrier([this, number = moment_->number](Status status) {
+    node_.PostAndWake([this, number, status] { Proved(number, status); });
   });
 }
 
-void QuietMoments::Proved(const QuietMomentProved& event) {
-  if (!moment_ || moment_->number != event.number) return;  // Its time was up.
-  if (!event.status.ok()) return End(node_.NotLeader(event.status));
-  if (!node_.Ready() || node_.term != moment_->term) return End(node_.NotLeading());
-  if (node_.table.groups() != moment_->groups) {
-    return End(
-        Refusal{FailedPrecondition("groups of coordinators were added meanwhile: repeat it")});
+void CommitBarrier::Proved(uint64_t number, const Status& status) {
+  if (!moment_ || moment_->number != number) return;  // Its time was up.
+  if (!status.ok()) return End(node_.NotLeader(status));
+  if (!node_.Ready() || node_.term() != moment_->term) return End(node_.NotLeading());
+  if (node_.table().groups() != moment_->groups) {
+    return End(Refusal{FailedPrecondition("groups of coordinators were added meanwhile: retry")});
   }
   End(std::nullopt);
 }
 
-void QuietMoments::TimeIsUp() {
+void CommitBarrier::TimeIsUp() {
   if (!moment_) return;
   const std::string why =
       moment_->step == Step::kDraining
-          ? "not all that is decided was carried out in time: " + UnderWay() +
-                ". See assentctl in-doubt list, then repeat it"
-      : moment_->step == Step::kAsking ? "not every database answered in time: repeat it"
+          ? "timed out waiting for decided transactions to finish: " + UnderWay() +
+                ". See assentctl in-doubt list, then retry"
+      : moment_->step == Step::kAsking ? "timed out waiting for the databases: retry"
       : moment_->step == Step::kConfirming
-          ? "not every group confirmed in time that it decided nothing: repeat it"
-          : "no majority confirmed in time that this coordinator leads: repeat it";
+          ? "timed out waiting for every group to confirm the commit barrier: retry"
+          : "timed out waiting for a quorum to confirm leadership: retry";
   End(Refusal{FailedPrecondition(why)});
 }
 
-void QuietMoments::Stop(const Refusal& why) {
+void CommitBarrier::Stop(const Refusal& why) {
   if (moment_) End(why);
 }
 
-void QuietMoments::End(std::optional<Refusal> refusal) {
+void CommitBarrier::End(std::optional<Refusal> refusal) {
   Moment over = *std::move(moment_);
   moment_.reset();
-  node_.timers.Cancel(over.timer);
+  node_.timers().Cancel(over.timer);
   if (over.groups > 1 && over.step < Step::kConfirming && node_.Ready()) {
     node_.Note({.kind = GroupNote::Kind::kRelease, .hold = {over.term, over.number}});
   }
   over.work.over({.refusal = std::move(refusal),
-                  .held = node_.now - over.since,
+                  .held = node_.now() - over.since,
                   .commits = over.held.size() + over.held_acts.size()});
   for (CommitCall& call : over.held) commit_(call);
   for (const auto& commit : over.held_acts) commit();

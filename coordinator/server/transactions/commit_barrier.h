@@ -16,7 +16,6 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/server/recovery/resolutions.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/finishing_transactions.h"
 #include "coordinator/server/transactions/live_transactions.h"
@@ -24,7 +23,7 @@
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
-class QuietMoments {
+class CommitBarrier {
  public:
   // No Commit waits for longer.
   static constexpr std::chrono::seconds kHeldMax{2};
@@ -40,17 +39,19 @@ class QuietMoments {
     std::function<void(Over)> over;  // Runs once.
   };
 
+  // The branches that agents may be committing for an operator, with each agent's incarnation.
+  using OperatorCommits = std::function<const std::map<Gid, uint64_t>&()>;
   struct Parts {
     const LiveTransactions& live;
     const FinishingTransactions& finishing;
-    Resolutions& resolutions;
+    OperatorCommits operator_commits;
   };
   // `commit` gets each call that was held back, when its time has come.
-  QuietMoments(Node& node, const Parts& parts, std::function<void(CommitCall&)> commit)
+  CommitBarrier(Node& node, const Parts& parts, std::function<void(CommitCall&)> commit)
       : node_(node),
         live_(parts.live),
         finishing_(parts.finishing),
-        resolutions_(parts.resolutions),
+        operator_commits_(parts.operator_commits),
         commit_(std::move(commit)) {}
 
   // One at a time: refuses another.
@@ -61,10 +62,8 @@ class QuietMoments {
   bool Holds(std::function<void()> commit);
   // After everything that may have ended a transaction.
   void GoOn();
-  void Proved(const QuietMomentProved& event);
   // What other groups say of a hold.
   void Hear(const NoteHeard& heard);
-  // kQuietMoment.
   void TimeIsUp();
   void Stop(const Refusal& why);
 
@@ -97,6 +96,7 @@ class QuietMoments {
   void Ask();
   void Confirm();
   void Prove();
+  void Proved(uint64_t number, const Status& status);
   // ---- In the other groups
   void Hold(const HoldId& hold);
   void Release(const HoldId& hold);
@@ -105,7 +105,7 @@ class QuietMoments {
   Node& node_;
   const LiveTransactions& live_;
   const FinishingTransactions& finishing_;
-  Resolutions& resolutions_;
+  const OperatorCommits operator_commits_;
   const std::function<void(CommitCall&)> commit_;
   std::optional<Moment> moment_;
   uint64_t moments_ = 0;

@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "base/failpoint.h"
-#include "coordinator/server/driver/events.h"
+
+#include "coordinator/server/transactions/messages.h"
 
 namespace assent::coordinator {
 

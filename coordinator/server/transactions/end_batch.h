@@ -19,12 +19,15 @@ class EndBatch {
   // A decision is about to be proposed: what has waited for a while goes behind it, and costs no
   // forced write of its own.
   void LetRide();
-  // The log did not take these: it is full, or has ceased to lead.
-  void Refused(const std::vector<Gtrid>& gtrids, Duration retry);
+  // `task` runs whenever the log refuses a batch, as it does when it is full.
+  void OnRefused(Task task) { on_refused_ = std::move(task); }
   void Clear();
 
  private:
+  void Refused(const std::vector<Gtrid>& gtrids);
+
   Node& node_;
+  Task on_refused_ = [] {};
   std::vector<Gtrid> ends_;  // Fully applied; END not yet proposed.
   bool refused_ = false;     // The log is full: not again before the timer.
   std::optional<TimerQueue::Id> timer_;

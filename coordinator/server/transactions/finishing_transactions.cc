@@ -32,7 +32,7 @@ void FinishingTransactions::BeginDecided(const Decision& voters, bool commit, bo
     // Whoever uses the client key next has to meet this record, not precede it.
     ProposeOutcome(transaction, voters.client_key.empty());
     // Where no next record comes, it goes alone.
-    RecordIn(voters.gtrid, node_.limits.end_delay);
+    RecordIn(voters.gtrid, node_.limits().end_delay);
   }
   Start(transaction, {}, std::move(origin));
 }
@@ -40,15 +40,15 @@ void FinishingTransactions::BeginDecided(const Decision& voters, bool commit, bo
 void FinishingTransactions::Start(Transaction& transaction, const std::vector<Heuristic>& known,
                                   std::optional<Origin> origin) {
   const Gtrid gtrid = transaction.core.decision().gtrid;
-  transaction.told_since = transaction.times.decided = node_.now;
+  transaction.told_since = transaction.times.decided = node_.now();
   if (!origin.has_value()) {
     // Records of older versions have no time, and the ticks give a lower bound.
     const Duration recorded = AgeOfLogTime(node_, transaction.core.decision().at_ms);
-    const Duration ticked = node_.limits.tick * node_.table.TicksSince(gtrid).value_or(0);
+    const Duration ticked = node_.limits().tick * node_.table().TicksSince(gtrid).value_or(0);
     transaction.times.decided -= recorded > Duration::zero() ? recorded : ticked;
   }
   transaction.times.begun = transaction.times.decided;
-  transaction.resend = node_.limits.resend;
+  transaction.resend = node_.limits().resend;
   transaction.recovering = !origin.has_value();
   transaction.label = transaction.core.decision().label;
   if (origin.has_value()) {
@@ -64,12 +64,12 @@ void FinishingTransactions::Start(Transaction& transaction, const std::vector<He
   }
   Deliver(gtrid, StartPhaseTwo{});
   if (!transaction.waiters.empty()) {
-    transaction.apply_timer =
-        node_.timers.Add(node_.now + node_.limits.apply_wait, {TimerKind::kApplyWait, gtrid});
+    transaction.apply_timer = node_.timers().Add(node_.now() + node_.limits().apply_wait,
+                                                 [this, gtrid] { ApplyWaited(gtrid); });
   }
   if (transaction.core.AwaitsAgents()) {
     transaction.resend_timer =
-        node_.timers.Add(node_.now + transaction.resend, {TimerKind::kResend, gtrid});
+        node_.timers().Add(node_.now() + transaction.resend, [this, gtrid] { ResendDue(gtrid); });
   }
 }
 
@@ -79,7 +79,8 @@ void FinishingTransactions::ProposeOutcome(const Transaction& transaction, bool 
   decision.at_ms = LogTimeNow(node_);
   const Record record =
       transaction.core.commits() ? Record(decision) : Record(AbortDecision{decision.gtrid});
-  node_.Propose(record, node_.term, OutcomeProposal{decision.gtrid}, with_next);
+  node_.Propose(
+      record, [this, gtrid = decision.gtrid] { RecordIn(gtrid, kRefusedRetry); }, with_next);
 }
 
 void FinishingTransactions::Recorded(const Gtrid& gtrid) {
@@ -90,7 +91,7 @@ void FinishingTransactions::Recorded(const Gtrid& gtrid) {
 
 void FinishingTransactions::RecordIn(const Gtrid& gtrid, Duration delay) {
   if (Mine(gtrid) == nullptr) return;
-  node_.timers.Add(node_.now + delay, {TimerKind::kRetryOutcome, gtrid});
+  node_.timers().Add(node_.now() + delay, [this, gtrid] { RetryOutcome(gtrid); });
 }
 
 void FinishingTransactions::RetryOutcome(const Gtrid& gtrid) {
@@ -118,7 +119,7 @@ void FinishingTransactions::Deliver(const Gtrid& gtrid, const PhaseTwoEvent& eve
   for (const PhaseTwoAction& action : actions) {
     std::visit([&](const auto& a) { Perform(*transaction, a); }, action);
   }
-  transaction->share.Update(transaction->core, transaction->times.decided, node_.metrics);
+  transaction->share.Update(transaction->core, transaction->times.decided, node_.metrics());
 }
 
 void FinishingTransactions::NoteEnds(Transaction& transaction) {
@@ -128,9 +129,9 @@ void FinishingTransactions::NoteEnds(Transaction& transaction) {
     if (bqual.branch >= transaction.holders.size()) continue;
     BranchTimeline& times = transaction.holders[bqual.branch].times;
     if (IsSet(times.ended)) continue;
-    times.ended = node_.now;
+    times.ended = node_.now();
     if (!transaction.core.commits()) continue;
-    node_.metrics.phases.apply.Of(bqual.resource).Observe(times.ended - transaction.told_since);
+    node_.metrics().phases.apply.Of(bqual.resource).Observe(times.ended - transaction.told_since);
   }
 }
 
@@ -155,19 +156,19 @@ AgentRegistry::Link* FinishingTransactions::LinkFor(const Transaction& transacti
                                                     const Bqual& bqual) {
   if (bqual.mode == Mode::kQuorum) {
     for (const DecidedBranch& branch : transaction.core.decision().branches) {
-      if (branch.bqual == bqual) return node_.agents.FindAgent(branch.agent);
+      if (branch.bqual == bqual) return node_.agents().FindAgent(branch.agent);
     }
   }
   static const std::string kNobody;
   const bool known = bqual.branch < transaction.holders.size();
-  return node_.agents.Serving(bqual.resource,
-                              known ? transaction.holders[bqual.branch].agent_id : kNobody);
+  return node_.agents().Serving(bqual.resource,
+                                known ? transaction.holders[bqual.branch].agent_id : kNobody);
 }
 
 void FinishingTransactions::Perform(Transaction& transaction, const AwaitApplication&) {
   transaction.grace_timer =
-      node_.timers.Add(node_.now + node_.limits.finish_grace,
-                       {TimerKind::kFinishGrace, transaction.core.decision().gtrid});
+      node_.timers().Add(node_.now() + node_.limits().finish_grace,
+                         [this, gtrid = transaction.core.decision().gtrid] { GracePassed(gtrid); });
   AnswerWaiters(transaction);
 }
 
@@ -175,7 +176,7 @@ void FinishingTransactions::Perform(Transaction& transaction, const ProposeHeuri
   // It belongs to the outcome, and counts as a stray before that.
   if (transaction.unrecorded) ProposeOutcome(transaction, /*with_next=*/false);
   Heuristic record{.gid = action.gid, .end = action.end, .detail = action.detail};
-  node_.Propose(record, node_.term, HeuristicProposal{record});
+  LogHeuristic(record);
 }
 
 void FinishingTransactions::Perform(Transaction& transaction, const ProposeEnd&) {
@@ -190,24 +191,24 @@ void FinishingTransactions::Perform(Transaction& transaction, const ProposeEnd&)
 void FinishingTransactions::GiveTraced(Transaction& transaction) {
   TransactionView view = ViewOf(node_, *this, transaction);
   view.state = ViewState::kEnded;
-  if (!transaction.core.commits()) view.abort = node_.aborts.Of(view.gtrid);
+  if (!transaction.core.commits()) view.abort = node_.aborts().Of(view.gtrid);
   std::move(transaction.readers.begin(), transaction.readers.end(),
             std::back_inserter(view.branches));
   transaction.readers.clear();
-  node_.take_traced(std::move(view));
+  node_.trace_sink()(std::move(view));
 }
 
 void FinishingTransactions::Perform(Transaction& transaction, const Applied& action) {
-  transaction.times.ended = node_.now;
+  transaction.times.ended = node_.now();
   if (transaction.trace && transaction.trace->recorded) GiveTraced(transaction);
   if (action.applied && transaction.core.commits()) {
-    node_.metrics.apply_seconds.Observe(node_.now - transaction.told_since);
+    node_.metrics().apply_seconds.Observe(node_.now() - transaction.told_since);
     // Of one that this node found on record it has seen the end alone.
     const bool whole = IsSet(transaction.times.commit_asked);
-    if (whole && node_.past.IsSlow(PhasesOf(transaction.times, node_.now), node_.now)) {
+    if (whole && node_.past().IsSlow(PhasesOf(transaction.times, node_.now()), node_.now())) {
       TransactionView view = ViewOf(node_, *this, transaction);
       view.state = ViewState::kEnded;
-      node_.past.AddSlow(std::move(view));
+      node_.past().AddSlow(std::move(view));
     }
   }
   if (transaction.recovering) {
@@ -216,8 +217,8 @@ void FinishingTransactions::Perform(Transaction& transaction, const Applied& act
                           {"outcome", transaction.core.commits() ? "committed" : "aborted"},
                           {"heuristic", !action.applied}});
   }
-  node_.timers.Cancel(std::exchange(transaction.grace_timer, std::nullopt));
-  node_.timers.Cancel(std::exchange(transaction.resend_timer, std::nullopt));
+  node_.timers().Cancel(std::exchange(transaction.grace_timer, std::nullopt));
+  node_.timers().Cancel(std::exchange(transaction.resend_timer, std::nullopt));
   AnswerWaiters(transaction);
 }
 
@@ -285,7 +286,7 @@ CommitAnswer FinishingTransactions::AnswerOf(const Transaction& transaction) con
   if (!transaction.core.commits()) {
     answer.outcome = Outcome::kAborted;
     answer.applied = false;
-    answer.abort = node_.aborts.Of(transaction.core.decision().gtrid);
+    answer.abort = node_.aborts().Of(transaction.core.decision().gtrid);
     return answer;
   }
   for (const PhaseTwo::Branch& branch : transaction.core.branches()) {
@@ -303,40 +304,41 @@ std::string FinishingTransactions::WaitsFor(const Transaction& transaction,
                                             const PhaseTwo::Branch& branch) const {
   if (branch.left_to_app) {
     const Duration left =
-        transaction.grace_timer ? transaction.grace_timer->first - node_.now : Duration{};
+        transaction.grace_timer ? transaction.grace_timer->first - node_.now() : Duration{};
     const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(left).count();
     return "left to the application, which commits and reports it, for " + std::to_string(ms) +
            " ms more";
   }
   const std::string& resource = branch.decided.bqual.resource;
-  if (node_.agents.AgentsOf(resource) == 0) {
-    for (const auto& [id, link] : node_.agents.links()) {
+  if (node_.agents().AgentsOf(resource) == 0) {
+    for (const auto& [id, link] : node_.agents().links()) {
       const auto trouble = link.troubles.find(resource);
       if (trouble != link.troubles.end())
         return "agent " + link.hello.agent_id + ": " + trouble->second;
     }
     return "no agent of resource " + resource + " is connected";
   }
-  return branch.detail.empty() ? "told to commit, not answered yet" : branch.detail;
+  return branch.detail.empty() ? "commit sent, not acknowledged yet" : branch.detail;
 }
 
 void FinishingTransactions::Answer(CommitCall& call) {
   Transaction& transaction = *Mine(call.gtrid);
   if (!call.wait_for_applied || !transaction.core.commits() || transaction.core.Pending().empty() ||
       transaction.core.AwaitsApplication() ||
-      transaction.waiters.size() >= node_.limits.waiters_max) {
+      transaction.waiters.size() >= node_.limits().waiters_max) {
     call.reply(AnswerOf(transaction));
     return;
   }
   transaction.waiters.push_back({true, std::move(call.reply)});
   if (!transaction.apply_timer) {
     transaction.apply_timer =
-        node_.timers.Add(node_.now + node_.limits.apply_wait, {TimerKind::kApplyWait, call.gtrid});
+        node_.timers().Add(node_.now() + node_.limits().apply_wait,
+                           [this, gtrid = call.gtrid] { ApplyWaited(gtrid); });
   }
 }
 
 void FinishingTransactions::AnswerWaiters(Transaction& transaction) {
-  node_.timers.Cancel(std::exchange(transaction.apply_timer, std::nullopt));
+  node_.timers().Cancel(std::exchange(transaction.apply_timer, std::nullopt));
   if (transaction.waiters.empty()) return;
   const CommitAnswer answer = AnswerOf(transaction);
   for (const CommitWaiter& waiter : std::exchange(transaction.waiters, {})) waiter.Say(answer);
@@ -361,11 +363,11 @@ void FinishingTransactions::GracePassed(const Gtrid& gtrid) {
            {{"gtrid", ToString(gtrid)}, {"trace_id", TraceIdOf(transaction->trace)}});
   Deliver(gtrid, coordinator::GracePassed{});
   // Counted anew: who was told just now is not to be told again a moment later.
-  node_.timers.Cancel(std::exchange(transaction->resend_timer, std::nullopt));
+  node_.timers().Cancel(std::exchange(transaction->resend_timer, std::nullopt));
   if (!transaction->core.AwaitsAgents()) return;
-  transaction->resend = node_.limits.resend;
+  transaction->resend = node_.limits().resend;
   transaction->resend_timer =
-      node_.timers.Add(node_.now + transaction->resend, {TimerKind::kResend, gtrid});
+      node_.timers().Add(node_.now() + transaction->resend, [this, gtrid] { ResendDue(gtrid); });
 }
 
 void FinishingTransactions::ResendDue(const Gtrid& gtrid) {
@@ -383,17 +385,20 @@ void FinishingTransactions::ResendDue(const Gtrid& gtrid) {
                                   {"first", ToString(waits.pending.front().gid.bqual)},
                                   {"reason", waits.pending.front().reason}});
   }
-  transaction->resend = std::min<Duration>(transaction->resend * 2, node_.limits.resend_max);
+  transaction->resend = std::min<Duration>(transaction->resend * 2, node_.limits().resend_max);
   transaction->resend_timer =
-      node_.timers.Add(node_.now + transaction->resend, {TimerKind::kResend, gtrid});
+      node_.timers().Add(node_.now() + transaction->resend, [this, gtrid] { ResendDue(gtrid); });
   Deliver(gtrid, TellAgain{});
 }
 
-void FinishingTransactions::HeuristicRefused(const Gtrid& gtrid, Duration retry) {
-  Transaction* transaction = Mine(gtrid);
-  if (transaction == nullptr || transaction->heuristic_timer) return;
-  transaction->heuristic_timer =
-      node_.timers.Add(node_.now + retry, {TimerKind::kRetryHeuristic, gtrid});
+void FinishingTransactions::LogHeuristic(const Heuristic& record) {
+  unapplied_heuristics_.insert(record.gid);
+  node_.Propose(record, [this, gtrid = record.gid.gtrid] {
+    Transaction* transaction = node_.Ready() ? Mine(gtrid) : nullptr;
+    if (transaction == nullptr || transaction->heuristic_timer) return;
+    transaction->heuristic_timer =
+        node_.timers().Add(node_.now() + kRefusedRetry, [this, gtrid] { RetryHeuristics(gtrid); });
+  });
 }
 
 void FinishingTransactions::RetryHeuristics(const Gtrid& gtrid) {
@@ -424,12 +429,13 @@ void FinishingTransactions::Drop(const Gtrid& gtrid) {
 }
 
 void FinishingTransactions::CancelTimers(const Transaction& transaction) {
-  node_.timers.Cancel(transaction.grace_timer);
-  node_.timers.Cancel(transaction.resend_timer);
-  node_.timers.Cancel(transaction.heuristic_timer);
+  node_.timers().Cancel(transaction.grace_timer);
+  node_.timers().Cancel(transaction.resend_timer);
+  node_.timers().Cancel(transaction.heuristic_timer);
 }
 
 void FinishingTransactions::Destroy() {
+  unapplied_heuristics_.clear();
   for (auto& [gtrid, transaction] : all_) {
     AnswerWaiters(transaction);
     CancelTimers(transaction);

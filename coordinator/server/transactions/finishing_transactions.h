@@ -14,6 +14,9 @@
 #include "coordinator/server/transactions/commit_waiter.h"
 #include "coordinator/server/transactions/end_batch.h"
 
+#include <algorithm>
+#include <set>
+
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
@@ -80,13 +83,18 @@ class FinishingTransactions {
 
   // END is on record: nothing is left to remember, here or at the agents.
   void Drop(const Gtrid& gtrid);
-  // The log refused the record of a heuristic outcome.
-  void HeuristicRefused(const Gtrid& gtrid, Duration retry);
+  // Proposes HEUR, and retries if the transaction is here.
+  void LogHeuristic(const Heuristic& record);
+  void HeuristicApplied(const Gid& gid) { unapplied_heuristics_.erase(gid); }
+  bool HasUnappliedHeuristic(const Gtrid& gtrid) const {
+    return std::ranges::count(unapplied_heuristics_, gtrid, &Gid::gtrid) > 0;
+  }
   EndBatch& ends() { return ends_; }
   void AnswerAllWaiters();
   // This node does not lead any more.
   void Destroy();
 
+ private:
   // ---- Timers ----
   void ApplyWaited(const Gtrid& gtrid);
   void GracePassed(const Gtrid& gtrid);
@@ -94,7 +102,6 @@ class FinishingTransactions {
   void RetryHeuristics(const Gtrid& gtrid);
   void RetryOutcome(const Gtrid& gtrid);
 
- private:
   void Start(Transaction& transaction, const std::vector<Heuristic>& known,
              std::optional<Origin> origin);
   void ProposeOutcome(const Transaction& transaction, bool with_next);
@@ -116,6 +123,7 @@ class FinishingTransactions {
 
   Node& node_;
   EndBatch ends_;
+  std::set<Gid> unapplied_heuristics_;  // Proposed in this term.
   std::unordered_map<Gtrid, Transaction> all_;
 };
 

@@ -26,21 +26,21 @@ std::string WhyRefused(RegistrationRefusal why, const Gtrid& gtrid) {
   switch (why) {
     case RegistrationRefusal::kNotActive:
       return "transaction " + ToString(gtrid) +
-             " takes no more branches: Commit or Rollback has arrived";
+             " accepts no more branches: Commit or Rollback has arrived";
     case RegistrationRefusal::kTooManyBranches:
       return "transaction " + ToString(gtrid) + " has " + std::to_string(kBranchesMax) +
-             " branches, the most that are allowed";
+             " branches, which is the maximum";
     case RegistrationRefusal::kTooManyAttempts:
       return "a branch of transaction " + ToString(gtrid) + " has had " +
-             std::to_string(kAttemptsMax) + " attempts, the most that are allowed";
+             std::to_string(kAttemptsMax) + " attempts, which is the maximum";
     case RegistrationRefusal::kUnknownBranch:
       return "transaction " + ToString(gtrid) +
-             " has given out no such gid for this resource: `again` names the one that was to be "
-             "prepared";
+             " has issued no such gid for this resource: `again` must be the gid of the previous "
+             "attempt";
     case RegistrationRefusal::kAppHeld:
       return "transaction " + ToString(gtrid) +
-             " is a three-phase commit, which takes no app-held branches: open the branch at its "
-             "agent, or begin with two-phase commit";
+             " is a three-phase commit, which does not support app-held branches: open the branch "
+             "at its agent, or begin with two-phase commit";
   }
   return "";
 }
@@ -125,7 +125,7 @@ void LiveTransactions::Begin(BeginCall& call) {
 
 std::optional<BeginAnswer> LiveTransactions::BeginAhead(BeginCall& call) {
   // Half of the room is for those that somebody waits for.
-  if (all_.size() >= node_.limits.live_transactions_max / 2) return std::nullopt;
+  if (all_.size() >= node_.limits().live_transactions_max / 2) return std::nullopt;
   if (WhyNotBegin(node_, {all_.size(), client_keys_, shares_}, call)) return std::nullopt;
   return Make(call, /*ahead=*/true);
 }
@@ -137,22 +137,23 @@ void LiveTransactions::TakeBack(const Gtrid& gtrid) {
       !MutantOn(Mutant::kUnusedWhileProposing)) {
     return;
   }
-  node_.timers.Cancel(it->second.prepare_timer);
-  node_.timers.Cancel(it->second.deadline_timer);
+  node_.timers().Cancel(it->second.prepare_timer);
+  node_.timers().Cancel(it->second.deadline_timer);
   all_.erase(it);
-  node_.decided(gtrid, /*end_follows=*/false);
-  node_.metrics.unused.Add();
+  hooks_.decided(gtrid, /*end_follows=*/false);
+  node_.metrics().unused.Add();
 }
 
 BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
-  const Duration timeout =
-      call.timeout == Duration::zero() ? Duration(node_.limits.transaction_timeout) : call.timeout;
-  const GroupStart& group = *node_.table.group();
+  const Duration timeout = call.timeout == Duration::zero()
+                               ? Duration(node_.limits().transaction_timeout)
+                               : call.timeout;
+  const GroupStart& group = *node_.table().group();
   const Gtrid gtrid{.cluster = group.cluster,
                     .incarnation = group.incarnation,
                     .group = group.group,
-                    .epoch = node_.term,
-                    .seq = node_.next_seq++};
+                    .epoch = node_.term(),
+                    .seq = node_.TakeSequenceNumber()};
   Transaction live{.label = std::move(call.label),
                    .ahead = ahead,
                    .process = call.client,
@@ -162,12 +163,13 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
   } else {
     live.core = std::make_unique<TwoPhase>(gtrid, call.client_key);
   }
-  begins_in_ = node_.term;
-  live.times.begun = node_.now;
+  begins_in_ = node_.term();
+  live.times.begun = node_.now();
   live.times.came = call.came;
-  live.trace = TraceOf(gtrid, call.caller, node_.take_traced != nullptr);
-  live.deadline = node_.now + timeout + (ahead ? Duration(kAhead) : Duration::zero());
-  live.deadline_timer = node_.timers.Add(live.deadline, {TimerKind::kDeadline, gtrid});
+  live.trace = TraceOf(gtrid, call.caller, node_.trace_sink() != nullptr);
+  live.deadline = node_.now() + timeout + (ahead ? Duration(kAhead) : Duration::zero());
+  live.deadline_timer =
+      node_.timers().Add(live.deadline, [this, gtrid] { Deliver(gtrid, DeadlinePassed{}); });
   BeginAnswer answer{.gtrid = gtrid, .remaining = timeout, .mode = call.mode};
   if (live.trace) answer.trace = live.trace->context;
   if (!call.branches.empty()) answer.branches = RegisterAtBegin(live, call);
@@ -175,9 +177,9 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
   all_.emplace(gtrid, std::move(live));
   if (std::any_of(call.branches.begin(), call.branches.end(),
                   [](const BranchAsked& asked) { return asked.app_held.has_value(); })) {
-    NoteAppHeld(gtrid);
+    hooks_.app_held(gtrid);
   }
-  node_.metrics.begun.Add();
+  node_.metrics().begun.Add();
   if (!call.client_key.empty()) client_keys_.emplace(std::move(call.client_key), gtrid);
   return answer;
 }
@@ -193,15 +195,15 @@ std::vector<BegunBranch> LiveTransactions::RegisterAtBegin(Transaction& live,
                      .app_held = asked.app_held.has_value(),
                      .mark = asked.mark});
     NewBranch branch{.resource = asked.resource, .app_held = node_.AppHeldOf(asked.app_held)};
-    BranchHolder holder{.times = {.registered = node_.now}};
+    BranchHolder holder{.times = {.registered = node_.now()}};
     if (!branch.app_held) {
       // Nobody can tell which of several agents will be asked to open it.
-      const AgentRegistry::Link* link = node_.agents.OnlyOneServing(asked.resource);
+      const AgentRegistry::Link* link = node_.agents().OnlyOneServing(asked.resource);
       if (link == nullptr) continue;
       HeldBy(*link, holder);
       branch.holder = link->hello.incarnation;
       begun.back().holder = branch.holder;
-    } else if (const ServedResource* served = node_.agents.AsServed(asked.resource)) {
+    } else if (const ServedResource* served = node_.agents().AsServed(asked.resource)) {
       begun.back().served = *served;
     }
     registered.push_back(begun.size() - 1);
@@ -218,18 +220,16 @@ std::vector<BegunBranch> LiveTransactions::RegisterAtBegin(Transaction& live,
 void LiveTransactions::Commit(CommitCall& call) {
   auto it = all_.find(call.gtrid);
   Transaction& live = it->second;
-  if (live.committers.size() >= node_.limits.waiters_max) {
-    call.reply(Refusal{
-        ResourceExhausted(std::to_string(node_.limits.waiters_max) + " calls of Commit wait for " +
-                          ToString(call.gtrid) + " already: retry later"),
-        Reason::kLimit,
-        kLimitRetryMs,
-        {}});
+  if (live.committers.size() >= node_.limits().waiters_max) {
+    call.reply(Refusal{ResourceExhausted(std::to_string(node_.limits().waiters_max) +
+                                         " Commit calls are waiting for " + ToString(call.gtrid) +
+                                         " already: retry later"),
+                       Reason::kLimit, kLimitRetryMs});
     return;
   }
   const bool first = live.core->phase() == CommitProtocol::Phase::kActive;
-  if (first) live.prepare_deadline = node_.now + node_.limits.prepare_timeout;
-  if (first) live.times.commit_asked = node_.now;
+  if (first) live.prepare_deadline = node_.now() + node_.limits().prepare_timeout;
+  if (first) live.times.commit_asked = node_.now();
   live.committers.push_back({call.wait_for_applied, std::move(call.reply)});
   NoteWhoLooked(live, call.tickets);
   Deliver(call.gtrid, CommitAsked{std::move(call.tickets)});
@@ -237,8 +237,8 @@ void LiveTransactions::Commit(CommitCall& call) {
   it = all_.find(call.gtrid);
   if (!first || it == all_.end()) return;
   if (it->second.core->phase() != CommitProtocol::Phase::kPreparing) return;
-  it->second.prepare_timer =
-      node_.timers.Add(it->second.prepare_deadline, {TimerKind::kPrepareTimeout, call.gtrid});
+  it->second.prepare_timer = node_.timers().Add(
+      it->second.prepare_deadline, [this, gtrid = call.gtrid] { PrepareTimedOut(gtrid); });
 }
 
 // Phase two of an app-held branch goes first to the agent that saw it prepared.
@@ -249,7 +249,7 @@ void LiveTransactions::NoteWhoLooked(Transaction& live, const std::vector<Ticket
     const CommitProtocol::Branch& branch = live.core->branches()[bqual.branch];
     if (!branch.app_held || branch.gid != ticket.gid) continue;
     const AgentRegistry::Link* link =
-        node_.agents.FindIncarnation(bqual.resource, ticket.agent_incarnation);
+        node_.agents().FindIncarnation(bqual.resource, ticket.agent_incarnation);
     if (link != nullptr) HeldBy(*link, live.holders[bqual.branch]);
   }
 }
@@ -295,7 +295,8 @@ void LiveTransactions::Deliver(const Gtrid& gtrid, const Event& event, LinkId fr
              it->second.core->phase() == CommitProtocol::Phase::kProposed &&
              !it->second.ask_timer) {
     it->second.ask_again = kAskAgain;
-    it->second.ask_timer = node_.timers.Add(node_.now + kAskAgain, {TimerKind::kAskVoters, gtrid});
+    it->second.ask_timer =
+        node_.timers().Add(node_.now() + kAskAgain, [this, gtrid] { AskVoters(gtrid); });
   }
 }
 
@@ -306,31 +307,31 @@ void LiveTransactions::NoteVotes(Transaction& live) {
                        branch.phase != CommitProtocol::BranchPhase::kPreparing;
     BranchTimeline& times = live.holders[branch.gid.bqual.branch].times;
     if (!voted || IsSet(times.voted)) continue;
-    times.voted = node_.now;
+    times.voted = node_.now();
     if (!IsSet(times.asked)) continue;
-    node_.metrics.phases.prepare.Of(branch.gid.bqual.resource).Observe(times.voted - times.asked);
+    node_.metrics().phases.prepare.Of(branch.gid.bqual.resource).Observe(times.voted - times.asked);
   }
 }
 
 void LiveTransactions::Perform(Transaction& live, const AcknowledgeRegistration& action,
                                LinkId from) {
   const uint32_t branch = action.gid.bqual.branch;
-  if (live.core->branches()[branch].app_held) NoteAppHeld(action.gid.gtrid);
+  if (live.core->branches()[branch].app_held) hooks_.app_held(action.gid.gtrid);
   if (live.holders.size() <= branch) live.holders.resize(branch + 1);
-  SetOnce(live.holders[branch].times.registered, node_.now);
-  AgentRegistry::Link* link = node_.agents.Find(from);
+  SetOnce(live.holders[branch].times.registered, node_.now());
+  AgentRegistry::Link* link = node_.agents().Find(from);
   if (link == nullptr) return;
   // Unless a repeated request is answered whose attempt somebody has replaced meanwhile.
   if (live.core->branches()[branch].gid == action.gid) HeldBy(*link, live.holders[branch]);
   ASSENT_FAILPOINT("coord.register.before_reply");
   link->gathered.registered.push_back({.request = action.id.request,
                                        .gid = action.gid,
-                                       .remaining = live.deadline - node_.now,
+                                       .remaining = live.deadline - node_.now(),
                                        .refusal = {}});
 }
 
 void LiveTransactions::Perform(Transaction& live, const RefuseRegistration& action, LinkId from) {
-  AgentRegistry::Link* link = node_.agents.Find(from);
+  AgentRegistry::Link* link = node_.agents().Find(from);
   if (link == nullptr) return;
   const bool limit = action.why == RegistrationRefusal::kTooManyBranches ||
                      action.why == RegistrationRefusal::kTooManyAttempts;
@@ -352,23 +353,31 @@ void LiveTransactions::TellPrepare(Transaction& live, const CommitProtocol::Bran
   if (link == nullptr) return;
   BranchHolder& holder = live.holders[branch.gid.bqual.branch];
   if (branch.app_held) HeldBy(*link, holder);
-  SetOnce(holder.times.asked, node_.now);
+  SetOnce(holder.times.asked, node_.now());
   link->gathered.prepares.push_back(
-      {branch.gid, live.prepare_deadline - node_.now, node_.NewsOf(branch.app_held),
+      {branch.gid, live.prepare_deadline - node_.now(), node_.NewsOf(branch.app_held),
        live.core->mode() == Mode::kQuorum ? VotersOf(live) : std::vector<quorum::VoterPlace>{}});
 }
 
 void LiveTransactions::Perform(Transaction& live, const ProposeCommit& action, LinkId) {
   // Meant for the term that issued the gtrid, and for no other.
-  const Term term = MutantOn(Mutant::kLiveKeptAcrossTerms) ? node_.term : live.core->gtrid().epoch;
-  node_.timers.Cancel(std::exchange(live.prepare_timer, std::nullopt));
-  SetOnce(live.times.proposed, node_.now);
+  const Term term =
+      MutantOn(Mutant::kLiveKeptAcrossTerms) ? node_.term() : live.core->gtrid().epoch;
+  node_.timers().Cancel(std::exchange(live.prepare_timer, std::nullopt));
+  SetOnce(live.times.proposed, node_.now());
   ASSENT_FAILPOINT("coord.propose.before");
   finishing_.ends().LetRide();
   Decision decision = action.decision;
   if (node_.KeepsActs()) decision.label = live.label;
   decision.at_ms = LogTimeNow(node_);
-  node_.Propose(decision, term, DecisionProposal{action.decision.gtrid});
+  node_.ProposeIn(term, decision, [this, gtrid = action.decision.gtrid](txlog::Fate fate) {
+    if (fate == txlog::Fate::kInDoubt) return Deliver(gtrid, ProposalInDoubt{});
+    if (fate == txlog::Fate::kRefused) {
+      LogWarning("proposal_refused", {{"gtrid", ToString(gtrid)}});
+      return Deliver(gtrid, ProposalRefused{});
+    }
+    if (MutantOn(Mutant::kActOnDurability)) Deliver(gtrid, DecisionApplied{true, {}});
+  });
 }
 
 void LiveTransactions::Perform(Transaction& live, const SendAbort& action, LinkId) {
@@ -377,14 +386,14 @@ void LiveTransactions::Perform(Transaction& live, const SendAbort& action, LinkI
   const bool deadlock =
       live.core->abort() && (live.core->abort()->cause == AbortCause::kDeadlock ||
                              live.core->abort()->cause == AbortCause::kSelfDeadlock);
-  AgentRegistry::Link* link =
-      action.app_held ? node_.agents.Serving(gid.bqual.resource, holder) : LinkOfHolder(live, gid);
+  AgentRegistry::Link* link = action.app_held ? node_.agents().Serving(gid.bqual.resource, holder)
+                                              : LinkOfHolder(live, gid);
   if (link == nullptr) {
-    unsaid_aborts_.Add(holder, gid, action.app_held, deadlock);
+    pending_aborts_.Add(holder, gid, action.app_held, deadlock);
     // A prepared branch no longer needs the session that made it.
     const CommitProtocol::Branch& branch = live.core->branches()[gid.bqual.branch];
     if (branch.phase == CommitProtocol::BranchPhase::kYes) {
-      link = node_.agents.Serving(gid.bqual.resource, "");
+      link = node_.agents().Serving(gid.bqual.resource, "");
     }
   }
   if (link != nullptr) {
@@ -405,7 +414,7 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
   NoteEnd(live, action);
   const std::optional<AbortReason> abort = AsClientKnows(action.abort, live.knows_deadlock);
   if (action.outcome == Outcome::kAborted) {
-    if (abort) node_.aborts.Remember(live.core->gtrid(), *abort);
+    if (abort) node_.aborts().Remember(live.core->gtrid(), *abort);
     for (const CommitWaiter& waiter : live.committers) {
       waiter.Say({.outcome = Outcome::kAborted, .abort = abort});
     }
@@ -417,8 +426,8 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
         if (branch.phase != CommitProtocol::BranchPhase::kYes) continue;
         const bool yours = branch.app_held && branch.app_held->finisher == Finisher::kApp;
         answer.pending.push_back(
-            {branch.gid, yours ? "left to the application" : "told to commit", yours});
-        if (yours) node_.agents.NoteAppFinished(branch.gid.bqual.resource);
+            {branch.gid, yours ? "left to the application" : "commit sent", yours});
+        if (yours) node_.agents().NoteAppFinished(branch.gid.bqual.resource);
         if (yours && !branch.voted_itself) {
           answer.pending.back().later_evidence = node_.LaterEvidenceOf(branch.gid, branch.evidence);
         }
@@ -443,19 +452,19 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
 // A commit that wrote has yet to be applied: it goes on in phase two.
 void LiveTransactions::NoteEnd(Transaction& live, const Settle& settle) {
   Timeline& times = live.times;
-  times.decided = node_.now;
+  times.decided = node_.now();
   const bool over = settle.outcome == Outcome::kAborted || settle.read_only;
-  if (over) times.ended = node_.now;
+  if (over) times.ended = node_.now();
   LogDecision(live, settle);
   const bool asked = IsSet(times.commit_asked);
-  node_.metrics.Settled(settle, asked ? std::optional(times.commit_asked) : std::nullopt,
-                        node_.now);
-  const Phases took = PhasesOf(times, node_.now);
-  node_.metrics.phases.work.Observe(took.work);
-  if (IsSet(times.proposed)) node_.metrics.phases.decide.Observe(took.decide);
+  node_.metrics().Settled(settle, asked ? std::optional(times.commit_asked) : std::nullopt,
+                          node_.now());
+  const Phases took = PhasesOf(times, node_.now());
+  node_.metrics().phases.work.Observe(took.work);
+  if (IsSet(times.proposed)) node_.metrics().phases.decide.Observe(took.decide);
   if (!over) return;
   const bool aborted = settle.outcome == Outcome::kAborted;
-  const bool kept = aborted || node_.past.IsSlow(took, node_.now);
+  const bool kept = aborted || node_.past().IsSlow(took, node_.now());
   // Branches of an aborted three-phase commit are waited for, and then it is whole.
   const bool traced = live.trace && live.trace->recorded && !live.to_end;
   if (!kept && !traced) return;
@@ -463,12 +472,12 @@ void LiveTransactions::NoteEnd(Transaction& live, const Settle& settle) {
   view.state = aborted ? ViewState::kAborted : ViewState::kEnded;
   view.outcome = settle.outcome;
   view.abort = settle.abort;
-  if (traced) node_.take_traced(view);
+  if (traced) node_.trace_sink()(view);
   if (!kept) return;
   if (aborted) {
-    node_.past.AddAborted(std::move(view));
+    node_.past().AddAborted(std::move(view));
   } else {
-    node_.past.AddSlow(std::move(view));
+    node_.past().AddSlow(std::move(view));
   }
 }
 
@@ -476,13 +485,13 @@ void LiveTransactions::NoteEnd(Transaction& live, const Settle& settle) {
 void LiveTransactions::Bury(Map::iterator it) {
   Transaction live = std::move(it->second);
   all_.erase(it);
-  node_.timers.Cancel(live.deadline_timer);
-  node_.timers.Cancel(live.prepare_timer);
-  node_.timers.Cancel(live.ask_timer);
+  node_.timers().Cancel(live.deadline_timer);
+  node_.timers().Cancel(live.prepare_timer);
+  node_.timers().Cancel(live.ask_timer);
   if (!live.core->client_key().empty()) client_keys_.erase(live.core->client_key());
   const bool committed = live.core->phase() == CommitProtocol::Phase::kCommitted;
-  const DecisionTable::Unfinished* entry = node_.table.Find(live.core->gtrid());
-  node_.decided(live.core->gtrid(), live.to_end || (committed && entry != nullptr));
+  const DecisionTable::Unfinished* entry = node_.table().Find(live.core->gtrid());
+  hooks_.decided(live.core->gtrid(), live.to_end || (committed && entry != nullptr));
   if (!committed && !live.to_end) return;
   if (entry == nullptr && !live.to_end) {
     // Without a record: it wrote nothing (or a seeded bug told it too early).
@@ -507,7 +516,7 @@ void LiveTransactions::Bury(Map::iterator it) {
     if (branch.app_held) origin.app_held.emplace(branch.gid.bqual.branch, *branch.app_held);
   }
   if (live.to_end) {
-    const DecisionTable::Begun* begun = node_.table.FindBegun(live.core->gtrid());
+    const DecisionTable::Begun* begun = node_.table().FindBegun(live.core->gtrid());
     const bool on_record = !committed && begun != nullptr && begun->aborted;
     finishing_.BeginDecided(*live.to_end, committed, on_record, std::move(origin));
   } else {
@@ -520,7 +529,7 @@ void LiveTransactions::Bury(Map::iterator it) {
 // The link of the agent that holds the branch's session; null if it has none now.
 AgentRegistry::Link* LiveTransactions::LinkOfHolder(const Transaction& live, const Gid& gid) {
   const BranchHolder& holder = live.holders[gid.bqual.branch];
-  AgentRegistry::Link* link = node_.agents.FindAgent(holder.agent_id);
+  AgentRegistry::Link* link = node_.agents().FindAgent(holder.agent_id);
   if (link == nullptr || link->hello.incarnation != holder.incarnation) return nullptr;
   return link;
 }
@@ -531,7 +540,7 @@ AgentRegistry::Link* LiveTransactions::LinkFor(const Transaction& live,
                                                const CommitProtocol::Branch& branch) {
   if (!branch.app_held) return LinkOfHolder(live, branch.gid);
   const Bqual& bqual = branch.gid.bqual;
-  return node_.agents.Serving(bqual.resource, live.holders[bqual.branch].agent_id);
+  return node_.agents().Serving(bqual.resource, live.holders[bqual.branch].agent_id);
 }
 
 std::optional<Refusal> LiveTransactions::WhyNotHeldBy(const AgentRegistry::Link& link,
@@ -546,7 +555,7 @@ std::optional<Refusal> LiveTransactions::WhyNotHeldBy(const AgentRegistry::Link&
 
 void LiveTransactions::ResumeWith(AgentRegistry::Link& link) {
   const AgentHello& hello = link.hello;
-  unsaid_aborts_.SayTo(link, node_);
+  pending_aborts_.SendTo(link, node_);
   std::vector<Gid> lost;
   for (auto& [gtrid, live] : all_) {
     for (const CommitProtocol::Branch& branch : live.core->branches()) {
@@ -554,7 +563,7 @@ void LiveTransactions::ResumeWith(AgentRegistry::Link& link) {
       const bool preparing = branch.phase == CommitProtocol::BranchPhase::kPreparing;
       if (branch.app_held) {
         // Another agent may have been asked, and be there to answer.
-        const AgentRegistry::Link* asked = node_.agents.FindAgent(holder.agent_id);
+        const AgentRegistry::Link* asked = node_.agents().FindAgent(holder.agent_id);
         const bool open = asked == nullptr || asked->id == link.id;
         if (preparing && open && link.Serves(branch.gid.bqual.resource)) TellPrepare(live, branch);
       } else if (holder.agent_id != hello.agent_id) {
@@ -573,36 +582,6 @@ void LiveTransactions::ResumeWith(AgentRegistry::Link& link) {
                                         .code = "",
                                         .message = "agent " + hello.agent_id + " restarted"}});
   }
-}
-
-void LiveTransactions::NoteAppHeld(const Gtrid& gtrid) {
-  if (!std::exchange(watches_app_held_, true)) {
-    node_.timers.Add(node_.now + kAppHeldPatience, {TimerKind::kAppHeldWork, {}});
-  }
-  // Several branches are mostly registered one after the other.
-  if (with_app_held_.empty() || with_app_held_.back() != gtrid) with_app_held_.push_back(gtrid);
-}
-
-void LiveTransactions::WatchAppHeldAgain(Duration later) {
-  watches_app_held_ = !with_app_held_.empty();
-  if (watches_app_held_) node_.timers.Add(node_.now + later, {TimerKind::kAppHeldWork, {}});
-}
-
-std::map<std::string, LiveTransactions::AppWork> LiveTransactions::AppHeldWork() {
-  std::map<std::string, AppWork> work;
-  std::erase_if(with_app_held_, [&](const Gtrid& gtrid) {
-    if (!IsUndecided(gtrid)) return true;
-    const Transaction& live = all_.at(gtrid);
-    for (const CommitProtocol::Branch& branch : live.core->branches()) {
-      if (!branch.app_held || branch.app_held->connection_id.empty()) continue;
-      AppWork& there = work[branch.gid.bqual.resource];
-      there.sessions.push_back({branch.app_held->connection_id, gtrid});
-      if (branch.phase != CommitProtocol::BranchPhase::kOpen) continue;
-      there.since = std::min(there.since, live.holders[branch.gid.bqual.branch].times.registered);
-    }
-    return false;
-  });
-  return work;
 }
 
 void LiveTransactions::AskOthers(const std::string& agent_id) {
@@ -634,7 +613,7 @@ std::vector<quorum::VoterPlace> LiveTransactions::VotersOf(const Transaction& li
   std::vector<quorum::VoterPlace> voters;
   for (const CommitProtocol::Branch& branch : live.core->branches()) {
     const AgentRegistry::Link* link =
-        node_.agents.FindAgent(live.holders[branch.gid.bqual.branch].agent_id);
+        node_.agents().FindAgent(live.holders[branch.gid.bqual.branch].agent_id);
     voters.push_back({branch.gid.bqual, link == nullptr ? "" : link->hello.voter_address});
   }
   return voters;
@@ -651,20 +630,23 @@ void LiveTransactions::Perform(Transaction& live, const ProposeBegin&, LinkId) {
   if (node_.KeepsActs()) record.label = live.label;
   record.at_ms = LogTimeNow(node_);
   finishing_.ends().LetRide();
-  SetOnce(live.times.proposed, node_.now);
+  SetOnce(live.times.proposed, node_.now());
   ASSENT_FAILPOINT("coord.propose.before");
-  node_.Propose(record, record.gtrid.epoch, BeginProposal{record.gtrid});
+  node_.ProposeIn(record.gtrid.epoch, record, [this, gtrid = record.gtrid](txlog::Fate fate) {
+    if (fate == txlog::Fate::kRefused) Deliver(gtrid, ProposalRefused{});
+  });
 }
 
 void LiveTransactions::Perform(Transaction& live, const ProposeAbort&, LinkId) {
-  node_.Propose(AbortDecision{live.core->gtrid()}, node_.term, OutcomeProposal{live.core->gtrid()});
+  const Gtrid& gtrid = live.core->gtrid();
+  node_.Propose(AbortDecision{gtrid}, [this, gtrid] { finishing_.RecordIn(gtrid, kRefusedRetry); });
 }
 
 void LiveTransactions::Perform(Transaction& live, const AskVoter& action, LinkId) {
   if (action.voter == live.core->branches().size()) return AskGroup(live, action.request);
   // Its journal has its words, in whichever life. Without a link it is asked again later.
   const BranchHolder& holder = live.holders[action.voter];
-  if (AgentRegistry::Link* link = node_.agents.FindAgent(holder.agent_id)) {
+  if (AgentRegistry::Link* link = node_.agents().FindAgent(holder.agent_id)) {
     link->gathered.voter_asks.push_back(
         {live.core->branches()[action.voter].gid, action.request, holder.incarnation});
   }
@@ -678,7 +660,7 @@ void LiveTransactions::AskGroup(Transaction& live, const quorum::Request& reques
   if (MutantOn(Mutant::kQuorumGroupUnrecorded)) return;  // AskVoters answers.
   const Gtrid& gtrid = live.core->gtrid();
 
-  node_.Propose(QuorumAsked{gtrid, request}, node_.term, AskProposal{gtrid});
+  node_.Propose(QuorumAsked{gtrid, request}, [this, gtrid] { GroupRefused(gtrid); });
 }
 
 void LiveTransactions::GroupAnswered(const Gtrid& gtrid, const quorum::Answer& answer) {
@@ -706,19 +688,19 @@ void LiveTransactions::AskVoters(const Gtrid& gtrid) {
   auto it = all_.find(gtrid);
   if (it == all_.end()) return;
   if (MutantOn(Mutant::kQuorumGroupUnrecorded) && it->second.group_asked) {
-    const auto answer = node_.table.GroupAnswers({gtrid, *it->second.group_asked});
+    const auto answer = node_.table().GroupAnswers({gtrid, *it->second.group_asked});
     if (answer) GroupAnswered(gtrid, *answer);
     if ((it = all_.find(gtrid)) == all_.end()) return;
   }
   Transaction& live = it->second;
   live.ask_again = std::min<Duration>(live.ask_again * 2, kAskAgainMax);
   const Duration pause =
-      live.ask_again / 2 + std::chrono::microseconds(node_.limits.draw() % 100'000);
-  live.ask_timer = node_.timers.Add(node_.now + pause, {TimerKind::kAskVoters, gtrid});
+      live.ask_again / 2 + std::chrono::microseconds(node_.limits().draw() % 100'000);
+  live.ask_timer = node_.timers().Add(node_.now() + pause, [this, gtrid] { AskVoters(gtrid); });
   const uint32_t round = RoundOf(*live.core);
   Deliver(gtrid, AskAgain{});
   it = all_.find(gtrid);
-  if (it != all_.end() && RoundOf(*it->second.core) > round) node_.metrics.ballots.Add();
+  if (it != all_.end() && RoundOf(*it->second.core) > round) node_.metrics().ballots.Add();
 }
 
 void LiveTransactions::Resume(const DecisionTable::Begun& begun) {
@@ -733,14 +715,14 @@ void LiveTransactions::Resume(const DecisionTable::Begun& begun) {
     finishing_.BeginDecided(voters, /*commit=*/false, /*on_record=*/true, std::nullopt);
     return;
   }
-  Transaction live{.core = std::make_unique<ThreePhase>(begun.begin, node_.term),
-                   .times = {.begun = node_.now - AgeOfLogTime(node_, begun.begin.at_ms)}};
+  Transaction live{.core = std::make_unique<ThreePhase>(begun.begin, node_.term()),
+                   .times = {.begun = node_.now() - AgeOfLogTime(node_, begun.begin.at_ms)}};
   for (const QuorumVoter& voter : begun.begin.voters) {
     live.holders.push_back({.agent_id = voter.agent, .incarnation = voter.incarnation});
   }
   live.label = begun.begin.label;
   live.ask_again = kAskAgain;
-  live.ask_timer = node_.timers.Add(node_.now + kAskAgain, {TimerKind::kAskVoters, gtrid});
+  live.ask_timer = node_.timers().Add(node_.now() + kAskAgain, [this, gtrid] { AskVoters(gtrid); });
   if (!begun.begin.client_key.empty()) client_keys_.emplace(begun.begin.client_key, gtrid);
   all_.emplace(gtrid, std::move(live));
 }
@@ -751,7 +733,7 @@ void LiveTransactions::LookIntoSnapshot() {
   std::vector<Gtrid> decided;
   for (const auto& [gtrid, live] : all_) {
     if (live.core->phase() != CommitProtocol::Phase::kProposed) continue;
-    const DecisionTable::Word word = node_.table.Look(gtrid);
+    const DecisionTable::Word word = node_.table().Look(gtrid);
     if (word == DecisionTable::Word::kUnfinished || word == DecisionTable::Word::kEnded) {
       decided.push_back(gtrid);
     }
@@ -782,13 +764,13 @@ void LiveTransactions::Destroy(const Refusal& why) {
       }
     }
     for (auto& reply : live.rollbackers) reply(why);
-    node_.timers.Cancel(live.deadline_timer);
-    node_.timers.Cancel(live.prepare_timer);
-    node_.timers.Cancel(live.ask_timer);
+    node_.timers().Cancel(live.deadline_timer);
+    node_.timers().Cancel(live.prepare_timer);
+    node_.timers().Cancel(live.ask_timer);
   }
   all_.clear();
   client_keys_.clear();
-  unsaid_aborts_.Clear();
+  pending_aborts_.Clear();
 }
 
 }  // namespace assent::coordinator

@@ -47,9 +47,15 @@ class LiveTransactions {
     std::optional<Decision> to_end;                // As Settle::to_end.
   };
 
-  // What is committed goes on to `finishing`.
-  LiveTransactions(Node& node, FinishingTransactions& finishing)
-      : node_(node), finishing_(finishing) {}
+  struct Hooks {
+    // `end_follows`: the transaction's branches have yet to end, and an END to be applied.
+    std::function<void(const Gtrid&, bool end_follows)> decided;
+    std::function<void(const Gtrid&)> app_held;  // An app-held branch was registered.
+  };
+
+  // Committed transactions move on to `finishing`.
+  LiveTransactions(Node& node, FinishingTransactions& finishing, Hooks hooks)
+      : node_(node), finishing_(finishing), hooks_(std::move(hooks)) {}
 
   bool contains(const Gtrid& gtrid) const { return all_.contains(gtrid); }
   // It is here, and takes work.
@@ -82,16 +88,6 @@ class LiveTransactions {
                                       const RegisterAsked& asked) const;
   // Says again what the agent may have missed, and notices what its restart has lost.
   void ResumeWith(AgentRegistry::Link& link);
-  // What applications hold in undecided transactions, by resource.
-  struct AppWork {
-    std::vector<link::AppSession> sessions;
-    MonotonicTime since = MonotonicTime::max();  // The oldest branch on which there may be work.
-  };
-  std::map<std::string, AppWork> AppHeldWork();
-  // Once there is any, kAppHeldWork fires after this,
-  static constexpr std::chrono::milliseconds kAppHeldPatience{200};
-  // and must ask whether it is to fire again, so much later.
-  void WatchAppHeldAgain(Duration later);
   // The agent is gone. What it was asked about app-held branches, any other agent of the resource
   // can answer.
   void AskOthers(const std::string& agent_id);
@@ -103,17 +99,12 @@ class LiveTransactions {
   // never will.
   void SettleOlderThan(Term term);
 
-  // Its votes have had their time.
-  void PrepareTimedOut(const Gtrid& gtrid);
-
   // ---- Three-phase commits ----
   // One that an earlier leader began: its voters are asked, or told that it is aborted.
   void Resume(const DecisionTable::Begun& begun);
   void VoterReplied(const link::VoterReplied& reply);
   // The group, as a voter.
   void GroupAnswered(const Gtrid& gtrid, const quorum::Answer& answer);
-  void GroupRefused(const Gtrid& gtrid);
-  void AskVoters(const Gtrid& gtrid);
 
   // Ends all, without deciding anything: who waits for a decision that is under way hears UNKNOWN,
   // all others `why`.
@@ -143,18 +134,19 @@ class LiveTransactions {
   AgentRegistry::Link* LinkFor(const Transaction& live, const CommitProtocol::Branch& branch);
   std::vector<quorum::VoterPlace> VotersOf(const Transaction& live) const;
   void AskGroup(Transaction& live, const quorum::Request& request);
+  void GroupRefused(const Gtrid& gtrid);
+  void AskVoters(const Gtrid& gtrid);
+  void PrepareTimedOut(const Gtrid& gtrid);
   void Bury(Map::iterator it);
-  void NoteAppHeld(const Gtrid& gtrid);
 
   Node& node_;
   FinishingTransactions& finishing_;
+  const Hooks hooks_;
   ClientShares shares_;  // Of all_.
   Map all_;
   std::unordered_map<std::string, Gtrid> client_keys_;
-  UnsaidAborts unsaid_aborts_;
-  std::vector<Gtrid> with_app_held_;  // Some may be over.
-  bool watches_app_held_ = false;     // kAppHeldWork is to fire.
-  Term begins_in_ = 0;                // All but those that were resumed are of this term.
+  PendingAborts pending_aborts_;
+  Term begins_in_ = 0;  // All but those that were resumed are of this term.
 };
 
 }  // namespace assent::coordinator

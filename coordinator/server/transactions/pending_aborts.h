@@ -13,7 +13,7 @@
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
-class UnsaidAborts {
+class PendingAborts {
  public:
   static constexpr size_t kMax = 10'000;  // Of all agents.
 
@@ -22,7 +22,7 @@ class UnsaidAborts {
     aborts_.push_back({agent_id, gid, app_held, deadlock});
     if (aborts_.size() > kMax) aborts_.pop_front();
   }
-  void SayTo(AgentRegistry::Link& link, const Node& node) {
+  void SendTo(AgentRegistry::Link& link, const Node& node) {
     std::erase_if(aborts_, [&](const Abort& abort) {
       const bool ours = abort.app_held ? link.Serves(abort.gid.bqual.resource)
                                        : abort.agent_id == link.hello.agent_id;

@@ -6,7 +6,6 @@
 
 #include "base/log/log.h"
 #include "base/mutant.h"
-#include "coordinator/server/recovery/evidence.h"
 
 namespace assent::coordinator {
 namespace {
@@ -38,7 +37,7 @@ Live RecordedTransactions::LiveOf(const Gid& gid) const {
 // A branch of a three-phase commit is its own agent's to end, unless its evidence is on record:
 // with that anybody who comes later can tell that it was committed.
 bool RecordedTransactions::MayCommit(const std::string& agent_id, const Gid& gid) const {
-  const DecisionTable::Unfinished* entry = node_.table.Find(gid.gtrid);
+  const DecisionTable::Unfinished* entry = node_.table().Find(gid.gtrid);
   if (entry == nullptr || gid.bqual.mode != Mode::kQuorum) return true;
   return std::any_of(entry->decision.branches.begin(), entry->decision.branches.end(),
                      [&](const DecidedBranch& branch) {
@@ -51,17 +50,17 @@ bool RecordedTransactions::MayCommit(const std::string& agent_id, const Gid& gid
 
 void RecordedTransactions::Commit(CommitCall& call) {
   if (finishing_.Find(call.gtrid) != nullptr) return finishing_.Answer(call);
-  const ClientAnswer answer = AnswerClient(call.gtrid, node_.View(), Live::kNone, node_.table);
+  const ClientAnswer answer = AnswerClient(call.gtrid, node_.View(), Live::kNone, node_.table());
   switch (answer) {
     case ClientAnswer::kCommitted:
       call.reply(CommitAnswer{.outcome = Outcome::kCommitted,
                               .applied = true,
-                              .heuristic = node_.table.FindStrays(call.gtrid) != nullptr});
+                              .heuristic = node_.table().FindStrays(call.gtrid) != nullptr});
       return;
     case ClientAnswer::kAborted:
       call.reply(CommitAnswer{.outcome = Outcome::kAborted,
-                              .abort = node_.aborts.Of(call.gtrid),
-                              .heuristic = node_.table.FindStrays(call.gtrid) != nullptr});
+                              .abort = node_.aborts().Of(call.gtrid),
+                              .heuristic = node_.table().FindStrays(call.gtrid) != nullptr});
       return;
     case ClientAnswer::kPending:
     case ClientAnswer::kUnknown:
@@ -83,12 +82,12 @@ Answer<RollbackAnswer> RecordedTransactions::OutcomeOf(const Gtrid& gtrid) {
     const CommitAnswer answer = finishing_.AnswerOf(*finishing);
     return RollbackAnswer{.outcome = answer.outcome, .abort = answer.abort};
   }
-  const ClientAnswer answer = AnswerClient(gtrid, node_.View(), Live::kNone, node_.table);
+  const ClientAnswer answer = AnswerClient(gtrid, node_.View(), Live::kNone, node_.table());
   switch (answer) {
     case ClientAnswer::kCommitted:
       return RollbackAnswer{.outcome = Outcome::kCommitted};
     case ClientAnswer::kAborted:
-      return RollbackAnswer{.outcome = Outcome::kAborted, .abort = node_.aborts.Of(gtrid)};
+      return RollbackAnswer{.outcome = Outcome::kAborted, .abort = node_.aborts().Of(gtrid)};
     case ClientAnswer::kPending:
     case ClientAnswer::kUnknown:
       return RollbackAnswer{.outcome = Outcome::kUnknown};
@@ -107,21 +106,21 @@ void RecordedTransactions::Forget(ForgetCall& call) {
     call.reply(node_.NotLeading());
     return;
   }
-  const DecisionTable::Unfinished* entry = node_.table.Find(call.gtrid);
+  const DecisionTable::Unfinished* entry = node_.table().Find(call.gtrid);
   const FinishingTransactions::Transaction* finishing = finishing_.Find(call.gtrid);
   if (entry == nullptr || finishing == nullptr) {
-    if (node_.table.FindStrays(call.gtrid) != nullptr) {
+    if (node_.table().FindStrays(call.gtrid) != nullptr) {
       ProposeForget(call);
       return;
     }
     call.reply(Refusal{NotFound("no unfinished transaction " + ToString(call.gtrid) +
-                                " is on record: nothing to forget")});
+                                " is in the log: nothing to forget")});
     return;
   }
   if (entry->heuristics.empty()) {
-    call.reply(Refusal{FailedPrecondition("transaction " + ToString(call.gtrid) +
-                                          " has no heuristic outcome: it ends by itself, nothing "
-                                          "to forget")});
+    call.reply(Refusal{FailedPrecondition(
+        "transaction " + ToString(call.gtrid) +
+        " has no heuristic outcome: it finishes automatically, nothing to forget")});
     return;
   }
   if (!finishing->core.Pending().empty()) {
@@ -137,10 +136,8 @@ void RecordedTransactions::Forget(ForgetCall& call) {
         return branch.phase == PhaseTwo::BranchPhase::kHeuristicUnlogged;
       })) {
     call.reply(Refusal{Unavailable("transaction " + ToString(call.gtrid) +
-                                   " has a heuristic outcome that is not on record yet: repeat"),
-                       Reason::kNone,
-                       kHeuristicRetryMs,
-                       {}});
+                                   " has a heuristic outcome that is not logged yet: retry"),
+                       Reason::kNone, kHeuristicRetryMs});
     return;
   }
   ProposeForget(call);
@@ -150,7 +147,7 @@ void RecordedTransactions::ProposeForget(ForgetCall& call) {
   auto& replies = forgetters_[call.gtrid];
   replies.push_back(std::move(call.reply));
   if (replies.size() == 1) {
-    node_.Propose(ForgetHeuristic{call.gtrid}, node_.term, ForgetProposal{call.gtrid});
+    LogForget(call.gtrid);
   }
 }
 
@@ -160,17 +157,20 @@ void RecordedTransactions::Forgotten(const Gtrid& gtrid) {
   for (auto& reply : waiting.mapped()) reply(ForgetAnswer{});
 }
 
+void RecordedTransactions::LogForget(const Gtrid& gtrid) {
+  node_.ProposeIn(node_.term(), ForgetHeuristic{gtrid}, [this, gtrid](txlog::Fate fate) {
+    if (fate != txlog::Fate::kDurable) ForgetRefused(gtrid);
+  });
+}
+
 void RecordedTransactions::ForgetRefused(const Gtrid& gtrid) {
   auto waiting = forgetters_.extract(gtrid);
   if (waiting.empty()) return;
   // As for members: nobody shall repeat it unasked.
   for (auto& reply : waiting.mapped()) {
-    reply(Refusal{Unavailable("the log did not take the record; ask whether " + ToString(gtrid) +
-                              " is still listed, and repeat"),
-                  Reason::kNone,
-                  kHeuristicRetryMs,
-                  {},
-                  {}});
+    reply(Refusal{Unavailable("the log did not accept the record; check whether " +
+                              ToString(gtrid) + " is still listed, and retry"),
+                  Reason::kNone, kHeuristicRetryMs});
   }
 }
 
@@ -183,7 +183,7 @@ void RecordedTransactions::AnswerForgetters(const Refusal& why) {
 // ---- Agents -------------------------------------------------------------------------------------
 
 void RecordedTransactions::Register(AgentRegistry::Link& link, const RegisterAsked& asked) {
-  const ClientAnswer answer = AnswerClient(asked.gtrid, node_.View(), Live::kNone, node_.table);
+  const ClientAnswer answer = AnswerClient(asked.gtrid, node_.View(), Live::kNone, node_.table());
   Refusal refusal;
   switch (answer) {
     case ClientAnswer::kRetry:
@@ -196,15 +196,13 @@ void RecordedTransactions::Register(AgentRegistry::Link& link, const RegisterAsk
     case ClientAnswer::kPending:
     case ClientAnswer::kUnknown:
     case ClientAnswer::kExpired: {
-      const AbortCause cause = node_.aborts.Of(asked.gtrid).cause;
+      const AbortCause cause = node_.aborts().Of(asked.gtrid).cause;
       std::string what = answer == ClientAnswer::kCommitted
                              ? "is committed"
-                             : "is over (" + std::string(AbortCauseName(cause)) + ")";
+                             : "has ended (" + std::string(AbortCauseName(cause)) + ")";
       refusal = {FailedPrecondition("transaction " + ToString(asked.gtrid) + " " + what +
                                     ": begin a new one"),
-                 Reason::kNotActive,
-                 0,
-                 {}};
+                 Reason::kNotActive, 0};
       break;
     }
   }
@@ -215,13 +213,13 @@ void RecordedTransactions::Register(AgentRegistry::Link& link, const RegisterAsk
 // shall hear at once what the records say.
 void RecordedTransactions::Vote(AgentRegistry::Link& link, const VoteCast& vote) {
   if (vote.vote != coordinator::Vote::kYes) return;
-  const AgentAnswer answer = AnswerAgent(vote.gid, node_.View(), LiveOf(vote.gid), node_.table);
+  const AgentAnswer answer = AnswerAgent(vote.gid, node_.View(), LiveOf(vote.gid), node_.table());
   if (answer == AgentAnswer::kAbort) {
     link.gathered.finishes.push_back({.gid = vote.gid, .commit = false});
   } else if (answer == AgentAnswer::kCommit) {
     // After END the record's evidence is gone, and the agent may have been told to forget the
     // branch since it voted: without any it would find nothing, and call that a hazard.
-    std::string evidence = node_.table.EvidenceOf(vote.gid);
+    std::string evidence = node_.table().EvidenceOf(vote.gid);
     if (evidence.empty()) evidence = vote.evidence;
     link.gathered.finishes.push_back(
         {.gid = vote.gid, .commit = true, .evidence = std::move(evidence)});
@@ -239,7 +237,7 @@ void RecordedTransactions::Finished(AgentRegistry::Link& link, const FinishRepor
     return;
   }
   if (!node_.Ready()) return;
-  const DecisionTable::Word word = node_.table.Look(gid.gtrid);
+  const DecisionTable::Word word = node_.table().Look(gid.gtrid);
   const bool committed = report.state == BranchState::kCommitted;
   if (word == DecisionTable::Word::kForgotten && !MutantOn(Mutant::kRestoreForgetsCommits)) {
     if (committed && reported_commits_.size() < kReportedCommitsMax) {
@@ -267,13 +265,13 @@ std::map<Gid, std::string> RecordedTransactions::ReportedCommits(const Gtrid& gt
 
 bool RecordedTransactions::RecordStray(const Heuristic& record) {
   if (!node_.Ready()) return true;  // The agent says it again at the next hello.
-  const std::vector<Heuristic>* known = node_.table.FindStrays(record.gid.gtrid);
+  const std::vector<Heuristic>* known = node_.table().FindStrays(record.gid.gtrid);
   if (known != nullptr && std::any_of(known->begin(), known->end(), [&](const Heuristic& one) {
         return one.gid == record.gid;
       })) {
     return false;
   }
-  node_.Propose(record, node_.term, HeuristicProposal{record});
+  finishing_.LogHeuristic(record);
   return true;
 }
 
@@ -282,18 +280,18 @@ void RecordedTransactions::Inquire(AgentRegistry::Link& link, const Inquiry& inq
   // Of a replaced attempt a journal may have a vote, which is of no use any more. In two-phase
   // commits only rows of databases are asked about so, and such a row shows that a person has
   // committed it: its agent finds out when it is told to roll it back.
-  const bool as_decided = gid.bqual.mode == Mode::kQuorum || node_.table.ListsCommit(gid);
+  const bool as_decided = gid.bqual.mode == Mode::kQuorum || node_.table().ListsCommit(gid);
   if (inquiry.voter && as_decided && node_.Ready() &&
-      node_.table.Look(gid.gtrid) == DecisionTable::Word::kEnded) {
+      node_.table().Look(gid.gtrid) == DecisionTable::Word::kEnded) {
     link.gathered.forget.push_back(gid);
     return;
   }
-  AgentAnswer answer = AnswerAgent(gid, node_.View(), LiveOf(gid), node_.table);
+  AgentAnswer answer = AnswerAgent(gid, node_.View(), LiveOf(gid), node_.table());
   if (answer == AgentAnswer::kCommit && !MayCommit(link.hello.agent_id, gid)) {
     answer = AgentAnswer::kPending;
   }
   InquiryReply reply{.gid = gid, .answer = answer};
-  if (answer == AgentAnswer::kCommit) reply.evidence = node_.table.EvidenceOf(gid);
+  if (answer == AgentAnswer::kCommit) reply.evidence = node_.table().EvidenceOf(gid);
   // A vote in a journal holds nothing: the scan tells of what a database lists.
   if (answer == AgentAnswer::kHazard && !inquiry.voter) {
     LogWarning("hazard",
@@ -301,11 +299,24 @@ void RecordedTransactions::Inquire(AgentRegistry::Link& link, const Inquiry& inq
                 {"branch", ToString(gid.bqual)},
                 {"agent", link.hello.agent_id},
                 {"remedy", "its decision is unknown: see the advice of assentctl orphans"}});
-    RecordStray(
-        {gid, BranchEnd::kHazard,
-         kListedAsPrepared + link.hello.agent_id + ", and nobody can tell its outcome any more"});
+    RecordStray({gid, BranchEnd::kHazard,
+                 kListedAsPrepared + link.hello.agent_id + ", and its outcome is no longer known"});
   }
   link.gathered.answers.push_back(std::move(reply));
+}
+
+Evidence::Decision DecisionStatus(const Node& node, const Gtrid& gtrid) {
+  const GroupStart& group = *node.table().group();
+  if (gtrid.cluster != group.cluster || gtrid.group != group.group) {
+    return node.IsOfFurtherGroup(gtrid) ? Evidence::Decision::kKnown : Evidence::Decision::kForeign;
+  }
+  if (node.table().Look(gtrid) != DecisionTable::Word::kForgotten)
+    return Evidence::Decision::kKnown;
+  const auto& older = node.table().state().older;
+  const auto ended = older.find(gtrid.incarnation);
+  const bool expired = gtrid.incarnation == group.incarnation ||
+                       (ended != older.end() && ended->second.Forgot(PositionOf(gtrid)));
+  return expired ? Evidence::Decision::kExpired : Evidence::Decision::kLost;
 }
 
 }  // namespace assent::coordinator

@@ -10,10 +10,14 @@
 #include "coordinator/server/transactions/finishing_transactions.h"
 #include "coordinator/server/transactions/live_transactions.h"
 
+#include "coordinator/core/advice.h"
+
 namespace assent::coordinator {
 
 // Begins the detail of a hazard that the leader found itself. No agent awaits a forget for it.
 inline constexpr char kListedAsPrepared[] = "listed as prepared at agent ";
+
+Evidence::Decision DecisionStatus(const Node& node, const Gtrid& gtrid);
 
 // Not thread-safe: the driver thread only.
 class RecordedTransactions {
@@ -25,9 +29,8 @@ class RecordedTransactions {
   void Commit(CommitCall& call);
   Answer<RollbackAnswer> OutcomeOf(const Gtrid& gtrid);
   void Forget(ForgetCall& call);
-  // An operator's Forget took effect, or the log did not take it.
-  void Forgotten(const Gtrid& gtrid);
-  void ForgetRefused(const Gtrid& gtrid);
+  void LogForget(const Gtrid& gtrid);
+  void Forgotten(const Gtrid& gtrid);  // That record was applied.
   void AnswerForgetters(const Refusal& why);
 
   // ---- Agents ----
@@ -37,7 +40,7 @@ class RecordedTransactions {
   void Inquire(AgentRegistry::Link& link, const Inquiry& inquiry);
   // What an agent would hear now.
   AgentAnswer AnswerFor(const Gid& gid) const {
-    return AnswerAgent(gid, node_.View(), LiveOf(gid), node_.table);
+    return AnswerAgent(gid, node_.View(), LiveOf(gid), node_.table());
   }
   // Commits that agents have reported of a transaction whose decision is lost, with the agent.
   // Older agents give no other evidence.
@@ -47,6 +50,7 @@ class RecordedTransactions {
   Live LiveOf(const Gid& gid) const;
   // Whether the agent may be told to commit it.
   bool MayCommit(const std::string& agent_id, const Gid& gid) const;
+  void ForgetRefused(const Gtrid& gtrid);
   void ProposeForget(ForgetCall& call);
   // Puts a heuristic outcome on record that no unfinished commit lists. False: it is there already.
   bool RecordStray(const Heuristic& record);

@@ -43,7 +43,7 @@ std::string VoterOf(const Node& node, const LiveTransactions::Transaction& live,
                     const quorum::Proposer& proposer, const Bqual& bqual) {
   std::string word = quorum::WordOf(proposer, bqual.branch);
   const std::string& agent = live.holders[bqual.branch].agent_id;
-  if (!node.agents.IsLinked(agent)) {
+  if (!node.agents().IsLinked(agent)) {
     word += "; agent " + agent + " has no connection to this coordinator";
   }
   return word;
@@ -55,13 +55,13 @@ std::string DetailOf(const Node& node, const LiveTransactions::Transaction& live
   const AppHeld& app_held = *branch.app_held;
   std::string detail = "held by the application";
   if (!app_held.connection_id.empty()) detail += ", session " + app_held.connection_id;
-  if (app_held.finisher == Finisher::kApp) detail += ", which commits it by itself";
+  if (app_held.finisher == Finisher::kApp) detail += ", which commits it itself";
   const std::string& resource = branch.gid.bqual.resource;
   if (branch.phase == CommitProtocol::BranchPhase::kPreparing) {
-    detail += node.agents.AgentsOf(resource) == 0
+    detail += node.agents().AgentsOf(resource) == 0
                   ? "; no agent of resource " + resource + " is connected to look it up"
                   : "; agent " + live.holders[branch.gid.bqual.branch].agent_id +
-                        " is asked whether it is prepared";
+                        " is checking whether it is prepared";
   }
   return detail;
 }
@@ -96,15 +96,15 @@ TransactionView ViewOf(const Node& node, const LiveTransactions::Transaction& li
                        .label = live.label,
                        .client_key = live.core->client_key(),
                        .begun_by = live.client ? live.client->first : std::string(),
-                       .age = node.now - live.times.begun,
+                       .age = node.now() - live.times.begun,
                        .mode = live.core->mode(),
                        .times = live.times,
-                       .now = node.now,
+                       .now = node.now(),
                        .trace = live.trace};
   const quorum::Proposer* proposer = ThreePhase::ProposerOf(*live.core);
   if (proposer != nullptr) view.progress = quorum::ProgressOf(*proposer);
   if (live.core->phase() == CommitProtocol::Phase::kActive) {
-    view.remaining = std::max(live.deadline - node.now, Duration::zero());
+    view.remaining = std::max(live.deadline - node.now(), Duration::zero());
   }
   view.branches.reserve(live.core->branches().size());
   for (const CommitProtocol::Branch& branch : live.core->branches()) {
@@ -131,10 +131,10 @@ TransactionView ViewOf(const Node& node, const FinishingTransactions& all,
       .outcome = finishing.core.commits() ? Outcome::kCommitted : Outcome::kAborted,
       .label = finishing.label,
       .client_key = decision.client_key,
-      .age = node.now - finishing.times.begun,
+      .age = node.now() - finishing.times.begun,
       .mode = decision.branches.front().bqual.mode,
       .times = finishing.times,
-      .now = node.now,
+      .now = node.now(),
       .trace = finishing.trace};
   for (const PhaseTwo::Branch& branch : finishing.core.branches()) {
     const uint32_t number = branch.decided.bqual.branch;

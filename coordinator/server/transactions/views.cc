@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <map>
 #include <utility>
 
 #include "coordinator/server/transactions/transaction_views.h"
@@ -39,31 +38,18 @@ void AddPast(const TransactionView& past, TransactionView* view) {
   view->times = past.times;
 }
 
-void NoteUndecided(const LiveTransactions::Transaction& live, MonotonicTime now,
-                   std::map<std::string, ResourceStatusView>* resources) {
-  for (const CommitProtocol::Branch& branch : live.core->branches()) {
-    const Bqual& bqual = branch.gid.bqual;
-    MonotonicTime since = live.times.begun;
-    if (bqual.branch < live.holders.size() && IsSet(live.holders[bqual.branch].times.registered)) {
-      since = live.holders[bqual.branch].times.registered;
-    }
-    Duration& oldest = (*resources)[bqual.resource].oldest_undecided;
-    oldest = std::max(oldest, now - since);
-  }
-}
-
 }  // namespace
 
 TransactionView Views::ViewOfStrays(const Gtrid& gtrid,
                                     const std::vector<Heuristic>& strays) const {
   TransactionView view{.gtrid = gtrid, .state = ViewState::kHeuristic};
-  switch (AnswerClient(gtrid, node_.View(), Live::kNone, node_.table)) {
+  switch (AnswerClient(gtrid, node_.View(), Live::kNone, node_.table())) {
     case ClientAnswer::kCommitted:
       view.outcome = Outcome::kCommitted;
       break;
     case ClientAnswer::kAborted:
       view.outcome = Outcome::kAborted;
-      view.abort = node_.aborts.Of(gtrid);
+      view.abort = node_.aborts().Of(gtrid);
       break;
     case ClientAnswer::kExpired:
       view.outcome = Outcome::kExpired;
@@ -94,13 +80,13 @@ void Views::Show(GetCall& call) const {
     call.reply(ViewOf(node_, finishing_, *finishing));
     return;
   }
-  const std::vector<Heuristic>* strays = node_.table.FindStrays(call.gtrid);
+  const std::vector<Heuristic>* strays = node_.table().FindStrays(call.gtrid);
   if (node_.Ready() && strays != nullptr) {
     call.reply(ViewOfStrays(call.gtrid, *strays));
     return;
   }
   TransactionView view{.gtrid = call.gtrid};
-  ClientAnswer answer = AnswerClient(call.gtrid, node_.View(), Live::kNone, node_.table);
+  ClientAnswer answer = AnswerClient(call.gtrid, node_.View(), Live::kNone, node_.table());
   switch (answer) {
     case ClientAnswer::kCommitted:
       view.state = ViewState::kEnded;
@@ -109,7 +95,7 @@ void Views::Show(GetCall& call) const {
     case ClientAnswer::kAborted:
       view.state = ViewState::kAborted;
       view.outcome = Outcome::kAborted;
-      view.abort = node_.aborts.Of(call.gtrid);
+      view.abort = node_.aborts().Of(call.gtrid);
       break;
     case ClientAnswer::kExpired:
       view.state = ViewState::kExpired;
@@ -125,8 +111,8 @@ void Views::Show(GetCall& call) const {
       call.reply(node_.RefusalFor(answer, call.gtrid));
       return;
   }
-  view.now = node_.now;
-  const TransactionView* past = node_.past.Find(call.gtrid);
+  view.now = node_.now();
+  const TransactionView* past = node_.past().Find(call.gtrid);
   if (past != nullptr && past->outcome == view.outcome) AddPast(*past, &view);
   call.reply(std::move(view));
 }
@@ -136,7 +122,7 @@ void Views::Show(PastCall& call) const {
     call.reply(node_.RefusalFor(ClientAnswer::kRetry, {}));
     return;
   }
-  call.reply(node_.past.Show(call.limit, node_.now));
+  call.reply(node_.past().Show(call.limit, node_.now()));
 }
 
 void Views::Show(ListCall& call) const {
@@ -162,7 +148,7 @@ void Views::Show(ListCall& call) const {
       found.push_back({.gtrid = &gtrid, .finishing = &finishing});
     }
   }
-  for (const auto& [gtrid, strays] : node_.table.state().strays) {
+  for (const auto& [gtrid, strays] : node_.table().state().strays) {
     const FinishingTransactions::Transaction* finishing = finishing_.Find(gtrid);
     const bool there =
         finishing != nullptr && Wanted(call, gtrid, StateOf(*finishing), finishing->label);
@@ -184,89 +170,6 @@ void Views::Show(ListCall& call) const {
                                       : ViewOfStrays(*it->gtrid, *it->strays));
   }
   call.reply(std::move(answer));
-}
-
-void Views::Show(StatusCall& call) const {
-  StatusAnswer answer{
-      .term = node_.term,
-      .leader = node_.Ready(),
-      .applied_index = node_.applied_index,
-      .agents = Agents(),
-      .resources = Resources(),
-      .live = live_.all().size(),
-      .catalog_incomplete = node_.WhyCatalogIncomplete(),
-      .catalog_awaits_upgrade = node_.WhyCatalogIncomplete().ends_with(kCatalogNotStored),
-      .last_backup_ms = node_.table.state().maintenance.last_backup_ms};
-  if (const std::optional<GroupStart>& group = node_.table.group()) {
-    answer.cluster = group->cluster;
-    answer.cluster_uuid = group->cluster_uuid;
-    answer.group = group->group;
-    answer.incarnation = group->incarnation;
-  }
-  for (const auto& [gtrid, finishing] : finishing_.all()) {
-    ++(finishing.core.HasHeuristic() ? answer.heuristic : answer.unfinished);
-  }
-  for (const auto& [gtrid, strays] : node_.table.state().strays) {
-    if (!finishing_.all().contains(gtrid)) ++answer.heuristic;
-  }
-  call.reply(std::move(answer));
-}
-
-std::vector<AgentStatusView> Views::Agents() const {
-  std::vector<AgentStatusView> agents;
-  for (const auto& [id, link] : node_.agents.links()) {
-    AgentStatusView agent{.agent_id = link.hello.agent_id,
-                          .peer = link.hello.peer,
-                          .version = link.hello.version,
-                          .connected = node_.now - link.since,
-                          .drained = node_.agents.IsDrained(link, node_.now)};
-    for (const ServedResource& served : link.hello.resources) {
-      agent.resources.push_back(served.name);
-    }
-    agents.push_back(std::move(agent));
-  }
-  return agents;
-}
-
-std::vector<ResourceStatusView> Views::Resources() const {
-  std::map<std::string, ResourceStatusView> resources;
-  for (const auto& [name, entry] : node_.Resources()) {
-    ResourceStatusView& resource = resources[name];
-    resource.agents = node_.agents.AgentsOf(name);
-    resource.kind = entry.kind;
-    resource.identity = entry.identity;
-    resource.server = entry.server;
-    for (const std::string& agent : entry.agents) {
-      if (!node_.agents.IsLinked(agent)) resource.absent_agents.push_back(agent);
-    }
-  }
-  for (const auto& [id, link] : node_.agents.links()) {
-    for (const auto& [name, problem] : link.troubles) {
-      resources[name].troubles.push_back({link.hello.agent_id, problem});
-    }
-  }
-  for (const auto& [name, act] : node_.table.state().acts.paused) {
-    resources[name].paused = act;
-  }
-  for (const auto& [gtrid, finishing] : finishing_.all()) {
-    for (const PhaseTwo::Branch& branch : finishing.core.branches()) {
-      if (branch.phase != PhaseTwo::BranchPhase::kPending) continue;
-      ResourceStatusView& resource = resources[branch.decided.bqual.resource];
-      ++resource.pending_branches;
-      // An application reports its commit late. After finish_grace the branch passes to an agent.
-      if (branch.left_to_app) continue;
-      resource.oldest_pending =
-          std::max(resource.oldest_pending, node_.now - finishing.times.decided);
-    }
-  }
-  for (const auto& [gtrid, live] : live_.all()) NoteUndecided(live, node_.now, &resources);
-  std::vector<ResourceStatusView> views;
-  views.reserve(resources.size());
-  for (auto& [name, view] : resources) {
-    view.name = name;
-    views.push_back(std::move(view));
-  }
-  return views;
 }
 
 }  // namespace assent::coordinator

@@ -1,4 +1,4 @@
-// What Get, List and an operator's status show.
+// Serves Get, List and ListPast.
 #pragma once
 
 #include <string>
@@ -19,13 +19,10 @@ class Views {
   void Show(GetCall& call) const;
   void Show(ListCall& call) const;
   void Show(PastCall& call) const;
-  void Show(StatusCall& call) const;
 
  private:
   // Of a gtrid that is neither live nor unfinished, and of the strays it left.
   TransactionView ViewOfStrays(const Gtrid& gtrid, const std::vector<Heuristic>& strays) const;
-  std::vector<AgentStatusView> Agents() const;
-  std::vector<ResourceStatusView> Resources() const;
 
   const Node& node_;
   const LiveTransactions& live_;

@@ -1,0 +1,30 @@
+// The origin of a request, as its transport knows it.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include <cstdint>
+#include "base/rpc/caller.h"
+
+namespace assent::coordinator {
+
+// The metadata by which a call names its group (admin_service.proto).
+inline constexpr char kGroupHeader[] = "assent-group";
+
+// Each value is computed only for the calls that need it.
+class Caller {
+ public:
+  virtual ~Caller() = default;
+  // The name under which calls share a limit, as rpc::ClientOf.
+  virtual std::string Client() const = 0;
+  // For the audit log.
+  virtual rpc::Caller Identity() const { return {.name = Client()}; }
+  // Only a call of its own has metadata.
+  virtual std::optional<std::string> Group() const { return std::nullopt; }
+  virtual std::string Traceparent() const { return ""; }
+  // The transport posts LockCallerGone with this number when the caller cancels or disconnects.
+  virtual uint64_t WatchCancellation() = 0;
+};
+
+}  // namespace assent::coordinator

@@ -1,0 +1,123 @@
+// The entry point of assentd. Every request of a client or an operator passes through Admit,
+// whether it arrives by unary gRPC, the Converse stream, a direct connection or HTTP.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include <type_traits>
+#include "coordinator/server/api/caller.h"
+#include "coordinator/server/audit/calls.h"
+#include "coordinator/server/backup/calls.h"
+#include "coordinator/server/cluster/calls.h"
+#include "coordinator/server/driver/drivers.h"
+#include "coordinator/server/joins/calls.h"
+#include "coordinator/server/locks/calls.h"
+#include "coordinator/server/queries/calls.h"
+#include "coordinator/server/recovery/calls.h"
+#include "coordinator/server/resources/calls.h"
+#include "coordinator/server/status/calls.h"
+#include "coordinator/server/transactions/calls.h"
+#include "coordinator/server/wire/refused_calls.h"
+
+namespace assent::coordinator {
+
+// The driver's form of a request.
+template <typename Request>
+using CallOf = std::decay_t<decltype(*FromProto(std::declval<Request>()))>;
+
+template <typename Call>
+struct Admitted {
+  Driver& driver;
+  Call call;
+};
+
+// Thread-safe; never blocks.
+class EntryPoint {
+ public:
+  // Its functions must be thread-safe and must not block.
+  struct Process {
+    uint64_t node_id = 0;
+    std::function<void(v1::GetStatusReply*)> describe;
+    std::function<std::string()> metrics_text;
+  };
+
+  EntryPoint(Drivers& drivers, Process process) : drivers_(drivers), process_(std::move(process)) {}
+
+  // Validates the request against its limits, attaches the caller's identity and trace context,
+  // selects the group, and counts a refusal. The transport then calls OnAnswer and posts the call.
+  template <typename Request>
+  Result<Admitted<CallOf<Request>>> Admit(Caller& caller, const Request& request) const {
+    const auto refuse = [](const Status& why) { return RefusedCalls::Count({why}).status; };
+    auto call = FromProto(request);
+    if (!call.ok()) return refuse(call.status());
+    if constexpr (requires { call->by; }) {
+      Result<Operator> by = OperatorOf(caller, request.reason());
+      if (!by.ok()) return refuse(by.status());
+      call->by = *std::move(by);
+    }
+    if constexpr (requires { call->wait; }) call->caller = caller.WatchCancellation();
+    const Result<Driver*> driver = Route(caller, *call);
+    if (!driver.ok()) return refuse(driver.status());
+    return Admitted<CallOf<Request>>{**driver, *std::move(call)};
+  }
+
+  // Makes `respond` receive the Refusal or the result of a call, usually on the driver's thread.
+  template <typename T, typename Respond>
+  static void OnAnswer(Reply<T>* reply, Respond respond) {
+    *reply = [respond = std::move(respond)](Answer<T> answer) {
+      if (const auto* refusal = std::get_if<Refusal>(&answer)) RefusedCalls::Count(*refusal);
+      std::visit(respond, std::move(answer));
+    };
+  }
+  // The refusal of a call that the driver's queue did not take.
+  static Refusal NotQueued(Driver& driver);
+
+  // Adds the fields that only the process knows to those of the driver.
+  template <typename T, typename Proto>
+  void Encode(const T& result, Proto* reply) const {
+    const uint32_t groups = drivers_.count() > 1 ? drivers_.count() : 0;
+    if constexpr (requires { reply->set_groups(groups); }) reply->set_groups(groups);
+    if constexpr (std::is_same_v<Proto, v1::GetStatusReply>) process_.describe(reply);
+    if constexpr (std::is_same_v<Proto, v1::GetMetricsReply>)
+      reply->set_text(process_.metrics_text());
+    if constexpr (std::is_same_v<Proto, v1::ListMembersReply>) reply->set_node(process_.node_id);
+    if constexpr (!std::is_empty_v<T>) Fill(result, reply);
+    if constexpr (std::is_same_v<Proto, v1::CommitReply>) {
+      if (reply->has_next()) reply->mutable_next()->set_groups(groups);
+    }
+  }
+
+  Drivers& drivers() const { return drivers_; }
+
+ private:
+  static Result<Operator> OperatorOf(const Caller& caller, const std::string& reason);
+
+  template <typename Call>
+  Result<Driver*> Route(const Caller& caller, Call& call) const {
+    if constexpr (requires { call.gtrid; }) {
+      return &drivers_.Of(call.gtrid);
+    } else if constexpr (requires { Call::kScope; }) {
+      return DriverFor(caller, Call::kScope);
+    } else {
+      return DriverFor(caller, Scope::kNamedGroup);
+    }
+  }
+  Result<Driver*> Route(const Caller& caller, BeginCall& call) const;
+  Result<Driver*> Route(const Caller& caller, CommitCall& call) const;
+  Result<Driver*> Route(const Caller&, ReportCall& call) const { return &drivers_.Divide(call); }
+  Result<Driver*> Route(const Caller&, ClientCame&) const { return &drivers_.ForBegin(""); }
+  Result<Driver*> Route(const Caller& caller, InDoubtCall& call) const {
+    return call.gtrid ? &drivers_.Of(*call.gtrid) : DriverFor(caller, Scope::kNamedGroup);
+  }
+  Result<Driver*> Route(const Caller& caller, AskCall& call) const {
+    return DriverFor(caller, call.consistent ? Scope::kFirstGroup : Scope::kNamedGroup);
+  }
+  Result<Driver*> DriverFor(const Caller& caller, Scope scope) const;
+
+  Drivers& drivers_;
+  const Process process_;
+};
+
+}  // namespace assent::coordinator

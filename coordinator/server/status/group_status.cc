@@ -1,0 +1,117 @@
+#include "coordinator/server/status/group_status.h"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <algorithm>
+
+namespace assent::coordinator {
+namespace {
+
+void NoteUndecided(const LiveTransactions::Transaction& live, MonotonicTime now,
+                   std::map<std::string, ResourceStatusView>* resources) {
+  for (const CommitProtocol::Branch& branch : live.core->branches()) {
+    const Bqual& bqual = branch.gid.bqual;
+    MonotonicTime since = live.times.begun;
+    if (bqual.branch < live.holders.size() && IsSet(live.holders[bqual.branch].times.registered)) {
+      since = live.holders[bqual.branch].times.registered;
+    }
+    Duration& oldest = (*resources)[bqual.resource].oldest_undecided;
+    oldest = std::max(oldest, now - since);
+  }
+}
+
+std::vector<AgentStatusView> AgentStatuses(const Node& node) {
+  std::vector<AgentStatusView> agents;
+  for (const auto& [id, link] : node.agents().links()) {
+    AgentStatusView agent{.agent_id = link.hello.agent_id,
+                          .peer = link.hello.peer,
+                          .version = link.hello.version,
+                          .connected = node.now() - link.since,
+                          .drained = node.agents().IsDrained(link, node.now())};
+    for (const ServedResource& served : link.hello.resources) {
+      agent.resources.push_back(served.name);
+    }
+    agents.push_back(std::move(agent));
+  }
+  return agents;
+}
+
+std::vector<ResourceStatusView> ResourceStatuses(const Node& node,
+                                                 const LiveTransactions& undecided,
+                                                 const FinishingTransactions& decided) {
+  std::map<std::string, ResourceStatusView> resources;
+  for (const auto& [name, entry] : node.Resources()) {
+    ResourceStatusView& resource = resources[name];
+    resource.agents = node.agents().AgentsOf(name);
+    resource.kind = entry.kind;
+    resource.identity = entry.identity;
+    resource.server = entry.server;
+    for (const std::string& agent : entry.agents) {
+      if (!node.agents().IsLinked(agent)) resource.absent_agents.push_back(agent);
+    }
+  }
+  for (const auto& [id, link] : node.agents().links()) {
+    for (const auto& [name, problem] : link.troubles) {
+      resources[name].troubles.push_back({link.hello.agent_id, problem});
+    }
+  }
+  for (const auto& [name, act] : node.table().state().acts.paused) {
+    resources[name].paused = act;
+  }
+  for (const auto& [gtrid, finishing] : decided.all()) {
+    for (const PhaseTwo::Branch& branch : finishing.core.branches()) {
+      if (branch.phase != PhaseTwo::BranchPhase::kPending) continue;
+      ResourceStatusView& resource = resources[branch.decided.bqual.resource];
+      ++resource.pending_branches;
+      // An application reports its commit late. After finish_grace the branch passes to an agent.
+      if (branch.left_to_app) continue;
+      resource.oldest_pending =
+          std::max(resource.oldest_pending, node.now() - finishing.times.decided);
+    }
+  }
+  for (const auto& [gtrid, live] : undecided.all()) NoteUndecided(live, node.now(), &resources);
+  std::vector<ResourceStatusView> views;
+  views.reserve(resources.size());
+  for (auto& [name, view] : resources) {
+    view.name = name;
+    views.push_back(std::move(view));
+  }
+  return views;
+}
+
+}  // namespace
+
+StatusAnswer GroupStatus(const Node& node, const LiveTransactions& undecided,
+                         const FinishingTransactions& decided, bool retired) {
+  StatusAnswer answer{
+      .term = node.term(),
+      .leader = node.Ready(),
+      .applied_index = node.applied_index(),
+      .agents = AgentStatuses(node),
+      .resources = ResourceStatuses(node, undecided, decided),
+      .live = undecided.all().size(),
+      .retired = retired,
+      .groups = node.table().groups(),
+      .catalog_incomplete = node.WhyCatalogIncomplete(),
+      .catalog_awaits_upgrade = node.WhyCatalogIncomplete().ends_with(kCatalogNotStored),
+      .last_backup_ms = node.table().state().maintenance.last_backup_ms};
+  if (const std::optional<GroupStart>& group = node.table().group()) {
+    answer.cluster = group->cluster;
+    answer.cluster_uuid = group->cluster_uuid;
+    answer.group = group->group;
+    answer.incarnation = group->incarnation;
+  }
+  for (const auto& [gtrid, finishing] : decided.all()) {
+    ++(finishing.core.HasHeuristic() ? answer.heuristic : answer.unfinished);
+  }
+  for (const auto& [gtrid, strays] : node.table().state().strays) {
+    if (!decided.all().contains(gtrid)) ++answer.heuristic;
+  }
+  return answer;
+}
+
+}  // namespace assent::coordinator
