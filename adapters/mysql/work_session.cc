@@ -477,7 +477,7 @@ PrepareAnswer MysqlWorkSession::Prepare() {
     return VoteNo(ToWorkError(*error, "SET SESSION max_statement_time"));
   if (read_only_) {
     // Only branches that the server itself kept from writing may vote so
-    // (docs/internals/protocols.md, 16). Not prepared at all: a read-only branch would vanish with
+    // (docs/internals/protocols.md 14.11). It is not prepared: a read-only branch would vanish with
     // its session or at a crash.
     for (const char* verb : {"XA END ", "XA ROLLBACK "}) {
       if (auto error = connection_->Run(verb + LiteralOf())) {

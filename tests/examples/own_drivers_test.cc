@@ -118,14 +118,14 @@ TEST_F(PythonExampleTest, SaysWhichAgentIsMissingOrWrong) {
   Argv argv = Transfer("30");
   argv.insert(argv.end(), {"--protocol", "3pc"});
   EXPECT_EQ(Run(argv, stubs), 2);
-  EXPECT_THAT(output_, HasSubstr("--postgres-agent is missing: with --protocol 3pc, write"));
+  EXPECT_THAT(output_, HasSubstr("--postgres-agent is missing: with --protocol 3pc, pass"));
   const std::string wrong = House().mariadb_agent().endpoint();
   argv.insert(argv.end(), {"--mariadb-agent", wrong, "--postgres-agent", wrong});
   EXPECT_EQ(Run(argv, stubs), 1);
   EXPECT_THAT(output_, HasSubstr("--postgres-agent " + wrong + ": this agent serves no resource"));
   argv.back() = "127.0.0.1:" + std::to_string(House().postgres().port());
   EXPECT_EQ(Run(argv, stubs), 1);
-  EXPECT_THAT(output_, HasSubstr("does the agent of bank_pg run there?"));
+  EXPECT_THAT(output_, HasSubstr("is the agent for bank_pg running there?"));
   ExpectMoved(before, 0);
 }
 
@@ -225,14 +225,14 @@ TEST_F(NodeExampleTest, SaysWhichAgentIsMissingOrWrong) {
   Argv argv = Transfer("30");
   argv.insert(argv.end(), {"--protocol", "3pc"});
   EXPECT_EQ(Run(argv, modules_), 2);
-  EXPECT_THAT(output_, HasSubstr("--postgres-agent is missing: with --protocol 3pc, write"));
+  EXPECT_THAT(output_, HasSubstr("--postgres-agent is missing: with --protocol 3pc, pass"));
   const std::string wrong = House().mariadb_agent().endpoint();
   argv.insert(argv.end(), {"--mariadb-agent", wrong, "--postgres-agent", wrong});
   EXPECT_EQ(Run(argv, modules_), 1);
   EXPECT_THAT(output_, HasSubstr("--postgres-agent " + wrong + ": this agent serves no resource"));
   argv.back() = "127.0.0.1:" + std::to_string(House().postgres().port());
   EXPECT_EQ(Run(argv, modules_), 1);
-  EXPECT_THAT(output_, HasSubstr("does the agent of bank_pg run there?"));
+  EXPECT_THAT(output_, HasSubstr("is the agent for bank_pg running there?"));
   ExpectMoved(before, 0);
 }
 

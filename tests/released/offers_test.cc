@@ -69,7 +69,7 @@ TEST_P(Settings, AreTaken) {
   const std::string answer = Ask(program, {"--config", file, "--check-config"}).output;
   // What is left to complain of are files that are not here.
   for (const char* mistake :
-       {"no such key", "expected", "not valid TOML", "out of range", "not a choice", "required"}) {
+       {"no such key", "expected", "not valid TOML", "out of range", "is invalid", "required"}) {
     EXPECT_THAT(answer, testing::Not(HasSubstr(mistake)));
   }
 }

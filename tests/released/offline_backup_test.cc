@@ -71,7 +71,7 @@ TEST_F(OfflineBackup, TakesAllGroupsOrNamesTheMissingOne) {
   Unpack("f5977cc/groups");
   EXPECT_THAT(Shell("assentd inspect data/group-1", 1), HasSubstr("holds only group 1"));
   std::filesystem::remove_all(dir_.File("data/group-1"));
-  EXPECT_THAT(Shell("assentd inspect data", 3), HasSubstr("data/group-1 is lost"));
+  EXPECT_THAT(Shell("assentd inspect data", 3), HasSubstr("data/group-1 is missing"));
   EXPECT_THAT(Shell("assentd backup data saved", 1), HasSubstr("--allow-damage"));
   Shell("assentd backup data saved --allow-damage");
   const std::string restore = "assentd --cluster bank --data-dir \"$PWD/restored\" --restore saved";

@@ -138,16 +138,17 @@ TEST_F(AskTest, SaysWhatIsWrongAndWhoseAnswerIsMissing) {
   EXPECT_THAT(unknown.output, HasSubstr("'bank_p': no such database; there are bank_my, bank_pg"));
   const Ran wrote = Ctl("ask 'DELETE FROM accounts'");
   EXPECT_EQ(wrote.exit_code, 3);
-  EXPECT_THAT(wrote.output, HasSubstr("bank_pg is not in it"));
-  EXPECT_THAT(wrote.output, HasSubstr("bank_my is not in it"));
+  EXPECT_THAT(wrote.output, HasSubstr("bank_pg is missing from the result"));
+  EXPECT_THAT(wrote.output, HasSubstr("bank_my is missing from the result"));
   const Ran late = Ctl("ask 'SELECT pg_sleep(3600)' --resources bank_pg --limit-ms 200");
   EXPECT_EQ(late.exit_code, 3) << late.output;
-  EXPECT_THAT(late.output, HasSubstr("bank_pg is not in it"));
+  EXPECT_THAT(late.output, HasSubstr("bank_pg is missing from the result"));
 
   KillAndWaitUntilMissed(House().mariadb_agent());
   const Ran half = Ctl("ask 'SELECT count(*) FROM accounts' --reduce sum");
   EXPECT_EQ(half.exit_code, 3) << half.output;
-  EXPECT_THAT(half.output, HasSubstr("bank_my is not in it: no agent of it is connected"));
+  EXPECT_THAT(half.output,
+              HasSubstr("bank_my is missing from the result: no agent of it is connected"));
   ASSERT_TRUE(House().mariadb_agent().Start().ok());
 }
 

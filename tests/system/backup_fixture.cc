@@ -89,7 +89,7 @@ void BackupTest::SaveBackup() {
   for (const std::string& command : commands) {
     const CtlAnswer answer = Shell(command);
     ASSERT_EQ(answer.code, 0) << command << ": " << answer.output;
-    EXPECT_THAT(answer.output, HasSubstr("checksum right"));
+    EXPECT_THAT(answer.output, HasSubstr("checksum verified"));
   }
 }
 
@@ -139,11 +139,11 @@ void BackupTest::KillAgents() {
 
 void BackupTest::Repin() {
   // As processes of the house.
-  EXPECT_THAT(CommandsUnder("Let each agent in"),
+  EXPECT_THAT(CommandsUnder("3. Repin the agents"),
               ElementsAre("assent-agent --config assent-agent.toml --repin"));
   StartAgents({{"ASSENT_REPIN", "true"}});
   EXPECT_TRUE(WaitUntil([] { return BothAgentsLogged("pinned"); }));
-  for (const std::string& command : CommandsUnder("Confirm the resources")) {
+  for (const std::string& command : CommandsUnder("4. Confirm the resources")) {
     const CtlAnswer answer = Shell(command);
     EXPECT_EQ(answer.code, command.ends_with(" list") ? 3 : 0) << command << ": " << answer.output;
   }

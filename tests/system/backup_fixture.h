@@ -43,7 +43,7 @@ class BackupTest : public GroupTest {
   // "Restore", up to a first node that leads. `refusal`: of a second attempt.
   // The commands are those under `mark`.
   static void Restore(const std::string& refusal = "start that node without",
-                      const std::string& mark = "Make the first node",
+                      const std::string& mark = "2. Create the first node",
                       const std::string& page = "docs/operations/cluster.md");
   // Starts both agents anew.
   static void StartAgents(const test_support::Environment& env = {});

@@ -194,7 +194,7 @@ TEST_F(BackupPointTest, NamesADatabaseThatIsNotPartOfIt) {
   KillAndWaitUntilMissed(House().mariadb_agent());
   const Ran ran = Ctl("backup-point without-mariadb");
   EXPECT_EQ(ran.exit_code, 3) << ran.output;
-  EXPECT_THAT(ran.output, testing::HasSubstr("bank_my is not part of it"));
+  EXPECT_THAT(ran.output, testing::HasSubstr("bank_my is missing from the backup point"));
   ASSERT_TRUE(House().mariadb_agent().Start().ok());
 }
 

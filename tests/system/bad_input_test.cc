@@ -214,7 +214,7 @@ TEST_F(BadStart, AConfigThatCannotBeReadIsOneProblem) {
     const char* remedy;
   };
   for (const Case& c :
-       {Case{"listen = 127.0.0.1:7400\n", "write it like listen = \"127.0.0.1:7400\""},
+       {Case{"listen = 127.0.0.1:7400\n", "for example listen = \"127.0.0.1:7400\""},
         Case{"listen = \"127.0.0.1:7400\n", "close it with \""},
         Case{"listen = \"caf\xE9\"\n", "save the file as UTF-8"}}) {
     const std::string out = RunWithConfig(House().coordinator(), CoordinatorConfig(c.line), 2);
@@ -250,7 +250,7 @@ TEST_F(BadStart, OneEnvironmentServesBothPrograms) {
     auto misspelt = process->RunWith(check, {{"ASSENT_AGENT_IDD", "a"}});
     ASSERT_TRUE(misspelt.ok()) << misspelt.status().ToString();
     EXPECT_EQ(misspelt->status.code, 2);
-    EXPECT_THAT(misspelt->output, HasSubstr("ASSENT_AGENT_IDD: names no option"));
+    EXPECT_THAT(misspelt->output, HasSubstr("ASSENT_AGENT_IDD: not an option"));
   }
 }
 
@@ -356,7 +356,7 @@ TEST_F(BadStart, EtcdBeyondLoopbackWithoutTls) {
         "\"https://etcd-2:2379\"]\nlisten = \"0.0.0.0:7400\"\n",
         2, flags);
     EXPECT_THAT(out, AllOf(HasSubstr("etcd_endpoints \"192.0.2.1:2379\""),
-                           HasSubstr("set etcd_tls_ca_file"), HasSubstr("give etcd --cert-file"),
+                           HasSubstr("set etcd_tls_ca_file"), HasSubstr("etcd with --cert-file"),
                            HasSubstr("etcd_endpoints \"https://etcd-2:2379\""),
                            HasSubstr("write HOST:PORT"), HasSubstr("listen \"0.0.0.0:7400\"")));
   }

@@ -181,7 +181,7 @@ TEST_F(ConsoleTest, TextOfUsersStaysText) {
   ASSERT_TRUE(Page().WaitFor(Says("live", label), kHangTimeout)) << Text("live");
   ASSERT_TRUE(Page().Evaluate("document.getElementById('find').focus()").ok());
   ASSERT_TRUE(Page().Type("no such text").ok());
-  EXPECT_TRUE(Page().WaitFor(Says("live", "None has this text."), kHangTimeout)) << Text("live");
+  EXPECT_TRUE(Page().WaitFor(Says("live", "No matches."), kHangTimeout)) << Text("live");
   ASSERT_TRUE(Page().Evaluate("document.getElementById('find').value = ''").ok());
   ASSERT_TRUE(Page().Type("<IMG SRC=x").ok());
   EXPECT_TRUE(Page().WaitFor(Says("live", label), kHangTimeout)) << Text("live");
@@ -199,7 +199,7 @@ void ConsoleTest::KillLeader() {
   ASSERT_NE(leader, nullptr);
   ASSERT_TRUE(OpenAt(*Others(leader).front()));
   const std::string other_leads =
-      "!" + Says("state", "Node " + std::to_string(leader->node_id()) + " leads");
+      "!" + Says("state", "Node " + std::to_string(leader->node_id()) + " is the leader");
   ExpectSeen(other_leads, [&] { leader->Kill9(); });
   Keep("killed-leader");
   const std::string silent = Says("state", "Node " + std::to_string(leader->node_id()) + " at");
@@ -221,7 +221,7 @@ TEST_F(ConsoleTiming, PerfAKilledLeaderIsSeenSoonAndSoIsTheNext) {
 void ConsoleTest::StopFollower() {
   AssentdProcess* follower = Others(Leader()).front();
   ASSERT_TRUE(OpenAt(*follower));
-  ExpectSeen(Says("state", "This coordinator does not answer"), [&] { follower->Terminate(); });
+  ExpectSeen(Says("state", "This coordinator is not responding"), [&] { follower->Terminate(); });
   ASSERT_TRUE(follower->Start().ok());
   EXPECT_TRUE(Page().WaitFor(kAllIsWell, kHangTimeout)) << Text("state");
   ExpectNoComplaints();
@@ -242,7 +242,7 @@ TEST_F(ConsoleTest, EscapeClosesATransactionThoughTheCoordinatorHangs) {
   ASSERT_TRUE(Page().Evaluate("location.hash = 'gtrid=any'").ok());
   ASSERT_TRUE(Page().WaitFor(Says("one-facts", "any"), kHangTimeout));
   ASSERT_TRUE(test_support::Freeze(follower->pid()));
-  EXPECT_TRUE(Page().WaitFor(Says("state", "This coordinator does not answer"), kHangTimeout));
+  EXPECT_TRUE(Page().WaitFor(Says("state", "This coordinator is not responding"), kHangTimeout));
   EXPECT_TRUE(Page().Press("Escape").ok());
   EXPECT_TRUE(Page().WaitFor("document.getElementById('one').hidden", kHangTimeout));
   kill(follower->pid(), SIGCONT);
@@ -254,7 +254,7 @@ void ConsoleTest::StopAgent() {
   ASSERT_TRUE(OpenAt(*Leader()));
   test_support::AgentProcess& agent = House().postgres_agent();
   ExpectSeen(Says("state", "No agent serves bank_pg"), [&] { agent.Terminate(); });
-  EXPECT_TRUE(Page().WaitFor(Says("agents", "gone since"), kHangTimeout)) << Text("agents");
+  EXPECT_TRUE(Page().WaitFor(Says("agents", "disconnected since"), kHangTimeout)) << Text("agents");
   Keep("stopped-agent");
   ASSERT_TRUE(agent.Start().ok());
   EXPECT_TRUE(Page().WaitFor(kAllIsWell, kHangTimeout)) << Text("state");

@@ -57,7 +57,7 @@ class CtlTest : public SystemTest {
     test_support::WaitUntil([&] {
       ran = Ctl(arguments + " --json");
       const bool database_left_out = ran.exit_code == 3;
-      return !database_left_out && ran.output.find("repeat it") == std::string::npos;
+      return !database_left_out && ran.output.find(" retry") == std::string::npos;
     });
     EXPECT_EQ(ran.exit_code, 0) << ran.output;
     return nlohmann::json::parse(ran.output, nullptr, /*allow_exceptions=*/false);

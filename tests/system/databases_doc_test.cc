@@ -115,7 +115,7 @@ TEST_F(DatabasesDocTest, ItsStepsLeadToACommittedTransaction) {
   }
   for (const std::string& block : of_postgres.blocks.at("sql")) RunAll(**postgres, block);
   for (const std::string& block : sql) RunAll(**mysqld, block);
-  const Section of_witnesses("Branches ended by hand");
+  const Section of_witnesses("Witness table");
   RunAll(**mysqld, of_witnesses.blocks.at("sql").at(0));
   if (HasFatalFailure()) return;
 

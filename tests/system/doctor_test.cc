@@ -79,13 +79,13 @@ TEST_F(Doctor, SaysWhatIsWrongWithItsRemedy) {
   EXPECT_THAT(ran.output, Not(HasSubstr("bank_my"))) << "nobody asked for it";
   const Ran status = Ctl("status");
   EXPECT_EQ(status.exit_code, 3);
-  EXPECT_THAT(status.output, HasSubstr("when it was last tried: fsync: off"));
+  EXPECT_THAT(status.output, HasSubstr("the last check found: fsync: off"));
   EXPECT_TRUE(WaitUntil([] { return Ctl("doctor bank_pg").exit_code == 0; }));
   EXPECT_EQ(Ctl("status").exit_code, 0);
 
   const Ran unknown = Ctl("doctor nowhere");
   EXPECT_EQ(unknown.exit_code, 3);
-  EXPECT_THAT(unknown.output, HasSubstr("no agent that is connected has it"));
+  EXPECT_THAT(unknown.output, HasSubstr("no connected agent has it"));
 }
 
 void Doctor::ExamineFrozenDatabase(std::chrono::steady_clock::duration* took) {
@@ -217,7 +217,7 @@ TEST_F(DoctorUnderTls, SaysWhenCertificatesEnd) {
                                   "coordinator " + House().coordinator().endpoint()}) {
     const json check = Find(told, "", "certificate: " + name);
     ASSERT_TRUE(check.is_object()) << name << told.dump(2);
-    EXPECT_THAT(std::string(check["found"]), testing::MatchesRegex("ends in [0-9]+ days"));
+    EXPECT_THAT(std::string(check["found"]), testing::MatchesRegex("expires in [0-9]+ days"));
   }
   const json& checks = told["nodes"][0]["checks"];
   EXPECT_TRUE(std::any_of(checks.begin(), checks.end(), [](const json& check) {
@@ -231,7 +231,7 @@ TEST_F(DoctorUnderTls, SaysWhenCertificatesEnd) {
   Ran status;
   EXPECT_TRUE(WaitUntil([&] {
     status = Ctl("status");
-    return status.output.find("certificate: tls_cert_file: ends in 9 days") != std::string::npos;
+    return status.output.find("certificate: tls_cert_file: expires in 9 days") != std::string::npos;
   })) << status.output;
   EXPECT_EQ(status.exit_code, 3);
 }

@@ -170,7 +170,7 @@ class EngineMove : public BackupTest {
 
   // Up to a group that is stopped, with its backup at BackupFile().
   void RestSaveAndStop() {
-    const auto commands = CommandsUnder("Let it come to rest", kPage);
+    const auto commands = CommandsUnder("1. Stop the services and back up", kPage);
     ASSERT_EQ(commands.size(), 2u);
     // What is under way is shown, whoever leads.
     auto open = TheProbe().Work();
@@ -191,15 +191,15 @@ class EngineMove : public BackupTest {
 
   void ConfigureForEtcd() {
     for (auto& node : House().coordinators()) {
-      Configure(*node, BlockUnder("To etcd", "toml", kPage));
+      Configure(*node, BlockUnder("3a. Configure etcd", "toml", kPage));
     }
   }
 
   // From coordinators that are configured anew up to a group that works.
   void MakeTheGroupOnEtcd() {
-    Restore("there is a group below assent/bank in etcd already", "Make the group", kPage);
+    Restore("a group already exists under assent/bank in etcd", "4. Create the group", kPage);
     if (HasFatalFailure()) return;
-    const auto commands = CommandsUnder("The others, on etcd", kPage);
+    const auto commands = CommandsUnder("5a. Start the other nodes on etcd", kPage);
     ASSERT_THAT(commands, ElementsAre(kStart, "assentctl member list"));
     for (AssentdProcess* node : Others(&Node(1))) ASSERT_TRUE(node->Start().ok());
     CtlAnswer list;
@@ -210,8 +210,8 @@ class EngineMove : public BackupTest {
     LetTheAgentsIn();
   }
   void MakeTheGroupOnRaft() {
-    Configure(Node(1), BlockUnder("To Raft", "toml", kPage));
-    Restore("start that node without", "Make the group", kPage);
+    Configure(Node(1), BlockUnder("3b. Configure Raft", "toml", kPage));
+    Restore("start that node without", "4. Create the group", kPage);
     if (HasFatalFailure()) return;
     const json status = Ask({"status"});
     ASSERT_TRUE(status.is_object());
@@ -222,7 +222,7 @@ class EngineMove : public BackupTest {
     LetTheAgentsIn();
   }
   void Join(AssentdProcess& node, const json& status) {
-    const std::string mark = "The others, on Raft";
+    const std::string mark = "5b. Add the other nodes on Raft";
     Configure(node, Of(node, status, BlockUnder(mark, "toml", kPage)));
     if (HasFatalFailure()) return;
     const std::string commands = Of(node, status, BlockUnder(mark, "sh", kPage));
@@ -246,7 +246,7 @@ class EngineMove : public BackupTest {
                        [&](const std::string& one) { return list.find(one) != std::string::npos; });
   }
   void LetTheAgentsIn() {
-    EXPECT_THAT(CommandsUnder("Let each agent in", kPage),
+    EXPECT_THAT(CommandsUnder("6. Repin the agents", kPage),
                 ElementsAre("assent-agent --config assent-agent.toml --repin"));
     Repin();
     StartAgents();
@@ -288,7 +288,7 @@ TEST_F(EngineMoveOfOne, FromRaftToEtcdAndBack) {
     auto start = Node(1).RunWith({"--config", Node(1).config_file()});
     ASSERT_TRUE(start.ok()) << start.status().ToString();
     EXPECT_EQ(start->status.code, 1);
-    EXPECT_THAT(start->output, HasSubstr("there is no group below assent/bank in etcd"));
+    EXPECT_THAT(start->output, HasSubstr("there is no group under assent/bank in etcd"));
   }
 #endif
   MakeTheGroupOnEtcd();
@@ -308,10 +308,10 @@ TEST_F(EngineMoveOfOne, FromRaftToEtcdAndBack) {
   // And once more, where a group has been.
   RestSaveAndStop();
   ConfigureForEtcd();
-  const CtlAnswer refused = Shell(CommandsUnder("Make the group", kPage).at(0));
+  const CtlAnswer refused = Shell(CommandsUnder("4. Create the group", kPage).at(0));
   EXPECT_EQ(refused.code, 1);
-  EXPECT_THAT(refused.output, HasSubstr("give another etcd_prefix"));
-  const auto emptied = CommandsUnder("Use a prefix again", kPage);
+  EXPECT_THAT(refused.output, HasSubstr("use another etcd_prefix"));
+  const auto emptied = CommandsUnder("Reusing a prefix", kPage);
   ASSERT_THAT(emptied, ElementsAre("etcdctl del --prefix assent/bank/"));
   ASSERT_TRUE(etcd_->servers().Ctl({"del", "--prefix", "assent/bank/"}).ok());
   MakeTheGroupOnEtcd();
@@ -400,14 +400,14 @@ class EnginesDoc : public testing::Test {
 };
 
 TEST_F(EnginesDoc, WhoFollowsItGetsAGroupOnAnEtcdWithUsers) {
-  Follow(Block("Make certificates"));
+  Follow(Block("2. Create certificates"));
   Copy({"ca.pem", "etcd-1.pem", "etcd-1.key"}, "etcd");
   Copy({"ca.pem", "client.pem", "client.key"}, "assent");
   const std::string log = dir_.File("etcd.log");
-  auto etcd = test_support::Process::Spawn(InShell("exec " + Block("Start etcd")), {},
+  auto etcd = test_support::Process::Spawn(InShell("exec " + Block("3. Start etcd")), {},
                                            {.stdout_file = log, .stderr_file = log});
   ASSERT_TRUE(etcd.ok()) << etcd.status().ToString();
-  const std::string users = Block("Add a user");
+  const std::string users = Block("4. Add a user");
   const std::string health = users.substr(0, users.find("(umask")) + "etcdctl endpoint health";
   ASSERT_TRUE(WaitUntil([&] {
     auto ran = test_support::Run(InShell(health), {}, {}, dir_.File("out"), kHangTimeout);
@@ -440,18 +440,18 @@ TEST_F(EnginesDoc, WhoFollowsItGetsAGroupOnAnEtcdWithUsers) {
 }
 
 TEST(EnginesDocBlocks, NoBlockIsThereThatNoTestRuns) {
-  const std::set<std::string> run = {"Make certificates",
-                                     "Start etcd",
-                                     "Add a user",
+  const std::set<std::string> run = {"2. Create certificates",
+                                     "3. Start etcd",
+                                     "4. Add a user",
                                      "Starting coordinators on it",
-                                     "Let it come to rest",
-                                     "To etcd",
-                                     "To Raft",
-                                     "Make the group",
-                                     "The others, on etcd",
-                                     "The others, on Raft",
-                                     "Let each agent in",
-                                     "Use a prefix again"};
+                                     "1. Stop the services and back up",
+                                     "3a. Configure etcd",
+                                     "3b. Configure Raft",
+                                     "4. Create the group",
+                                     "5a. Start the other nodes on etcd",
+                                     "5b. Add the other nodes on Raft",
+                                     "6. Repin the agents",
+                                     "Reusing a prefix"};
   const auto page = test_support::DocBlocks(kPage);
   ASSERT_FALSE(page.empty());
   for (const auto& block : page) {

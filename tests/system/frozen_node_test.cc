@@ -83,18 +83,18 @@ void FrozenNode::RunEveryCommand() {
   Expect({"forget", gtrid}, 1, gtrid);
   Expect({"rollback", gtrid}, 1, "its outcome is COMMITTED");
   Expect({"pause", "bank_pg"}, 0, "bank_pg is paused");
-  Expect({"resume", "bank_pg"}, 0, "takes new work");
+  Expect({"resume", "bank_pg"}, 0, "accepts new work");
   Expect({"audit", "list"}, 0, "pause");
   Expect({"audit", "verify"}, 0, "");
-  Expect({"drain", "agent", "agent-pg"}, 0, "nothing left to end");
-  Expect({"drain", "node", "1"}, 0, "does not lead");
+  Expect({"drain", "agent", "agent-pg"}, 0, "is drained");
+  Expect({"drain", "node", "1"}, 0, "is not the leader");
   Expect({"ask", "SELECT 1"}, 0, "bank_my");
   Expect({"lock", "list"}, 0, "no lock is held");
   Expect({"lock", "run", "report", "--", "echo", "done"}, 0, "done");
-  Expect({"backup-point", "nightly"}, 3, "bank_my is not part of it");
-  Expect({"backup", House().dir() + "/frozen.backup"}, 0, "checksum right");
+  Expect({"backup-point", "nightly"}, 3, "bank_my is missing from the backup point");
+  Expect({"backup", House().dir() + "/frozen.backup"}, 0, "checksum verified");
   Expect({"member", "list"}, 3, "silent");
-  Expect({"member", "transfer", "--if-leading"}, 0, "does not lead");
+  Expect({"member", "transfer", "--if-leading"}, 0, "is not the leader");
 
   const std::string table = "CREATE TABLE kept (id VARCHAR(64) PRIMARY KEY)";
   ASSERT_TRUE(House().postgres().Execute(table).ok() && House().mariadb().Execute(table).ok());
@@ -125,9 +125,9 @@ void FrozenNode::RunEveryCommand() {
     promoted = Ctl({"member", "promote", "4"});
     return promoted.code == 0;
   })) << promoted.output;
-  Expect({"member", "remove", "4"}, 0, "no member any more");
+  Expect({"member", "remove", "4"}, 0, "member 4 was removed");
   House().coordinators().pop_back();
-  Expect({"member", "transfer"}, 0, "handed over");
+  Expect({"member", "transfer"}, 0, "leadership was transferred");
 }
 
 TEST_F(FrozenNode, KeepsNoCommandFromItsAnswer) { RunEveryCommand(); }

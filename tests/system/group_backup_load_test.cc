@@ -87,7 +87,7 @@ TEST_F(GroupBackupUnderLoad, EveryTransactionEndsAlikeInBothDatabases) {
 }
 
 TEST_F(GroupBackupUnderLoadOnEtcd, EveryTransactionEndsAlikeInBothDatabases) {
-  LoseAndRestoreUnderLoad("there is a group below assent/bank in etcd already");
+  LoseAndRestoreUnderLoad("a group already exists under assent/bank in etcd");
 }
 
 }  // namespace

@@ -73,7 +73,7 @@ TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
   ASSERT_TRUE(fresh.ok()) << fresh.status().ToString();
 
   // The operator, with the services' records at hand.
-  const auto commands = CommandsUnder("Resolve unknown transactions");
+  const auto commands = CommandsUnder("5. Resolve unknown transactions");
   ASSERT_EQ(commands.size(), 4u);
   EXPECT_THAT(Shell(commands[0]).output,
               AllOf(HasSubstr(open->gtrid()), HasSubstr(later->gtrid())));
@@ -126,7 +126,7 @@ TEST_F(GroupBackup, ARestoredGroupCommitsWhatItKnewAndReportsTheRest) {
   EXPECT_NE(CtlAtFirst({"member", "promote", "2"}).code, 0);
   EXPECT_TRUE(Node(2).Terminate().ok());
   std::filesystem::remove_all(Node(2).data_dir());
-  std::string line = BlockUnder("Grow again", "toml");
+  std::string line = BlockUnder("6. Add the other nodes", "toml");
   ReplaceAll("11400714819323198485", incarnation, &line);
   for (int id : {2, 3}) {
     const std::string config = test_support::ReadFile(Node(id).config_file());

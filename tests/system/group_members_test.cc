@@ -180,7 +180,7 @@ TEST_F(ReturningMember, ThatLostItsDirectoryIsNotWhoItWas) {
   std::filesystem::remove_all(lost->data_dir());
   std::filesystem::create_directory(lost->data_dir());
   EXPECT_FALSE(lost->Start().ok());
-  EXPECT_THAT(lost->Log(), HasSubstr("holds no node"));
+  EXPECT_THAT(lost->Log(), HasSubstr("is not initialized"));
   EXPECT_THAT(lost->Log(), HasSubstr("--join"));
 
   // Under its old id it would be a voter that has forgotten its votes.

@@ -141,7 +141,7 @@ TEST_F(WrongNode, WithAnIdThatIsTakenIsNotAdded) {
   auto [code, output] =
       Ctl({"member", "add", "3", (*twice)->peer_endpoint(), (*twice)->endpoint()});
   EXPECT_NE(code, 0);
-  EXPECT_THAT(output, HasSubstr("member 3 is a member already"));
+  EXPECT_THAT(output, HasSubstr("member 3 is already a member"));
   std::string members;
   EXPECT_TRUE(WaitUntil([&] {
     const auto listed = Ctl({"member", "list"});
@@ -167,7 +167,7 @@ TEST_F(WrongNode, BootstrappedAnewInAnEmptiedDirectoryIsRefusedByItsPeers) {
            leader.Log().find("reason=directory") != std::string::npos;
   })) << node.Log()
       << leader.Log();
-  EXPECT_THAT(node.Log(), HasSubstr("how it had voted is lost"));
+  EXPECT_THAT(node.Log(), HasSubstr("its votes are lost"));
   EXPECT_FALSE(node.Logged("log_leader")) << node.Log();
 
   EXPECT_TRUE(node.Terminate().ok());
@@ -213,9 +213,9 @@ TEST(WrongMembers, AreNamedAtBootstrap) {
     const char* problem;
   } cases[] = {
       {"[\"2=127.0.0.1:1,127.0.0.1:2\"]", "members does not list node_id = 1"},
-      {"[\"1=127.0.0.1:1,127.0.0.1:2\", \"1=127.0.0.1:3,127.0.0.1:4\"]", "id 1 stands there twice"},
+      {"[\"1=127.0.0.1:1,127.0.0.1:2\", \"1=127.0.0.1:3,127.0.0.1:4\"]", "id 1 is listed twice"},
       {"[\"1=127.0.0.1:1\"]", "is not of the form ID=PEER_ADDRESS,ADDRESS"},
-      {"[\"one=127.0.0.1:1,127.0.0.1:2\"]", "is no number"},
+      {"[\"one=127.0.0.1:1,127.0.0.1:2\"]", "must be an integer"},
   };
   int n = 0;
   for (const auto& one : cases) {

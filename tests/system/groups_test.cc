@@ -167,8 +167,7 @@ TEST_F(GroupsFromTheStart, OperatorsSeeAndReachAllOfThem) {
     const auto rolled_back = Ctl({"rollback", transaction.gtrid()});
     EXPECT_EQ(rolled_back.code, 0) << rolled_back.output;
   }
-  EXPECT_THAT(Ctl({"--group", "4", "list"}).output,
-              HasSubstr("this cluster has the groups 0 to 3"));
+  EXPECT_THAT(Ctl({"--group", "4", "list"}).output, HasSubstr("this cluster has groups 0 to 3"));
 }
 
 // ---- A cluster that had one group
@@ -297,7 +296,9 @@ class GroupsBackupOnEtcd : public GroupsBackup {
 
 TEST_F(GroupsBackup, EachGroupGoesOnFromItsOwn) { ExpectEachToGoOn("start that node without"); }
 
-TEST_F(GroupsBackupOnEtcd, EachGroupGoesOnFromItsOwn) { ExpectEachToGoOn("in etcd already"); }
+TEST_F(GroupsBackupOnEtcd, EachGroupGoesOnFromItsOwn) {
+  ExpectEachToGoOn("a group already exists");
+}
 
 void GroupsBackup::ExpectEachToGoOn(const std::string& second_refusal) {
   const std::map<uint32_t, std::string> committed = CommitInEach();

@@ -259,7 +259,7 @@ TEST_F(GroupsOnEtcd, AGroupWhoseKeysWereRemovedIsNotMadeAnew) {
   AssentdProcess& node = *House().coordinators().front();
   (void)node.Start();  // It may end before it says that it is ready.
   EXPECT_TRUE(WaitUntil([&] { return !node.Running(); }));
-  EXPECT_THAT(node.Log(), HasSubstr("somebody has removed the keys below " + further));
+  EXPECT_THAT(node.Log(), HasSubstr("the keys under " + further));
 }
 
 }  // namespace

@@ -127,7 +127,7 @@ TEST_F(InDoubt, AnOrphanOfADeadGroupIsShownAndEnded) {
               HasSubstr("nothing was done"));
   const Ran ended = Ctl("orphans --known-outcome --reason test --rollback " + gid, "rollback");
   EXPECT_EQ(ended.exit_code, 0) << ended.output;
-  EXPECT_THAT(ended.output, HasSubstr("settled, and forgotten"));
+  EXPECT_THAT(ended.output, HasSubstr("resolved and forgotten"));
   EXPECT_FALSE(InPostgres("orphan"));
   EXPECT_THAT(Ctl("orphans").output, HasSubstr("no orphans"));
   EXPECT_EQ(Ctl("status").exit_code, 0);
@@ -156,7 +156,7 @@ TEST_F(InDoubt, EachBranchOfALostTransactionIsRolledBack) {
   EXPECT_EQ(first.exit_code, 0) << first.output;
   EXPECT_THAT(first.output, Not(HasSubstr("forgotten"))) << "MariaDB still lists the other";
   const Ran second = Ctl(how + "assent:" + gtrid + ":A.bank_my.002.0001");
-  EXPECT_THAT(second.output, HasSubstr("settled, and forgotten"));
+  EXPECT_THAT(second.output, HasSubstr("resolved and forgotten"));
   EXPECT_FALSE(InPostgres("both"));
   EXPECT_FALSE(InMariadb("both"));
   EXPECT_EQ(PreparedNow(), 0);

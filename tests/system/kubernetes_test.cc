@@ -283,7 +283,7 @@ TEST_F(KubernetesTest, TheJobMayRunAgain) {
   uuid_ = Only("ConfigMap").at("data").at("ASSENT_CLUSTER_UUID");
   Finished untouched = RunJob();
   EXPECT_EQ(untouched.status.code, 1);
-  EXPECT_THAT(untouched.output, HasSubstr("a cluster's UUID and name are words"));
+  EXPECT_THAT(untouched.output, HasSubstr("invalid cluster UUID or name"));
   uuid_ = kUuid;
   for (int run = 0; run < 2; ++run) {
     Finished made = RunJob();
@@ -311,14 +311,14 @@ void KubernetesTest::StopLeadingPods(std::chrono::steady_clock::duration* worst)
     // A standby's hook takes the lead from nobody.
     Finished nothing = PreStop(*standby);
     EXPECT_TRUE(nothing.status.ok()) << nothing.output;
-    EXPECT_THAT(nothing.output, HasSubstr("does not lead"));
+    EXPECT_THAT(nothing.output, HasSubstr("is not the leader"));
     EXPECT_TRUE(Leads(*leader));
 
     const auto start = std::chrono::steady_clock::now();
     if (hook) {
       Finished handed = PreStop(*leader);
       EXPECT_TRUE(handed.status.ok()) << handed.output;
-      EXPECT_THAT(handed.output, HasSubstr("was handed over"));
+      EXPECT_THAT(handed.output, HasSubstr("leadership was transferred"));
     } else {
       leader->process->Signal(SIGTERM);
     }
@@ -416,7 +416,7 @@ TEST_F(KubernetesTest, ClientsAndAgentsFindTheLeaderByItsName) {
   // The pod that both were given stands by again: they hear there who leads.
   Start(*leader);
   ASSERT_TRUE(WaitUntil([&] { return Ready(*leader); }));
-  EXPECT_THAT(PreStop(*standby).output, HasSubstr("was handed over"));
+  EXPECT_THAT(PreStop(*standby).output, HasSubstr("leadership was transferred"));
   EXPECT_TRUE(next_commit()) << Logs() << test_support::Tail(agent.log);
 }
 

@@ -74,9 +74,9 @@ class LostDecision : public CtlTest {
                   AllOf(Not(HasSubstr("ROLLBACK")), Not(HasSubstr("undo"))));
     }
     EXPECT_THAT(Await("show --json " + gtrid, 3, "COMMIT PREPARED"), Not(HasSubstr("ROLLBACK")));
-    Await(std::string(kRollBackAll) + " --known-outcome", 3, "is committed already");
+    Await(std::string(kRollBackAll) + " --known-outcome", 3, "is already committed");
     Await("orphans --yes --reason restore --rollback assent:" + gtrid + ":A.bank_pg.000.0001", 1,
-          "is committed already");
+          "is already committed");
     Await("resolve --all --commit --yes --reason restore", 0);
     EXPECT_TRUE(InPostgres(id));
     Await("status", 0);
@@ -89,7 +89,7 @@ TEST_F(LostDecision, TheAgentThatCommittedReturnsFirst) {
   const std::string gtrid = CommitHalf("early");
   ASSERT_NO_FATAL_FAILURE(Restore());
   Repin(House().mariadb_agent());
-  Await("orphans", 3, "bank_pg could not be asked");
+  Await("orphans", 3, "bank_pg could not be queried");
   House().coordinator().Kill9();
   ASSERT_TRUE(House().coordinator().Start().ok());
   Repin(House().mariadb_agent());
@@ -104,7 +104,7 @@ TEST_F(LostDecision, TheAgentThatCommittedReturnsLast) {
   Repin(House().postgres_agent());
   Await(kRollBackAll, 1, "bank_my");
   Await("resolve --rollback --yes --reason restore " + gtrid, 1, "--repin");
-  EXPECT_THAT(Await("orphans", 3, "evidence is incomplete"), Not(HasSubstr("by hand")));
+  EXPECT_THAT(Await("orphans", 3, "evidence is incomplete"), Not(HasSubstr("manual SQL")));
   Repin(House().mariadb_agent());
   ExpectOnlyCommit(gtrid, "late");
 }

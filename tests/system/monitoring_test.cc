@@ -378,8 +378,9 @@ TEST(MonitoredNodeTest, ItsCertificateEndsAndItsDiskIsFull) {
                         {}, {}, log.File("status"), kPatience);
   ASSERT_TRUE(status.ok()) << status.status().ToString();
   EXPECT_EQ(status->status.code, 3) << status->output;
-  EXPECT_THAT(status->output, AllOf(HasSubstr("certificate: tls_cert_file: ends in 4 days"),
-                                    HasSubstr("disk: "), HasSubstr("  -> make room: the log may")));
+  EXPECT_THAT(status->output,
+              AllOf(HasSubstr("certificate: tls_cert_file: expires in 4 days"), HasSubstr("disk: "),
+                    HasSubstr("  -> free disk space: the log may")));
 }
 
 }  // namespace

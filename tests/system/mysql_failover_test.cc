@@ -135,7 +135,7 @@ TEST_F(MysqlFailover, TheAgentStopsWhereABranchIsMissing) {
   std::string refusal;
   EXPECT_TRUE(WaitUntil([&] {
     refusal = InsertInMariadb(*transaction, "refused").status().message();
-    return refusal.find("and so the prepared") != std::string::npos;
+    return refusal.find("including the prepared") != std::string::npos;
   })) << refusal;
 }
 

@@ -43,14 +43,14 @@ const std::set<std::string>& MarksThatTestsRun() {
       "Grow",
       "Shrink",
       "Replace",
-      "Upgrade, restart",
+      "Rolling restart",
       // GroupBackup, by backup_fixture.cc.
       "Back up",
-      "Make the first node",
-      "Let each agent in",
-      "Confirm the resources",
-      "Resolve unknown transactions",
-      "Grow again",
+      "2. Create the first node",
+      "3. Repin the agents",
+      "4. Confirm the resources",
+      "5. Resolve unknown transactions",
+      "6. Add the other nodes",
       // BackupPointTest, in backup_point_test.cc.
       "Back up the databases for one moment",
       // JsonLogTest, in json_log_test.cc.
@@ -166,7 +166,7 @@ class OperationsDocGroup : public testing::Test {
 
   // Nothing was done, since a node was silent for a moment or the lead has only just changed.
   bool IsRefusedForNow() const {
-    return output_.find("are needed for every decision") != std::string::npos ||
+    return output_.find(" are needed for ") != std::string::npos ||
            output_.find(": try again ") != std::string::npos;
   }
 
@@ -279,7 +279,7 @@ TEST_F(OperationsDocGroup, ItsStepsKeepAGroupGoing) {
                                Not(HasSubstr(Here("10.0.0.2:7401")))));
 
   for (int node : {1, 3, 5}) {
-    Follow("Upgrade, restart", node);
+    Follow("Rolling restart", node);
     if (HasFatalFailure()) return;
     ExpectService();
   }

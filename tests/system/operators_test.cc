@@ -73,7 +73,7 @@ TEST_F(Operators, BothBranchesOfALostTransactionAreCommittedTogether) {
   Lost(1, "found later");
   const Ran contrary = Ctl("resolve " + gtrid + " --rollback", "rollback");
   EXPECT_EQ(contrary.exit_code, 1);
-  EXPECT_THAT(contrary.output, HasSubstr("an operator has had it committed"));
+  EXPECT_THAT(contrary.output, HasSubstr("an operator has ordered it committed"));
   CtlUntilDone("resolve " + gtrid + " --commit", "commit");
 }
 
@@ -107,7 +107,7 @@ TEST_F(Operators, AResolveDoesNotOvertakeRecovery) {
 
   const std::string resolve = "resolve " + transaction->gtrid() + " --yes --reason test ";
   EXPECT_THAT(Ctl(resolve + "--rollback").output, HasSubstr("the transaction is committed"));
-  EXPECT_THAT(Ctl(resolve + "--commit").output, HasSubstr("its agent does it without help"));
+  EXPECT_THAT(Ctl(resolve + "--commit").output, HasSubstr("its agent applies automatically"));
   EXPECT_EQ(PreparedNow(), 1);
   recovering.Release();
   EXPECT_TRUE(WaitUntil([] { return InPostgres("raced"); }));
@@ -261,7 +261,7 @@ TEST_F(TwoOperators, NothingIsEndedBeforeBothHaveAskedForIt) {
   Ran ran;
   EXPECT_TRUE(WaitUntil([&] {
     ran = Ctl(all);
-    return ran.output.find("another operator has to give the same command") != ran.output.npos;
+    return ran.output.find("another operator must run the same command") != ran.output.npos;
   })) << ran.output;
   EXPECT_EQ(ran.exit_code, 3);
   EXPECT_EQ(PreparedNow(), 2);
@@ -270,7 +270,7 @@ TEST_F(TwoOperators, NothingIsEndedBeforeBothHaveAskedForIt) {
     return ran.exit_code == 0;
   })) << ran.output;
   EXPECT_EQ(PreparedNow(), 0);
-  EXPECT_THAT(Ctl("audit list --json").output, HasSubstr("also asked for by user "));
+  EXPECT_THAT(Ctl("audit list --json").output, HasSubstr("also requested by user "));
 }
 
 }  // namespace

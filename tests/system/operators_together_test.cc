@@ -145,7 +145,7 @@ TEST_F(OperatorsTogether, NobodyIsRemovedWhomTheMajorityNeeds) {
   })) << "the others don't miss it";
   const CtlAnswer answer = Ctl({"member", "remove", std::to_string(others[1]->node_id())});
   EXPECT_EQ(answer.code, 1);
-  EXPECT_THAT(answer.output, HasSubstr("are needed for every decision"));
+  EXPECT_THAT(answer.output, HasSubstr("are needed for a quorum"));
   ASSERT_TRUE(others[0]->Start().ok());
 }
 

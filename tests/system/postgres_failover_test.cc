@@ -84,7 +84,7 @@ TEST(PostgresFailover, AnOperatorIsToldOfABranchThatItHasMissed) {
   stop.Release();
   const std::string gtrid = service.get();
   EXPECT_THAT(UntilCtlSays(house, {"show", gtrid}, "HEURISTIC_ROLLBACK"),
-              HasSubstr("took over without having received its vote"));
+              HasSubstr("promoted without having received its PREPARE"));
 }
 
 #endif

@@ -203,7 +203,7 @@ void PostgresReplicas::RouteReads(std::chrono::steady_clock::duration* fresh_aft
   ASSERT_NO_FATAL_FAILURE(Serve({"postgresql", primary->ConnectOptions(kCluster, kResource), {}},
                                 {stranger->port(), of_stranger->port(), one->port(), two->port()}));
   // They have no table t: each read that went there would fail.
-  EXPECT_TRUE(IsLogged(stranger->port(), "replica_unfit", "no standby"));
+  EXPECT_TRUE(IsLogged(stranger->port(), "replica_unfit", "not a standby"));
   EXPECT_TRUE(IsLogged(of_stranger->port(), "replica_unfit", "system identifier"));
   ExpectReadsOnReplicaAndAllElseOnPrimary(one->port());
 
@@ -242,7 +242,7 @@ void PostgresReplicas::RouteReads(std::chrono::steady_clock::duration* fresh_aft
   // No read fails, not even the first that is sent there.
   two->Kill9();
   for (int i = 0; i < 4; ++i) EXPECT_THAT(Read(), testing::AnyOf(one->port(), primary->port()));
-  EXPECT_TRUE(IsLogged(two->port(), "replica_stale", "see that the replica runs"));
+  EXPECT_TRUE(IsLogged(two->port(), "replica_stale", "check that the replica is running"));
 
   ASSERT_TRUE(one->Promote().ok());
   EXPECT_TRUE(IsLogged(one->port(), "replica_unfit", "promoted"));

@@ -75,14 +75,14 @@ class TlsTest : public SystemTest {
         {"a client", Ours("client"), true, ""},
         {"a node", Ours("node"), true, ""},
         {"an agent", Ours("agent"), true, ""},
-        {"somebody without a certificate", NoCertificate(), false, "certificate of its authority"},
+        {"somebody without a certificate", NoCertificate(), false, "certificate signed by its CA"},
         {"somebody of another authority", Mixed(Foreign("client"), Ours("client")), false,
-         "certificate of its authority"},
+         "certificate signed by its CA"},
         {"somebody whose certificate has expired", Ours("expired"), false,
-         "certificate of its authority"},
+         "certificate signed by its CA"},
         {"somebody who trusts another authority", Mixed(Ours("client"), Foreign("client")), false,
-         "not of the authority in our tls_ca_file"},
-        {"somebody who speaks clear text", {}, false, "wants TLS"}};
+         "not signed by the CA in tls_ca_file"},
+        {"somebody who speaks clear text", {}, false, "may require TLS"}};
   }
 
   // The answer to one call of AdminService. Agents have none: UNIMPLEMENTED tells that they let us
@@ -201,13 +201,15 @@ TEST_F(TlsTest, TheClientLibrarySaysWhatIsMissing) {
     // On a busy machine the server may need longer than that to refuse the first time.
     test_support::WaitUntil([&] {
       answer = coordinators->Begin().status();
-      return answer.message().find("no answer in time") == std::string::npos;
+      return answer.message().find("timed out waiting for the response") == std::string::npos;
     });
     return answer;
   };
-  EXPECT_THAT(begin({}).message(), HasSubstr("wants TLS and a certificate of its authority"));
-  EXPECT_THAT(begin(NoCertificate()).message(), HasSubstr("wants TLS and a certificate"));
-  EXPECT_THAT(begin(Foreign("client")).message(), HasSubstr("not of the authority"));
+  EXPECT_THAT(begin({}).message(),
+              HasSubstr("may require TLS and a client certificate signed by its CA"));
+  EXPECT_THAT(begin(NoCertificate()).message(),
+              HasSubstr("may require TLS and a client certificate"));
+  EXPECT_THAT(begin(Foreign("client")).message(), HasSubstr("not signed by the CA"));
   EXPECT_THAT(begin(Ours("expired")).message(), HasSubstr("has expired"));
 
   client::AgentOptions options = test_support::ToAgent(House(), House().postgres_agent());
@@ -219,9 +221,9 @@ TEST_F(TlsTest, TheClientLibrarySaysWhatIsMissing) {
     client::Transaction transaction = Coordinators().Begin().value();
     const auto branch = transaction.Open(agent, Deployment::kPostgresResource);
     refusal = branch.ok() ? Ok() : branch.status();
-    return refusal.ok() || refusal.message().find("wants TLS") != std::string::npos;
+    return refusal.ok() || refusal.message().find("may require TLS") != std::string::npos;
   });
-  EXPECT_THAT(refusal.message(), HasSubstr("wants TLS and a certificate"));
+  EXPECT_THAT(refusal.message(), HasSubstr("may require TLS and a client certificate"));
 }
 
 TEST_F(TlsTest, AssentctlIsLetInWithACertificateAndElseSaysWhatIsMissing) {
@@ -232,9 +234,9 @@ TEST_F(TlsTest, AssentctlIsLetInWithACertificateAndElseSaysWhatIsMissing) {
     TlsPaths tls;
     const char* words;
   };
-  for (const Case& c : {Case{{}, "wants TLS"}, Case{NoCertificate(), "tls_cert_file"},
-                        Case{Mixed(Foreign("client"), Ours("client")), "of its authority"},
-                        Case{Foreign("client"), "not of the authority in our tls_ca_file"},
+  for (const Case& c : {Case{{}, "may require TLS"}, Case{NoCertificate(), "tls_cert_file"},
+                        Case{Mixed(Foreign("client"), Ours("client")), "signed by its CA"},
+                        Case{Foreign("client"), "not signed by the CA in tls_ca_file"},
                         Case{Ours("expired"), "has expired"}}) {
     auto ran = Ctl({"status"}, c.tls);
     EXPECT_EQ(ran.status.code, 1) << ran.output;
@@ -242,7 +244,7 @@ TEST_F(TlsTest, AssentctlIsLetInWithACertificateAndElseSaysWhatIsMissing) {
   }
   // The certificate names 127.0.0.1 and localhost.
   auto other_name = Ctl({"status", "--tls-server-name", "elsewhere"}, Ours("client"));
-  EXPECT_THAT(other_name.output, HasSubstr("does not name the host"));
+  EXPECT_THAT(other_name.output, HasSubstr("does not match the host"));
   EXPECT_EQ(Ctl({"status", "--tls-server-name", "localhost"}, Ours("client")).status.code, 0);
 }
 
@@ -254,7 +256,7 @@ TEST_F(TlsTest, AnAgentOfAnotherAuthorityOrWithoutTlsDoesNotGetALink) {
     ASSERT_TRUE((**agent)->Launch().ok());
     EXPECT_TRUE(test_support::WaitUntil([&] {
       return (**agent)->Logged("link_lost") &&
-             (**agent)->Log().find("a certificate of its authority") != std::string::npos;
+             (**agent)->Log().find("certificate signed by its CA") != std::string::npos;
     })) << (**agent)->Log();
   }
   EXPECT_THAT(

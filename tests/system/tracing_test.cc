@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "base/socket/sockets.h"
 #include "tests/support/span_collector.h"
 #include "tests/system/system_fixture.h"
 #include "tests/system/timeouts.h"
-#include "txlog/transport/sockets.h"
 
 namespace assent::system_tests {
 namespace {
@@ -198,7 +198,7 @@ TEST_F(TracingTest, TheHeaderGoesOverHttpToo) {
 
 // Where nobody listens, or nobody answers, commits go on as ever.
 void TracingTest::CommitWithoutCollector(std::chrono::steady_clock::duration* worst) {
-  auto silent = txlog::Listen("test", "127.0.0.1:0");
+  auto silent = net::Listen("test", "127.0.0.1:0");
   ASSERT_TRUE(silent.ok()) << silent.status().ToString();
   std::string gone;
   {
@@ -244,7 +244,7 @@ TEST_F(TracingTest, ABadEndpointIsNamedAtTheStart) {
   EXPECT_EQ(refused->status.code, 2);
   EXPECT_THAT(refused->output,
               testing::HasSubstr("otlp_endpoint = \"localhost:4317\": must begin with http:// or "
-                                 "https://, as http://127.0.0.1:4318 does"));
+                                 "https://, for example http://127.0.0.1:4318"));
 }
 
 }  // namespace

@@ -81,12 +81,12 @@ TEST_F(Witness, AnOperatorHasTheTableMade) {
   EXPECT_TRUE(WaitUntil([&] {
     EXPECT_TRUE(House().mariadb().Execute("DROP TABLE IF EXISTS assent_witness").ok());
     ran = Ctl("resource init bank_my --reason 'before the first transaction'");
-    return ran.output.find("was made now") != std::string::npos;
+    return ran.output.find("was created") != std::string::npos;
   })) << ran.output;
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
   ran = Ctl("resource init bank_my");
   EXPECT_EQ(ran.exit_code, 0) << ran.output;
-  EXPECT_THAT(ran.output, HasSubstr("was there before"));
+  EXPECT_THAT(ran.output, HasSubstr("already exists"));
   EXPECT_FALSE(HasRows());
 
   const json none = CtlJson("resource init bank_pg");
@@ -95,7 +95,7 @@ TEST_F(Witness, AnOperatorHasTheTableMade) {
               HasSubstr("no table is needed"));
   ran = Ctl("resource init nowhere");
   EXPECT_EQ(ran.exit_code, 1);
-  EXPECT_THAT(ran.output, HasSubstr("no agent that is connected has it"));
+  EXPECT_THAT(ran.output, HasSubstr("no connected agent has it"));
   EXPECT_EQ(Ctl("resource init 'no name'").exit_code, 2);
 }
 
