@@ -4,11 +4,11 @@ import type { Links } from './links.js';
 import { type Column, type ResultSet, type Row, type StatementResult } from './wire/messages.js';
 declare const ISOLATIONS: readonly ["READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"];
 export type Isolation = (typeof ISOLATIONS)[number];
-/** How the transaction works in one database. */
+/** Options of the transaction's branch in one database. */
 export interface BranchOptions {
     /** Unset: the database's default. */
     isolation?: Isolation;
-    /** Enforced by the database. It costs neither prepare nor commit. */
+    /** Enforced by the database. The branch needs no prepare or commit. */
     readOnly?: boolean;
     /** How long a statement waits for a lock; unset: the agent's default (5 s). */
     lockTimeoutMs?: number;

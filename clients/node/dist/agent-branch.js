@@ -18,7 +18,7 @@ const ISOLATIONS = ['READ_COMMITTED', 'REPEATABLE_READ', 'SERIALIZABLE'];
 const OPTIONS = { isolation: 'string', readOnly: 'boolean', lockTimeoutMs: 'any' };
 function checkIsolation(isolation) {
     if (isolation && !ISOLATIONS.includes(isolation)) {
-        throw (0, errors_js_1.invalid)(`isolation is ${JSON.stringify(isolation)}: write one of ${ISOLATIONS.join(', ')}`);
+        throw (0, errors_js_1.invalid)(`isolation is ${JSON.stringify(isolation)}: pass one of ${ISOLATIONS.join(', ')}`);
     }
 }
 function check(options) {
@@ -26,7 +26,7 @@ function check(options) {
     const { isolation, lockTimeoutMs = 0 } = options;
     checkIsolation(isolation);
     if (!(lockTimeoutMs >= 0 && lockTimeoutMs < 2 ** 32)) {
-        throw (0, errors_js_1.invalid)(`lockTimeoutMs is ${lockTimeoutMs}: give milliseconds, such as 2000`);
+        throw (0, errors_js_1.invalid)(`lockTimeoutMs is ${lockTimeoutMs}: pass milliseconds, such as 2000`);
     }
 }
 class AgentBranch {
@@ -69,7 +69,7 @@ class AgentBranch {
                 if (error)
                     throw this.#fail((0, work_failure_js_1.readRefusal)(error, this.#place));
             if (results.length < statements.length) {
-                throw this.#fail({ dooms: 'BRANCH_LOST', error: new errors_js_1.AssentError('INTERNAL', `${this.resource}: the agent answered no result for a statement; please report this`, this.#place) });
+                throw this.#fail({ dooms: 'BRANCH_LOST', error: new errors_js_1.AssentError('INTERNAL', `${this.resource}: the agent returned no result for a statement; please report this`, this.#place) });
             }
             this.#prepared = last;
             if (verdict?.refusal)
@@ -149,14 +149,14 @@ class AgentBranch {
         if (refused)
             throw refused;
         if (!end) {
-            throw this.#fail({ dooms: 'BRANCH_LOST', error: new errors_js_1.AssentError('INTERNAL', `${this.resource}: the agent ended a result in its middle; please report this`, this.#place) });
+            throw this.#fail({ dooms: 'BRANCH_LOST', error: new errors_js_1.AssentError('INTERNAL', `${this.resource}: the agent sent an incomplete result; please report this`, this.#place) });
         }
     }
     async #write({ sql, parameters, keepOnError }) {
         if (typeof sql !== 'string')
-            throw (0, errors_js_1.invalid)(`the statement for ${this.resource} is no text`);
+            throw (0, errors_js_1.invalid)(`the statement for ${this.resource} must be a string`);
         if (!Array.isArray(parameters)) {
-            throw (0, errors_js_1.invalid)(`the parameters of a statement for ${this.resource} are no array: write [7], not 7`);
+            throw (0, errors_js_1.invalid)(`the parameters of a statement for ${this.resource} must be an array: write [7], not 7`);
         }
         const { dates, kinds } = this.links;
         let postgres = false;
@@ -201,8 +201,8 @@ class AgentBranch {
         const done = this.#last.then(() => {
             this.fate.checkTakesWork();
             if (this.#prepared) {
-                throw new errors_js_1.AssentError('NOT_ACTIVE', `${this.resource} takes no more work of this transaction: its ` +
-                    'last statement was said to be the last', this.#place);
+                throw new errors_js_1.AssentError('NOT_ACTIVE', `${this.resource} accepts no more statements in this transaction ` +
+                    'after one with {last: true}', this.#place);
             }
             return work();
         });

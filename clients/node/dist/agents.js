@@ -54,7 +54,7 @@ class Agent {
 exports.Agent = Agent;
 /** gRPC would only say so after the sending, and then nobody could tell what was done. */
 const sizeProblem = (bytes) => bytes.length <= REQUEST_BYTES_MAX ? undefined :
-    `a request of ${bytes.length} bytes: at most ${REQUEST_BYTES_MAX} are allowed; send it in parts`;
+    `a request of ${bytes.length} bytes exceeds the limit of ${REQUEST_BYTES_MAX}; send it in parts`;
 exports.sizeProblem = sizeProblem;
 const isList = (addresses) => typeof addresses !== 'object' || Array.isArray(addresses);
 class Agents {

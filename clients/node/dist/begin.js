@@ -31,13 +31,13 @@ function check({ label, clientKey, timeoutMs = 0, protocol = '2pc', connections 
             throw (0, errors_js_1.invalid)(`${name} has ${bytes} bytes: at most ${NAME_BYTES_MAX} are allowed`);
     }
     if (!(timeoutMs >= 0 && timeoutMs <= TIMEOUT_MAX_MS)) {
-        throw (0, errors_js_1.invalid)(`timeoutMs is ${timeoutMs}: give milliseconds, at most 3600000 (1 h), or nothing for 60 s`);
+        throw (0, errors_js_1.invalid)(`timeoutMs is ${timeoutMs}: pass milliseconds, at most 3600000 (1 h), or omit it for 60 s`);
     }
     if (!['2pc', '3pc'].includes(protocol)) {
-        throw (0, errors_js_1.invalid)(`protocol is ${JSON.stringify(protocol)}: write '2pc' or '3pc'`);
+        throw (0, errors_js_1.invalid)(`protocol is ${JSON.stringify(protocol)}: pass '2pc' or '3pc'`);
     }
     if (protocol === '3pc' && Object.keys(connections).length > 0) {
-        throw (0, errors_js_1.invalid)("protocol '3pc' takes no connections of one's own: work with tx.execute, or choose '2pc'");
+        throw (0, errors_js_1.invalid)("protocol '3pc' does not support the option connections: use tx.execute, or '2pc'");
     }
 }
 async function takeAll(connections, signal) {
@@ -91,7 +91,7 @@ function beginError(failure, clientKey = '') {
     const { message, gtrid, reason } = failure;
     if (reason === 'KEY_IN_USE') {
         return new errors_js_1.AssentError('KEY_IN_USE', `client key ${JSON.stringify(clientKey)} belongs to transaction ${gtrid}, ` +
-            'which is still alive: try again when client.outcomeOf(error.gtrid) knows what became of it', { gtrid, retryable: true });
+            'which is still active: retry once client.outcomeOf(error.gtrid) reports its outcome', { gtrid, retryable: true });
     }
     const code = reason === 'UNKNOWN_RESOURCE' ? 'UNKNOWN_RESOURCE' :
         failure.code === grpc_js_1.status.RESOURCE_EXHAUSTED ? 'LIMIT' : (0, failure_js_1.mayBeginAgain)(failure) ? 'UNAVAILABLE' : 'INVALID_ARGUMENT';
@@ -131,7 +131,7 @@ async function begin(links, options) {
     const problem = registered.some(({ branch }) => !branch.statements) ?
         'the coordinator has not registered the connections with Begin: it is older than this client; use tx.enlist' :
         protocol === '3pc' && reply.protocol !== 'THREE_PHASE' ?
-            "protocol is '3pc', which the coordinator that leads is too old for: upgrade it, or begin with '2pc'" : undefined;
+            "protocol is '3pc', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'" : undefined;
     const failure = problem ? { error: (0, errors_js_1.invalid)(problem) } : await own.begin();
     for (const branch of registered)
         transaction.enlistments.add(branch);

@@ -2,12 +2,12 @@ import { type ChannelCredentials } from '@grpc/grpc-js';
 import type { Draft, Method } from './wire/codec.js';
 /** PEM text, or the bytes of a PEM file: `ca: readFileSync('ca.pem')`. */
 export interface TlsOptions {
-    /** The authorities that the server's certificate must come from. */
+    /** The CA certificates that verify the server. */
     ca: string | Uint8Array;
-    /** Our own certificate and its key. */
+    /** The client's certificate and private key. */
     cert?: string | Uint8Array;
     key?: string | Uint8Array;
-    /** The name that the server's certificate must carry, if not the host that is dialled. */
+    /** The name to verify in the server's certificate. Default: the host of its address. */
     servername?: string;
 }
 export interface CallOptions {

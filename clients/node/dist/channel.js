@@ -33,12 +33,12 @@ function makeCredentials(tls) {
             return null;
         if (value !== undefined && isPem(value))
             return Buffer.from(value);
-        throw (0, errors_js_1.invalid)(`tls.${name} holds no PEM text: give the content of the file, such as ` +
+        throw (0, errors_js_1.invalid)(`tls.${name} is not PEM text: pass the content of the file, such as ` +
             `readFileSync('${name}.pem')`);
     };
     const [ca, cert, key] = [pem('ca'), pem('cert'), pem('key')];
     if (!cert !== !key)
-        throw (0, errors_js_1.invalid)(`tls.${cert ? 'key' : 'cert'} is missing: give both or none`);
+        throw (0, errors_js_1.invalid)(`tls.${cert ? 'key' : 'cert'} is missing: pass both or neither`);
     return grpc_js_1.credentials.createSsl(ca, key, cert);
 }
 function checkEndpoint(option, endpoint) {
@@ -47,7 +47,7 @@ function checkEndpoint(option, endpoint) {
         return;
     if (typeof endpoint === 'string' && /^unix:./.test(endpoint))
         return;
-    throw (0, errors_js_1.invalid)(`${option} is ${JSON.stringify(endpoint)}: write host:port, such as 127.0.0.1:7400, ` +
+    throw (0, errors_js_1.invalid)(`${option} is ${JSON.stringify(endpoint)}: use host:port, such as 127.0.0.1:7400, ` +
         'or unix:/path');
 }
 const isLoopback = (endpoint) => /^(localhost|127\.[\d.]+|\[::1\]):/.test(endpoint);

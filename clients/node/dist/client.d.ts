@@ -17,20 +17,19 @@ export interface ClientOptions {
     /** The agents, `host:port` or `unix:/path`: by resource, or as a list in which the client finds each resource's
      * agent. Default: ASSENT_AGENTS, or 127.0.0.1:7410. */
     agents?: AgentAddresses;
-    /** None: clear text. */
+    /** Default: plaintext. */
     tls?: TlsOptions;
-    /** How dates and times of results come. Default: Date objects, `local`. */
+    /** How dates and times are returned. Default: `local`, as Date objects. */
     dates?: DateForm;
-    /** How long Begin is repeated while no coordinator answers. Default: 10 s. */
+    /** How long Begin is retried while no coordinator responds. Default: 10 s. */
     beginForMs?: number;
-    /** How long Commit is repeated until its outcome is known. Default: 30 s. */
+    /** How long Commit is retried until the outcome is known. Default: 30 s. */
     commitForMs?: number;
-    /** How long a statement whose answer was lost is asked for again. Default: 5 s. */
+    /** How long a statement is retried after a lost reply; it never runs twice. Default: 5 s. */
     executeForMs?: number;
 }
 export interface TransactionOptions<Own extends Connections = Connections> extends BeginOptions<Own>, CommitOptions {
-    /** How often the function may run in all: it is called anew, in a new transaction, after an abort that may not
-     * happen again, such as a deadlock. Default: 1. */
+    /** The maximum number of attempts. A transient error, such as a deadlock, starts a new transaction. Default: 1. */
     attempts?: number;
 }
 export interface RunOptions<Own extends Connections = Connections> extends BeginOptions<Own>, CommitOptions {
@@ -46,11 +45,10 @@ type Work<Own extends Connections, T> = (tx: Transaction<Own>) => T | PromiseLik
 export declare class Client {
     #private;
     constructor(options?: ClientOptions);
-    /** Runs `work` in a transaction and commits it; answers what `work` answered. If it throws, everything is rolled
-     * back, and its error is thrown on. Throws AbortedError or UnknownOutcomeError where the transaction was not
-     * committed, or nobody knows.
+    /** Runs `work` in a transaction, commits, and returns its result. If `work` throws, the transaction is rolled back
+     * and the error is rethrown. Throws AbortedError after an abort, and UnknownOutcomeError if no outcome arrived.
      *
-     * With a `clientKey` that was committed before, `work` is not called, and the answer is undefined. */
+     * If `clientKey` has already been committed, `work` is skipped and the result is undefined. */
     transaction<T>(work: Work<NoConnections, T>): Promise<T>;
     transaction<T, Own extends Connections = NoConnections>(options: TransactionOptions<Own> & {
         clientKey: string;
@@ -62,11 +60,10 @@ export declare class Client {
         clientKey: string;
     }, work: Work<Own, T>): Promise<T | undefined>;
     run<T, Own extends Connections = NoConnections>(options: RunOptions<Own>, work: Work<Own, T>): Promise<T>;
-    /** For those who commit by hand: `commit`, or `rollback`, and at last `close`. */
+    /** Begins a transaction for manual control: call `commit` or `rollback`, and finally `close`. */
     begin<Own extends Connections = NoConnections>(options?: BeginOptions<Own>, ...extra: never[]): Promise<Transaction<Own>>;
-    /** Works in the transaction of a caller: `context` is the header `assent-transaction` that came with the call.
-     * Answer the caller when this has resolved; only then may it commit. If `work` throws, the whole transaction is
-     * rolled back. */
+    /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
+     * this has resolved, so that the caller can commit. If `work` throws, the whole transaction is rolled back. */
     join<T, Own extends Connections = NoConnections>(context: string | undefined, work: Work<Own, T>, options?: JoinOptions<Own>, ...extra: never[]): Promise<T>;
     /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
      * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
@@ -77,10 +74,10 @@ export declare class Client {
     lock(name: string, options?: LockOptions, ...extra: never[]): Promise<NamedLock>;
     /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */
     ask<Row = AnyRow>(sql: string, options?: AskOptions): Promise<AskResult<Row>>;
-    /** What became of a transaction; from whichever process. It only asks: a transaction whose commit was never heard
-     * is rolled back at its deadline, and then this answers ABORTED. */
+    /** Returns the outcome of any process's transaction, without changing it. A transaction whose Commit never reached
+     * the coordinator is ABORTED at its deadline. */
     outcomeOf(gtrid: string, options?: OutcomeOptions): Promise<Outcome>;
-    /** Ends the connections to coordinators and agents. Call it when all transactions are over. */
+    /** Closes the connections to coordinators and agents. Call it after all transactions have ended. */
     close(): Promise<void>;
 }
 export {};

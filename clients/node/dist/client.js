@@ -42,7 +42,7 @@ function splitArguments(method, first, second, extra) {
         return [undefined, first];
     if (typeof second === 'function')
         return [first, second];
-    throw (0, errors_js_1.invalid)(`${method}: give a function that does the work: async (tx) => { ... }`);
+    throw (0, errors_js_1.invalid)(`${method}: pass a function that does the work: async (tx) => { ... }`);
 }
 class Client {
     #links;
@@ -50,13 +50,13 @@ class Client {
         (0, options_js_1.checkOptions)('Client', options, CLIENT_OPTIONS);
         const { coordinators: nodes, agents, tls, dates = 'local' } = options;
         if (!['local', 'utc', 'text'].includes(dates)) {
-            throw (0, errors_js_1.invalid)(`dates is ${JSON.stringify(dates)}: write 'local', 'utc' or 'text'`);
+            throw (0, errors_js_1.invalid)(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
         }
         const ms = (name, byDefault) => {
             const value = options[name] ?? byDefault;
             if (value >= 0 && Number.isFinite(value))
                 return value;
-            throw (0, errors_js_1.invalid)(`${name} is ${value}: give milliseconds, such as ${byDefault}`);
+            throw (0, errors_js_1.invalid)(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
         };
         const secure = (0, channel_js_1.makeCredentials)(tls);
         const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.addressList)('coordinators', nodes), secure, tls, TRY_TIMEOUT_MS);
@@ -141,7 +141,7 @@ class Client {
             await tx?.close();
         }
     }
-    /** For those who commit by hand: `commit`, or `rollback`, and at last `close`. */
+    /** Begins a transaction for manual control: call `commit` or `rollback`, and finally `close`. */
     async begin(options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('client.begin(options), or client.transaction(options, work)', extra);
         (0, options_js_1.checkOptions)('begin', options, begin_js_1.BEGIN_OPTIONS);
@@ -151,9 +151,8 @@ class Client {
         }
         return (0, begin_js_1.begin)(this.#links, options);
     }
-    /** Works in the transaction of a caller: `context` is the header `assent-transaction` that came with the call.
-     * Answer the caller when this has resolved; only then may it commit. If `work` throws, the whole transaction is
-     * rolled back. */
+    /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
+     * this has resolved, so that the caller can commit. If `work` throws, the whole transaction is rolled back. */
     async join(context, work, options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('client.join(context, work, options)', extra);
         return (0, join_js_1.join)(this.#links, context, work, options);
@@ -189,8 +188,8 @@ class Client {
     ask(sql, options = {}) {
         return (0, ask_js_1.ask)(this.#links, sql, options);
     }
-    /** What became of a transaction; from whichever process. It only asks: a transaction whose commit was never heard
-     * is rolled back at its deadline, and then this answers ABORTED. */
+    /** Returns the outcome of any process's transaction, without changing it. A transaction whose Commit never reached
+     * the coordinator is ABORTED at its deadline. */
     async outcomeOf(gtrid, options = {}) {
         (0, options_js_1.checkOptions)('outcomeOf', options, { waitMs: 'any', signal: 'object' });
         const { waitMs = 0, signal } = options;
@@ -210,7 +209,7 @@ class Client {
             throw error instanceof time_js_1.Interrupted ? error.reason : error;
         }
     }
-    /** Ends the connections to coordinators and agents. Call it when all transactions are over. */
+    /** Closes the connections to coordinators and agents. Call it after all transactions have ended. */
     async close() {
         const { agents, attendance, commits, coordinators, locks, reports } = this.#links;
         await (0, time_js_1.finishesWithin)(Promise.allSettled([...commits, ...[...locks].map((lock) => lock.release())]), CLOSE_WAIT_MS);

@@ -2,19 +2,19 @@ import { AssentError } from './errors.js';
 import type { Driver } from './guard/driver.js';
 import type { Guard } from './guard/guard.js';
 import type { SharedPool } from './integrations/shared-pool.js';
-/** A connection of another driver than pg and mysql2. */
+/** A connection of a driver other than pg and mysql2. */
 export interface OwnConnection {
-    /** What `SELECT pg_backend_pid()` answers there, or `SELECT CONNECTION_ID() + 0`. */
+    /** The result of `SELECT pg_backend_pid()` or `SELECT CONNECTION_ID() + 0` on this connection. */
     readonly connectionId: string | number | bigint;
-    /** Runs one plain statement (not a prepared one), and rejects exactly if it failed. */
+    /** Runs one plain (not prepared) statement, and rejects if and only if it failed. */
     run(sql: string): Promise<unknown>;
-    /** Ends the connection at once. */
+    /** Closes the connection immediately. */
     close(): unknown;
 }
 /** A connection or a pool of pg or mysql2, an instance of Knex, Drizzle, TypeORM or Sequelize, or an
  * OwnConnection. */
 export type Connectable = object;
-/** What a pool lends; a connection or a framework instance is itself. */
+/** A pool's connection type. Connections and framework instances keep their own type. */
 export type Lent<Source> = Source extends {
     totalCount: number;
     connect(callback: (error: unknown, client: infer Client, done: unknown) => void): void;

@@ -80,8 +80,8 @@ class Held {
         const driver = (0, drivers_js_1.driverOf)(connection);
         if (!driver) {
             await lease?.release(false);
-            throw (0, errors_js_1.invalid)(`the connection for ${resource} is neither of pg nor of mysql2: ` +
-                'give one of theirs, a pool, a framework instance that uses them, or {connectionId, run, close}');
+            throw (0, errors_js_1.invalid)(`the connection for ${resource} is not from pg or mysql2: ` +
+                'pass one of their connections or pools, a framework instance that uses them, or {connectionId, run, close}');
         }
         const held = new Held(source, driver, pool, lease);
         try {

@@ -13,10 +13,10 @@ const writeContext = ({ gtrid, remainingMs }) => `${gtrid};remaining-ms=${remain
 exports.writeContext = writeContext;
 function readContext(text) {
     const shown = JSON.stringify(text)?.slice(0, BYTES_MAX);
-    const refuse = (why) => (0, errors_js_1.invalid)(`${shown} is no transaction that was passed on: ${why}; give the ` +
-        `value of the header ${exports.TRANSACTION_HEADER}, as it came`);
+    const refuse = (why) => (0, errors_js_1.invalid)(`${shown} is not a valid transaction context: ${why}; pass the ` +
+        `value of the header ${exports.TRANSACTION_HEADER} unchanged`);
     if (typeof text !== 'string')
-        throw refuse('it is no text');
+        throw refuse('it is not a string');
     if (text.length > BYTES_MAX)
         throw refuse(`it has more than ${BYTES_MAX} bytes`);
     const [gtrid = '', ...fields] = text.split(';');
@@ -28,7 +28,7 @@ function readContext(text) {
         throw refuse('it lacks remaining-ms=<number>');
     const digits = remaining.slice('remaining-ms='.length);
     if (!/^\d{1,9}$/.test(digits) || Number(digits) > REMAINING_MAX_MS) {
-        throw refuse(`${remaining} is no time within a day`);
+        throw refuse(`${remaining} must be from 0 to ${REMAINING_MAX_MS}`);
     }
     return { gtrid, remainingMs: Number(digits) };
 }

@@ -46,7 +46,7 @@ class Coordinators {
         this.tls = tls;
         this.tryTimeoutMs = tryTimeoutMs;
         if (endpoints.length === 0 || endpoints.length > NODES_MAX) {
-            throw (0, errors_js_1.invalid)(`coordinators has ${endpoints.length} entries: give 1 to ${NODES_MAX}, host:port each`);
+            throw (0, errors_js_1.invalid)(`coordinators has ${endpoints.length} entries: pass 1 to ${NODES_MAX}, host:port each`);
         }
         for (const endpoint of endpoints) {
             (0, channel_js_1.checkEndpoint)('coordinators', endpoint);
@@ -149,6 +149,6 @@ class Coordinators {
 exports.Coordinators = Coordinators;
 const unavailable = (details) => Object.assign(new Error(details), { code: grpc_js_1.status.UNAVAILABLE, details, metadata: new grpc_js_1.Metadata() });
 const NOT_DIALLED = unavailable(`no connection within ${DIAL_PATIENCE_MS} ms`);
-const NOT_SETTLED = unavailable('the outcome is not known yet; ask again');
+const NOT_SETTLED = unavailable('the outcome is not known yet; retry the call');
 const isServiceError = (error) => typeof error === 'object' && error !== null && 'details' in error && 'code' in error;
 exports.isServiceError = isServiceError;

@@ -1,5 +1,5 @@
-/** How dates and times of results come: as Date, where times without a zone are `local` to this process
- * or `utc`; or as the `text` of the database, which has microseconds. */
+/** How dates and times are returned: as Date, with zoneless times read as `local` or `utc`; or as the database's
+ * `text`, which keeps microseconds. */
 export type DateForm = 'local' | 'utc' | 'text';
 /** What no Date can hold stays text: infinity, 0000-00-00, years before our era. */
 export declare function readDate(text: string, form: DateForm): Date | string;

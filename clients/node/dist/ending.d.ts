@@ -4,8 +4,8 @@ import type { Links } from './links.js';
 import { type Outcome } from './outcome.js';
 import type { OwnBranches } from './own-branch.js';
 export interface CommitOptions {
-    /** When commit answers: once every database has `applied` it (it waits 5 s for that at most), or once it is
-     * `decided`, and then the databases follow on their own. Default: applied. */
+    /** When commit returns: once every database has `applied` the decision (it waits at most 5 s for that), or as soon as
+     * the transaction is `decided`. Default: applied. */
     acknowledge?: 'applied' | 'decided';
 }
 export declare function checkAcknowledge({ acknowledge }: CommitOptions): void;

@@ -14,7 +14,7 @@ const warnings_js_1 = require("./warnings.js");
 const messages_js_1 = require("./wire/messages.js");
 function checkAcknowledge({ acknowledge }) {
     if (acknowledge && !['applied', 'decided'].includes(acknowledge)) {
-        throw (0, errors_js_1.invalid)(`acknowledge is ${JSON.stringify(acknowledge)}: write 'applied' or 'decided'`);
+        throw (0, errors_js_1.invalid)(`acknowledge is ${JSON.stringify(acknowledge)}: pass 'applied' or 'decided'`);
     }
 }
 const ROLLBACK_FOR_MS = 5000;
@@ -65,7 +65,7 @@ class Ending {
             return;
         if (outcome !== 'COMMITTED')
             throw this.#unknown(why);
-        throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${fate.gtrid} can't be rolled back: it was committed before`, { gtrid: fate.gtrid });
+        throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${fate.gtrid} can't be rolled back: it has already committed`, { gtrid: fate.gtrid });
     }
     async giveUp(error) {
         const { fate } = this;
@@ -118,7 +118,7 @@ class Ending {
         if (outcome === 'COMMITTED')
             return;
         if (outcome !== 'ABORTED')
-            throw this.#unknown(`the join may count, as a whole: ${failure?.message ?? outcome}`);
+            throw this.#unknown(`the whole join may commit: ${failure?.message ?? outcome}`);
         if (failure)
             fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('UNAVAILABLE', failure.message, { retryable: true }));
         await own.finish(outcome);
@@ -241,19 +241,19 @@ class Ending {
             throw fate.abortedError(outcome.abort);
         }
         throw this.#unknown(outcome.outcome === 'EXPIRED' ?
-            'it is older than the coordinators remember: look into the databases' : outcome.why);
+            'it has expired; inspect the databases' : outcome.why);
     }
     #unknown(why = '') {
         const { gtrid, signal } = this.fate;
-        return new errors_js_1.UnknownOutcomeError(`whether transaction ${gtrid} was committed is not known${why && `: ${why}`}. ` +
-            "Don't do its work again; ask with client.outcomeOf(error.gtrid, {waitMs: 60000})", gtrid, signal.aborted ? signal.reason : undefined);
+        return new errors_js_1.UnknownOutcomeError(`the outcome of transaction ${gtrid} is not known${why && `: ${why}`}. ` +
+            'Do not repeat the work; call client.outcomeOf(error.gtrid, {waitMs: 60000})', gtrid, signal.aborted ? signal.reason : undefined);
     }
     #checkOwner() {
         const { gtrid, origin } = this.fate;
         if (origin !== 'joined')
             return;
-        throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${gtrid} was joined: only who began it may end it; ` +
-            'throw, or call rollbackOnly, to make sure that it is not committed', { gtrid });
+        throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${gtrid} was joined: only the client that began it can end it; ` +
+            'throw, or call rollbackOnly, to prevent the commit', { gtrid });
     }
 }
 exports.Ending = Ending;

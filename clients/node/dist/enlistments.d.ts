@@ -8,8 +8,8 @@ import type { Links } from './links.js';
 import type { Operations } from './operations.js';
 import { OwnBranch, type OwnBranches } from './own-branch.js';
 export interface EnlistOptions {
-    /** PostgreSQL: the role that the connection works as, if it is not the agent's own. The agent checks
-     * that it may finish for that role. */
+    /** PostgreSQL: the connection's role, if it differs from the agent's. The agent checks
+     * that it can finish that role's prepared transactions. */
     role?: string;
     /** Default: the level of the framework or the session. */
     isolation?: Isolation;

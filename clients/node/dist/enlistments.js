@@ -106,7 +106,7 @@ class Enlistments {
     }
     #notEnlisted(resource) {
         return (0, borrower_js_1.refusing)(() => {
-            const error = (0, errors_js_1.invalid)(`the connection for ${resource} is not enlisted: await tx.enlist, and let its error out`);
+            const error = (0, errors_js_1.invalid)(`the connection for ${resource} is not enlisted: await tx.enlist, and propagate its error`);
             if (!this.fate.ended)
                 this.fate.doom('CLIENT_ROLLBACK', error);
             return error;
@@ -122,7 +122,7 @@ class Enlistments {
         const { fate, links } = this;
         fate.checkTakesWork();
         if (this.has(resource) || this.usesAgent(resource)) {
-            throw (0, errors_js_1.invalid)(`${resource} is worked in already: two branches in one database don't see each other's ` +
+            throw (0, errors_js_1.invalid)(`${resource} already has a branch: two branches in one database don't see each other's ` +
                 'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
         }
         this.#resources.add(resource);

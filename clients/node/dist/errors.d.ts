@@ -1,15 +1,15 @@
 import type { AbortCause, BranchCause } from './wire/messages.js';
-/** What an error means, for programs. */
+/** A machine-readable error category. */
 export type ErrorCode = 
-/** Mend the call or the options: the message names the value and the remedy. */
+/** The call or its options are invalid. The message names the value and the remedy. */
 'INVALID_ARGUMENT'
-/** Nobody answered in time, or not clearly. */
+/** No definite reply arrived before the timeout. */
  | 'UNAVAILABLE'
-/** Something is at its limit for now; the message names it. */
+/** A limit was reached; the message names it. */
  | 'LIMIT'
 /** The agent serves no resource of that name; the message lists those it serves. */
  | 'UNKNOWN_RESOURCE'
-/** A live transaction has this client key: `gtrid` names it. */
+/** An active transaction, named by `gtrid`, has this idempotency key. */
  | 'KEY_IN_USE'
 /** A join's key was used with another fingerprint. */
  | 'KEY_MISMATCH'
@@ -23,25 +23,25 @@ export type ErrorCode =
  | 'LOCK_LOST'
 /** A database did not answer `ask`. */
  | 'INCOMPLETE'
-/** A statement changed or returned another number of rows than `expect`. */
+/** The number of rows that a statement changed or returned differs from `expect`. */
  | 'UNEXPECTED_ROW_COUNT'
 /** Part of the work may have been committed outside the transaction. */
  | 'ATOMICITY_VIOLATED'
 /** A database refused a statement. */
  | 'STATEMENT_FAILED'
-/** The transaction takes no more work. */
+/** The transaction accepts no more work. */
  | 'NOT_ACTIVE'
 /** Nothing of the transaction was kept in any database. */
  | 'ABORTED'
-/** Neither committed nor aborted for sure: ask again. */
+/** The transaction may have committed or aborted: call `client.outcomeOf`. */
  | 'UNKNOWN_OUTCOME'
-/** This package, or a server, did what it never should. */
+/** A bug in this package or in a server. */
  | 'INTERNAL';
 export interface ErrorDetails {
     gtrid?: string | undefined;
     resource?: string | undefined;
     branchCause?: BranchCause | undefined;
-    /** As the protocol has it: SQLSTATE, or errno/SQLSTATE. */
+    /** SQLSTATE, or errno/SQLSTATE. */
     databaseCode?: string | undefined;
     retryable?: boolean | undefined;
     cause?: unknown;
@@ -54,30 +54,29 @@ export declare class AssentError extends Error {
     readonly gtrid?: string;
     /** The database that the error comes from. */
     readonly resource?: string;
-    /** Why that database refused, for programs: DEADLOCK, LOCK_TIMEOUT, STATEMENT_FAILED, ... */
+    /** Why the branch failed: DEADLOCK, LOCK_TIMEOUT, STATEMENT_FAILED, ... */
     readonly branchCause?: BranchCause;
-    /** The five characters of SQL's standard, such as 23505. */
+    /** The five-character SQLSTATE, such as 23505. */
     readonly sqlState?: string;
-    /** MySQL and MariaDB: the server's own number, such as 1062. */
+    /** MySQL and MariaDB: the error number, such as 1062. */
     readonly errno?: number;
-    /** The whole work, begun anew as a new transaction, may well succeed. */
+    /** The error is transient: a retry in a new transaction may succeed. */
     readonly retryable: boolean;
     constructor(code: ErrorCode, message: string, details?: ErrorDetails);
 }
-/** A database refused a statement. Unless it ran with `keepOnError`, the transaction can only roll
- * back now. */
+/** A database rejected a statement. Unless it ran with `keepOnError`, the transaction can only roll back. */
 export declare class StatementError extends AssentError {
     readonly name: string;
     constructor(message: string, details: ErrorDetails);
 }
-/** No database keeps anything of the transaction: this never changes. */
+/** No database keeps any change of the transaction. This outcome is final. */
 export declare class AbortedError extends AssentError {
     readonly name: string;
     readonly reason: AbortCause;
     constructor(message: string, reason: AbortCause, details: ErrorDetails);
 }
-/** Commit was sent, and nobody could say what became of it. This is neither success nor failure: don't
- * do the work again, but ask with `client.outcomeOf(error.gtrid)`, from whichever process. */
+/** Commit was sent, but no outcome arrived. The transaction may have committed, so do not repeat the work. Call
+ * `client.outcomeOf(error.gtrid)`, from any process. */
 export declare class UnknownOutcomeError extends AssentError {
     readonly name: string;
     readonly gtrid: string;

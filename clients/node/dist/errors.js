@@ -5,7 +5,7 @@ exports.invalid = exports.AtomicityViolatedError = exports.UnknownOutcomeError =
 class AssentError extends Error {
     name = 'AssentError';
     code;
-    /** The whole work, begun anew as a new transaction, may well succeed. */
+    /** The error is transient: a retry in a new transaction may succeed. */
     retryable;
     constructor(code, message, details = {}) {
         super(message, details.cause === undefined ? undefined : { cause: details.cause });
@@ -28,14 +28,13 @@ class AssentError extends Error {
     }
 }
 exports.AssentError = AssentError;
-/** A database refused a statement. Unless it ran with `keepOnError`, the transaction can only roll
- * back now. */
+/** A database rejected a statement. Unless it ran with `keepOnError`, the transaction can only roll back. */
 class StatementError extends AssentError {
     name = 'StatementError';
     constructor(message, details) { super('STATEMENT_FAILED', message, details); }
 }
 exports.StatementError = StatementError;
-/** No database keeps anything of the transaction: this never changes. */
+/** No database keeps any change of the transaction. This outcome is final. */
 class AbortedError extends AssentError {
     name = 'AbortedError';
     reason;
@@ -45,8 +44,8 @@ class AbortedError extends AssentError {
     }
 }
 exports.AbortedError = AbortedError;
-/** Commit was sent, and nobody could say what became of it. This is neither success nor failure: don't
- * do the work again, but ask with `client.outcomeOf(error.gtrid)`, from whichever process. */
+/** Commit was sent, but no outcome arrived. The transaction may have committed, so do not repeat the work. Call
+ * `client.outcomeOf(error.gtrid)`, from any process. */
 class UnknownOutcomeError extends AssentError {
     name = 'UnknownOutcomeError';
     constructor(message, gtrid, cause) {

@@ -49,19 +49,19 @@ function plain(details) {
 // What people can do about a connection that could not be made.
 function hint(message) {
     if (message.includes('Last error: Failed to connect')) {
-        return ': the server closed it at once, as it does when it wants TLS and a certificate of its authority; are ' +
-            "tls.ca, tls.cert and tls.key given, and from there? The server's log says what it missed";
+        return ': the server closed the connection immediately; it may require TLS and a client certificate signed by ' +
+            "its CA: check tls.ca, tls.cert and tls.key, and the server's log";
     }
     if (/wrong version number|packet length too long/i.test(message)) {
-        return ': the server there speaks no TLS, but this client does; give certificates to both or to none';
+        return ': the client uses TLS, but the server does not; configure TLS on both or on neither';
     }
     if (/certificate has expired|self.signed certificate|unable to (verify|get).*certificate/i.test(message)) {
-        return ": the server's certificate has expired or is not of the authority in tls.ca; " +
-            '`assentctl certs show` tells';
+        return ": the server's certificate has expired or is not signed by the CA in tls.ca; " +
+            'check it with `assentctl certs show`';
     }
     if (/does not match certificate's altnames/i.test(message)) {
-        return ": the server's certificate does not name the host that was dialled; dial one that " +
-            '`assentctl certs show` lists, or make it a certificate with that --host';
+        return ": the server's certificate does not match the host name; use one that " +
+            '`assentctl certs show` lists, or issue a certificate with that --host';
     }
     return '';
 }

@@ -8,7 +8,7 @@ const errors_js_1 = require("./errors.js");
 const outcome_js_1 = require("./outcome.js");
 // Where the coordinators have no words of their own for it.
 const EXPLAINED = {
-    PRESUMED: 'the coordinator that began it restarted, or lost its lead, before there was a decision',
+    PRESUMED: 'the coordinator that began it restarted or lost leadership before the decision',
     DEADLINE_PASSED: 'the work took longer than timeoutMs',
     CLIENT_ROLLBACK: 'rollback was called',
 };
@@ -59,11 +59,11 @@ class Fate {
     checkTakesWork() {
         const { gtrid } = this;
         if (this.origin === 'committed-before') {
-            throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${gtrid} was committed before under this client ` +
+            throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${gtrid} has already committed with this client ` +
                 'key: there is nothing to do', { gtrid });
         }
         if (this.ended) {
-            throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${gtrid} takes no more work: commit or rollback ` +
+            throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${gtrid} accepts no more work: commit or rollback ` +
                 'was called; begin another', { gtrid });
         }
         if (this.#doom) {

@@ -32,7 +32,7 @@ class JoinCalls {
                 return reply;
             if (failure.code === grpc_js_1.status.UNIMPLEMENTED && !request.key) {
                 if (!warned.has(links))
-                    (0, warnings_js_1.warn)('the coordinator does not track joins, so half a join can commit: upgrade it');
+                    (0, warnings_js_1.warn)('the coordinator does not track joins, so a partial join can commit: upgrade it');
                 warned.add(links);
                 return undefined;
             }

@@ -29,8 +29,8 @@ function restore({ result }, gtrid, key = '') {
         return (0, node_v8_1.deserialize)(result); // A dropped result is empty, which fails here.
     }
     catch {
-        throw new errors_js_1.AssentError('ALREADY_JOINED', `the join with key ${JSON.stringify(key)} has finished and its work ` +
-            'counts, but its result was not stored: return plain data, at most 1 MiB per transaction', { gtrid });
+        throw new errors_js_1.AssentError('ALREADY_JOINED', `the join with key ${JSON.stringify(key)} has already finished ` +
+            'successfully, but its result was not stored: return plain data, at most 1 MiB per transaction', { gtrid });
     }
 }
 async function join(links, context, work, options) {

@@ -19,8 +19,8 @@ class Kinds {
                 settled: ({ resources }) => resources.some(({ name }) => name === resource),
             });
             if (!reply) {
-                throw new errors_js_1.AssentError('UNAVAILABLE', `what kind of database ${resource} is, which a Date or an ` +
-                    `array depends on, could not be asked: ${failure.message}`, { resource, retryable: true });
+                throw new errors_js_1.AssentError('UNAVAILABLE', `could not get the database kind of ${resource}, which is needed to ` +
+                    `encode a Date or an array: ${failure.message}`, { resource, retryable: true });
             }
             for (const { name, kind } of reply.resources)
                 this.#kinds.set(name, kind);

@@ -1,18 +1,17 @@
 import type { AbortCause, BranchCause, CommitReply, Outcome as OutcomeName, RollbackReply, Transaction } from './wire/messages.js';
-/** COMMITTED and ABORTED are never wrong and never change. EXPIRED: older than the coordinators
- * remember; look into the databases. */
+/** COMMITTED and ABORTED are final. EXPIRED: the outcome is no longer retained; inspect the databases. */
 export type OutcomeWord = 'COMMITTED' | 'ABORTED' | 'UNKNOWN' | 'EXPIRED';
-/** A branch of a committed transaction that its database has still to commit, by itself. */
+/** A branch of a committed transaction that its database has not committed yet. */
 export interface PendingBranch {
     readonly resource: string;
     readonly gid: string;
-    /** What it waits for, for people. */
+    /** A human-readable reason for the delay. */
     readonly reason: string;
 }
 /** Why a transaction was aborted. */
 export interface Abort {
     readonly reason: AbortCause;
-    /** The branch that caused it, if one did. */
+    /** The resource that caused the abort, if any. */
     readonly resource: string;
     readonly branchCause: BranchCause;
     /** SQLSTATE, or errno/SQLSTATE; may be empty. */
@@ -23,13 +22,13 @@ export interface Outcome {
     readonly outcome: OutcomeWord;
     /** With COMMITTED: every database is known to have committed. */
     readonly applied: boolean;
-    /** With COMMITTED and not applied: what is still to come, without help. */
+    /** With COMMITTED and not applied: the remaining branches, which commit automatically. */
     readonly pending: readonly PendingBranch[];
-    /** A database, or a person, ended a branch on its own: an operator must look (`assentctl show`). */
+    /** A database or an operator ended a branch independently; see `assentctl show`. */
     readonly heuristic: boolean;
     /** With ABORTED. */
     readonly abort?: Abort | undefined;
-    /** With UNKNOWN: why, for logs. */
+    /** With UNKNOWN: a human-readable reason. */
     readonly why?: string | undefined;
 }
 export declare const UNKNOWN: Outcome;

@@ -2,8 +2,8 @@ import { type DateForm } from './dates.js';
 import { Decimal } from './decimal.js';
 import type { Draft } from './wire/codec.js';
 import type { Value } from './wire/messages.js';
-/** What a statement takes as a parameter: null, true, 7, 12.5, 7n, 'text', bytes, a Date, a decimal (also
- * of decimal.js, big.js, bignumber.js), a plain object for a JSON column; on PostgreSQL also an array. */
+/** A statement parameter: null, true, 7, 12.5, 7n, 'text', bytes, a Date, a decimal (also from decimal.js, big.js or
+ * bignumber.js), a plain object for a JSON column, or on PostgreSQL an array. */
 export type Parameter = null | boolean | number | bigint | string | Uint8Array | Date | Decimal | {
     toFixed(): string;
 } | readonly unknown[] | object;

@@ -25,13 +25,13 @@ function toValue(value, name, form) {
         case 'number': return fromNumber(value, name);
         case 'string':
             if (LONE_SURROGATE.test(value)) {
-                throw (0, errors_js_1.invalid)(`${name} is text with half of a character (a lone surrogate), which no database ` +
-                    'can store: cut text between characters, or give bytes');
+                throw (0, errors_js_1.invalid)(`${name} contains a lone surrogate, which is invalid in UTF-8: ` +
+                    'split strings between code points, or pass bytes');
             }
             return { text: value };
         case 'object': return value === null ? {} : fromObject(value, name, form);
         case 'undefined':
-            throw (0, errors_js_1.invalid)(`${name} is undefined: give null for NULL`);
+            throw (0, errors_js_1.invalid)(`${name} is undefined: pass null for NULL`);
         default:
             throw (0, errors_js_1.invalid)(`${name} is a ${typeof value}, which no database can store`);
     }
@@ -41,7 +41,7 @@ function fromNumber(value, name) {
     if (Number.isSafeInteger(value))
         return { integer: value };
     if (Number.isInteger(value) && Math.abs(value) < 2 ** 63) {
-        throw (0, errors_js_1.invalid)(`${name} is ${value}, a number so large that JavaScript has rounded it: give a bigint, ` +
+        throw (0, errors_js_1.invalid)(`${name} is ${value}, which exceeds the safe integer range: pass a bigint, ` +
             `such as BigInt('${BigInt(value)}')`);
     }
     // Exactly the digits that people see; else MariaDB and MySQL would compute with floating point.
@@ -63,11 +63,11 @@ function fromObject(value, name, form) {
     if (Array.isArray(value)) {
         if (form.postgres)
             return { text: toArrayText(value, name, form) };
-        throw (0, errors_js_1.invalid)(`${name} is an array, which MariaDB and MySQL don't have: write one ? for each element, ` +
-            'or give JSON.stringify(value) for a JSON column');
+        throw (0, errors_js_1.invalid)(`${name} is an array, which MariaDB and MySQL do not support: write one ? for each element, ` +
+            'or pass JSON.stringify(value) for a JSON column');
     }
     if (!isPlainObject(value)) {
-        throw (0, errors_js_1.invalid)(`${name} is a ${value.constructor.name}, which no database can store: give its text, ` +
+        throw (0, errors_js_1.invalid)(`${name} is a ${value.constructor.name}, which no database can store: pass its text, ` +
             'its bytes or a plain object');
     }
     try {

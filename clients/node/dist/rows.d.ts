@@ -2,11 +2,11 @@ import { type DateForm } from './dates.js';
 import type { Column as ColumnMessage, ResultSet, Row as RowMessage, StatementResult } from './wire/messages.js';
 export interface Column {
     readonly name: string;
-    /** The database's own name for it: int8, BIGINT UNSIGNED, ... */
+    /** The database's type name: int8, BIGINT UNSIGNED, ... */
     readonly type: string;
 }
 export type AnyRow = Record<string, any>;
-/** What a statement answered. */
+/** The result of one statement. */
 export interface Result<Row = AnyRow> {
     readonly rows: Row[];
     /** How many rows were changed. */

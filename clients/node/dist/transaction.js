@@ -18,7 +18,7 @@ const scope_js_1 = require("./scope.js");
 const EXECUTE_OPTIONS = { keepOnError: 'boolean', last: 'boolean', expect: 'number' };
 const STATEMENT_FIELDS = { sql: 'string', parameters: 'any', expect: 'number' };
 const nextTick = () => new Promise((resolve) => { process.nextTick(resolve); });
-/** One piece of work in several databases. */
+/** A transaction across several databases. */
 class Transaction {
     #branches = new Map();
     #openId = (0, node_crypto_1.randomUUID)();
@@ -40,25 +40,23 @@ class Transaction {
         this.#hooks = new commit_hooks_js_1.CommitHooks(fate, links);
         this.enlistments = new enlistments_js_1.Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource));
     }
-    /** Names the transaction. Store it with your business record before you commit, if another process
-     * must be able to ask for the outcome. */
+    /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
     get gtrid() { return this.#fate.gtrid; }
-    /** The header of W3C Trace Context to hang the spans of its work below. Empty: it was begun without one. */
+    /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
     get traceparent() { return this.#fate.traceparent; }
-    /** The client key was committed before: there is nothing to do. */
+    /** A transaction with this `clientKey` has already committed: there is nothing to do. */
     get alreadyCommitted() { return this.#fate.origin === 'committed-before'; }
-    /** Time left for the work; after it everything is rolled back. */
+    /** The time left until the transaction times out and is rolled back. */
     get remainingMs() { return this.#fate.deadline.left; }
-    /** What passes the transaction on: send it as the header `assent-transaction`, and let the service that
-     * is called give it to `client.join`. */
+    /** The value of the header `assent-transaction`, which a called service passes to `client.join`. */
     get context() { return (0, context_js_1.writeContext)(this); }
     get headers() { return { [context_js_1.TRANSACTION_HEADER]: this.context }; }
-    /** Your own connections, by resource; those that pools lent among them. */
+    /** The enlisted connections by resource, including those checked out from pools. */
     get connections() {
         return this.enlistments.connections;
     }
-    /** Runs one statement in a database, with its own placeholders: $1, $2 on PostgreSQL, ? on MariaDB and
-     * MySQL. If it fails, the transaction can only roll back. */
+    /** Runs one statement, with the database's placeholders: $1, $2 on PostgreSQL, ? on MariaDB and MySQL. If it fails,
+     * the transaction can only roll back. */
     execute(resource, sql, parameters = [], options = {}, ...extra) {
         return this.#operations.run(`a statement on ${resource}`, async () => {
             (0, options_js_1.checkNoMore)('tx.execute(resource, sql, [parameters], options)', extra);
@@ -83,16 +81,16 @@ class Transaction {
         const stream = this.#operations.stream(`a stream on ${resource}`, this.#rows(resource, sql, parameters, extra, (more) => Object.assign(stream, more)));
         return stream;
     }
-    /** Says how to work in a database, before the first statement there. */
+    /** Opens a branch with options. Call it before the first statement on the resource. */
     open(resource, options) {
         return this.#operations.run(`opening ${resource}`, async () => {
             if (this.#branches.has(resource)) {
-                throw (0, errors_js_1.invalid)(`open of ${resource}: the transaction works there already; call open before the first statement`);
+                throw (0, errors_js_1.invalid)(`${resource} is already open in this transaction: call open before the first statement`);
             }
             await this.#branch(resource, options).open();
         });
     }
-    /** Takes one more connection of your own into the transaction, or one that a pool lends, and answers it. */
+    /** Enlists a connection, or checks one out from a pool, and returns it. */
     enlist(resource, source, options = {}) {
         return this.#operations.run(`enlisting ${resource}`, async () => {
             await this.enlistments.enlist(resource, source, options);
@@ -131,16 +129,15 @@ class Transaction {
             this.enlistments.suspended = false;
         }
     }
-    /** Makes sure that it will not be committed, whatever is called later. */
+    /** Prevents the commit, regardless of later calls. */
     async rollbackOnly(why) {
         this.#fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('ABORTED', why, { gtrid: this.gtrid }));
         // Who began it may not hear of it otherwise.
         if (this.#fate.origin === 'joined')
             await this.#ending.rollback();
     }
-    /** Every database keeps the change, or none does. Repeats with the same gtrid across lost answers,
-     * restarts and changes of leader. Throws AbortedError, or UnknownOutcomeError: then call it again, or
-     * ask with `client.outcomeOf`. */
+    /** Commits in all databases or in none, retrying after lost replies, restarts and leader changes. Throws
+     * AbortedError, or UnknownOutcomeError: in that case call it again, or call `client.outcomeOf`. */
     async commit(options = {}) {
         (0, options_js_1.checkOptions)('commit', options, { acknowledge: 'string' });
         (0, ending_js_1.checkAcknowledge)(options);
@@ -155,13 +152,13 @@ class Transaction {
         await this.#hooks.run();
         return outcome;
     }
-    /** Ends what is under way and rolls back. */
+    /** Cancels running calls and rolls back. */
     async rollback() {
         this.enlistments.warnIfUnreached();
         await this.#ending.rollbackByCaller();
     }
-    /** Rolls back unless commit or rollback was called, and gives connections back; those on which the
-     * transaction may still live are closed. Never rejects. */
+    /** Rolls back unless commit or rollback was called, and releases the connections. A connection that may still hold a
+     * branch is closed. Never rejects. */
     async close() { await this.#ending.close(); }
     /** @internal Commit was sent, whatever came of it. */
     get commitSent() { return this.#fate.commitSent; }
@@ -227,7 +224,7 @@ class Transaction {
         let branch = this.#branches.get(resource);
         if (!branch) {
             if (this.enlistments.has(resource)) {
-                throw (0, errors_js_1.invalid)(`${resource} is worked in on your own connection: use tx.connections.${resource}`);
+                throw (0, errors_js_1.invalid)(`${resource} uses an enlisted connection: use tx.connections.${resource}`);
             }
             branch = new agent_branch_js_1.AgentBranch(resource, options, this.#fate, this.#links, () => this.#nextOpenId());
             this.#branches.set(resource, branch);

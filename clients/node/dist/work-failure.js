@@ -16,7 +16,7 @@ function readFailure(failure, unclear, retriedMs, place) {
     };
     const doomed = (dooms, code, why = '') => ({ dooms, error: new errors_js_1.AssentError(code, failure.message + why, { ...place, retryable: true }) });
     if (unclear || !failure.clear) {
-        return doomed('AGENT_UNREACHABLE', 'UNAVAILABLE', ` (no clear answer within ${retriedMs} ms; what was asked may or may not have been done)`);
+        return doomed('AGENT_UNREACHABLE', 'UNAVAILABLE', ` (no definite reply within ${retriedMs} ms; the request may or may not have been executed)`);
     }
     switch (failure.code) {
         // The doors promise that nothing was done.
@@ -47,6 +47,6 @@ function readRefusal(refusal, place) {
     const statement = 'branchDoomed' in refusal;
     const dooms = !statement || refusal.branchDoomed;
     const said = [cause, databaseCode].filter(Boolean).join(' ');
-    const error = new errors_js_1.StatementError(`${place.resource}${statement ? '' : ' refuses to prepare'}: ${said}: ${plain(message, databaseCode)}`, { ...place, branchCause: cause, databaseCode, retryable: (0, outcome_js_1.causePasses)(cause) });
+    const error = new errors_js_1.StatementError(`${place.resource}${statement ? '' : ' failed to prepare'}: ${said}: ${plain(message, databaseCode)}`, { ...place, branchCause: cause, databaseCode, retryable: (0, outcome_js_1.causePasses)(cause) });
     return dooms ? { error, dooms: 'BRANCH_VOTED_NO' } : { error };
 }

@@ -73,7 +73,7 @@ class Reader {
             if (byte < 0x80)
                 return narrow(BigInt.asUintN(64, large));
             if (shift > 63n)
-                throw new Error('a number in an answer has more than 64 bits');
+                throw new Error('invalid response: a varint exceeds 64 bits');
         }
     }
     signed() {
@@ -92,18 +92,18 @@ class Reader {
         else if (wire === FIXED32)
             this.#take(4);
         else
-            throw new Error(`an answer holds a field of the unknown wire type ${wire}`);
+            throw new Error(`invalid response: unknown wire type ${wire}`);
     }
     #byte() {
         const byte = this.bytes[this.#at++];
         if (byte === undefined)
-            throw new Error('an answer ends in the middle of a field');
+            throw new Error('invalid response: truncated field');
         return byte;
     }
     #take(length) {
         const end = this.#at + length;
         if (end > this.bytes.length)
-            throw new Error('an answer ends in the middle of a field');
+            throw new Error('invalid response: truncated field');
         const taken = this.bytes.subarray(this.#at, end);
         this.#at = end;
         return taken;

@@ -147,59 +147,58 @@ class AdminServiceServicer(object):
     """Missing associated documentation comment in .proto file."""
 
     def GetStatus(self, request, context):
-        """The node, its log, its agents and resources, and counts of what is under way.
+        """Returns the state of the node, its log, agents and resources, and transaction counts.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Forget(self, request, context):
-        """Drops the memory of a transaction that ended heuristically, after a person has settled it in
-        the databases. NOT_FOUND: no such transaction on record. FAILED_PRECONDITION: it has no
-        heuristic outcome, or branches that are still being committed; or a database still lists one of
-        its branches as prepared, or could not be asked, and `force` is not set.
+        """Removes a heuristic outcome after an operator has repaired the data. NOT_FOUND: the transaction
+        is not in the log. FAILED_PRECONDITION: it has no heuristic outcome, or branches are still
+        being committed; or `force` is not set and a database still lists a branch as prepared or could
+        not be queried.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListInDoubt(self, request, context):
-        """Transactions that are decided, or can't be any more, and have not ended: their prepared branches
-        hold locks. Oldest first. Only the leader knows them.
+        """Lists unfinished transactions that are decided or can no longer be decided, oldest first. Their
+        prepared branches hold locks. Leader only.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListOrphans(self, request, context):
-        """Prepared branches of this cluster that databases list, and that nobody will end by himself: this
-        group can't tell their outcome, or no agent serves their resource. Asks all databases.
+        """Queries all databases for prepared branches of this cluster that need manual resolution: this
+        group does not know their outcome, or no agent serves their resource.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Resolve(self, request, context):
-        """Ends prepared branches that nobody will end, as ListOrphans names them: one, or all of a
-        transaction. Without `plan` it only says what would happen; the answer has the plan to hand in.
-        FAILED_PRECONDITION: what became of the transaction is known, and somebody will end it, or another
-        branch of it has ended the other way; the message says which. ABORTED: the plan does not hold any
-        more, and nothing was done. NOT_FOUND: no database lists it.
+        """Finishes one orphaned branch (see ListOrphans), or all branches of a transaction. Without
+        `plan` it is a dry run, and returns the plan to submit. FAILED_PRECONDITION: the outcome is
+        known and will be applied automatically, or another branch has the opposite outcome. ABORTED:
+        the plan is out of date, and nothing was done. NOT_FOUND: no database lists the branch.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def EndTransaction(self, request, context):
-        """TransactionService.Rollback, called by an operator: it goes on record as such.
+        """Like TransactionService.Rollback, but recorded in the audit log.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Pause(self, request, context):
-        """Keeps new branches from a resource until Resume, whoever leads meanwhile. What is under way there
-        goes on. FAILED_PRECONDITION: `audit` is off at the coordinator. Repeats change nothing.
+        """Rejects new branches on a resource until Resume, across leader changes. Existing branches
+        continue. Idempotent. FAILED_PRECONDITION: `audit` is off on the coordinator.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -212,8 +211,8 @@ class AdminServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def DrainAgent(self, request, context):
-        """Keeps new branches from an agent that is about to be stopped, for `keep_ms`, and tells what it
-        still has to end. Repeat it until that is nothing. A restart of the agent ends it. NOT_FOUND: no
+        """Assigns no new branches to an agent for `keep_ms`, and counts its remaining ones. Repeat until
+        both counts are 0, then stop the agent. Restarting the agent cancels the drain. NOT_FOUND: no
         such agent is connected.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
@@ -221,33 +220,32 @@ class AdminServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ListActs(self, request, context):
-        """What operators did, newest first, while `audit` was on. Any node answers, with what it has read.
+        """Returns the audit log, newest first. Any node answers, from the records that it has applied.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Examine(self, request, context):
-        """Has every agent try its databases for real: it logs in, looks at rights and settings, and prepares
-        a branch of no transaction, finds it from another session and rolls it back. Answers within 10
-        seconds, also where a database does not. Any node answers.
+        """Makes every agent test its databases: log in, check privileges and settings, prepare a test
+        branch, find it from another session and roll it back. Returns within 10 seconds, even if a
+        database does not respond. Any node answers.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def InitResource(self, request, context):
-        """Has agents make the tables that they keep in a resource's database, as they do by themselves where
-        they may: that of `witness = true` (docs/guides/databases.md). Its one check has level OK if the table is
-        there, or none is needed; otherwise `remedy` says what a person has to do. FAILED_PRECONDITION: no
-        agent could be asked; the message says why.
+        """Creates the table that `witness = true` needs (docs/guides/databases.md), as agents do
+        automatically if they have the privilege. The single check is OK if the table exists or is not
+        needed; otherwise see its `remedy`. FAILED_PRECONDITION: no agent was available.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListResources(self, request, context):
-        """The catalog: every resource that an agent has named, until it is removed. Only the leader answers.
+        """Lists the catalog: every resource that an agent has reported, until it is removed. Leader only.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -269,39 +267,39 @@ class AdminServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def BackupPoint(self, request, context):
-        """A moment at which every transaction is committed in all of its databases or in none: where the
-        log of each stands then, for backups that fit each other. Commits wait meanwhile, for 2 seconds at
-        most. FAILED_PRECONDITION: it took longer; the message says what was missing.
+        """Returns each database's log position at a point where every transaction is committed in all of
+        its databases or in none, for consistent backups. Commits are blocked for at most 2 seconds.
+        FAILED_PRECONDITION: that limit was exceeded; the message gives the cause.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Ask(self, request, context):
-        """Has databases answer one query side by side, and folds what they say. Each reads what is committed
-        and can't change anything. Any node answers; with `consistent`, the leader.
-        FAILED_PRECONDITION: no consistent moment was to be had; the message says why.
+        """Runs one read-only query on several databases in parallel and combines the results. It reads
+        committed data. Any node answers; with `consistent`, only the leader. FAILED_PRECONDITION: no
+        consistent snapshot could be taken; the message gives the cause.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListMembers(self, request, context):
-        """The members of the group. Any node answers; how far each has come only the leader knows.
+        """Lists the group's members. Any node answers; only the leader reports replication progress.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def AddMember(self, request, context):
-        """One step of a change of members; the next is refused until this one is committed. Only the
-        leader does it: UNAVAILABLE with NOT_LEADER and its address elsewhere. If the answer is lost,
-        list the members before repeating.
+        """Membership changes, one at a time: the next is rejected until this one is committed. Leader
+        only; other nodes return UNAVAILABLE with NOT_LEADER and the leader's address. If the reply is
+        lost, list the members before retrying.
 
-        FAILED_PRECONDITION: another change is under way, the member is not in the state that the step
-        needs, or the group would be left without a voter. ALREADY_EXISTS: the id belongs to a member
-        (of former ones nobody knows: never use an id twice). NOT_FOUND: no such member.
-        INVALID_ARGUMENT: an id of 0, or a wrong address.
+        FAILED_PRECONDITION: another change is in progress, the member is in the wrong state, or no
+        voter would remain. ALREADY_EXISTS: a member has this id (ids of removed members are not
+        tracked: never reuse one). NOT_FOUND: no such member. INVALID_ARGUMENT: the id is 0, or an
+        address is invalid.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -320,39 +318,38 @@ class AdminServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def TransferLeadership(self, request, context):
-        """Lets the transactions that live at the leader end, takes no new ones meanwhile, and hands the
-        lead over. OK: another node leads. UNAVAILABLE: nobody took over in time, this node leads on.
+        """Stops accepting transactions, waits for live ones to finish, and transfers leadership. OK:
+        another node leads. UNAVAILABLE: no node took over in time, and this node is still the leader.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def SetGroups(self, request, context):
-        """From now on transactions begin in so many groups of coordinators (docs/operations/scaling.md). Missing ones
-        are made. The others are retired: they end what they have, and go on answering for it. Only the
-        leader of group 0 does it. FAILED_PRECONDITION: the cluster never had several groups, or another
-        change is under way.
+        """Sets the number of active groups (docs/operations/scaling.md). Missing groups are created.
+        Surplus groups are retired: they finish their transactions and still report outcomes. Leader of
+        group 0 only. FAILED_PRECONDITION: the cluster has never had several groups, or another change
+        is in progress.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Backup(self, request, context):
-        """The bytes of a backup's file (base/backup/backup_file.h): all that the group has decided up to
-        now, for `assentd --restore`. Write the chunks one behind the other, check the file (its header
-        says how), and keep it only if the call ended with OK.
+        """Streams a backup file (base/backup/backup_file.h) with the group's decisions so far, for
+        `assentd --restore`. Concatenate the chunks, verify the file as that header describes, and keep
+        it only if the call returned OK.
 
-        Only the leader gives one, after a majority has confirmed that it leads: UNAVAILABLE with
-        NOT_LEADER and its address elsewhere, also where that is not confirmed. RESOURCE_EXHAUSTED with
-        LIMIT: another backup of this node is being sent; repeat it later. One that nobody has read
-        from for a minute is ended by the next call.
+        Leader only, after a quorum has confirmed its leadership; otherwise UNAVAILABLE with NOT_LEADER
+        and the leader's address. RESOURCE_EXHAUSTED with LIMIT: this node is sending another backup;
+        retry later. A new call cancels a backup that has not been read for a minute.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def GetMetrics(self, request, context):
-        """What GET /metrics of the node answers, also where http_listen is off.
+        """Returns the same text as the node's GET /metrics, even if http_listen is off.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -46,9 +46,8 @@ class BranchServiceServicer(object):
     """Missing associated documentation comment in .proto file."""
 
     def Open(self, request, context):
-        """Opens a branch of a global transaction on one resource, and may run its first statements.
-        The branch is registered at the coordinator before this answers, so no branch can be forgotten
-        at Commit.
+        """Opens a branch on one resource, and optionally runs its first statements. The branch is
+        registered with the coordinator before the call returns, so Commit always includes it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -62,26 +61,26 @@ class BranchServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ExecuteStream(self, request, context):
-        """As Execute, for one statement whose result may be large: the rows come in parts as the database
-        gives them, and neither side holds them all. Not replayed: after a lost answer the branch can
-        only roll back. While it runs, the branch takes no other call.
+        """Like Execute, for one statement with a large result: rows are streamed, and neither side
+        buffers them all. It cannot be retried: after a lost reply the branch can only roll back. The
+        branch accepts no other call while it runs.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Enlist(self, request, context):
-        """Registers an app-held branch, and hands out its gid and statements. Besides the errors above:
-        INVALID_ARGUMENT     connection_id is missing or no decimal number; `role` is not one that
-        this agent may finish for (the message has the GRANT that is missing).
+        """Registers an app-held branch, and returns its gid and statements. Additional errors:
+        INVALID_ARGUMENT     connection_id is missing or not a decimal number, or the agent may not
+        finish branches of `role` (the message has the required GRANT).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Vote(self, request, context):
-        """Looks the prepared branch up in its database and answers with a ticket, or with why not. Calls
-        that come at the same time share one look.
+        """Checks that the branch is prepared in its database, and returns a ticket or a refusal.
+        Concurrent calls share one lookup.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

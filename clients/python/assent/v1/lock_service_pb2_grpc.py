@@ -52,44 +52,44 @@ class LockServiceServicer(object):
     """Missing associated documentation comment in .proto file."""
 
     def AcquireLock(self, request, context):
-        """Takes a lock, in the order of the calls that wait for it. Idempotent: repeat it as it was if no
-        answer came, or ReleaseLock it.
+        """Acquires a lock; waiters are served in arrival order. Idempotent: if the reply is lost, retry
+        the same request or call ReleaseLock.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ReleaseLock(self, request, context):
-        """Idempotent. Answers once the next one can have it.
+        """Idempotent. Returns when the lock is available to the next waiter.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def RenewLease(self, request, context):
-        """Keeps all locks of a client for `lease_ms` more. Every AcquireLock does so, too.
+        """Extends all locks of a client by `lease_ms`. AcquireLock also renews the lease.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def CheckLock(self, request, context):
-        """Whether the lock with this token is still held: for a service that was sent a token along with
-        work.
+        """Checks that the lock with this token is still held, for a service that received the token with
+        a request.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def WatchLock(self, request, context):
-        """Who holds a lock; with `wait_ms`, as soon as that is not what the caller has `seen`.
+        """Returns a lock's holders. With `wait_ms`, waits until the state differs from `seen`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListLocks(self, request, context):
-        """All that are held, by name.
+        """Lists the held locks, sorted by name.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -83,18 +83,17 @@ class TransactionServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def Commit(self, request, context):
-        """Commits it: every branch is prepared, the decision is made durable, the branches are committed.
-        Idempotent and final: repeat it with the same gtrid until the outcome is not UNKNOWN.
-        A transaction without any write is not remembered; its repeated Commit may hear ABORTED, which
-        is harmless since it had no effect.
+        """Prepares every branch, makes the decision durable, and commits the branches. Idempotent: retry
+        with the same gtrid while the outcome is UNKNOWN. A transaction without writes is not logged,
+        so a retry may return ABORTED; this is harmless because it changed nothing.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Rollback(self, request, context):
-        """Rolls it back. Idempotent. COMMITTED if Commit had decided before; UNKNOWN if a decision is
-        under way (repeat).
+        """Rolls back a transaction. Idempotent. Returns COMMITTED if it was already committed, and
+        UNKNOWN (retry) while a decision is in progress.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -122,53 +121,53 @@ class TransactionServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def Get(self, request, context):
-        """What is known of one transaction.
+        """Returns the state of one transaction.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def List(self, request, context):
-        """The live and the not yet finished transactions, oldest first.
+        """Lists live and unfinished transactions, oldest first.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ListPast(self, request, context):
-        """Why one was slow, or was rolled back: the slowest commits of the last hour and the last aborted
-        transactions, a hundred of each at most, as the leader that decided them remembers them.
+        """Lists the slowest commits of the last hour and the most recent aborts, at most 100 of each.
+        They are kept in the memory of the leader that decided them.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def ReportFinished(self, request, context):
-        """The application has committed these app-held branches by itself (FINISHER_APP), after it heard
-        COMMITTED. Idempotent; gids of others, or of transactions that are over, are ignored. Begin and
-        Commit carry the same news in `finished` without a call of its own.
+        """Reports app-held branches (FINISHER_APP) that the application committed after receiving
+        COMMITTED. Idempotent; other gids and ended transactions are ignored. The `finished` field of
+        Begin and Commit does the same without an extra call.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Converse(self, request_iterator, context):
-        """The calls above, but for List, of all threads of a process over one stream: what gathers while a
-        message is on its way goes out in the next. Each is answered as if it had been made alone, in
-        any order. A message without calls is answered as well, by id 0: somebody is there.
+        """Multiplexes the calls in ClientCall over one stream; calls queued during a write are batched in
+        the next message. Each call is handled independently, and replies come in any order. A message
+        without calls is a ping, and gets a reply with id 0.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Attend(self, request, context):
-        """Lets the coordinator notice at once when the client is gone: the kernel closes the connections of
-        a dead process. The leader answers at once, and keeps the call open.
-        When the last Attend of a client has ended and none has come within client_grace (5 s), its
-        transactions for which neither Commit nor Rollback has come are rolled back, and not only at
-        their deadlines. So call it again when it ends, at the coordinator that leads; and say goodbye
-        (ReportFinishedRequest.leaving) where they are to outlive you. A client that never attends is
-        never missed. Converse is an Attend too, if it names the client.
+        """A liveness stream: the kernel closes a dead process's connections, so the coordinator detects
+        the failure immediately. The leader replies once and keeps the stream open. If a client has no
+        stream for client_grace (5 s), its transactions that have received neither Commit nor Rollback
+        are rolled back before their deadlines. Reopen the stream on the leader whenever it ends, and
+        set ReportFinishedRequest.leaving if transactions must outlive the client. A client that never
+        opens one is never declared dead. A Converse stream with `client` set is also a liveness
+        stream.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
