@@ -21,8 +21,8 @@
 namespace assent::agent {
 namespace {
 
-// Sessions have a thread each, which mostly waits. By default each would reserve 8 MiB, which count
-// towards limits of the process's memory though nobody uses them.
+// Each session has a mostly idle thread. The default 8 MiB stack would count towards the process's
+// memory limits even though it is unused.
 constexpr size_t kStackBytes = 2 << 20;
 
 void KeepStacksSmall() {

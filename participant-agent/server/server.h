@@ -1,4 +1,4 @@
-// The agent as a whole: owns everything else, in the order in which it must be taken down again.
+// The agent server. Owns all components, ordered for safe destruction.
 #pragma once
 
 #include <grpcpp/server.h>
@@ -29,16 +29,16 @@ using ManagerFactory = std::function<std::unique_ptr<adapters::ResourceManager>(
 
 class Server {
  public:
-  // Opens the journal, listens, and begins to dial. Databases and coordinators need not be there
-  // yet: each is served once it is. `factory` makes the adapters (MakeManager, or a test's double);
-  // `disk` is below the journal.
+  // Opens the journal, listens, and starts connecting. Databases and coordinators may become
+  // available later. `factory` creates the adapters (MakeManager or a test double); `disk` stores
+  // the journal.
   //
   // Errors: those of Journal::Open, rpc::StartServer and http::Server::Start.
   static Result<std::unique_ptr<Server>> Start(const Options& options, ManagerFactory factory,
                                                FileCalls& disk = FileCalls::OfSystem());
 
-  // Takes no more work, rolls back what is not prepared, and ends. Prepared branches stay prepared:
-  // the next start asks about them.
+  // Stops accepting work and rolls back unprepared branches. Prepared branches remain prepared and
+  // are recovered at the next start.
   ~Server();
 
   // The port that was bound; 1 for a unix socket.
@@ -53,7 +53,7 @@ class Server {
 
   const Options options_;
   EventInbox inbox_{kInboxMax};
-  std::unique_ptr<Journal> journal_;  // Tells the inbox what was forced.
+  std::unique_ptr<Journal> journal_;  // Posts completed fsyncs to the inbox.
   std::unique_ptr<Links> links_;
   const SystemClock clock_;
   ResultMemory result_memory_;
@@ -71,7 +71,7 @@ class Server {
   std::unique_ptr<http_api::Server> http_calls_;  // Null: api_listen is off.
   std::thread driver_thread_;
   metrics::Process process_;
-  std::unique_ptr<http::Server> pages_;  // Only reads what the others count.
+  std::unique_ptr<http::Server> pages_;  // Only reads the other components' metrics.
   std::unique_ptr<metrics::Sampler> sampler_;
 };
 

@@ -11,8 +11,8 @@ namespace {
 
 // The batch size for the backlog while new branches arrive.
 constexpr size_t kBesideNew = 2;
-// What has kept a whole exchange of old ones from ending most likely keeps the next one, too.
-// Only for the first moments of every few seconds, so that those that stay stuck hold up no others.
+// After a whole backlog batch fails, the next most likely fails too, so the backlog pauses. It does
+// so only briefly every few seconds, so that stuck branches do not delay the others.
 constexpr std::chrono::milliseconds kAfterInVain{25};
 constexpr std::chrono::milliseconds kInVainAtMost{200};
 constexpr std::chrono::seconds kInVainEvery{10};
@@ -50,7 +50,7 @@ void FinishPool::Post(const Gid& gid, const FinishInPool& action,
         .place = action.behind.value_or(0)});
 }
 
-// What was left behind is due at once, whenever it was asked for.
+// Backlog tasks are due immediately, regardless of when they were posted.
 MonotonicTime FinishPool::DueOf(const FinishInPool& action) {
   const Duration wait = BackOff(action.attempt, action.slowly);
   const bool at_once = action.behind && wait <= Duration::zero();
@@ -80,7 +80,7 @@ void FinishPool::Post(Task task) {
   const bool behind = Behind(task.action);
   {
     MutexLock lock(mutex_);
-    // What was left behind reaches for the database, too, before it is tried again.
+    // A backlog task also checks that the database is reachable before it is retried.
     if (!behind && std::holds_alternative<FinishInPool>(task.action))
       last_new_ = std::chrono::steady_clock::now();
     (behind ? behind_ : new_).push(std::move(task));
@@ -128,7 +128,7 @@ std::vector<FinishPool::Task> FinishPool::TakeDue(const Session& session) {
   std::vector<Task> taken;
   if (stopping_) return taken;
   const MonotonicTime now = std::chrono::steady_clock::now();
-  // Others shall have something to do, too, and what is new is not to wait for long.
+  // Leave tasks for the other threads, and keep the wait short for new tasks.
   size_t share = 1 + (queue->size() - 1) / threads_.size();
   if (queue == &behind_ && now - last_new_ < yield_for_) share = std::min(share, kBesideNew);
   const size_t most = session == nullptr ? 1 : std::min(session->TakesAtOnce(), share);
@@ -211,7 +211,7 @@ bool FinishPool::Perform(const std::vector<Task>& tasks, Session& session) {
     for (Event& event : done) driver_.Post(std::move(event));
     return any;
   }
-  // Others wait to be ended: their database is not to wait while this thread helps the driver.
+  // Queued tasks must not be delayed by this thread running the driver's events.
   driver_.PostAllAndWake(std::move(done));
   return any;
 }

@@ -24,22 +24,22 @@ class FinishPool {
   // For `yield_for` after each MakeWay, only one session works on the backlog.
   FinishPool(adapters::ResourceManager& manager, EventInbox& driver, size_t sessions,
              Duration yield_for = std::chrono::seconds(1));
-  ~FinishPool();  // Lets verbs that run end, drops the rest: the coordinator repeats decisions.
+  ~FinishPool();  // Waits for running tasks and drops the rest: the coordinator resends them.
 
-  // Carries the action out, after the back-off that its attempt asks for; a FinishDone follows.
-  // `app`: whose session may hold it, if an abort brings no evidence that says so.
-  // Thread-safe. What waits is bounded by the prepared branches of the database.
+  // Runs the action after the backoff for its attempt, then posts FinishDone. `app` identifies the
+  // session that may hold the branch if an abort has no such evidence. Thread-safe. The queue is
+  // bounded by the number of prepared branches.
   void Post(const Gid& gid, const FinishInPool& action,
             std::optional<adapters::AppHeldBranch> app = {}) EXCLUDES(mutex_);
-  // Likewise. The answer is DatabaseReached, or why not.
+  // As above. The result is DatabaseReached or the error.
   void Post(const Gid& gid, const ReachDatabase& action) EXCLUDES(mutex_);
-  // Somebody begins new work, which what was left behind is not to slow down. Thread-safe.
+  // Signals new work, which the backlog must not slow down. Thread-safe.
   void MakeWay() EXCLUDES(mutex_);
   void Stop() EXCLUDES(mutex_);
-  // How many actions wait, those that are due later among them. Any thread, without a lock.
+  // The number of queued actions, including those due later. Lock-free.
   size_t waiting() const { return waiting_.load(std::memory_order_relaxed); }
-  // Whether kBacklog wait, and since the last call some were ended and no session was lost: after a
-  // loss another server may answer. Thread-safe.
+  // True if kBacklog tasks are queued and, since the last call, some finished and no session was
+  // lost (a new session may reach another server). Thread-safe.
   bool WorksOffBacklog();
   static constexpr size_t kBacklog = 1'000;
 
@@ -49,7 +49,7 @@ class FinishPool {
     Gid gid;
     std::variant<FinishInPool, ReachDatabase> action;
     std::optional<adapters::AppHeldBranch> app;
-    size_t place = 0;  // Of what was left behind and is due at once: in the order of the listing.
+    size_t place = 0;  // Position in the listing, for backlog tasks that are due immediately.
     bool operator>(const Task& other) const {
       return due != other.due ? due > other.due : place > other.place;
     }
@@ -62,19 +62,18 @@ class FinishPool {
   static MonotonicTime DueOf(const FinishInPool& action);
   void Post(Task task) EXCLUDES(mutex_);
   void Run() EXCLUDES(mutex_);
-  // When what was left behind may go on.
+  // When the backlog may resume.
   MonotonicTime BehindFrom(MonotonicTime now) const REQUIRES(mutex_);
-  // The queue whose first task is due; null: none is before `next`. What is new and what was left
-  // behind take turns, so that neither waits for all of the other.
+  // The queue whose first task is due, or null if none is due before `next`. New tasks and the
+  // backlog alternate, so that neither starves.
   Queue* Due(MonotonicTime now, MonotonicTime* next) REQUIRES(mutex_);
-  // What is due next, and as much of the same kind as the session takes at once. Empty: Stop was
-  // called.
+  // The next due tasks of one kind, up to the session's batch size. Empty after Stop.
   std::vector<Task> TakeDue(const Session& session) EXCLUDES(mutex_);
-  // They are no longer under way. `any`: what Perform answered.
+  // Marks the tasks as no longer running. `any` is the result of Perform.
   void Ended(const std::vector<Task>& tasks, bool any) EXCLUDES(mutex_);
-  // False: all of them are to be tried again.
+  // Returns false if all tasks must be retried.
   bool Perform(const std::vector<Task>& tasks, Session& session);
-  // Nothing: there is a session now.
+  // Returns nullopt once a session is open.
   std::optional<FinishAnswered> Reach(Session& session);
 
   adapters::ResourceManager& manager_;
@@ -87,8 +86,8 @@ class FinishPool {
   bool behind_is_next_ GUARDED_BY(mutex_) = false;
   MonotonicTime last_new_ GUARDED_BY(mutex_){};  // When the last one came.
   MonotonicTime in_vain_since_ GUARDED_BY(mutex_){};
-  MonotonicTime in_vain_until_ GUARDED_BY(mutex_){};  // What was left behind waits so long.
-  size_t ending_behind_ GUARDED_BY(mutex_) = 0;       // Exchanges under way that end what was left.
+  MonotonicTime in_vain_until_ GUARDED_BY(mutex_){};  // The backlog pauses until then.
+  size_t ending_behind_ GUARDED_BY(mutex_) = 0;       // Backlog batches in progress.
   std::atomic<size_t> waiting_{0};                    // In both; written under the mutex.
   bool stopping_ GUARDED_BY(mutex_) = false;
   std::atomic<bool> has_ended_ = false;  // Both: since WorksOffBacklog.

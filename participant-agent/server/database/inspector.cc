@@ -10,7 +10,7 @@ namespace assent::agent {
 
 namespace {
 
-// Commits wait for it.
+// Commits are blocked while the position is read.
 constexpr std::chrono::milliseconds kPositionLimit{1'000};
 
 }  // namespace

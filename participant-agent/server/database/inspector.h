@@ -1,5 +1,5 @@
-// Asks a resource what an operator wants to know. A thread of its own, which neither work nor
-// finishing needs: the database may be slow to answer, or not answer at all.
+// Runs operators' requests against a resource. It has a dedicated thread, so that a slow or
+// unresponsive database does not block work or finishing.
 #pragma once
 
 #include <cstdint>
@@ -17,18 +17,18 @@ class Inspector {
   struct Task {
     CoordinatorLink* from = nullptr;
     uint64_t id = 0;
-    // Nothing: tries the database for real, or does what is set below.
+    // If unset, the task is selected below; the default is a live check of the database.
     std::optional<adapters::InspectRequest> request{};
-    bool position = false;     // Asks where its log stands.
-    bool make_tables = false;  // Makes those that the agent keeps there.
-    std::string resource{};    // Its name, where it is tried.
+    bool position = false;     // Reads the log position.
+    bool make_tables = false;  // Creates the agent's tables.
+    std::string resource{};    // The resource name, for a live check.
   };
 
   Inspector(adapters::ResourceManager& manager, EventInbox& driver);
   ~Inspector();  // Lets the question that runs end.
 
-  // An InspectionDone or ExaminationDone follows. If too many wait it is dropped: nobody waits for
-  // it any more when its turn comes. Thread-safe.
+  // Posts InspectionDone or ExaminationDone. If the queue is full the task is dropped, since the
+  // caller would time out before it ran. Thread-safe.
   void Post(Task task) { tasks_.TryPost(std::move(task)); }
   void Stop() { tasks_.Close(); }
 

@@ -1,4 +1,4 @@
-// A session that finishes, opened when it is first needed and kept for the next question.
+// A finish session that is opened on first use and then reused.
 #pragma once
 
 #include <memory>
@@ -9,13 +9,13 @@
 
 namespace assent::agent {
 
-// Of one thread.
+// Not thread-safe.
 class KeptSession {
  public:
   explicit KeptSession(adapters::ResourceManager& manager) : manager_(manager) {}
 
-  // What `ask` answers, a Status or a Result. A session that waited idle may be dead without
-  // knowing it: then a fresh one is asked.
+  // Returns the Status or Result of `ask`. An idle session may have been disconnected unnoticed, in
+  // which case the call is retried on a new one.
   template <typename Ask>
   auto With(Ask&& ask) -> decltype(ask(std::declval<adapters::FinishSession&>())) {
     for (bool fresh = session_ == nullptr;; fresh = true) {
@@ -36,7 +36,7 @@ class KeptSession {
   bool open() const { return session_ != nullptr; }
 
  private:
-  // A role that is refused, and a question that came too soon, say nothing against the session.
+  // A rejected role or a premature request does not indicate a broken session.
   static bool SparesSession(Code code) {
     return code == Code::kInvalidArgument || code == Code::kAborted;
   }

@@ -18,9 +18,9 @@ class LockReader {
   LockReader(std::string resource, adapters::ResourceManager& manager, EventInbox& driver);
   ~LockReader();  // Lets the question that runs end.
 
-  // A LocksRead follows. Thread-safe, as the next.
+  // Posts LocksRead. Thread-safe, as is EndWait.
   void Look() { tasks_.Post(LookTask{}); }
-  // Cancels the statement that waits so, if it still does and this user may.
+  // Cancels the waiting statement, if it is still waiting and the user has the privilege.
   void EndWait(const branch::LockWait& wait) { tasks_.TryPost(wait); }
   void Stop() { tasks_.Close(); }
 
@@ -29,7 +29,7 @@ class LockReader {
   using Task = std::variant<LookTask, branch::LockWait>;
 
   static constexpr size_t kTasksMax = 1'000;
-  // The session is closed when nobody has waited for so long.
+  // The session is closed after this idle time.
   static constexpr std::chrono::seconds kIdle{30};
 
   void Run();
@@ -39,8 +39,8 @@ class LockReader {
   const std::string resource_;
   EventInbox& driver_;
   Inbox<Task> tasks_;
-  KeptSession session_;  // Of the thread, as the next.
-  std::string refused_;  // Why the last wait could not be ended, if it could not.
+  KeptSession session_;  // Worker thread only, as is refused_.
+  std::string refused_;  // The error of the last EndWait, if any.
   std::thread thread_;
 };
 

@@ -47,7 +47,7 @@ class GatedManager final : public ResourceManager {
     if (auto refusal = Closed()) return *std::move(refusal);
     return Noted(manager_->TakeSnapshot(limit, of_primary));
   }
-  // An operator wants to know what the database says now.
+  // Not gated: an operator needs the database's current response.
   Result<adapters::Examination> Examine() override { return manager_->Examine(); }
   Result<checkup::Check> MakeTables() override { return manager_->MakeTables(); }
 

@@ -9,7 +9,7 @@
 
 namespace assent::agent {
 
-// Whether a database that answered so is away, or wants a person.
+// Classifies an error: the database is unreachable, or an administrator must act.
 Trouble TroubleOf(adapters::Cause cause);
 Trouble TroubleOf(const Status& status);
 

@@ -7,7 +7,7 @@
 namespace assent::agent {
 namespace {
 
-// Post may exceed it: each look belongs to a branch, and their number is bounded elsewhere.
+// Post may exceed this: each lookup belongs to a branch, and branches are bounded elsewhere.
 constexpr size_t kLooksMax = 1'000;
 
 }  // namespace

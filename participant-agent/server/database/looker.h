@@ -1,6 +1,6 @@
-// Looks app-held branches up in one resource, for their votes. A thread and a finish session of its
-// own, never lent to work: what gathers while one look is under way goes into the next, so that a
-// busy resource is asked seldom and in bulk.
+// Looks up app-held branches in one resource to determine their votes, on a dedicated thread and
+// finish session. Requests that arrive during a lookup are batched into the next one, so that a
+// busy resource receives few queries.
 #pragma once
 
 #include <map>
@@ -21,13 +21,13 @@ class Looker {
   Looker(std::string resource, adapters::ResourceManager& manager, EventInbox& driver);
   ~Looker();  // Lets the look that runs end, drops the rest: who wants to know asks again.
 
-  // A LooksDone follows for each, after the back-off that its attempt asks for. Thread-safe.
+  // Each lookup is reported in a LooksDone, after the backoff for its attempt. Thread-safe.
   void Post(std::vector<Look> looks);
   // A RoleChecked follows. Thread-safe.
   void CheckRole(const std::string& role);
   void Stop() { tasks_.Close(); }
 
-  // Branches in one question to the database.
+  // The maximum number of branches per query.
   static constexpr size_t kBatchMax = 1'000;
 
  private:
@@ -44,7 +44,7 @@ class Looker {
   const std::string resource_;
   EventInbox& driver_;
   Inbox<Task> tasks_;
-  std::multimap<MonotonicTime, Look> due_;  // Of the thread alone, as the session.
+  std::multimap<MonotonicTime, Look> due_;  // Worker thread only, as is session_.
   KeptSession session_;
   std::thread thread_;
 };

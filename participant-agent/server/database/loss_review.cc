@@ -44,7 +44,7 @@ void LossReview::Run() {
       pause.Reset();
       continue;
     }
-    // It may have much to do: it has just come back.
+    // The database has just recovered and may be busy.
     const MonotonicTime until = std::chrono::steady_clock::now() + pause.After(Trouble::kRefused);
     MutexLock lock(mutex_);
     while (!stopping_ && changed_.WaitUntil(mutex_, until)) {
@@ -76,7 +76,7 @@ bool LossReview::Look() {
   const Gid oldest = request.branches.front().gid;
   std::unordered_set<Gid> over;
   for (branch::Inspection& one : *answer) {
-    // What is listed as prepared again will be committed again, as every branch that is found so.
+    // A branch that is listed as prepared again is recommitted by normal recovery.
     if (one.found == branch::Found::kRolledBack || IsPrepared(one.found)) over.insert(one.gid);
     if (one.found == branch::Found::kRolledBack) {
       missing.earlier = missing.earlier || one.gid == oldest;

@@ -13,24 +13,24 @@
 
 namespace assent::agent {
 
-// In memory: an agent that starts knows of none. Thread-safe.
+// Commits are kept in memory only and are lost on restart. Thread-safe.
 class LossReview {
  public:
-  // A server that has the last of them has those before, since logs are received in order.
+  // Logs replicate in order, so a server with the latest commits also has the earlier ones.
   static constexpr size_t kCountMax = 1'000;
 
   LossReview(std::string resource, adapters::ResourceManager& manager, EventInbox& driver);
-  ~LossReview();  // Lets the question that runs end.
+  ~LossReview();  // Waits for the running query.
 
   void Committed(const Gid& gid, const adapters::Evidence& evidence) EXCLUDES(mutex_);
-  // Asks the database about all of them, ever more seldom until it answers. BranchesMissing follows
-  // if it lacks any; those are told once.
+  // Checks all recorded commits, retrying with backoff until the database responds. Missing
+  // branches are reported once, in BranchesMissing.
   void LookSoon() EXCLUDES(mutex_);
   void Stop() EXCLUDES(mutex_);
 
  private:
   void Run() EXCLUDES(mutex_);
-  // False: it could not be asked.
+  // Returns false if the query failed.
   bool Look() EXCLUDES(mutex_);
 
   const std::string resource_;

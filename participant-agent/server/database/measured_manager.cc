@@ -45,7 +45,7 @@ AnswerClass ClassOf(const std::optional<WorkError>& error) {
   return error.has_value() ? ClassOf(*error) : AnswerClass::kDone;
 }
 
-// Of an opened session, or a result set.
+// For an opened session or a result set.
 template <typename T>
 AnswerClass ClassOf(const std::variant<T, WorkError>& answer) {
   const auto* error = std::get_if<WorkError>(&answer);

@@ -8,8 +8,8 @@
 
 namespace assent::agent {
 
-// `metrics` must outlive the answer and every session that it opens. Every virtual function of
-// resource_manager.h is passed on; one that is added there must be added here.
+// `metrics` must outlive the returned manager and its sessions. Every virtual function in
+// resource_manager.h is forwarded; a new one must also be added here.
 std::unique_ptr<adapters::ResourceManager> Measured(
     std::unique_ptr<adapters::ResourceManager> manager, ResourceMetrics& metrics);
 

@@ -12,9 +12,9 @@ using adapters::ResultSet;
 using adapters::Snapshot;
 using adapters::WorkError;
 
-// Of one part of an answer: links carry what matters more, too.
+// The limit per response part: links also carry more urgent messages.
 constexpr size_t kAnswerPartBytes = 64 << 10;
-// A part has one row at least, and a message has room for 4 MiB.
+// A part holds at least one row, and a message is limited to 4 MiB.
 constexpr size_t kRowBytesMax = 3 << 20;
 
 std::string Hex(const std::string& bytes) {

@@ -1,5 +1,5 @@
-// Answers queries about what is committed, beside all work: each on a session and a thread of its
-// own, since the database may take its time.
+// Runs queries on committed data, independently of branch work. Each has its own session and
+// thread, since it may be slow.
 #pragma once
 
 #include <chrono>
@@ -27,8 +27,8 @@ class QueryDesk {
     CoordinatorLink* from = nullptr;
     uint64_t id = 0;
     std::string sql;
-    std::chrono::milliseconds limit{0};  // For which the database may be silent.
-    // Commits wait for it to begin: refused where it would have to wait for others.
+    std::chrono::milliseconds limit{0};  // Timeout for a response from the database.
+    // Commits are blocked until the query starts, so it is rejected rather than queued.
     bool of_primary = false;
   };
 
@@ -39,7 +39,7 @@ class QueryDesk {
 
   // QueryNews follows. Thread-safe.
   void Post(Query query) EXCLUDES(mutex_);
-  void Stop() EXCLUDES(mutex_);  // Cancels what runs.
+  void Stop() EXCLUDES(mutex_);  // Cancels running queries.
 
  private:
   void Run() EXCLUDES(mutex_);
@@ -55,7 +55,7 @@ class QueryDesk {
   size_t idle_ GUARDED_BY(mutex_) = 0;  // Threads that wait for a query.
   bool stopped_ GUARDED_BY(mutex_) = false;
   std::set<std::shared_ptr<adapters::Snapshot>> asked_ GUARDED_BY(mutex_);
-  std::vector<std::thread> threads_ GUARDED_BY(mutex_);  // As many as were ever needed.
+  std::vector<std::thread> threads_ GUARDED_BY(mutex_);  // Grows to the peak demand.
 };
 
 }  // namespace assent::agent

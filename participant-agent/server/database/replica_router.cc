@@ -15,9 +15,9 @@ namespace {
 using adapters::WorkError;
 using adapters::WorkSession;
 
-// What a replica shows has no place in the order of the primary's transactions, and locks taken
-// there keep no writer away. A PostgreSQL standby refuses the level outright ("Hot Standby" in its
-// manual, under "Caveats").
+// Reads on a replica are not serialized with the primary's transactions, and locks there block no
+// writer. A PostgreSQL standby rejects the serializable level ("Hot Standby" in its manual, under
+// "Caveats").
 bool FitsReplica(const adapters::StartOptions& options) {
   return options.read_only && options.isolation != adapters::Isolation::kSerializable;
 }
@@ -58,7 +58,7 @@ class RoutedWorkSession final : public WorkSession {
     LeaveReplica();
     return kept;
   }
-  // Who asks looks for it among the sessions of the primary.
+  // Callers look the ID up among the primary's sessions.
   std::string SessionId() const override { return loan_ == nullptr ? primary_->SessionId() : ""; }
   void Cancel() override {
     MutexLock lock(mutex_);
@@ -77,7 +77,7 @@ class RoutedWorkSession final : public WorkSession {
     std::unique_ptr<ReplicaSet::Loan> loan = replicas_.Borrow();
     if (loan == nullptr) return false;
     std::unique_ptr<WorkSession>& session = kept_[loan->index()];
-    // A connection that waited idle may be dead without knowing it; a new one is worth one try.
+    // An idle connection may have been closed unnoticed, so retry once on a new one.
     for (bool is_new = session == nullptr;; is_new = true) {
       if (is_new) {
         auto opened = loan->replica().OpenReadSession();
@@ -117,7 +117,7 @@ class RoutedWorkSession final : public WorkSession {
   const std::vector<adapters::Statement>* announced_ = nullptr;  // Until Start.
   bool prepare_announced_ = false;
   Mutex mutex_;
-  // Changed under the mutex by the session's thread alone; others only cancel through it.
+  // Written only by the session's thread, under the mutex. Other threads use it only to cancel.
   WorkSession* current_ = primary_.get();
 };
 
@@ -154,7 +154,7 @@ class RoutingManager final : public adapters::ResourceManager {
       if (auto* snapshot = std::get_if<std::unique_ptr<adapters::Snapshot>>(&taken)) {
         return std::make_unique<LentSnapshot>(std::move(loan), std::move(*snapshot));
       }
-      // Not held against the replica: whoever asks may have given it too little time.
+      // Not counted as a replica failure: the caller's timeout may have been too short.
     }
     return primary_->TakeSnapshot(limit, of_primary);
   }

@@ -1,6 +1,6 @@
-// A resource manager that sends what only reads, and need not see the last commits, to read
-// replicas: branches that are opened read-only and not serializable, and snapshots that need not be
-// the primary's. All else goes to the primary, and so do these while no replica takes them.
+// A resource manager that routes reads that tolerate lag to replicas: read-only branches that are
+// not serializable, and snapshots that do not require the primary. Everything else goes to the
+// primary, as do these reads while no replica is available.
 #pragma once
 
 #include <memory>
@@ -10,10 +10,10 @@
 
 namespace assent::agent {
 
-// The answer must outlive its sessions and snapshots. A session of work has its connection to the
-// primary from the start, and keeps one to each replica that it has read on. Its SessionId is empty
-// while its branch is on a replica. Every virtual function of ResourceManager and WorkSession is
-// passed on; one that is added there must be added here.
+// The returned manager must outlive its sessions and snapshots. A work session always connects to
+// the primary, and keeps a connection to each replica it has used. Its SessionId is empty while its
+// branch is on a replica. Every virtual function of ResourceManager and WorkSession is forwarded; a
+// new one must also be added here.
 std::unique_ptr<adapters::ResourceManager> WithReplicas(
     std::unique_ptr<adapters::ResourceManager> primary, std::unique_ptr<ReplicaSet> replicas);
 

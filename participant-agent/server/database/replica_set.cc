@@ -97,9 +97,9 @@ std::optional<Hindrance> ReplicaSet::WhyNoWork(size_t index) {
 }
 
 void ReplicaSet::Watch(size_t index) {
-  // Under a busy primary the first look can't show that a replica is fresh.
+  // With a busy primary, the first check cannot prove that a replica is fresh.
   const MonotonicTime lag_shows = std::chrono::steady_clock::now() + lag_max_;
-  std::optional<std::string> told;  // The remedy that was logged last; empty: it gets work.
+  std::optional<std::string> told;  // The last logged remedy; empty if the replica is in use.
   RetryPause retry;
   Duration pause{};
   do {
@@ -134,7 +134,7 @@ std::optional<Hindrance> ReplicaSet::Look(size_t index) {
   const MonotonicTime asked = std::chrono::steady_clock::now();
   const auto primary_told = replica.Written();
   if (const auto* why = std::get_if<Hindrance>(&primary_told)) {
-    // What is known of the replica stays true, and grows old.
+    // The last measurement of the replica remains valid, but ages.
     MutexLock lock(mutex_);
     return news_[index].looked = *why;
   }
@@ -147,7 +147,7 @@ std::optional<Hindrance> ReplicaSet::Look(size_t index) {
     return replica.Includes(replayed.position, position);
   });
   news_[index].looked.reset();
-  // A replica that falls behind is stale before the next look says so.
+  // A lagging replica becomes stale before the next check reports it.
   if (!choice_.IsFresh(index, asked + look_every_)) {
     news_[index].looked = Lagging(replayed, written, lag_max_);
   }

@@ -18,10 +18,10 @@ struct NamedReplica {
   std::unique_ptr<adapters::Replica> adapter;
 };
 
-// Each replica has a thread, which asks the primary, too: none waits for another. Thread-safe.
+// One thread per replica, which also queries the primary, so none blocks another. Thread-safe.
 class ReplicaSet {
  public:
-  // Counts as one in use for as long as it lives. The set must outlive it.
+  // Counts as one use of a replica during its lifetime. The set must outlive it.
   class Loan {
    public:
     Loan(ReplicaSet& set, size_t index) : set_(set), index_(index) {}
@@ -31,7 +31,7 @@ class ReplicaSet {
 
     size_t index() const { return index_; }
     adapters::Replica& replica() const { return *set_.replicas_[index_].adapter; }
-    // It gave no session: it is left alone for a while.
+    // Reports a failed session. The replica is skipped for a while.
     void Refused(const adapters::WorkError& error) const { set_.Refused(index_, error); }
 
    private:
@@ -40,23 +40,23 @@ class ReplicaSet {
   };
 
   ReplicaSet(std::string resource, std::vector<NamedReplica> replicas, Duration lag_max);
-  // Waits for questions that are under way: some seconds at most, if a server hangs.
+  // Waits for running queries: a few seconds at most, if a server hangs.
   ~ReplicaSet();
 
   size_t size() const { return replicas_.size(); }
-  // Null: none takes work now.
+  // Returns null if no replica is available.
   std::unique_ptr<Loan> Borrow() EXCLUDES(mutex_);
-  // Advice about each that takes no work now. Asks no server.
+  // Advice for each unavailable replica. Sends no query.
   std::vector<adapters::Finding> Findings() EXCLUDES(mutex_);
 
  private:
   struct News {
-    std::optional<adapters::Hindrance> looked;  // By the last look; nothing: it was fresh then.
-    adapters::Hindrance refusal;                // The last one of a session for work.
+    std::optional<adapters::Hindrance> looked;  // From the last check; nullopt if fresh.
+    adapters::Hindrance refusal;                // The last failure of a work session.
   };
 
   void Watch(size_t index) EXCLUDES(mutex_);
-  // Nothing: it could be compared with its primary.
+  // Returns nullopt if the replica could be compared with its primary.
   std::optional<adapters::Hindrance> Look(size_t index) EXCLUDES(mutex_);
   // False: the set is being stopped.
   bool Wait(Duration pause) EXCLUDES(mutex_);

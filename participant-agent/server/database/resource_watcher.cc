@@ -8,11 +8,11 @@
 namespace assent::agent {
 namespace {
 
-// While the database is away. Those beyond are found in the table later.
+// The limit while the database is unreachable. The excess is found in the table later.
 constexpr size_t kForgottenMax = 100'000;
 constexpr Duration kWitnessesReadEvery = std::chrono::seconds(10);
-// A listing takes processor time for each branch, and tells nothing new of those that only wait for
-// their turn. While a backlog is worked off, so many listings in a row are left out.
+// A listing costs CPU time per branch and adds no information on queued branches. Up to this many
+// consecutive listings are skipped while a backlog is processed.
 constexpr int kLeftOutMax = 9;
 
 }  // namespace
@@ -56,7 +56,7 @@ void ResourceWatcher::DeleteWitnesses() {
     MutexLock lock(mutex_);
     forgotten.swap(forgotten_);
   }
-  // What fails here is found in the table later.
+  // Witnesses that cannot be deleted now are found in the table later.
   (void)session_->Forget(forgotten);
 }
 
@@ -64,7 +64,7 @@ std::vector<Gid> ResourceWatcher::Unforgotten(bool ask_all) {
   const MonotonicTime now = std::chrono::steady_clock::now();
   if (!ask_all && now < reads_witnesses_) return {};
   auto stayed = session_->Unforgotten();
-  // There may be more: services that write rows in plenty must not outrun this.
+  // There may be more: cleanup must keep up with services that write many rows.
   const bool more = stayed.ok() && !stayed->empty();
   reads_witnesses_ = more ? now : now + kWitnessesReadEvery;
   return more ? *std::move(stayed) : std::vector<Gid>();
@@ -82,7 +82,7 @@ bool ResourceWatcher::Wait(Duration pause, bool asked_is_enough, bool* ask_all) 
 void ResourceWatcher::Run() {
   RetryPause pause;
   bool fit = false;
-  bool owed = false;  // A leader's hello is answered once the database can be asked.
+  bool owed = false;  // A leader's hello is answered once the database is reachable.
   bool ask_all = false;
   Trouble trouble = Trouble::kNone;
   Duration next{};
@@ -95,7 +95,7 @@ void ResourceWatcher::Run() {
     bool reached = true;
     trouble = fit ? Trouble::kNone : Probe(&reached);
     if (reached) {
-      // Also where it is not fit for new branches: it may have old ones.
+      // Even if the database cannot accept new branches, it may hold old ones.
       const Trouble listing = List(owed);
       if (listing != Trouble::kNone) trouble = listing;
       owed = owed && listing != Trouble::kNone;

@@ -1,7 +1,6 @@
-// The watcher of one resource: asks the database whether it is fit to be served, and then lists its
-// prepared branches again and again. Between the listings it deletes witnesses, and when it had
-// lost its session it has the last commits looked at. A thread and a session of its own, never lent
-// to work.
+// Probes whether one resource can be served, then lists its prepared branches periodically. It
+// deletes witnesses between listings, and triggers a review of recent commits after losing its
+// session. It has a dedicated thread and session.
 #pragma once
 
 #include <memory>
@@ -20,30 +19,30 @@ namespace assent::agent {
 
 class ResourceWatcher {
  public:
-  // Every `interval`: ResourceListed, or ResourceUnreachable while the database can't tell. It is
-  // probed (ResourceProbed) before it is listed first, and then again and again until it is fit and
-  // lists: soon where it is away, ever more seldom where it refuses us (core/retry_pause.h).
-  // While `finishers` work off a backlog, some listings are left out.
+  // Posts ResourceListed or ResourceUnreachable every `interval`. The database is probed
+  // (ResourceProbed) before the first listing, and until it is usable and a listing succeeds:
+  // quickly if it is unreachable, with backoff if it denies access (core/retry_pause.h). Some
+  // listings are skipped while `finishers` process a backlog.
   ResourceWatcher(std::string resource, adapters::ResourceManager& manager, EventInbox& driver,
                   LossReview& losses, FinishPool& finishers, Duration interval);
   ~ResourceWatcher();
 
-  // Lists at once, unless the database refuses us; the listing carries ask_all. Thread-safe.
+  // Lists immediately with ask_all set, unless the database denies access. Thread-safe.
   void AskAllNow() EXCLUDES(mutex_);
-  // Deletes its witness behind the next listing. Thread-safe.
+  // Deletes the branch's witness after the next listing. Thread-safe.
   void Forget(const Gid& gid) EXCLUDES(mutex_);
   void Stop() EXCLUDES(mutex_);
 
  private:
   void Run();
-  // Not `reached`: there is no more to ask now.
+  // If `reached` is false, no further query should be sent now.
   Trouble Probe(bool* reached);
   Trouble List(bool ask_all);
-  // Now and then, and for a new leader: those that have stayed for long.
+  // The overdue witnesses, read periodically and for a new leader.
   std::vector<Gid> Unforgotten(bool ask_all);
   void DeleteWitnesses() EXCLUDES(mutex_);
   Trouble Unreachable(Trouble trouble, std::string detail);
-  // Until `pause` has passed or, if `asked_is_enough`, somebody asks. False: stop.
+  // Waits for `pause` or, if `asked_is_enough`, for a request. Returns false after Stop.
   bool Wait(Duration pause, bool asked_is_enough, bool* ask_all) EXCLUDES(mutex_);
 
   const std::string resource_;
@@ -59,7 +58,7 @@ class ResourceWatcher {
   bool stopping_ GUARDED_BY(mutex_) = false;
   bool ask_all_ GUARDED_BY(mutex_) = false;
   std::vector<Gid> forgotten_ GUARDED_BY(mutex_);
-  MonotonicTime reads_witnesses_{};  // Not before; the watcher's thread only.
+  MonotonicTime reads_witnesses_{};  // Earliest next read. Watcher thread only.
   std::thread thread_;
 };
 

@@ -15,8 +15,8 @@ constexpr size_t kTasksMax = 16;  // The driver gives one at a time; the rest is
 // A new session is outdated at once if the database changes right after its login.
 constexpr int kNewSessionsMax = 3;
 
-// Whether a failure that the caller wanted to survive ends the branch all the same: these undo the
-// whole transaction in at least one of the databases, so they do everywhere.
+// Whether an error ends the branch even though the caller asked to continue. These errors roll back
+// the whole transaction in at least one database, so they do in all.
 bool EndsTransaction(const adapters::WorkError& error) {
   return error.session_lost || error.cause == adapters::Cause::kDeadlock ||
          error.cause == adapters::Cause::kSerialization ||
@@ -30,7 +30,7 @@ adapters::WorkError NoMemory() {
           .detail = std::string(kNoResultMemory)};
 }
 
-// Notes what a failed statement left.
+// Records the outcome of a failed statement.
 void Failed(const adapters::WorkError& error, bool dooms, WorkDone* done) {
   done->worked.error = StatementError{
       .cause = error.cause, .code = error.code, .message = error.detail, .dooms = dooms};
@@ -121,8 +121,8 @@ std::optional<adapters::WorkError> SessionThread::Connect() {
 }
 
 std::optional<adapters::WorkError> SessionThread::Begin(const StartTask& task) {
-  // A connection that waited idle may be dead without knowing it; a fresh one is worth one try,
-  // since nothing was done yet.
+  // An idle connection may have been closed unnoticed. No work has run yet, so it is safe to retry
+  // once on a new one.
   for (int opened = 0;;) {
     if (session_ == nullptr) {
       ++opened;
@@ -148,11 +148,11 @@ bool SessionThread::RunStatements(const std::vector<adapters::Statement>& statem
   if (statements.empty()) return true;
   auto results = std::make_shared<Results>();
   size_t& bytes = done->worked.results_bytes;
-  size_t taken = 0;  // Of the memory for results.
+  size_t taken = 0;  // Reserved result memory.
   bool all_succeeded = true;
   for (const adapters::Statement& statement : statements) {
     auto answer = session_->Execute(statement.sql, statement.parameters, statement.keep_on_error);
-    bool changed = false;  // An error then says that this was undone, which only the whole can be.
+    bool changed = false;  // An error implies the change was undone, which takes a full rollback.
     if (auto* rows = std::get_if<adapters::ResultSet>(&answer)) {
       changed = rows->rows_affected > 0;
       v1::StatementResult& result = results->statements.emplace_back();
@@ -161,8 +161,8 @@ bool SessionThread::RunStatements(const std::vector<adapters::Statement>& statem
       bytes += more;
       const bool fits = bytes <= kReplyBytesMax;
       if (fits && bytes <= taken) continue;
-      // What the other statements may need is taken with it: calls that had a part of the memory
-      // each would keep each other from ending.
+      // Also reserve memory for the remaining statements: calls that each held a part of the memory
+      // could prevent each other from completing.
       const size_t others = statements.size() - results->statements.size();
       const size_t wanted =
           std::min(kReplyBytesMax, bytes + more * others) - std::min(taken, bytes);
@@ -207,7 +207,7 @@ void SessionThread::RunStreamed(const StreamTask& task, WorkDone* done) {
   if (error.has_value()) {
     Failed(*error, !task.statement.keep_on_error || EndsTransaction(*error), done);
   }
-  // Whatever became of the statement: who wanted its rows did not get them, nor will.
+  // Regardless of the statement's outcome, the client will never receive its rows.
   if (auto stopped = stream.WhyStopped()) {
     Failed({.cause = stopped->cause,
             .code = stopped->code,

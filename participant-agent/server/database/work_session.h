@@ -1,6 +1,6 @@
-// A session for work: one thread, one connection, one branch at a time. The driver gives it tasks;
-// what came of them returns as events. A prepared branch that stays tied to its connection keeps
-// the session until it is finished.
+// A work session: one thread, one connection, one branch at a time. The driver posts tasks and
+// receives their results as events. A prepared branch that is tied to its connection keeps the
+// session until it is finished.
 #pragma once
 
 #include <chrono>
@@ -21,14 +21,14 @@ namespace assent::agent {
 class SessionThread final : public Session {
  public:
   SessionThread(adapters::ResourceManager& manager, EventInbox& driver, ResultMemory& memory);
-  // Interrupts what runs, closes the connection: unprepared work rolls back.
+  // Cancels the running statement and disconnects, which rolls back unprepared work.
   ~SessionThread() override;
 
   // Driver thread only.
   void Post(SessionTask task) override { tasks_.Post(std::move(task)); }
 
-  // Cancels the statement of `gid`; false if no task of it runs any more. A cancel may come between
-  // two statements, or be lost: to be repeated. Blocks on the database: not for the driver.
+  // Cancels the statement of `gid`; false if it has no running task. Must be retried, as a cancel
+  // may be lost or arrive between statements. Blocks, so the driver must not call it.
   bool Interrupt(const Gid& gid) EXCLUDES(mutex_);
   LentSession Lent() EXCLUDES(lent_mutex_);
   // Tells the thread to end; ~SessionThread waits for it.
@@ -60,12 +60,12 @@ class SessionThread final : public Session {
   ResultMemory& memory_;
   Inbox<SessionTask> tasks_;
   Mutex mutex_;
-  // Changed under the mutex by this thread alone; others only cancel through it.
+  // Written only by this thread, under the mutex. Other threads use it only to cancel.
   std::unique_ptr<adapters::WorkSession> session_;
   std::optional<Gid> running_ GUARDED_BY(mutex_);
-  std::shared_ptr<RowStream> stream_ GUARDED_BY(mutex_);  // That the running statement fills.
+  std::shared_ptr<RowStream> stream_ GUARDED_BY(mutex_);  // Filled by the running statement.
   bool stopping_ GUARDED_BY(mutex_) = false;
-  Mutex lent_mutex_;  // Its own: the driver must not wait for a cancel.
+  Mutex lent_mutex_;  // Separate, so that the driver never waits for a cancel.
   LentSession lent_ GUARDED_BY(lent_mutex_);
   std::thread thread_;
 };
@@ -100,7 +100,7 @@ class SessionPool {
   EventInbox& driver_;
   ResultMemory& memory_;
   std::vector<std::unique_ptr<SessionThread>> all_;
-  std::vector<SessionThread*> idle_;  // The one used last first: its connection is the warmest.
+  std::vector<SessionThread*> idle_;  // LIFO: the last used connection is the warmest.
   Inbox<InterruptTask> interrupts_;
   std::thread interrupter_;
 };

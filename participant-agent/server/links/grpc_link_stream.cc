@@ -20,7 +20,7 @@ std::shared_ptr<LinkStream> GrpcLinkStream::Start(v1::AgentLink::Stub& stub, con
                                                   const Owner& owner) {
   std::shared_ptr<GrpcLinkStream> stream(new GrpcLinkStream(owner));
   stub.async()->Connect(&stream->context_, stream.get());
-  stream->AddHold();  // Until nobody writes any more: the driver does so from outside.
+  stream->AddHold();  // Held until writing ends: the driver writes from outside the callbacks.
   stream->outgoing_.emplace_back();
   *stream->outgoing_.back().mutable_hello() = hello;
   stream->StartWrite(&stream->outgoing_.front());
@@ -100,7 +100,7 @@ void GrpcLinkStream::OnWriteDone(bool ok) {
   {
     MutexLock lock(mutex_);
     said_ = std::chrono::steady_clock::now();
-    if (!ok) open_ = false;  // The read under way fails too, and says so.
+    if (!ok) open_ = false;  // The pending read also fails and reports the error.
     const bool more = open_ && (!outgoing_.empty() || gathered_items_ > 0);
     if (!more) {
       writing_ = false;

@@ -1,8 +1,8 @@
-// A stream to a coordinator by gRPC.
+// A gRPC stream to a coordinator.
 //
-// No thread waits on it. Reads and writes go on in gRPC's callbacks; what shall be said while a
-// write is under way gathers, and goes out together when that write is done. A write that finds the
-// line free starts on the thread that wants to speak: a hand-over would cost more than the write.
+// Reads and writes run in gRPC callbacks, so no thread blocks. Messages sent during a write are
+// batched into the next one. On an idle stream the write starts on the sender's thread, since a
+// handoff would cost more than the write.
 //
 // gRPC's callback threads may sleep for 100 ms after an idle second, which a commit must not wait
 // out: the process keeps them awake (base/rpc/keep_awake.h).
@@ -44,18 +44,18 @@ class GrpcLinkStream final
   void OnDone(const grpc::Status& status) override EXCLUDES(mutex_);
 
   void Open() override EXCLUDES(mutex_);
-  // By whoever has the pen: starts the next write.
+  // Starts the next write. Current writer only.
   void Write() EXCLUDES(mutex_);
 
   grpc::ClientContext context_;
-  v1::CoordinatorMessage incoming_;  // Of the read that is under way, then of its callback.
+  v1::CoordinatorMessage incoming_;  // Owned by the pending read, then by its callback.
 
-  // Of whoever has the pen.
+  // Owned by the current writer.
   std::deque<v1::AgentMessage> outgoing_;
 
   Mutex mutex_;
   CondVar changed_;
-  // A write is under way or about to be: the pen is taken. From the start, for the hello.
+  // A write is in progress or about to start. Initially true, for the hello.
   bool writing_ GUARDED_BY(mutex_) = true;
   bool open_ GUARDED_BY(mutex_) = false;  // Between the welcome and the end of reading.
   bool read_all_ GUARDED_BY(mutex_) = false;

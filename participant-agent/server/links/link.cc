@@ -23,7 +23,7 @@ std::shared_ptr<grpc::Channel> MakeChannel(
     const std::string& target, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
     const std::string& server_name) {
   grpc::ChannelArguments arguments = rpc::DialArguments(target);
-  // A connection of its own: channels to the same place would otherwise share one.
+  // Use a dedicated connection: channels to the same target would otherwise share one.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetMaxReceiveMessageSize(64 << 20);
   if (!server_name.empty()) arguments.SetSslTargetNameOverride(server_name);
@@ -154,7 +154,7 @@ Result<std::shared_ptr<direct::Connection>> Link::DialDirectly(direct::Dial& dia
     direct_tries_.Failed(std::chrono::steady_clock::now());
     return none;
   }
-  // Whoever has refused the offer, a proxy perhaps, may still take the stream.
+  // A peer that rejected the offer, such as a proxy, may still accept the stream.
   if (channel_->GetState(/*try_to_connect=*/false) == GRPC_CHANNEL_READY) return none;
   return rpc::FromGrpc(dial.offer_status());
 }
@@ -177,8 +177,7 @@ grpc::Status Link::Converse() {
   }
   dial.reset();
   if (direct) {
-    // Nobody would notice what becomes of a connection that is not used: the next try makes its
-    // own.
+    // The failure of an unused connection would go unnoticed, so the next attempt opens its own.
     stub_ = nullptr;
     channel_ = nullptr;
   }

@@ -1,8 +1,8 @@
 // The link to one coordinator node: connects, sends the hello, and reconnects. It posts received
 // messages to the driver and sends the driver's batches.
 //
-// A thread of its own dials, waits between two tries and keeps a silent stream alive. The stream
-// runs over a direct connection where the coordinator offers one, and else by gRPC.
+// A dedicated thread connects, waits between retries and sends heartbeats on an idle stream. The
+// stream uses a direct connection if the coordinator offers one, and gRPC otherwise.
 #pragma once
 
 #include <grpcpp/security/credentials.h>
@@ -26,7 +26,7 @@ namespace assent::agent {
 
 struct LinkSecurity {
   std::shared_ptr<rpc::RenewedChannelCredentials> credentials;
-  std::string server_name;  // What certificates must carry. Empty: the host that is dialled.
+  std::string server_name;  // The name required in certificates. Empty: the target host.
   std::shared_ptr<tls::RenewedContext> direct = nullptr;  // The same files. Null: no TLS.
 };
 
@@ -59,11 +59,11 @@ class Link final : public CoordinatorLink {
   static constexpr auto kDialAgainMin = std::chrono::milliseconds(50);
 
   void Run();
-  // Makes another channel if there is none, or a renewed certificate.
+  // Creates a channel if there is none or the certificate was renewed.
   void TakeCredentials();
-  // One stream, from dial to end; what it ended with.
+  // Runs one stream to its end and returns its final status.
   grpc::Status Converse() EXCLUDES(mutex_);
-  // Null: the stream is to go by gRPC. An error: the coordinator can't be reached.
+  // Returns null if the stream must use gRPC, or an error if the coordinator is unreachable.
   Result<std::shared_ptr<direct::Connection>> DialDirectly(direct::Dial& dial) EXCLUDES(mutex_);
   // False: stop.
   bool WaitForHello() EXCLUDES(mutex_);
@@ -72,7 +72,7 @@ class Link final : public CoordinatorLink {
   const std::string target_;
   EventInbox& driver_;
   const LinkSecurity security_;
-  // Of the thread.
+  // Link thread only.
   std::shared_ptr<grpc::ChannelCredentials> credentials_;  // Of the stub's channel.
   std::shared_ptr<grpc::Channel> channel_;
   std::unique_ptr<v1::AgentLink::Stub> stub_;
@@ -90,7 +90,7 @@ class Link final : public CoordinatorLink {
   bool refused_ GUARDED_BY(mutex_) = false;
   bool silent_ GUARDED_BY(mutex_) = false;  // The present stream was cancelled for its silence.
   direct::Dial* dial_ GUARDED_BY(mutex_) = nullptr;  // While it runs.
-  // The present stream, with whoever speaks on it just now.
+  // The current stream, shared with threads that are sending on it.
   std::shared_ptr<LinkStream> stream_ GUARDED_BY(mutex_);
   std::thread thread_;
 };

@@ -13,8 +13,8 @@
 namespace assent::agent {
 namespace {
 
-// Cuts a message into ones that any coordinator takes: one that is too large ends the link, and it
-// would be said again after the next hello, for ever.
+// Splits a message into pieces that every coordinator accepts. An oversized message would close the
+// link and be resent after each hello, indefinitely.
 class Pieces {
  public:
   explicit Pieces(std::deque<v1::AgentMessage>* pieces) : pieces_(*pieces) {}

@@ -1,4 +1,4 @@
-// One stream to a coordinator, from its hello to its end, whatever carries it.
+// One stream to a coordinator, from hello to close, independent of the transport.
 #pragma once
 
 #include <grpcpp/client_context.h>
@@ -15,8 +15,8 @@
 
 namespace assent::agent {
 
-// Tells the driver LinkWelcomed, then LinkSaid for each message with content, then LinkDown; all of
-// its link, or nothing of it if it was not welcomed. Thread-safe.
+// Posts LinkWelcomed, then LinkSaid for each non-empty message, then LinkDown, all on behalf of its
+// link. Posts nothing if no welcome arrives. Thread-safe.
 class LinkStream {
  public:
   // All outlive the stream.
@@ -29,39 +29,39 @@ class LinkStream {
   // Only once it has ended.
   virtual ~LinkStream() = default;
 
-  // As CoordinatorLink::Send; drops what is said before the welcome, and while too much waits
-  // (whoever needs it repeats it).
+  // As CoordinatorLink::Send. Drops messages before the welcome and while the queue is full;
+  // senders retry as needed.
   virtual void Send(const AgentInput& said) = 0;
-  // Sends a heartbeat if nothing was said for so long. Answers when it is to be called again.
+  // Sends a heartbeat if the stream has been idle that long. Returns when to call it again.
   virtual MonotonicTime KeepAlive(Duration heartbeat) = 0;
   // Ends it, from any thread.
   virtual void Cancel() = 0;
-  // Waits until it has ended, at most until `until`: what the coordinator ended it with, if it did.
-  // One thread calls it until it has.
+  // Waits for the stream to end, at most until `until`, and returns the coordinator's status if it
+  // has ended. One thread calls this repeatedly until then.
   virtual std::optional<grpc::Status> WaitEnd(MonotonicTime until) = 0;
-  // For the thread that hears it, and once it has ended.
+  // For the reading thread, or after the stream has ended.
   bool welcomed() const { return welcomed_; }
 
   MonotonicTime LastHeard() const { return heard_.load(std::memory_order_relaxed); }
-  // When the certificate that the coordinator has shown ends, in seconds since 1970; 0: none, or
-  // not welcomed yet.
+  // The expiry of the coordinator's certificate, in Unix seconds. 0 without a certificate or before
+  // the welcome.
   int64_t certificate_end() const { return certificate_end_.load(std::memory_order_relaxed); }
 
  protected:
   explicit LinkStream(const Owner& owner)
       : owner_(owner), heard_(std::chrono::steady_clock::now()) {}
 
-  // ---- Of one thread at a time
+  // ---- One thread at a time
 
-  // False: it had to be the welcome, and is not.
+  // Returns false if a welcome was expected and this is another message.
   bool Hear(v1::CoordinatorMessage& message);
-  // Before the driver hears of the welcome: Send is to work from now on.
+  // Called before LinkWelcomed is posted. Send must work from then on.
   virtual void Open() = 0;
   void HeardAll();
 
-  // Of a call that the coordinator has answered.
+  // For a call that the coordinator has answered.
   void NoteCertificate(const grpc::ClientContext& context);
-  // Appends the message to `pieces`, cut into ones that any coordinator takes.
+  // Appends the message to `pieces`, split to a size that every coordinator accepts.
   static void Cut(v1::AgentMessage message, std::deque<v1::AgentMessage>* pieces);
   static void BeforeSending(v1::AgentMessage& message);
   void AfterSending(const v1::AgentMessage& message) const;

@@ -10,8 +10,8 @@
 
 namespace assent::agent {
 
-// Thread-safe. A link lives as long as this object, also when it was left: events of it may still
-// be on their way.
+// Thread-safe. Even a closed link lives as long as this object, since queued events may still refer
+// to it.
 class Links final : public Dialler {
  public:
   // `driver` must outlive this object.

@@ -31,10 +31,10 @@ class VoterLinks final : public VoterPeers {
 
   const LinkSecurity security_;
   EventInbox& driver_;
-  // Of the driver thread.
+  // Driver thread only.
   std::map<std::string, std::unique_ptr<v1::VoterService::Stub>> stubs_;
-  std::shared_ptr<grpc::ChannelCredentials> credentials_;  // Of those.
-  // With a certificate that was renewed since: calls may be under way.
+  std::shared_ptr<grpc::ChannelCredentials> credentials_;  // Used by those stubs.
+  // Replaced after a certificate renewal, but calls may still be in progress.
   std::vector<std::unique_ptr<v1::VoterService::Stub>> outdated_;
 
   Mutex mutex_;

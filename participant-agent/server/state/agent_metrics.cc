@@ -168,7 +168,7 @@ void AgentMetrics::Expose(metrics::Page& page) const {
       .Series({{"outcome", "aborted"}}, ended_aborted_);
 }
 
-// A verb has few of the answers, so those that never came are left out; `done` always stands.
+// Most answer classes never occur for a given verb, so zero counts are omitted, except `done`.
 void AgentMetrics::ExposeVerbs(metrics::Page& page) const {
   auto verbs = page.Counters("assent_agent_verbs_total", "Database operations, by result class.");
   auto seconds = page.Histograms("assent_agent_verb_seconds", "Latency of database operations.");

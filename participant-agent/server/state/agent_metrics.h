@@ -1,6 +1,6 @@
-// What an agent counts for monitors. Read at any moment without delaying anybody: relaxed atomics
-// (base/metrics); the one lock is taken by the driver only when a resource ceases or begins to be
-// served. Expose gives the names under which it is shown; docs/reference/metrics.md lists them.
+// The agent's metrics. They are relaxed atomics (base/metrics), so reading delays no thread; the
+// driver takes the only lock just when a resource starts or stops being served. Expose defines the
+// metric names, and docs/reference/metrics.md lists them.
 #pragma once
 
 #include <array>
@@ -21,7 +21,7 @@
 
 namespace assent::agent {
 
-// What a database is asked to do.
+// A database operation.
 enum class Verb {
   kConnect,
   kStart,
@@ -36,16 +36,16 @@ enum class Verb {
 };
 inline constexpr size_t kVerbs = static_cast<size_t>(Verb::kProbe) + 1;
 
-// What came back, as far as an operator would act on it.
+// The result of an operation, classified by the action an operator would take.
 enum class AnswerClass {
   kDone,
-  kReadOnly,   // Prepared without writes: over.
+  kReadOnly,   // Ended at prepare: it had no writes.
   kFailed,     // The statement's or the transaction's own fault.
   kConflict,   // Deadlock, serialization failure, lock time-out: retried by the service.
-  kTransient,  // Connection lost, server away, busy: the agent asks again.
+  kTransient,  // Connection lost, server down or busy: the agent retries.
   kRefused,    // An administrator must act.
   kHeuristic,  // Ended against the decision, provably.
-  kHazard,     // Gone, and no evidence tells how.
+  kHazard,     // Gone, with no evidence of its outcome.
 };
 inline constexpr size_t kAnswerClasses = static_cast<size_t>(AnswerClass::kHazard) + 1;
 
@@ -54,14 +54,14 @@ class ResourceMetrics {
   // Any thread.
   void Count(Verb verb, AnswerClass answer, std::chrono::nanoseconds took);
 
-  // The driver thread: why the resource is not served; empty: it is.
+  // Sets why the resource is not served (empty if it is served). Driver thread only.
   void SetWhyNot(const std::string& why) EXCLUDES(mutex_);
   std::string WhyNot() const EXCLUDES(mutex_);
 
   metrics::Gauge open;          // Branches open, being prepared or being rolled back.
   metrics::Gauge prepared;      // Branches prepared or being finished.
   metrics::Gauge listed;        // Prepared branches that the database showed last.
-  metrics::Gauge prepared_max;  // Of the server; 0: none known.
+  metrics::Gauge prepared_max;  // The server's limit; 0 if unknown.
   metrics::Gauge sessions_in_use;
   metrics::Gauge finishes_waiting;
   metrics::Counter missing;  // Committed branches that the database has lost.
@@ -82,24 +82,24 @@ class ResourceMetrics {
 
 class AgentMetrics {
  public:
-  // The names of the configuration, which are all that there will be.
+  // Takes the configured names; none are added later.
   AgentMetrics(const std::vector<std::string>& resources, size_t sessions_max);
 
   ResourceMetrics& Of(const std::string& resource) { return *resources_.at(resource); }
   // The driver thread. Up: this coordinator has welcomed the agent, and the link holds.
   void SetLinkUp(const std::string& coordinator, bool up) EXCLUDES(mutex_);
-  // It is dialled no more, and shown no more.
+  // Removes a coordinator that is no longer dialled from the metrics.
   void DropLink(const std::string& coordinator) EXCLUDES(mutex_);
 
   metrics::Gauge linked_to_leader;  // 0 or 1.
-  // The driver thread: takes over what the journal counts.
+  // Copies the journal's counters. Driver thread only.
   void SetJournal(const Journal& journal);
   void SetVotes(const VoterSeats& seats);
 
   // Adds everything to `page`. Any thread.
   void Expose(metrics::Page& page) const;
-  // Why this agent does not serve, a sentence each; empty: it is linked to a leader, and every
-  // resource is served. Any thread.
+  // The reasons why this agent is not ready, one sentence each. Empty if it is linked to a leader
+  // and serves every resource. Thread-safe.
   std::vector<std::string> WhyNotServing() const;
 
  private:

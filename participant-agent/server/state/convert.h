@@ -9,7 +9,7 @@
 namespace assent::agent {
 
 Refusal FromAdapter(const adapters::WorkError& error);
-// As assent.v1 calls what became of a decision.
+// The result of applying a decision, as named in assent.v1.
 std::string_view StateName(BranchState state);
 
 }  // namespace assent::agent

@@ -8,29 +8,29 @@
 
 namespace assent::agent {
 
-// Dials its target once SetHello has been called, and again whenever the connection ends. The
-// driver hears LinkWelcomed, then LinkSaid, then LinkDown; nothing of a connection that was not
-// welcomed. Never blocks on the network.
+// Connects after SetHello, and reconnects whenever the connection ends. The driver receives
+// LinkWelcomed, then LinkSaid, then LinkDown, or no event if no welcome arrives. Never blocks on
+// the network.
 class CoordinatorLink {
  public:
   virtual ~CoordinatorLink() = default;
 
   virtual const std::string& target() const = 0;  // "host:port"
 
-  // What to say first on each connection from now on; one that said something else is dialled anew.
+  // Sets the first message of each connection. Reconnects if a different hello was already sent.
   virtual void SetHello(const link::AgentHello& hello) = 0;
 
-  // In order, soon. Dropped if the connection ends first: whatever matters is repeated after the
-  // next hello.
+  // Sends asynchronously, in order. The message is dropped if the connection ends first; required
+  // messages are resent after the next hello.
   virtual void Send(link::AgentInput said) = 0;
 
-  // Ends the connection if nothing was heard for too long. To be called every now and then.
+  // Closes the connection if nothing was received for too long. Call periodically.
   virtual void CheckSilence(MonotonicTime now) = 0;
 
-  // Ends the connection, and waits long before dialling again: the two don't belong together.
+  // Disconnects from a mismatched coordinator, with a long delay before reconnecting.
   virtual void Refuse() = 0;
 
-  // Ends it for good. Events of it may still be on their way.
+  // Closes the link permanently. Its events may still be queued.
   virtual void Stop() = 0;
 };
 

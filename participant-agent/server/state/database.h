@@ -17,7 +17,7 @@ namespace assent::agent {
 
 // ---- Tasks of a session; each is answered -------------------------------------------------------
 
-// WorkDone, each of the three.
+// Each of these three results in WorkDone.
 struct StartTask {
   Gid gid;
   adapters::StartOptions options;
@@ -59,7 +59,7 @@ class Session {
 // A session with the branch that was last begun on it.
 struct LentSession {
   const Session* session = nullptr;
-  std::string id;  // As the database counts its sessions; empty: not known.
+  std::string id;  // The database's session ID; empty if unknown.
   Gid gid;
 };
 
@@ -76,7 +76,7 @@ class Database {
   virtual size_t sessions_in_use() const = 0;
 
   // ---- Finishing, on sessions that are never lent to work: FinishDone ----
-  // `app`: whose session may hold the branch, where no evidence names it.
+  // `app` identifies the session that may hold the branch, if the evidence does not.
   virtual void Finish(const Gid& gid, const FinishInPool& action,
                       std::optional<adapters::AppHeldBranch> app) = 0;
   virtual void Reach(const Gid& gid, const ReachDatabase& action) = 0;
@@ -91,11 +91,11 @@ class Database {
   // ---- Locks ----
   // LocksRead follows.
   virtual void ReadLocks() = 0;
-  // Cancels the statement that waits so, if it still does and the agent's user may.
+  // Cancels the waiting statement, if it is still waiting and the agent has the privilege.
   virtual void EndWait(const branch::LockWait& wait) = 0;
   virtual std::vector<LentSession> Lent() = 0;
 
-  // ---- For operators: InspectionDone. `from` wants to know. ----
+  // ---- Operator requests, received through `from`: InspectionDone ----
   virtual void Inspect(CoordinatorLink* from, uint64_t id, adapters::InspectRequest request) = 0;
   // InspectionDone, with the position.
   virtual void TellPosition(CoordinatorLink* from, uint64_t id) = 0;
@@ -105,17 +105,17 @@ class Database {
   // QueryNews, several times.
   virtual void Query(CoordinatorLink* from, const link::QueryAsked& asked) = 0;
 
-  // ---- What is prepared: ResourceProbed, ResourceUnreachable and ResourceListed, unasked ----
-  // Lists at once, unless the database refuses us; the listing carries ask_all.
+  // ---- Recovery scans: unsolicited ResourceProbed, ResourceUnreachable and ResourceListed ----
+  // Lists immediately with ask_all set, unless the database denies access.
   virtual void AskAllNow() = 0;
-  // Nobody will ask any more how it ended: its witness (ResourceOptions::witness) may go. It is
-  // deleted when nothing waits for that; a listing tells of those that stay.
+  // The branch's outcome is no longer needed, so its witness (ResourceOptions::witness) is deleted
+  // in the background. Listings report witnesses that remain.
   virtual void Forget(const Gid& gid) = 0;
 
-  // It has committed this one. BranchesMissing follows if it lacks that later, after it was away.
+  // Records a commit. BranchesMissing is posted if the database lacks it after an outage.
   virtual void Committed(const Gid& gid, const adapters::Evidence& evidence) = 0;
 
-  // Tells all of it to end, without waiting; the destructor waits.
+  // Signals all threads to stop. Only the destructor waits for them.
   virtual void Stop() = 0;
 };
 

@@ -56,22 +56,22 @@ struct Work {
   bool prepare = false;
 };
 
-// Of the statement that failed.
+// The error of a failed statement.
 struct StatementError {
   Cause cause = Cause::kNone;
-  std::string code;  // The database's own.
+  std::string code;  // The database's error code.
   std::string message;
   bool dooms = false;  // The branch can only roll back.
 };
 
-// What a caller hears of the vote: a ticket for Commit, or why there is none.
+// The vote as returned to the caller: a ticket for Commit, or the reason there is none.
 using Verdict = std::variant<Ticket, Refusal>;
 
-// What came of Work. The driver keeps it for repeats and looks at no row.
+// The result of Work. The driver keeps it for retries and never reads the rows.
 struct Worked {
-  std::shared_ptr<const Results> results;  // Of the statements that succeeded; null: of none.
+  std::shared_ptr<const Results> results;  // From the successful statements; null if none.
   size_t results_bytes = 0;
-  std::optional<StatementError> error;  // Of the one behind them.
+  std::optional<StatementError> error;  // From the statement after them.
   std::optional<Verdict> verdict;
 
   size_t bytes() const { return results_bytes + (error ? error->message.size() : 0); }
@@ -85,10 +85,10 @@ struct OpenAnswer {
 };
 struct OpenAsked {
   Gtrid gtrid;
-  std::optional<Gid> gid;  // Of a branch that Begin registered.
-  std::string open_id;     // Otherwise: chosen by the caller, the same in each repeat.
+  std::optional<Gid> gid;  // For a branch that Begin registered.
+  std::string open_id;     // Otherwise: chosen by the caller, the same in each retry.
   std::string resource;
-  std::string client{};  // Who asks, as rpc::ClientOf.
+  std::string client{};  // The caller, from rpc::ClientOf.
   uint64_t holder = 0;   // With gid: the incarnation of the agent that may open it.
   Duration remaining{};  // With gid: until the transaction's deadline.
   adapters::StartOptions start;
@@ -142,8 +142,8 @@ struct WorkDone {
   bool starting = false;                 // The answer to StartTask.
   std::optional<Refusal> start_refusal;  // The database did not begin the branch.
   Worked worked;
-  uint64_t rows_affected = 0;      // Of a stream.
-  ResultMemory::Share share;       // Of the results, if they are large.
+  uint64_t rows_affected = 0;      // For a stream.
+  ResultMemory::Share share;       // Held for large results.
   std::optional<Refusal> failure;  // Dooms the branch.
   bool session_lost = false;
   std::optional<PrepareAnswered> prepared;  // If the task was to prepare, and all succeeded.
@@ -166,12 +166,12 @@ struct FinishDone {
 // From the looker of a resource.
 struct Look {
   adapters::AppHeldBranch branch;
-  uint32_t attempt = 0;  // As of LookUp.
+  uint32_t attempt = 0;  // As in LookUp.
 };
 struct LooksDone {
   std::string resource;
   std::vector<Look> looks;
-  // One for each, or why the database could not be asked.
+  // One answer per lookup, or the query's error.
   Result<std::vector<adapters::PrepareAnswer>> answers;
 };
 struct RoleChecked {
@@ -184,7 +184,7 @@ struct RoleChecked {
 struct LocksRead {
   std::string resource;
   Result<std::vector<branch::LockWait>> waits;
-  // Listed after `waits`. Nothing: no session waits, or the listing failed.
+  // Listed after `waits`. Unset if no session is waiting or the listing failed.
   std::optional<std::vector<adapters::PreparedBranch>> prepared{};
 };
 
@@ -195,7 +195,7 @@ struct ResourceProbed {
 };
 struct ResourceUnreachable {
   std::string resource;
-  bool refused = false;  // It is there, and a person must act before it serves us.
+  bool refused = false;  // The database is reachable, but an administrator must act.
   std::string detail;
 };
 struct ResourceListed {
@@ -211,24 +211,24 @@ struct ResourceListed {
 struct BranchesMissing {
   std::string resource;
   std::vector<branch::Inspection> lost{};
-  bool earlier = false;  // The oldest that is remembered is among them: others may be, too.
-  std::vector<branch::Inspection> unproven{};  // Nothing tells whether the database has them.
+  bool earlier = false;  // Includes the oldest recorded commit, so older ones may be missing too.
+  std::vector<branch::Inspection> unproven{};  // No evidence shows whether the database has them.
 };
 
-// From the inspector of a resource: what a coordinator wanted to know for an operator.
+// From the inspector of a resource: the result of an operator's request.
 struct InspectionDone {
   CoordinatorLink* from = nullptr;
   uint64_t request = 0;
   Result<std::vector<branch::Inspection>> answer;
-  std::string position{};  // Where the database's log stands, if that was the question.
+  std::string position{};  // The database's log position, if requested.
 };
 
-// From the same: the database was tried for real.
+// From the inspector: the result of a live check.
 struct ExaminationDone {
   CoordinatorLink* from = nullptr;
   link::Examined answer;
-  std::string tried{};  // The resource, if it was tried for real.
-  // Of the database that was reached, and of those that it has taken over from.
+  std::string tried{};  // The resource name, if a live check ran.
+  // The identities of the connected database and its predecessors.
   std::vector<std::string> identities{};
 };
 
@@ -273,8 +273,8 @@ using Event = std::variant<OpenAsked, ExecuteAsked, StreamAsked, EnlistAsked, Vo
                            LinkDown, JournalForced, VotersAsked, VotersReplied>;
 using EventInbox = HelpedInbox<Event>;
 
-// Calls of services wait up to here; the rest of the driver's events is bounded by sessions, finish
-// tasks and links.
+// The limit on queued service calls. The driver's other events are bounded by the number of
+// sessions, finish tasks and links.
 inline constexpr size_t kInboxMax = 10'000;
 
 }  // namespace assent::agent

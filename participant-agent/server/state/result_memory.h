@@ -21,7 +21,7 @@ class ResultMemory {
 
   static constexpr size_t kMost = size_t{384} << 20;
   static constexpr size_t kSmall = 64 << 10;
-  // A result exists as the adapter's values or the reply, as a copy for repeats, and as gRPC's
+  // A result is held as the adapter's values or the reply, as a copy for retries, and as gRPC's
   // bytes.
   static constexpr size_t kCopies = 3;
 
@@ -33,7 +33,7 @@ class ResultMemory {
       used_ -= cost;
       return false;
     }
-    // What the caller holds already stays until the new share ends, too.
+    // The caller's existing share is held until the new share is released.
     *share = Share(this, [this, cost, before = std::move(*share)](void*) { used_ -= cost; });
     return true;
   }

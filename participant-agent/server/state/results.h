@@ -9,8 +9,8 @@
 
 namespace assent::agent {
 
-// The results of one call, together. More is refused like a single result that is too large; the
-// replies to come must fit into a message that clients accept.
+// The limit on one call's combined results, since replies must fit into a message that clients
+// accept. Exceeding it fails like a single oversized result.
 inline constexpr size_t kReplyBytesMax = 12 << 20;
 
 struct Results {

@@ -10,25 +10,25 @@
 
 namespace assent::agent {
 
-// Thread-safe where nothing else is said.
+// Thread-safe unless noted otherwise.
 class RowStream : public adapters::RowSink {
  public:
-  // Before the first row: where large rows take their memory from.
+  // Sets the memory budget for large rows. Call before the first row.
   virtual void TakeFrom(ResultMemory& memory) = 0;
 
   // After the last row: the statement's later result sets. By the session's thread.
   virtual void MoreResults(std::vector<adapters::ResultSet> results) = 0;
 
-  // Set: some row was not taken, so whoever reads the stream can't have what was asked for. By the
-  // session's thread alone, as Columns and Row.
+  // Set if a row was rejected, which leaves the reader's result incomplete. Session thread only, as
+  // are Columns and Row.
   virtual std::optional<Refusal> WhyStopped() = 0;
 
-  // No rows are taken any more, and who waits in Row goes on. The reader hears of the end only by
-  // End or Fail.
+  // Rejects further rows and unblocks a waiting Row call. The reader is notified only by End or
+  // Fail.
   virtual void Abandon() = 0;
 
-  // One of them, once, when no more rows come: the rest of the rows and how it ended, or why the
-  // call failed.
+  // Call exactly one of these after the last row, to send either the remaining rows and the
+  // outcome, or the error.
   virtual void End(uint64_t rows_affected, const std::optional<StatementError>& error) = 0;
   virtual void Fail(const CallError& error) = 0;
 };

@@ -47,7 +47,7 @@ void VoterSeats::Ask(const link::VoterAsked& asked, const Answered& answered) {
     return answered({gid, quorum::NoWord{}});
   }
   auto seat = seats_.find(gid);
-  // Nobody was told to forget what a coordinator still asks about.
+  // No voter has been told to forget a transaction that a coordinator still queries.
   const bool unasked =
       seat == seats_.end() && (branches_.IsUnasked(gid) ||
                                (asked.enlisted_in != 0 && journal_.GoesBackTo(asked.enlisted_in)));
@@ -94,7 +94,7 @@ bool VoterSeats::IsReader(const Gid& gid) const {
 
 // ---- Without a coordinator ----------------------------------------------------------------------
 
-// Rivals who ask at the same moment would outrank each other for ever: the pause is drawn.
+// The pause is random, since simultaneous proposers could preempt each other indefinitely.
 Duration VoterSeats::Pause() { return std::chrono::milliseconds(150 + random_() % 300); }
 
 MonotonicTime VoterSeats::Tick(MonotonicTime now, bool led) {

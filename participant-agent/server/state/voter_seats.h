@@ -21,35 +21,35 @@ namespace assent::agent {
 // Not thread-safe: the driver thread only.
 class VoterSeats {
  public:
-  // What it needs of the driver.
+  // Callbacks into the driver.
   class Branches {
    public:
     virtual ~Branches() = default;
     // Whether this agent holds the branch, and it was not asked for its vote yet.
     virtual bool IsUnasked(const Gid& gid) = 0;
-    // The vote is no for ever: the branch rolls back.
+    // The vote is permanently no, so the branch rolls back.
     virtual void GiveUp(const Gid& gid) = 0;
-    // The voters have decided it, and nobody else will say so.
+    // The voters have decided the outcome; no other notification follows.
     virtual void End(const Gid& gid, quorum::Value outcome) = 0;
   };
   using Answered = std::function<void(link::VoterReplied)>;
 
   VoterSeats(Journal& journal, Branches& branches);
-  // Without any, this agent ends nothing without a coordinator.
+  // Without peers, this agent terminates no transaction without a coordinator.
   void AskWith(VoterPeers& peers) { peers_ = &peers; }
 
   // The branch is asked for its vote. False: it has refused, and its vote is no.
   bool Bind(const Gid& gid, const std::vector<quorum::VoterPlace>& voters);
-  // Runs `send` once the vote may leave.
+  // Runs `send` once the vote may be sent.
   void Vote(const link::VoteCast& vote, std::function<void()> send);
-  // `answered` runs once, when the answer may leave.
+  // `answered` runs once, when the answer may be sent.
   void Ask(const link::VoterAsked& asked, const Answered& answered);
   // `reply` runs once, when all answers may be sent.
   void AskAll(const std::vector<link::VoterAsked>& asks,
               const std::function<void(std::vector<link::VoterReplied>)>& reply);
   void Take(const link::VoterReplied& reply);
 
-  // The coordinator has told the outcome.
+  // The coordinator has delivered the outcome.
   void Learn(const Gid& gid, quorum::Value outcome);
   void Forget(const Gid& gid);
 
@@ -58,20 +58,20 @@ class VoterSeats {
   bool IsReader(const Gid& gid) const;
   const std::unordered_map<Gid, quorum::Voter>& all() const { return seats_; }
 
-  // What it did without a coordinator, since the start.
+  // Counters of the termination protocol, since startup.
   struct Counts {
-    uint64_t ballots = 0;    // In which it has asked voters.
+    uint64_t ballots = 0;    // Ballots sent to voters.
     uint64_t committed = 0;  // Transactions that it brought to this outcome.
     uint64_t aborted = 0;
   };
   const Counts& counts() const { return counts_; }
 
-  // `led`: a coordinator that leads can be asked. Answers when there is something to do again.
+  // `led`: a leader is reachable. Returns when the next action is due.
   MonotonicTime Tick(MonotonicTime now, bool led);
-  // Sends what has gathered for other agents.
+  // Sends the batched requests to other agents.
   void Flush();
 
-  // So long agents wait for a leader before they go on without one.
+  // How long agents wait for a leader before proceeding without one.
   static constexpr Duration kPatience = std::chrono::milliseconds(1'500);
 
  private:
