@@ -14,7 +14,7 @@ constexpr Duration kPauseAfterRefusedLogin = std::chrono::seconds(60);
 }  // namespace
 
 AddressWatcher::AddressWatcher(adapters::ResourceManager& manager, Duration interval)
-    : thread_([this, &manager, interval] {
+    : worker_(/*bound=*/0, [this, &manager, interval] {
         for (Duration pause = interval; Wait(pause);) {
           const auto identity = manager.Identity();
           const bool refused = !identity.ok() && TroubleOf(identity.status()) == Trouble::kRefused;
@@ -22,23 +22,9 @@ AddressWatcher::AddressWatcher(adapters::ResourceManager& manager, Duration inte
         }
       }) {}
 
-AddressWatcher::~AddressWatcher() {
-  Stop();
-  thread_.join();
-}
-
-void AddressWatcher::Stop() {
-  MutexLock lock(mutex_);
-  stopping_ = true;
-  stopped_.NotifyAll();
-}
-
 bool AddressWatcher::Wait(Duration pause) {
-  const MonotonicTime until = std::chrono::steady_clock::now() + pause;
-  MutexLock lock(mutex_);
-  while (!stopping_ && stopped_.WaitUntil(mutex_, until)) {
-  }
-  return !stopping_;
+  worker_.WaitUntil(std::chrono::steady_clock::now() + pause);
+  return !worker_.closed();
 }
 
 }  // namespace assent::agent

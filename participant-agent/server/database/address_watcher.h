@@ -3,31 +3,25 @@
 // its own, since a login can block for long, as behind a pooler that is full.
 #pragma once
 
-#include <thread>
+#include <variant>
 
 #include "adapters/resource_manager.h"
 #include "base/clock.h"
-#include "base/mutex.h"
+#include "participant-agent/server/database/worker_inbox.h"
 
 namespace assent::agent {
 
 class AddressWatcher {
  public:
   AddressWatcher(adapters::ResourceManager& manager, Duration interval);
-  ~AddressWatcher();
-  AddressWatcher(const AddressWatcher&) = delete;
-  AddressWatcher& operator=(const AddressWatcher&) = delete;
 
-  void Stop() EXCLUDES(mutex_);
+  void Stop() { worker_.Close(); }
 
  private:
-  // False: stop.
-  bool Wait(Duration pause) EXCLUDES(mutex_);
+  // Returns false after Stop.
+  bool Wait(Duration pause);
 
-  Mutex mutex_;
-  CondVar stopped_;
-  bool stopping_ GUARDED_BY(mutex_) = false;
-  std::thread thread_;
+  WorkerInbox<std::monostate> worker_;  // Receives no tasks; closing it ends the wait.
 };
 
 }  // namespace assent::agent

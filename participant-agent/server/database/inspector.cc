@@ -16,12 +16,7 @@ constexpr std::chrono::milliseconds kPositionLimit{1'000};
 }  // namespace
 
 Inspector::Inspector(adapters::ResourceManager& manager, EventInbox& driver)
-    : manager_(manager), driver_(driver), tasks_(kTasksMax), thread_([this] { Run(); }) {}
-
-Inspector::~Inspector() {
-  Stop();
-  thread_.join();
-}
+    : manager_(manager), driver_(driver), tasks_(kTasksMax, [this] { Run(); }) {}
 
 void Inspector::Run() {
   while (true) {

@@ -4,10 +4,9 @@
 
 #include <cstdint>
 #include <optional>
-#include <thread>
 
 #include "adapters/resource_manager.h"
-#include "base/inbox.h"
+#include "participant-agent/server/database/worker_inbox.h"
 #include "participant-agent/server/state/events.h"
 
 namespace assent::agent {
@@ -25,7 +24,6 @@ class Inspector {
   };
 
   Inspector(adapters::ResourceManager& manager, EventInbox& driver);
-  ~Inspector();  // Lets the question that runs end.
 
   // Posts InspectionDone or ExaminationDone. If the queue is full the task is dropped, since the
   // caller would time out before it ran. Thread-safe.
@@ -43,8 +41,7 @@ class Inspector {
 
   adapters::ResourceManager& manager_;
   EventInbox& driver_;
-  Inbox<Task> tasks_;
-  std::thread thread_;
+  WorkerInbox<Task> tasks_;  // Destruction waits for the running query.
 };
 
 }  // namespace assent::agent

@@ -10,14 +10,8 @@ namespace assent::agent {
 LockReader::LockReader(std::string resource, adapters::ResourceManager& manager, EventInbox& driver)
     : resource_(std::move(resource)),
       driver_(driver),
-      tasks_(kTasksMax),
       session_(manager),
-      thread_([this] { Run(); }) {}
-
-LockReader::~LockReader() {
-  Stop();
-  thread_.join();
-}
+      tasks_(kTasksMax, [this] { Run(); }) {}
 
 void LockReader::Run() {
   while (true) {

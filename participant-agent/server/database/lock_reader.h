@@ -3,12 +3,11 @@
 
 #include <chrono>
 #include <string>
-#include <thread>
 #include <variant>
 
 #include "adapters/resource_manager.h"
-#include "base/inbox.h"
 #include "participant-agent/server/database/kept_session.h"
+#include "participant-agent/server/database/worker_inbox.h"
 #include "participant-agent/server/state/events.h"
 
 namespace assent::agent {
@@ -16,7 +15,6 @@ namespace assent::agent {
 class LockReader {
  public:
   LockReader(std::string resource, adapters::ResourceManager& manager, EventInbox& driver);
-  ~LockReader();  // Lets the question that runs end.
 
   // Posts LocksRead. Thread-safe, as is EndWait.
   void Look() { tasks_.Post(LookTask{}); }
@@ -38,10 +36,9 @@ class LockReader {
 
   const std::string resource_;
   EventInbox& driver_;
-  Inbox<Task> tasks_;
-  KeptSession session_;  // Worker thread only, as is refused_.
-  std::string refused_;  // The error of the last EndWait, if any.
-  std::thread thread_;
+  KeptSession session_;      // Worker thread only, as is refused_.
+  std::string refused_;      // The error of the last EndWait, if any.
+  WorkerInbox<Task> tasks_;  // Destruction waits for the running query.
 };
 
 }  // namespace assent::agent

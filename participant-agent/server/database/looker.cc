@@ -15,14 +15,8 @@ constexpr size_t kLooksMax = 1'000;
 Looker::Looker(std::string resource, adapters::ResourceManager& manager, EventInbox& driver)
     : resource_(std::move(resource)),
       driver_(driver),
-      tasks_(kLooksMax),
       session_(manager),
-      thread_([this] { Run(); }) {}
-
-Looker::~Looker() {
-  Stop();
-  thread_.join();
-}
+      tasks_(kLooksMax, [this] { Run(); }) {}
 
 void Looker::Post(std::vector<Look> looks) { tasks_.Post(std::move(looks)); }
 

@@ -5,13 +5,12 @@
 
 #include <map>
 #include <string>
-#include <thread>
 #include <variant>
 #include <vector>
 
 #include "adapters/resource_manager.h"
-#include "base/inbox.h"
 #include "participant-agent/server/database/kept_session.h"
+#include "participant-agent/server/database/worker_inbox.h"
 #include "participant-agent/server/state/events.h"
 
 namespace assent::agent {
@@ -19,7 +18,6 @@ namespace assent::agent {
 class Looker {
  public:
   Looker(std::string resource, adapters::ResourceManager& manager, EventInbox& driver);
-  ~Looker();  // Lets the look that runs end, drops the rest: who wants to know asks again.
 
   // Each lookup is reported in a LooksDone, after the backoff for its attempt. Thread-safe.
   void Post(std::vector<Look> looks);
@@ -43,10 +41,9 @@ class Looker {
 
   const std::string resource_;
   EventInbox& driver_;
-  Inbox<Task> tasks_;
   std::multimap<MonotonicTime, Look> due_;  // Worker thread only, as is session_.
   KeptSession session_;
-  std::thread thread_;
+  WorkerInbox<Task> tasks_;  // Destruction drops queued lookups; callers retry them.
 };
 
 }  // namespace assent::agent
