@@ -1,5 +1,5 @@
-// When a transaction got how far, as its leader has seen it. The driver has read the clock for each
-// batch of events anyway, so that noting a step costs a store.
+// The times at which a transaction reached each stage on its leader. The driver reads the clock
+// once per batch of events anyway, so recording a stage costs only a store.
 #pragma once
 
 #include <algorithm>
@@ -10,11 +10,11 @@
 
 namespace assent::coordinator {
 
-// A time that is not set: it has not come so far, or somebody else has seen it.
+// A time is unset if the stage was not reached, or was reached under another leader.
 struct Timeline {
   MonotonicTime begun{};  // Or when this node learned of it.
   MonotonicTime commit_asked{};
-  MonotonicTime proposed{};  // Every vote is in, and the decision on its way to the log.
+  MonotonicTime proposed{};  // All votes are in; the decision was proposed.
   MonotonicTime decided{};
   MonotonicTime ended{};  // Nothing is left to wait for.
   MonotonicTime came{};   // The call of Begin. Not set: it was begun ahead, or elsewhere.
@@ -27,10 +27,10 @@ struct BranchTimeline {
   MonotonicTime ended{};
 };
 
-// The agent that holds the session of a branch. Of an app-held one: that looks after it for now.
-// Later: who finished it.
+// The agent that holds a branch's session or, for an app-held branch, is responsible for it.
+// Afterwards, the agent that finished it.
 struct BranchHolder {
-  std::string agent_id;  // Empty: no agent has had to do with it.
+  std::string agent_id;  // Empty if no agent was involved.
   uint64_t incarnation = 0;
   BranchTimeline times{};
 };
@@ -53,7 +53,7 @@ struct Phases {
 
 // The phase that is under way lasts until `now`.
 inline Phases PhasesOf(const Timeline& times, MonotonicTime now) {
-  // From a step that was taken until the first of the later ones that was.
+  // The time from a reached stage to the next one that was reached.
   auto lasted = [&](MonotonicTime from, std::initializer_list<MonotonicTime> until) {
     if (!IsSet(from)) return Duration::zero();
     const auto* next = std::find_if(until.begin(), until.end(), IsSet);

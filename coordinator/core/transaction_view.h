@@ -37,7 +37,7 @@ struct BranchView {
 };
 struct TransactionView {
   Gtrid gtrid;
-  std::optional<ViewState> state;  // Nothing: can't be known (a restored group).
+  std::optional<ViewState> state;  // Unset if unknown (a restored group).
   std::optional<Outcome> outcome;
   std::vector<BranchView> branches;
   std::optional<AbortReason> abort;
@@ -46,10 +46,10 @@ struct TransactionView {
   std::string begun_by{};  // As v1::Transaction::begun_by.
   Duration remaining{};
   Duration age{};
-  std::optional<Mode> mode;  // Nothing: nobody keeps it.
+  std::optional<Mode> mode;  // Unset if not stored.
   std::string progress;      // As v1::Transaction::progress.
-  Timeline times{};          // `begun` is not set: nobody here has seen it.
-  MonotonicTime now{};       // When `times` were looked at.
+  Timeline times{};          // `begun` is unset if this node never saw it.
+  MonotonicTime now{};       // When `times` was copied.
   std::optional<TransactionTrace> trace{};
 };
 

@@ -58,7 +58,7 @@ void FurtherGroups::Stop() {
 
 void FurtherGroups::Run() {
   MonotonicTime look = std::chrono::steady_clock::now() + GroupKeeper::kLook;
-  std::optional<GroupsTold> again;  // There was no room for all of them, or no etcd.
+  std::optional<GroupsTold> again;  // To retry: resources ran out, or etcd was unavailable.
   while (true) {
     std::optional<GroupsTold> told;
     {
@@ -100,7 +100,7 @@ Status FurtherGroups::OpenAll(const GroupsTold& told) {
       if (opened.ok()) ++next;
     }
   }
-  // Also if one is missing: all groups wait until those that are led here go by the new layout.
+  // Even if one failed to open: all groups wait until those led here adopt the new layout.
   const bool more = next != drivers_.count();
   drivers_.SetLayout(told.layout, next);
   if (more) options_.on_opened();
@@ -130,7 +130,7 @@ Status FurtherGroups::OpenOne(const GroupStart& start, const MoreGroups& with) {
   return Ok();
 }
 
-// ---- For monitors -------------------------------------------------------------------------------
+// ---- Monitoring ---------------------------------------------------------------------------------
 
 void FurtherGroups::Expose(metrics::Page& page) const {
   MutexLock lock(mutex_);

@@ -1,6 +1,5 @@
-// The groups of coordinators beside group 0 that this node is a member of
-// (docs/operations/scaling.md): opens them as the log of group 0 says, runs their drivers, and has
-// them kept in order.
+// Manages this node's groups other than group 0 (docs/operations/scaling.md): opens those that
+// group 0 has logged, runs their drivers, and runs the GroupKeeper.
 #pragma once
 
 #include <functional>
@@ -23,37 +22,37 @@
 namespace assent::coordinator {
 
 struct FurtherGroupsOptions {
-  Limits limits;  // Of each.
+  Limits limits;  // Per group.
   uint64_t node_id = 0;
   GroupKeeper::Members members = GroupKeeper::Members::kOwn;
   // Called when this node begins (true) or ceases to lead one of them.
   std::function<void(bool)> on_serving;
-  // Called once there are more to dial than agents know.
+  // Called after opening groups that agents do not know yet.
   std::function<void()> on_opened;
-  std::function<void(TransactionView)> take_traced;  // As Node::take_traced.
+  std::function<void(TransactionView)> take_traced;  // See Node::OnTraced.
   // Called, on any thread, when the node must not go on. Must end the process.
   std::function<void(Status)> on_fatal;
 };
 
-// Thread-safe, but for Start, Open and Stop, which one thread calls at a time.
+// Thread-safe, except that Start, Open and Stop must not run concurrently.
 class FurtherGroups {
  public:
   // All must outlive this object.
   FurtherGroups(Drivers& drivers, FurtherLogs& logs, const Clock& clock, const Codec& codec,
                 FurtherGroupsOptions options);
-  // Closes the logs. Nobody may use the drivers any more.
+  // Closes the logs. The drivers must no longer be in use.
   ~FurtherGroups();
 
-  // Opens those that are on its disk, before group 0 has told anything. A node that was removed
-  // from group 0 is told nothing any more, and the others may need its vote to follow.
+  // Opens the groups found on disk without waiting for group 0. A node removed from group 0 gets no
+  // more updates, but the other groups may need its vote to remove it too.
   void Start() EXCLUDES(mutex_);
-  // Never blocks: they are opened soon.
+  // Opens the groups asynchronously.
   void Open(GroupsTold told) EXCLUDES(mutex_);
-  // Ends the drivers, whose calls are answered. No group is opened any more.
+  // Stops the drivers, which answer their pending calls. No group is opened afterwards.
   void Stop() EXCLUDES(mutex_);
 
   void Expose(metrics::Page& page) const EXCLUDES(mutex_);
-  // For health checks, as of WhyNotServing.
+  // For health checks; see monitoring/metrics_page.h.
   std::vector<std::string> WhyNotServing() const EXCLUDES(mutex_);
 
  private:
@@ -69,7 +68,7 @@ class FurtherGroups {
   const Codec& codec_;
   const FurtherGroupsOptions options_;
   const uint32_t on_disk_;  // At the start.
-  GroupKeeper keeper_;      // Of the thread.
+  GroupKeeper keeper_;      // Used by thread_ only.
 
   mutable Mutex mutex_;
   CondVar changed_;
@@ -77,7 +76,7 @@ class FurtherGroups {
   bool stopping_ GUARDED_BY(mutex_) = false;
   std::map<uint32_t, std::unique_ptr<Member>> members_ GUARDED_BY(mutex_);
 
-  std::thread thread_;  // None as long as there is one group.
+  std::thread thread_;  // Not started while there is only one group.
 };
 
 }  // namespace assent::coordinator

@@ -50,8 +50,8 @@ uint32_t FurtherRaftLogs::CountOnDisk() const {
   return count;
 }
 
-// A directory is made beside its place, so that one that is there is whole. One that was there and
-// is lost must not be made anew: this node would vote again as it has voted already.
+// The directory is built under a temporary name, so an existing one is complete. A lost directory
+// must not be recreated, because this node could then vote twice.
 Status FurtherRaftLogs::Make(const GroupStart& start, const MoreGroups& with) {
   namespace fs = std::filesystem;
   const std::string& home = options_.directory;

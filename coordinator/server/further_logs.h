@@ -1,4 +1,4 @@
-// Where the logs of the groups beside group 0 are: each is made when it is opened first.
+// Storage for the logs of groups other than group 0. Each is created when first opened.
 #pragma once
 
 #include <cstdint>
@@ -18,12 +18,12 @@ namespace assent::coordinator {
 class FurtherLogs {
  public:
   virtual ~FurtherLogs() = default;
-  // `start` is the group's first record, and `with` the one of group 0 that adds it. One thread at
-  // a time. RESOURCE_EXHAUSTED, UNAVAILABLE: it may be tried again. DATA_LOSS: it was there once.
+  // `start` is the group's first record, `with` the group 0 record that adds it. Not thread-safe.
+  // RESOURCE_EXHAUSTED and UNAVAILABLE are transient. DATA_LOSS: the log existed and is gone.
   virtual Result<std::unique_ptr<txlog::DecisionLog>> Open(const GroupStart& start,
                                                            const MoreGroups& with,
                                                            txlog::Listener& listener) = 0;
-  // So many groups, with group 0, have a log on this node's own disk.
+  // The number of groups, including group 0, with a log on the local disk.
   virtual uint32_t CountOnDisk() const { return 1; }
 };
 
@@ -32,7 +32,7 @@ class FurtherRaftLogs final : public FurtherLogs {
  public:
   static std::string DirectoryOf(const std::string& data_dir, uint32_t group);
 
-  // Both of group 0, whose log must outlive those that are opened.
+  // Both arguments belong to group 0, whose log must outlive the logs opened here.
   FurtherRaftLogs(txlog::ReplicatedLog& first, txlog::ReplicatedLogOptions options)
       : first_(first), options_(std::move(options)) {}
 
@@ -41,7 +41,7 @@ class FurtherRaftLogs final : public FurtherLogs {
   uint32_t CountOnDisk() const override;
 
  private:
-  // Makes the directory of this group, if it was never there.
+  // Creates the group's directory if it has never existed.
   Status Make(const GroupStart& start, const MoreGroups& with);
 
   txlog::ReplicatedLog& first_;
@@ -51,7 +51,7 @@ class FurtherRaftLogs final : public FurtherLogs {
 // Below the prefix of group 0, each with a lease of its own.
 class FurtherEtcdLogs final : public FurtherLogs {
  public:
-  // It names the incarnation, so that nothing is taken up that an earlier cluster has left there.
+  // Includes the incarnation, so that keys left by an earlier cluster are never reused.
   static std::string PrefixOf(const std::string& first_prefix, const GroupStart& group);
 
   explicit FurtherEtcdLogs(txlog::EtcdLogOptions first) : options_(std::move(first)) {}
@@ -59,7 +59,7 @@ class FurtherEtcdLogs final : public FurtherLogs {
   Result<std::unique_ptr<txlog::DecisionLog>> Open(const GroupStart& start, const MoreGroups& with,
                                                    txlog::Listener& listener) override
       EXCLUDES(mutex_);
-  // As txlog::EtcdLog::Renew, while all logs that were opened are there. Any thread.
+  // See txlog::EtcdLog::Renew. All opened logs must still exist. Thread-safe.
   void Renew(const std::string& password) EXCLUDES(mutex_);
 
  private:

@@ -1,4 +1,4 @@
-// assentd: one coordinator node. A newcomer reads on in server.h.
+// assentd: one coordinator node. Continue reading in server.h.
 #include <signal.h>
 
 #include <cstdio>
@@ -28,7 +28,7 @@ int Fail(const Status& why) {
   return kFailure;
 }
 
-// A server's standard error is its log, of which programs read every line.
+// A server's standard error is its log, so every line must be machine-readable.
 int FailServing(const assent::coordinator::Options& options, const Status& why) {
   if (options.log_format != "json") return Fail(why);
   assent::LogError("failed", {{"error", why.message()}});
@@ -115,7 +115,7 @@ int main(int argc, char** argv) {
   signal(SIGPIPE, SIG_IGN);
   LogOptions(set);
   auto server = assent::coordinator::Server::Start(options, [&](const Status& why) {
-    // The records that can't be read may be decisions: nothing may be answered without them.
+    // Unreadable records may be decisions, so the node must not answer any more requests.
     std::_Exit(FailServing(options, why));
   });
   if (!server.ok()) return FailServing(options, server.status());

@@ -35,7 +35,7 @@ Status CheckCluster(const Options& options, const BackupHeader& backup) {
   return Ok();
 }
 
-// The group that the header names and the one in the state, which decides.
+// Compares the group in the header with the one in the state, which is authoritative.
 Status CheckState(const Options& options, const BackupHeader& header,
                   const DecisionTable::State& state) {
   if (state.group && state.group->cluster == header.cluster &&
@@ -48,7 +48,7 @@ Status CheckState(const Options& options, const BackupHeader& header,
                   "copy, or another backup");
 }
 
-// Of group 0, which holds those of the others.
+// Creates the directory of group 0, which contains those of the other groups.
 Status MakeDirectory(const Options& options, const GroupStart& group, const std::string& state) {
   const std::string directory = group.group == 0
                                     ? options.data_dir
@@ -70,7 +70,7 @@ Status MakeInEtcd(const Options& options, const GroupStart& group, const std::st
                                    state);
 }
 
-// What a group goes on with, read from the backup at `path`.
+// The initial state of a restored group, read from the backup at `path`.
 struct Restored {
   BackupHeader header;
   DecisionTable::State state;
@@ -107,7 +107,7 @@ Result<Restored> ReadGroup(const Options& options, const std::string& path, uint
   return restored;
 }
 
-// The others that the backup of group 0 tells of, from the files beside it.
+// Reads the other groups that the backup of group 0 lists, from the files next to it.
 Result<std::vector<Restored>> ReadFurther(const Options& options, const Restored& first,
                                           uint64_t incarnation) {
   std::vector<Restored> further;

@@ -29,11 +29,11 @@
 namespace assent::coordinator {
 namespace {
 
-// How long calls that are being answered may take to leave when the node stops.
+// How long replies in progress may take to be sent at shutdown.
 constexpr std::chrono::milliseconds kGrace{500};
 
-// What the certificate of every node of a group names beside its host, so that a node that others
-// do not know (a new member, or the one that is new to them) can be told from everybody else.
+// Every node's certificate has this name in addition to its host, so that peers that do not know
+// each other yet (after a member is added) can tell nodes from other callers.
 constexpr char kPeerCertificateName[] = "assent-node";
 
 uint32_t ReadableRecordSet(const Options& options) {
@@ -48,8 +48,8 @@ txlog::NodeIdentity IdentityOf(const Options& options, std::string uuid) {
           .directory = SystemRandom64()};
 }
 
-// Is this very group in etcd? A UUID that was drawn just now is nobody's: only who names one may
-// bootstrap it again, as jobs do that are run until they succeed.
+// Whether this exact group exists in etcd. A newly generated UUID never matches, so only a
+// bootstrap with an explicit UUID can be repeated, as by a job that retries until it succeeds.
 bool IsThere(const txlog::EtcdLogOptions& log, const std::string& uuid) {
   auto endpoints = txlog::etcd::Endpoints::Open(log.client);
   if (!endpoints.ok()) return false;
@@ -61,8 +61,8 @@ bool IsThere(const txlog::EtcdLogOptions& log, const std::string& uuid) {
 
 Result<std::string> BootstrapNode(const Options& options) {
   const std::string uuid = options.cluster_uuid.empty() ? RandomUuid() : options.cluster_uuid;
-  // Several write this record, and must write the same: whoever leads first draws for all.
-  // In etcd too, where a request may be done long after it was given up, and make it once more.
+  // All members must write an identical record, so the first leader picks the incarnation. Also
+  // with etcd, where an abandoned request may execute much later and create the group again.
   const bool alone = !UsesEtcd(options) && options.members.size() <= 1;
   const GroupStart start{.cluster = options.cluster,
                          .cluster_uuid = uuid,
@@ -94,7 +94,7 @@ Status JoinNode(const Options& options) {
 
 namespace {
 
-// Of all snapshots in a log's directory, and in those of further groups below it.
+// The total size of the snapshots in a log's directory, including those of the other groups.
 int64_t SnapshotBytes(const std::string& directory) {
   std::error_code error;
   std::filesystem::recursive_directory_iterator entries(directory, error);
@@ -102,7 +102,7 @@ int64_t SnapshotBytes(const std::string& directory) {
   for (; !error && entries != std::filesystem::recursive_directory_iterator();
        entries.increment(error)) {
     if (!txlog::ParseSnapshotName(entries->path().filename().string())) continue;
-    std::error_code gone;  // A newer one has taken its place.
+    std::error_code gone;  // A newer snapshot has replaced the file.
     const uintmax_t size = entries->file_size(gone);
     if (!gone) bytes += static_cast<int64_t>(size);
   }
@@ -147,7 +147,7 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options,
                                               std::function<void(Status)> on_fatal) {
   rpc::EnableHealthAndReflection();
   Options own = options;
-  // Coordinators that keep nothing have no number of their own either.
+  // With etcd, coordinators are stateless and have no permanent node id.
   if (UsesEtcd(options)) own.node_id = txlog::DrawProcessId();
   std::unique_ptr<Server> server(new Server(own, std::move(on_fatal)));
   if (Status pages = server->OpenPages(); !pages.ok()) return pages;
@@ -165,7 +165,7 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options,
   return server;
 }
 
-// Before all else, so that a node says what it is about while it reads a long log.
+// Runs first, so that the node can report its state while it replays a long log.
 Status Server::OpenPages() {
   sampler_ = std::make_unique<metrics::Sampler>([this] {
     process_.Look();
@@ -438,7 +438,7 @@ Server::~Server() {
   port_.reset();
   if (direct_) direct_->Stop({grpc::UNAVAILABLE, "this coordinator is stopping: retry"});
   if (grpc_) grpc_->Shutdown(std::chrono::system_clock::now() + kGrace);
-  http_calls_.reset();  // All of its calls have ended with gRPC's.
+  http_calls_.reset();  // Its calls ended with the gRPC server.
 }
 
 }  // namespace assent::coordinator

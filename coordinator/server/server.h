@@ -38,9 +38,8 @@
 
 namespace assent::coordinator {
 
-// Makes the empty (or absent) data_dir the home of one of the first members of a new group. Answers
-// the cluster's UUID, which is drawn if the options name none. Errors: those of
-// txlog::BootstrapGroup.
+// Initializes the empty or absent data_dir for an initial member of a new group. Returns the
+// cluster UUID, which is random unless configured. Errors: see txlog::BootstrapGroup.
 Result<std::string> BootstrapNode(const Options& options);
 
 // The same for a node that joins a group later. Errors: those of txlog::BootstrapJoining.
@@ -48,25 +47,24 @@ Status JoinNode(const Options& options);
 
 class Server {
  public:
-  // Reads the log, joins its group, and serves; alone in its group, it leads when this returns.
-  // `on_fatal` is called, on some thread, if the node must not go on later; it should end the
-  // process.
+  // Reads the log, joins the group and starts serving. A sole member is leader on return.
+  // `on_fatal` is called, on any thread, after a later fatal error; it should end the process.
   //
-  // Errors: those of txlog::ReplicatedLog::Open, rpc::StartServer and http::Server::Start, made to
-  // be shown to people.
+  // Errors: those of txlog::ReplicatedLog::Open, rpc::StartServer and http::Server::Start, worded
+  // for users.
   static Result<std::unique_ptr<Server>> Start(const Options& options,
                                                std::function<void(Status)> on_fatal);
-  // Waiting clients hear UNAVAILABLE, links are closed, the log is closed cleanly.
+  // Waiting clients receive UNAVAILABLE; links and the log are closed cleanly.
   ~Server();
 
-  // Takes up a new password and new certificates for etcd, if there are any.
+  // Reloads the etcd password and certificates if they have changed.
   void RenewEtcd();
 
-  // Before the end of a leader: lets live transactions end and hands the lead over, both bounded by
-  // transfer_drain and an election timeout. Does nothing where nobody could take it.
+  // Before a leader shuts down: drains live transactions and transfers leadership, bounded by
+  // transfer_drain and an election timeout. Does nothing if no node could take over.
   void HandOver();
 
-  // Where it listens; the port is the real one if 0 was asked for.
+  // The listen address, with the actual port if 0 was requested.
   const std::string& address() const { return address_; }
 
  private:
@@ -78,7 +76,6 @@ class Server {
   Status OpenRaftLog();
   Status Listen();
   void OnServing(bool serving);
-  // Of one of the further groups.
   void OnFurtherServing(bool serving);
   void PrepareFurtherGroups(std::unique_ptr<FurtherLogs> logs);
   void TellNode(v1::GetStatusReply* status) const;
@@ -112,7 +109,7 @@ class Server {
   GroupMetrics group_metrics_;
   std::unique_ptr<txlog::DecisionLog> log_;
   std::atomic<txlog::EtcdLog*> etcd_log_ = nullptr;  // Null with another engine.
-  std::string password_trouble_;  // That was said. Of the thread that calls RenewEtcd.
+  std::string password_trouble_;                     // Last error logged. Used by RenewEtcd only.
   std::atomic<const txlog::TransportMetrics*> peer_metrics_ =
       nullptr;  // Null before the log is open.
   std::unique_ptr<FurtherLogs> further_logs_;
@@ -130,8 +127,8 @@ class Server {
   std::unique_ptr<rpc::Port> port_;
   std::unique_ptr<MemberVersions> versions_;
   std::unique_ptr<http_api::Server> http_calls_;  // Null: api_listen is off.
-  std::unique_ptr<http::Server> pages_;           // Only reads what the others count.
-  std::unique_ptr<metrics::Sampler> sampler_;     // Looks for them.
+  std::unique_ptr<http::Server> pages_;           // Only reads the others' metrics.
+  std::unique_ptr<metrics::Sampler> sampler_;     // Samples values for pages_.
 };
 
 }  // namespace assent::coordinator

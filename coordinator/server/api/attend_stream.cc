@@ -11,7 +11,7 @@ grpc::ServerWriteReactor<v1::AttendReply>* AttendStream::Start(Drivers& drivers,
                                                                uint64_t client) {
   const std::shared_ptr<AttendStream> stream(new AttendStream(drivers));
   stream->self_ = stream;
-  // One driver answers the call, and ends it with its lead. The others only notice the client.
+  // One driver answers the call and ends it on losing leadership. The rest only track the client.
   for (Driver* other : drivers.all()) {
     if (other == &driver) continue;
     other->Post(ClientCame{.connection = stream->number_, .client = client});
@@ -64,7 +64,7 @@ void AttendStream::End(const grpc::Status& status) {
 }
 
 void AttendStream::OnDone() {
-  // May be the last to hold it, once the driver has let go.
+  // May be the last reference, if the driver has released its own.
   const std::shared_ptr<AttendStream> self = std::move(self_);
   drivers_.Went(number_);
 }

@@ -1,5 +1,5 @@
-// One call of TransactionService.Attend: it says once that it is heard, and is there until its
-// client is gone or the coordinator leads no more.
+// One TransactionService.Attend call, which tracks client liveness. It sends one acknowledgement
+// and stays open until the client disconnects or the node loses leadership.
 #pragma once
 
 #include <grpcpp/support/server_callback.h>
@@ -13,7 +13,7 @@
 
 namespace assent::coordinator {
 
-// Owns itself, together with the driver. Thread-safe.
+// Shares ownership of itself with the driver. Thread-safe.
 class AttendStream final : public grpc::ServerWriteReactor<v1::AttendReply>,
                            public std::enable_shared_from_this<AttendStream> {
  public:
@@ -26,7 +26,7 @@ class AttendStream final : public grpc::ServerWriteReactor<v1::AttendReply>,
       : drivers_(drivers), number_(drivers.first().NextConnection()) {}
 
   void AttendAt(Driver& driver, uint64_t client);
-  // That driver leads no more. Another of this node may.
+  // `by` has lost leadership. Another driver of this node may still lead.
   void Dismissed(const Driver& by, uint64_t client, const Refusal& why) EXCLUDES(mutex_);
   void SayKept() EXCLUDES(mutex_);
   void OnWriteDone(bool ok) override EXCLUDES(mutex_);

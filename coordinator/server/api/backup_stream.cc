@@ -112,7 +112,7 @@ void BackupStream::OnWriteDone(bool ok) {
   StartWrite(&chunk_);
 }
 
-// The slot is free before the caller hears of the end, since it may ask for another at once.
+// Frees the slot before finishing the call, since the caller may request another backup at once.
 void BackupStream::End(const grpc::Status& status) {
   std::string().swap(state_);
   slot_->Release();

@@ -13,11 +13,11 @@
 
 namespace assent::coordinator {
 
-// Who sends a backup now: one at a time, since each holds a copy of the state. Thread-safe.
+// Allows one backup at a time, since each holds a copy of the state. Thread-safe.
 class BackupSlot {
  public:
-  // False: somebody has it. If that one has not moved for kStalled, it is told to end, so that a
-  // later call finds room.
+  // Returns false if the slot is taken. A holder that has made no progress for kStalled is
+  // cancelled, so that a later call succeeds.
   bool Take(grpc::CallbackServerContext& context) EXCLUDES(mutex_);
   void NoteProgress() EXCLUDES(mutex_);
   void Release() EXCLUDES(mutex_);
@@ -49,7 +49,7 @@ class BackupStream final : public grpc::ServerWriteReactor<v1::BackupChunk> {
   BackupSlot* const slot_;  // Null if it was refused.
   Driver* driver_ = nullptr;
   std::string state_;
-  size_t sent_ = 0;  // Of the state.
+  size_t sent_ = 0;  // Bytes of the state.
   uint32_t crc_ = 0;
   bool ended_ = false;  // The last chunk is on its way.
   v1::BackupChunk chunk_;

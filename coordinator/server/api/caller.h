@@ -20,7 +20,7 @@ class Caller {
   virtual std::string Client() const = 0;
   // For the audit log.
   virtual rpc::Caller Identity() const { return {.name = Client()}; }
-  // Only a call of its own has metadata.
+  // Calls multiplexed on a connection have no metadata.
   virtual std::optional<std::string> Group() const { return std::nullopt; }
   virtual std::string Traceparent() const { return ""; }
   // The transport posts LockCallerGone with this number when the caller cancels or disconnects.

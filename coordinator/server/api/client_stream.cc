@@ -69,11 +69,11 @@ void ClientStream::OnWriteDone(bool ok) {
     writing_ = false;
     if (ended_) return Finish(end_);
   }
-  // Where it failed, the read that is under way hears of the end.
+  // After a failed write, the pending read detects the end of the stream.
   if (ok) Flush();
 }
 
-// ---- The end ------------------------------------------------------------------------------------
+// ---- Closing ------------------------------------------------------------------------------------
 
 void ClientStream::Close() {
   End({grpc::StatusCode::UNAVAILABLE, "this coordinator is stopping: retry"});
@@ -88,7 +88,7 @@ void ClientStream::End(const grpc::Status& status) {
 }
 
 void ClientStream::OnDone() {
-  // May be the last to hold it.
+  // May be the last reference.
   const std::shared_ptr<ClientStream> self = std::move(self_);
   Leave();
   gone_(self);

@@ -1,4 +1,4 @@
-// The calls of one client process over a stream of gRPC (TransactionService's Converse).
+// Carries the calls of one client process over a gRPC stream (TransactionService.Converse).
 #pragma once
 
 #include <grpcpp/support/server_callback.h>
@@ -14,11 +14,11 @@
 
 namespace assent::coordinator {
 
-// Owns itself, together with the calls that are still to be answered. Thread-safe.
+// Shares ownership of itself with its pending calls. Thread-safe.
 class ClientStream final : public grpc::ServerBidiReactor<grpc::ByteBuffer, v1::ClientAnswers>,
                            public Conversation {
  public:
-  // Answers that wait for a client that reads none; then its stream is ended.
+  // The stream is closed when a client leaves this many replies unread.
   static constexpr int kAnswersMax = 100'000;
 
   using Gone = std::function<void(const std::shared_ptr<ClientStream>&)>;
@@ -28,7 +28,7 @@ class ClientStream final : public grpc::ServerBidiReactor<grpc::ByteBuffer, v1::
 
   // To be called once.
   void Start();
-  // Ends the stream, when what is being written is written.
+  // Ends the stream after the current write.
   void Close() EXCLUDES(mutex_);
 
  private:
@@ -40,18 +40,18 @@ class ClientStream final : public grpc::ServerBidiReactor<grpc::ByteBuffer, v1::
   void OnDone() override;
 
   void Gather(const v1::ClientAnswer& answer) override EXCLUDES(mutex_);
-  // Writes what has gathered, unless a write is under way: then that is followed by another.
+  // Writes the buffered replies, after the current write if there is one.
   void Flush() override EXCLUDES(mutex_);
   void End(const grpc::Status& status) EXCLUDES(mutex_);
 
   const Gone gone_;
-  grpc::ByteBuffer encoded_;    // Of the read that is under way.
-  v1::ClientCalls incoming_;    // Of its callback.
-  v1::ClientAnswers outgoing_;  // Of the write that is under way.
+  grpc::ByteBuffer encoded_;    // For the pending read.
+  v1::ClientCalls incoming_;    // For the read callback.
+  v1::ClientAnswers outgoing_;  // For the pending write.
 
   Mutex mutex_;
   bool writing_ GUARDED_BY(mutex_) = false;
-  bool ended_ GUARDED_BY(mutex_) = false;  // Nothing more is to be said.
+  bool ended_ GUARDED_BY(mutex_) = false;  // No further writes.
   grpc::Status end_ GUARDED_BY(mutex_);
   v1::ClientAnswers gathered_ GUARDED_BY(mutex_);
   std::shared_ptr<ClientStream> self_;  // As long as the stream lives.

@@ -16,10 +16,10 @@
 namespace assent::coordinator {
 namespace {
 
-// Of transactions in one table.
+// Transactions per table.
 constexpr uint32_t kRows = 50;
 
-// What the page draws; the whole text is ten times as long.
+// Only the metrics that the page draws; the full set is ten times as long.
 constexpr std::array<std::string_view, 6> kMetrics = {
     "assent_transactions_",     "assent_commit_seconds",         "assent_phase_seconds",
     "assent_in_doubt_branches", "assent_heuristic_transactions", "assent_log_fsync_seconds"};
@@ -38,7 +38,7 @@ std::string Drawn(const std::string& text) {
   return drawn;
 }
 
-// The parts of one JSON object.
+// Builds one JSON object.
 class Object {
  public:
   void Add(std::string_view name, const google::protobuf::Message& message) {
@@ -159,7 +159,7 @@ std::string ConsoleJson(ConsoleSurvey& survey, const http_api::Query& query) {
 
 std::vector<http_api::Page> ConsolePages(std::shared_ptr<http_api::ClosableChannel> own,
                                          DialNode dial) {
-  // Shared: the function of a page can be copied.
+  // Shared, because page handlers are copyable.
   auto survey = std::make_shared<ConsoleSurvey>(std::move(own), std::move(dial));
   const std::string script = "text/javascript; charset=utf-8";
   return {

@@ -1,4 +1,4 @@
-// The console: a page on api_listen that shows the group while it works. It changes nothing.
+// The console: a read-only web page on api_listen that shows the live state of the cluster.
 #pragma once
 
 #include <grpcpp/channel.h>
@@ -16,8 +16,8 @@ namespace assent::coordinator {
 // A channel to the coordinator at "host:port". Null: this node can't dial others.
 using DialNode = std::function<std::shared_ptr<grpc::Channel>(const std::string& address)>;
 
-// The files of the page, and what it asks for once a second. `own` leads to the services of this
-// very process.
+// The page's static files and the endpoint that it polls every second. `own` is a channel to this
+// process.
 std::vector<http_api::Page> ConsolePages(std::shared_ptr<http_api::ClosableChannel> own,
                                          DialNode dial);
 

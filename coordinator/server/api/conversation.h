@@ -1,5 +1,5 @@
-// The calls of one client process over one connection, whatever carries them. Each is handled as a
-// call of its own would be; what many threads ask at the same time comes and goes in few messages.
+// The calls of one client process over one connection, on any transport. Each is handled like a
+// unary call; concurrent calls and their replies are batched into few messages.
 #pragma once
 
 #include <atomic>
@@ -17,15 +17,15 @@ namespace assent::coordinator {
 // Shared with the calls that are still to be answered.
 class Conversation : public Caller, public std::enable_shared_from_this<Conversation> {
  public:
-  // ---- Of one thread at a time
+  // ---- One thread at a time
 
-  // The connection is also an Attend of this client, until Leave. Only the first counts, and not 0.
+  // The connection acts as an Attend of `client` until Leave. Only the first nonzero id counts.
   void Introduce(uint64_t client);
   // Also cancels the calls that wait for a lock.
   void Leave();
-  // Keeps the call for Post, or gathers why not.
+  // Buffers the call for Post, or buffers its refusal.
   void Read(const v1::ClientCall& call);
-  // Each driver handles its calls together.
+  // Posts the buffered calls, in one batch per driver.
   void Post();
 
  protected:
@@ -35,7 +35,7 @@ class Conversation : public Caller, public std::enable_shared_from_this<Conversa
 
   // ---- Thread-safe
 
-  // Keeps it for the next Flush.
+  // Buffers the reply for the next Flush.
   virtual void Gather(const v1::ClientAnswer& answer) = 0;
   virtual void Flush() = 0;
 
@@ -56,7 +56,7 @@ class Conversation : public Caller, public std::enable_shared_from_this<Conversa
 
   const EntryPoint& entry_;
   const std::string client_;
-  uint64_t connection_ = 0;   // As in ClientCame; 0: nobody was introduced.
+  uint64_t connection_ = 0;   // See ClientCame. 0 before Introduce.
   uint64_t lock_caller_ = 0;  // As in LockCallerGone; 0: no lock was requested.
   std::vector<Batch> batches_;
   std::atomic<bool> flush_due_ = false;  // A driver will call Flush.

@@ -16,11 +16,10 @@
 namespace assent::coordinator {
 namespace {
 
-// For the whole question: who asked waits for it.
+// Total timeout for the lookup; the HTTP client waits meanwhile.
 constexpr std::chrono::seconds kAskLeaderMax{1};
 
-// The leader alone knows where its HTTP is. Asked each time, so that the answer is never an old
-// one.
+// Only the leader knows its HTTP address. It is not cached, so that it is never stale.
 std::string AskLeader(const std::shared_ptr<grpc::Channel>& leader) {
   const auto stub = v1::AdminService::NewStub(leader);
   grpc::ClientContext context;
@@ -107,7 +106,7 @@ Result<std::unique_ptr<http_api::Server>> ServeHttpCalls(const Options& options,
                                                          grpc::Server& server) {
   DialNode dial;
   std::function<std::string(const std::string&)> find_leader;
-  // A node without an authority to trust can dial nobody.
+  // With TLS but no trusted CA, this node cannot connect to others.
   if (options.tls.empty() || !options.tls.ca_file.empty()) {
     auto credentials = rpc::ChannelCredentials(options.tls);
     if (!credentials.ok()) return credentials.status();

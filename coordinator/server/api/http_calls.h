@@ -1,4 +1,4 @@
-// The coordinator's calls over HTTP: which paths there are, and the way to the leader.
+// The coordinator's HTTP API: its routes, and how to locate the leader.
 #pragma once
 
 #include <grpcpp/server.h>
@@ -13,15 +13,15 @@
 
 namespace assent::coordinator {
 
-// Every call of TransactionService and AdminService, but for streams that only our programs speak.
+// All calls of TransactionService and AdminService, except the internal streams.
 std::vector<http_api::Route> HttpRoutes();
 
-// How others reach api_listen, "host:port"; empty: it is off, or only this machine reaches it while
-// others reach `listen`.
+// The advertised "host:port" of api_listen. Empty if it is off, or if it is local-only while
+// `listen` is not.
 std::string ApiAddress(const Options& options);
 
-// On api_listen, which is not off. `server` has the services, and must outlive the calls. Errors:
-// those of http_api::Server::Start.
+// Serves on api_listen, which must be enabled. `server` has the services and must outlive the
+// calls. Errors: see http_api::Server::Start.
 Result<std::unique_ptr<http_api::Server>> ServeHttpCalls(const Options& options,
                                                          grpc::Server& server);
 

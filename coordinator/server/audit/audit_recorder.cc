@@ -10,9 +10,9 @@
 namespace assent::coordinator {
 namespace {
 
-// More than operators do in the time that the log takes; a script may.
+// Only a script can queue this many actions while the log is writing.
 constexpr size_t kWaitingMax = 1'000;
-// Of each text in an entry. What a database says may be long.
+// Per text field of an entry. Database messages can be long.
 constexpr size_t kTextBytesMax = 2'000;
 constexpr uint32_t kRetryMs = 1'000;
 
@@ -20,8 +20,8 @@ void Shorten(std::string* text) {
   if (text->size() > kTextBytesMax) *text = Utf8Prefix(*text, kTextBytesMax) + "...";
 }
 
-// Takes as much of a list off the front as an entry has room for, up to the end of an item if it
-// can.
+// Removes and returns the prefix of `list` that fits in one entry, ending at an item boundary if
+// possible.
 std::string TakePart(std::string* list) {
   constexpr std::string_view kSeparator = "; ";
   if (list->size() <= kTextBytesMax) return std::exchange(*list, "");

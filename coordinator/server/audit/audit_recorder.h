@@ -1,4 +1,4 @@
-// Puts what operators do on record before it is done, and behind it what came of it.
+// Writes each operator action to the audit log before it runs, and its result afterwards.
 #pragma once
 
 #include <deque>
@@ -20,25 +20,25 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class AuditRecorder {
  public:
-  // Hears the act's number, to be handed to End; 0: it leaves no record. Or why it may not be done.
+  // Receives a refusal, or the audit entry's number to pass to End (0 if not audited).
   using Then = std::function<void(std::optional<Refusal> no, uint64_t number)>;
 
   explicit AuditRecorder(Node& node) : node_(node) {}
 
-  // Some acts need somebody with a name; so do those that go on with one and leave no record.
+  // Some actions require a named operator, as do their unaudited follow-up calls.
   std::optional<Refusal> WhyNot(const Operator& by, acts::Kind kind) const;
 
-  // `found`: what was there before, and what is to be done. `then` runs once. Where this node does
-  // not lead, or the program itself asks, it runs at once: who goes on from there says why not.
+  // `found` describes the prior state and the planned change. `then` runs once: immediately for
+  // internal calls and on a non-leader, where the caller has to refuse the action itself.
   void Begin(const Operator& by, acts::Kind kind, std::string subject, std::string found,
              Then then);
   void End(const ActEnded& ended);
-  // Both in one entry, for what changes nothing: a resolution that has begun would count as
-  // ordered.
+  // Logs action and result in one entry, for actions that change nothing: a resolution logged with
+  // Begin would count as ordered.
   void Note(const Operator& by, acts::Kind kind, std::string subject, std::string found,
             std::string result, Then then);
 
-  // The same around a whole call: what it answers is the result.
+  // Wraps a whole call in Begin and End, and logs its reply as the result.
   template <typename Call>
   void Around(Call& call, acts::Kind kind, std::string subject, std::string found,
               std::function<void(Call&)> go_on) {
@@ -49,7 +49,7 @@ class AuditRecorder {
           if (no) return kept->reply(*std::move(no));
           if (number != 0) {
             kept->reply = [this, number, reply = std::move(kept->reply)](auto answer) {
-              // The log's thread may be the one that answers.
+              // The reply may run on the log thread.
               node_.PostAndWake([this, ended = ActEnded{number, ResultOf(answer)}] { End(ended); });
               reply(std::move(answer));
             };
@@ -87,9 +87,9 @@ class AuditRecorder {
   void Refused(const std::string& chain);
 
   Node& node_;
-  // One at a time is on its way to the log, since each needs the chain of the one before.
+  // Entries are proposed one at a time, since each needs the chain hash of the previous one.
   std::deque<Waiting> waiting_;
-  std::map<uint64_t, MonotonicTime> under_way_;  // Since when.
+  std::map<uint64_t, MonotonicTime> under_way_;  // Start times.
 };
 
 }  // namespace assent::coordinator

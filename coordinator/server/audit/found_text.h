@@ -1,4 +1,4 @@
-// What an operator's act met, in words: for the record of it.
+// Describes the state before an operator action, for the audit log.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ namespace assent::coordinator {
 std::string FoundText(const TransactionView& view);
 // "node 1 (leads), node 2, node 3 (no vote)".
 std::string FoundText(const txlog::Group& group);
-// One of the above, marked if the operator has switched a guard off.
+// Marks `found` if the operator has overridden a safety check.
 std::string WithForce(bool force, const std::string& found);
 
 }  // namespace assent::coordinator

@@ -13,7 +13,7 @@ struct ActsAnswer {
   std::vector<acts::Act> acts;  // Newest first.
   bool more = false;
   bool audit = false;
-  std::string before;  // The chain before the last of them.
+  std::string before;  // The chain hash preceding the oldest entry.
 };
 struct ActsCall {
   uint32_t limit = 100;
@@ -21,11 +21,11 @@ struct ActsCall {
   Reply<ActsAnswer> reply;
 };
 
-// What an operator's act has come to.
+// The result of an operator action.
 struct ActEnded {
   uint64_t number = 0;
   std::string result;
-  // Nothing of it may be missing: what one entry has no room for goes on in the next.
+  // Never truncate: text that exceeds one entry continues in the next.
   bool whole = false;
 };
 

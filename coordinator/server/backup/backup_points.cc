@@ -8,7 +8,7 @@
 namespace assent::coordinator {
 namespace {
 
-// For the record of what operators did.
+// For the audit log.
 std::string Summary(const BackupPointAnswer& answer) {
   std::string text = answer.unasked.empty() ? acts::kDone : "incomplete";
   for (const UnaskedResource& one : answer.unasked) text += "; " + one.resource + " is missing";

@@ -1,5 +1,5 @@
-// Where the log of every database stands at one quiet moment. Databases that are restored to these
-// positions have each transaction everywhere or nowhere (docs/operations/cluster.md).
+// Reads the log position of every database under one commit barrier. After a restore to these
+// positions, each transaction is in all databases or in none (docs/operations/cluster.md).
 #pragma once
 
 #include <memory>
@@ -24,7 +24,7 @@ class BackupPoints {
  private:
   struct Point {
     BackupPointCall call;
-    uint64_t act = 0;  // Its record.
+    uint64_t act = 0;  // Audit entry number.
     BackupPointAnswer answer{};
   };
 

@@ -20,7 +20,7 @@ void Backups::Ask(BackupCall& call) {
   finishing_.ends().Flush();
   auto proved = [this, reply = std::move(call.reply), term = node_.term(),
                  ends = std::move(ends)](Status status) {
-    // Encoding a large state takes long: not on the log's thread.
+    // Encoding a large state is slow, so keep it off the log thread.
     BackupProved event{std::move(status), reply, term, ends};
     if (!node_.PostAndWake([this, event]() mutable { Proved(event); })) reply(Stopping());
   };

@@ -1,11 +1,11 @@
-// Backups of the group's state, as a leader gives them.
+// Takes backups of the group's state on the leader.
 //
-// What is done in the databases should be over in the backup too: a restored group would tell the
-// agents to commit it again, and where a branch that is gone leaves no evidence they would have to
-// call that a hazard.
+// A transaction that has finished in the databases should also be ended in the backup. Otherwise a
+// restored group would commit it again, and agents would report a hazard for each finished branch
+// that left no evidence.
 //
-// A leader that is over may lack the newest decisions without knowing it: the log proves the lead
-// first, and by then has handed over all that was committed before the call.
+// A deposed leader may unknowingly lack the newest decisions, so the log confirms leadership first.
+// By then it has delivered every entry committed before the call.
 #pragma once
 
 #include <vector>
@@ -27,9 +27,9 @@ class Backups {
   void Ask(BackupCall& call);
   void Record(const BackupTaken& backup);
   void Proved(BackupProved& event);
-  // ENDs were applied: it may be what one waits for.
+  // Called after ENDs are applied, which may unblock a backup.
   void GiveWaiting();
-  // The log refuses ENDs. A full log must not keep backups back, least of all.
+  // Called when the log refuses ENDs. A full log must not block backups.
   void EndsRefused();
   void AnswerWaiting(const Refusal& why);
 

@@ -10,7 +10,7 @@
 
 namespace assent::coordinator {
 
-// Where the log of a database stands, in its own words.
+// The log position of a database, in its native format.
 struct DatabasePosition {
   std::string resource;
   std::string kind;
@@ -20,7 +20,7 @@ struct DatabasePosition {
 struct BackupPointAnswer {
   std::vector<DatabasePosition> positions;
   std::vector<UnaskedResource> unasked;
-  Duration held{};  // So long no decision was made.
+  Duration held{};  // How long decisions were blocked.
 };
 struct BackupPointCall {
   static constexpr Scope kScope = Scope::kFirstGroup;
@@ -28,7 +28,7 @@ struct BackupPointCall {
   Reply<BackupPointAnswer> reply;
   Operator by{};
 };
-// The state of the group as a snapshot would hold it, and what it is of.
+// The group's state in snapshot format, with its metadata.
 struct BackupAnswer {
   GroupStart group;
   Term term = 0;
@@ -41,12 +41,12 @@ struct BackupCall {
   static constexpr Scope kScope = Scope::kEachGroup;
   Reply<BackupAnswer> reply;
 };
-// The log has answered whether this node still led when the call came.
+// The result of the leadership check for a backup call.
 struct BackupProved {
   Status status;
   Reply<BackupAnswer> reply;
   Term term = 0;            // When the call came.
-  std::vector<Gtrid> ends;  // Whose END is on its way, and should be in the backup.
+  std::vector<Gtrid> ends;  // Pending ENDs that the backup should include.
 };
 
 }  // namespace assent::coordinator

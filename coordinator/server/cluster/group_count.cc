@@ -24,7 +24,7 @@ std::optional<Refusal> GroupCount::WhyNot(const SetGroupsCall& call) const {
 }
 
 void GroupCount::Set(SetGroupsCall& call) {
-  // Before the act is recorded, which an older node could not read either.
+  // Check before writing the audit entry, which an older node could not read either.
   if (auto refusal = WhyNot(call)) return call.reply(*std::move(refusal));
   const GroupLayout& layout = node_.table().state().layout;
   audit_.Around<SetGroupsCall>(

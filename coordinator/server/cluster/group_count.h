@@ -1,5 +1,5 @@
-// How many groups of coordinators the cluster has, and how many of them begin transactions. The log
-// of group 0 says so; its leader changes that when the option asks for more, or an operator does.
+// Tracks how many coordinator groups exist and how many accept new transactions. The log of group 0
+// stores both; its leader changes them when the option is raised or an operator asks.
 #pragma once
 
 #include <functional>
@@ -15,7 +15,7 @@
 
 namespace assent::coordinator {
 
-// What the log of group 0 says of all.
+// The cluster's groups, as logged by group 0.
 struct GroupsTold {
   GroupStart first;
   std::vector<MoreGroups> more;
@@ -32,7 +32,7 @@ class GroupCount {
   // Called with every new layout; must not block.
   void OnMore(Told tell) { tell_ = std::move(tell); }
 
-  // This node leads and has read its log. Again from time to time: the log may have refused.
+  // Called when the leader is ready, and then periodically since the log may refuse.
   void Raise();
   void Set(SetGroupsCall& call);
 
@@ -50,7 +50,7 @@ class GroupCount {
   AuditRecorder& audit_;
   Told tell_ = [](const GroupsTold&) {};
   Term changing_in_ = 0;            // A change is proposed in this term.
-  Reply<SetGroupsAnswer> waiting_;  // For it; may be null.
+  Reply<SetGroupsAnswer> waiting_;  // Awaits that change; may be null.
 };
 
 }  // namespace assent::coordinator

@@ -10,9 +10,9 @@
 namespace assent::coordinator {
 namespace {
 
-// From one look at the keys that are in use to the next, and so long a client waits.
+// The interval between checks of the keys in use, and the retry delay for clients.
 constexpr std::chrono::milliseconds kKeysMove{50};
-// In one record. While more are in use, no key is begun here.
+// Keys per record. While more are in use, no transaction with a key begins here.
 constexpr size_t kInUseMax = 1'000;
 
 Refusal GroupsChange() {
@@ -74,7 +74,7 @@ std::vector<std::string> GroupShare::KeysInUse(const GroupLayout& layout) const 
 std::optional<Answer<BeginAnswer>> GroupShare::Instead(const BeginCall& call) const {
   if (IsRetired()) return GroupsChange();
   if (call.client_key.empty()) return std::nullopt;
-  // A key that is begun now would be missing in a record that is on its way.
+  // A key begun now would be missing from the pending record.
   if (Newest() != OnRecord()) return GroupsChange();
   if (HomeOf(call.client_key, OnRecord().open) != node_.table().group()->group)
     return GroupsChange();
@@ -84,8 +84,8 @@ std::optional<Answer<BeginAnswer>> GroupShare::Instead(const BeginCall& call) co
   return OnRecord().number == 0 ? std::nullopt : AskOldHomes(call);
 }
 
-// A copy of a group's log that has come to this very layout knows of every transaction that the
-// group has begun with the key, however far behind it is otherwise.
+// A replica that has reached exactly this layout knows every transaction that its group began with
+// the key, however far it lags otherwise.
 std::optional<Answer<BeginAnswer>> GroupShare::AskOldHomes(const BeginCall& call) const {
   for (const uint32_t group : HomesOf(call.client_key, OnRecord().count)) {
     if (group == node_.table().group()->group || MutantOn(Mutant::kOldHomeNotAsked)) continue;

@@ -1,5 +1,5 @@
-// Which transactions this group begins while groups are added and retired
-// (docs/internals/protocols.md, "Several groups"). A client key commits once, in whichever group.
+// Decides which transactions this group begins while groups change, so that an idempotency key
+// commits only once across all groups (docs/internals/protocols.md, "Several groups").
 #pragma once
 
 #include <optional>
@@ -20,13 +20,13 @@ class GroupShare {
   GroupShare(Node& node, const LiveTransactions& live) : node_(node), live_(live) {}
 
   void Hear(const LayoutTold& told);
-  // After each batch of events: the leader puts the newest layout on record.
+  // After each batch of events: the leader logs the newest layout.
   void GoOn();
   // KeysMoved was applied, or the log has refused it.
   void Answered() { proposing_in_ = 0; }
 
   bool IsRetired() const;
-  // What a Begin is answered instead of being begun here; nothing: it may be.
+  // The reply to a Begin that must not start here; nullopt if it may.
   std::optional<Answer<BeginAnswer>> Instead(const BeginCall& call) const;
 
   LeftKeys& left() { return left_; }
@@ -42,7 +42,7 @@ class GroupShare {
   const LiveTransactions& live_;
   LeftKeys left_;
   GroupLayout told_;
-  Term proposing_in_ = 0;  // KeysMoved is on its way to the log in this term.
+  Term proposing_in_ = 0;  // The term of a pending KeysMoved proposal.
   MonotonicTime next_look_{};
 };
 

@@ -5,7 +5,7 @@
 namespace assent::coordinator {
 namespace {
 
-// Entries that a member may lack and still take over, or be promoted, within a moment.
+// The largest lag, in entries, at which a member can quickly take over or be promoted.
 constexpr txlog::Index kNear = 1'000;
 
 const txlog::Member* Find(const std::vector<txlog::Member>& members, uint64_t id) {
@@ -25,7 +25,7 @@ bool IsNear(const txlog::GroupProgress& group, uint64_t id) {
 std::optional<LeadMove> NextMove(uint64_t self, const GroupsSeen& groups, bool must_be_near) {
   std::map<uint64_t, int> leads;  // By voter.
   for (const auto& [number, seen] : groups) {
-    if (seen.group.leader == 0) return std::nullopt;  // It is being chosen.
+    if (seen.group.leader == 0) return std::nullopt;  // An election is in progress.
     for (const txlog::Member& member : seen.group.members) {
       if (member.voter) leads.try_emplace(member.id, 0);
     }
@@ -36,12 +36,12 @@ std::optional<LeadMove> NextMove(uint64_t self, const GroupsSeen& groups, bool m
     if (count > own || (count == own && node < self)) return std::nullopt;
   }
   std::optional<LeadMove> best;
-  int fewest = own - 1;  // Who takes it over must lead less than that.
+  int fewest = own - 1;  // The target must lead fewer groups than this.
   for (const auto& [number, seen] : groups) {
     if (seen.group.leader != self) continue;
     for (const txlog::Member& member : seen.group.members) {
       if (!member.voter || leads[member.id] >= fewest) continue;
-      // One that group 0 does not have is about to leave this group, too.
+      // A member missing from group 0 is about to leave this group too.
       if (Find(groups.at(0).group.members, member.id) == nullptr) continue;
       if (must_be_near && !IsNear(seen, member.id)) continue;
       fewest = leads[member.id];
@@ -59,7 +59,7 @@ std::vector<LeadMove> MovesWithoutFirst(uint64_t self, const GroupsSeen& groups)
     uint64_t to = 0;
     for (const txlog::Member& member : seen.group.members) {
       if (!member.voter || member.id == self || !IsNear(seen, member.id)) continue;
-      // The next higher id, so that in the end each has had its turn.
+      // Pick the next higher id, so that every member is tried eventually.
       if (to == 0 || member.id - self < to - self) to = member.id;
     }
     if (to != 0) moves.push_back({number, to});
@@ -71,15 +71,15 @@ std::optional<txlog::MembershipChange> NextChange(uint64_t self, const txlog::Gr
                                                   const txlog::GroupProgress& own) {
   using Kind = txlog::MembershipChange::Kind;
   if (own.group.leader != self || first.members.empty()) return std::nullopt;
-  // Who is the only voter has to find a successor, however old its news of group 0 is.
+  // A sole voter must find a successor, however stale its view of group 0 is.
   const bool alone = std::ranges::count(own.group.members, true, &txlog::Member::voter) == 1;
   if (first.leader == 0 && !alone) {
     const txlog::Member* here = Find(own.group.members, self);
-    // Group 0 does not talk to whoever was removed from it, and here nobody else can do it.
+    // Group 0 sends nothing to a removed node, and no other node can act for this group.
     if (here == nullptr || Find(first.members, self) != nullptr) return std::nullopt;
     return txlog::MembershipChange{Kind::kRemove, *here};
   }
-  bool awaited = false;  // A voter that is to come first.
+  bool awaited = false;  // A voter has to be added first.
   for (const txlog::Member& member : first.members) {
     const txlog::Member* here = Find(own.group.members, member.id);
     if (here == nullptr) {

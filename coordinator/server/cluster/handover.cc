@@ -13,7 +13,7 @@ void Handover::Ask(TransferCall& call) {
     return;
   }
   if (transfer_ && transfer_->spares_live && !transfer_->asked && !call.spares_live) {
-    // That one could wait, and this one may be the end of the node.
+    // The earlier transfer can wait, whereas this one may precede a shutdown.
     Answered(Unavailable("superseded by another leadership transfer"));
   }
   if (transfer_) {

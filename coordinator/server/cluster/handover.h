@@ -1,5 +1,5 @@
-// Handing the lead over to another node. What lives at this leader would abort under the next one,
-// so it gets time to end first; meanwhile no transaction begins.
+// Transfers leadership to another node. Live transactions would abort under the next leader, so
+// they get time to finish first; no transaction begins meanwhile.
 #pragma once
 
 #include <optional>
@@ -19,7 +19,7 @@ class Handover {
 
   bool under_way() const { return transfer_.has_value(); }
   void Ask(TransferCall& call);
-  // The log is told once nothing is alive, or its time is up.
+  // Starts the transfer once no transaction is live or the drain times out.
   void GoOn(bool in_time);
   void Answered(const Status& status);
   void LeadLost();
@@ -30,7 +30,7 @@ class Handover {
     bool spares_live = false;
     std::vector<Reply<MembershipAnswer>> replies;
     std::optional<TimerQueue::Id> drain_timer;
-    bool asked = false;  // The log has been told; before, live transactions end.
+    bool asked = false;  // Draining is over; the log is transferring.
   };
 
   Node& node_;

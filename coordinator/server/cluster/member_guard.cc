@@ -11,7 +11,7 @@ std::optional<Status> WhyNotRemove(const txlog::GroupProgress& group, uint64_t m
   for (const txlog::MemberProgress& progress : group.members) {
     if (!progress.member.voter || progress.member.id == member) continue;
     ++left;
-    // A new leader takes everybody for reachable until somebody has had time to answer.
+    // A new leader assumes that all members are reachable until they have had time to respond.
     if (progress.reachable && progress.match_index > 0) {
       ++answer;
     } else {
@@ -19,7 +19,7 @@ std::optional<Status> WhyNotRemove(const txlog::GroupProgress& group, uint64_t m
     }
   }
   const size_t majority = left / 2 + 1;
-  // Where nobody answers, this node does not lead, and the log says so.
+  // If no voter responds, this node is not the leader, and the log reports that.
   if (answer == 0 || answer >= majority) return std::nullopt;
   return FailedPrecondition(
       "without member " + std::to_string(member) + " only " + std::to_string(answer) + " of " +

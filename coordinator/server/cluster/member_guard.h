@@ -1,4 +1,4 @@
-// Whether the group can still decide when a member has left it.
+// Checks that the group keeps a quorum after a member is removed.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 
 namespace assent::coordinator {
 
-// Nothing: enough of the voters that are left answer. FAILED_PRECONDITION names those that don't.
+// FAILED_PRECONDITION, naming the unreachable voters, if too few reachable ones would remain.
 std::optional<Status> WhyNotRemove(const txlog::GroupProgress& group, uint64_t member);
 
 }  // namespace assent::coordinator

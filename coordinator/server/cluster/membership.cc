@@ -35,8 +35,8 @@ void Membership::Apply(ChangeCall& call) {
   if (call.change.kind == txlog::MembershipChange::Kind::kRemove && !call.force) {
     return CheckRemoval(std::move(call));
   }
-  // No word of another leader, even where the lead was lost meanwhile: the change may be done, and
-  // whoever follows such a word would ask for it once more.
+  // No leader hint, even if leadership was lost meanwhile: the change may have been applied, and a
+  // client that followed the hint would repeat it.
   node_.log().ChangeMembership(std::move(call.change),
                                [reply = std::move(call.reply)](Status status) {
                                  if (status.ok()) {
@@ -55,7 +55,7 @@ void Membership::CheckRemoval(ChangeCall call) {
           return call.reply(Refusal{*std::move(why)});
         }
         call.force = true;
-        call.by = {};  // It is on record.
+        call.by = {};  // Already audited.
         if (!node_.PostAndWake([this, call]() mutable { Change(call); })) call.reply(Stopping());
       });
 }

@@ -10,12 +10,11 @@
 
 namespace assent::coordinator {
 
-// Who belongs to the group.
 struct MembersCall {
   Reply<txlog::GroupProgress> reply;
 };
 
-// These members have said that they read the record set.
+// These members have confirmed that they can read the record set.
 struct MembersRead {
   uint32_t record_set = 0;
   std::set<uint64_t> members{};
@@ -25,28 +24,28 @@ struct MembershipAnswer {};
 struct ChangeCall {
   txlog::MembershipChange change;
   Reply<MembershipAnswer> reply;
-  bool force = false;  // Also where too few voters would be left that answer.
+  bool force = false;  // Even if too few reachable voters would remain.
   Operator by{};
 };
 
-// Lets live transactions end, for `drain` at most, and then hands the lead over.
+// Waits up to `drain` for live transactions to end, then transfers leadership.
 struct TransferCall {
-  uint64_t to = 0;  // 0: whoever is furthest.
+  uint64_t to = 0;  // 0: the most up-to-date member.
   Duration drain{};
   Reply<MembershipAnswer> reply;
   Operator by{};
-  bool spares_live = false;  // Not at all where some have not ended by then.
+  bool spares_live = false;  // Give up if transactions outlast the drain.
 };
 
 struct SetGroupsAnswer {};
 struct SetGroupsCall {
   static constexpr Scope kScope = Scope::kFirstGroup;
-  uint32_t count = 1;  // That are to begin transactions.
+  uint32_t count = 1;  // Groups that accept new transactions.
   Reply<SetGroupsAnswer> reply;
   Operator by{};
 };
 
-// As this node's copy of the log of group 0 has it.
+// The layout according to this node's replica of group 0.
 struct LayoutTold {
   GroupLayout layout;
 };

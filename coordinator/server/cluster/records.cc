@@ -123,7 +123,7 @@ Status ReadGroups(const v1::TableSnapshot& proto, DecisionTable::State* state) {
   for (const v1::MoreGroups& more : proto.more_groups()) {
     Result<MoreGroups> groups = Read(more);
     if (!groups.ok()) return groups.status();
-    // As its record makes it, for a snapshot that names no layout.
+    // Derive the layout as applying the record would, in case the snapshot has none.
     state->layout = {
         .number = state->layout.number + 1, .count = more.count(), .open = more.count()};
     state->more_groups.push_back(*std::move(groups));

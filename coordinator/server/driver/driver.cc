@@ -107,7 +107,7 @@ void Driver::ShutDown() {
   examinations_.GiveUpAll();
   resolutions_.GiveUpAll();
   queries_.GiveUpAll();
-  audit_.LeadLost(stopping);  // What those have begun meanwhile.
+  audit_.LeadLost(stopping);  // Entries begun by the calls above.
   PublishGauges();
   Flush();
 }
@@ -138,7 +138,7 @@ void Driver::On(BeginCall& call) {
 
 void Driver::On(CommitCall& call) {
   if (!live_.contains(call.gtrid)) {
-    // Its own branches may be among the reports, and then it is answered as applied.
+    // The reports may include this transaction's branches; it is then answered as applied.
     NoteReports(call.finished);
     return recorded_.Commit(call);
   }
@@ -148,20 +148,20 @@ void Driver::On(CommitCall& call) {
     if (call.next) BeginNext(call);
     live_.Commit(call);
   }
-  // Last, so that the log forces the decision meanwhile.
+  // Done last, to overlap with the fsync of the decision.
   NoteReports(finished);
 }
 
-// Its answer rides in that of the Commit. Where there is none, whoever needs it calls Begin.
+// The result is part of the Commit reply. If it is missing, the client calls Begin.
 void Driver::BeginNext(CommitCall& call) {
-  // Once: a Commit that is repeated has begun one already.
+  // Only once: a repeated Commit has already begun one.
   if (!live_.IsActive(call.gtrid) || handover_.under_way() || share_.IsRetired()) return;
   std::optional<BeginAnswer> begun = live_.BeginAhead(*call.next);
   if (!begun) return;
   call.reply = [this, reply = std::move(call.reply),
                 begun = *std::move(begun)](Answer<CommitAnswer> answer) mutable {
     auto* told = std::get_if<CommitAnswer>(&answer);
-    // It ends with the lead.
+    // It is gone if leadership was lost.
     if (told != nullptr && live_.contains(begun.gtrid)) told->next = std::move(begun);
     reply(std::move(answer));
   };
@@ -191,8 +191,8 @@ void Driver::On(ReportCall& call) {
   call.reply(ReportAnswer{});
 }
 
-// Only what is decided can have been committed by anybody who keeps the rules: a report about
-// anything else says nothing, above all it is no vote.
+// A correct client commits only decided branches. Any other report is ignored; in particular, it is
+// not a vote.
 void Driver::NoteReports(const std::vector<Gid>& gids) {
   for (const Gid& gid : gids) {
     if (MutantOn(Mutant::kEarlyReportCounts)) {
@@ -337,7 +337,7 @@ void Driver::OnApplied(std::vector<txlog::Applied> entries) {
   Post(LogApplied{std::move(entries)});
 }
 void Driver::OnLeadership(txlog::Term term, bool leader) { Post(LogLeadership{term, leader}); }
-// Encoding a large state takes long: not on the log's thread.
+// Encoding a large state is slow, so keep it off the log thread.
 void Driver::OnSnapshotWanted() { PostAndWake(SnapshotWanted{}); }
 void Driver::OnGroup(txlog::Group group) { Post(LogGroup{std::move(group)}); }
 

@@ -59,26 +59,26 @@ class Driver final : public txlog::Listener {
 
   // ---- Any thread ------------------------------------------------------------------------------
 
-  // For what must not be lost: links and the log. False after Stop. As TryPost, it may handle what
-  // waits on the thread of the caller, who must hold no lock (HelpedInbox).
+  // For events that must not be lost (links, the log). False after Stop. Like TryPost, it may run
+  // queued events on the calling thread, so the caller must hold no lock (HelpedInbox).
   bool Post(DriverEvent event) { return inbox_.Post(std::move(event)); }
-  // As Post, for who holds one: the driver thread handles it.
+  // Like Post, for callers that hold a lock: the event runs on the driver thread.
   bool PostAndWake(DriverEvent event) { return inbox_.PostAndWake(std::move(event)); }
-  // For calls of clients. False if queue_max events wait, or after Stop.
+  // For client calls. False if queue_max events are queued, or after Stop.
   bool TryPost(DriverEvent event) { return inbox_.TryPost(std::move(event)); }
-  // The same for several, which are handled together. Answers how many of them were taken.
+  // Like TryPost, for a batch. Returns the number of events accepted.
   size_t TryPostAll(std::vector<DriverEvent> events) {
     return inbox_.TryPostAll(std::move(events));
   }
   // For ClientCame.
   uint64_t NextConnection() { return ++connections_; }
-  // Makes Run return, once what was posted before is handled; waiting clients hear UNAVAILABLE and
+  // Makes Run return after the queued events are handled. Waiting clients receive UNAVAILABLE and
   // links are closed.
   void Stop() { inbox_.Close(); }
   bool stopping() { return inbox_.closed(); }
   const DriverMetrics& metrics() const { return metrics_; }
   const LeftKeys& left_keys() const { return share_.left(); }
-  // It leads a group that does not write the newest record set yet.
+  // Whether this node leads a group that does not write the newest record set yet.
   bool awaits_record_set() const { return awaits_record_set_; }
   size_t queue_depth() const { return inbox_.size(); }
 
@@ -89,11 +89,11 @@ class Driver final : public txlog::Listener {
   void OnSnapshotWanted() override;
   void OnGroup(txlog::Group group) override;
 
-  // ---- The driver thread, or who handles in its place ------------------------------------------
+  // ---- The driver thread, or a thread that handles events for it --------------------------------
 
-  // The log to propose to; before Run, and for as long as Run runs.
+  // Call before Run. `log` must stay valid until Run returns.
   void Attach(txlog::DecisionLog& log) { node_.Attach(log); }
-  // The same of the node's other groups.
+  // Likewise for the node's other groups.
   void Attach(OtherGroups& others) { node_.Attach(others); }
   // Called on the driver thread when the node begins (true) or ceases to serve; set before Run.
   void OnServing(std::function<void(bool)> tell) { log_.OnServing(std::move(tell)); }
@@ -102,9 +102,9 @@ class Driver final : public txlog::Listener {
   // As Node::OnTraced; before Run.
   void OnTraced(std::function<void(TransactionView)> take) { node_.OnTraced(std::move(take)); }
   void Run();
-  // For a Reply: runs `flush` when all is handled that is handled together with what it answers.
+  // For use in a Reply: runs `flush` after the current batch of events.
   void AfterBatch(std::function<void()> flush) { after_batch_.push_back(std::move(flush)); }
-  // What Run does, but returns when nothing waits: for tests that decide what time it is.
+  // Like Run, but returns when the queue is empty. For tests that control the clock.
   void HandlePending();
 
  private:
@@ -193,7 +193,7 @@ class Driver final : public txlog::Listener {
   std::atomic<bool> awaits_record_set_ = false;
   DriverMetrics metrics_;  // Outlives the transactions, whose shares it holds.
 
-  // Below: of the thread that handles only.
+  // Only the thread that is handling events uses the members below.
   bool dead_ = false;
   std::vector<std::function<void()>> after_batch_;
 

@@ -50,7 +50,7 @@ Driver* Drivers::Beginning(uint32_t group) const {
   return driver != nullptr && driver->metrics().begins.value() != 0 ? driver : nullptr;
 }
 
-// None has two turns in a row, since a group that is paused or stalled always has the fewest.
+// No group gets two turns in a row, since a paused or stalled one is always the least loaded.
 Driver* Drivers::NextTurn() {
   const uint32_t groups = open();
   const uint32_t last = turn_.load(std::memory_order_relaxed);
@@ -108,7 +108,7 @@ Driver& Drivers::Divide(ReportCall& call) const {
     for (Driver* driver : all()) parts[driver].leaving = call.leaving;
   }
   if (parts.empty()) return first();
-  // Of several, whoever leads: the caller would repeat all of it elsewhere.
+  // Prefer a group that this node leads, or the caller would repeat the whole report elsewhere.
   auto own = parts.begin();
   for (auto it = parts.begin(); it != parts.end(); ++it) {
     if (it->first->metrics().leading.value() != 0) own = it;
@@ -123,7 +123,7 @@ Driver& Drivers::Divide(ReportCall& call) const {
   return answers;
 }
 
-// Group 0 speaks to all others, and they to it.
+// Notes go from group 0 to all other groups, and from those to group 0.
 void Drivers::Pass(const NoteHeard& heard) {
   if (heard.group != 0) {
     first().PostAndWake(heard);
@@ -150,7 +150,7 @@ void Drivers::Add(uint32_t group, Driver& driver) {
 void Drivers::Came(uint64_t connection, uint64_t client) {
   MutexLock lock(mutex_);
   clients_.emplace(connection, client);
-  // Also those that are open, and not among all() yet.
+  // Includes groups that are open but not yet in all().
   for (uint32_t group = 0; group < kGroupsMax; ++group) {
     Driver* driver = Find(group);
     if (driver == nullptr) continue;

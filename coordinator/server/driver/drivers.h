@@ -1,5 +1,4 @@
-// The drivers of this process, one for each group of coordinators that the node is a member of, and
-// which of them a call is for.
+// The drivers of this process, one per coordinator group, and the routing of calls to them.
 #pragma once
 
 #include <array>
@@ -18,24 +17,24 @@ namespace assent::coordinator {
 // Thread-safe.
 class Drivers final : public OtherGroups {
  public:
-  // Transactions of one group share messages and forced writes.
+  // Transactions in the same group share messages and fsyncs.
   static constexpr int64_t kTogether = 1024;
 
-  // `first` is that of group 0, and does not run yet. All must outlive this object.
+  // `first` drives group 0 and must not be running yet. All drivers must outlive this object.
   explicit Drivers(Driver& first);
 
-  // From now on calls are given to it. It hears of the clients that are there already.
+  // Starts routing calls to `driver`, and notifies it of the connected clients.
   void Add(uint32_t group, Driver& driver) EXCLUDES(mutex_);
-  // As the log of group 0 says. The first `added` of its groups are here: all, unless one could not
-  // be opened.
+  // Sets the layout logged by group 0. The first `added` groups are open on this node: all, unless
+  // one failed to open.
   void SetLayout(const GroupLayout& layout, uint32_t added);
-  // From now on transactions without a key go to another of the groups that this node leads: the
-  // one with the fewest, among equals the next. Null: it leads none that begins any.
+  // Routes keyless transactions to another group that this node leads: the least loaded, with ties
+  // broken round-robin. Null if it leads no group that accepts transactions.
   Driver* NextTurn();
 
-  // So many groups of the cluster are open here.
+  // The number of groups open on this node.
   uint32_t count() const { return count_.load(std::memory_order_acquire); }
-  // The first so many of them begin transactions.
+  // Groups below this number accept new transactions.
   uint32_t open() const { return open_.load(std::memory_order_acquire); }
   Driver& first() const { return *drivers_[0].load(std::memory_order_relaxed); }
   // Null: no such group, or it is not open here yet.
@@ -44,17 +43,17 @@ class Drivers final : public OtherGroups {
   }
   std::vector<Driver*> all() const;
 
-  // Of a group that is not here the first one says why.
+  // Falls back to group 0, which explains the refusal, if the group is not open here.
   Driver& Of(const Gtrid& gtrid) const;
-  // Where a transaction is to begin: where its key belongs, or in the group whose turn it is. A
-  // turn ends early when its group has kTogether transactions, or begins none any more.
+  // The group that owns the idempotency key or, without a key, the group whose turn it is. A turn
+  // ends early when the group has kTogether transactions or stops accepting them.
   Driver& ForBegin(const std::string& client_key);
   // INVALID_ARGUMENT: no group has this number. UNAVAILABLE: it is not open here yet.
   Result<Driver*> Named(const std::string& text) const;
 
-  // What is reported to `own`, but for gids of other groups: those are told their part.
+  // Forwards the gids of other groups to their drivers, and leaves those of `own` in `finished`.
   void PassOn(std::vector<Gid>& finished, const Driver& own) const;
-  // The driver that is to answer the report, which has no `reply` yet; others are told their part.
+  // Splits a report that has no `reply` yet among the groups. Returns the driver that replies.
   Driver& Divide(ReportCall& call) const;
 
   void Came(uint64_t connection, uint64_t client) EXCLUDES(mutex_);

@@ -11,18 +11,17 @@
 namespace assent::coordinator {
 namespace {
 
-// Counts are of looks.
-// Leads and members are changed once this was due for so long: a node that restarts is back by
-// then.
+// Durations count calls of Look. Leaders and members change only after the need has lasted this
+// long, which gives a restarting node time to return.
 constexpr int kSteady = 3;
 constexpr int kWithoutFirst = 10;     // Longer than an election takes.
-constexpr int kWithoutFirstMax = 60;  // Then the lead goes even if transactions abort for it.
-constexpr int kRest = 2;              // After a lead has gone: until all have heard of it,
-constexpr int kRestFailed = 30;       // or could not go: each time twice as long, up to an hour.
+constexpr int kWithoutFirstMax = 60;  // Then transfer even if transactions abort.
+constexpr int kRest = 2;              // Pause after a transfer, until all nodes know of it.
+constexpr int kRestFailed = 30;       // Pause after a failed one; doubles up to an hour.
 constexpr int kRestMax = 3'600;
-constexpr int kCalm = 600;  // Without a lead to give away: then earlier moves are forgotten.
+constexpr int kCalm = 600;  // Earlier transfers are forgotten after this long without any due.
 
-// Transactions that last longer keep the lead where it is.
+// Transactions that last longer prevent the transfer.
 constexpr std::chrono::seconds kGroupDrain{1};
 
 }  // namespace
@@ -63,7 +62,7 @@ void GroupKeeper::Look() {
     FollowMembers(before);
     GiveUpWithoutFirst(before);
   }
-  // To lead a retired group is no work.
+  // Retired groups cause no load.
   before.erase(before.lower_bound(drivers_.open()), before.end());
   SpreadLeads(before);
 }
@@ -85,8 +84,8 @@ void GroupKeeper::SpreadLeads(const GroupsSeen& groups) {
   }
   uneven_ = move ? uneven_ + 1 : 0;
   if (uneven_ < kSteady) return;
-  // Where the lead goes to whoever is first, it may go to the wrong one again and again. Elsewhere
-  // a node that does not hear group 0 gives it back each time.
+  // With etcd, the wrong node may claim leadership repeatedly. With Raft, a node that is cut off
+  // from group 0 returns it each time.
   const int in_vain = members_ == Members::kOwn ? moves_of_[move->group]++ : moves_++ / 4;
   rest_ = std::min(kRest << std::min(in_vain, 16), kRestMax);
   LogInfo("lead_spreads", {{"group", move->group}, {"to", move->to}});
@@ -132,7 +131,7 @@ void GroupKeeper::FollowMembers(const GroupsSeen& groups) {
     drivers_.Find(group)->TryPost(ChangeCall{
         .change = *std::move(change), .reply = [group](const Answer<MembershipAnswer>& answer) {
           const auto* refusal = std::get_if<Refusal>(&answer);
-          // Another may lead by now, and does it.
+          // Another node may be leader by now and will take care of it.
           if (refusal == nullptr || refusal->status.code() == Code::kUnavailable) return;
           LogWarning("member_change_failed",
                      {{"group", group}, {"reason", refusal->status.message()}});

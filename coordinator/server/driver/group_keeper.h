@@ -1,4 +1,4 @@
-// Keeps several groups of coordinators in order on one node, by the rules of group_upkeep.h.
+// Balances leaders and aligns the members of this node's groups, as cluster/group_upkeep.h plans.
 #pragma once
 
 #include <chrono>
@@ -16,18 +16,18 @@ class GroupKeeper {
  public:
   static constexpr std::chrono::seconds kLook{1};
 
-  // Whether the log has members of its own. In etcd there are none, and a lead that is given up
-  // goes to whichever coordinator is first.
+  // Whether the log has its own membership. With etcd it has none, and released leadership goes to
+  // the first coordinator that claims it.
   enum class Members : uint8_t { kOwn, kNone };
 
   // `drivers` must outlive this object.
   GroupKeeper(Drivers& drivers, uint64_t node_id, Members members);
 
-  // Every kLook. Never blocks.
+  // Call every kLook. Never blocks.
   void Look();
 
  private:
-  // What the logs have told last, kept by whoever is to tell.
+  // The latest progress reported by the logs; shared with their callbacks.
   struct Seen;
 
   void SpreadLeads(const GroupsSeen& groups);
@@ -38,14 +38,14 @@ class GroupKeeper {
   const uint64_t node_id_;
   const Members members_;
   const std::shared_ptr<Seen> seen_;
-  // In looks:
-  int uneven_ = 0;                    // For how long another spread of the leads would be better.
-  int rest_ = 0;                      // Until the next lead may go.
-  int calm_ = 0;                      // For how long there was none to give away.
-  int without_first_ = 0;             // For how long it has led others, and group 0 had no leader.
-  int moves_ = 0;                     // Lately; no number of looks.
-  std::map<uint32_t, int> moves_of_;  // The same, by group.
-  std::map<uint32_t, int> changed_members_;  // By group: for how long its members are others.
+  // Durations, counted in calls of Look:
+  int uneven_ = 0;                           // How long leaders have been unbalanced.
+  int rest_ = 0;                             // Until the next transfer is allowed.
+  int calm_ = 0;                             // How long no transfer has been needed.
+  int without_first_ = 0;                    // How long it has led while group 0 had no leader.
+  int moves_ = 0;                            // Recent transfers (not a duration).
+  std::map<uint32_t, int> moves_of_;         // The same, by group.
+  std::map<uint32_t, int> changed_members_;  // By group: how long its members have differed.
 };
 
 }  // namespace assent::coordinator

@@ -71,7 +71,7 @@ Status LogFollower::Apply(const txlog::Applied& entry) {
                                         std::to_string(entry.term) + ": " +
                                         record.status().message()};
   }
-  // Not while the past is replayed: a step belongs to the transaction that takes it.
+  // Not during log replay: a step belongs to the transaction that takes it.
   const bool deciding = node_.Ready() && std::holds_alternative<Decision>(*record);
   if (deciding) ASSENT_FAILPOINT("coord.apply.before");
   const ApplyAnswer answer = replica_.table.Apply(entry.term, *record);
@@ -101,7 +101,7 @@ Status LogFollower::AfterApply(const Decision& record, ApplyAnswer answer) {
   if (accepted) parts_.share.left().Committed(node_.table(), record.client_key);
   parts_.finishing.Recorded(record.gtrid);
   if (parts_.live.contains(record.gtrid)) {
-    // A first record that was accepted stands, also when it is seen twice.
+    // An accepted first record stays valid even if it is seen twice.
     if (answer == ApplyAnswer::kAlreadyDecided) return Ok();
     parts_.live.Deliver(record.gtrid, DecisionApplied{accepted, CauseOf(answer)});
   } else if (accepted && node_.Ready()) {
@@ -138,8 +138,8 @@ Status LogFollower::AfterApply(const Heuristic& record, ApplyAnswer answer) {
                              HeuristicLogged{record.gid, record.end, record.detail});
   } else if (AgentRegistry::Link* link =
                  node_.agents().Serving(record.gid.bqual.resource, /*preferred=*/"")) {
-    // It is on record: whoever reported it need not repeat it. If another agent did, its next
-    // report is answered so.
+    // The outcome is logged, so its reporter can stop repeating it. If that was another agent, its
+    // next report is acknowledged.
     if (!record.detail.starts_with(kListedAsPrepared)) link->gathered.forget.push_back(record.gid);
   }
   parts_.finishing.HeuristicApplied(record.gid);
@@ -282,8 +282,8 @@ void LogFollower::LoseLeadership() {
   parts_.locks.LeadLost(lost);
 }
 
-// The no-op of our own term is applied: every decision of older terms is in the table, and what is
-// not there never will be.
+// This term's no-op entry is applied, so the table has every decision of older terms; no other can
+// appear later.
 Status LogFollower::BecomeReady() {
   if (!node_.table().state().group) {
     return FailedPrecondition(
@@ -317,9 +317,8 @@ Status LogFollower::BecomeReady() {
   return Ok();
 }
 
-// Anew for every group, also for one that is set up with the same options after all its disks were
-// lost: nothing else keeps it from answering for the one before
-// (docs/internals/protocols.md 1.1, 14.9).
+// Random for every group, even one recreated with the same options after losing all disks. Only
+// this keeps it from answering for its predecessor (docs/internals/protocols.md 1.1, 14.9).
 void LogFollower::DrawIncarnation() {
   drawing_ = true;
   GroupStart start = *node_.table().state().group;

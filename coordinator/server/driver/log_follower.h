@@ -51,7 +51,7 @@ class LogFollower {
   // Called when the node begins (true) or ceases to serve.
   void OnServing(std::function<void(bool)> tell) { tell_serving_ = std::move(tell); }
 
-  // An error: the node must not go on.
+  // Errors are fatal to the node.
   Status Take(const LogSnapshot& event);
   Status Take(const LogApplied& event);
   Status Take(const LogLeadership& event);
@@ -92,7 +92,7 @@ class LogFollower {
   Replica& replica_;
   Parts parts_;
   std::function<void(bool)> tell_serving_ = [](bool) {};
-  bool drawing_ = false;  // The group has no incarnation, and gets one from this leader.
+  bool drawing_ = false;  // This leader is assigning the group its incarnation.
   bool tick_set_ = false;
 };
 

@@ -13,13 +13,13 @@
 
 namespace assent::coordinator {
 
-// Works on a thread of its own until it is destroyed.
+// Runs its own thread until destroyed.
 class MemberVersions {
  public:
   struct Settings {
     uint64_t node_id = 0;
     tls::TlsFiles tls;
-    bool vouched = false;  // By the operator, for members that can't be asked.
+    bool vouched = false;  // The operator vouches for members that can't be queried.
   };
 
   // `drivers` must outlive this object.
@@ -28,7 +28,7 @@ class MemberVersions {
 
  private:
   void Look();
-  // Nothing: all of them read the newest set.
+  // nullopt if all members can read the newest set.
   std::optional<std::string> WhyWait(const txlog::GroupProgress& progress) const;
   Result<uint32_t> RecordSetOf(const txlog::Member& member) const;
 

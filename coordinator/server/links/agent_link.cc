@@ -39,7 +39,7 @@ void AgentLink::HearHello(const v1::AgentMessage* first) {
                     .reply = [self = shared_from_this()](Answer<AgentWelcome> answer) {
                       self->Answered(std::move(answer));
                     }};
-  // Post takes it all or nothing, and the driver answers whatever it has taken.
+  // Post is all or nothing, and the driver answers every event that it accepts.
   if (driver_.load()->Post(std::move(opened))) return;
   Answered(Refusal{Unavailable("this coordinator is stopping"), Reason::kNotLeader, 200, {}});
 }

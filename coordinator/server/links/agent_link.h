@@ -1,5 +1,4 @@
-// One link of an agent, whatever carries it: translates; what a message means is the driver's
-// business.
+// One link to an agent, on any transport. It only converts messages; the driver interprets them.
 #pragma once
 
 #include <grpcpp/support/status.h>
@@ -15,7 +14,7 @@
 
 namespace assent::coordinator {
 
-// What all links of a node have in common. Outlives them.
+// State shared by all links of a node. Outlives them.
 struct LinkShared {
   const Drivers& drivers;
   uint64_t node_id;
@@ -28,23 +27,23 @@ class AgentLink : public AgentOutbox, public std::enable_shared_from_this<AgentL
  public:
   MonotonicTime LastHeard() const override { return heard_.load(std::memory_order_relaxed); }
 
-  // Sends a heartbeat if nothing was said since `said_before`.
+  // Sends a heartbeat if nothing was sent since `said_before`.
   virtual void KeepAlive(MonotonicTime said_before) = 0;
-  // Ends a link on which nothing is heard any more.
+  // Closes a link that has timed out.
   virtual void CloseSilent() = 0;
 
  protected:
   AgentLink(LinkId id, std::string peer, const LinkShared& shared);
 
-  // Of the first message, null if none came: Welcome or Refuse follows, on any thread.
+  // Handles the first message (null if none came). Welcome or Refuse follows, on any thread.
   void HearHello(const v1::AgentMessage* first);
   virtual void Welcome(v1::CoordinatorMessage welcome) = 0;
   virtual void Refuse(grpc::Status why) = 0;
-  // Of each after the welcome. False: the driver has stopped.
+  // Handles a message after the welcome. False if the driver has stopped.
   bool Hear(const v1::AgentMessage& message);
-  // Nothing more will be heard.
+  // Call after the last incoming message.
   void TellClosed() const { driver_.load()->Post(LinkClosed{id_}); }
-  // Before the connection is ended for this reason: when the agent dials again its place is free.
+  // Call before dropping the connection, so that the agent's id is free when it reconnects.
   void TellDropped(const char* why) const;
 
   const LinkShared& shared() const { return shared_; }

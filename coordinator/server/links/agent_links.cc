@@ -9,7 +9,7 @@
 namespace assent::coordinator {
 namespace {
 
-// The watcher looks so many times in the time of a heartbeat.
+// Checks per heartbeat interval.
 constexpr int kLooks = 4;
 
 }  // namespace
@@ -85,7 +85,7 @@ void AgentLinks::Watch() {
     const MonotonicTime now = shared_.clock.Now();
     for (AgentLink* link : open_) {
       if (now - link->LastHeard() > times_.silence_max) link->CloseSilent();
-      // At the next look it would be overdue.
+      // Send now if the heartbeat would be overdue at the next check.
       link->KeepAlive(now - times_.heartbeat + look);
     }
     changed_.WaitUntil(mutex_, std::chrono::steady_clock::now() + look);

@@ -1,5 +1,4 @@
-// The links of agents: takes in each that comes, keeps it alive, and ends it when its agent
-// has fallen silent.
+// Accepts agent links, sends heartbeats on them, and closes those that time out.
 #pragma once
 
 #include <atomic>
@@ -18,15 +17,15 @@
 namespace assent::coordinator {
 
 struct LinkTimes {
-  // Something is said at least so often, if only a heartbeat.
+  // The longest interval between outgoing messages.
   std::chrono::milliseconds heartbeat{300};
-  // A link on which nothing was heard for so long is closed.
+  // A link that receives nothing for this long is closed.
   std::chrono::milliseconds silence_max{3'000};
 };
 
 class AgentLinks final : public v1::AgentLink::CallbackService {
  public:
-  // All must outlive this object, and it the gRPC server.
+  // The arguments must outlive this object, which must outlive the gRPC server.
   AgentLinks(const Drivers& drivers, uint64_t node_id, const Clock& clock, LinkTimes times);
   ~AgentLinks() override;
 
@@ -36,7 +35,7 @@ class AgentLinks final : public v1::AgentLink::CallbackService {
   // For DIRECT_PURPOSE_LINK. This object must outlive the connections.
   direct::MakeHandler DirectLinks();
 
-  // Has every agent dial again, and hear how many groups there are.
+  // Makes every agent reconnect, so that it learns the number of groups.
   void Renew() EXCLUDES(mutex_);
 
   const rpc::LinkMetrics& metrics() const { return metrics_; }

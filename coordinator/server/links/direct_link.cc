@@ -13,7 +13,7 @@ void DirectLink::Take(const direct::Frame& frame) {
     return connection_->End({grpc::INTERNAL, "the agent's message is unreadable"});
   }
   if (!std::exchange(greeted_, true)) return HearHello(&incoming_);
-  // The driver takes it after the hello, and ignores it if it has refused that.
+  // The driver handles it after the hello, and ignores it if the hello was refused.
   if (!Hear(incoming_)) Close(Ok());
 }
 

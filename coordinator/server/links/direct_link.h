@@ -12,15 +12,15 @@ namespace assent::coordinator {
 
 class DirectLink final : public AgentLink {
  public:
-  // What waits for a slow agent; then its link is closed, and everything is said anew when it dials
-  // again.
+  // Send buffer limit for a slow agent. Beyond it the link is closed, and everything is resent when
+  // the agent reconnects.
   static constexpr size_t kWaitingBytesMax = 64 << 20;
 
   DirectLink(LinkId id, std::string peer, const LinkShared& shared,
              std::shared_ptr<direct::Connection> connection)
       : AgentLink(id, std::move(peer), shared), connection_(std::move(connection)) {}
 
-  // ---- Of the thread that reads the connection
+  // ---- The connection's reader thread only
 
   void Take(const direct::Frame& frame);
   // The connection has ended.
@@ -40,7 +40,7 @@ class DirectLink final : public AgentLink {
   const std::shared_ptr<direct::Connection> connection_;
   std::atomic<bool> welcomed_ = false;
   std::atomic<MonotonicTime> said_{};
-  // Of the thread that reads.
+  // The reader thread only.
   bool greeted_ = false;
   v1::AgentMessage incoming_;
 };

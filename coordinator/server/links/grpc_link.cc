@@ -30,7 +30,7 @@ void GrpcLink::OnReadDone(bool ok) {
     return End(grpc::Status::OK);
   }
   if (!Hear(incoming_)) Close(Ok());
-  // Also when the stream is ending: that it can't be read any more is how we hear of its end.
+  // Keep reading while closing: a failed read signals the end of the stream.
   StartRead(&incoming_);
 }
 
@@ -103,7 +103,7 @@ void GrpcLink::OnWriteDone(bool ok) {
   Write();
 }
 
-// ---- The end ------------------------------------------------------------------------------------
+// ---- Closing ------------------------------------------------------------------------------------
 
 void GrpcLink::Close(Status) {
   MutexLock lock(mutex_);
@@ -121,7 +121,7 @@ void GrpcLink::Drop(const char* why) {
   Cancel();
 }
 
-// Whatever is under way then fails, and what follows is as when the agent had gone.
+// Pending operations fail, and cleanup proceeds as if the agent had disconnected.
 void GrpcLink::Cancel() {
   closed_ = true;
   gathered_.clear();
@@ -137,7 +137,7 @@ void GrpcLink::End(grpc::Status status) {
   if (!writing_) {
     Finish(end_);
   } else if (context_ != nullptr) {
-    context_->TryCancel();  // An agent that does not read must not keep it.
+    context_->TryCancel();  // An agent that stops reading must not keep it open.
   }
 }
 
@@ -147,7 +147,7 @@ void GrpcLink::OnDone() {
     context_ = nullptr;
   }
   gone_(this);
-  // May be the last to hold it.
+  // May be the last reference.
   const std::shared_ptr<AgentLink> self = std::move(self_);
 }
 

@@ -1,8 +1,8 @@
-// The link of an agent over a stream of gRPC.
+// The link to an agent over a gRPC stream.
 //
-// No thread waits on it. Reads and writes go on in gRPC's callbacks; what shall be said while a
-// write is under way gathers, and goes out together when that write is done. A write that finds the
-// line free starts on the thread that wants to speak: a hand-over would cost more than the write.
+// No thread blocks on it: reads and writes run in gRPC callbacks. Messages queued during a write
+// are sent as one batch after it. On an idle stream the sending thread starts the write itself,
+// because a thread handoff would cost more than the write.
 #pragma once
 
 #include <grpcpp/server_context.h>
@@ -21,8 +21,8 @@ namespace assent::coordinator {
 class GrpcLink final : public AgentLink,
                        public grpc::ServerBidiReactor<v1::AgentMessage, v1::CoordinatorMessage> {
  public:
-  // Batches that wait for a slow agent; then its link is closed, and everything is said anew when
-  // it dials again.
+  // Send queue limit for a slow agent. Beyond it the link is closed, and everything is resent when
+  // the agent reconnects.
   static constexpr size_t kBatchesMax = 10'000;
 
   // For a stream that has just come in; `context` is that of its call. `gone` is called last, when
@@ -46,29 +46,28 @@ class GrpcLink final : public AgentLink,
 
   void Welcome(v1::CoordinatorMessage welcome) override EXCLUDES(mutex_);
   void Refuse(grpc::Status why) override EXCLUDES(mutex_);
-  // Says goodbye: at once, or when the write that is under way is done.
+  // Finishes the stream, after the current write if there is one.
   void End(grpc::Status status) EXCLUDES(mutex_);
   void Drop(const char* why) REQUIRES(mutex_);
   void Cancel() REQUIRES(mutex_);
-  // By whoever has the pen: starts the next write.
+  // Starts the next write. Only the holder of `writing_` may call it.
   void Write() EXCLUDES(mutex_);
 
   const std::function<void(AgentLink*)> gone_;
 
-  // Of the read that is under way, then of its callback.
+  // Used by the pending read, then by its callback.
   v1::AgentMessage incoming_;
   bool welcomed_ = false;
 
-  // Of whoever has the pen.
+  // Used by the holder of `writing_` only.
   std::vector<v1::CoordinatorMessage> outgoing_;
   size_t written_ = 0;
 
   Mutex mutex_;
-  // A write is under way or about to be: the pen is taken. From the start, as the welcome comes
-  // first.
+  // A write is in progress or about to start. Initially true, because the welcome goes first.
   bool writing_ GUARDED_BY(mutex_) = true;
-  bool closed_ GUARDED_BY(mutex_) = false;  // Nothing more is to be said.
-  bool ending_ GUARDED_BY(mutex_) = false;  // `end_` is to be said once the pen is free.
+  bool closed_ GUARDED_BY(mutex_) = false;  // Accepts no more messages.
+  bool ending_ GUARDED_BY(mutex_) = false;  // Send `end_` after the current write.
   grpc::Status end_ GUARDED_BY(mutex_);
   MonotonicTime said_ GUARDED_BY(mutex_){};
   std::vector<AgentOutput> gathered_ GUARDED_BY(mutex_);

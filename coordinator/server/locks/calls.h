@@ -1,4 +1,4 @@
-// Between the messages of LockService and the plain values of the driver.
+// Converts LockService messages to and from the driver's values.
 #pragma once
 
 #include <cstddef>

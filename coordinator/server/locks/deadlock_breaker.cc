@@ -6,7 +6,7 @@
 namespace assent::coordinator {
 namespace {
 
-// No agent's. Its name is said to people.
+// A source that belongs to no agent. Its name is shown to users.
 const Deadlocks::Source kNamedLocks{.link = 0, .resource = "the named locks"};
 
 }  // namespace
@@ -24,7 +24,7 @@ void DeadlockBreaker::Hear(const GroupNote& note) {
   }
 }
 
-// One of another group that is decided waits for nobody, or only for a moment more.
+// Another group's transaction that is already decided stops waiting almost immediately.
 bool DeadlockBreaker::IsUndecided(const Gtrid& gtrid) const {
   if (!node_.Ready() || !node_.IsOfFurtherGroup(gtrid)) return live_.IsUndecided(gtrid);
   return !victims_.contains(gtrid);
@@ -64,7 +64,7 @@ void DeadlockBreaker::LookAtLocks() {
     return;
   }
   if (next_look_ && node_.now() < *next_look_) return;
-  // Not at once: most wait for a moment only.
+  // The check is delayed, since most waits are brief.
   if (next_look_) HearLocks();
   next_look_ = node_.now() + kAgain;
   node_.timers().Add(*next_look_);
@@ -82,15 +82,15 @@ void DeadlockBreaker::HearLocks() {
 void DeadlockBreaker::LookAtApplications() {
   const AppWork work = AppHeldWork();
   std::set<std::string> told = std::exchange(named_in_, {});
-  // Group 0 names its sessions anew with each round. The others have to say when theirs are free.
+  // Group 0 resends its sessions in each round. Other groups must report when theirs are released.
   if (!node_.table().group() || node_.table().group()->group == 0) told.clear();
   for (const auto& [resource, held] : work) {
     if (node_.now() - kFirstLook >= held.since) named_in_.insert(resource);
   }
   told.insert(named_in_.begin(), named_in_.end());
   for (const std::string& resource : told) {
-    // Each of its agents sees all sessions, and knows whose they are only of its own and of those
-    // that it is told. The one that is to end a wait must have seen it.
+    // Each agent sees all sessions, but knows the owners only of its own and of those sent to it.
+    // The agent that has to end a wait must have seen it.
     for (const LinkId link : node_.agents().ServingLinks(resource)) {
       Ask(*node_.agents().Find(link), resource, work);
     }
@@ -107,7 +107,7 @@ void DeadlockBreaker::Ask(AgentRegistry::Link& link, const std::string& resource
 }
 
 void DeadlockBreaker::Break(const std::vector<Deadlocks::Step>& deadlock) {
-  // Long ones say no more to people than their beginning.
+  // Long cycles are truncated, since the rest adds little for the reader.
   constexpr size_t kShownMax = 8;
   std::string message = "a deadlock: it waited in " + deadlock.front().resource;
   for (size_t i = 1; i < deadlock.size() && i < kShownMax; ++i) {
@@ -130,7 +130,7 @@ void DeadlockBreaker::Break(const std::vector<Deadlocks::Step>& deadlock) {
         "earlier call has locked: change each row in one place";
   }
   if (!node_.IsOfFurtherGroup(note.gtrids.front())) return Hear(note);
-  // By then agents have seen it go, unless its group has not heard.
+  // By then agents have seen the victim end, unless its group missed the note.
   constexpr std::chrono::seconds kGone{2};
   victims_[note.gtrids.front()] = node_.now() + kGone;
   node_.Note(note);
@@ -140,7 +140,7 @@ void DeadlockBreaker::NoteAppHeld(const Gtrid& gtrid) {
   if (!std::exchange(watches_app_held_, true)) {
     node_.timers().Add(node_.now() + kFirstLook, [this] { LookAtApplications(); });
   }
-  // Several branches are mostly registered one after the other.
+  // The branches of a transaction are usually registered consecutively.
   if (with_app_held_.empty() || with_app_held_.back() != gtrid) with_app_held_.push_back(gtrid);
 }
 

@@ -1,5 +1,5 @@
-// Hears from agents which transactions wait for which, and rolls one of each deadlock back
-// (coordinator/core/deadlocks.h). Of several groups, group 0 does so for all.
+// Collects wait-for edges from agents and rolls back one transaction of each deadlock
+// (coordinator/core/deadlocks.h). Group 0 does this for all groups.
 #pragma once
 
 #include <chrono>
@@ -45,14 +45,14 @@ class DeadlockBreaker {
   using AppWork = std::map<std::string, AppSessions>;  // Of undecided transactions, by resource.
   static constexpr std::chrono::milliseconds kFirstLook{200};
 
-  // From one look to the next while applications hold branches.
+  // The polling interval while applications hold branches.
   static constexpr std::chrono::milliseconds kAgain{150};
 
   void Hear(const Deadlocks::Source& source, const link::LockWaits& seen);
   bool IsUndecided(const Gtrid& gtrid) const;
   Deadlocks::Known Known();
   void ActOn(const Deadlocks::Findings& found);
-  // At transactions that wait for named locks.
+  // Checks the transactions that wait for named locks.
   void LookAtLocks();
   void LookAtApplications();
   AppWork AppHeldWork();
@@ -64,12 +64,11 @@ class DeadlockBreaker {
   LiveTransactions& live_;
   const Locks& locks_;
   TransactionAges ages_;
-  std::optional<MonotonicTime> next_look_;  // At the named locks.
-  bool locks_told_ = false;                 // The last look has found waits.
+  std::optional<MonotonicTime> next_look_;  // Next check of named locks.
+  bool locks_told_ = false;                 // The last check found waits.
   std::map<Gtrid, MonotonicTime>
-      victims_;  // Of other groups, and until when they count as aborted.
-  std::set<std::string>
-      named_in_;  // Resources whose agents were told of sessions at the last look.
+      victims_;                       // Of other groups, and until when they count as aborted.
+  std::set<std::string> named_in_;    // Resources whose agents were sent sessions in the last poll.
   std::vector<Gtrid> with_app_held_;  // Some may have ended.
   bool watches_app_held_ = false;     // The timer is set.
   Deadlocks deadlocks_;

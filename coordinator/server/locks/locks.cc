@@ -12,9 +12,9 @@ namespace assent::coordinator {
 namespace {
 
 constexpr uint32_t kLockRetryMs = 200;
-// In one record, of which each change may have texts of some hundred bytes.
+// Per record; each change may hold a few hundred bytes of text.
 constexpr size_t kChangesMax = 1'000;
-// Shown of one lock.
+// Per lock.
 constexpr size_t kWaitersShown = 100;
 
 Refusal Lost(const std::string& what) { return {FailedPrecondition(what), Reason::kLockLost, 0}; }
@@ -36,7 +36,7 @@ std::optional<Refusal> Locks::WhyNot() const {
 std::optional<Refusal> Locks::WhyNotFor(const LockOwner& owner) const {
   if (auto refusal = WhyNot()) return refusal;
   if (owner.client != 0 || live_.IsActive(owner.transaction)) return std::nullopt;
-  // If that one is over, its group says so in a moment.
+  // If the transaction has ended, its group will report that shortly.
   if (node_.IsOfFurtherGroup(owner.transaction)) return std::nullopt;
   if (owner.transaction.group != node_.table().group()->group) {
     return node_.RefusalFor(ClientAnswer::kForeign, owner.transaction);
@@ -129,7 +129,7 @@ void Locks::Acquire(AcquireLockCall& call) {
 void Locks::Release(ReleaseLockCall& call) {
   if (auto refusal = WhyNot()) return call.reply(*std::move(refusal));
   if (call.owner.client == 0) {
-    // Its branches may still have to end, and another would be let in between.
+    // Its branches may be unfinished, and another owner could get the lock meanwhile.
     return call.reply(
         Refusal{InvalidArgument("a transaction's lock is released only when its last branch has "
                                 "ended: commit it, or roll it back")});
@@ -150,7 +150,7 @@ void Locks::Prove(const Call& call, void (Locks::*again)(Call&)) {
   node_.log().ReadBarrier([this, refusal, again, call = call](const Status& status) mutable {
     call.proved = status.ok();
     call.refuted = !call.proved;
-    // Answers are given on the driver thread, unless it takes nothing any more.
+    // Reply on the driver thread, unless it is stopping.
     if (!node_.PostAndWake([this, again, call]() mutable { (this->*again)(call); }))
       call.reply(refusal);
   });
@@ -222,7 +222,7 @@ LockView Locks::ViewOf(const std::string& name) const {
   return view;
 }
 
-// ---- What happens -------------------------------------------------------------------------------
+// ---- Events -------------------------------------------------------------------------------------
 
 void Locks::Applied(const std::vector<std::string>& names, const std::vector<LockChange>& own) {
   const bool any = !names.empty() || !own.empty();

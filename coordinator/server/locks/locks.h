@@ -1,4 +1,4 @@
-// Named locks: what clients ask of them, and the way to the log.
+// Serves the calls on named locks and logs the resulting changes.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +25,7 @@ class Locks {
   // Beyond these, Acquire answers RESOURCE_EXHAUSTED.
   static constexpr size_t kHeldMax = 1'000'000;
   static constexpr size_t kWaitingMax = 100'000;
-  static constexpr size_t kOfOneNameMax = 5'000;  // Who hold it or wait for it.
+  static constexpr size_t kOfOneNameMax = 5'000;  // Holders plus waiters.
 
   Locks(Node& node, const LiveTransactions& live)
       : node_(node),
@@ -54,7 +54,7 @@ class Locks {
   void Hear(const GroupNote& note);
   void LeadTaken();
   void LeadLost(const Refusal& why);
-  // Says and proposes what has gathered, once the events of a batch are handled.
+  // After each batch of events: sends the buffered replies and proposals.
   void GoOn();
 
   size_t waiting() const { return queues_.waiting(); }
@@ -69,8 +69,8 @@ class Locks {
   LockQueues::Call Await(Heard heard);
   // As Await, for a call that CallerGone can cancel.
   LockQueues::Call AwaitFor(uint64_t caller, const std::string& name, Heard heard);
-  // The call comes again once this node has proved that it leads. A leader that was replaced just
-  // now does not know who got a lock since, and can't keep anybody's.
+  // Handles the call again after confirming leadership. A deposed leader does not know of newer
+  // grants, and cannot extend any lock.
   template <typename Call>
   void Prove(const Call& call, void (Locks::*again)(Call&));
   Refusal RefusalFor(LockQueues::Result result) const;
@@ -85,7 +85,7 @@ class Locks {
   // The lock that each call waits for, by caller.
   std::map<std::pair<uint64_t, LockQueues::Call>, std::string> cancellable_;
   std::optional<TimerQueue::Id> timer_;
-  Refusal lost_;  // Why the lead was lost.
+  Refusal lost_;  // Why leadership was lost.
 };
 
 }  // namespace assent::coordinator

@@ -42,7 +42,7 @@ struct RenewLeaseCall {
   static constexpr Scope kScope = Scope::kFirstGroup;
   uint64_t client = 0;
   Reply<RenewLeaseAnswer> reply{};
-  bool proved = false;  // This node led after the call had come.
+  bool proved = false;  // Leadership was confirmed after the call arrived.
   bool refuted = false;
 };
 

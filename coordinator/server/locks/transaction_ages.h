@@ -1,6 +1,5 @@
-// When transactions began, by which the youngest of a deadlock is chosen. Only its own group knows
-// that of a transaction, so group 0 asks the others (docs/internals/protocols.md, "Several
-// groups").
+// Transaction start times, used to pick the youngest in a deadlock. Only the owning group knows
+// them, so group 0 queries the others (docs/internals/protocols.md, "Several groups").
 #pragma once
 
 #include <chrono>
@@ -19,16 +18,16 @@ class TransactionAges {
   // A group that is silent for so long has probably lost its leader, and its transactions with it.
   // They count as the youngest, so that no other is aborted in their place.
   static constexpr std::chrono::milliseconds kPatience{250};
-  // For so long, and so long an answer is kept. Then they are asked about again.
+  // How long an answer or a timeout is cached before the query is repeated.
   static constexpr std::chrono::seconds kKept{2};
 
   TransactionAges(Node& node, const LiveTransactions& live) : node_(node), live_(live) {}
 
-  // Of one that is undecided, by this node's clock. Nothing: its group is being asked.
+  // For an undecided transaction, by this node's clock. nullopt while its group is being queried.
   std::optional<MonotonicTime> BegunAt(const Gtrid& gtrid);
   // kHowOld and kAges.
   void Hear(const GroupNote& note);
-  // After each batch of events; also kOtherGroups. True: BegunAt knows more than it did.
+  // After each batch of events. Returns true if BegunAt has new results.
   bool GoOn();
 
  private:
@@ -45,7 +44,7 @@ class TransactionAges {
   const LiveTransactions& live_;
   std::map<Gtrid, Asked> asked_;
   std::vector<Gtrid> to_ask_;
-  std::optional<MonotonicTime> look_again_;  // At those that have no answer.
+  std::optional<MonotonicTime> look_again_;  // Next check of unanswered queries.
   bool has_news_ = false;
 };
 

@@ -18,8 +18,8 @@ void WatchedOwners::Asked(const std::vector<Gtrid>& gtrids) {
   }
 }
 
-// A leader that is over would say so of its successor's transactions too, but its log takes no note
-// any more.
+// A deposed leader would also report its successor's transactions as ended, but it can no longer
+// log notes.
 bool WatchedOwners::IsOver(const Gtrid& gtrid) const {
   if (live_.contains(gtrid)) return false;
   const DecisionTable::Word word = node_.table().Look(gtrid);

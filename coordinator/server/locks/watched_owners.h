@@ -1,5 +1,5 @@
-// Group 0 has the named locks of all groups' transactions. It names their owners in its log, and
-// their own groups say in theirs when each is over (docs/internals/protocols.md, "Several groups").
+// Group 0 holds the named locks of all groups. It logs the owning transactions, and each owner's
+// group logs when it has ended (docs/internals/protocols.md, "Several groups").
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class WatchedOwners {
  public:
-  // All are named again so often: a note may be missed, and a new leader has read none.
+  // All owners are logged again at this interval: notes can be missed, and a new leader has none.
   static constexpr std::chrono::seconds kAgain{1};
 
   WatchedOwners(Node& node, const LiveTransactions& live) : node_(node), live_(live) {}
@@ -25,7 +25,7 @@ class WatchedOwners {
   void Forget(const Gtrid& gtrid) { elsewhere_.erase(gtrid); }
 
   // ---- In the others ----
-  // Group 0 watches these, of whichever group.
+  // Group 0 watches these transactions, which may belong to any group.
   void Asked(const std::vector<Gtrid>& gtrids);
   // It was decided, or its END was applied.
   void Changed(const Gtrid& gtrid) {
@@ -42,10 +42,10 @@ class WatchedOwners {
   Node& node_;
   const LiveTransactions& live_;
   std::set<Gtrid> elsewhere_;
-  std::vector<Gtrid> unnamed_;  // Of those.
+  std::vector<Gtrid> unnamed_;  // Watched, but not logged yet.
   MonotonicTime again_{};
   std::set<Gtrid> asked_;
-  std::vector<Gtrid> changed_;  // Of those.
+  std::vector<Gtrid> changed_;  // Watched, and changed since GoOn.
 };
 
 }  // namespace assent::coordinator

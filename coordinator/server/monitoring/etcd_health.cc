@@ -10,9 +10,9 @@ namespace assent::coordinator {
 
 std::vector<std::string> WithEtcd(std::vector<std::string> reasons,
                                   const txlog::EtcdHealth& health) {
-  // Who serves has mended what troubled it, or does not need it.
+  // A node that is serving has recovered from the problem, or is unaffected by it.
   if (!reasons.empty() && !health.trouble.empty()) reasons.push_back(health.trouble);
-  // But not an alarm: the next decision will be refused.
+  // Alarms always count, because the next decision will be refused.
   for (const std::string& alarm : health.alarms()) {
     if (reasons.empty() || alarm != health.alarm) {
       reasons.push_back(txlog::etcd::Explain(alarm));

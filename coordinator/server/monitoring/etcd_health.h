@@ -1,4 +1,4 @@
-// How the health of a log in etcd is shown: in /healthz, on the page of metrics, and to assentctl.
+// Reports the health of an etcd log in /healthz, in metrics, and to assentctl.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace assent::coordinator {
 
-// Why this node can't serve, in full: `reasons` are those of the driver.
+// Adds etcd problems to the driver's `reasons` for not serving.
 std::vector<std::string> WithEtcd(std::vector<std::string> reasons,
                                   const txlog::EtcdHealth& health);
 

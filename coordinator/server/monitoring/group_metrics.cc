@@ -21,7 +21,7 @@ void GroupMetrics::Take(const txlog::GroupProgress& progress, uint64_t node) {
         progress.last_index - std::min(progress.last_index, one.match_index);
     lag.Of(std::to_string(one.member.id)).Set(leads ? static_cast<int64_t>(behind) : 0);
   }
-  // A former member is behind nobody.
+  // Reset the lag of removed members.
   lag.ForEach([&](const std::string& label, int64_t behind) {
     const bool member =
         std::any_of(progress.members.begin(), progress.members.end(),

@@ -1,5 +1,4 @@
-// What the leader sees of its group, kept for monitors: how many voters answer, and how far each
-// member is behind.
+// Metrics of the leader's view of its group: reachable voters and the lag of each member.
 #pragma once
 
 #include "base/metrics/counter.h"
@@ -14,7 +13,7 @@ struct GroupMetrics {
   metrics::Gauge voters_reachable;  // 0: this node does not lead.
   metrics::GaugesByLabel lag;       // By node id, of the other members.
 
-  // What `node` was told by its log. One thread at a time.
+  // Updates the gauges from the log of `node`. One thread at a time.
   void Take(const txlog::GroupProgress& progress, uint64_t node);
 };
 

@@ -1,4 +1,4 @@
-// What the log tells of its own work, kept for monitors. Thread-safe.
+// Metrics reported by the log. Thread-safe.
 #pragma once
 
 #include "base/metrics/counter.h"

@@ -21,7 +21,7 @@ void Expose(const LogMetrics& metrics, metrics::Page& page);
 void Expose(const GroupMetrics& metrics, metrics::Page& page);
 void Expose(const RefusedCalls& calls, metrics::Page& page);
 void Expose(const SpanMetrics& metrics, metrics::Page& page);
-// `driver_queue`: what waits for the driver now.
+// `driver_queue`: the current length of the driver's queue.
 void ExposeQueues(const DriverMetrics& metrics, size_t driver_queue, metrics::Page& page);
 
 // Why this node does not serve, a sentence each; empty: it leads and has read its log, or it

@@ -10,18 +10,18 @@
 
 namespace assent::coordinator {
 
-// One question to many databases.
+// The merged result of one query on many databases.
 struct AskAnswer {
   query::Rows rows{};
-  std::vector<std::string> resources{};  // Whose answers are in it.
+  std::vector<std::string> resources{};  // Those included in the result.
   std::vector<UnaskedResource> unasked;
-  Duration held{};  // So long no decision was made.
+  Duration held{};  // How long decisions were blocked.
 };
 struct AskCall {
   std::string sql;
   std::vector<std::string> resources;  // Names, with `*` and `?`. Empty: all.
   AnswerFold fold;
-  Duration limit{};  // Of each database's time.
+  Duration limit{};  // Timeout per database.
   // Each transaction is seen in all databases or in none.
   bool consistent = false;
   Reply<AskAnswer> reply;

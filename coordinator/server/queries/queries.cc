@@ -9,7 +9,7 @@
 namespace assent::coordinator {
 namespace {
 
-// The agent says itself that its time is over.
+// Extra time for the agent to report its own timeout.
 constexpr std::chrono::seconds kAfterLimit{1};
 
 // `*` stands for any text, `?` for one character.
@@ -70,7 +70,7 @@ void Queries::Ask(AskCall& call) {
       Answer(call, std::move(findings), Duration::zero());
     });
   }
-  // What the databases answer counts only if the moment was one, whichever is known first.
+  // The results count only if the commit barrier held. Either may be known first.
   struct Known {
     std::optional<Findings> findings;
     std::optional<Duration> held;

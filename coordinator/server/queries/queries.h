@@ -1,4 +1,4 @@
-// One question to many databases: asks their agents side by side, and folds what they answer.
+// Runs one query on many databases in parallel, through their agents, and merges the results.
 #pragma once
 
 #include <chrono>
@@ -22,7 +22,7 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class Queries {
  public:
-  // Of all databases together: the driver thread folds them.
+  // The total over all databases, limited because the driver thread merges the rows.
   static constexpr size_t kRowsMax = 50'000;
   static constexpr size_t kBytesMax = 32 << 20;
 
@@ -31,7 +31,7 @@ class Queries {
   void Ask(AskCall& call);
 
   void Take(link::QueryTold& told);
-  // The node stops: nobody answers any more.
+  // Abandons pending queries at shutdown.
   void GiveUpAll() { questions_.GiveUpAll(); }
 
  private:
@@ -41,7 +41,7 @@ class Queries {
     size_t bytes = 0;
     std::vector<UnaskedResource> unasked;
   };
-  // Runs `what` when all who hold it have let go of it.
+  // Runs `what` when the last reference is released.
   class WhenAllLetGo {
    public:
     explicit WhenAllLetGo(std::function<void()> what) : what_(std::move(what)) {}

@@ -11,7 +11,7 @@
 namespace assent::coordinator {
 namespace {
 
-// The same record makes the same bytes on every replica.
+// Deterministic: a record has the same encoding on every replica.
 std::string Serialize(const google::protobuf::MessageLite& message) {
   std::string bytes;
   ASSENT_CHECK(message.SerializeToString(&bytes));
@@ -30,7 +30,7 @@ Status TooNew(const std::string& what) {
                             "by a newer version; run that version or a later one");
 }
 
-// Of the message itself, not of those within it.
+// Does not check nested messages.
 bool HasOwnUnknownFields(const google::protobuf::Message& message) {
   return !message.GetReflection()->GetUnknownFields(message).empty();
 }
@@ -53,7 +53,7 @@ bool HasUnknownFields(const google::protobuf::Message& message) {
   return false;
 }
 
-// Nearly all records are decisions, and to list the fields of one takes as long as to parse it.
+// Fast path for decisions, which are nearly all records: listing fields is as slow as parsing.
 bool IsOfNewerVersion(const v1::LogRecord& record) {
   if (!record.has_decide_commit()) return HasUnknownFields(record);
   return HasOwnUnknownFields(record) || HasOwnUnknownFields(record.decide_commit()) ||

@@ -1,4 +1,4 @@
-// The records of the log as proto/assent/v1/log_records.proto: the bytes that are kept for ever.
+// Encodes log records in their permanent format, proto/assent/v1/log_records.proto.
 #pragma once
 
 #include "coordinator/server/state/codec.h"
@@ -13,7 +13,7 @@ class RecordCodec final : public Codec {
   Result<DecisionTable::State> DecodeState(std::string_view bytes) const override;
 };
 
-// The transactions that damaged bytes of records still name, for people: "bank.…, bank.…".
+// The gtrids still readable in damaged records, for error messages: "bank.…, bank.…".
 std::string GtridsIn(std::string_view bytes);
 
 }  // namespace assent::coordinator

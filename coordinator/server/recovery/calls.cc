@@ -44,7 +44,7 @@ Result<InDoubtCall> FromProto(const v1::ListInDoubtRequest& request) {
                    .older_than = std::chrono::milliseconds(request.older_than_ms()),
                    .limit = *limit,
                    .inspect = request.inspect()};
-  // A century: what is more would not fit.
+  // A century, to avoid overflow.
   constexpr std::chrono::hours kOldest{24 * 36'525};
   if (request.older_than_ms() > static_cast<uint64_t>(LongMilliseconds(kOldest))) {
     return InvalidArgument("older_than_ms " + std::to_string(request.older_than_ms()) +

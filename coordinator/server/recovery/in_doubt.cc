@@ -15,7 +15,7 @@ bool IsOn(const std::string& resource, const Bqual& bqual) {
   return resource.empty() || bqual.resource == resource;
 }
 
-// A branch of it may hold locks, or waits for a person.
+// Whether a branch may hold locks or needs an operator.
 bool HasOpen(const PhaseTwo& core, const std::string& resource) {
   return std::any_of(
       core.branches().begin(), core.branches().end(), [&](const PhaseTwo::Branch& branch) {
@@ -72,7 +72,7 @@ std::vector<Gtrid> InDoubt::Find(const InDoubtCall& call, const Inspections::Fin
     if (call.after && !(*call.after < gtrid)) return;
     if (!call.label.empty() && call.label != label) return;
     if (call.older_than > Duration::zero()) {
-      // What is left of an earlier group may have no age, and is old.
+      // A transaction of an earlier incarnation may have no age, and counts as old.
       const std::optional<Duration> decided = Decided(gtrid);
       if (decided && *decided < call.older_than) return;
     }
@@ -290,7 +290,7 @@ OrphansAnswer InDoubt::OrphansOf(const Inspections::Findings& findings) const {
     std::optional<std::string> why = WhyOrphan(one.gid, findings);
     if (!why) continue;
     auto [it, added] = orphans.try_emplace(one.gid);
-    // The resource's own agent knows best.
+    // Prefer the report from the resource's own agent.
     if (!added && one.resource != one.gid.bqual.resource) continue;
     it->second = {.gid = one.gid,
                   .listed_by = one.resource,

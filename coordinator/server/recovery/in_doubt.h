@@ -1,5 +1,5 @@
-// What operators see of branches that hold locks though nobody works in them any more: transactions
-// that are decided and have not ended, and branches that nobody will end.
+// Lists idle branches that still hold locks, for operators: decided transactions that have not
+// finished, and orphans, which will never finish automatically.
 #pragma once
 
 #include "coordinator/server/recovery/inspections.h"
@@ -30,7 +30,7 @@ class InDoubt {
   void Show(OrphansCall& call);
 
  private:
-  // Those of the page, oldest first.
+  // One page of matching transactions, oldest first.
   std::vector<Gtrid> Find(const InDoubtCall& call, const Inspections::Findings& findings,
                           bool* more) const;
   // `findings`: of all databases and agents, or empty if the call does not need them.
@@ -38,9 +38,9 @@ class InDoubt {
   void AddFindings(const Inspections::Findings& findings, InDoubtView* view) const;
   OrphansAnswer OrphansOf(const Inspections::Findings& findings) const;
   std::optional<InDoubtView> ViewOf(const Gtrid& gtrid, std::optional<Refusal>* refusal) const;
-  // So long ago. Nothing: nobody knows.
+  // Time since the decision, if known.
   std::optional<Duration> Decided(const Gtrid& gtrid) const;
-  // Nothing: somebody will end it.
+  // nullopt if the branch will finish automatically.
   std::optional<std::string> WhyOrphan(const Gid& gid, const Inspections::Findings& findings) const;
 
   Node& node_;

@@ -1,5 +1,5 @@
-// What databases know of prepared branches, for operators: asks their agents, and names whoever
-// does not answer in time.
+// Queries agents for the state of prepared branches in their databases, and reports the agents that
+// time out.
 #pragma once
 
 #include <chrono>
@@ -23,7 +23,7 @@ class Inspections {
   // A branch that a database lists.
   struct Listed {
     Gid gid;
-    std::string resource;  // Whose agent said so.
+    std::string resource;  // The resource whose agent reported it.
     std::optional<std::chrono::milliseconds> prepared_for;
   };
   struct ReportedFact {
@@ -46,26 +46,26 @@ class Inspections {
 
   explicit Inspections(Node& node) : node_(node) {}
 
-  // `done` runs once, on the driver thread: now, if there is nobody to ask, or within kPatience.
+  // `done` runs once on the driver thread: within kPatience, or now if there is no agent to ask.
   void Ask(const std::vector<link::InspectedBranch>& branches, Done done);
   // Asks every resource of the catalog, also for what else it lists of this cluster, and every
   // agent of the catalog for its journal.
   void AskAll(const std::vector<link::InspectedBranch>& branches, Done done);
 
-  // Asks every resource where its database's log stands.
+  // Queries the log position of every database.
   void AskPositions(Done done);
 
   void Take(const link::Inspected& told);
-  // The node stops: nobody answers any more.
+  // Abandons pending requests at shutdown.
   void GiveUpAll() { questions_.GiveUpAll(); }
 
  private:
-  // Of each branch that was asked about, whether it is answered.
+  // Whether each queried branch has been answered.
   using Asked = std::unordered_map<Gid, bool>;
 
   using ByResource = std::map<std::string, std::vector<link::InspectedBranch>>;
 
-  // `form`: what is to be asked of each.
+  // `form` is the template for each request.
   void Ask(ByResource by_resource, const link::InspectAsked& form, Done done);
   void AskJournals(uint64_t round, const ByResource& by_resource);
 

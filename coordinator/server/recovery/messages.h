@@ -21,7 +21,7 @@ struct EndCall {
 
 struct InDoubtView {
   TransactionView transaction;
-  Duration decided{};  // So long ago; zero: not known.
+  Duration decided{};  // Time since the decision; zero if unknown.
   std::vector<branch::Inspection> inspections;
   Advice advice{};
 };
@@ -32,7 +32,7 @@ struct InDoubtAnswer {
 };
 struct InDoubtCall {
   std::optional<Gtrid> gtrid;  // Only this one, whatever its state.
-  std::string resource;        // Empty: any. So too the label.
+  std::string resource;        // Empty matches any, as for the label.
   std::string label;
   Duration older_than{};
   uint32_t limit = 100;
@@ -64,7 +64,7 @@ struct ResolvedBranch {
 };
 struct ResolveAnswer {
   std::vector<ResolvedBranch> branches;
-  std::string plan;  // To be handed in; empty: nothing is to be done.
+  std::string plan;  // Pass it back to confirm. Empty: nothing to do.
   std::vector<UnaskedResource> unasked;
   std::string breaks;  // As in ResolutionPlan.
   // As in assent.v1.ResolveReply.
@@ -76,7 +76,7 @@ struct ResolveCall {
   Gtrid gtrid;
   std::optional<Bqual> only;  // Only this branch.
   Wish wish{};
-  std::string plan;  // Empty: only says what would happen.
+  std::string plan;  // Empty: dry run.
   Reply<ResolveAnswer> reply;
   Operator by{};
 };

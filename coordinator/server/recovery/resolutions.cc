@@ -11,7 +11,7 @@
 namespace assent::coordinator {
 namespace {
 
-// The same for the same acts: what a person has seen is what is done.
+// Equal plans have equal ids, so that exactly the plan that the operator reviewed is executed.
 std::string PlanId(const ResolveAnswer& answer) {
   std::string acts;
   for (const ResolvedBranch& one : answer.branches) {
@@ -29,7 +29,7 @@ acts::Kind KindOf(const ResolveCall& call) {
   return call.wish.commit ? acts::Kind::kResolveCommit : acts::Kind::kResolveRollback;
 }
 
-// For the record, which cuts long texts off: what matters most stands first.
+// For the audit log, which truncates long texts, so the most important part comes first.
 std::string PlanText(const ResolveAnswer& answer, const std::string& first) {
   std::string text = answer.breaks.empty() ? "" : "against atomicity: " + answer.breaks + "; ";
   if (!first.empty()) text += "also requested by " + first + "; ";
@@ -182,7 +182,7 @@ void Resolutions::CarryOut(ResolveCall& call, ResolveAnswer answer, const std::s
                [this, wish = call.wish, gtrid = call.gtrid, answer = std::move(answer),
                 reply = std::move(call.reply)](std::optional<Refusal> no, uint64_t act) {
                  if (no) return reply(*std::move(no));
-                 // Of two that were recorded at the same time the first counts.
+                 // Of two concurrent resolutions, the one logged first wins.
                  if (act != 0 && OrderedBefore(gtrid, act, wish.commit) != wish.committed_before) {
                    audit_.End({.number = act, .result = acts::kTooLate});
                    return reply(Refusal{Status(
@@ -248,7 +248,7 @@ void Resolutions::Tell(uint64_t id, Work* work, ResolvedBranch* branch) {
 }
 
 const std::map<Gid, uint64_t>& Resolutions::Committing() {
-  // An agent that has died took the order with it.
+  // An order is lost when its agent dies.
   std::erase_if(committing_, [this](const auto& one) {
     const std::string& resource = one.first.bqual.resource;
     return node_.agents().AgentsOf(resource) > 0 &&
@@ -277,7 +277,7 @@ bool Resolutions::Heard(AgentRegistry::Link& link, const FinishReported& report)
     works_.erase(work);
     Finish(std::move(over));
   }
-  // Anything else is an outcome for the record, and phase two hears of its own.
+  // Any other outcome must be logged, and phase two needs the reports on its own branches.
   if (!as_told || finishing_.Find(report.gid.gtrid) != nullptr) return false;
   if (DecisionStatus(node_, report.gid.gtrid) != Evidence::Decision::kLost) {
     link.gathered.forget.push_back(report.gid);

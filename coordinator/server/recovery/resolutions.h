@@ -1,5 +1,5 @@
-// Ends what a person wants ended (core/resolution.h says what he may), and keeps him from
-// forgetting a transaction whose branches still hold locks.
+// Resolves transactions manually, within the rules of core/resolution.h, and prevents operators
+// from forgetting a transaction whose branches still hold locks.
 #pragma once
 
 #include <chrono>
@@ -23,9 +23,9 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class Resolutions {
  public:
-  // For agents to carry it out. Whoever is later does it all the same.
+  // How long to wait for agents. A late agent still executes the order.
   static constexpr std::chrono::milliseconds kPatience{2'500};
-  // For the second operator, where there has to be one.
+  // How long a second operator has to approve, if required.
   static constexpr std::chrono::minutes kApproval{15};
 
   struct Parts {
@@ -33,7 +33,7 @@ class Resolutions {
     RecordedTransactions& recorded;
     Inspections& inspections;
     AuditRecorder& acts;
-    CommitBarrier& barrier;  // Hold commits back.
+    CommitBarrier& barrier;  // Can delay commits.
   };
   Resolutions(Node& node, const Parts& parts)
       : node_(node),
@@ -47,10 +47,10 @@ class Resolutions {
   void Resolve(ResolveCall& call);
   void Forget(ForgetCall& call);
 
-  // What an agent says of a branch that it was told to end here. True: nobody else need hear it.
+  // Handles a report on a manually resolved branch. True if it needs no further handling.
   bool Heard(AgentRegistry::Link& link, const FinishReported& report);
-  // Branches that agents may be committing for operators, also when nobody waits for it any more;
-  // and the incarnation of each agent.
+  // Branches that agents may be committing for operators, even if no call still waits, with each
+  // agent's incarnation.
   const std::map<Gid, uint64_t>& Committing();
   void GiveUpAll();
 
@@ -61,7 +61,7 @@ class Resolutions {
     Reply<ResolveAnswer> reply;
     size_t open = 0;
     MonotonicTime until{};
-    uint64_t act = 0;  // On record.
+    uint64_t act = 0;  // Audit entry number.
   };
   // A plan that waits for a second operator.
   struct Asked {
@@ -70,12 +70,12 @@ class Resolutions {
   };
 
   void Decide(ResolveCall& call, const Inspections::Findings& findings);
-  // Whether operators have had it committed (true) or rolled back (false) before that act; if both,
-  // the opposite of `wish`.
+  // Whether operators ordered a commit (true) or a rollback (false) before that audit entry. If
+  // both, the opposite of `wish`.
   std::optional<bool> OrderedBefore(const Gtrid& gtrid, uint64_t number, bool wish) const;
-  // If another operator has asked for the same; otherwise the request is recorded, and waits.
+  // Runs the plan if another operator has requested it too; otherwise logs it for approval.
   void CarryOutIfApproved(ResolveCall& call, ResolveAnswer answer);
-  // `first`: who asked before, if anybody had to.
+  // `first`: the first operator, if two are required.
   void CarryOut(ResolveCall& call, ResolveAnswer answer, const std::string& first);
   void TellAgents(uint64_t act, ResolveAnswer answer, Reply<ResolveAnswer> reply);
   void Tell(uint64_t id, Work* work, ResolvedBranch* branch);

@@ -1,5 +1,5 @@
-// Has databases looked at once for all who want to know at the same time: each look takes an agent
-// a while, and an agent takes few of them at a time.
+// Shares one database inspection among concurrent callers, because inspections are slow and an
+// agent runs only a few at a time.
 #pragma once
 
 #include <functional>
@@ -15,13 +15,13 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class SharedLook {
  public:
-  // The findings may tell of more than was asked for.
+  // The findings may cover more than was requested.
   using Done = std::function<void(const Inspections::Findings&)>;
 
   // `all`: every database, with its whole list; otherwise those of the branches.
   SharedLook(Inspections& inspections, bool all) : inspections_(inspections), all_(all) {}
 
-  // `done` runs once, after a look that began later than this call.
+  // `done` runs once, after an inspection that started after this call.
   void Add(std::vector<link::InspectedBranch> branches, Done done) {
     waiting_.push_back({std::move(branches), std::move(done)});
     if (!looking_) Look();

@@ -17,7 +17,7 @@ class CatalogKeeper {
  public:
   CatalogKeeper(Node& node, AuditRecorder& acts) : node_(node), audit_(acts) {}
 
-  // An agent has said hello.
+  // An agent has connected.
   void Sighted() { due_ = {}; }
   // Updates the gauge of connected agents of every resource.
   void CountAgents();

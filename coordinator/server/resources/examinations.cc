@@ -6,7 +6,7 @@
 namespace assent::coordinator {
 namespace {
 
-// By resource and agent; what agents say of themselves comes last.
+// By resource and agent; results about the agents themselves come last.
 void Sort(std::vector<Examination>* examinations) {
   const auto key = [](const Examination& one) {
     return std::tuple(one.resource.empty(), one.resource, one.agent);

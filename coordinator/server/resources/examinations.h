@@ -1,5 +1,5 @@
-// Has agents try their databases for real, for an operator, and names whoever does not answer in
-// time. Any node can: agents are linked to all.
+// Makes agents test their databases for an operator, and reports the agents that time out. Works on
+// any node, since agents connect to all.
 #pragma once
 
 #include <chrono>
@@ -18,23 +18,23 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class Examinations {
  public:
-  // More than an agent takes, also where its database is frozen.
+  // Longer than an agent needs, even if its database hangs.
   static constexpr std::chrono::seconds kPatience{10};
 
   explicit Examinations(Node& node) : node_(node) {}
 
-  // Answers now, if there is nobody to ask, or within kPatience.
+  // Replies within kPatience, or immediately if there is no agent to ask.
   void Examine(ExamineCall& call) {
     Ask({call.resources.begin(), call.resources.end()}, /*make_tables=*/false,
         std::move(call.reply));
   }
-  // The same, but agents make the tables that they keep there (link::ExamineAsked).
+  // Like Examine, but agents also create their tables (link::ExamineAsked).
   void MakeTables(const std::string& resource, Reply<ExamineAnswer> reply) {
     Ask({resource}, /*make_tables=*/true, std::move(reply));
   }
 
   void Take(const link::Examined& told);
-  // The node stops: nobody answers any more.
+  // Abandons pending requests at shutdown.
   void GiveUpAll() { questions_.GiveUpAll(); }
 
  private:
@@ -42,13 +42,13 @@ class Examinations {
 
   struct Round {
     uint64_t id = 0;
-    std::set<std::string> wanted;  // Resources; nothing: all.
+    std::set<std::string> wanted;  // Resources; empty means all.
     bool make_tables = false;
     std::set<std::string> found{};  // Agents were asked about these, or can't be.
   };
 
   void Ask(std::set<std::string> wanted, bool make_tables, Reply<ExamineAnswer> reply);
-  // Asks the agent of `link` about what it has of them.
+  // Queries the agent about the wanted resources that it serves.
   void Ask(AgentRegistry::Link& link, Round& round);
 
   Node& node_;

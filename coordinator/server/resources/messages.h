@@ -15,7 +15,7 @@ struct PauseAnswer {};
 struct PauseCall {
   static constexpr Scope kScope = Scope::kEachGroup;
   std::string resource;
-  bool pause = true;  // Otherwise it takes new branches again.
+  bool pause = true;  // False resumes the resource.
   Reply<PauseAnswer> reply;
   Operator by{};
 };
@@ -53,7 +53,7 @@ struct DrainCall {
   Operator by{};
 };
 
-// What was found when databases and agents were tried, as v1::ExamineReply.
+// The result of testing a database or an agent; see v1::ExamineReply.
 struct Examination {
   std::string resource;  // Empty: the agent itself.
   std::string agent;
@@ -68,7 +68,7 @@ struct ExamineCall {
   std::vector<std::string> resources;  // Empty: all.
   Reply<ExamineAnswer> reply;
 };
-// Agents make the tables that they keep in its database.
+// Makes agents create their tables in the resource's database.
 struct InitResourceCall {
   std::string resource;
   Reply<ExamineAnswer> reply;

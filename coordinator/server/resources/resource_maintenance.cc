@@ -6,7 +6,7 @@
 namespace assent::coordinator {
 namespace {
 
-// Nothing: at least one agent answered.
+// nullopt if at least one agent answered.
 std::optional<Refusal> WhyNobodyAnswered(const ExamineAnswer& answer) {
   if (!answer.examinations.empty() || answer.unasked.empty()) return std::nullopt;
   const UnaskedResource& one = answer.unasked.front();
@@ -15,7 +15,7 @@ std::optional<Refusal> WhyNobodyAnswered(const ExamineAnswer& answer) {
                                     one.reason)};
 }
 
-// For the record.
+// For the audit log.
 std::string WhatWasFound(const ExamineAnswer& answer) {
   std::string found;
   for (const Examination& one : answer.examinations) {
@@ -49,7 +49,7 @@ void ResourceMaintenance::Pause(PauseCall& call) {
                            "on every node of the group, once all of them are upgraded")});
     return;
   }
-  // It takes effect with its record.
+  // The audit entry itself makes the change take effect.
   audit_.Begin(call.by, call.pause ? acts::Kind::kPause : acts::Kind::kResume, call.resource, "",
                [this, reply = std::move(call.reply)](std::optional<Refusal> no, uint64_t act) {
                  if (no) return reply(*std::move(no));
@@ -116,7 +116,7 @@ void ResourceMaintenance::ExpireDrains() {
 DrainAnswer ResourceMaintenance::LeftAt(const std::string& agent) {
   DrainAnswer left;
   const AgentRegistry::Link* link = node_.agents().FindAgent(agent);
-  // After a change of the leader nobody knows who held a branch: it may be this one.
+  // After a leader change a branch's holder is unknown, so it may be this agent.
   const auto may_hold = [&](const FinishingTransactions::Transaction& finishing,
                             const Bqual& bqual) {
     const bool known = bqual.branch < finishing.holders.size() &&

@@ -28,7 +28,7 @@ class ResourceMaintenance {
   void Drain(DrainCall& call);
   void Init(InitResourceCall& call);
 
-  // This node has taken the lead.
+  // Called when this node becomes leader.
   void ResumeDrains();
   void ExpireDrains();
 

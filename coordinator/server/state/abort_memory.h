@@ -1,5 +1,5 @@
-// Why the last transactions were aborted: in memory only, so that a repeated Commit or a Get hears
-// the true cause instead of "presumed". Losing it loses no truth, only words.
+// Caches recent abort reasons in memory, so that a repeated Commit or a Get returns the real cause
+// instead of "presumed". Losing the cache affects only diagnostics.
 #pragma once
 
 #include <deque>

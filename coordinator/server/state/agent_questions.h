@@ -1,5 +1,5 @@
-// Questions to agents that an operator waits for: gathers what they answer, and names whoever does
-// not answer in time.
+// Tracks requests sent to agents for an operator: collects the replies and reports the agents that
+// time out.
 #pragma once
 
 #include <algorithm>
@@ -15,8 +15,8 @@
 
 namespace assent::coordinator {
 
-// `Findings` of a round have a vector `unasked`. `Note`: what is to be known when the answer comes.
-// Not thread-safe: the driver thread only.
+// `Findings` must have a vector `unasked`. `Note` is the context kept until a reply arrives. Not
+// thread-safe: the driver thread only.
 template <typename Findings, typename Note>
 class AgentQuestions {
  public:
@@ -31,11 +31,11 @@ class AgentQuestions {
   AgentQuestions(Node& node, std::chrono::seconds patience)
       : node_(node),
         patience_(patience),
-        // An answer to this program's last life must not be taken for one to this.
+        // Ids must differ across restarts, so that stale replies do not match.
         next_(static_cast<uint64_t>(node.now().time_since_epoch().count())) {}
 
-  // To an agent of the resource whose hello says that it is `able` to answer. Null: `unasked` has
-  // why.
+  // A link to an agent of the resource that has the capability `able`. If null, `unasked` receives
+  // the reason.
   AgentRegistry::Link* LinkTo(const std::string& resource, bool AgentHello::*able,
                               UnaskedResource* unasked) {
     unasked->reason = "none of its agents is connected";
@@ -53,7 +53,7 @@ class AgentQuestions {
     return nullptr;
   }
 
-  // Begins a round. `done` runs once: at Wait, if nobody was asked, or within the time.
+  // Starts a round. `done` runs once: by the timeout, or in Wait if no request was sent.
   uint64_t Begin(Done done) { return Begin(std::move(done), patience_); }
   uint64_t Begin(Done done, Duration patience) {
     rounds_.emplace(next_, Round{.done = std::move(done), .patience = patience});
@@ -66,7 +66,7 @@ class AgentQuestions {
     questions_.emplace(next_, std::move(question));
     return next_++;
   }
-  // All of the round were asked.
+  // Call after adding all requests of the round.
   void Wait(uint64_t id) {
     auto round = rounds_.find(id);
     if (round->second.open == 0) return End(round);
@@ -74,12 +74,12 @@ class AgentQuestions {
     node_.timers().Add(round->second.until, [this] { GiveUp(node_.now()); });
   }
 
-  // Null: its answer comes too late.
+  // Null if the reply is too late.
   Question* Find(uint64_t request) {
     auto question = questions_.find(request);
     return question == questions_.end() ? nullptr : &question->second;
   }
-  // It is answered, or, as `problem` says, never will be.
+  // Marks the request as answered, or as failed with `problem`.
   void Close(uint64_t request, const std::string& problem) {
     auto question = questions_.extract(request);
     auto round = rounds_.find(question.mapped().round);
@@ -91,7 +91,7 @@ class AgentQuestions {
     if (--round->second.open == 0) End(round);
   }
 
-  // The node stops: nobody answers any more.
+  // Abandons pending requests at shutdown.
   void GiveUpAll() { GiveUp(MonotonicTime::max()); }
 
  private:
@@ -104,7 +104,7 @@ class AgentQuestions {
   };
 
   void End(typename std::map<uint64_t, Round>::iterator round) {
-    // It may ask again.
+    // The callback may start another round.
     Round over = std::move(round->second);
     rounds_.erase(round);
     over.done(std::move(over.findings));

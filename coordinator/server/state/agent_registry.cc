@@ -118,8 +118,8 @@ std::optional<Refusal> AgentRegistry::Open(const LinkOpened& opened, const Group
   if (auto refusal = CheckIdentities(hello)) return refusal;
   Link* older = FindAgent(hello.agent_id);
   if (older != nullptr) {
-    // The same process dialling again is welcome at once. Another one must prove by the silence of
-    // the first that this is a restart, not a second agent with the same configuration.
+    // The same process may reconnect at once. A different one must wait until the old link is
+    // silent, which shows a restart rather than a second agent with the same configuration.
     if (older->hello.incarnation != hello.incarnation &&
         now - older->outbox->LastHeard() < limits_.link_takeover) {
       return Refuse(AlreadyExists("agent id " + hello.agent_id + " is in use by a live agent at " +

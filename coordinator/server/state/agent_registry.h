@@ -1,5 +1,5 @@
-// The agents that are connected now: who serves which resource, and what has gathered to be said to
-// each. Belongs to the driver; knows nothing of transactions.
+// The connected agents, the resources that they serve, and the output buffered for each. Owned by
+// the driver; independent of transactions.
 #pragma once
 
 #include <deque>
@@ -28,7 +28,7 @@ class AgentRegistry {
     std::shared_ptr<AgentOutbox> outbox;  // See LinkOpened.
     MonotonicTime since{};
     AgentOutput gathered;
-    std::map<std::string, std::string> troubles{};  // By resource: what keeps the agent from it.
+    std::map<std::string, std::string> troubles{};  // Health problems, by resource.
     std::set<std::string> app_finished{};           // Already sent as AgentOutput::app_finished.
 
     bool Serves(const std::string& resource) const;
@@ -61,22 +61,22 @@ class AgentRegistry {
   std::map<LinkId, Link>& links() { return links_; }
   const std::map<LinkId, Link>& links() const { return links_; }
 
-  // What any agent has said of the resource since the start; null if none did.
+  // The resource as described by any agent since startup, or null.
   const ServedResource* Known(const std::string& resource) const;
   // As described by the agent that Serving() picks, or else as Known().
   const ServedResource* AsServed(const std::string& resource) const;
   uint32_t AgentsOf(const std::string& resource) const;
   // The agents that have served it since the start, connected or not; at most agents_max.
   std::set<std::string> EverServing(const std::string& resource) const;
-  // Who served it last; empty: nobody since the start.
+  // Empty if no agent has served it since startup.
   const std::string& LastAgentOf(const std::string& resource) const;
-  // What agents have named, until CatalogKeeper finds it in the replicated catalog.
+  // Resources reported by agents, until CatalogKeeper finds them in the replicated catalog.
   ResourceCatalog& unrecorded() { return unrecorded_; }
   const ResourceCatalog& unrecorded() const { return unrecorded_; }
   // Forgets what an operator has removed from the catalog, unless its agent is connected.
   void Removed(const CatalogChange& change);
 
-  // Keeps new branches from the agent until then, unless it starts anew.
+  // The agent gets no new branches before `until`, unless it restarts.
   void Drain(uint64_t incarnation, MonotonicTime until);
   void ClearDrains() { drained_.clear(); }
   bool IsDrained(uint64_t incarnation, MonotonicTime now) const;
@@ -87,7 +87,7 @@ class AgentRegistry {
   // Tells the agents of the resource, once each, that applications commit branches there.
   void NoteAppFinished(const std::string& resource);
 
-  // Sends what has gathered.
+  // Sends the buffered output.
   void Flush();
 
  private:
@@ -102,7 +102,7 @@ class AgentRegistry {
   std::map<std::string, ServedResource> known_;
   ResourceCatalog unrecorded_;
   std::map<std::string, std::set<std::string>> ever_serving_;
-  std::map<std::string, std::string> served_by_;  // The last agent of each that is known.
+  std::map<std::string, std::string> served_by_;  // The last agent of each known resource.
   std::map<uint64_t, MonotonicTime> drained_;     // By the agent's incarnation.
 };
 

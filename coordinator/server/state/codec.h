@@ -1,5 +1,5 @@
-// Between the core's records and the bytes of the log, as the driver sees it; record_codec.h is the
-// one that is shipped.
+// The driver's interface for encoding and decoding log records. The production implementation is
+// records/record_codec.h.
 #pragma once
 
 #include <string>
@@ -16,9 +16,9 @@ class Codec {
   virtual ~Codec() = default;
 
   virtual std::string Encode(const Record& record) const = 0;
-  // FAILED_PRECONDITION: a kind or field that this version does not know: the node is older than
-  // its log, run the newer program. DATA_LOSS: the bytes make no record. Either stops the node: a
-  // record that is skipped would be a decision forgotten.
+  // FAILED_PRECONDITION: unknown kind or field; the node is older than its log and must be
+  // upgraded. DATA_LOSS: malformed bytes. Both stop the node, because skipping a record could lose
+  // a decision.
   virtual Result<Record> Decode(std::string_view bytes) const = 0;
 
   virtual std::string EncodeState(const DecisionTable::State& state) const = 0;

@@ -21,7 +21,7 @@ void DriverMetrics::Settled(const Settle& settle, std::optional<MonotonicTime> c
       return;
     case Outcome::kUnknown:
     case Outcome::kExpired:
-      break;  // Nothing settles so.
+      break;  // No transaction settles with this outcome.
   }
 }
 
@@ -49,7 +49,7 @@ void PhaseTwoShare::Update(const PhaseTwo& core, MonotonicTime since, DriverMetr
   }
   if (core.HasHeuristic()) now.push_back({&metrics.heuristic_unfinished});
   if (now == counted_) return;
-  // In this order, a reader in between sees too much for a moment and never too little.
+  // In this order, a concurrent reader may briefly overcount but never undercounts.
   now.swap(counted_);
   Count(1);
   now.swap(counted_);

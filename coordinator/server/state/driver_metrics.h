@@ -1,6 +1,5 @@
-// What the driver counts for monitors. The driver thread writes, anybody reads at any moment: all
-// of it is relaxed atomics (base/metrics), so a scrape costs the driver nothing. metrics_page.h has
-// the names under which it is exposed.
+// The driver's metrics. The driver thread writes and any thread reads. All are relaxed atomics
+// (base/metrics), so a scrape never delays the driver. monitoring/metrics_page.cc names them.
 #pragma once
 
 #include <array>
@@ -32,7 +31,7 @@ struct DriverMetrics {
   metrics::Counter read_only;  // Committed without a record: no branch wrote.
   metrics::Counter aborted;
   metrics::Counter unused;   // Begun ahead, and given back.
-  metrics::Counter unknown;  // Alive when leadership was lost: the next leader's log tells.
+  metrics::Counter unknown;  // Live when leadership was lost; the next leader knows more.
   std::array<metrics::Counter, 1 + static_cast<size_t>(AbortCause::kSelfDeadlock)> aborted_by_cause;
   metrics::Counter ballots;  // Of three-phase commits, above the first.
   metrics::Gauge live;
@@ -40,7 +39,7 @@ struct DriverMetrics {
   metrics::Gauge heuristic_unfinished;
   metrics::Gauge strays;
   metrics::GaugesByLabel in_doubt;  // By resource.
-  // Since when the oldest of them waits, in nanoseconds of the monotonic clock; 0: none does.
+  // When the oldest began to wait, in monotonic nanoseconds; 0 if there is none.
   metrics::GaugesByLabel in_doubt_since;
   metrics::Histogram commit_seconds;
   metrics::Histogram apply_seconds;
@@ -59,26 +58,26 @@ struct DriverMetrics {
   // ---- The node
   metrics::Gauge term;
   metrics::Gauge leading;         // 1: it leads, and has applied its own term's entry.
-  metrics::Gauge begins;          // 1: it does, and takes new transactions. Not exposed.
-  metrics::Gauge leader_reading;  // 1: it leads, and has not yet.
-  metrics::Gauge following;       // 1: it does not lead, and knows who does.
+  metrics::Gauge begins;          // 1: leading and accepting transactions. Not exposed.
+  metrics::Gauge leader_reading;  // 1: leader, but still reading the log.
+  metrics::Gauge following;       // 1: follower with a known leader.
   metrics::Gauge agents;
-  metrics::GaugesByLabel agents_of;  // By resource: who are linked and serve it.
+  metrics::GaugesByLabel agents_of;  // Connected agents, by resource.
   std::array<metrics::Counter, 1 + static_cast<size_t>(Code::kUnauthenticated)> agents_refused;
 
   // `commit_asked`: when Commit came, if it did.
   void Settled(const Settle& settle, std::optional<MonotonicTime> commit_asked, MonotonicTime now);
   void Proposed(const Record& record);
-  // So many more branches wait since then, of those whose oldest `oldest` tells.
+  // Adjusts the number of branches waiting since `since`, and updates the gauge `oldest`.
   void Wait(metrics::Gauge& oldest, MonotonicTime since, int64_t more);
 
  private:
-  // The driver thread only: how many wait since when.
+  // Waiting branches by gauge and start time. The driver thread only.
   std::unordered_map<const metrics::Gauge*, std::map<MonotonicTime, int64_t>> waiting_;
 };
 
-// What one transaction in phase two adds to the gauges of its kind: takes it back when it dies,
-// wherever that happens. Driver thread only.
+// One transaction's contribution to the phase-two gauges, which the destructor subtracts. Driver
+// thread only.
 class PhaseTwoShare {
  public:
   PhaseTwoShare() = default;

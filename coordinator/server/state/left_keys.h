@@ -1,5 +1,5 @@
-// The client keys that one group still has although they belong to others now, as this node's copy
-// of its log says. The drivers of those groups look here before they begin a transaction with one.
+// Idempotency keys that a group still holds although they now map to other groups, according to the
+// local replica. Those groups check here before they begin a transaction with a key.
 #pragma once
 
 #include <cstdint>
@@ -18,19 +18,19 @@ namespace assent::coordinator {
 class LeftKeys {
  public:
   struct Found {
-    uint64_t layout = 0;  // The number of that by which the group goes.
+    uint64_t layout = 0;  // The number of the layout that the group uses.
     bool in_use = false;  // By a transaction that may still commit.
     std::optional<Gtrid> committed{};
   };
   Found Look(const std::string& client_key) const EXCLUDES(mutex_);
 
-  // The table has taken a snapshot, or another layout.
+  // Call after the table loads a snapshot or a new layout.
   void Rebuild(const DecisionTable& table) EXCLUDES(mutex_);
-  // It has applied KeysMoved.
+  // Call after KeysMoved is applied.
   void Moved(const DecisionTable& table) EXCLUDES(mutex_);
-  // It has accepted a decision with this key.
+  // Call after a decision with this key is accepted.
   void Committed(const DecisionTable& table, const std::string& client_key) EXCLUDES(mutex_);
-  // It has applied a tick.
+  // Call after a tick is applied.
   void DropExpired(const DecisionTable& table) EXCLUDES(mutex_);
 
  private:

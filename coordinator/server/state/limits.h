@@ -1,4 +1,4 @@
-// Named maxima and waiting times of the driver (docs/internals/protocols.md section 4.4).
+// The driver's limits and timeouts (docs/internals/protocols.md section 4.4).
 #pragma once
 
 #include <chrono>
@@ -20,7 +20,7 @@ struct Limits {
   std::function<uint64_t()> wall_ms{};
   // ACTIVE, PREPARING and PROPOSED ones; beyond it Begin answers RESOURCE_EXHAUSTED.
   size_t live_transactions_max = 10'000;
-  // Calls of clients that wait for the driver thread; beyond it RESOURCE_EXHAUSTED.
+  // Client calls queued for the driver; beyond it RESOURCE_EXHAUSTED.
   size_t queue_max = 20'000;
   // Calls of Commit that wait for one transaction.
   size_t waiters_max = 64;
@@ -33,7 +33,7 @@ struct Limits {
 
   std::chrono::milliseconds transaction_timeout{60'000};
   std::chrono::milliseconds transaction_timeout_max{3'600'000};
-  // A client that attended and is missing for so long has vanished. Zero: none ever has.
+  // A tracked client that is disconnected for this long counts as dead. Zero disables this.
   std::chrono::milliseconds client_grace{5'000};
   // How long Commit waits for unfinished joins.
   std::chrono::milliseconds join_wait{2'000};
@@ -41,34 +41,33 @@ struct Limits {
   bool strict_joins = false;
   std::chrono::milliseconds prepare_timeout{10'000};
   std::chrono::milliseconds apply_wait{5'000};
-  // Phase two: a branch that the application ends by itself is left to it for so long.
+  // Phase two: how long the application has to finish its own branches.
   std::chrono::milliseconds finish_grace{2'000};
-  // Phase two: an unanswered COMMIT is sent again after this; each time twice as late, up to the
-  // maximum.
+  // Phase two: the initial delay before an unanswered COMMIT is resent. Doubles up to the maximum.
   std::chrono::milliseconds resend{2'000};
   std::chrono::milliseconds resend_max{30'000};
   // How long other agents may take to claim an absent branch of a commit before it is a hazard.
   std::chrono::milliseconds absence_wait{10'000};
   std::chrono::milliseconds tick{60'000};
-  // ENDs go to the log with the first decision after half of it, or alone after all of it.
+  // ENDs are logged with the first decision after half this delay, or alone after all of it.
   std::chrono::milliseconds end_delay{100};
-  // A second link of an agent id takes over from one that has been silent for so long.
+  // A new link replaces one with the same agent id that has been silent for this long.
   std::chrono::milliseconds link_takeover{1'000};
 
   // Whether every coordinator of the group can read the records of three-phase commits.
   bool three_phase = false;
-  // The same for the acts of operators.
+  // The same for audit entries.
   bool audit = false;
   // The same for named locks.
   bool locks = false;
-  // A client that is silent for so long loses its locks.
+  // A client that is silent for this long loses its locks.
   std::chrono::milliseconds lock_lease{10'000};
-  // Nothing is done for an operator without a name.
+  // Refuses actions by anonymous operators.
   bool named_operators = false;
-  // A second operator has to agree to what ends branches by hand.
+  // Manual resolution requires approval by a second operator.
   bool two_person = false;
 
-  // Groups of coordinators that the cluster shall have; only that of group 0 counts.
+  // The desired number of coordinator groups. Only group 0 uses it.
   uint32_t groups = 1;
 
   TableLimits table;

@@ -39,7 +39,7 @@ class AgentOutbox {
   virtual void Send(AgentOutput batch) = 0;
   // Ends the link. LinkClosed follows from the link's own thread.
   virtual void Close(Status why) = 0;
-  // When the agent was last heard of, a heartbeat at least.
+  // When the last message or heartbeat was received.
   virtual MonotonicTime LastHeard() const = 0;
 };
 

@@ -35,8 +35,8 @@ void Node::ProposeIn(Term meant_for, const Record& record, std::function<void(tx
   metrics_.Proposed(record);
   auto done = [this, failed = std::move(failed)](txlog::Fate fate) {
     metrics_.proposals_waiting.Add(-1);
-    // What happens next is what applying answers. Durable alone decides nothing, so it is not even
-    // worth an event.
+    // Only applying the record determines the outcome. Durability alone decides nothing, so it
+    // needs no event.
     if (fate == txlog::Fate::kDurable && !MutantOn(Mutant::kActOnDurability)) return;
     Post([failed, fate] { failed(fate); });
   };
@@ -124,10 +124,10 @@ std::optional<AppHeld> Node::AppHeldOf(const std::optional<AppHeldNews>& news) c
   return AppHeld{news->connection_id, news->finisher, now() - news->age};
 }
 
-// Whoever is refused for this goes on at once where the leader is, if that is known.
+// The client retries immediately at the leader, if that is known.
 Refusal Node::NotLeader(Status why, uint32_t retry_delay_ms) const {
   Refusal refusal{std::move(why), Reason::kNotLeader, retry_delay_ms};
-  // This node may hold itself for the leader still, or again; then the hint would lead in a circle.
+  // Give no hint if this node considers itself the leader: the client would loop.
   const txlog::Member* led_by = leader() ? nullptr : group().Leader();
   if (led_by != nullptr) {
     refusal.leader = led_by->address;

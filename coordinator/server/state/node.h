@@ -97,11 +97,11 @@ class Node {
   const DecisionTable& table() const { return replica_.table; }
   txlog::Index applied_index() const { return replica_.applied_index; }
   Term applied_term() const { return replica_.applied_term; }
-  // It leads, and knows every decision of older terms.
+  // Whether this node is leader and knows every decision of older terms.
   bool Ready() const { return leader() && replica_.own_entry_applied; }
-  // Whether the group keeps what operators do, and labels: every node can read such records.
+  // Whether audit entries and labels are logged, which requires that every node can read them.
   bool KeepsActs() const { return limits_.audit || Has(LogFeature::kAudit); }
-  // Named ones. Group 0 has them for all.
+  // Group 0 holds the named locks of all groups.
   bool HasLocks() const {
     return limits_.locks || (Has(LogFeature::kLocks) && table().group()->group == 0);
   }
@@ -120,7 +120,7 @@ class Node {
                  bool with_next = false);
   // For the leader of another group. It is lost if the log does not take it.
   void Note(const GroupNote& note) { Propose(note); }
-  // As many notes as it takes to name them all.
+  // Splits the gtrids over as many notes as needed.
   void Note(GroupNote::Kind kind, const std::vector<Gtrid>& gtrids);
   // In group 0: whether the transaction is of one of the cluster's other groups.
   bool IsOfFurtherGroup(const Gtrid& gtrid) const {
@@ -138,7 +138,7 @@ class Node {
   void NoteCatalogGap(std::vector<UnaskedResource>* unasked) const;
   Refusal UnknownResource(const std::string& name) const;
   std::string KindOf(const std::string& resource) const;
-  // Of a session whose first branch had this evidence; empty if its agent has to look each time.
+  // The evidence for later branches of the same session; empty if the agent must query each time.
   std::string LaterEvidenceOf(const Gid& gid, const std::string& evidence) const;
 
   std::vector<link::GroupNode> NodesToDial() const;

@@ -1,4 +1,4 @@
-// What a driver can reach of the other groups of coordinators that its node is a member of.
+// A driver's interface to the other coordinator groups on its node.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 
 namespace assent::coordinator {
 
-// This node's copy of another group's log has applied it.
+// A note that the local replica of another group has applied.
 struct NoteHeard {
   uint32_t group = 0;
   Term term = 0;  // Of its entry.
@@ -18,7 +18,7 @@ struct NoteHeard {
 class OtherGroups {
  public:
   virtual ~OtherGroups() = default;
-  // To the drivers that it is meant for, as far as they are open here.
+  // Delivers the note to its recipient groups that are open on this node.
   virtual void Pass(const NoteHeard& heard) = 0;
   // Null: that group is not open here yet.
   virtual const LeftKeys* KeysLeftIn(uint32_t group) const = 0;

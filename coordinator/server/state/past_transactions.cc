@@ -18,7 +18,7 @@ size_t BytesOf(const TransactionView& view) {
 }  // namespace
 
 PastTransactions::Kept PastTransactions::Make(TransactionView view) {
-  // It tells what is prepared from what is not, and nothing is any more.
+  // Evidence only identifies prepared branches, and none is prepared any more.
   for (BranchView& branch : view.branches) branch.evidence = {};
   const size_t bytes = BytesOf(view);
   const Duration took = PhasesOf(view.times, view.times.ended).commit();
@@ -56,7 +56,7 @@ void PastTransactions::AddAborted(TransactionView view) {
   aborted_bytes_ += one.bytes;
   aborted_.push_front(std::move(one));
   while (aborted_.size() > kCountMax || aborted_bytes_ > kBytesMax) {
-    // Whoever rolled back by itself knows why.
+    // A client that requested the rollback already knows the reason.
     auto last = std::find_if(aborted_.rbegin(), aborted_.rend(), [](const Kept& other) {
       return other.view.abort && other.view.abort->cause == AbortCause::kClientRollback;
     });

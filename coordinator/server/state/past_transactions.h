@@ -1,6 +1,5 @@
-// Transactions that are over, for people who ask why one was slow or was rolled back: the slowest
-// commits of the last hour, and the last aborted transactions. In memory alone, at the node that
-// decided them.
+// Finished transactions kept for diagnosis: the slowest commits of the last hour and the latest
+// aborts. Stored only in the memory of the node that decided them.
 #pragma once
 
 #include <cstddef>
@@ -23,18 +22,18 @@ struct PastAnswer {
 // Not thread-safe.
 class PastTransactions {
  public:
-  // Of each kind. What is more makes room: the fastest, and the oldest.
+  // Per kind. The fastest commits and the oldest aborts are evicted.
   static constexpr size_t kCountMax = 100;
   static constexpr size_t kBytesMax = 512 << 10;
   static constexpr std::chrono::hours kSlowFor{1};
 
-  // Whether a commit that is over now belongs to the slowest, counted from Commit. Asked for each,
-  // so it costs no more than a comparison.
+  // Whether a finished commit is among the slowest, measured from Commit. Called for every commit,
+  // so it costs only a comparison.
   bool IsSlow(const Phases& took, MonotonicTime now) const {
     return slow_.empty() || slow_.size() < kCountMax || took.commit() > slow_.back().took ||
            now - oldest_slow_ > kSlowFor;
   }
-  // Their `times` tell when they ended.
+  // `view.times` must include the end time.
   void AddSlow(TransactionView view);
   void AddAborted(TransactionView view);
 

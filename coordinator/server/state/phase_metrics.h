@@ -1,5 +1,5 @@
-// How long the phases of transactions take (timeline.h): prepare and apply for each resource, since
-// one slow database is what people look for.
+// Durations of transaction phases (core/timeline.h). Prepare and apply are per resource, so that
+// operators can find a slow database.
 #pragma once
 
 #include "base/metrics/by_label.h"
@@ -7,12 +7,12 @@
 
 namespace assent::coordinator {
 
-// The driver thread writes, anybody reads at any moment.
+// The driver thread writes; any thread may read.
 struct PhaseMetrics {
   metrics::Histogram work;
   metrics::ByLabel<metrics::Histogram> prepare;  // From asking an agent to its vote.
   metrics::Histogram decide;
-  metrics::ByLabel<metrics::Histogram> apply;  // From the decision to the word of a branch.
+  metrics::ByLabel<metrics::Histogram> apply;  // From decision to confirmation.
 };
 
 }  // namespace assent::coordinator

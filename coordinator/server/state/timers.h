@@ -1,4 +1,4 @@
-// Timers of the driver: a sorted set, so that a finished transaction takes its timers with it.
+// The driver's timers, in a sorted map so that a finished transaction can cancel its own.
 #pragma once
 
 #include <algorithm>
@@ -38,7 +38,7 @@ class TimerQueue {
     timers_.erase(first);
     return task;
   }
-  // When to look again; `latest` if there is no timer before.
+  // The earliest deadline, capped at `latest`.
   MonotonicTime NextOr(MonotonicTime latest) const {
     if (timers_.empty()) return latest;
     return std::min(latest, timers_.begin()->first.first);

@@ -195,7 +195,7 @@ void AbsentBranches::ReviewRecorded(const Gid& gid, Entry& entry) {
   recorded_.LogForget(gid.gtrid);
 }
 
-// Any agent may hold a contradiction that only an earlier leader has heard.
+// Any agent may hold a contradiction that only an earlier leader received.
 bool AbsentBranches::IsRefuted(const Gid& gid) const {
   const auto known = entries_.find(gid);
   if (known == entries_.end()) return false;
@@ -218,7 +218,7 @@ bool AbsentBranches::MayWithdraw(const Gtrid& gtrid) const {
                              [this](const Heuristic& record) { return IsRefuted(record.gid); });
 }
 
-// An agent that is away repeats its report when it returns.
+// A disconnected agent repeats its report when it reconnects.
 void AbsentBranches::Acknowledge(const Gid& gid, Entry& entry) {
   for (const std::string& agent : std::exchange(entry.unacknowledged, {})) {
     if (AgentRegistry::Link* link = node_.agents().FindAgent(agent)) {
@@ -232,7 +232,7 @@ void AbsentBranches::SetTimer() {
   timer_ = node_.timers().Add(node_.now() + node_.limits().resend, [this] { TimerFired(); });
 }
 
-// ---- What the leader knows ----------------------------------------------------------------------
+// ---- Leader state -------------------------------------------------------------------------------
 
 std::optional<bool> AbsentBranches::IsToCommit(const Gid& gid) const {
   if (const FinishingTransactions::Transaction* finishing = finishing_.Find(gid.gtrid)) {

@@ -23,7 +23,7 @@ class AbsentBranches {
       : node_(node), finishing_(finishing), recorded_(recorded) {}
 
   // ---- Agents ----
-  // False: the report takes its ordinary way.
+  // Returns false if the report needs normal handling.
   bool Takes(const std::string& agent, const FinishReported& report);
   void Claimed(const std::string& agent, const link::Claim& claim);
   // Votes and inquiries are answered with the decision, even for an absent branch.
@@ -49,7 +49,7 @@ class AbsentBranches {
     bool proposed = false;  // Since the timer last fired.
   };
 
-  // Null: the group can't tell the decision.
+  // Null if the group does not know the decision.
   Entry* Add(const Gid& gid, const std::string& reporter, const std::string& detail);
   void Ask(const Gid& gid, const Entry& entry);
   // Takes the next step. May erase the entry.

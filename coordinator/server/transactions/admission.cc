@@ -36,7 +36,7 @@ std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
           WhyNotNewBranch(node, asked.resource, node.agents().OnlyOneServing(asked.resource))) {
     return refusal;
   }
-  // Where a setting ties branches to sessions, the agent looks.
+  // If a setting ties branches to sessions, the agent checks it.
   const adapters::Kind* kind = adapters::FindKind(known->kind);
   if (asked.app_held && asked.app_held->connection_id.empty() && kind != nullptr &&
       kind->always_ties_prepared) {
@@ -48,7 +48,7 @@ std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
   return std::nullopt;
 }
 
-// What a branch of a three-phase commit needs beside.
+// Additional requirements for a branch of a three-phase commit.
 std::optional<Refusal> WhyNotVoter(const Node& node, const BranchAsked& asked) {
   if (asked.app_held) {
     return Refusal{InvalidArgument("resource " + asked.resource +
@@ -71,7 +71,7 @@ std::optional<Refusal> WhyNotKey(const Node& node, const LiveLoad& live,
                       ToString(it->second) + ": end that one, or wait for its deadline"),
         Reason::kKeyInUse, kFullRetryMs, ToString(it->second)};
   }
-  // Live ones count too: each of them may become a kept key.
+  // Live transactions count too, since each may add a retained idempotency key.
   const size_t keys_max = node.limits().table.keys_max;
   if (node.table().KeysFull() ||
       node.table().state().keys.size() + live.client_keys.size() >= keys_max) {
@@ -83,8 +83,8 @@ std::optional<Refusal> WhyNotKey(const Node& node, const LiveLoad& live,
   return std::nullopt;
 }
 
-// One client that begins and never ends must not shut out all others: where it has used up the
-// limit, those that have less than their share may take a tenth more.
+// A client that never ends its transactions must not starve the others. Once the limit is reached,
+// clients below their fair share may exceed it by a tenth.
 std::optional<Refusal> WhyNotOneMore(const Limits& limits, const LiveLoad& live,
                                      const std::string& client) {
   const size_t most = limits.live_transactions_max;
@@ -102,7 +102,7 @@ std::optional<Refusal> WhyNotOneMore(const Limits& limits, const LiveLoad& live,
 
 }  // namespace
 
-// A limit, to clients: they wait, and try again.
+// Reported as a limit, so that clients wait and retry.
 std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& resource,
                                        const AgentRegistry::Link* link) {
   if (const acts::Act* pause = node.table().state().acts.FindPause(resource)) {

@@ -1,4 +1,4 @@
-// Whether a transaction may begin now.
+// Admission control for new transactions and branches.
 #pragma once
 
 #include <optional>
@@ -12,16 +12,15 @@
 
 namespace assent::coordinator {
 
-// What is alive.
 struct LiveLoad {
   size_t transactions = 0;
   const std::unordered_map<std::string, Gtrid>& client_keys;
   const ClientShares& shares;
 };
 
-// Nothing: it may.
+// nullopt if the transaction may begin.
 std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const BeginCall& call);
-// The same for a new branch at this agent; null: whichever will hold it.
+// The same for a new branch at this agent; null if the agent is not chosen yet.
 std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& resource,
                                        const AgentRegistry::Link* link);
 // The same for a branch of a three-phase commit that this agent holds.

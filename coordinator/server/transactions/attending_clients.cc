@@ -6,7 +6,7 @@ namespace assent::coordinator {
 
 void AttendingClients::Take(ClientCame& event) {
   if (event.end && !node_.Ready()) return event.end(node_.NotLeading());
-  // One that another group's leader of this node has kept open is known here.
+  // The connection is already known if another group on this node kept it open.
   if (!connections_.contains(event.connection)) attendance_.Came(event.client);
   if (event.kept) event.kept();
   connections_[event.connection] = {event.client, std::move(event.end)};

@@ -1,5 +1,5 @@
-// The clients that let this node notice when they vanish. What those leave undecided is rolled back
-// before its deadline, so that nobody has to wait for its locks.
+// Tracks client liveness. A dead client's undecided transactions are rolled back before their
+// deadline, to release their locks early.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ class AttendingClients {
   void Take(const ClientWent& event);
   void SaidGoodbye(uint64_t client) { attendance_.SaidGoodbye(client); }
   bool IsConnected(uint64_t client) const { return attendance_.IsConnected(client); }
-  // Somebody's grace may be over.
+  // Checks for expired grace periods.
   void LookForVanished();
   // Ends the calls of Attend.
   void Dismiss(const Refusal& why);

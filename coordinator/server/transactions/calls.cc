@@ -37,7 +37,7 @@ void FillMoments(const TransactionView& from, v1::Timing* to) {
   }
   add(v1::MOMENT_KIND_PROPOSED, from.times.proposed, "");
   add(v1::MOMENT_KIND_DECIDED, from.times.decided, "");
-  // Many happen at the same moment: then the order of the kinds is theirs.
+  // Many events share a timestamp; those are ordered by kind.
   std::sort(to->mutable_moments()->begin(), to->mutable_moments()->end(),
             [](const v1::Moment& a, const v1::Moment& b) {
               return std::tuple(a.at_us(), a.kind(), std::string_view(a.gid())) <
@@ -158,7 +158,7 @@ void Fill(const ListAnswer& from, v1::ListReply* to) {
   to->set_more(from.more);
 }
 
-// ---- What clients ask for -----------------------------------------------------------------------
+// ---- Requests -----------------------------------------------------------------------------------
 
 namespace {
 

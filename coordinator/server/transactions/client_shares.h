@@ -1,4 +1,4 @@
-// How many live transactions each client has: what is left of a limit is shared among them.
+// Counts live transactions per client, to share the remaining capacity fairly.
 #pragma once
 
 #include <cstddef>
@@ -33,8 +33,7 @@ class ClientShares {
     const auto found = counts_.find(client);
     return found == counts_.end() ? 0 : found->second;
   }
-  // Whether `client` has less than it would if `all` were shared equally with the others that have
-  // any.
+  // Whether `client` has less than an equal share of `all` among the active clients.
   bool IsBelowShare(const std::string& client, size_t all) const {
     const size_t clients = counts_.size() + (counts_.contains(client) ? 0 : 1);
     return Of(client) < all / clients;

@@ -30,7 +30,7 @@ void CommitBarrier::Begin(Work work) {
   if (moment_->groups > 1) {
     node_.Note({.kind = GroupNote::Kind::kHold, .hold = {node_.term(), moment_->number}});
   }
-  // GoOn follows, when all else of this batch is done.
+  // GoOn runs at the end of this batch.
 }
 
 bool CommitBarrier::Holds(CommitCall& call) {
@@ -122,7 +122,7 @@ void CommitBarrier::GoOn() {
                                           "connected: start its agent, then retry")});
   }
   if (const std::string stuck = FindStuck(); !stuck.empty()) {
-    // In vain all Commits would wait.
+    // The barrier cannot succeed, so do not delay any Commit for it.
     return End(Refusal{FailedPrecondition(
         "resource " + stuck +
         " has had branches to commit for some time: see assentctl in-doubt list, then retry")});
@@ -164,7 +164,7 @@ void CommitBarrier::Hear(const NoteHeard& heard) {
 void CommitBarrier::Hold(const HoldId& hold) {
   if (hold <= newest_hold_) return;
   newest_hold_ = hold;
-  if (moment_) End(std::nullopt);  // Group 0 has given that one up.
+  if (moment_) End(std::nullopt);  // Group 0 has abandoned the previous barrier.
   Begin({.at_rest =
              [this, hold](const std::function<void()>&) {
                node_.Note({.kind = GroupNote::Kind::kHeld, .hold = hold});
@@ -194,7 +194,7 @@ void CommitBarrier::Prove() {
 }
 
 void CommitBarrier::Proved(uint64_t number, const Status& status) {
-  if (!moment_ || moment_->number != number) return;  // Its time was up.
+  if (!moment_ || moment_->number != number) return;  // It timed out.
   if (!status.ok()) return End(node_.NotLeader(status));
   if (!node_.Ready() || node_.term() != moment_->term) return End(node_.NotLeading());
   if (node_.table().groups() != moment_->groups) {

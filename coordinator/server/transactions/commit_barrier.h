@@ -1,10 +1,10 @@
-// Moments at which no transaction is committed in some databases and not in others: decisions wait
-// until what is decided has been carried out everywhere, and until all databases have been told
-// what to do then.
+// A commit barrier is an interval in which no transaction is committed in only some of its
+// databases. New decisions wait until earlier ones are applied everywhere and the barrier's work
+// has reached all databases.
 //
-// A leader that is over holds nothing back: the log proves the lead once all databases have
-// answered. Of several groups, group 0 has all of them hold their decisions back, and each says in
-// its log when it began to, and that it has done so all the time.
+// A deposed leader blocks nothing, so the log confirms leadership after all databases have
+// answered. With several groups, group 0 asks each to block its decisions, and each logs when it
+// started and that it blocked them without interruption.
 #pragma once
 
 #include <chrono>
@@ -25,16 +25,16 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class CommitBarrier {
  public:
-  // No Commit waits for longer.
+  // The longest that a Commit is delayed.
   static constexpr std::chrono::seconds kHeldMax{2};
 
   struct Over {
-    std::optional<Refusal> refusal;  // Why there was no such moment; nothing: there was.
-    Duration held{};                 // So long no decision was made.
-    size_t commits = 0;              // That waited.
+    std::optional<Refusal> refusal;  // Set if the barrier failed.
+    Duration held{};                 // How long decisions were blocked.
+    size_t commits = 0;              // Delayed Commit calls.
   };
   struct Work {
-    // Has all databases do it; `done` is to run once each has answered, on the driver thread.
+    // Runs under the barrier. Must call `done` on the driver thread when all databases answered.
     std::function<void(std::function<void()> done)> at_rest;
     std::function<void(Over)> over;  // Runs once.
   };
@@ -46,7 +46,7 @@ class CommitBarrier {
     const FinishingTransactions& finishing;
     OperatorCommits operator_commits;
   };
-  // `commit` gets each call that was held back, when its time has come.
+  // `commit` receives each delayed call when the barrier is released.
   CommitBarrier(Node& node, const Parts& parts, std::function<void(CommitCall&)> commit)
       : node_(node),
         live_(parts.live),
@@ -54,15 +54,15 @@ class CommitBarrier {
         operator_commits_(parts.operator_commits),
         commit_(std::move(commit)) {}
 
-  // One at a time: refuses another.
+  // Refuses the work if a barrier is already active.
   void Begin(Work work);
   // Takes the call if it has to wait.
   bool Holds(CommitCall& call);
-  // The same of what commits for an operator. It may run when this node leads no more.
+  // The same for an operator's commit. It may run after leadership is lost.
   bool Holds(std::function<void()> commit);
   // After everything that may have ended a transaction.
   void GoOn();
-  // What other groups say of a hold.
+  // Handles barrier notes from other groups.
   void Hear(const NoteHeard& heard);
   void TimeIsUp();
   void Stop(const Refusal& why);
@@ -84,14 +84,14 @@ class CommitBarrier {
     std::set<uint32_t> confirmed{};
   };
 
-  // No Commit that waits is to run into its transaction's deadline.
+  // Shortens the barrier so that no delayed Commit reaches its transaction's deadline.
   void EndBefore(MonotonicTime deadline);
   bool IsQuiet() const;
   // Names a database with a decided branch that no agent can end now; empty: there is none.
   std::string FindUnreachable() const;
-  // Names one whose agent has tried for longer than a moment lasts; empty: there is none.
+  // Names a database whose agent has been retrying for longer than a barrier lasts, if any.
   std::string FindStuck() const;
-  // What a moment waits for, for people.
+  // Describes what the barrier is waiting for.
   std::string UnderWay() const;
   void Ask();
   void Confirm();
@@ -109,7 +109,7 @@ class CommitBarrier {
   const std::function<void(CommitCall&)> commit_;
   std::optional<Moment> moment_;
   uint64_t moments_ = 0;
-  HoldId newest_hold_;  // That this node has heard of as the leader of another group.
+  HoldId newest_hold_;  // The latest seen while leading a group other than 0.
 };
 
 }  // namespace assent::coordinator

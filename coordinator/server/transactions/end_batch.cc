@@ -21,7 +21,7 @@ void EndBatch::Flush(bool with_next) {
   refused_ = false;
   if (ends_.empty() || !node_.Ready()) return;
   ASSENT_FAILPOINT("coord.end.before");
-  // Many may have gathered while the log refused them; a record has a largest size.
+  // A backlog may build up while the log refuses ENDs, and record size is limited.
   const size_t batch_max = node_.limits().end_batch_max;
   const std::vector<Gtrid> all = std::exchange(ends_, {});
   for (size_t from = 0; from < all.size(); from += batch_max) {

@@ -1,5 +1,5 @@
-// ENDs on their way to the log. Nothing waits for them, so they gather: what is in one record is
-// forgotten at the agents in one message.
+// Batches END records, which are not urgent. Agents then forget all transactions of one record with
+// a single message.
 #pragma once
 
 #include <optional>
@@ -16,8 +16,8 @@ class EndBatch {
 
   void Add(const Gtrid& gtrid);
   void Flush(bool with_next = false);
-  // A decision is about to be proposed: what has waited for a while goes behind it, and costs no
-  // forced write of its own.
+  // Call before proposing a decision: ENDs that have waited a while are written with it and share
+  // its fsync.
   void LetRide();
   // `task` runs whenever the log refuses a batch, as it does when it is full.
   void OnRefused(Task task) { on_refused_ = std::move(task); }
@@ -29,7 +29,7 @@ class EndBatch {
   Node& node_;
   Task on_refused_ = [] {};
   std::vector<Gtrid> ends_;  // Fully applied; END not yet proposed.
-  bool refused_ = false;     // The log is full: not again before the timer.
+  bool refused_ = false;     // The log is full: retry only when the timer fires.
   std::optional<TimerQueue::Id> timer_;
 };
 

@@ -29,9 +29,9 @@ void FinishingTransactions::BeginDecided(const Decision& voters, bool commit, bo
       all_.emplace(voters.gtrid, Transaction{.core = PhaseTwo(voters, {}, commit)}).first->second;
   transaction.unrecorded = !on_record;
   if (!on_record) {
-    // Whoever uses the client key next has to meet this record, not precede it.
+    // The next use of the idempotency key must come after this record in the log.
     ProposeOutcome(transaction, voters.client_key.empty());
-    // Where no next record comes, it goes alone.
+    // If no other record follows, it is logged alone.
     RecordIn(voters.gtrid, node_.limits().end_delay);
   }
   Start(transaction, {}, std::move(origin));
@@ -73,7 +73,7 @@ void FinishingTransactions::Start(Transaction& transaction, const std::vector<He
   }
 }
 
-// Nobody waits for this record: it only spares a later leader the question.
+// Nothing waits for this record: it only saves a later leader from querying the voters.
 void FinishingTransactions::ProposeOutcome(const Transaction& transaction, bool with_next) {
   Decision decision = transaction.core.decision();
   decision.at_ms = LogTimeNow(node_);
@@ -137,7 +137,7 @@ void FinishingTransactions::NoteEnds(Transaction& transaction) {
 
 void FinishingTransactions::Perform(Transaction& transaction, const SendFinish& action) {
   AgentRegistry::Link* link = LinkFor(transaction, action.gid.bqual);
-  // Without one, the agent is told as soon as it says hello.
+  // Without a link, the message is sent when the agent connects.
   if (link == nullptr) return;
   link->gathered.finishes.push_back({.gid = action.gid,
                                      .commit = action.commit,
@@ -145,13 +145,13 @@ void FinishingTransactions::Perform(Transaction& transaction, const SendFinish& 
                                      .app_held = node_.NewsOf(action.app_held)});
 }
 
-// No agent has looked, nor been told since.
+// True if no agent has inspected the branch or been notified of it since.
 bool FinishingTransactions::VotedItself(const Transaction& transaction, const Bqual& bqual) {
   return bqual.branch < transaction.holders.size() &&
          transaction.holders[bqual.branch].agent_id.empty();
 }
 
-// Whoever held the session comes first: the branch may still be tied to it.
+// Prefer the agent that held the session: the branch may still be tied to it.
 AgentRegistry::Link* FinishingTransactions::LinkFor(const Transaction& transaction,
                                                     const Bqual& bqual) {
   if (bqual.mode == Mode::kQuorum) {
@@ -173,7 +173,7 @@ void FinishingTransactions::Perform(Transaction& transaction, const AwaitApplica
 }
 
 void FinishingTransactions::Perform(Transaction& transaction, const ProposeHeuristic& action) {
-  // It belongs to the outcome, and counts as a stray before that.
+  // Log the outcome first, or the heuristic record would count as a stray.
   if (transaction.unrecorded) ProposeOutcome(transaction, /*with_next=*/false);
   Heuristic record{.gid = action.gid, .end = action.end, .detail = action.detail};
   LogHeuristic(record);
@@ -187,7 +187,7 @@ void FinishingTransactions::Perform(Transaction& transaction, const ProposeEnd&)
   }
 }
 
-// The whole transaction, to those who draw it.
+// Passes the complete transaction to the trace sink.
 void FinishingTransactions::GiveTraced(Transaction& transaction) {
   TransactionView view = ViewOf(node_, *this, transaction);
   view.state = ViewState::kEnded;
@@ -203,7 +203,7 @@ void FinishingTransactions::Perform(Transaction& transaction, const Applied& act
   if (transaction.trace && transaction.trace->recorded) GiveTraced(transaction);
   if (action.applied && transaction.core.commits()) {
     node_.metrics().apply_seconds.Observe(node_.now() - transaction.told_since);
-    // Of one that this node found on record it has seen the end alone.
+    // If the transaction was recovered from the log, this node saw only its end.
     const bool whole = IsSet(transaction.times.commit_asked);
     if (whole && node_.past().IsSlow(PhasesOf(transaction.times, node_.now()), node_.now())) {
       TransactionView view = ViewOf(node_, *this, transaction);
@@ -227,7 +227,7 @@ void FinishingTransactions::Perform(Transaction& transaction, const ForgetAtAgen
   if (link != nullptr) link->gathered.forget.push_back(action.gid);
 }
 
-// ---- What agents say ----------------------------------------------------------------------------
+// ---- Agent reports ------------------------------------------------------------------------------
 
 void FinishingTransactions::Report(const std::string& agent_id, const FinishReported& report) {
   const Gid& gid = report.gid;
@@ -242,8 +242,8 @@ void FinishingTransactions::Report(const std::string& agent_id, const FinishRepo
     case BranchState::kPrepared:
     case BranchState::kReadOnly:
     case BranchState::kFailed:
-      return;  // Says nothing about phase two.
-    // An end that goes against the decision is never silent, whatever the agent calls it.
+      return;  // Irrelevant to phase two.
+    // An outcome that contradicts the decision is always reported, however the agent labels it.
     case BranchState::kCommitted:
     case BranchState::kHeuristicCommit:
       end = commit ? BranchEnd::kCommitted : BranchEnd::kHeuristicCommit;
@@ -277,7 +277,7 @@ void FinishingTransactions::ResumeWith(const AgentRegistry::Link& link) {
   }
 }
 
-// ---- What clients hear --------------------------------------------------------------------------
+// ---- Client replies -----------------------------------------------------------------------------
 
 CommitAnswer FinishingTransactions::AnswerOf(const Transaction& transaction) const {
   CommitAnswer answer{.outcome = Outcome::kCommitted,
@@ -354,7 +354,7 @@ void FinishingTransactions::ApplyWaited(const Gtrid& gtrid) {
   if (Transaction* transaction = Mine(gtrid)) AnswerWaiters(*transaction);
 }
 
-// The application was silent for finish_grace: from here on its branches are the agents', as any.
+// The application did not report within finish_grace, so agents take over its branches.
 void FinishingTransactions::GracePassed(const Gtrid& gtrid) {
   Transaction* transaction = Mine(gtrid);
   if (transaction == nullptr) return;
@@ -362,7 +362,7 @@ void FinishingTransactions::GracePassed(const Gtrid& gtrid) {
   LogDebug("application_silent",
            {{"gtrid", ToString(gtrid)}, {"trace_id", TraceIdOf(transaction->trace)}});
   Deliver(gtrid, coordinator::GracePassed{});
-  // Counted anew: who was told just now is not to be told again a moment later.
+  // Restart the timer, so that the messages just sent are not resent immediately.
   node_.timers().Cancel(std::exchange(transaction->resend_timer, std::nullopt));
   if (!transaction->core.AwaitsAgents()) return;
   transaction->resend = node_.limits().resend;
@@ -374,7 +374,7 @@ void FinishingTransactions::ResendDue(const Gtrid& gtrid) {
   Transaction* transaction = Mine(gtrid);
   if (transaction == nullptr) return;
   transaction->resend_timer.reset();
-  // What is left to the application alone is nobody's delay yet.
+  // Branches still left to the application do not count as delayed.
   if (!transaction->core.AwaitsAgents()) return;
   if (!std::exchange(transaction->recovering, true) && transaction->core.commits()) {
     CommitAnswer waits = AnswerOf(*transaction);
@@ -405,21 +405,21 @@ void FinishingTransactions::RetryHeuristics(const Gtrid& gtrid) {
   Transaction* transaction = Mine(gtrid);
   if (transaction == nullptr) return;
   transaction->heuristic_timer.reset();
-  // Reports that are not on record are proposed again by the core itself.
+  // The core itself proposes unlogged reports again.
   for (const PhaseTwo::Branch& branch : std::vector(transaction->core.branches())) {
     if (branch.phase != PhaseTwo::BranchPhase::kHeuristicUnlogged) continue;
     Deliver(gtrid, BranchEnded{{gtrid, branch.decided.bqual}, branch.end, branch.detail});
   }
 }
 
-// ---- The end ------------------------------------------------------------------------------------
+// ---- Completion ---------------------------------------------------------------------------------
 
 void FinishingTransactions::Drop(const Gtrid& gtrid) {
   auto it = all_.find(gtrid);
   if (it == all_.end()) return;
   Transaction& transaction = it->second;
   for (const PhaseTwo::Branch& branch : transaction.core.branches()) {
-    // Its session has ended it as well: no agent has heard of it.
+    // Its own session also finished it, so no agent knows the branch.
     if (VotedItself(transaction, branch.decided.bqual)) continue;
     Perform(transaction, ForgetAtAgent{{gtrid, branch.decided.bqual}});
   }

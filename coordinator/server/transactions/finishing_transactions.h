@@ -1,5 +1,5 @@
-// Committed transactions whose END is not yet applied, and aborted three-phase commits likewise:
-// steps PhaseTwo and performs what it asks for.
+// Runs PhaseTwo and performs its actions for committed transactions and aborted three-phase
+// commits, until their END is applied.
 #pragma once
 
 #include <map>
@@ -25,27 +25,27 @@ class FinishingTransactions {
   struct Transaction {
     PhaseTwo core;
     std::string label;
-    // `begun`: or when this node learned of it; `decided` by an earlier leader: to the minute.
+    // If inherited, `begun` is when this node learned of it and `decided` may be a minute off.
     Timeline times{};
-    MonotonicTime told_since{};  // When this node began to tell the branches.
+    MonotonicTime told_since{};  // When this node began to notify the branches.
     PhaseTwoShare share;
     Duration resend{};
-    // Finishing it is worth a line in the log: it was found after a start, or had to be told again.
+    // Recovered from the log or resent, so its completion is worth a log message.
     bool recovering = false;
     std::optional<TimerQueue::Id> grace_timer;
     std::optional<TimerQueue::Id> resend_timer;
     std::optional<TimerQueue::Id> apply_timer;
     std::optional<TimerQueue::Id> heuristic_timer;  // One, however many reports were refused.
-    // Of a three-phase commit: no record says its outcome yet, and END waits for that.
+    // Three-phase commit only: the outcome is not logged yet, and END waits for it.
     bool unrecorded = false;
     bool end_due = false;
     std::vector<CommitWaiter> waiters;
     // By number of the branch. May be shorter.
     std::vector<BranchHolder> holders;
     std::optional<TransactionTrace> trace{};
-    std::vector<BranchView> readers{};  // Of one that is traced: branches that only read.
+    std::vector<BranchView> readers{};  // Read-only branches, if traced.
   };
-  // What the leader that decided it knows beside the decision.
+  // Details known only to the leader that made the decision.
   struct Origin {
     std::string label;
     Timeline times{};
@@ -58,19 +58,19 @@ class FinishingTransactions {
 
   explicit FinishingTransactions(Node& node) : node_(node), ends_(node) {}
 
-  // No effect if it is here already. Without `origin` it was found on record.
+  // Ignores a known transaction. Without `origin`, it was recovered from the log.
   void Begin(const DecisionTable::Unfinished& entry, std::optional<Origin> origin);
-  // What the voters of a three-phase commit have decided. Unless it is on record, it is put there.
+  // Starts phase two for the decision of three-phase voters, and logs it if necessary.
   void BeginDecided(const Decision& voters, bool commit, bool on_record,
                     std::optional<Origin> origin);
-  // The outcome is on record.
+  // The outcome has been logged.
   void Recorded(const Gtrid& gtrid);
-  // Proposes it after `delay`, unless it is on record by then.
+  // Proposes the outcome after `delay`, unless it is logged by then.
   void RecordIn(const Gtrid& gtrid, Duration delay);
   void Deliver(const Gtrid& gtrid, const PhaseTwoEvent& event);
-  // What an agent says of a branch of a transaction that is here.
+  // Handles an agent's report on a branch of a finishing transaction.
   void Report(const std::string& agent_id, const FinishReported& report);
-  // Tells the agent again what it may have missed.
+  // Resends the messages that the agent may have missed.
   void ResumeWith(const AgentRegistry::Link& link);
 
   // Null if it is not here.
@@ -78,10 +78,10 @@ class FinishingTransactions {
   const std::unordered_map<Gtrid, Transaction>& all() const { return all_; }
   CommitAnswer AnswerOf(const Transaction& transaction) const;
   std::string WaitsFor(const Transaction& transaction, const PhaseTwo::Branch& branch) const;
-  // One more call of Commit, for a transaction that is here.
+  // Handles a repeated Commit for a finishing transaction.
   void Answer(CommitCall& call);
 
-  // END is on record: nothing is left to remember, here or at the agents.
+  // END is logged, so this node and the agents can forget the transaction.
   void Drop(const Gtrid& gtrid);
   // Proposes HEUR, and retries if the transaction is here.
   void LogHeuristic(const Heuristic& record);
@@ -91,7 +91,7 @@ class FinishingTransactions {
   }
   EndBatch& ends() { return ends_; }
   void AnswerAllWaiters();
-  // This node does not lead any more.
+  // Called when leadership is lost.
   void Destroy();
 
  private:
@@ -113,7 +113,7 @@ class FinishingTransactions {
   void Perform(Transaction& transaction, const ForgetAtAgent& action);
 
   void GiveTraced(Transaction& transaction);
-  // After a step: which branches have ended with it.
+  // Records which branches ended in the last step.
   void NoteEnds(Transaction& transaction);
   Transaction* Mine(const Gtrid& gtrid);
   AgentRegistry::Link* LinkFor(const Transaction& transaction, const Bqual& bqual);

@@ -16,9 +16,9 @@ namespace assent::coordinator {
 namespace {
 
 constexpr uint32_t kLimitRetryMs = 200;
-// What is begun ahead is used within less than this, and has its whole time then.
+// A transaction begun ahead is used within this time, and then still has its full timeout.
 constexpr std::chrono::seconds kAhead{1};
-// Voters that have not answered are asked again after this, each time twice as late.
+// The initial retry delay for voters that have not answered. Doubles each time.
 constexpr std::chrono::milliseconds kAskAgain{100};
 constexpr std::chrono::milliseconds kAskAgainMax{2'000};
 
@@ -50,20 +50,20 @@ void HeldBy(const AgentRegistry::Link& link, BranchHolder& holder) {
   holder.incarnation = link.hello.incarnation;
 }
 
-// The round of the ballot in which its voters were asked last.
+// The round of the latest ballot sent to the voters.
 uint32_t RoundOf(const CommitProtocol& core) {
   const quorum::Proposer* proposer = ThreePhase::ProposerOf(core);
   return proposer != nullptr ? proposer->ballot().round : 0;
 }
 
-// "12.3", of a phase.
+// Formats a duration like "12.3".
 std::string Milliseconds(Duration took) {
   const auto tenths = std::chrono::duration_cast<std::chrono::microseconds>(took).count() / 100;
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
 }
 
-// A client that does not know a cause takes the abort for one that would come again. All know the
-// refusal of a database that found a deadlock.
+// A client treats an unknown abort cause as permanent. All clients understand a database's deadlock
+// refusal.
 std::optional<AbortReason> AsClientKnows(std::optional<AbortReason> reason, bool knows_deadlock) {
   if (reason && reason->cause == AbortCause::kDeadlock && !knows_deadlock) {
     reason->cause = AbortCause::kBranchVotedNo;
@@ -111,7 +111,7 @@ bool LiveTransactions::IsUndecided(const Gtrid& gtrid) const {
   return phase == CommitProtocol::Phase::kActive || phase == CommitProtocol::Phase::kPreparing;
 }
 
-// ---- Calls of clients ---------------------------------------------------------------------------
+// ---- Client calls -------------------------------------------------------------------------------
 
 void LiveTransactions::Begin(BeginCall& call) {
   if (auto refusal = WhyNotBegin(node_, {all_.size(), client_keys_, shares_}, call)) {
@@ -124,7 +124,7 @@ void LiveTransactions::Begin(BeginCall& call) {
 }
 
 std::optional<BeginAnswer> LiveTransactions::BeginAhead(BeginCall& call) {
-  // Half of the room is for those that somebody waits for.
+  // Half of the capacity is reserved for explicit Begin calls.
   if (all_.size() >= node_.limits().live_transactions_max / 2) return std::nullopt;
   if (WhyNotBegin(node_, {all_.size(), client_keys_, shares_}, call)) return std::nullopt;
   return Make(call, /*ahead=*/true);
@@ -197,7 +197,7 @@ std::vector<BegunBranch> LiveTransactions::RegisterAtBegin(Transaction& live,
     NewBranch branch{.resource = asked.resource, .app_held = node_.AppHeldOf(asked.app_held)};
     BranchHolder holder{.times = {.registered = node_.now()}};
     if (!branch.app_held) {
-      // Nobody can tell which of several agents will be asked to open it.
+      // With several agents, it is unknown which will be asked to open the branch.
       const AgentRegistry::Link* link = node_.agents().OnlyOneServing(asked.resource);
       if (link == nullptr) continue;
       HeldBy(*link, holder);
@@ -259,7 +259,7 @@ void LiveTransactions::Rollback(RollbackCall& call) {
   Deliver(call.gtrid, RollbackAsked{std::move(call.message)});
   auto it = all_.find(call.gtrid);
   if (it == all_.end()) return;  // Settled, and answered.
-  // A decision is under way, and nothing but the log can tell it.
+  // A decision is pending, and only the log can determine the outcome.
   for (auto& reply : std::exchange(it->second.rollbackers, {})) {
     reply(RollbackAnswer{.outcome = Outcome::kUnknown});
   }
@@ -321,7 +321,7 @@ void LiveTransactions::Perform(Transaction& live, const AcknowledgeRegistration&
   SetOnce(live.holders[branch].times.registered, node_.now());
   AgentRegistry::Link* link = node_.agents().Find(from);
   if (link == nullptr) return;
-  // Unless a repeated request is answered whose attempt somebody has replaced meanwhile.
+  // Skipped for a repeated request whose attempt has since been replaced.
   if (live.core->branches()[branch].gid == action.gid) HeldBy(*link, live.holders[branch]);
   ASSENT_FAILPOINT("coord.register.before_reply");
   link->gathered.registered.push_back({.request = action.id.request,
@@ -347,7 +347,7 @@ void LiveTransactions::Perform(Transaction& live, const SendPrepare& action, Lin
   TellPrepare(live, live.core->branches()[action.gid.bqual.branch]);
 }
 
-// An agent that has no link now is told when it dials again, if that is in time.
+// A disconnected agent gets the request if it reconnects in time.
 void LiveTransactions::TellPrepare(Transaction& live, const CommitProtocol::Branch& branch) {
   AgentRegistry::Link* link = LinkFor(live, branch);
   if (link == nullptr) return;
@@ -433,7 +433,7 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
         }
       }
     }
-    // Who waits for APPLIED goes on to wait in phase two.
+    // Callers that wait for APPLIED keep waiting in phase two.
     std::vector<CommitWaiter> waiting;
     for (CommitWaiter& waiter : live.committers) {
       if (waiter.for_applied && !action.read_only) {
@@ -465,7 +465,7 @@ void LiveTransactions::NoteEnd(Transaction& live, const Settle& settle) {
   if (!over) return;
   const bool aborted = settle.outcome == Outcome::kAborted;
   const bool kept = aborted || node_.past().IsSlow(took, node_.now());
-  // Branches of an aborted three-phase commit are waited for, and then it is whole.
+  // The trace of an aborted three-phase commit is complete only after its branches end.
   const bool traced = live.trace && live.trace->recorded && !live.to_end;
   if (!kept && !traced) return;
   TransactionView view = ViewOf(node_, live);
@@ -481,7 +481,7 @@ void LiveTransactions::NoteEnd(Transaction& live, const Settle& settle) {
   }
 }
 
-// Takes a settled transaction out, and a committed one on to phase two.
+// Removes a settled transaction and, if it committed, moves it to phase two.
 void LiveTransactions::Bury(Map::iterator it) {
   Transaction live = std::move(it->second);
   all_.erase(it);
@@ -494,7 +494,7 @@ void LiveTransactions::Bury(Map::iterator it) {
   hooks_.decided(live.core->gtrid(), live.to_end || (committed && entry != nullptr));
   if (!committed && !live.to_end) return;
   if (entry == nullptr && !live.to_end) {
-    // Without a record: it wrote nothing (or a seeded bug told it too early).
+    // Not logged: it was read-only (or a seeded bug announced it too early).
     for (const CommitWaiter& waiter : live.committers) {
       waiter.Say({.outcome = Outcome::kCommitted});
     }
@@ -534,8 +534,8 @@ AgentRegistry::Link* LiveTransactions::LinkOfHolder(const Transaction& live, con
   return link;
 }
 
-// Who can be asked for the branch's vote now. An app-held branch stands in its database for every
-// agent of the resource to see.
+// The link on which to request the branch's vote. Every agent of the resource can see an app-held
+// branch in the database.
 AgentRegistry::Link* LiveTransactions::LinkFor(const Transaction& live,
                                                const CommitProtocol::Branch& branch) {
   if (!branch.app_held) return LinkOfHolder(live, branch.gid);
@@ -562,7 +562,7 @@ void LiveTransactions::ResumeWith(AgentRegistry::Link& link) {
       const BranchHolder& holder = live.holders[branch.gid.bqual.branch];
       const bool preparing = branch.phase == CommitProtocol::BranchPhase::kPreparing;
       if (branch.app_held) {
-        // Another agent may have been asked, and be there to answer.
+        // Another agent may have been asked and may still be connected.
         const AgentRegistry::Link* asked = node_.agents().FindAgent(holder.agent_id);
         const bool open = asked == nullptr || asked->id == link.id;
         if (preparing && open && link.Serves(branch.gid.bqual.resource)) TellPrepare(live, branch);
@@ -644,7 +644,7 @@ void LiveTransactions::Perform(Transaction& live, const ProposeAbort&, LinkId) {
 
 void LiveTransactions::Perform(Transaction& live, const AskVoter& action, LinkId) {
   if (action.voter == live.core->branches().size()) return AskGroup(live, action.request);
-  // Its journal has its words, in whichever life. Without a link it is asked again later.
+  // The agent's journal keeps its votes across restarts. Without a link it is asked again later.
   const BranchHolder& holder = live.holders[action.voter];
   if (AgentRegistry::Link* link = node_.agents().FindAgent(holder.agent_id)) {
     link->gathered.voter_asks.push_back(
@@ -652,8 +652,8 @@ void LiveTransactions::Perform(Transaction& live, const AskVoter& action, LinkId
   }
 }
 
-// Also its promise is on record: a later leader has to find it, and an earlier one, which has not
-// heard of that, must not give any.
+// The group's promise is logged too: a later leader must find it, and a deposed leader must be
+// unable to give one.
 void LiveTransactions::AskGroup(Transaction& live, const quorum::Request& request) {
   if (live.group_asked == request) return;
   live.group_asked = request;
@@ -683,7 +683,7 @@ void LiveTransactions::VoterReplied(const link::VoterReplied& reply) {
   Deliver(reply.gid.gtrid, VoterAnswered{number, reply.answer});
 }
 
-// Rivals who ask at the same moment would outrank each other for ever: the pause is drawn.
+// The delay is random, since competing proposers in lockstep would preempt each other forever.
 void LiveTransactions::AskVoters(const Gtrid& gtrid) {
   auto it = all_.find(gtrid);
   if (it == all_.end()) return;

@@ -1,5 +1,5 @@
-// Transactions from Begin to their decision: steps the protocol of each and performs what it asks
-// for.
+// Runs the commit protocol and performs its actions for each transaction, from Begin to the
+// decision.
 #pragma once
 
 #include <map>
@@ -36,14 +36,14 @@ class LiveTransactions {
     std::vector<CommitWaiter> committers;
     std::vector<Reply<RollbackAnswer>> rollbackers;
     std::vector<BranchHolder> holders;  // By number of the branch.
-    bool ahead = false;                 // Begun before anybody needed it.
-    ClientShares::Place client{};       // Who began it; null: an earlier leader did.
-    uint64_t process = 0;               // Of the client, as in ClientCame. 0: it does not say.
-    bool knows_deadlock = false;        // Its client has heard of AbortCause::kDeadlock.
+    bool ahead = false;                 // Created by BeginAhead.
+    ClientShares::Place client{};       // Null if begun under an earlier leader.
+    uint64_t process = 0;               // The client id of ClientCame; 0 if unknown.
+    bool knows_deadlock = false;        // The client supports AbortCause::kDeadlock.
     // ---- Of a three-phase commit ----
     std::optional<TimerQueue::Id> ask_timer;
     Duration ask_again{};
-    std::optional<quorum::Request> group_asked{};  // Its record is on its way to the log.
+    std::optional<quorum::Request> group_asked{};  // Proposed, but not yet applied.
     std::optional<Decision> to_end;                // As Settle::to_end.
   };
 
@@ -58,56 +58,56 @@ class LiveTransactions {
       : node_(node), finishing_(finishing), hooks_(std::move(hooks)) {}
 
   bool contains(const Gtrid& gtrid) const { return all_.contains(gtrid); }
-  // It is here, and takes work.
+  // Whether the transaction is live and accepts work.
   bool IsActive(const Gtrid& gtrid) const;
-  // It is here, and nothing that happens elsewhere may be its decision.
+  // Whether the transaction is live and cannot have been decided elsewhere.
   bool IsUndecided(const Gtrid& gtrid) const;
   const std::unordered_map<Gtrid, Transaction>& all() const { return all_; }
 
   // ---- Calls of clients ----
   void Begin(BeginCall& call);
-  // For work that is about to come. Nothing: it may not begin now, or too many are alive.
+  // Begins the client's next transaction in advance. nullopt if refused or too many are live.
   std::optional<BeginAnswer> BeginAhead(BeginCall& call);
-  // Nobody has used it. Ignored if it was not begun ahead, or is being committed.
+  // Discards an unused transaction. Ignored if it was not begun ahead, or is committing.
   void TakeBack(const Gtrid& gtrid);
-  // Of one that is here.
+  // The transaction must be live.
   void Commit(CommitCall& call);
   void Rollback(RollbackCall& call);
 
-  // Its client may vanish from now on, also while the Commit is held back.
+  // From now on the client's death does not abort it, even while the Commit is delayed.
   void CommitCame(const Gtrid& gtrid);
-  // What it began and has not asked to commit is rolled back.
+  // Rolls back the client's transactions for which Commit was not called.
   void ClientVanished(uint64_t client);
 
-  // `from`: the agent that is to be answered, if any is.
+  // `from`: the link to reply on, if any.
   void Deliver(const Gtrid& gtrid, const Event& event, LinkId from = 0);
 
   // ---- Agents ----
-  // Nothing: the agent may register this branch, as far as its transaction is here.
+  // nullopt unless a live transaction forbids the agent to register this branch.
   std::optional<Refusal> WhyNotHeldBy(const AgentRegistry::Link& link,
                                       const RegisterAsked& asked) const;
-  // Says again what the agent may have missed, and notices what its restart has lost.
+  // Resends messages that the agent may have missed, and detects branches lost in its restart.
   void ResumeWith(AgentRegistry::Link& link);
-  // The agent is gone. What it was asked about app-held branches, any other agent of the resource
-  // can answer.
+  // Redirects a disconnected agent's requests about app-held branches, which any agent of the
+  // resource can answer.
   void AskOthers(const std::string& agent_id);
 
   // ---- The log ----
-  // The decision table was replaced: what was proposed here may be among what it stands for.
+  // A snapshot replaced the decision table, and may contain decisions proposed here.
   void LookIntoSnapshot();
-  // An entry of `term` took effect: proposals of older terms that were not among those before it
-  // never will.
+  // An entry of `term` was applied, so proposals of older terms that are still pending never will
+  // be.
   void SettleOlderThan(Term term);
 
   // ---- Three-phase commits ----
-  // One that an earlier leader began: its voters are asked, or told that it is aborted.
+  // Resumes one begun by an earlier leader: queries its voters, or sends them the abort.
   void Resume(const DecisionTable::Begun& begun);
   void VoterReplied(const link::VoterReplied& reply);
-  // The group, as a voter.
+  // The group's own answer as a voter.
   void GroupAnswered(const Gtrid& gtrid, const quorum::Answer& answer);
 
-  // Ends all, without deciding anything: who waits for a decision that is under way hears UNKNOWN,
-  // all others `why`.
+  // Drops all transactions without deciding them. Calls that wait for a pending decision receive
+  // UNKNOWN; all others receive `why`.
   void Destroy(const Refusal& why);
 
  private:
@@ -124,7 +124,7 @@ class LiveTransactions {
   void Perform(Transaction& live, const Settle& action, LinkId from);
 
   BeginAnswer Make(BeginCall& call, bool ahead);
-  // After a step: which branches have voted with it.
+  // Records which branches voted in the last step.
   void NoteVotes(Transaction& live);
   void NoteEnd(Transaction& live, const Settle& settle);
   std::vector<BegunBranch> RegisterAtBegin(Transaction& live, const BeginCall& call);
@@ -146,7 +146,7 @@ class LiveTransactions {
   Map all_;
   std::unordered_map<std::string, Gtrid> client_keys_;
   PendingAborts pending_aborts_;
-  Term begins_in_ = 0;  // All but those that were resumed are of this term.
+  Term begins_in_ = 0;  // The term of all transactions except resumed ones.
 };
 
 }  // namespace assent::coordinator

@@ -14,7 +14,7 @@
 
 namespace assent::coordinator {
 
-// Of a session that is to vote for itself (assent.v1.AppHeld).
+// Identifies a session that votes for itself (assent.v1.AppHeld).
 struct SessionMark {
   std::string text;  // Empty: its agent votes.
   std::string connection_id{};
@@ -27,7 +27,7 @@ struct BranchAsked {
   SessionMark mark{};
 };
 struct BegunBranch {
-  // Nothing: several agents serve the resource, and the one that will hold the session registers.
+  // Unset if several agents serve the resource: the one that gets the session registers it.
   std::optional<Gid> gid;
   std::string resource;
   std::string kind;
@@ -39,11 +39,11 @@ struct BegunBranch {
 struct BeginAnswer {
   Gtrid gtrid;
   Duration remaining{};
-  // The client key's transaction committed before: `gtrid` is that one.
+  // The idempotency key has already committed, as transaction `gtrid`.
   bool committed_before = false;
   std::vector<BegunBranch> branches{};
   Mode mode = Mode::kTwoPhase;
-  std::optional<TraceContext> trace{};  // For what the service does in it.
+  std::optional<TraceContext> trace{};  // Parent of the application's spans.
 };
 struct BeginCall {
   Duration timeout{};  // Zero: the default.
@@ -56,7 +56,7 @@ struct BeginCall {
   std::optional<TraceContext> caller{};
   MonotonicTime came{};  // When the call reached this process.
   std::string from{};    // As rpc::ClientOf.
-  uint64_t client = 0;   // As in ClientCame. 0: it does not say.
+  uint64_t client = 0;   // See ClientCame. 0 if unknown.
 };
 
 struct PendingBranch {
@@ -78,7 +78,7 @@ struct CommitCall {
   bool wait_for_applied = true;
   std::vector<Ticket> tickets{};
   std::vector<Gid> finished{};      // As in ReportCall.
-  std::optional<BeginCall> next{};  // To be begun, if it may be, for work that is about to come.
+  std::optional<BeginCall> next{};  // A transaction to begin in advance, if admitted.
   Reply<CommitAnswer> reply{};
 };
 
@@ -88,19 +88,19 @@ struct ReportCall {
   std::vector<Gid> gids;
   Reply<ReportAnswer> reply{};
   std::vector<Gtrid> unused{};  // Begun with a Commit, and not needed.
-  uint64_t leaving = 0;         // The client that ends in good order. 0: none does.
+  uint64_t leaving = 0;         // A client that is closing cleanly, or 0.
 };
 
-// A connection over which a client says who it is, by the random number that it gave itself.
+// A client has identified itself on a connection, by a random id of its choice.
 struct ClientCame {
   uint64_t connection = 0;  // Never used twice in a process.
   uint64_t client = 0;
-  // Of a call that only the leader keeps open: `kept` says that it does, `end` ends it. They run as
-  // a Reply does.
+  // For a call that only the leader keeps open: `kept` acknowledges it and `end` closes it. Both
+  // follow the rules of Reply.
   std::function<void()> kept{};
   std::function<void(const Refusal&)> end{};
 };
-// It has ended, by whatever cause.
+// The connection has closed, for any reason.
 struct ClientWent {
   uint64_t connection = 0;
 };
@@ -128,7 +128,7 @@ struct ListCall {
   uint32_t limit = 100;
   std::vector<ViewState> states;  // Empty: all.
   std::optional<Gtrid> after;
-  std::string find{};  // In gtrid or label, whatever the case; empty: all.
+  std::string find{};  // Searches gtrid and label, ignoring case. Empty: all.
   Reply<ListAnswer> reply{};
 };
 

@@ -1,6 +1,5 @@
-// ABORTs whose agent had no link: said when it dials again, or, of an app-held branch, to the next
-// that serves its resource. Bounded; the oldest are dropped first, since their agent may never come
-// back.
+// ABORTs for disconnected agents, sent on reconnection or, for an app-held branch, to the next
+// agent of the resource. Bounded: the oldest are dropped first, since their agent may never return.
 #pragma once
 
 #include <deque>

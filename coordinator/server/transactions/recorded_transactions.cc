@@ -22,7 +22,7 @@ RegisterAnswer RefuseRegister(uint64_t request, Refusal refusal) {
 
 }  // namespace
 
-// What this leader's memory adds to the records.
+// The leader's in-memory state, which supplements the log.
 Live RecordedTransactions::LiveOf(const Gid& gid) const {
   if (auto it = live_.all().find(gid.gtrid); it != live_.all().end()) {
     const CommitProtocol& core = *it->second.core;
@@ -34,8 +34,8 @@ Live RecordedTransactions::LiveOf(const Gid& gid) const {
   return left ? Live::kLeftToApp : Live::kNone;
 }
 
-// A branch of a three-phase commit is its own agent's to end, unless its evidence is on record:
-// with that anybody who comes later can tell that it was committed.
+// Only its own agent may finish a three-phase branch, unless its evidence is logged, which lets any
+// agent verify later that it was committed.
 bool RecordedTransactions::MayCommit(const std::string& agent_id, const Gid& gid) const {
   const DecisionTable::Unfinished* entry = node_.table().Find(gid.gtrid);
   if (entry == nullptr || gid.bqual.mode != Mode::kQuorum) return true;
@@ -130,7 +130,7 @@ void RecordedTransactions::Forget(ForgetCall& call) {
                            " branches to commit: wait until they are done, then forget it")});
     return;
   }
-  // It would be forgotten without ever having been on record.
+  // An outcome must not be forgotten before it has been logged.
   const auto& branches = finishing->core.branches();
   if (std::any_of(branches.begin(), branches.end(), [](const PhaseTwo::Branch& branch) {
         return branch.phase == PhaseTwo::BranchPhase::kHeuristicUnlogged;
@@ -166,7 +166,7 @@ void RecordedTransactions::LogForget(const Gtrid& gtrid) {
 void RecordedTransactions::ForgetRefused(const Gtrid& gtrid) {
   auto waiting = forgetters_.extract(gtrid);
   if (waiting.empty()) return;
-  // As for members: nobody shall repeat it unasked.
+  // As with membership changes, clients must not retry automatically.
   for (auto& reply : waiting.mapped()) {
     reply(Refusal{Unavailable("the log did not accept the record; check whether " +
                               ToString(gtrid) + " is still listed, and retry"),
@@ -209,16 +209,16 @@ void RecordedTransactions::Register(AgentRegistry::Link& link, const RegisterAsk
   link.gathered.registered.push_back(RefuseRegister(asked.request, std::move(refusal)));
 }
 
-// Too late, or of an older epoch. A vote never makes a transaction; who voted yes holds locks and
-// shall hear at once what the records say.
+// Handles a vote that is late or from an older epoch. A vote never creates a transaction. A branch
+// that voted yes holds locks, so it gets the logged outcome immediately.
 void RecordedTransactions::Vote(AgentRegistry::Link& link, const VoteCast& vote) {
   if (vote.vote != coordinator::Vote::kYes) return;
   const AgentAnswer answer = AnswerAgent(vote.gid, node_.View(), LiveOf(vote.gid), node_.table());
   if (answer == AgentAnswer::kAbort) {
     link.gathered.finishes.push_back({.gid = vote.gid, .commit = false});
   } else if (answer == AgentAnswer::kCommit) {
-    // After END the record's evidence is gone, and the agent may have been told to forget the
-    // branch since it voted: without any it would find nothing, and call that a hazard.
+    // END drops the logged evidence, and the agent may have forgotten the branch since it voted.
+    // Without evidence it would find nothing and report a hazard.
     std::string evidence = node_.table().EvidenceOf(vote.gid);
     if (evidence.empty()) evidence = vote.evidence;
     link.gathered.finishes.push_back(
@@ -264,7 +264,7 @@ std::map<Gid, std::string> RecordedTransactions::ReportedCommits(const Gtrid& gt
 }
 
 bool RecordedTransactions::RecordStray(const Heuristic& record) {
-  if (!node_.Ready()) return true;  // The agent says it again at the next hello.
+  if (!node_.Ready()) return true;  // The agent repeats it after its next hello.
   const std::vector<Heuristic>* known = node_.table().FindStrays(record.gid.gtrid);
   if (known != nullptr && std::any_of(known->begin(), known->end(), [&](const Heuristic& one) {
         return one.gid == record.gid;
@@ -277,9 +277,9 @@ bool RecordedTransactions::RecordStray(const Heuristic& record) {
 
 void RecordedTransactions::Inquire(AgentRegistry::Link& link, const Inquiry& inquiry) {
   const Gid& gid = inquiry.gid;
-  // Of a replaced attempt a journal may have a vote, which is of no use any more. In two-phase
-  // commits only rows of databases are asked about so, and such a row shows that a person has
-  // committed it: its agent finds out when it is told to roll it back.
+  // A journal may hold an obsolete vote of a replaced attempt. In two-phase commit such inquiries
+  // concern only database rows, and such a row shows a manual commit, which the agent detects when
+  // it is told to roll back.
   const bool as_decided = gid.bqual.mode == Mode::kQuorum || node_.table().ListsCommit(gid);
   if (inquiry.voter && as_decided && node_.Ready() &&
       node_.table().Look(gid.gtrid) == DecisionTable::Word::kEnded) {
@@ -292,7 +292,7 @@ void RecordedTransactions::Inquire(AgentRegistry::Link& link, const Inquiry& inq
   }
   InquiryReply reply{.gid = gid, .answer = answer};
   if (answer == AgentAnswer::kCommit) reply.evidence = node_.table().EvidenceOf(gid);
-  // A vote in a journal holds nothing: the scan tells of what a database lists.
+  // A vote in a journal holds no locks; the scan reports the branches that a database lists.
   if (answer == AgentAnswer::kHazard && !inquiry.voter) {
     LogWarning("hazard",
                {{"gtrid", ToString(gid.gtrid)},

@@ -1,5 +1,5 @@
-// Answers about transactions that are not alive, from the records: whoever asks, and how often. And
-// what agents report of branches that no unfinished commit lists.
+// Answers requests about transactions that are no longer live, consistently from the log. Also
+// handles agents' reports on branches that no unfinished commit lists.
 #pragma once
 
 #include <map>
@@ -38,7 +38,7 @@ class RecordedTransactions {
   void Vote(AgentRegistry::Link& link, const VoteCast& vote);
   void Finished(AgentRegistry::Link& link, const FinishReported& report);
   void Inquire(AgentRegistry::Link& link, const Inquiry& inquiry);
-  // What an agent would hear now.
+  // The answer that an agent would receive now.
   AgentAnswer AnswerFor(const Gid& gid) const {
     return AnswerAgent(gid, node_.View(), LiveOf(gid), node_.table());
   }
@@ -52,7 +52,7 @@ class RecordedTransactions {
   bool MayCommit(const std::string& agent_id, const Gid& gid) const;
   void ForgetRefused(const Gtrid& gtrid);
   void ProposeForget(ForgetCall& call);
-  // Puts a heuristic outcome on record that no unfinished commit lists. False: it is there already.
+  // Logs a heuristic outcome that no unfinished commit lists. False if it is already logged.
   bool RecordStray(const Heuristic& record);
 
   Node& node_;

@@ -38,7 +38,7 @@ BranchState StateOf(const PhaseTwo::Branch& branch) {
   return BranchState::kCommitting;
 }
 
-// Of a branch whose agent is asked as a voter of a three-phase commit.
+// Describes the branch's agent as a voter of a three-phase commit.
 std::string VoterOf(const Node& node, const LiveTransactions::Transaction& live,
                     const quorum::Proposer& proposer, const Bqual& bqual) {
   std::string word = quorum::WordOf(proposer, bqual.branch);

@@ -1,4 +1,4 @@
-// What people are shown of one transaction that is alive, or has yet to be finished.
+// Builds the TransactionView of a live or finishing transaction.
 #pragma once
 
 #include "coordinator/server/state/node.h"
@@ -11,7 +11,7 @@ ViewState StateOf(const LiveTransactions::Transaction& live);
 ViewState StateOf(const FinishingTransactions::Transaction& finishing);
 
 TransactionView ViewOf(const Node& node, const LiveTransactions::Transaction& live);
-// `all`: where it is.
+// `all` contains the transaction.
 TransactionView ViewOf(const Node& node, const FinishingTransactions& all,
                        const FinishingTransactions::Transaction& finishing);
 

@@ -9,14 +9,14 @@
 namespace assent::coordinator {
 namespace {
 
-// Whatever the case, as far as ASCII goes.
+// Ignores ASCII case.
 bool Contains(std::string_view text, std::string_view part) {
   auto lower = [](char c) { return std::tolower(static_cast<unsigned char>(c)); };
   return std::search(text.begin(), text.end(), part.begin(), part.end(),
                      [&](char a, char b) { return lower(a) == lower(b); }) != text.end();
 }
 
-// What a List asks for.
+// Whether the transaction matches the call's filters.
 bool Wanted(const ListCall& call, const Gtrid& gtrid, ViewState state, const std::string& label) {
   if (call.after && gtrid <= *call.after) return false;
   if (!call.states.empty() &&
@@ -24,12 +24,12 @@ bool Wanted(const ListCall& call, const Gtrid& gtrid, ViewState state, const std
     return false;
   }
   if (call.find.empty() || Contains(label, call.find)) return true;
-  // What databases show, and people paste, is the gid of a branch.
+  // Users often paste a branch's gid, since that is what databases show.
   const std::string text = ToString(gtrid);
   return Contains(text, call.find) || Contains(call.find, text);
 }
 
-// What is remembered of one that is over, beside its outcome.
+// Adds the cached details of a finished transaction, other than its outcome.
 void AddPast(const TransactionView& past, TransactionView* view) {
   view->branches = past.branches;
   view->label = past.label;
@@ -156,7 +156,7 @@ void Views::Show(ListCall& call) const {
       found.push_back({.gtrid = &gtrid, .strays = &strays});
     }
   }
-  // Oldest first is the order of gtrids.
+  // Gtrid order is oldest first.
   ListAnswer answer{.more = found.size() > call.limit};
   const auto shown =
       found.begin() + static_cast<ptrdiff_t>(std::min<size_t>(found.size(), call.limit));

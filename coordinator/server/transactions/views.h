@@ -21,7 +21,7 @@ class Views {
   void Show(PastCall& call) const;
 
  private:
-  // Of a gtrid that is neither live nor unfinished, and of the strays it left.
+  // The view of a transaction that is neither live nor unfinished, with its stray outcomes.
   TransactionView ViewOfStrays(const Gtrid& gtrid, const std::vector<Heuristic>& strays) const;
 
   const Node& node_;
