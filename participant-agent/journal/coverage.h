@@ -37,7 +37,7 @@ class Coverage {
   std::string Enlisted(const Gid& gid);
 
   const link::CoveredRange& commits() const { return commits_.range; }
-  // Attempts are fsynced, so this range survives a power failure.
+  // Attempts are fsynced, so this range survives a power failure that tears no record.
   const link::CoveredRange& attempts() const { return attempts_.range; }
   const std::set<std::string>& app_finished() const { return app_finished_; }
   // Each has replaced the earlier attempts of its branch.

@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
-#include <filesystem>
 #include <fstream>
 #include <utility>
 
@@ -35,10 +34,14 @@ std::string JournalFile::BootId() const {
   return id;
 }
 
+// The fsync matters if the file still says that the previous process stopped cleanly. A file system
+// that refuses these calls can't record anything.
 void JournalFile::MarkIncomplete() {
-  std::error_code error;  // A file system that refuses this can't record anything.
-  const auto size = std::filesystem::file_size(path_, error);
-  if (!error) std::filesystem::resize_file(path_, size + 1, error);
+  const int fd = marked_ ? -1 : ::open(path_.c_str(), O_WRONLY | O_CLOEXEC);
+  if (fd < 0) return;
+  const off_t size = ::lseek(fd, 0, SEEK_END);
+  marked_ = size >= 0 && ::ftruncate(fd, size + 1) == 0 && calls_.Sync(fd) == 0;
+  ::close(fd);
 }
 
 JournalFile::~JournalFile() {
@@ -100,6 +103,7 @@ Status JournalFile::Replace(std::string_view bytes) {
   }
   if (fd_ >= 0) ::close(fd_);
   fd_ = fd;
+  marked_ = false;
   size_ = reserved_ = bytes.size();
   const int directory = ::open(directory_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   unsure_ = directory < 0 || calls_.Sync(directory) != 0;

@@ -50,6 +50,7 @@ class JournalFile final : public JournalStore {
   size_t size_ = 0;
   size_t reserved_ = 0;  // Up to this offset.
   bool unsure_ = false;
+  bool marked_ = false;  // MarkIncomplete is durable in this file.
 };
 
 }  // namespace assent::agent

@@ -61,7 +61,10 @@ TEST_F(JournalDiskTest, ACommitThatCouldNotBeRecordedEndsTheCoverage) {
   ASSERT_TRUE(Open().ok());
   EXPECT_EQ(journal_->coverage().commits().terms.size(), 1u);
   disk_.room = 0;
+  disk_.good_syncs = 2;
   journal_->Will(GidNumber(1));
+  journal_->Will(GidNumber(2));
+  EXPECT_EQ(disk_.good_syncs, 1) << "the mark is fsynced, once";
   EXPECT_THAT(AfterDeath()->coverage().commits().terms, IsEmpty());
 }
 
