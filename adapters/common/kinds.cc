@@ -50,7 +50,7 @@ BranchStatements XaStatements(const Gid& gid) {
 
 // The mark in these errors tells the application that its session is at fault, and not the work.
 std::string OtherSession(const SessionMark& mark) {
-  return Concat({"session ", mark.text, " was reset, connected anew or rolled back"});
+  return Concat({"session ", mark.text, " was reset, reconnected or rolled back"});
 }
 
 // PREPARE TRANSACTION alone proves little: in a failed transaction it answers as if all were well,

@@ -29,7 +29,7 @@ enum class Kind : uint32_t {
 
 // The result of an act that was carried out.
 inline constexpr char kDone[] = "done";
-// That of a resolution to which another operator's was put on record first.
+// Another operator's resolution was logged first. Compared on replay, so it must never be reworded.
 inline constexpr char kTooLate[] = "another operator was faster, and nothing was done: look again";
 // That of the first of two requests, where two operators have to agree.
 inline constexpr char kWaitsForSecond[] = "waits for a second operator";

@@ -8,5 +8,5 @@ target_link_libraries(assent_metrics PRIVATE assent::warnings)
 
 add_library(assent_metrics_page STATIC page.cc process.cc)
 add_library(assent::metrics_page ALIAS assent_metrics_page)
-target_link_libraries(assent_metrics_page PUBLIC assent::metrics assent::base
-                      PRIVATE prometheus-cpp::core assent::warnings)
+target_link_libraries(assent_metrics_page PUBLIC assent::metrics assent::base prometheus-cpp::core
+                      PRIVATE assent::warnings)

@@ -65,7 +65,7 @@ TEST_F(DeadlockBreakerTest, DatabasesInWhichApplicationsWorkForLongAreLookedAt) 
   Boot();
   pg_ = Connect("agent-pg", {"pg"});
   const Gid held = BeginWith({{"pg", EndedBy(Finisher::kApp)}}).at(0);
-  Pass(LiveTransactions::kAppHeldPatience - 1ms);
+  Pass(DeadlockBreaker::kFirstLook - 1ms);
   EXPECT_TRUE(pg_->told.lock_looks.empty());
   Pass(1ms);
   ASSERT_EQ(pg_->told.lock_looks.size(), 1u);
@@ -82,7 +82,7 @@ TEST_F(DeadlockBreakerTest, DatabasesInWhichApplicationsWorkForLongAreLookedAt) 
   Pass(1s);
   EXPECT_EQ(pg_->told.lock_looks.size(), 2u);
   BeginWith({{"pg", EndedBy(Finisher::kApp)}});
-  Pass(LiveTransactions::kAppHeldPatience);
+  Pass(DeadlockBreaker::kFirstLook);
   EXPECT_EQ(pg_->told.lock_looks.size(), 3u);
 }
 
@@ -93,7 +93,7 @@ TEST_F(DeadlockBreakerTest, EveryAgentOfADatabaseHearsWhatApplicationsHoldThere)
   const Gid held = BeginWith({{"pg", EndedBy(Finisher::kApp)}}).at(0);
   const auto second = Connect("agent-pg-2", {"pg"});
   my_ = Connect("agent-my", {"my"});
-  Pass(LiveTransactions::kAppHeldPatience);
+  Pass(DeadlockBreaker::kFirstLook);
   for (const FakeAgent* agent : {pg_.get(), second.get()}) {
     ASSERT_EQ(agent->told.lock_looks.size(), 1u) << agent->hello.agent_id;
     ASSERT_EQ(agent->told.lock_looks[0].sessions.size(), 1u) << agent->hello.agent_id;

@@ -21,6 +21,9 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class DeadlockBreaker {
  public:
+  // From the registration of an app-held branch to the first check of its session.
+  static constexpr std::chrono::milliseconds kFirstLook{200};
+
   DeadlockBreaker(Node& node, LiveTransactions& live, const Locks& locks)
       : node_(node),
         live_(live),
@@ -43,7 +46,6 @@ class DeadlockBreaker {
     MonotonicTime since = MonotonicTime::max();  // Of the oldest open branch.
   };
   using AppWork = std::map<std::string, AppSessions>;  // Of undecided transactions, by resource.
-  static constexpr std::chrono::milliseconds kFirstLook{200};
 
   // The polling interval while applications hold branches.
   static constexpr std::chrono::milliseconds kAgain{150};

@@ -71,7 +71,7 @@ std::map<std::string, std::string> CatalogKeeper::InUse() const {
 std::optional<Refusal> CatalogKeeper::WhyNot(const CatalogCall& call) const {
   if (!node_.Ready()) return node_.NotLeading();
   if (proposed_)
-    return Refusal{FailedPrecondition("another change of the catalog is under way: retry")};
+    return Refusal{FailedPrecondition("another change of the catalog is in progress: retry")};
   if (call.change.kind == CatalogChange::Kind::kConfirm) {
     for (const auto& [name, resource] : node_.agents().unrecorded().resources) {
       if (node_.table().state().catalog.Covers(resource)) continue;

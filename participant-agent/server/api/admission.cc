@@ -238,7 +238,7 @@ void Admission::Admit(const Caller& caller, AgentCall call, uint64_t id) {
   if (!event.ok()) {
     return refuse_(id, {.code = event.status().code(), .message = event.status().message()});
   }
-  if (auto* open = std::get_if<OpenAsked>(&*event)) open->client = caller.client;
+  if (auto* open = std::get_if<OpenAsked>(&*event)) open->client = caller.client();
   events_.push_back(*std::move(event));
   queued_.push_back({.id = id, .from_voter = std::holds_alternative<VotersCall>(call)});
 }

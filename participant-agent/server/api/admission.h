@@ -21,7 +21,7 @@ inline constexpr size_t kRoleBytesMax = 63;             // No database has longe
 inline constexpr uint32_t kRemainingMsMax = 3'600'000;  // The longest that a transaction may last.
 
 struct Caller {
-  std::string client;  // As rpc::ClientOf.
+  std::function<std::string()> client;  // As rpc::ClientOf, which few calls need.
 };
 
 // A decoded request and the destination of its reply.

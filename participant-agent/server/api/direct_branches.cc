@@ -16,7 +16,7 @@ class DirectCaller final : public direct::Handler {
   DirectCaller(EventInbox& driver, std::shared_ptr<direct::Connection> connection,
                std::string client)
       : connection_(std::move(connection)),
-        caller_{std::move(client)},
+        caller_{[name = std::move(client)] { return name; }},
         admission_(driver, [this](uint64_t id, const CallError& why) { Refuse(id, ToGrpc(why)); }) {
   }
 

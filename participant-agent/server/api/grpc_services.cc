@@ -18,7 +18,7 @@ class UnaryReactor final : public grpc::ServerUnaryReactor {
 void Submit(EventInbox& driver, const grpc::CallbackServerContext& context, AgentCall call,
             Admission::Refuse refuse) {
   Admission admission(driver, std::move(refuse));
-  admission.Admit({.client = rpc::ClientOf(context)}, std::move(call));
+  admission.Admit({.client = [&context] { return rpc::ClientOf(context); }}, std::move(call));
   admission.Flush();
 }
 

@@ -113,7 +113,7 @@ void AgentMetrics::Expose(metrics::Page& page) const {
   page.Gauges("assent_build_info", "Always 1; the label is the running version.")
       .Series({{"version", std::string(Version())}}, 1);
   page.Gauges("assent_agent_linked_to_leader",
-              "1 if the agent is connected to a coordinator leader.")
+              "1 if the agent is connected to the leader of every group.")
       .Series({}, linked_to_leader);
   {
     auto links =
@@ -147,7 +147,7 @@ void AgentMetrics::Expose(metrics::Page& page) const {
   }
   queues.Series({{"queue", "finish"}}, static_cast<double>(finishes));
   ExposeVerbs(page);
-  page.Counters("assent_agent_journal_forced_writes_total", "Journal fsyncs.")
+  page.Counters("assent_agent_journal_forced_writes_total", "Durable writes of the journal.")
       .Series({}, journal_forced_);
   page.Counters("assent_agent_journal_words_total", "Journal entries appended without fsync.")
       .Series({{"kind", "will"}}, journal_wills_)
@@ -189,7 +189,8 @@ void AgentMetrics::ExposeVerbs(metrics::Page& page) const {
 
 std::vector<std::string> AgentMetrics::WhyNotServing() const {
   std::vector<std::string> reasons;
-  if (linked_to_leader.value() == 0) reasons.push_back("not connected to a coordinator leader");
+  if (linked_to_leader.value() == 0)
+    reasons.push_back("not connected to a coordinator leader");
   for (const auto& [name, resource] : resources_) {
     if (std::string why = resource->WhyNot(); !why.empty()) reasons.push_back(std::move(why));
   }

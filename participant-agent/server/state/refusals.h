@@ -44,7 +44,9 @@ inline CallError WhyNoWork(const Branch& branch) {
     return InvalidCall("the branch is app-held: run statements on the enlisted session");
   }
   if (branch.phase() != BranchPhase::kRollingBack && branch.phase() != BranchPhase::kGone) {
-    return NotActive("the transaction accepts no more statements: Commit or Rollback was called");
+    return NotActive(
+        "the transaction accepts no more statements: the branch is prepared, or Commit or Rollback "
+        "was called");
   }
   return BranchLost("the branch is lost (" + std::string(CauseName(branch.refusal().cause)) + ": " +
                     branch.refusal().message + "); roll back and start a new transaction");
