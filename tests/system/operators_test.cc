@@ -74,7 +74,10 @@ TEST_F(Operators, BothBranchesOfALostTransactionAreCommittedTogether) {
   const Ran contrary = Ctl("resolve " + gtrid + " --rollback", "rollback");
   EXPECT_EQ(contrary.exit_code, 1);
   EXPECT_THAT(contrary.output, HasSubstr("an operator has ordered it committed"));
-  CtlUntilDone("resolve " + gtrid + " --commit", "commit");
+  // No journal covers this incarnation, so none can rule out a later attempt.
+  EXPECT_NE(Ctl("resolve " + gtrid + " --commit", "commit").exit_code, 0);
+  EXPECT_EQ(PreparedNow(), 2);
+  CtlUntilDone("resolve " + gtrid + " --commit --known-outcome --reason test", "commit");
 }
 
 TEST_F(Operators, WhatOnlyMariadbHoldsHasAnAgeToo) {

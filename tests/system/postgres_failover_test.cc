@@ -63,7 +63,10 @@ TEST(PostgresFailover, WhereNothingIsLostWorkGoesOnWithoutAPerson) {
   ASSERT_NO_FATAL_FAILURE(house.TakeOver());
   EXPECT_TRUE(WaitUntil([&] { return house.TryCommit("after").ok(); }));
   UntilCtlSays(house, {"doctor"}, "no problems");
-  EXPECT_THAT(UntilCtlSays(house, {"status"}, "orders_pg"), Not(HasSubstr("lost")));
+  // A lost session is reported until the next listing; a lost commit would stay.
+  EXPECT_TRUE(WaitUntil([&] {
+    return UntilCtlSays(house, {"status"}, "orders_pg").find("lost") == std::string::npos;
+  }));
   EXPECT_THAT(house.agent().Log(), Not(HasSubstr("committed_branch_missing")));
 }
 
