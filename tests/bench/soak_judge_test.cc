@@ -54,7 +54,7 @@ TEST(SoakJudge, LaterIntervalsDoNotMendAnEarlierOne) {
   judge.Add(5, 5000, kFine);
   judge.Add(5, 3, kFine);
   EXPECT_EQ(judge.Add(5, 5000, kFine), "");
-  EXPECT_THAT(judge.Verdict(), HasSubstr("carried 3 entries/s"));
+  EXPECT_THAT(judge.Verdict(), HasSubstr("reached 3 entries/s"));
 }
 
 TEST(SoakJudge, WithoutAnIntervalNothingIsShown) {

@@ -51,7 +51,7 @@ TEST_F(AdviceTest, ResolveAllowsOnlyWhatTheEvidenceProves) {
   const std::vector<Row> rows = {
       {Kind::kRollBack, "no branch was committed; it also had a branch number 0", [] {}},
       {Kind::kCommit, "already committed", [&] { Add(0, branch::Found::kCommitted); }},
-      {Kind::kCommit, "agent one was told", [&] { Report(Fact::kCommitOrdered); }},
+      {Kind::kCommit, "agent one was instructed", [&] { Report(Fact::kCommitOrdered); }},
       {Kind::kCommit, "agent one",
        [&] {
          Report(Fact::kCommitted);

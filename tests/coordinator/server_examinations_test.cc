@@ -84,7 +84,7 @@ TEST_F(ExaminationsTest, NamesWhoCantBeAsked) {
   ASSERT_EQ(answer->unasked.size(), 2u);
   EXPECT_THAT(answer->unasked[0].reason, HasSubstr("older version"));
   EXPECT_EQ(answer->unasked[1].resource, "unheard_of");
-  EXPECT_THAT(answer->unasked[1].reason, HasSubstr("no agent"));
+  EXPECT_THAT(answer->unasked[1].reason, HasSubstr("no connected agent"));
 }
 
 }  // namespace

@@ -217,7 +217,7 @@ TEST_F(InDoubtTest, ForgetRefusesWhileNobodyCanBeAsked) {
   Disconnect(*pg_);
   auto forget = Forget(gid.gtrid, /*force=*/false);
   ASSERT_TRUE(forget.refused());
-  EXPECT_THAT(forget.refusal().status.message(), HasSubstr("See to agent agent-pg"));
+  EXPECT_THAT(forget.refusal().status.message(), HasSubstr("Check agent agent-pg"));
   EXPECT_THAT(forget.refusal().status.message(), HasSubstr("--force"));
   EXPECT_FALSE(Forget(gid.gtrid, /*force=*/true).refused());
 }

@@ -52,7 +52,7 @@ TEST(MemberGuardTest, NamesWhoIsSilentAndWhatHelps) {
   const auto why = WhyNotRemove(Group("VVv"), 2);
   ASSERT_TRUE(why);
   EXPECT_EQ(why->code(), Code::kFailedPrecondition);
-  EXPECT_THAT(why->message(), testing::HasSubstr("only 1 of 2 voters would answer"));
+  EXPECT_THAT(why->message(), testing::HasSubstr("only 1 of 2 voters would be reachable"));
   EXPECT_THAT(why->message(), testing::HasSubstr("start member 3 or remove it"));
 }
 

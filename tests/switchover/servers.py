@@ -1,4 +1,4 @@
-"""Private database servers, and the steps of the switchover procedure in docs/guides/databases.md."""
+"""Private database servers, and the switchover procedure in docs/guides/databases.md."""
 import glob
 import os
 import shutil

@@ -148,7 +148,7 @@ TEST_F(AskTest, SaysWhatIsWrongAndWhoseAnswerIsMissing) {
   const Ran half = Ctl("ask 'SELECT count(*) FROM accounts' --reduce sum");
   EXPECT_EQ(half.exit_code, 3) << half.output;
   EXPECT_THAT(half.output,
-              HasSubstr("bank_my is missing from the result: no agent of it is connected"));
+              HasSubstr("bank_my is missing from the result: none of its agents is connected"));
   ASSERT_TRUE(House().mariadb_agent().Start().ok());
 }
 

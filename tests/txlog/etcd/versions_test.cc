@@ -279,7 +279,7 @@ TEST_F(EtcdVersionsTest, AFullEtcdThatDoesNoTransactionLeavesNothingInDoubt) {
   EXPECT_TRUE(WaitUntil([&] {
     const auto servers = log_->health().servers;
     return servers.size() == 1 &&
-           servers[0].problem.find("run 3.4.42, 3.5.32") != std::string::npos;
+           servers[0].problem.find("upgrade to 3.4.42, 3.5.32") != std::string::npos;
   }));
   // It is done, and answered as if it were not.
   etcd_.Change([](auto& model) { model.SetSpace(false, /*crossing=*/1); });

@@ -1,4 +1,4 @@
-// Runs an example of docs/guides/node.md as it is printed there: page.mjs FILE. `client` is the one of the first program.
+// Runs an example of docs/guides/node.md as printed: page.mjs FILE. `client` is the one of the first program.
 import {client} from './client.mjs';
 
 globalThis.client = client;
