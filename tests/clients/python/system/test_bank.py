@@ -11,6 +11,7 @@ import assent
 from books import ACCOUNTS, BooksTest
 from cluster import HANG_TIMEOUT, wait_until
 from connect import async_client, blocking_client
+from settled import wait_until_settled
 
 # What is written into each database beside the balance: one line for each transfer.
 NOTE = "INSERT INTO moved(id, amount) VALUES (%s, %s)"
@@ -137,6 +138,7 @@ class Bank(BooksTest):
             self.over.set()
             for thread in threads:
                 thread.join()
+        wait_until_settled(self.cluster)
         self.assertEqual(self.told.other, [])
         self.compare_with_told()
 

@@ -4,6 +4,7 @@ from dataclasses import replace
 import assent
 from connect import PATIENCE
 from entries import EntriesTest, insert
+from settled import wait_until_settled
 
 
 class FrozenLeader(EntriesTest):
@@ -17,5 +18,6 @@ class FrozenLeader(EntriesTest):
             client.transaction().begin().rollback()
         finally:
             resume()
+        self.addCleanup(wait_until_settled, self.cluster)
         client.run(lambda tx: [tx.execute(name, insert("a")) for name in ("bank_pg", "bank_my")])
         self.assert_kept("a", "a")

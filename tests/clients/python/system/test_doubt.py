@@ -6,6 +6,7 @@ from dataclasses import replace
 import assent
 from cluster import shared, wait_until
 from connect import PATIENCE
+from settled import wait_until_settled
 
 
 class Doubt(unittest.TestCase):
@@ -32,6 +33,7 @@ class Doubt(unittest.TestCase):
         with assent.Client(cluster.coordinators) as another:
             self.assertIs(another.resolve(raised.exception.gtrid).outcome, assent.Outcome.ABORTED)
         wait_until("no prepared branch is left", cluster.nothing_is_prepared)
+        wait_until_settled(cluster)
 
 
 if __name__ == "__main__":
