@@ -216,7 +216,7 @@ void Plan(const std::string& label, Connection& connection, Planned* one) {
   } else if (!plan->advice().withheld().empty() ||
              (plan->plan().empty() && !plan->has_advice() && IsUnclear(*plan))) {
     one->refusal = "skipped: " + gtrid +
-                   ": a branch waits for its agent, or that agent's journal has a gap; see "
+                   ": a branch waits for its agent, or may be a replaced attempt; see "
                    "assentctl resolve " +
                    gtrid + " --commit\n";
   } else if (IsUnclear(*plan)) {

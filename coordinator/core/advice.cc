@@ -106,7 +106,7 @@ Advice CommitUnlessContradicted(const Evidence& evidence, const std::string& pro
   for (const KnownBranch& known : evidence.branches) {
     if (known.replaced) {
       advice.replaced.push_back(known.gid);
-    } else if (known.Prepared() && !known.silent_agent.empty()) {
+    } else if (known.Prepared() && !known.attempts_gap.empty()) {
       advice.withheld.push_back(known.gid);
     }
   }

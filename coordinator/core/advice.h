@@ -24,9 +24,8 @@ struct KnownBranch {
   std::optional<BranchEnd> end;                          // How it ended, by the log or a journal.
   // A later attempt exists, or the transaction is on record as committed without this one.
   bool replaced = false;
-  // An agent of its resource that may have enlisted a later attempt: it has not answered, or its
-  // journal has a gap.
-  std::string silent_agent{};
+  // Why a later attempt may exist without appearing in the evidence; empty if none can.
+  std::string attempts_gap{};
 
   bool Prepared() const { return found && IsPrepared(*found); }
   bool Committed() const;
@@ -64,7 +63,7 @@ struct Advice {
 
   Kind kind = Kind::kNone;
   std::string reason{};
-  // Prepared branches to which kCommit does not apply: see KnownBranch::replaced and silent_agent.
+  // Prepared branches to which kCommit does not apply: see KnownBranch::replaced and attempts_gap.
   std::vector<Gid> replaced{};
   std::vector<Gid> withheld{};
 };

@@ -39,13 +39,11 @@ BranchPlan PlanByAdvice(const KnownBranch& known, const Wish& wish, const Advice
   if (known.replaced) {
     return {.gid = known.gid, .act = Act::kRollBack, .why = "a later attempt has replaced it"};
   }
-  const bool unsure = wish.commit && !known.silent_agent.empty();
+  const bool unsure = wish.commit && !known.attempts_gap.empty();
   if (unsure && Follows(wish, advice) && !wish.known_outcome && !wish.break_atomicity) {
     return {.gid = known.gid,
-            .why = "agent " + known.silent_agent +
-                   " has not answered, or its journal has a gap, so a later attempt may have "
-                   "replaced this branch: start the agent if it is down, or "
-                   "check the data and add --known-outcome"};
+            .why = "a later attempt may have replaced this branch: " + known.attempts_gap +
+                   ". If that can't be fixed, check the data and add --known-outcome"};
   }
   return {.gid = known.gid,
           .act = wish.commit ? Act::kCommit : Act::kRollBack,

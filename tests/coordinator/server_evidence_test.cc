@@ -127,6 +127,32 @@ TEST_F(EvidenceTest, ALostJournalMayHaveKnownALaterAttempt) {
   EXPECT_EQ(Plan(true)->branches.at(1).plan.act, Act::kNothing);
 }
 
+TEST_F(EvidenceTest, AnAgentCountsBeforeTheCatalogHasStoredIt) {
+  sites_["giver-1"].facts = {{giver_, Fact::kCommitted}};
+  log_.mode = FakeLog::Mode::kHold;
+  Join("taker-2", "taker").new_journal = true;
+  EXPECT_EQ(Advised().withheld, std::vector{taker_});
+}
+
+TEST_F(EvidenceTest, ABranchOfAResourceWithoutAgentsIsWithheld) {
+  sites_["giver-1"].facts = {{giver_, Fact::kCommitted}};
+  const Gid neighbour{lost_, {.resource = "on_the_same_server", .branch = 2, .attempt = 1}};
+  sites_["taker-1"].prepared.push_back(neighbour);
+  EXPECT_EQ(Advised().withheld, std::vector{neighbour});
+}
+
+TEST_F(EvidenceTest, AnOlderOrRemovedAgentMayHaveKnownALaterAttempt) {
+  sites_["giver-1"].facts = {{giver_, Fact::kCommitted}};
+  Site& older = Join("taker-2", "taker", /*reports=*/false);
+  EXPECT_THAT(Plan(true)->branches.at(1).plan.why, HasSubstr("upgrade it"));
+  Disconnect(*older.link);
+  const CatalogChange removal{CatalogChange::Kind::kRemoveAgents,
+                              {.name = "taker", .agents = {"taker-2"}}};
+  ASSERT_FALSE(Invoke<CatalogAnswer>(CatalogCall{.change = removal, .force = true}).refused());
+  EXPECT_EQ(Advised().withheld, std::vector{taker_});
+  EXPECT_THAT(Plan(true)->branches.at(1).plan.why, HasSubstr("removed from the catalog"));
+}
+
 TEST_F(EvidenceTest, AHostCrashLeavesACommitProvenAndARollbackUnprovable) {
   sites_["taker-1"].host_crashed = true;
   EXPECT_EQ(Advised().kind, Advice::Kind::kUnprovable);

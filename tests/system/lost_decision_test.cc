@@ -32,7 +32,7 @@ class LostDecision : public CtlTest {
     std::filesystem::remove(BackupFile());
     Await("backup " + BackupFile(), 0);
   }
-  static void Restore() {
+  static void Restore(bool confirm = true) {
     // An agent of an earlier test may still have an unused permission to repin.
     House().postgres_agent().Kill9();
     House().mariadb_agent().Kill9();
@@ -43,7 +43,7 @@ class LostDecision : public CtlTest {
     ASSERT_TRUE(restored.ok());
     ASSERT_EQ(restored->status.code, 0) << restored->output;
     ASSERT_TRUE(House().coordinator().Start().ok());
-    Await("resource confirm", 0);
+    if (confirm) Await("resource confirm", 0);
   }
   static void Repin(test_support::AgentProcess& agent) {
     agent.Kill9();
@@ -107,6 +107,18 @@ TEST_F(LostDecision, TheAgentThatCommittedReturnsLast) {
   EXPECT_THAT(Await("orphans", 3, "evidence is incomplete"), Not(HasSubstr("manual SQL")));
   Repin(House().mariadb_agent());
   ExpectOnlyCommit(gtrid, "late");
+}
+
+TEST_F(LostDecision, ACommitWaitsForTheCatalogToBeConfirmed) {
+  BackUp();
+  const std::string gtrid = CommitHalf("unconfirmed");
+  ASSERT_NO_FATAL_FAILURE(Restore(/*confirm=*/false));
+  Repin(House().mariadb_agent());
+  Repin(House().postgres_agent());
+  Await("resolve --commit --yes --reason restore " + gtrid, 3, "this branch: databases may be");
+  EXPECT_EQ(PreparedNow(), 1);
+  Await("resource confirm", 0);
+  ExpectOnlyCommit(gtrid, "unconfirmed");
 }
 
 TEST_F(LostDecision, TheAgentThatCommittedHasLostItsJournal) {

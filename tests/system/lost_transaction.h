@@ -7,9 +7,10 @@
 
 namespace assent::system_tests {
 
-// Each branch inserts `id` into table `kept`. `number`: of at most 8 digits, never used before. Its
-// gtrid.
+// Each branch inserts `id` into table `kept`. Returns the gtrid, which ends in `number` (at most 8
+// digits). The branches are numbered from `first_branch` (at most 8). Never reuse a gid: a journal
+// may still record its commit.
 Result<std::string> PrepareLost(const test_support::Deployment& house, int number,
-                                const std::string& id);
+                                const std::string& id, int first_branch = 1);
 
 }  // namespace assent::system_tests

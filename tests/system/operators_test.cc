@@ -28,8 +28,8 @@ class Operators : public CtlTest {
  protected:
   static void SetUpTestSuite() { StartHouse({}); }
   // Once its agents have reported both branches.
-  static std::string Lost(int number, const std::string& id) {
-    auto gtrid = PrepareLost(House(), number, id);
+  static std::string Lost(int number, const std::string& id, int first_branch = 1) {
+    auto gtrid = PrepareLost(House(), number, id, first_branch);
     EXPECT_TRUE(gtrid.ok()) << gtrid.status().ToString();
     EXPECT_TRUE(WaitUntil([&] { return CtlJson("orphans")["orphans"].size() >= 2; }))
         << Ctl("orphans").output << Ctl("status").output;
@@ -70,7 +70,7 @@ TEST_F(Operators, BothBranchesOfALostTransactionAreCommittedTogether) {
   EXPECT_EQ((*resolved)["subject"], gtrid);
 
   // As from an agent that was away meanwhile.
-  Lost(1, "found later");
+  Lost(1, "found later", /*first_branch=*/3);
   const Ran contrary = Ctl("resolve " + gtrid + " --rollback", "rollback");
   EXPECT_EQ(contrary.exit_code, 1);
   EXPECT_THAT(contrary.output, HasSubstr("an operator has ordered it committed"));

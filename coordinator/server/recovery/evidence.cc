@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -45,6 +46,22 @@ void AddJournals(const EvidenceSources& sources, const Inspections::Findings& fi
   }
 }
 
+std::string AttemptsGap(const Node& node, const Inspections::Findings& findings, const Gid& gid) {
+  const std::set<std::string> agents = node.CatalogEntry(gid.bqual.resource).agents;
+  if (agents.empty()) return "its resource has no known agent (start one)";
+  for (const UnaskedResource& one : findings.unread) {
+    if (agents.contains(one.agent)) return "agent " + one.agent + ": " + one.reason;
+  }
+  for (const UnaskedResource& one : findings.unasked) {
+    if (one.resource == "*") return one.reason;
+  }
+  for (const auto& [agent, journal] : findings.journals) {
+    if (agents.contains(agent) && !journal.attempts.Covers(gid.gtrid))
+      return "the journal of agent " + agent + " has a gap";
+  }
+  return node.table().state().catalog.shrunk ? "an agent was removed from the catalog" : "";
+}
+
 void MarkReplacedAttempts(const Node& node, const Inspections::Findings& findings,
                           Evidence* evidence) {
   std::map<uint32_t, uint32_t> newest;  // Attempts, by branch number.
@@ -57,21 +74,9 @@ void MarkReplacedAttempts(const Node& node, const Inspections::Findings& finding
   }
   for (KnownBranch& known : evidence->branches) {
     known.replaced = known.gid.bqual.attempt < newest[known.gid.bqual.branch];
-    const CatalogResource* resource = node.table().state().catalog.Find(known.gid.bqual.resource);
-    if (resource == nullptr || known.end == BranchEnd::kCommitted) continue;
-    for (const auto& [agent, journal] : findings.journals) {
-      // A three-phase commit has no branches of applications, and so no second attempts.
-      if (known.gid.bqual.mode != Mode::kQuorum && resource->agents.contains(agent) &&
-          !journal.attempts.Covers(evidence->gtrid)) {
-        known.silent_agent = agent;
-      }
-    }
-    for (const UnaskedResource& one : findings.unread) {
-      // An older agent has no record of attempts, so there is nothing to wait for.
-      if (one.reason != Inspections::kOlderAgent && resource->agents.contains(one.agent)) {
-        known.silent_agent = one.agent;
-      }
-    }
+    // A three-phase commit has no branches of applications, and so no second attempts.
+    if (known.end == BranchEnd::kCommitted || known.gid.bqual.mode == Mode::kQuorum) continue;
+    known.attempts_gap = AttemptsGap(node, findings, known.gid);
   }
 }
 

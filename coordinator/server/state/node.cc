@@ -62,6 +62,14 @@ std::map<std::string, CatalogResource> Node::Resources() const {
   return std::move(all.resources);
 }
 
+CatalogResource Node::CatalogEntry(const std::string& name) const {
+  ResourceCatalog merged;
+  for (const ResourceCatalog* part : {&table().state().catalog, &agents_.unrecorded()}) {
+    if (const CatalogResource* entry = part->Find(name)) merged.Add(*entry);
+  }
+  return std::move(merged.resources[name]);
+}
+
 bool Node::HasResource(const std::string& name) const {
   return table().state().catalog.Find(name) != nullptr ||
          agents_.unrecorded().Find(name) != nullptr;
@@ -98,8 +106,7 @@ Refusal Node::UnknownResource(const std::string& name) const {
 
 std::string Node::KindOf(const std::string& resource) const {
   if (const ServedResource* known = agents_.Known(resource)) return known->kind;
-  const CatalogResource* entry = table().state().catalog.Find(resource);
-  return entry == nullptr ? "" : entry->kind;
+  return CatalogEntry(resource).kind;
 }
 
 std::vector<link::GroupNode> Node::NodesToDial() const {
@@ -143,7 +150,7 @@ Refusal Node::NotLeading() const {
   const txlog::Member* led_by = group().Leader();
   if (led_by == nullptr) {
     return NotLeader(
-        Unavailable("this coordinator is not the leader, and knows of no leader: retry, or see "
+        Unavailable("this coordinator is not the leader, and no leader is known: retry, or see "
                     "assentctl status"));
   }
   return NotLeader(Unavailable("this coordinator is not the leader: use node " +

@@ -131,6 +131,8 @@ class Node {
   // ---- Resources ----
   // The catalog, with the entries that are not in the log yet.
   std::map<std::string, CatalogResource> Resources() const;
+  // One entry of Resources(); empty if there is none.
+  CatalogResource CatalogEntry(const std::string& name) const;
   bool HasResource(const std::string& name) const;
   // Why Resources() may lack some, with the remedy; empty: it is complete.
   std::string WhyCatalogIncomplete() const;
