@@ -162,7 +162,7 @@ int RunBackup(const BackupArguments& arguments, const ConnectionOptions& connect
     if (!arguments.show && (code == Code::kUnavailable || code == Code::kDeadlineExceeded)) {
       io.err << "A backup needs a leader. If a majority of nodes is permanently lost, stop a "
                 "surviving node and run `assentd backup DATA_DIR FILE` on its host "
-                "(docs/operations/runbook.md, \"A majority is lost for good\").\n";
+                "(docs/operations/runbook.md, \"A majority is permanently lost\").\n";
     }
     return exit_code;
   }

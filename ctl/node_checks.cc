@@ -45,7 +45,7 @@ std::vector<NodeChecks> CheckNodes(const std::vector<Nodes::Told>& told) {
                                      .name = "answer",
                                      .found = one.status.message(),
                                      .remedy = "start assentd, or check its host and network: "
-                                               "docs/operations/runbook.md, \"A node is gone\""}));
+                                               "docs/operations/runbook.md, \"A node is down\""}));
     } else if (one.reply.clock_ms() == 0) {
       node.checks.push_back(ToProto(
           {.level = checkup::Level::kAdvice,

@@ -18,7 +18,7 @@ constexpr uint64_t kHourMs = 3'600'000;
 constexpr uint64_t kBackupMs = 26 * kHourMs;  // A daily backup may run late.
 
 constexpr char kNodeRemedy[] =
-    "start it, or check its host and network: docs/operations/runbook.md, \"A node is gone\"";
+    "start it, or check its host and network: docs/operations/runbook.md, \"A node is down\"";
 
 uint64_t AgeOf(uint64_t at_ms, const v1::GetStatusReply& status) {
   return at_ms == 0 ? 0 : std::max(status.clock_ms(), at_ms) - at_ms;
@@ -112,8 +112,9 @@ void AssessMembers(const GroupState& group, Findings& out) {
 Findings AssessGroup(const GroupState& group) {
   if (!group.status) {
     return {{kNoLeader, "", "no leader is reachable; without one, no transaction can commit",
-             "see docs/operations/runbook.md, \"Nobody can commit\" and \"A majority is lost for "
-             "good\""},
+             "see docs/operations/runbook.md, \"No transaction can commit\" and \"A majority is "
+             "permanently "
+             "lost\""},
             {kStateUnknown, "", "the state of transactions, databases and agents is unknown",
              "prepared branches may hold locks until a leader is elected; do not resolve them "
              "manually"}};

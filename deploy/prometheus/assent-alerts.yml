@@ -18,21 +18,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Cluster '{{ $labels.cluster }}' has no leader; no transaction can begin or commit."
-          runbook_url: docs/operations/runbook.md#nobody-can-commit
+          runbook_url: docs/operations/runbook.md#no-transaction-can-commit
 
       - alert: AssentEtcdWithoutSpace
         expr: max by (cluster) (assent_etcd_no_space) == 1
         labels: {severity: critical}
         annotations:
           summary: etcd has raised NOSPACE; no transaction can commit until space is freed and the alarm is disarmed.
-          runbook_url: docs/operations/runbook.md#nobody-can-commit
+          runbook_url: docs/operations/runbook.md#no-transaction-can-commit
 
       - alert: AssentEtcdAlarm
         expr: max by (cluster, alarm) (assent_etcd_alarm{alarm!="NOSPACE"}) == 1
         labels: {severity: critical}
         annotations:
           summary: "etcd has raised {{ $labels.alarm }}; no transaction can commit until the cause is fixed and the alarm is disarmed."
-          runbook_url: docs/operations/runbook.md#nobody-can-commit
+          runbook_url: docs/operations/runbook.md#no-transaction-can-commit
 
       - alert: AssentTargetDown
         expr: up{job=~"assentd|assent-agent"} == 0
@@ -40,7 +40,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} is down, or can't be scraped."
-          runbook_url: docs/operations/runbook.md#a-node-is-gone
+          runbook_url: docs/operations/runbook.md#a-node-is-down
 
       # Evaluated on the leader. Silent for a complete group of one or two, which never has a spare.
       - alert: AssentNoNodeToSpare
@@ -52,7 +52,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Only {{ $value }} voters of cluster '{{ $labels.cluster }}' are reachable; one more failure loses the quorum."
-          runbook_url: docs/operations/runbook.md#a-node-is-gone
+          runbook_url: docs/operations/runbook.md#a-node-is-down
 
       - alert: AssentEtcdServerDown
         expr: max by (cluster, server) (assent_etcd_server_up) == 0
@@ -60,7 +60,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The etcd member {{ $labels.server }} is unavailable to all coordinators."
-          runbook_url: docs/operations/runbook.md#a-node-is-gone
+          runbook_url: docs/operations/runbook.md#a-node-is-down
 
       # Fires until the resource is removed from the catalog. The second part covers elections, and
       # coordinators of older versions, for a day.
@@ -121,7 +121,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A coordinator of cluster '{{ $labels.cluster }}' has no leader for one of its groups."
-          runbook_url: docs/operations/runbook.md#nobody-can-commit
+          runbook_url: docs/operations/runbook.md#no-transaction-can-commit
 
       - alert: AssentNodeDown
         expr: max by (cluster, subject) (max_over_time(assent_health_findings{code="node_down"}[1m])) > 0
@@ -129,7 +129,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.subject }} is unreachable from the leader."
-          runbook_url: docs/operations/runbook.md#a-node-is-gone
+          runbook_url: docs/operations/runbook.md#a-node-is-down
 
       - alert: AssentResourceProblem
         expr: max by (cluster, subject) (max_over_time(assent_health_findings{code="resource_problem"}[1m])) > 0

@@ -47,8 +47,8 @@ TEST_F(DeadlockBreakerTest, TheYoungerIsRolledBackAndAllHearWhy) {
   const AbortReason told = Commit(two.younger.gtrid)->abort.value();
   EXPECT_EQ(told.cause, AbortCause::kDeadlock);
   EXPECT_EQ(told.gid, two.younger);
-  EXPECT_EQ(told.failure.message, "a deadlock: it waited in my for " + ToString(two.older.gtrid) +
-                                      ", which waited in pg for it");
+  EXPECT_EQ(told.failure.message, "deadlock detected: the transaction waited in my for " +
+                                      ToString(two.older.gtrid) + ", which waited in pg for it");
 }
 
 TEST_F(DeadlockBreakerTest, AClientThatMayNotKnowTheCauseHearsOneThatItTakesForPassing) {

@@ -356,7 +356,7 @@ TEST_F(EngineMoveOfThree, FromRaftToEtcdAndBack) {
 // Its lines on this machine, one after the other: an etcd with certificates and users, and a group.
 class EnginesDoc : public testing::Test {
  protected:
-  static constexpr char kOnEtcd[] = "Starting coordinators on it";
+  static constexpr char kOnEtcd[] = "Start coordinators on etcd";
 
   void SetUp() override {
     if (auto why_not = test_support::NoEtcd(); !why_not.empty()) GTEST_SKIP() << why_not;
@@ -443,7 +443,7 @@ TEST(EnginesDocBlocks, NoBlockIsThereThatNoTestRuns) {
   const std::set<std::string> run = {"2. Create certificates",
                                      "3. Start etcd",
                                      "4. Add a user",
-                                     "Starting coordinators on it",
+                                     "Start coordinators on etcd",
                                      "1. Stop the services and back up",
                                      "3a. Configure etcd",
                                      "3b. Configure Raft",

@@ -1,5 +1,5 @@
 // Two of three nodes are destroyed under load, and the commands of docs/operations/runbook.md, "A
-// majority is lost for good", bring the cluster back.
+// majority is permanently lost", bring the cluster back.
 #include <gmock/gmock.h>
 
 #include <filesystem>

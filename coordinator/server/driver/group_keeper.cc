@@ -108,9 +108,9 @@ void GroupKeeper::GiveUpWithoutFirst(const GroupsSeen& groups) {
   without_first_ = moves.empty() ? 0 : without_first_ + 1;
   if (without_first_ == 0 || without_first_ % kWithoutFirst != 0) return;
   for (const LeadMove& move : moves) {
-    LogWarning("lead_given_up", {{"group", move.group},
-                                 {"to", move.to},
-                                 {"reason", "this node knows of no leader of group 0"}});
+    LogWarning(
+        "lead_given_up",
+        {{"group", move.group}, {"to", move.to}, {"reason", "the leader of group 0 is unknown"}});
     drivers_.Find(move.group)
         ->TryPost(TransferCall{.to = move.to,
                                .drain = kGroupDrain,

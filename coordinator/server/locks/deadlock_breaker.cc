@@ -109,7 +109,7 @@ void DeadlockBreaker::Ask(AgentRegistry::Link& link, const std::string& resource
 void DeadlockBreaker::Break(const std::vector<Deadlocks::Step>& deadlock) {
   // Long cycles are truncated, since the rest adds little for the reader.
   constexpr size_t kShownMax = 8;
-  std::string message = "a deadlock: it waited in " + deadlock.front().resource;
+  std::string message = "deadlock detected: the transaction waited in " + deadlock.front().resource;
   for (size_t i = 1; i < deadlock.size() && i < kShownMax; ++i) {
     message += " for " + ToString(deadlock[i].waiter) + ", which waited in " + deadlock[i].resource;
   }

@@ -195,7 +195,7 @@ std::vector<std::string> WhyNotServing(const DriverMetrics& metrics) {
   if (metrics.leader_reading.value() != 0) {
     return {"this node is the leader " + term + " but is still replaying its log"};
   }
-  return {"this node is not the leader, and knows of no leader " + term};
+  return {"this node is not the leader, and no leader is known " + term};
 }
 
 }  // namespace assent::coordinator

@@ -83,7 +83,7 @@ std::string HealthReporter::ProblemOf(const Resource& resource, const State& sta
            "; see committed_branch_missing in the agent's log";
   }
   if (resource.full()) {
-    return "the database has no room for more prepared branches: see assentctl in-doubt list";
+    return "the database has reached its limit of prepared branches: see assentctl in-doubt list";
   }
   for (const auto& [gid, live] : branches_.all()) {
     if (live.resource == &resource && !live.core.rollback_error().empty() &&
