@@ -2,6 +2,7 @@
 // and its options are assentd's. tests/system/kubernetes_test.cc runs what stands there.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sysexits.h>
 
 #include <cctype>
 #include <filesystem>
@@ -67,7 +68,8 @@ TEST_F(KubernetesTest, ThePublishedSchemaAllowsIt) {
   auto fetched = test_support::Run({tests::SourceDir() + "/tests/support/fetch-kubernetes-schema"},
                                    {}, {}, dir.File("fetch"), seconds(170));
   ASSERT_TRUE(fetched.ok()) << fetched.status().ToString();
-  if (!fetched->status.ok()) GTEST_SKIP() << fetched->output;
+  if (fetched->status.code == EX_UNAVAILABLE) GTEST_SKIP() << fetched->output;
+  ASSERT_TRUE(fetched->status.ok()) << fetched->output;
   std::istringstream lines(fetched->output);
   std::string folder;
   while (std::getline(lines, folder) && !folder.starts_with('/')) {
