@@ -91,14 +91,15 @@ TEST(PrometheusTest, AlertsSpeakOfDocumentedMetricsAndLabels) {
 
 TEST(PrometheusTest, EachAlertIsSilentAndFiresWhenItShould) {
   const std::string file = tests::SourceDir() + "/tests/repo/alerts_test.yml";
-  const std::string tried = test_support::ReadFile(file);
+  const std::string daily = tests::SourceDir() + "/tests/repo/daily_alerts_test.yml";
+  const std::string tried = test_support::ReadFile(file) + test_support::ReadFile(daily);
   for (const auto& [alert, text] : Alerts()) {
     EXPECT_THAT(tried, HasSubstr("alertname=\"" + alert + "\", alertstate=\"firing\""));
   }
   auto programs = PrometheusServer::Programs();
   ASSERT_TRUE(programs.ok()) << programs.status().ToString();
   const test_support::TempDir dir;
-  auto ran = test_support::Run({*programs + "/promtool", "test", "rules", file}, {}, {},
+  auto ran = test_support::Run({*programs + "/promtool", "test", "rules", file, daily}, {}, {},
                                dir.File("log"), std::chrono::minutes(3));
   ASSERT_TRUE(ran.ok()) << ran.status().ToString();
   EXPECT_TRUE(ran->status.ok()) << ran->output;
