@@ -3,11 +3,14 @@ import os
 import subprocess
 import sys
 import threading
+import time
 import unittest
 from queue import Empty
+from unittest import mock
 
 import assent
 import grpc
+from assent._core import attendance
 from assent.v1 import common_pb2
 from fake import Agent, Coordinator, refuse
 from timeouts import HANG_TIMEOUT, PATIENCE
@@ -91,6 +94,25 @@ class Attending(unittest.TestCase):
         # It may end before it has attended.
         self.assertEqual(leaving, [self.coordinator.requests("Begin")[0].client])
         self.assertNotEqual(leaving, [0])
+
+    def test_a_fork_waits_for_a_call_that_is_being_started(self) -> None:
+        starting, cancelled = threading.Event(), threading.Event()
+        call = mock.MagicMock(cancel=cancelled.set)
+        call.__next__.side_effect = lambda: cancelled.wait(HANG_TIMEOUT)
+
+        def start(*_: object, **__: object) -> object:
+            starting.set()
+            time.sleep(4 * attendance._FORK_PATIENCE)
+            return call
+
+        server = mock.Mock(close=mock.AsyncMock(), stub=mock.Mock(Attend=start))
+        place = attendance._Place(lambda _: server, client=1)
+        place.attend(self.coordinator.address)
+        self.assertTrue(starting.wait(HANG_TIMEOUT))
+        place.before_fork()
+        self.assertTrue(cancelled.is_set())
+        place.after_fork_in_parent()
+        place.stop()
 
 
 if __name__ == "__main__":

@@ -148,7 +148,8 @@ class _Place:
                     before.cancel()
                 before = call
             ending.wait(_RENEWED_EVERY)
-        finish(server.close())
+        with self._calling:
+            finish(server.close())
 
     def leave(self) -> None:
         with self._lock:
@@ -168,9 +169,10 @@ class _Place:
 
     def before_fork(self) -> None:
         self._lock.acquire()
-        if not self._calling.acquire(timeout=_FORK_PATIENCE):
-            self._call.cancel()
-            self._calling.acquire()
+        # Repeated, because the thread may still be starting the call that has to be cancelled.
+        while not self._calling.acquire(timeout=_FORK_PATIENCE):
+            if self._call is not None:
+                self._call.cancel()
 
     def after_fork_in_parent(self) -> None:
         self._calling.release()
