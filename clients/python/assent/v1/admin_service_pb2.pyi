@@ -27,6 +27,14 @@ class AddMemberRequest(_message.Message):
     reason: str
     def __init__(self, id: _Optional[int] = ..., peer_address: _Optional[str] = ..., address: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
 
+class AgentAccess(_message.Message):
+    __slots__ = ["agent_id", "report"]
+    AGENT_ID_FIELD_NUMBER: _ClassVar[int]
+    REPORT_FIELD_NUMBER: _ClassVar[int]
+    agent_id: str
+    report: _inspection_pb2.AccessReport
+    def __init__(self, agent_id: _Optional[str] = ..., report: _Optional[_Union[_inspection_pb2.AccessReport, _Mapping]] = ...) -> None: ...
+
 class AgentStatus(_message.Message):
     __slots__ = ["agent_id", "connected_ms", "drained", "peer", "resources", "version"]
     AGENT_ID_FIELD_NUMBER: _ClassVar[int]
@@ -50,6 +58,28 @@ class AgentTrouble(_message.Message):
     agent_id: str
     problem: str
     def __init__(self, agent_id: _Optional[str] = ..., problem: _Optional[str] = ...) -> None: ...
+
+class ApplyPolicyReply(_message.Message):
+    __slots__ = ["changed", "version"]
+    CHANGED_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    changed: bool
+    version: int
+    def __init__(self, version: _Optional[int] = ..., changed: bool = ...) -> None: ...
+
+class ApplyPolicyRequest(_message.Message):
+    __slots__ = ["dry_run", "file_name", "force", "reason", "text"]
+    DRY_RUN_FIELD_NUMBER: _ClassVar[int]
+    FILE_NAME_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    dry_run: bool
+    file_name: str
+    force: bool
+    reason: str
+    text: str
+    def __init__(self, text: _Optional[str] = ..., file_name: _Optional[str] = ..., dry_run: bool = ..., force: bool = ..., reason: _Optional[str] = ...) -> None: ...
 
 class AskReply(_message.Message):
     __slots__ = ["columns", "held_ms", "resources", "rows", "unasked"]
@@ -205,8 +235,26 @@ class GetMetricsRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
 
+class GetPolicyReply(_message.Message):
+    __slots__ = ["agents", "mode", "node", "text"]
+    AGENTS_FIELD_NUMBER: _ClassVar[int]
+    MODE_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    agents: _containers.RepeatedCompositeFieldContainer[AgentAccess]
+    mode: str
+    node: _inspection_pb2.AccessReport
+    text: str
+    def __init__(self, text: _Optional[str] = ..., mode: _Optional[str] = ..., node: _Optional[_Union[_inspection_pb2.AccessReport, _Mapping]] = ..., agents: _Optional[_Iterable[_Union[AgentAccess, _Mapping]]] = ...) -> None: ...
+
+class GetPolicyRequest(_message.Message):
+    __slots__ = ["local"]
+    LOCAL_FIELD_NUMBER: _ClassVar[int]
+    local: bool
+    def __init__(self, local: bool = ...) -> None: ...
+
 class GetStatusReply(_message.Message):
-    __slots__ = ["agents", "api_address", "applied_index", "catalog_awaits_upgrade", "catalog_incomplete", "checks", "clock_ms", "cluster", "cluster_uuid", "group", "group_incarnation", "groups", "heuristic_transactions", "last_backup_ms", "leader", "live_transactions", "log", "node", "readable_record_set", "resources", "retired", "term", "unfinished_transactions", "uptime_ms", "version"]
+    __slots__ = ["agents", "api_address", "applied_index", "catalog_awaits_upgrade", "catalog_incomplete", "checks", "clock_ms", "cluster", "cluster_uuid", "group", "group_incarnation", "groups", "heuristic_transactions", "last_backup_ms", "leader", "live_transactions", "log", "node", "policy_mode", "readable_record_set", "resources", "retired", "term", "unfinished_transactions", "uptime_ms", "version"]
     AGENTS_FIELD_NUMBER: _ClassVar[int]
     API_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     APPLIED_INDEX_FIELD_NUMBER: _ClassVar[int]
@@ -225,6 +273,7 @@ class GetStatusReply(_message.Message):
     LIVE_TRANSACTIONS_FIELD_NUMBER: _ClassVar[int]
     LOG_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
+    POLICY_MODE_FIELD_NUMBER: _ClassVar[int]
     READABLE_RECORD_SET_FIELD_NUMBER: _ClassVar[int]
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
     RETIRED_FIELD_NUMBER: _ClassVar[int]
@@ -250,6 +299,7 @@ class GetStatusReply(_message.Message):
     live_transactions: int
     log: LogStatus
     node: str
+    policy_mode: str
     readable_record_set: int
     resources: _containers.RepeatedCompositeFieldContainer[ResourceStatus]
     retired: bool
@@ -257,7 +307,7 @@ class GetStatusReply(_message.Message):
     unfinished_transactions: int
     uptime_ms: int
     version: str
-    def __init__(self, version: _Optional[str] = ..., cluster: _Optional[str] = ..., cluster_uuid: _Optional[str] = ..., group: _Optional[int] = ..., group_incarnation: _Optional[int] = ..., node: _Optional[str] = ..., term: _Optional[int] = ..., leader: bool = ..., applied_index: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., readable_record_set: _Optional[int] = ..., agents: _Optional[_Iterable[_Union[AgentStatus, _Mapping]]] = ..., resources: _Optional[_Iterable[_Union[ResourceStatus, _Mapping]]] = ..., live_transactions: _Optional[int] = ..., unfinished_transactions: _Optional[int] = ..., heuristic_transactions: _Optional[int] = ..., log: _Optional[_Union[LogStatus, _Mapping]] = ..., api_address: _Optional[str] = ..., checks: _Optional[_Iterable[_Union[_inspection_pb2.Check, _Mapping]]] = ..., clock_ms: _Optional[int] = ..., groups: _Optional[int] = ..., retired: bool = ..., catalog_incomplete: _Optional[str] = ..., last_backup_ms: _Optional[int] = ..., catalog_awaits_upgrade: bool = ...) -> None: ...
+    def __init__(self, version: _Optional[str] = ..., cluster: _Optional[str] = ..., cluster_uuid: _Optional[str] = ..., group: _Optional[int] = ..., group_incarnation: _Optional[int] = ..., node: _Optional[str] = ..., term: _Optional[int] = ..., leader: bool = ..., applied_index: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., readable_record_set: _Optional[int] = ..., agents: _Optional[_Iterable[_Union[AgentStatus, _Mapping]]] = ..., resources: _Optional[_Iterable[_Union[ResourceStatus, _Mapping]]] = ..., live_transactions: _Optional[int] = ..., unfinished_transactions: _Optional[int] = ..., heuristic_transactions: _Optional[int] = ..., log: _Optional[_Union[LogStatus, _Mapping]] = ..., api_address: _Optional[str] = ..., checks: _Optional[_Iterable[_Union[_inspection_pb2.Check, _Mapping]]] = ..., clock_ms: _Optional[int] = ..., groups: _Optional[int] = ..., retired: bool = ..., catalog_incomplete: _Optional[str] = ..., last_backup_ms: _Optional[int] = ..., catalog_awaits_upgrade: bool = ..., policy_mode: _Optional[str] = ...) -> None: ...
 
 class GetStatusRequest(_message.Message):
     __slots__ = []

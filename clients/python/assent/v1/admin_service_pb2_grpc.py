@@ -141,6 +141,16 @@ class AdminServiceStub(object):
                 request_serializer=assent_dot_v1_dot_admin__service__pb2.GetMetricsRequest.SerializeToString,
                 response_deserializer=assent_dot_v1_dot_admin__service__pb2.GetMetricsReply.FromString,
                 )
+        self.GetPolicy = channel.unary_unary(
+                '/assent.v1.AdminService/GetPolicy',
+                request_serializer=assent_dot_v1_dot_admin__service__pb2.GetPolicyRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_admin__service__pb2.GetPolicyReply.FromString,
+                )
+        self.ApplyPolicy = channel.unary_unary(
+                '/assent.v1.AdminService/ApplyPolicy',
+                request_serializer=assent_dot_v1_dot_admin__service__pb2.ApplyPolicyRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_admin__service__pb2.ApplyPolicyReply.FromString,
+                )
 
 
 class AdminServiceServicer(object):
@@ -277,8 +287,8 @@ class AdminServiceServicer(object):
 
     def Ask(self, request, context):
         """Runs one read-only query on several databases in parallel and combines the results. It reads
-        committed data. Any node answers; with `consistent`, only the leader. FAILED_PRECONDITION: no
-        consistent snapshot could be taken; the message gives the cause.
+        committed data. Any node answers; with `consistent` or an access policy, only the leader.
+        FAILED_PRECONDITION: no consistent snapshot could be taken; the message gives the cause.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -350,6 +360,22 @@ class AdminServiceServicer(object):
 
     def GetMetrics(self, request, context):
         """Returns the same text as the node's GET /metrics, even if http_listen is off.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def GetPolicy(self, request, context):
+        """Returns the access policy (docs/reference/policy.md), and the denials of this node and of its
+        agents. Leader of group 0 only, unless `local` is set.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ApplyPolicy(self, request, context):
+        """Replaces the access policy. Leader of group 0 only. INVALID_ARGUMENT: the text is malformed.
+        FAILED_PRECONDITION: it would lock out the caller, a node or an agent, or a server is too old.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -482,6 +508,16 @@ def add_AdminServiceServicer_to_server(servicer, server) -> None:
                     servicer.GetMetrics,
                     request_deserializer=assent_dot_v1_dot_admin__service__pb2.GetMetricsRequest.FromString,
                     response_serializer=assent_dot_v1_dot_admin__service__pb2.GetMetricsReply.SerializeToString,
+            ),
+            'GetPolicy': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetPolicy,
+                    request_deserializer=assent_dot_v1_dot_admin__service__pb2.GetPolicyRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_admin__service__pb2.GetPolicyReply.SerializeToString,
+            ),
+            'ApplyPolicy': grpc.unary_unary_rpc_method_handler(
+                    servicer.ApplyPolicy,
+                    request_deserializer=assent_dot_v1_dot_admin__service__pb2.ApplyPolicyRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_admin__service__pb2.ApplyPolicyReply.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -915,5 +951,39 @@ class AdminService(object):
         return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/GetMetrics',
             assent_dot_v1_dot_admin__service__pb2.GetMetricsRequest.SerializeToString,
             assent_dot_v1_dot_admin__service__pb2.GetMetricsReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetPolicy(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/GetPolicy',
+            assent_dot_v1_dot_admin__service__pb2.GetPolicyRequest.SerializeToString,
+            assent_dot_v1_dot_admin__service__pb2.GetPolicyReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ApplyPolicy(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/ApplyPolicy',
+            assent_dot_v1_dot_admin__service__pb2.ApplyPolicyRequest.SerializeToString,
+            assent_dot_v1_dot_admin__service__pb2.ApplyPolicyReply.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

@@ -51,20 +51,22 @@ class EnlistReply(_message.Message):
     def __init__(self, gid: _Optional[str] = ..., statements: _Optional[_Union[_common_pb2.BranchStatements, _Mapping]] = ..., remaining_ms: _Optional[int] = ..., kind: _Optional[str] = ...) -> None: ...
 
 class EnlistRequest(_message.Message):
-    __slots__ = ["again", "app_held", "gtrid", "open_id", "resource", "role"]
+    __slots__ = ["again", "app_held", "gtrid", "open_id", "resource", "role", "token"]
     AGAIN_FIELD_NUMBER: _ClassVar[int]
     APP_HELD_FIELD_NUMBER: _ClassVar[int]
     GTRID_FIELD_NUMBER: _ClassVar[int]
     OPEN_ID_FIELD_NUMBER: _ClassVar[int]
     RESOURCE_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
     again: str
     app_held: _common_pb2.AppHeld
     gtrid: str
     open_id: str
     resource: str
     role: str
-    def __init__(self, gtrid: _Optional[str] = ..., resource: _Optional[str] = ..., open_id: _Optional[str] = ..., app_held: _Optional[_Union[_common_pb2.AppHeld, _Mapping]] = ..., role: _Optional[str] = ..., again: _Optional[str] = ...) -> None: ...
+    token: str
+    def __init__(self, gtrid: _Optional[str] = ..., resource: _Optional[str] = ..., open_id: _Optional[str] = ..., app_held: _Optional[_Union[_common_pb2.AppHeld, _Mapping]] = ..., role: _Optional[str] = ..., again: _Optional[str] = ..., token: _Optional[str] = ...) -> None: ...
 
 class ExecutePart(_message.Message):
     __slots__ = ["columns", "end", "error", "more_results", "rows", "rows_affected"]
@@ -115,7 +117,7 @@ class OpenReply(_message.Message):
     def __init__(self, gid: _Optional[str] = ..., results: _Optional[_Iterable[_Union[StatementResult, _Mapping]]] = ..., remaining_ms: _Optional[int] = ..., verdict: _Optional[_Union[BranchVerdict, _Mapping]] = ...) -> None: ...
 
 class OpenRequest(_message.Message):
-    __slots__ = ["agent_incarnation", "gid", "gtrid", "isolation", "lock_timeout_ms", "open_id", "prepare", "read_only", "remaining_ms", "resource", "statements"]
+    __slots__ = ["agent_incarnation", "gid", "gtrid", "isolation", "lock_timeout_ms", "open_id", "prepare", "read_only", "remaining_ms", "resource", "statements", "token"]
     AGENT_INCARNATION_FIELD_NUMBER: _ClassVar[int]
     GID_FIELD_NUMBER: _ClassVar[int]
     GTRID_FIELD_NUMBER: _ClassVar[int]
@@ -127,6 +129,7 @@ class OpenRequest(_message.Message):
     REMAINING_MS_FIELD_NUMBER: _ClassVar[int]
     RESOURCE_FIELD_NUMBER: _ClassVar[int]
     STATEMENTS_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
     agent_incarnation: int
     gid: str
     gtrid: str
@@ -138,7 +141,8 @@ class OpenRequest(_message.Message):
     remaining_ms: int
     resource: str
     statements: _containers.RepeatedCompositeFieldContainer[Statement]
-    def __init__(self, gtrid: _Optional[str] = ..., resource: _Optional[str] = ..., open_id: _Optional[str] = ..., isolation: _Optional[_Union[IsolationLevel, str]] = ..., read_only: bool = ..., lock_timeout_ms: _Optional[int] = ..., statements: _Optional[_Iterable[_Union[Statement, _Mapping]]] = ..., gid: _Optional[str] = ..., remaining_ms: _Optional[int] = ..., prepare: bool = ..., agent_incarnation: _Optional[int] = ...) -> None: ...
+    token: str
+    def __init__(self, gtrid: _Optional[str] = ..., resource: _Optional[str] = ..., open_id: _Optional[str] = ..., isolation: _Optional[_Union[IsolationLevel, str]] = ..., read_only: bool = ..., lock_timeout_ms: _Optional[int] = ..., statements: _Optional[_Iterable[_Union[Statement, _Mapping]]] = ..., gid: _Optional[str] = ..., remaining_ms: _Optional[int] = ..., prepare: bool = ..., agent_incarnation: _Optional[int] = ..., token: _Optional[str] = ...) -> None: ...
 
 class ResultSet(_message.Message):
     __slots__ = ["columns", "rows"]
@@ -197,12 +201,14 @@ class VoteReply(_message.Message):
     def __init__(self, verdict: _Optional[_Union[BranchVerdict, _Mapping]] = ...) -> None: ...
 
 class VoteRequest(_message.Message):
-    __slots__ = ["app_held", "gid"]
+    __slots__ = ["app_held", "gid", "token"]
     APP_HELD_FIELD_NUMBER: _ClassVar[int]
     GID_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
     app_held: _common_pb2.AppHeld
     gid: str
-    def __init__(self, gid: _Optional[str] = ..., app_held: _Optional[_Union[_common_pb2.AppHeld, _Mapping]] = ...) -> None: ...
+    token: str
+    def __init__(self, gid: _Optional[str] = ..., app_held: _Optional[_Union[_common_pb2.AppHeld, _Mapping]] = ..., token: _Optional[str] = ...) -> None: ...
 
 class IsolationLevel(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

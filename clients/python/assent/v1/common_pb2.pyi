@@ -87,18 +87,20 @@ class AcquireLockReply(_message.Message):
     def __init__(self, token: _Optional[int] = ..., lease_ms: _Optional[int] = ..., holders: _Optional[_Iterable[_Union[LockHolder, _Mapping]]] = ...) -> None: ...
 
 class AcquireLockRequest(_message.Message):
-    __slots__ = ["label", "name", "owner", "shared", "wait_ms"]
+    __slots__ = ["label", "name", "owner", "shared", "transaction_token", "wait_ms"]
     LABEL_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OWNER_FIELD_NUMBER: _ClassVar[int]
     SHARED_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTION_TOKEN_FIELD_NUMBER: _ClassVar[int]
     WAIT_MS_FIELD_NUMBER: _ClassVar[int]
     label: str
     name: str
     owner: LockOwner
     shared: bool
+    transaction_token: str
     wait_ms: int
-    def __init__(self, name: _Optional[str] = ..., owner: _Optional[_Union[LockOwner, _Mapping]] = ..., shared: bool = ..., wait_ms: _Optional[int] = ..., label: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., owner: _Optional[_Union[LockOwner, _Mapping]] = ..., shared: bool = ..., wait_ms: _Optional[int] = ..., label: _Optional[str] = ..., transaction_token: _Optional[str] = ...) -> None: ...
 
 class AppHeld(_message.Message):
     __slots__ = ["age_ms", "connection_id", "finisher", "mark", "tells"]

@@ -7,6 +7,28 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class AccessDenial(_message.Message):
+    __slots__ = ["action", "caller", "count", "missing"]
+    ACTION_FIELD_NUMBER: _ClassVar[int]
+    CALLER_FIELD_NUMBER: _ClassVar[int]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    MISSING_FIELD_NUMBER: _ClassVar[int]
+    action: str
+    caller: str
+    count: int
+    missing: str
+    def __init__(self, caller: _Optional[str] = ..., action: _Optional[str] = ..., missing: _Optional[str] = ..., count: _Optional[int] = ...) -> None: ...
+
+class AccessReport(_message.Message):
+    __slots__ = ["denials", "unlisted", "version"]
+    DENIALS_FIELD_NUMBER: _ClassVar[int]
+    UNLISTED_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    denials: _containers.RepeatedCompositeFieldContainer[AccessDenial]
+    unlisted: int
+    version: int
+    def __init__(self, version: _Optional[int] = ..., denials: _Optional[_Iterable[_Union[AccessDenial, _Mapping]]] = ..., unlisted: _Optional[int] = ...) -> None: ...
+
 class Advice(_message.Message):
     __slots__ = ["action", "reason", "replaced", "withheld"]
     class Action(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):

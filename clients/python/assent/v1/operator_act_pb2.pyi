@@ -11,7 +11,10 @@ class OperatorAct(_message.Message):
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     ADD_MEMBER: OperatorAct.Kind
+    APPLY_POLICY: OperatorAct.Kind
+    ASK: OperatorAct.Kind
     AT_MS_FIELD_NUMBER: _ClassVar[int]
+    BACKUP: OperatorAct.Kind
     BACKUP_POINT: OperatorAct.Kind
     CHAIN_FIELD_NUMBER: _ClassVar[int]
     CONFIRM_RESOURCES: OperatorAct.Kind

@@ -54,20 +54,22 @@ class AttendRequest(_message.Message):
     def __init__(self, client: _Optional[int] = ...) -> None: ...
 
 class BeginReply(_message.Message):
-    __slots__ = ["branches", "groups", "gtrid", "outcome", "protocol", "remaining_ms"]
+    __slots__ = ["branches", "groups", "gtrid", "outcome", "protocol", "remaining_ms", "token"]
     BRANCHES_FIELD_NUMBER: _ClassVar[int]
     GROUPS_FIELD_NUMBER: _ClassVar[int]
     GTRID_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     PROTOCOL_FIELD_NUMBER: _ClassVar[int]
     REMAINING_MS_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
     branches: _containers.RepeatedCompositeFieldContainer[RegisteredBranch]
     groups: int
     gtrid: str
     outcome: _common_pb2.Outcome
     protocol: Protocol
     remaining_ms: int
-    def __init__(self, gtrid: _Optional[str] = ..., remaining_ms: _Optional[int] = ..., outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., branches: _Optional[_Iterable[_Union[RegisteredBranch, _Mapping]]] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., groups: _Optional[int] = ...) -> None: ...
+    token: str
+    def __init__(self, gtrid: _Optional[str] = ..., remaining_ms: _Optional[int] = ..., outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., branches: _Optional[_Iterable[_Union[RegisteredBranch, _Mapping]]] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., groups: _Optional[int] = ..., token: _Optional[str] = ...) -> None: ...
 
 class BeginRequest(_message.Message):
     __slots__ = ["branches", "client", "client_key", "finished", "label", "protocol", "timeout_ms"]
@@ -230,18 +232,20 @@ class FinishJoinReply(_message.Message):
     def __init__(self, outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., abort: _Optional[_Union[_common_pb2.Abort, _Mapping]] = ...) -> None: ...
 
 class FinishJoinRequest(_message.Message):
-    __slots__ = ["failure", "gtrid", "join_id", "result", "result_dropped"]
+    __slots__ = ["failure", "gtrid", "join_id", "result", "result_dropped", "token"]
     FAILURE_FIELD_NUMBER: _ClassVar[int]
     GTRID_FIELD_NUMBER: _ClassVar[int]
     JOIN_ID_FIELD_NUMBER: _ClassVar[int]
     RESULT_DROPPED_FIELD_NUMBER: _ClassVar[int]
     RESULT_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
     failure: JoinFailure
     gtrid: str
     join_id: str
     result: bytes
     result_dropped: bool
-    def __init__(self, gtrid: _Optional[str] = ..., join_id: _Optional[str] = ..., result: _Optional[bytes] = ..., result_dropped: bool = ..., failure: _Optional[_Union[JoinFailure, _Mapping]] = ...) -> None: ...
+    token: str
+    def __init__(self, gtrid: _Optional[str] = ..., join_id: _Optional[str] = ..., result: _Optional[bytes] = ..., result_dropped: bool = ..., failure: _Optional[_Union[JoinFailure, _Mapping]] = ..., token: _Optional[str] = ...) -> None: ...
 
 class GetReply(_message.Message):
     __slots__ = ["transaction"]
@@ -366,10 +370,12 @@ class RollbackReply(_message.Message):
     def __init__(self, outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., abort: _Optional[_Union[_common_pb2.Abort, _Mapping]] = ...) -> None: ...
 
 class RollbackRequest(_message.Message):
-    __slots__ = ["gtrid"]
+    __slots__ = ["gtrid", "token"]
     GTRID_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
     gtrid: str
-    def __init__(self, gtrid: _Optional[str] = ...) -> None: ...
+    token: str
+    def __init__(self, gtrid: _Optional[str] = ..., token: _Optional[str] = ...) -> None: ...
 
 class StartJoinReply(_message.Message):
     __slots__ = ["already_finished", "remaining_ms", "result", "result_dropped"]
@@ -384,20 +390,22 @@ class StartJoinReply(_message.Message):
     def __init__(self, already_finished: bool = ..., result: _Optional[bytes] = ..., result_dropped: bool = ..., remaining_ms: _Optional[int] = ...) -> None: ...
 
 class StartJoinRequest(_message.Message):
-    __slots__ = ["fingerprint", "gtrid", "join_id", "key", "label", "open_ended_client"]
+    __slots__ = ["fingerprint", "gtrid", "join_id", "key", "label", "open_ended_client", "token"]
     FINGERPRINT_FIELD_NUMBER: _ClassVar[int]
     GTRID_FIELD_NUMBER: _ClassVar[int]
     JOIN_ID_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     LABEL_FIELD_NUMBER: _ClassVar[int]
     OPEN_ENDED_CLIENT_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
     fingerprint: str
     gtrid: str
     join_id: str
     key: str
     label: str
     open_ended_client: int
-    def __init__(self, gtrid: _Optional[str] = ..., join_id: _Optional[str] = ..., key: _Optional[str] = ..., fingerprint: _Optional[str] = ..., label: _Optional[str] = ..., open_ended_client: _Optional[int] = ...) -> None: ...
+    token: str
+    def __init__(self, gtrid: _Optional[str] = ..., join_id: _Optional[str] = ..., key: _Optional[str] = ..., fingerprint: _Optional[str] = ..., label: _Optional[str] = ..., open_ended_client: _Optional[int] = ..., token: _Optional[str] = ...) -> None: ...
 
 class Timing(_message.Message):
     __slots__ = ["apply_us", "decide_us", "ended_ms", "moments", "prepare_us", "work_us"]
