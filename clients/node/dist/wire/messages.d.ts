@@ -75,6 +75,7 @@ export interface BeginReply {
     branches: RegisteredBranch[];
     protocol: Protocol;
     groups: number;
+    token: string;
 }
 export declare const BeginReply: Message<BeginReply>;
 export declare const Begin: Method<BeginRequest, BeginReply>;
@@ -128,6 +129,7 @@ export declare const CommitReply: Message<CommitReply>;
 export declare const Commit: Method<CommitRequest, CommitReply>;
 export interface RollbackRequest {
     gtrid: string;
+    token: string;
 }
 export declare const RollbackRequest: Message<RollbackRequest>;
 export interface RollbackReply {
@@ -217,6 +219,7 @@ export interface StartJoinRequest {
     fingerprint: string;
     label: string;
     openEndedClient: Integer64;
+    token: string;
 }
 export declare const StartJoinRequest: Message<StartJoinRequest>;
 export interface StartJoinReply {
@@ -240,6 +243,7 @@ export interface FinishJoinRequest {
     result: Buffer;
     resultDropped: boolean;
     failure?: JoinFailure;
+    token: string;
 }
 export declare const FinishJoinRequest: Message<FinishJoinRequest>;
 export interface FinishJoinReply {
@@ -277,6 +281,7 @@ export interface OpenRequest {
     remainingMs: number;
     prepare: boolean;
     agentIncarnation: Integer64;
+    token: string;
 }
 export declare const OpenRequest: Message<OpenRequest>;
 export interface Column {
@@ -357,6 +362,7 @@ export interface EnlistRequest {
     appHeld?: AppHeld;
     role: string;
     again: string;
+    token: string;
 }
 export declare const EnlistRequest: Message<EnlistRequest>;
 export interface EnlistReply {
@@ -453,6 +459,7 @@ export interface GetStatusReply {
     catalogIncomplete: string;
     lastBackupMs: Integer64;
     catalogAwaitsUpgrade: boolean;
+    policyMode: string;
 }
 export declare const GetStatusReply: Message<GetStatusReply>;
 export declare const GetStatus: Method<GetStatusRequest, GetStatusReply>;
@@ -491,6 +498,7 @@ export interface AcquireLockRequest {
     shared: boolean;
     waitMs: number;
     label: string;
+    transactionToken: string;
 }
 export declare const AcquireLockRequest: Message<AcquireLockRequest>;
 export interface LockHolder {

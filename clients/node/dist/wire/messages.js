@@ -94,6 +94,7 @@ exports.BeginReply = new codec_js_1.Message('BeginReply', [
     [4, 'branches', exports.RegisteredBranch, 'repeated'],
     [5, 'protocol', exports.ProtocolNames, 'single'],
     [20, 'groups', 'uint32', 'single'],
+    [6, 'token', 'string', 'single'],
 ]);
 exports.Begin = {
     path: '/assent.v1.TransactionService/Begin', name: 'Begin', request: exports.BeginRequest, reply: exports.BeginReply,
@@ -182,6 +183,7 @@ exports.Commit = {
 };
 exports.RollbackRequest = new codec_js_1.Message('RollbackRequest', [
     [1, 'gtrid', 'string', 'single'],
+    [2, 'token', 'string', 'single'],
 ]);
 exports.RollbackReply = new codec_js_1.Message('RollbackReply', [
     [1, 'outcome', exports.OutcomeNames, 'single'],
@@ -294,6 +296,7 @@ exports.StartJoinRequest = new codec_js_1.Message('StartJoinRequest', [
     [4, 'fingerprint', 'string', 'single'],
     [5, 'label', 'string', 'single'],
     [6, 'openEndedClient', 'uint64', 'single'],
+    [7, 'token', 'string', 'single'],
 ]);
 exports.StartJoinReply = new codec_js_1.Message('StartJoinReply', [
     [1, 'alreadyFinished', 'bool', 'single'],
@@ -316,6 +319,7 @@ exports.FinishJoinRequest = new codec_js_1.Message('FinishJoinRequest', [
     [3, 'result', 'bytes', 'single'],
     [4, 'resultDropped', 'bool', 'single'],
     [5, 'failure', exports.JoinFailure, 'optional'],
+    [6, 'token', 'string', 'single'],
 ]);
 exports.FinishJoinReply = new codec_js_1.Message('FinishJoinReply', [
     [1, 'outcome', exports.OutcomeNames, 'single'],
@@ -355,6 +359,7 @@ exports.OpenRequest = new codec_js_1.Message('OpenRequest', [
     [9, 'remainingMs', 'uint32', 'single'],
     [10, 'prepare', 'bool', 'single'],
     [11, 'agentIncarnation', 'uint64', 'single'],
+    [12, 'token', 'string', 'single'],
 ]);
 exports.Column = new codec_js_1.Message('Column', [
     [1, 'name', 'string', 'single'],
@@ -429,6 +434,7 @@ exports.EnlistRequest = new codec_js_1.Message('EnlistRequest', [
     [4, 'appHeld', exports.AppHeld, 'optional'],
     [5, 'role', 'string', 'single'],
     [6, 'again', 'string', 'single'],
+    [7, 'token', 'string', 'single'],
 ]);
 exports.EnlistReply = new codec_js_1.Message('EnlistReply', [
     [1, 'gid', 'string', 'single'],
@@ -521,6 +527,7 @@ exports.GetStatusReply = new codec_js_1.Message('GetStatusReply', [
     [22, 'catalogIncomplete', 'string', 'single'],
     [23, 'lastBackupMs', 'uint64', 'single'],
     [24, 'catalogAwaitsUpgrade', 'bool', 'single'],
+    [25, 'policyMode', 'string', 'single'],
 ]);
 exports.GetStatus = {
     path: '/assent.v1.AdminService/GetStatus', name: 'GetStatus', request: exports.GetStatusRequest, reply: exports.GetStatusReply,
@@ -558,6 +565,7 @@ exports.AcquireLockRequest = new codec_js_1.Message('AcquireLockRequest', [
     [3, 'shared', 'bool', 'single'],
     [4, 'waitMs', 'uint32', 'single'],
     [5, 'label', 'string', 'single'],
+    [6, 'transactionToken', 'string', 'single'],
 ]);
 exports.LockHolder = new codec_js_1.Message('LockHolder', [
     [1, 'owner', exports.LockOwner, 'optional'],
