@@ -8,6 +8,7 @@ resources:
   - bootstrap.yaml
   - assentd.yaml
   - service.yaml
+  - policy.yaml
 images:
   - name: assent
     newName: assent  # Your image repository.

@@ -228,6 +228,13 @@ groups:
           summary: "The certificate in {{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
           runbook_url: docs/operations/runbook.md#a-certificate-is-expiring
 
+      - alert: AssentAccessDenied
+        expr: sum by (cluster) (increase(assent_access_denied_total{mode="enforce"}[5m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The access policy of cluster '{{ $labels.cluster }}' has denied calls; assentctl policy check lists them."
+          runbook_url: docs/operations/runbook.md#calls-are-denied
+
       - alert: AssentSessionsUsedUp
         expr: assent_agent_sessions_in_use / assent_agent_sessions_max > 0.9
         for: 5m

@@ -2,6 +2,7 @@
 # If certificates are configured, the endpoints use HTTPS. In that case add to each job:
 #   scheme: https
 #   tls_config: {ca_file: ..., cert_file: ..., key_file: ...}
+# With an access policy, that certificate needs the role monitor.
 #
 # List every node and agent, even while it is down: the alerts detect missing ones from this list.
 # Keep the job names, and give all targets of a cluster the same `cluster` label. Alerts and

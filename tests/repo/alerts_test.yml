@@ -322,3 +322,13 @@ tests:
     promql_expr_test:
       - {eval_time: 15m, expr: 'count(ALERTS{alertname="AssentAgentAway", alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 15m, expr: 'count(ALERTS{alertname="AssentAgentAway", alertstate="firing", resource="pg"})', exp_samples: [{value: 1}]}
+
+  - name: one call is denied at minute 10, and another cluster only reports denials
+    interval: 30s
+    input_series:
+      - {series: 'assent_access_denied_total{cluster="a", instance="1", mode="enforce"}', values: '0x19 1x20'}
+      - {series: 'assent_access_denied_total{cluster="b", instance="2", mode="report"}', values: '0+5x40'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentAccessDenied"})', exp_samples: []}
+      - {eval_time: 11m, expr: 'count(ALERTS{alertname="AssentAccessDenied", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 16m, expr: 'count(ALERTS{alertname="AssentAccessDenied"})', exp_samples: []}

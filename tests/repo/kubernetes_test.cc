@@ -27,19 +27,24 @@ using testing::IsSupersetOf;
 using testing::UnorderedElementsAreArray;
 
 constexpr char kKustomization[] = "kustomization.yaml";
+constexpr char kPolicy[] = "policy.yaml";
 
 class KubernetesTest : public testing::Test {
  protected:
   void SetUp() override {
     std::vector<std::string> files;
     for (const std::string& file : test_support::ManifestFiles()) {
-      if (file != kKustomization) files.push_back(file);
+      if (file != kKustomization && file != kPolicy) files.push_back(file);
     }
     auto objects = test_support::ReadManifests(files);
     ASSERT_TRUE(objects.ok()) << objects.status().ToString();
     objects_ = *std::move(objects);
+    auto policy = test_support::ReadManifests({kPolicy});
+    ASSERT_TRUE(policy.ok()) << policy.status().ToString();
+    policy_ = *std::move(policy);
   }
   const json& Only(const std::string& kind) const { return test_support::OnlyOf(objects_, kind); }
+  const json& PolicyJob() const { return test_support::OnlyOf(policy_, "Job"); }
   std::map<std::string, std::string> Environment(const std::string& kind) const {
     return test_support::EnvironmentOf(Only(kind), Only("ConfigMap"), "10.1.2.3");
   }
@@ -47,7 +52,8 @@ class KubernetesTest : public testing::Test {
     return address.substr(address.rfind(':') + 1);
   }
 
-  std::vector<json> objects_;
+  std::vector<json> objects_;  // Except those of kPolicy.
+  std::vector<json> policy_;
 };
 
 TEST_F(KubernetesTest, TheKustomizationNamesEveryFile) {
@@ -56,8 +62,8 @@ TEST_F(KubernetesTest, TheKustomizationNamesEveryFile) {
   auto listed = test_support::WordsOf(kustomization->at(0), "resources");
   listed.push_back(kKustomization);
   EXPECT_THAT(test_support::ManifestFiles(), UnorderedElementsAreArray(listed));
-  for (const char* kind : {"Deployment", "Job"}) {
-    EXPECT_EQ(test_support::ContainerOf(Only(kind)).at("image"),
+  for (const json* workload : {&Only("Deployment"), &Only("Job"), &PolicyJob()}) {
+    EXPECT_EQ(test_support::ContainerOf(*workload).at("image"),
               kustomization->at(0).at("images").at(0).at("name"));
   }
 }
@@ -86,6 +92,7 @@ TEST_F(KubernetesTest, ThePublishedSchemaAllowsIt) {
   auto agent = test_support::ReadManifests({"agent/orders.yaml"});
   ASSERT_TRUE(agent.ok()) << agent.status().ToString();
   std::vector<json> all = objects_;
+  all.insert(all.end(), policy_.begin(), policy_.end());
   all.insert(all.end(), agent->begin(), agent->end());
   auto good = check(all);
   EXPECT_TRUE(good.status.ok()) << good.output;
@@ -205,9 +212,11 @@ TEST_F(KubernetesTest, ProbesAndHooksSpeakToThePodsOwnPorts) {
 }
 
 TEST_F(KubernetesTest, AJobThatFailsLeavesItsLogs) {
-  const json& job = Only("Job").at("spec");
-  EXPECT_EQ(job.at("template").at("spec").at("restartPolicy"), "Never");
-  EXPECT_GE(job.at("ttlSecondsAfterFinished").get<int>(), 24 * 60 * 60);
+  for (const json* workload : {&Only("Job"), &PolicyJob()}) {
+    const json& job = workload->at("spec");
+    EXPECT_EQ(job.at("template").at("spec").at("restartPolicy"), "Never");
+    EXPECT_GE(job.at("ttlSecondsAfterFinished").get<int>(), 24 * 60 * 60);
+  }
 }
 
 // A mesh takes `grpc`, `http` and `http2` for clear text.
@@ -229,7 +238,7 @@ TEST_F(KubernetesTest, ThePageKnowsTheObjects) {
   auto agent = test_support::ReadManifests({"agent/orders.yaml"});
   ASSERT_TRUE(agent.ok()) << agent.status().ToString();
   std::set<std::string> objects;
-  for (const std::vector<json>* all : {&objects_, &*agent}) {
+  for (const std::vector<json>* all : {&objects_, &policy_, &*agent}) {
     for (const json& object : *all) {
       std::string name = object.at("kind").get<std::string>() + "/";
       for (char& c : name) c = static_cast<char>(std::tolower(c));
@@ -251,12 +260,12 @@ TEST_F(KubernetesTest, ThePageKnowsTheObjects) {
 }
 
 TEST_F(KubernetesTest, PodsMayDoLittle) {
-  for (const char* kind : {"Deployment", "Job"}) {
-    const json& pod = Only(kind).at("spec").at("template").at("spec");
+  for (const json* workload : {&Only("Deployment"), &Only("Job"), &PolicyJob()}) {
+    const json& pod = workload->at("spec").at("template").at("spec");
     EXPECT_EQ(pod.at("securityContext").at("runAsNonRoot"), true);
     EXPECT_EQ(pod.at("automountServiceAccountToken"), false);
     EXPECT_EQ(pod.at("enableServiceLinks"), false);
-    const json& container = test_support::ContainerOf(Only(kind)).at("securityContext");
+    const json& container = test_support::ContainerOf(*workload).at("securityContext");
     EXPECT_EQ(container.at("allowPrivilegeEscalation"), false);
     EXPECT_EQ(container.at("readOnlyRootFilesystem"), true);
     EXPECT_EQ(container.at("capabilities").at("drop"), json::array({"ALL"}));

@@ -56,6 +56,7 @@ class KubernetesTest : public testing::Test {
     ASSERT_TRUE(objects.ok()) << objects.status().ToString();
     objects_ = *std::move(objects);
     MakeSecrets();
+    ASSERT_TRUE(dir_.MakeDirForUnprivileged("assentd-policy").ok());
     for (int i = 0; i < 2; ++i) {
       pods_[i].ip = "127.0.0.1" + std::to_string(i);
       pods_[i].log = dir_.File("pod" + std::to_string(i) + ".log");
@@ -96,7 +97,7 @@ class KubernetesTest : public testing::Test {
         ASSERT_TRUE(test_support::GiveToUnprivileged(to).ok());
       }
     }
-    ASSERT_EQ(files, 10);
+    ASSERT_EQ(files, 13);
   }
 
   Finished RunHere(const test_support::Argv& argv, const Environment& environment,
@@ -112,6 +113,9 @@ class KubernetesTest : public testing::Test {
   std::string Here(std::string text, const Pod& pod) const {
     ReplaceAll("/etc/assent/tls", dir_.File("assentd-tls"), &text);
     ReplaceAll("/etc/assent/etcd", dir_.File("assentd-etcd"), &text);
+    ReplaceAll("/etc/assent/admin", dir_.File("assentd-admin"), &text);
+    ReplaceAll("/etc/assent/policy", dir_.File("assentd-policy"), &text);
+    ReplaceAll("assentd:7400", pod.ip + ":7400", &text);
     ReplaceAll(":7400", ":" + std::to_string(pod.grpc), &text);
     ReplaceAll(":7402", ":" + std::to_string(pod.pages), &text);
     return text;
@@ -133,11 +137,34 @@ class KubernetesTest : public testing::Test {
     return words;
   }
 
-  Finished RunJob() {
-    const json& container = test_support::ContainerOf(Only("Job"));
+  test_support::Argv JobCommand(const json& job, const Pod& pod) const {
+    const json& container = test_support::ContainerOf(job);
     auto words = test_support::WordsOf(container, "command");
     for (const std::string& word : test_support::WordsOf(container, "args")) words.push_back(word);
-    return RunHere(Command(words, pods_[0]), EnvironmentOf("Job", pods_[0]), true);
+    return Command(words, pod);
+  }
+  Finished RunJob() {
+    return RunHere(JobCommand(Only("Job"), pods_[0]), EnvironmentOf("Job", pods_[0]), true);
+  }
+  // Retries the Job of policy.yaml until it succeeds. The Service routes it to `pod`.
+  void RunPolicyJob(const Pod& pod) {
+    auto objects = test_support::ReadManifests({"policy.yaml"});
+    ASSERT_TRUE(objects.ok()) << objects.status().ToString();
+    const json& config = test_support::OnlyOf(*objects, "ConfigMap");
+    const json& job = test_support::OnlyOf(*objects, "Job");
+    for (const auto& [name, text] : config.at("data").items()) {
+      const std::string file = dir_.File("assentd-policy/" + name);
+      ASSERT_TRUE(test_support::WriteFile(file, text.get<std::string>()).ok());
+      ASSERT_TRUE(test_support::GiveToUnprivileged(file).ok());
+    }
+    Environment environment = test_support::EnvironmentOf(job, config, pod.ip);
+    for (auto& [name, value] : environment) value = Here(value, pod);
+    Finished applied;
+    ASSERT_TRUE(WaitUntil([&] {
+      applied = RunHere(JobCommand(job, pod), environment, true);
+      return applied.status.ok();
+    })) << applied.output
+        << Logs();
   }
   void Start(Pod& pod) {
     const auto words =
@@ -163,9 +190,11 @@ class KubernetesTest : public testing::Test {
   bool Alive(const Pod& pod) { return Exec(Probe("livenessProbe"), pod).status.ok(); }
   Finished PreStop(const Pod& pod) { return Exec(Probe("lifecycle").at("preStop"), pod); }
 
-  test_support::TlsPaths Client() const { return test_support::PathsOf(dir_.File("certs"), "ops"); }
+  test_support::TlsPaths Client(const std::string& name) const {
+    return test_support::PathsOf(dir_.File("certs"), name);
+  }
   bool Leads(const Pod& pod) const {
-    const auto tls = Client();
+    const auto tls = Client("prometheus");
     auto page = test_support::Scrape::From("127.0.0.1:" + std::to_string(pod.pages),
                                            {tls.ca_file, tls.cert_file, tls.key_file});
     return page.ok() && page->Sum("assent_leader") == 1;
@@ -193,6 +222,8 @@ class KubernetesTest : public testing::Test {
     for (Pod& pod : pods_) {
       ASSERT_TRUE(WaitUntil([&] { return Ready(pod); })) << Logs();
     }
+    // The Job must be repeatable, through the leader and through a standby.
+    for (const Pod& pod : pods_) RunPolicyJob(pod);
   }
 
   // The container of agent/orders.yaml, which is given one coordinator.
@@ -255,8 +286,9 @@ class KubernetesTest : public testing::Test {
     return agent;
   }
 
-  client::ClientOptions To(const Pod& pod, const std::string& server_name) const {
-    const auto tls = Client();
+  client::ClientOptions To(const Pod& pod, const std::string& server_name,
+                           const std::string& caller = "shop") const {
+    const auto tls = Client(caller);
     return {.endpoints = {pod.endpoint()},
             .tls = {.ca_file = tls.ca_file,
                     .cert_file = tls.cert_file,
@@ -355,7 +387,7 @@ TEST_F(KubernetesTest, WithoutEtcdPodsAreNotReadyButAlive) {
   StartAll();
   if (HasFatalFailure()) return;
   // A kubelet's own probe would show no certificate.
-  const auto tls = Client();
+  const auto tls = Client("prometheus");
   const std::string pages = "127.0.0.1:" + std::to_string(pods_[0].pages);
   EXPECT_FALSE(test_support::HttpGet(pages, "/healthz", {tls.ca_file, "", ""}).ok());
   EXPECT_TRUE(
@@ -405,6 +437,9 @@ TEST_F(KubernetesTest, ClientsAndAgentsFindTheLeaderByItsName) {
     });
   };
   EXPECT_TRUE(next_commit()) << Logs() << test_support::Tail(agent.log);
+  auto monitor = client::Client::Connect(To(*leader, kServerName, "prometheus"));
+  ASSERT_TRUE(monitor.ok());
+  EXPECT_EQ(monitor->Begin().status().code(), Code::kPermissionDenied);
   Finished ready;
   WaitUntil([&] {
     ready = RunHere(agent.readiness, {{"PATH", "/usr/bin:/bin"}}, true);

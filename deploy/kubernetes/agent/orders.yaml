@@ -1,5 +1,6 @@
 # Example agent for the `orders` database; change the names and database settings. It is a StatefulSet
 # because each agent_id needs one replica and a persistent journal (docs/operations/cluster.md).
+# Grant the agent its resources in ../policy.yaml first.
 apiVersion: v1
 kind: ConfigMap
 metadata:
