@@ -167,7 +167,8 @@ TEST_F(RunbookDocTest, TheCommandsWithinItsTextRun) {
     CtlAnswer answer;
     EXPECT_TRUE(WaitUntil(kRunbookPatience, [&] {  // Databases may be slow to answer.
       answer = Ctl(words);
-      return answer.code == 0 || (words[0] == "show" && answer.code == 3);
+      // The transaction is heuristic, and this group has no policy.
+      return answer.code == 0 || ((words[0] == "show" || words[0] == "policy") && answer.code == 3);
     })) << answer.output;
     // It does nothing while a database is slow to answer.
     EXPECT_TRUE(WaitUntil(kRunbookPatience, [&] {

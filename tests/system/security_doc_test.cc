@@ -109,7 +109,7 @@ class SecurityDocTest : public testing::Test {
 TEST_F(SecurityDocTest, ItsStepsLeadToARunningSystemUnderTls) {
   const test_support::Finished made = Shell(Block("Make the certificates", "sh"));
   ASSERT_TRUE(made.status.ok()) << made.output;
-  EXPECT_THAT(made.output, AllOf(HasSubstr("node1.example"), HasSubstr("OU=client")));
+  EXPECT_THAT(made.output, AllOf(HasSubstr("node1.example"), HasSubstr("OU=service")));
 
   WriteConfig("/etc/assent/assentd.toml", "Start the coordinator");
   std::istringstream commands(Block("Start the coordinator", "sh"));
@@ -119,10 +119,15 @@ TEST_F(SecurityDocTest, ItsStepsLeadToARunningSystemUnderTls) {
   ASSERT_TRUE(prepared.status.ok()) << prepared.output;
   auto coordinator = Start(serve);
 
+  WriteConfig(dir_.File("policy.toml"), "Apply the policy");
+  const std::string apply = Block("Apply the policy", "sh");
+  test_support::Finished told;
+  ASSERT_TRUE(WaitUntil(kPatience, [&] { return (told = Shell(apply)).status.ok(); }))
+      << told.output << Log();
+
   WriteConfig("/etc/assent/assent-agent.toml", "Start the agent");
   auto agent = Start(Block("Start the agent", "sh"));
   const std::string status = Block("Connect", "sh");
-  test_support::Finished told;
   EXPECT_TRUE(WaitUntil(kPatience,
                         [&] {
                           told = Shell(status);
@@ -131,6 +136,8 @@ TEST_F(SecurityDocTest, ItsStepsLeadToARunningSystemUnderTls) {
                         }))
       << told.output << Log();
   EXPECT_THAT(told.output, HasSubstr("orders-1"));
+  EXPECT_THAT(Shell(status + "assentctl policy apply policy.toml").output,
+              HasSubstr("anna may not call ApplyPolicy"));
 
   const client::TlsOptions tls{.ca_file = dir_.File("certs/ca.pem"),
                                .cert_file = dir_.File("certs/shop.pem"),
@@ -156,12 +163,38 @@ TEST_F(SecurityDocTest, ItsStepsLeadToARunningSystemUnderTls) {
                         }))
       << told.output << Log();
   EXPECT_TRUE(WaitUntil(kPatience, commits)) << Log();
+
+  // The admin's key is lost, and its replacement revokes the operator.
+  const auto reissue =
+      test_support::DocPhrases("docs/operations/security.md", "assentctl certs admin");
+  ASSERT_EQ(reissue.size(), 1u);
+  const std::string revoking =
+      Block("Apply the policy", "toml") + Block("Revoke a certificate", "toml");
+  ASSERT_TRUE(test_support::WriteFile(dir_.File("policy.toml"), revoking).ok());
+  told = Shell("rm certs/root.key\n" + reissue[0] + "\n" + apply);
+  ASSERT_TRUE(told.status.ok()) << told.output;
+  told = Shell(status);
+  EXPECT_EQ(told.status.code, 1) << told.output;
+  EXPECT_TRUE(WaitUntil(kPatience, commits)) << Log();
 }
 
-// Each block is one that the test above does.
+TEST_F(SecurityDocTest, ThePolicyInTheReferenceIsValid) {
+  const std::string policy =
+      DocBlockUnder(test_support::DocBlocks("docs/reference/policy.md"), "The file", "toml");
+  ASSERT_TRUE(test_support::WriteFile(dir_.File("policy.toml"), policy).ok());
+  const test_support::Finished checked = Shell("assentctl policy check policy.toml --offline");
+  EXPECT_TRUE(checked.status.ok()) << checked.output;
+}
+
+// Each block is one that the first test runs.
 TEST(SecurityDoc, NoBlockIsThereThatNoTestRuns) {
-  const std::set<std::string> marks = {"Make the certificates", "Start the coordinator",
-                                       "Start the agent", "Connect", "Renew certificates"};
+  const std::set<std::string> marks = {"Make the certificates",
+                                       "Start the coordinator",
+                                       "Apply the policy",
+                                       "Start the agent",
+                                       "Connect",
+                                       "Renew certificates",
+                                       "Revoke a certificate"};
   for (const auto& block : test_support::DocBlocks("docs/operations/security.md")) {
     EXPECT_TRUE(marks.contains(block.mark)) << "docs/operations/security.md:" << block.line;
   }
