@@ -15,19 +15,19 @@ from ._drivers.session import Session
 from .aio import AsyncClient, AsyncTransaction
 from .client import Client, Transaction
 from .context import HEADER
-from .errors import (Aborted, AlreadyCommitted, AlreadyJoined, AtomicityViolated, Error,
-                     IncompleteAnswer, InvalidArgument, JoinTooLate, KeyInUse, KeyMismatch,
+from .errors import (Aborted, AccessDenied, AlreadyCommitted, AlreadyJoined, AtomicityViolated,
+                     Error, IncompleteAnswer, InvalidArgument, JoinTooLate, KeyInUse, KeyMismatch,
                      LockLost, LockNotAvailable, OutcomeUnknown, StatementError, Unavailable)
 from .locks import AsyncLock, Lock
 from .outcome import Abort, AbortCause, BranchCause, Outcome, Pending, Result
 
 __all__ = [
-    "HEADER", "Abort", "AbortCause", "Aborted", "AlreadyCommitted", "AlreadyJoined", "AsyncClient",
-    "AsyncLock", "AsyncTransaction", "AtomicityViolated", "BranchCause", "Client", "Error",
-    "IncompleteAnswer", "InvalidArgument", "JoinTooLate", "Json", "KeyInUse", "KeyMismatch", "Lock",
-    "LockLost", "LockNotAvailable", "Outcome", "OutcomeUnknown", "Patience", "Pending", "Result",
-    "Row", "Rows", "Session", "StatementError", "Tls", "Transaction", "Unavailable", "current",
-    "detached", "headers",
+    "HEADER", "Abort", "AbortCause", "Aborted", "AccessDenied", "AlreadyCommitted", "AlreadyJoined",
+    "AsyncClient", "AsyncLock", "AsyncTransaction", "AtomicityViolated", "BranchCause", "Client",
+    "Error", "IncompleteAnswer", "InvalidArgument", "JoinTooLate", "Json", "KeyInUse",
+    "KeyMismatch", "Lock", "LockLost", "LockNotAvailable", "Outcome", "OutcomeUnknown", "Patience",
+    "Pending", "Result", "Row", "Rows", "Session", "StatementError", "Tls", "Transaction",
+    "Unavailable", "current", "detached", "headers",
 ]
 
 # Tracebacks show the public names, such as assent.Aborted.

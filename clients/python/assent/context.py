@@ -1,6 +1,7 @@
 """Propagates a transaction from one service to another."""
 import re
-from typing import Any, Iterable, Mapping, Tuple, Union
+from dataclasses import dataclass, field
+from typing import Any, Iterable, Mapping, Optional, Tuple, Union
 
 from .errors import InvalidArgument
 
@@ -13,28 +14,48 @@ Carrier = Union[str, Mapping[str, Any], Iterable[Tuple[str, Any]]]
 _BYTES_MAX = 256
 _GTRID = re.compile(r"[A-Za-z0-9_.:-]{1,64}")
 _REMAINING = "remaining-ms="
+_TOKEN = "token="
+_TOKEN_VALUE = re.compile(r"[A-Za-z0-9_-]{1,64}")
 _DAY_MS = 24 * 60 * 60 * 1000
 
 
-def write(gtrid: str, remaining: float) -> str:
-    return f"{gtrid};{_REMAINING}{int(1000 * remaining)}"
+@dataclass(frozen=True)
+class Context:
+    gtrid: str
+    remaining: float  # Seconds until the deadline.
+    token: str = field(repr=False)  # The secret that permits a join; empty without a policy.
+
+
+def write(gtrid: str, remaining: float, token: str = "") -> str:
+    return f"{gtrid};{_REMAINING}{int(1000 * remaining)}" + (f";{_TOKEN}{token}" if token else "")
 
 
 def parse(carrier: Carrier) -> Tuple[str, float]:
-    """The gtrid, and the seconds left until its deadline. Fields that are not known are skipped."""
+    """The gtrid, and the seconds left until its deadline."""
+    context = read(carrier)
+    return context.gtrid, context.remaining
+
+
+def read(carrier: Carrier) -> Context:
+    """Unknown fields are skipped."""
     text = carrier if isinstance(carrier, str) else _find(carrier)
     if len(text) > _BYTES_MAX:
         raise _wrong(text[:_BYTES_MAX], f"it has more than {_BYTES_MAX} characters")
     gtrid, *fields = text.split(";")
     if _GTRID.fullmatch(gtrid) is None:
         raise _wrong(text, "it does not begin with a gtrid")
-    for field in fields:
-        if field.startswith(_REMAINING):
-            number = field[len(_REMAINING):]
-            if number.isascii() and number.isdigit() and int(number) <= _DAY_MS:
-                return gtrid, int(number) / 1000
-            raise _wrong(text, f"'{field}' must be from 0 to {_DAY_MS}")
-    raise _wrong(text, f"it lacks {_REMAINING}<number>")
+    number, token = _value(fields, _REMAINING), _value(fields, _TOKEN)
+    if number is None:
+        raise _wrong(text, f"it lacks {_REMAINING}<number>")
+    if not (number.isascii() and number.isdigit() and int(number) <= _DAY_MS):
+        raise _wrong(text, f"remaining-ms must be from 0 to {_DAY_MS}")
+    if token is not None and _TOKEN_VALUE.fullmatch(token) is None:
+        raise _wrong(text, "its token must be 1 to 64 letters, digits, '_' or '-'")
+    return Context(gtrid, int(number) / 1000, token or "")
+
+
+def _value(fields: Iterable[str], prefix: str) -> Optional[str]:
+    return next((one[len(prefix):] for one in fields if one.startswith(prefix)), None)
 
 
 def _find(carrier: Union[Mapping[str, Any], Iterable[Tuple[str, Any]]]) -> str:
@@ -47,5 +68,7 @@ def _find(carrier: Union[Mapping[str, Any], Iterable[Tuple[str, Any]]]) -> str:
 
 
 def _wrong(text: str, why: str) -> InvalidArgument:
-    return InvalidArgument(f"{text!r} is not a valid transaction context: {why}; pass the result "
+    # In a malformed context, separators don't show where the token starts or ends.
+    shown = re.sub(r"(?is)(token).+", r"\1...", text)
+    return InvalidArgument(f"{shown!r} is not a valid transaction context: {why}; pass the result "
                            "of Transaction.headers() unchanged")

@@ -20,6 +20,11 @@ class InvalidArgument(Error, ValueError):
     """The call is invalid. The message names the argument, its value and the remedy."""
 
 
+class AccessDenied(Error):
+    """The access policy does not allow the call; the message names the missing grant. It implies
+    no outcome. Denied work in a transaction raises Aborted with BranchCause.PERMISSION instead."""
+
+
 class Aborted(Error):
     """No database keeps any change. A retry is safe, and may succeed if `retryable` is true."""
 

@@ -93,6 +93,7 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
         self.kinds = kinds or {"pg": "postgresql", "my": "mariadb"}
         self.attending: "Queue[int]" = Queue()  # Who calls Attend, each time.
         self.knows_attend = True
+        self.token = ""
         super().__init__()
 
     def _register(self, server: grpc.Server) -> None:
@@ -102,6 +103,7 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
         def usual(request: api.BeginRequest, _call: Any) -> api.BeginReply:
             return api.BeginReply(
                 gtrid=GTRID, remaining_ms=request.timeout_ms or 60_000, protocol=request.protocol,
+                token=self.token,
                 branches=[self._registered(branch) for branch in request.branches])
 
         reply: api.BeginReply = self._answer("Begin", request, call, usual)
@@ -153,6 +155,8 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
         self.attending.put(request.client)
         if not self.knows_attend:
             call.abort(grpc.StatusCode.UNIMPLEMENTED, "")
+        if self.answers["Attend"]:
+            self.answers["Attend"].popleft()(request, call)
         ended = threading.Event()
         if not call.add_callback(ended.set):
             return  # The call has already ended.

@@ -1,5 +1,5 @@
 """A branch whose database session its agent holds."""
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, List, Optional, Sequence
 
 import grpc
@@ -45,6 +45,7 @@ class Place:
     """Where a branch belongs, and by whom it is served."""
 
     gtrid: str
+    token: str = field(repr=False)
     deadline: float
     resource: str
     agents: Agents
@@ -80,7 +81,7 @@ class AgentBranch:
         self._place = place
         self._request = wire.OpenRequest(
             isolation=ISOLATIONS[options.isolation], read_only=options.read_only,
-            lock_timeout_ms=round(1000 * options.lock_timeout))
+            lock_timeout_ms=round(1000 * options.lock_timeout), token=place.token)
         if registered is None:
             self._request.gtrid = place.gtrid
             self._request.resource = place.resource

@@ -56,7 +56,7 @@ class AgentWork:
         if any(own.resource == resource for own in unit.own):
             raise InvalidArgument(f"{resource} uses an enlisted connection in this "
                                   "transaction: execute the statement there", gtrid=unit.gtrid)
-        place = Place(unit.gtrid, unit.deadline, resource, shared.agents, shared.kinds)
+        place = Place(unit.gtrid, unit.token, unit.deadline, resource, shared.agents, shared.kinds)
         branch = AgentBranch(shared.io, place, uuid.uuid4().hex, options,
                              self.registered.get(resource))
         return self._branches.setdefault(resource, branch)  # Another thread may have been faster.

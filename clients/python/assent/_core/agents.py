@@ -11,7 +11,7 @@ from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import branch_service_pb2_grpc, common_pb2
 from .backoff import Backoff, left
 from .channels import Server, Tls, check_address
-from .failure import CallFailed, Failure, read
+from .failure import CallFailed, Failure, denied_work, read
 from .io import Io
 
 Addresses = Union[str, Sequence[str], Mapping[str, str]]
@@ -139,6 +139,8 @@ class Agents:
 def explain(failed: AgentFailed, gtrid: str, resource: str) -> Error:
     """What a failed piece of work means for its transaction, which will not be committed."""
     failure = failed.failure
+    if failure.denied:
+        return denied_work(failure, gtrid, resource)
     message = f"{resource}: {failure.message}"
     if failed.unclear or not (failure.answered or failure.never_sent):
         return Aborted(f"{message} (no definite reply: the request may or may not have been "

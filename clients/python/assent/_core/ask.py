@@ -4,7 +4,7 @@ from typing import Sequence
 
 from grpc import StatusCode
 
-from ..errors import IncompleteAnswer, InvalidArgument, Unavailable
+from ..errors import AccessDenied, IncompleteAnswer, InvalidArgument, Unavailable
 from ..v1 import admin_service_pb2
 from .coordinators import is_transient
 from .failure import CallFailed
@@ -26,6 +26,8 @@ async def ask(shared: Shared, sql: str, resources: Sequence[str], reduce: str, c
             server_wait=timeout)
     except CallFailed as failed:
         failure = failed.failure
+        if failure.denied:
+            raise AccessDenied(failure.message) from failed
         if is_transient(failure) or failure.code is StatusCode.FAILED_PRECONDITION:
             raise Unavailable(failure.message, retryable=True) from failed
         raise InvalidArgument(failure.message) from failed

@@ -13,6 +13,7 @@ from ..v1 import transaction_service_pb2 as api
 from .channels import Server
 from .failure import read
 from .io import finish
+from .own_branch import log
 
 # Nobody waits for the end of the call: a thread that did would take part in each answer that others
 # wait for, which makes a transaction a fifth slower. So the call is made anew, in case it broke.
@@ -78,6 +79,7 @@ class _Place:
     def __init__(self, dial: Callable[[str], Server], client: int) -> None:
         self._dial = dial
         self.client = client
+        self._warned = False
         self._reset()
         _all.add(self)
 
@@ -139,8 +141,12 @@ class _Place:
                 except grpc.RpcError as error:
                     if error.code() is StatusCode.UNIMPLEMENTED:
                         break  # The coordinator is older than this call: never again there.
-                    if not ending.is_set() and read(error, "Attend").answered:
-                        self.address = ""  # It leads no more. The next one begins elsewhere.
+                    failure = read(error, f"Attend at coordinator {address}")
+                    if failure.denied and not self._warned:
+                        self._warned = True
+                        log.warning("%s", failure.message)
+                    if not ending.is_set() and failure.answered:
+                        self.address = ""  # Denied, or not the leader: wait for the next Begin.
                         break
                 finally:
                     self.answered.set()

@@ -1,7 +1,9 @@
 """Runs on_commit callbacks once their transaction is known to have committed."""
+from contextlib import suppress
 from typing import Any, Callable, Optional, Sequence
 
-from ..outcome import Result
+from ..errors import AccessDenied
+from ..outcome import Outcome, Result
 from .own_branch import log
 from .shared import Shared
 
@@ -26,7 +28,11 @@ async def run(shared: Shared, gtrid: str, result: Optional[Result], remaining: f
 
 
 async def _wait_and_run(shared: Shared, gtrid: str, remaining: float, callbacks: Callbacks) -> None:
-    result = await shared.resolve(gtrid, remaining + shared.patience.commit)
+    try:
+        result = await shared.resolve(gtrid, remaining + shared.patience.commit)
+    except AccessDenied as denied:
+        result = Result(gtrid, Outcome.UNKNOWN, why_unknown=str(denied))
     if result.committed and not result.applied:
-        await shared.wait_applied(gtrid)  # Callbacks expect to see the rows.
+        with suppress(AccessDenied):
+            await shared.wait_applied(gtrid)  # Callbacks expect to see the rows.
     await run(shared, gtrid, result, 0, callbacks)

@@ -6,6 +6,8 @@ import grpc
 from google.protobuf.message import DecodeError, Message
 from grpc import StatusCode
 
+from ..errors import Aborted
+from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import common_pb2, status_details_pb2
 
 _Parsed = TypeVar("_Parsed", bound=Message)
@@ -14,7 +16,7 @@ _Parsed = TypeVar("_Parsed", bound=Message)
 _ONLY_SERVERS_SAY = frozenset({
     StatusCode.INVALID_ARGUMENT, StatusCode.NOT_FOUND, StatusCode.ALREADY_EXISTS,
     StatusCode.FAILED_PRECONDITION, StatusCode.ABORTED, StatusCode.OUT_OF_RANGE,
-    StatusCode.DATA_LOSS})
+    StatusCode.DATA_LOSS, StatusCode.PERMISSION_DENIED})
 
 # How gRPC begins its message when it had no connection to choose: nothing was sent.
 _NEVER_SENT = ("failed to connect to all addresses", "DNS resolution failed", "empty address list")
@@ -50,6 +52,18 @@ class Failure:
     retry_delay: float = 0
     leader: str = ""
     gtrid: str = ""
+
+    @property
+    def denied(self) -> bool:
+        return self.code is StatusCode.PERMISSION_DENIED
+
+
+def denied_work(failure: Failure, gtrid: str, resource: str = "") -> Aborted:
+    """The error for work that the access policy has denied. It is not retryable."""
+    abort = Abort(AbortCause.BRANCH_VOTED_NO, resource, BranchCause.PERMISSION,
+                  message=failure.message)
+    return Aborted(f"{resource}: {failure.message}" if resource else failure.message, gtrid=gtrid,
+                   abort=abort)
 
 
 class CallFailed(Exception):

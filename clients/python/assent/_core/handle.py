@@ -98,8 +98,9 @@ class Handle:
         return self._core.result
 
     def headers(self) -> Dict[str, str]:
-        """The headers that let another service join this transaction (Client.join)."""
-        return {context.HEADER: context.write(self.gtrid, self.remaining)}
+        """The headers that let another service join this transaction (Client.join). With an
+        access policy they contain a secret: don't log them."""
+        return {context.HEADER: context.write(self.gtrid, self.remaining, self._core.token)}
 
     @operation
     def on_commit(self, callback: Callable[[], Any]) -> None:
@@ -122,4 +123,4 @@ class Handle:
 
     async def _lock(self, options: locks.LockOptions) -> int:
         owner = common_pb2.LockOwner(gtrid=self.gtrid)
-        return (await locks.acquire(self._core.shared, options, owner)).token
+        return (await locks.acquire(self._core.shared, options, owner, self._core.token)).token

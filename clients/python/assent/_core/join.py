@@ -11,8 +11,9 @@ from typing import Any, Callable, Mapping, Optional
 from grpc import StatusCode
 
 from .. import context
-from ..errors import (Aborted, AlreadyCommitted, AlreadyJoined, Error, InvalidArgument,
-                      JoinTooLate, KeyInUse, KeyMismatch, OutcomeUnknown, Unavailable)
+from ..errors import (Aborted, AccessDenied, AlreadyCommitted, AlreadyJoined, Error,
+                      InvalidArgument, JoinTooLate, KeyInUse, KeyMismatch, OutcomeUnknown,
+                      Unavailable)
 from ..outcome import Abort, AbortCause, BranchCause, Result
 from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
@@ -20,7 +21,7 @@ from . import replies
 from .backoff import Backoff, left
 from .connect_errors import is_connect_failure
 from .coordinators import is_transient, may_ask_again
-from .failure import CallFailed, Failure
+from .failure import CallFailed, Failure, denied_work
 from .options import BeginOptions, check_text, truncated
 from .own_branch import log
 from .shared import Shared
@@ -38,14 +39,17 @@ class JoinCore(Unit):
         super().__init__(shared, BeginOptions(label=label, connections=connections or {}))
         check_text("key", "" if key is None else key, 256)
         check_text("fingerprint", fingerprint, 128)
-        self.gtrid, remaining = context.parse(carrier)
-        self.deadline = time.monotonic() + remaining
+        received = context.read(carrier)
+        self.gtrid, self.token = received.gtrid, received.token
+        self.deadline = time.monotonic() + received.remaining
         self._request = api.StartJoinRequest(
             gtrid=self.gtrid, join_id=uuid.uuid4().hex, key=key, fingerprint=fingerprint,
-            label=label or truncated(os.path.basename("".join(sys.argv[:1])), 128))
+            label=label or truncated(os.path.basename("".join(sys.argv[:1])), 128),
+            token=self.token)
         self._started = False
         self._tracked = True  # False if the coordinator is too old for joins.
         self._stored = b""
+        self._rollback_failure = ""
 
     def set_result(self, value: Any) -> None:
         if self._request.key:
@@ -157,6 +161,8 @@ class JoinCore(Unit):
                        abort=Abort(AbortCause.BRANCH_LOST, message=message))
 
     def _not_started(self, failure: Failure) -> Error:
+        if failure.denied:
+            return AccessDenied(failure.message, gtrid=self.gtrid)
         if failure.code is StatusCode.ALREADY_EXISTS:
             return KeyInUse(failure.message, gtrid=self.gtrid)
         if failure.code in (StatusCode.INVALID_ARGUMENT, StatusCode.FAILED_PRECONDITION):
@@ -169,7 +175,7 @@ class JoinCore(Unit):
         if self._doom is error and self._started and self._request.open_ended_client:
             self.shared.open_joins.discard(self._request.join_id)
             # No end may follow at which to report it.
-            self.shared.coordinators.tell_now("Rollback", [api.RollbackRequest(gtrid=self.gtrid)],
+            self.shared.coordinators.tell_now("Rollback", [self._rollback_request()],
                                               self.shared.patience.rollback)
 
     def _seal(self) -> Optional[Aborted]:
@@ -186,7 +192,7 @@ class JoinCore(Unit):
             if self.result is None:
                 await self.shared.io.shielded(self._roll_back(None))
         if self.result is None:
-            raise self._unknown("the rollback could not be confirmed")
+            raise self._unknown(f"the rollback could not be confirmed: {self._rollback_failure}")
         if self.result.committed:
             raise AlreadyCommitted(f"transaction {self.gtrid} can't be rolled back: it has "
                                    "committed", gtrid=self.gtrid)
@@ -207,13 +213,15 @@ class JoinCore(Unit):
         dropped = len(self._stored) > _RESULT_BYTES_MAX
         request = api.FinishJoinRequest(gtrid=self.gtrid, join_id=self._request.join_id,
                                         result=b"" if dropped else self._stored,
-                                        result_dropped=dropped)
+                                        result_dropped=dropped, token=self.token)
         try:
             self._note(await self._call("FinishJoin", request, self.shared.patience.commit))
         except CallFailed as failed:
             await self._roll_back(None)
             if self.result is None:
                 raise self._unknown(failed.failure.message) from failed
+            if failed.failure.denied and self.result.aborted:
+                raise denied_work(failed.failure, self.gtrid) from failed
         if self.result is not None and self.result.aborted:
             raise self._aborted(self.result)
         if self.result is not None and not self.result.committed:
@@ -252,14 +260,16 @@ class JoinCore(Unit):
         try:
             if failure is not None:
                 self._note(await self._call("FinishJoin", api.FinishJoinRequest(
-                    gtrid=self.gtrid, join_id=self._request.join_id, failure=failure), patience))
+                    gtrid=self.gtrid, join_id=self._request.join_id, failure=failure,
+                    token=self.token), patience))
             if self.result is None:
                 self._note(await self.shared.coordinators.call(
-                    "Rollback", api.RollbackRequest(gtrid=self.gtrid), time.monotonic() + patience,
+                    "Rollback", self._rollback_request(), time.monotonic() + patience,
                     may_ask_again, replies.is_settled))
             if self.result is not None and self.result.aborted:
                 await self.shared.io.together([own.roll_back() for own in self.own])
         except CallFailed as failed:
+            self._rollback_failure = failed.failure.message
             log.warning("transaction %s: the rollback was not confirmed: %s", self.gtrid, failed)
         finally:
             await self._leave_to_agents()

@@ -5,7 +5,7 @@ from typing import Any, Dict
 from ..errors import Aborted
 from ..v1 import transaction_service_pb2 as api
 from .coordinators import Coordinators, may_ask_again
-from .failure import CallFailed
+from .failure import CallFailed, denied_work
 
 _PATIENCE = 10.0
 
@@ -40,6 +40,8 @@ class Kinds:
                                           min(deadline, time.monotonic() + _PATIENCE),
                                           may_ask_again, tells)
         except CallFailed as failed:
+            if failed.failure.denied:
+                raise denied_work(failed.failure, gtrid, resource) from failed
             raise Aborted(f"can't get the database kind of {resource}: {failed.failure.message}",
                           gtrid=gtrid, retryable=True) from failed
         if not self.knows(resource):

@@ -6,12 +6,12 @@ from dataclasses import dataclass
 
 from grpc import StatusCode
 
-from ..errors import InvalidArgument, LockLost, LockNotAvailable, Unavailable
+from ..errors import AccessDenied, InvalidArgument, LockLost, LockNotAvailable, Unavailable
 from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import common_pb2
 from .backoff import left
 from .coordinators import is_transient
-from .failure import CallFailed
+from .failure import CallFailed, denied_work
 from .options import check_text
 from .own_branch import log
 from .shared import Shared
@@ -31,16 +31,21 @@ class LockOptions:
             raise InvalidArgument(f"wait is {self.wait!r}: pass seconds, from 0 to 3600")
 
 
-async def acquire(shared: Shared, options: LockOptions,
-                  owner: common_pb2.LockOwner) -> common_pb2.AcquireLockReply:
+async def acquire(shared: Shared, options: LockOptions, owner: common_pb2.LockOwner,
+                  transaction_token: str = "") -> common_pb2.AcquireLockReply:
     request = common_pb2.AcquireLockRequest(name=options.name, owner=owner, shared=options.shared,
-                                            wait_ms=round(1000 * options.wait), label=options.label)
+                                            wait_ms=round(1000 * options.wait), label=options.label,
+                                            transaction_token=transaction_token)
     try:
         reply: common_pb2.AcquireLockReply = await shared.coordinators.call(
             "AcquireLock", request, time.monotonic() + options.wait + shared.patience.begin,
             is_transient, server_wait=options.wait)
     except CallFailed as failed:
         failure = failed.failure
+        if failure.denied and owner.gtrid:
+            raise denied_work(failure, owner.gtrid) from failed
+        if failure.denied:
+            raise AccessDenied(failure.message) from failed
         ended = failure.code is StatusCode.ABORTED or failure.reason == common_pb2.REASON_NOT_ACTIVE
         if ended or is_transient(failure):
             raise Unavailable(failure.message, gtrid=owner.gtrid, retryable=True) from failed
@@ -65,6 +70,7 @@ class LeasedLock:
         self._owner = common_pb2.LockOwner()
         self._token = 0
         self._expires = 0.0
+        self._renewal_failure = ""
         self._pid = 0
 
     @property
@@ -85,7 +91,7 @@ class LeasedLock:
         if self._pid:
             raise InvalidArgument(f"lock {self.name!r} is in use: call Client.lock again for each "
                                   "concurrent acquisition")
-        self._pid = os.getpid()
+        self._pid, self._renewal_failure = os.getpid(), ""
         owner = self._owner = common_pb2.LockOwner(client=secrets.randbits(63) + 1, number=1)
         try:
             sent = time.monotonic()
@@ -96,7 +102,7 @@ class LeasedLock:
                 self._expires = await self._renew(owner, time.monotonic() + lease)
             if not self.held:
                 raise self._lost()
-        except (InvalidArgument, LockNotAvailable):
+        except (AccessDenied, InvalidArgument, LockNotAvailable):
             self._pid = 0
             raise
         except BaseException:
@@ -114,6 +120,8 @@ class LeasedLock:
                 is_transient)
         except CallFailed as failed:
             log.info("lock %r: the lease was not renewed: %s", self.name, failed)
+            if self._owner is owner:
+                self._renewal_failure = failed.failure.message
             return 0
         return float(sent + reply.lease_ms / 1000)
 
@@ -127,8 +135,9 @@ class LeasedLock:
                 self._expires = expires
 
     def _lost(self) -> LockLost:
+        why = f" ({self._renewal_failure})" if self._renewal_failure else ""
         return LockLost(f"the lease of lock {self.name!r} expired, so another process may have "
-                        "acquired it")
+                        f"acquired it{why}")
 
     async def _release(self, check: bool) -> None:
         if self._pid != os.getpid():

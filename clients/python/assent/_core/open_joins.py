@@ -68,7 +68,7 @@ class _Join:
     """Does not keep the unit alive, nor with it the client."""
 
     def __init__(self, unit: "Unit") -> None:
-        self.gtrid, self.deadline = unit.gtrid, unit.deadline
+        self.gtrid, self.token, self.deadline = unit.gtrid, unit.token, unit.deadline
         self._unit = weakref.ref(unit)
         self._owner = scope.caller()
         self._pid = os.getpid()
@@ -128,5 +128,5 @@ class OpenJoins:
         self.close()
         complete, self._complete = self._complete, {}
         self._coordinators.tell_now("FinishJoin", [
-            api.FinishJoinRequest(gtrid=join.gtrid, join_id=name)
+            api.FinishJoinRequest(gtrid=join.gtrid, join_id=name, token=join.token)
             for name, join in reversed(complete.items())], self._timeout)

@@ -5,7 +5,7 @@ import weakref
 from dataclasses import dataclass
 from typing import Any, Callable, Optional, Sequence, Union
 
-from ..errors import InvalidArgument
+from ..errors import AccessDenied, InvalidArgument
 from ..outcome import Outcome, Result
 from ..v1 import transaction_service_pb2 as api
 from . import replies
@@ -84,6 +84,8 @@ class Shared:
             reply = await self.coordinators.call("Get", api.GetRequest(gtrid=gtrid),
                                                  time.monotonic() + wait, may_ask_again, settled)
         except CallFailed as failed:
+            if failed.failure.denied:
+                raise AccessDenied(failed.failure.message, gtrid=gtrid) from failed
             if not may_ask_again(failed.failure):
                 raise InvalidArgument(failed.failure.message, gtrid=gtrid) from failed
             return Result(gtrid, Outcome.UNKNOWN, why_unknown=failed.failure.message)

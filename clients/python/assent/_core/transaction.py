@@ -7,7 +7,8 @@ from typing import Set
 
 from grpc import StatusCode
 
-from ..errors import AlreadyCommitted, Error, InvalidArgument, KeyInUse, OutcomeUnknown, Unavailable
+from ..errors import (AccessDenied, AlreadyCommitted, Error, InvalidArgument, KeyInUse,
+                      OutcomeUnknown, Unavailable)
 from ..outcome import Abort, AbortCause, Outcome, Result
 from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
@@ -60,7 +61,7 @@ class TransactionCore(Unit):
             raise AlreadyCommitted(f"client_key '{options.client_key}': transaction {reply.gtrid} "
                                    "has already committed with this key", gtrid=reply.gtrid)
         self.shared.attendance.attend(self.shared.coordinators.leader_of(reply.gtrid))
-        self.gtrid = reply.gtrid
+        self.gtrid, self.token = reply.gtrid, reply.token
         self.traceparent = trace.get(_TRACEPARENT, "")
         self.deadline = time.monotonic() + reply.remaining_ms / 1000
         if three_phase and reply.protocol != api.PROTOCOL_THREE_PHASE:
@@ -171,7 +172,7 @@ class TransactionCore(Unit):
     async def _send_rollback(self, retry_for: float) -> Result:
         try:
             reply = await self.shared.coordinators.call(
-                "Rollback", api.RollbackRequest(gtrid=self.gtrid), time.monotonic() + retry_for,
+                "Rollback", self._rollback_request(), time.monotonic() + retry_for,
                 may_ask_again, replies.is_settled)
             return replies.from_rollback(self.gtrid, reply)
         except CallFailed as failed:
@@ -203,6 +204,8 @@ def _without(result: Result, gids: Set[str]) -> Result:
 
 
 def _not_begun(failure: Failure) -> Error:
+    if failure.denied:
+        return AccessDenied(failure.message)
     if failure.code is StatusCode.ALREADY_EXISTS:
         return KeyInUse(f"{failure.message}; it ends by its deadline: wait for its outcome with "
                         f"Client.resolve('{failure.gtrid}')", gtrid=failure.gtrid)

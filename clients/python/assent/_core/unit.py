@@ -13,6 +13,7 @@ from .._frameworks import adopt
 from ..errors import Aborted, AtomicityViolated, Error, InvalidArgument, StatementError
 from ..outcome import Abort, AbortCause, BranchCause, Result
 from ..v1 import branch_service_pb2, common_pb2
+from ..v1.transaction_service_pb2 import RollbackRequest
 from . import callbacks, postgresql_marker, scope
 from .agent_work import AgentWork
 from .agents import AgentFailed, explain
@@ -48,6 +49,7 @@ class Unit(ABC):
         options.check()
         self.shared = shared
         self.gtrid = ""
+        self.token = ""  # A secret: it must not appear in messages or logs.
         self.traceparent = ""
         self.deadline = time.monotonic()
         self.result: Optional[Result] = None
@@ -134,7 +136,7 @@ class Unit(ABC):
             own = await self._take(resource, connection)
             request = branch_service_pb2.EnlistRequest(
                 gtrid=self.gtrid, resource=resource, app_held=own.held, open_id=uuid.uuid4().hex,
-                role=role)
+                role=role, token=self.token)
             try:
                 _, reply = await self.shared.agents.first(resource, "Enlist", request,
                                                           self.deadline)
@@ -213,6 +215,9 @@ class Unit(ABC):
     def _aborted(self, result: Result) -> Aborted:
         return Aborted(f"transaction {self.gtrid} was aborted, and nothing is kept: "
                        f"{result.abort}", gtrid=self.gtrid, abort=result.abort)
+
+    def _rollback_request(self) -> RollbackRequest:
+        return RollbackRequest(gtrid=self.gtrid, token=self.token)
 
     def _explained(self, result: Result) -> Result:
         """Adds the local cause to the result of a rollback."""

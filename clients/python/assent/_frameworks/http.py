@@ -2,21 +2,23 @@
 import base64
 import hashlib
 import json
+from dataclasses import dataclass, field
 from typing import Any, Awaitable, Callable, List, NamedTuple, Optional, Tuple
 
 from .._core.handle import Handle
 from .._core.options import truncated
-from ..errors import (Aborted, AlreadyJoined, Error, InvalidArgument, JoinTooLate, KeyInUse,
-                      KeyMismatch, OutcomeUnknown, Unavailable)
+from ..errors import (Aborted, AccessDenied, AlreadyJoined, Error, InvalidArgument, JoinTooLate,
+                      KeyInUse, KeyMismatch, OutcomeUnknown, Unavailable)
 from ..outcome import AbortCause, BranchCause
 
 _STATUSES = ((KeyMismatch, 422), (Unavailable, 503), (OutcomeUnknown, 503), (Aborted, 409),
              (KeyInUse, 409), (AlreadyJoined, 409), (JoinTooLate, 409), (InvalidArgument, 400),
-             (Error, 500))
+             (AccessDenied, 403), (Error, 500))
 
 
-class Request(NamedTuple):
-    transaction: str  # The value of the header.
+@dataclass(frozen=True)
+class Request:
+    transaction: str = field(repr=False)  # The value of the header, which contains the token.
     key: str
     method: str
     path: str
