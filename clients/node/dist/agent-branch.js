@@ -164,14 +164,14 @@ class AgentBranch {
             // An agent that does not serve the resource says so best.
             if (!kinds.knows(this.resource) && this.#gid === undefined)
                 await this.#open([], false);
-            postgres = await kinds.isPostgres(this.resource);
+            postgres = await kinds.isPostgres(this.resource, this.fate.gtrid);
         }
         return { sql, parameters: (0, parameters_js_1.toValues)(parameters, { postgres, dates }), keepOnError };
     }
     async #open(statements, prepare) {
         const { isolation, readOnly, lockTimeoutMs } = this.options;
         const reply = await this.#call(messages_js_1.Open, {
-            gtrid: this.fate.gtrid, resource: this.resource, openId: this.nextOpenId(),
+            gtrid: this.fate.gtrid, resource: this.resource, openId: this.nextOpenId(), token: this.fate.token,
             isolation, readOnly, lockTimeoutMs, statements, prepare,
         });
         this.#gid = reply.gid;

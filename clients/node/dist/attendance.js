@@ -6,7 +6,9 @@ exports.Attendance = void 0;
 const node_crypto_1 = require("node:crypto");
 const node_http2_1 = require("node:http2");
 const node_net_1 = require("node:net");
+const node_querystring_1 = require("node:querystring");
 const grpc_js_1 = require("@grpc/grpc-js");
+const warnings_js_1 = require("./warnings.js");
 const messages_js_1 = require("./wire/messages.js");
 const AGAIN_AFTER_MS = 1000;
 // A host that froze says nothing, not even that the connection broke.
@@ -40,6 +42,7 @@ class Place {
     #session;
     #again;
     #attends = false;
+    #warned = false;
     /** The coordinator is older than this call. */
     useless = false;
     constructor(endpoint, client, tls) {
@@ -84,18 +87,22 @@ class Place {
             clearInterval(asking);
             session.destroy();
             if (session === this.#session)
-                this.#ended(answered['grpc-status']);
+                this.#ended(answered);
         });
         call.resume();
         call.end(framed(messages_js_1.Attend.request.encode({ client: this.client })));
     }
-    #ended(code) {
+    #ended({ 'grpc-status': code, 'grpc-message': message = 'access denied' }) {
         this.#session = undefined;
+        if (code === String(grpc_js_1.status.PERMISSION_DENIED) && !this.#warned) {
+            this.#warned = true;
+            (0, warnings_js_1.warn)(`Attend at coordinator ${this.endpoint}: ${(0, node_querystring_1.unescape)(String(message))}`);
+        }
         if (code === undefined) {
             this.#again = setTimeout(() => { this.#call(); }, AGAIN_AFTER_MS).unref();
         }
         else {
-            this.#attends = false; // It leads no more, unless a transaction is begun there again.
+            this.#attends = false; // Denied, or not the leader: wait for the next Begin.
             this.useless = code === String(grpc_js_1.status.UNIMPLEMENTED);
         }
     }

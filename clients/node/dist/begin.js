@@ -80,10 +80,11 @@ async function call(links, options, held, headers) {
         const { gtrid, reason } = failure;
         if (reason !== 'KEY_IN_USE' || !gtrid || giveUp.left === 0)
             throw beginError(failure, clientKey);
-        await coordinators.call(messages_js_1.Get, { gtrid }, {
+        const waited = await coordinators.call(messages_js_1.Get, { gtrid }, {
             giveUp, signal, settled: ({ transaction }) => (0, outcome_js_1.wordOf)(transaction?.outcome ?? 'UNKNOWN') !== 'UNKNOWN'
         });
-        if (giveUp.left === 0)
+        // Get is denied at once if the transaction belongs to another service.
+        if (waited.failure || giveUp.left === 0)
             throw beginError(failure, clientKey);
     }
 }
@@ -93,7 +94,7 @@ function beginError(failure, clientKey = '') {
         return new errors_js_1.AssentError('KEY_IN_USE', `client key ${JSON.stringify(clientKey)} belongs to transaction ${gtrid}, ` +
             'which is still active: retry once client.outcomeOf(error.gtrid) reports its outcome', { gtrid, retryable: true });
     }
-    const code = reason === 'UNKNOWN_RESOURCE' ? 'UNKNOWN_RESOURCE' :
+    const code = (0, failure_js_1.isDenied)(failure) ? 'ACCESS_DENIED' : reason === 'UNKNOWN_RESOURCE' ? 'UNKNOWN_RESOURCE' :
         failure.code === grpc_js_1.status.RESOURCE_EXHAUSTED ? 'LIMIT' : (0, failure_js_1.mayBeginAgain)(failure) ? 'UNAVAILABLE' : 'INVALID_ARGUMENT';
     return new errors_js_1.AssentError(code, `${message}. No transaction was begun`, { retryable: (0, failure_js_1.mayBeginAgain)(failure) });
 }
@@ -116,7 +117,7 @@ async function begin(links, options) {
         throw error instanceof time_js_1.Interrupted ? error.reason : error;
     }
     const committed = reply.outcome === 'COMMITTED';
-    const fate = new fate_js_1.Fate(reply.gtrid, new time_js_1.Deadline(reply.remainingMs), committed ? 'committed-before' : 'begun', signal);
+    const fate = new fate_js_1.Fate(reply.gtrid, reply.token, new time_js_1.Deadline(reply.remainingMs), committed ? 'committed-before' : 'begun', signal);
     fate.traceparent = trace?.get(TRACEPARENT) ?? '';
     const own = new own_branch_js_1.OwnBranches();
     const transaction = new transaction_js_1.Transaction(fate, links, own);

@@ -3,6 +3,7 @@ export declare const TRANSACTION_HEADER = "assent-transaction";
 export interface Context {
     readonly gtrid: string;
     readonly remainingMs: number;
+    readonly token: string;
 }
-export declare const writeContext: ({ gtrid, remainingMs }: Context) => string;
+export declare const writeContext: ({ gtrid, remainingMs, token }: Context) => string;
 export declare function readContext(text: unknown): Context;

@@ -6,6 +6,7 @@ exports.checkAcknowledge = checkAcknowledge;
 const coordinators_js_1 = require("./coordinators.js");
 const driver_errors_js_1 = require("./driver-errors.js");
 const errors_js_1 = require("./errors.js");
+const failure_js_1 = require("./failure.js");
 const fate_js_1 = require("./fate.js");
 const patch_js_1 = require("./guard/patch.js");
 const outcome_js_1 = require("./outcome.js");
@@ -119,7 +120,9 @@ class Ending {
             return;
         if (outcome !== 'ABORTED')
             throw this.#unknown(`the whole join may commit: ${failure?.message ?? outcome}`);
-        if (failure)
+        if (failure && (0, failure_js_1.isDenied)(failure))
+            fate.doom('BRANCH_VOTED_NO', (0, failure_js_1.deniedWork)(failure, { gtrid: fate.gtrid }));
+        else if (failure)
             fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('UNAVAILABLE', failure.message, { retryable: true }));
         await own.finish(outcome);
         throw fate.abortedError(abort);
@@ -184,7 +187,7 @@ class Ending {
         const { fate, links } = this;
         try {
             const { reply, failure } = await (join?.fail(this.#violation ?? fate.doomed?.error, forMs) ??
-                links.coordinators.call(messages_js_1.Rollback, { gtrid: fate.gtrid }, { giveUp: new time_js_1.Deadline(forMs), settled: isSettled }));
+                links.coordinators.call(messages_js_1.Rollback, { gtrid: fate.gtrid, token: fate.token }, { giveUp: new time_js_1.Deadline(forMs), settled: isSettled }));
             return reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message);
         }
         catch (error) {

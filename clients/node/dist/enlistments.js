@@ -139,6 +139,7 @@ class Enlistments {
         try {
             const { reply, failed } = await links.agents.first(messages_js_1.Enlist, {
                 gtrid: fate.gtrid, resource, openId: (0, node_crypto_1.randomUUID)(), appHeld: (0, own_branch_js_1.describe)(held, finisher), role: options.role,
+                token: fate.token,
             }, resource, fate);
             if (failed?.dooms)
                 fate.doom(failed.dooms, failed.error);

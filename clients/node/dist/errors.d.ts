@@ -3,6 +3,8 @@ import type { AbortCause, BranchCause } from './wire/messages.js';
 export type ErrorCode = 
 /** The call or its options are invalid. The message names the value and the remedy. */
 'INVALID_ARGUMENT'
+/** The access policy does not allow the call. The message names the missing grant. */
+ | 'ACCESS_DENIED'
 /** No definite reply arrived before the timeout. */
  | 'UNAVAILABLE'
 /** A limit was reached; the message names it. */
@@ -88,4 +90,5 @@ export declare class AtomicityViolatedError extends AssentError {
     readonly name: string;
     constructor(gtrid: string, resource: string, cause?: unknown);
 }
+export declare const isAccessDenied: (error: unknown) => boolean;
 export declare const invalid: (message: string) => AssentError;

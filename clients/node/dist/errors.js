@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.invalid = exports.AtomicityViolatedError = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
+exports.invalid = exports.isAccessDenied = exports.AtomicityViolatedError = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
 /** The base of all errors of this package. */
 class AssentError extends Error {
     name = 'AssentError';
@@ -63,5 +63,7 @@ class AtomicityViolatedError extends AssentError {
     }
 }
 exports.AtomicityViolatedError = AtomicityViolatedError;
+const isAccessDenied = (error) => error instanceof AssentError && error.code === 'ACCESS_DENIED';
+exports.isAccessDenied = isAccessDenied;
 const invalid = (message) => new AssentError('INVALID_ARGUMENT', message);
 exports.invalid = invalid;

@@ -1,5 +1,5 @@
 import { status, type ServiceError } from '@grpc/grpc-js';
-import { AssentError } from './errors.js';
+import { AssentError, type ErrorDetails } from './errors.js';
 import { type Reason } from './wire/messages.js';
 export interface Failure {
     readonly code: status;
@@ -22,5 +22,8 @@ export declare const mayBeginAgain: ({ code }: Failure) => boolean;
 /** Commit, Rollback and Get: anything unforeseen leaves the outcome in doubt, so ask again, unless the
  * request itself is at fault. */
 export declare const mayAskAgain: ({ code }: Failure) => boolean;
+export declare const isDenied: ({ code }: Failure) => boolean;
+/** The error for work in a transaction that the access policy has denied. */
+export declare const deniedWork: ({ message }: Failure, place: Pick<ErrorDetails, "gtrid" | "resource">) => AssentError;
 /** The error for a failed call to a coordinator. */
 export declare function toError(failure: Failure, gtrid?: string): AssentError;

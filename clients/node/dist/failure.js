@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.mayAskAgain = exports.mayBeginAgain = void 0;
+exports.deniedWork = exports.isDenied = exports.mayAskAgain = exports.mayBeginAgain = void 0;
 exports.toFailure = toFailure;
 exports.isPassing = isPassing;
 exports.toError = toError;
@@ -12,7 +12,7 @@ const DETAIL_TYPE = 'type.googleapis.com/assent.v1.ErrorDetail';
 // Codes that gRPC's own libraries never make up.
 const ONLY_SERVERS_SAY = new Set([
     grpc_js_1.status.INVALID_ARGUMENT, grpc_js_1.status.NOT_FOUND, grpc_js_1.status.ALREADY_EXISTS, grpc_js_1.status.FAILED_PRECONDITION,
-    grpc_js_1.status.ABORTED, grpc_js_1.status.OUT_OF_RANGE, grpc_js_1.status.DATA_LOSS
+    grpc_js_1.status.ABORTED, grpc_js_1.status.OUT_OF_RANGE, grpc_js_1.status.DATA_LOSS, grpc_js_1.status.PERMISSION_DENIED
 ]);
 /** Undefined if it is none: what other programs put there, such as a proxy, need not parse. */
 function decoded(type, bytes) {
@@ -106,9 +106,16 @@ const REQUEST_IS_WRONG = new Set([
  * request itself is at fault. */
 const mayAskAgain = ({ code }) => !REQUEST_IS_WRONG.has(code);
 exports.mayAskAgain = mayAskAgain;
+const isDenied = ({ code }) => code === grpc_js_1.status.PERMISSION_DENIED;
+exports.isDenied = isDenied;
+/** The error for work in a transaction that the access policy has denied. */
+const deniedWork = ({ message }, place) => new errors_js_1.AssentError('ACCESS_DENIED', message, { ...place, branchCause: 'PERMISSION' });
+exports.deniedWork = deniedWork;
 /** The error for a failed call to a coordinator. */
 function toError(failure, gtrid) {
     const { code, reason, message } = failure;
+    if ((0, exports.isDenied)(failure))
+        return new errors_js_1.AssentError('ACCESS_DENIED', message, { gtrid });
     const retryable = (0, exports.mayAskAgain)(failure) && code !== grpc_js_1.status.NOT_FOUND;
     if (reason === 'NOT_ACTIVE' || reason === 'LIMIT' || reason === 'LOCK_LOST' || reason === 'UNKNOWN_RESOURCE') {
         return new errors_js_1.AssentError(reason, message, { gtrid, retryable });

@@ -27,7 +27,9 @@ export declare class Fate {
     /** The header of W3C Trace Context that the coordinator answered. */
     traceparent: string;
     readonly tickets: Map<string, Ticket>;
-    constructor(gtrid: string, deadline: Deadline, origin: Origin, signal: AbortSignal | undefined);
+    constructor(gtrid: string, token: string, deadline: Deadline, origin: Origin, signal: AbortSignal | undefined);
+    /** The secret that permits a join; empty without an access policy. */
+    get token(): string;
     /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
     get signal(): AbortSignal;
     stop(reason: unknown): void;

@@ -30,13 +30,15 @@ class Fate {
     traceparent = '';
     tickets = new Map();
     #doom;
+    #token; // Private, so that console.log does not show it.
     #stop = new AbortController();
     #signal;
     #forward = () => { this.stop(this.#signal?.reason); };
-    constructor(gtrid, deadline, origin, signal) {
+    constructor(gtrid, token, deadline, origin, signal) {
         this.gtrid = gtrid;
         this.deadline = deadline;
         this.origin = origin;
+        this.#token = token;
         this.#signal = signal;
         (0, node_events_1.setMaxListeners)(0, this.#stop.signal);
         if (!signal)
@@ -48,6 +50,8 @@ class Fate {
         else
             signal.addEventListener('abort', this.#forward, { once: true });
     }
+    /** The secret that permits a join; empty without an access policy. */
+    get token() { return this.#token; }
     /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
     get signal() { return this.#stop.signal; }
     stop(reason) { this.#stop.abort(reason); }
@@ -77,7 +81,7 @@ class Fate {
     abortedError(told) {
         const doom = this.#doom;
         const ours = !told || doom && (told.reason === 'CLIENT_ROLLBACK' || told.reason === 'UNSPECIFIED' ||
-            (doom.as === 'DEADLINE_PASSED' && told.reason === doom.as) ||
+            (0, errors_js_1.isAccessDenied)(doom.error) || (doom.as === 'DEADLINE_PASSED' && told.reason === doom.as) ||
             (doom.as === 'BRANCH_VOTED_NO' && ['PRESUMED', 'BRANCH_LOST', 'BRANCH_VOTED_NO'].includes(told.reason)));
         if (!ours) {
             const where = told.resource && ` by ${told.resource}`;

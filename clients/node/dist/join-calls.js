@@ -20,7 +20,7 @@ class JoinCalls {
     constructor(fate, links) {
         this.fate = fate;
         this.links = links;
-        this.#id = { gtrid: fate.gtrid, joinId: (0, node_crypto_1.randomUUID)() };
+        this.#id = { gtrid: fate.gtrid, joinId: (0, node_crypto_1.randomUUID)(), token: fate.token };
     }
     /** Undefined: the leader is too old to track joins. */
     async start(request) {

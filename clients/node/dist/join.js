@@ -41,8 +41,8 @@ async function join(links, context, work, options) {
     (0, connections_js_1.checkConnections)(connections);
     if (key === '')
         throw (0, errors_js_1.invalid)('the idempotency key is empty: pass a key that identifies the request, or none');
-    const { gtrid, remainingMs } = (0, context_js_1.readContext)(context);
-    const fate = new fate_js_1.Fate(gtrid, new time_js_1.Deadline(remainingMs), 'joined', signal);
+    const { gtrid, remainingMs, token } = (0, context_js_1.readContext)(context);
+    const fate = new fate_js_1.Fate(gtrid, token, new time_js_1.Deadline(remainingMs), 'joined', signal);
     const calls = new join_calls_js_1.JoinCalls(fate, links);
     const started = await calls.start({ key: key ?? '', fingerprint, label }).catch((error) => {
         fate.forgetSignal();

@@ -27,5 +27,5 @@ export declare class Kinds {
     readonly coordinators: Coordinators;
     constructor(coordinators: Coordinators);
     knows(resource: string): boolean;
-    isPostgres(resource: string): Promise<boolean>;
+    isPostgres(resource: string, gtrid: string): Promise<boolean>;
 }

@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Kinds = void 0;
 const errors_js_1 = require("./errors.js");
+const failure_js_1 = require("./failure.js");
 const time_js_1 = require("./time.js");
 const messages_js_1 = require("./wire/messages.js");
 /** Which kind of database each resource is, as the coordinators have heard of its agent. */
@@ -12,13 +13,15 @@ class Kinds {
         this.coordinators = coordinators;
     }
     knows(resource) { return this.#kinds.has(resource); }
-    async isPostgres(resource) {
+    async isPostgres(resource, gtrid) {
         if (!this.knows(resource)) {
             const { reply, failure } = await this.coordinators.call(messages_js_1.GetStatus, {}, {
                 giveUp: new time_js_1.Deadline(5000),
                 settled: ({ resources }) => resources.some(({ name }) => name === resource),
             });
             if (!reply) {
+                if ((0, failure_js_1.isDenied)(failure))
+                    throw (0, failure_js_1.deniedWork)(failure, { gtrid, resource });
                 throw new errors_js_1.AssentError('UNAVAILABLE', `could not get the database kind of ${resource}, which is needed to ` +
                     `encode a Date or an array: ${failure.message}`, { resource, retryable: true });
             }

@@ -10,7 +10,7 @@ export interface LockOptions {
     label?: string;
 }
 /** Returns the fencing token. */
-export declare function acquire(links: Links, name: string, owner: Draft<LockOwner>, options: LockOptions, signal?: AbortSignal): Promise<bigint>;
+export declare function acquire(links: Links, name: string, owner: Draft<LockOwner>, options: LockOptions, signal?: AbortSignal, transactionToken?: string): Promise<bigint>;
 /** A lock of this process. Its lease is renewed in the background until `release`. */
 export declare class NamedLock {
     #private;

@@ -12,13 +12,15 @@ const time_js_1 = require("./time.js");
 const messages_js_1 = require("./wire/messages.js");
 const OPTIONS = { waitMs: 'number', shared: 'boolean', label: 'string' };
 /** Returns the fencing token. */
-async function acquire(links, name, owner, options, signal) {
+async function acquire(links, name, owner, options, signal, transactionToken) {
     (0, options_js_1.checkOptions)('lock', options, OPTIONS);
     if (typeof name !== 'string')
         throw (0, errors_js_1.invalid)(`the lock's name is of type ${typeof name}: pass a string`);
     const { waitMs = 0, shared, label } = options;
     (0, options_js_1.checkMs)('waitMs', waitMs, 3_600_000);
-    const { reply, failure } = await links.coordinators.call(messages_js_1.AcquireLock, { name, owner, shared, waitMs, label }, { giveUp: new time_js_1.Deadline(waitMs + links.beginForMs), waitMs, signal }).catch(time_js_1.rethrowInterrupted);
+    const { reply, failure } = await links.coordinators.call(messages_js_1.AcquireLock, { name, owner, shared, waitMs, label, transactionToken }, { giveUp: new time_js_1.Deadline(waitMs + links.beginForMs), waitMs, signal }).catch(time_js_1.rethrowInterrupted);
+    if (failure && (0, failure_js_1.isDenied)(failure) && owner.gtrid)
+        throw (0, failure_js_1.deniedWork)(failure, { gtrid: owner.gtrid });
     if (!reply)
         throw (0, failure_js_1.toError)(failure, owner.gtrid);
     if (reply.token)

@@ -65,8 +65,9 @@ class Operations {
     }
     #failed(error) {
         // For a StatementError the agent has said whether the branch can continue (keepOnError).
-        if (!this.fate.ended && !(error instanceof errors_js_1.StatementError))
-            this.fate.doom('CLIENT_ROLLBACK', error);
+        if (!this.fate.ended && !(error instanceof errors_js_1.StatementError)) {
+            this.fate.doom((0, errors_js_1.isAccessDenied)(error) ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', error);
+        }
         return error;
     }
 }

@@ -32,7 +32,8 @@ export declare class Transaction<Own extends Connections = Connections> {
     get alreadyCommitted(): boolean;
     /** The time left until the transaction times out and is rolled back. */
     get remainingMs(): number;
-    /** The value of the header `assent-transaction`, which a called service passes to `client.join`. */
+    /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
+     * policy it contains a secret: don't log it. */
     get context(): string;
     get headers(): {
         readonly [TRANSACTION_HEADER]: string;

@@ -48,8 +48,11 @@ class Transaction {
     get alreadyCommitted() { return this.#fate.origin === 'committed-before'; }
     /** The time left until the transaction times out and is rolled back. */
     get remainingMs() { return this.#fate.deadline.left; }
-    /** The value of the header `assent-transaction`, which a called service passes to `client.join`. */
-    get context() { return (0, context_js_1.writeContext)(this); }
+    /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
+     * policy it contains a secret: don't log it. */
+    get context() {
+        return (0, context_js_1.writeContext)({ gtrid: this.gtrid, remainingMs: this.remainingMs, token: this.#fate.token });
+    }
     get headers() { return { [context_js_1.TRANSACTION_HEADER]: this.context }; }
     /** The enlisted connections by resource, including those checked out from pools. */
     get connections() {
@@ -101,7 +104,7 @@ class Transaction {
     lock(name, options = {}) {
         return this.#operations.run('a request for a named lock', async () => {
             this.#fate.checkTakesWork();
-            return (0, locks_js_1.acquire)(this.#links, name, { gtrid: this.gtrid }, options, this.#fate.signal);
+            return (0, locks_js_1.acquire)(this.#links, name, { gtrid: this.gtrid }, options, this.#fate.signal, this.#fate.token);
         });
     }
     /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */

@@ -1,5 +1,5 @@
 import { AssentError } from './errors.js';
-import type { Failure } from './failure.js';
+import { type Failure } from './failure.js';
 import type { AbortCause, BranchRefusal, StatementError as StatementErrorMessage } from './wire/messages.js';
 export interface WorkFailure {
     readonly error: AssentError;

@@ -6,6 +6,7 @@ exports.readRefusal = readRefusal;
 // back.
 const grpc_js_1 = require("@grpc/grpc-js");
 const errors_js_1 = require("./errors.js");
+const failure_js_1 = require("./failure.js");
 const outcome_js_1 = require("./outcome.js");
 /** Of a call that was not answered with success in the end. `unclear`: some try may have had its effect,
  * so nothing short of an answer is harmless. */
@@ -15,6 +16,8 @@ function readFailure(failure, unclear, retriedMs, place) {
         return { error: new errors_js_1.AssentError(code, failure.message, { ...place, retryable }) };
     };
     const doomed = (dooms, code, why = '') => ({ dooms, error: new errors_js_1.AssentError(code, failure.message + why, { ...place, retryable: true }) });
+    if ((0, failure_js_1.isDenied)(failure))
+        return { dooms: 'BRANCH_VOTED_NO', error: (0, failure_js_1.deniedWork)(failure, place) };
     if (unclear || !failure.clear) {
         return doomed('AGENT_UNREACHABLE', 'UNAVAILABLE', ` (no definite reply within ${retriedMs} ms; the request may or may not have been executed)`);
     }

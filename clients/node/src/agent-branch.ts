@@ -166,7 +166,7 @@ export class AgentBranch {
     if (needKind(parameters)) {
       // An agent that does not serve the resource says so best.
       if (!kinds.knows(this.resource) && this.#gid === undefined) await this.#open([], false);
-      postgres = await kinds.isPostgres(this.resource);
+      postgres = await kinds.isPostgres(this.resource, this.fate.gtrid);
     }
     return {sql, parameters: toValues(parameters, {postgres, dates}), keepOnError};
   }
@@ -174,7 +174,7 @@ export class AgentBranch {
   async #open(statements: Draft<Statement>[], prepare: boolean): Promise<Answered> {
     const {isolation, readOnly, lockTimeoutMs} = this.options;
     const reply = await this.#call(Open, {
-      gtrid: this.fate.gtrid, resource: this.resource, openId: this.nextOpenId(),
+      gtrid: this.fate.gtrid, resource: this.resource, openId: this.nextOpenId(), token: this.fate.token,
       isolation, readOnly, lockTimeoutMs, statements, prepare,
     });
     this.#gid = reply.gid;

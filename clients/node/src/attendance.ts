@@ -3,8 +3,10 @@
 import {randomInt} from 'node:crypto';
 import {connect, type ClientHttp2Session, type IncomingHttpHeaders} from 'node:http2';
 import {connect as connectTo} from 'node:net';
+import {unescape} from 'node:querystring';
 import {status} from '@grpc/grpc-js';
 import type {TlsOptions} from './channel.js';
+import {warn} from './warnings.js';
 import {Attend} from './wire/messages.js';
 
 const AGAIN_AFTER_MS = 1000;
@@ -39,6 +41,7 @@ class Place {
   #session: ClientHttp2Session | undefined;
   #again: NodeJS.Timeout | undefined;
   #attends = false;
+  #warned = false;
   /** The coordinator is older than this call. */
   useless = false;
 
@@ -78,18 +81,22 @@ class Place {
     call.on('close', () => {
       clearInterval(asking);
       session.destroy();
-      if (session === this.#session) this.#ended(answered['grpc-status']);
+      if (session === this.#session) this.#ended(answered);
     });
     call.resume();
     call.end(framed(Attend.request.encode({client: this.client})));
   }
 
-  #ended(code: string | string[] | undefined): void {
+  #ended({'grpc-status': code, 'grpc-message': message = 'access denied'}: IncomingHttpHeaders): void {
     this.#session = undefined;
+    if (code === String(status.PERMISSION_DENIED) && !this.#warned) {
+      this.#warned = true;
+      warn(`Attend at coordinator ${this.endpoint}: ${unescape(String(message))}`);
+    }
     if (code === undefined) {
       this.#again = setTimeout(() => { this.#call(); }, AGAIN_AFTER_MS).unref();
     } else {
-      this.#attends = false;  // It leads no more, unless a transaction is begun there again.
+      this.#attends = false;  // Denied, or not the leader: wait for the next Begin.
       this.useless = code === String(status.UNIMPLEMENTED);
     }
   }

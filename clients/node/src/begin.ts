@@ -3,7 +3,7 @@ import {status} from '@grpc/grpc-js';
 import {checkConnections, Held} from './connections.js';
 import {ANY_GROUP} from './coordinators.js';
 import {AssentError, invalid, type ErrorCode} from './errors.js';
-import {mayBeginAgain, type Failure} from './failure.js';
+import {isDenied, mayBeginAgain, type Failure} from './failure.js';
 import {Fate} from './fate.js';
 import type {Links} from './links.js';
 import type {OptionTypes} from './options.js';
@@ -101,9 +101,10 @@ async function call(links: Links, options: BeginOptions, held: ReadonlyMap<strin
     reports.add(finished);
     const {gtrid, reason} = failure;
     if (reason !== 'KEY_IN_USE' || !gtrid || giveUp.left === 0) throw beginError(failure, clientKey);
-    await coordinators.call(Get, {gtrid}, {
+    const waited = await coordinators.call(Get, {gtrid}, {
       giveUp, signal, settled: ({transaction}) => wordOf(transaction?.outcome ?? 'UNKNOWN') !== 'UNKNOWN'});
-    if (giveUp.left === 0) throw beginError(failure, clientKey);
+    // Get is denied at once if the transaction belongs to another service.
+    if (waited.failure || giveUp.left === 0) throw beginError(failure, clientKey);
   }
 }
 
@@ -114,7 +115,7 @@ function beginError(failure: Failure, clientKey = ''): AssentError {
       'which is still active: retry once client.outcomeOf(error.gtrid) reports its outcome',
     {gtrid, retryable: true});
   }
-  const code: ErrorCode = reason === 'UNKNOWN_RESOURCE' ? 'UNKNOWN_RESOURCE' :
+  const code: ErrorCode = isDenied(failure) ? 'ACCESS_DENIED' : reason === 'UNKNOWN_RESOURCE' ? 'UNKNOWN_RESOURCE' :
     failure.code === status.RESOURCE_EXHAUSTED ? 'LIMIT' : mayBeginAgain(failure) ? 'UNAVAILABLE' : 'INVALID_ARGUMENT';
   return new AssentError(code, `${message}. No transaction was begun`, {retryable: mayBeginAgain(failure)});
 }
@@ -136,7 +137,8 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
     throw error instanceof Interrupted ? error.reason : error;
   }
   const committed = reply.outcome === 'COMMITTED';
-  const fate = new Fate(reply.gtrid, new Deadline(reply.remainingMs), committed ? 'committed-before' : 'begun', signal);
+  const fate = new Fate(reply.gtrid, reply.token, new Deadline(reply.remainingMs),
+    committed ? 'committed-before' : 'begun', signal);
   fate.traceparent = trace?.get(TRACEPARENT) ?? '';
   const own = new OwnBranches();
   const transaction = new Transaction<Own>(fate, links, own);

@@ -1,5 +1,5 @@
 // The text by which a transaction is passed on to another service, as the value of a header or of gRPC
-// metadata: "<gtrid>;remaining-ms=<number>".
+// metadata: "<gtrid>;remaining-ms=<number>", followed by ";token=<token>" if the cluster has an access policy.
 import {invalid} from './errors.js';
 
 /** The header, or the key of gRPC's metadata, that carries it. */
@@ -11,12 +11,16 @@ const REMAINING_MAX_MS = 24 * 3_600_000;
 export interface Context {
   readonly gtrid: string;
   readonly remainingMs: number;
+  readonly token: string;
 }
 
-export const writeContext = ({gtrid, remainingMs}: Context): string => `${gtrid};remaining-ms=${remainingMs}`;
+export const writeContext = ({gtrid, remainingMs, token}: Context): string =>
+  `${gtrid};remaining-ms=${remainingMs}${token && `;token=${token}`}`;
 
 export function readContext(text: unknown): Context {
-  const shown = (JSON.stringify(text) as string | undefined)?.slice(0, BYTES_MAX);
+  // In a malformed context, separators don't show where the token starts or ends. Other types may encode it.
+  const shown = typeof text === 'string' ? JSON.stringify(text.slice(0, BYTES_MAX).replace(/(token).+/is, '$1...')) :
+    `a value of type ${typeof text}`;
   const refuse = (why: string): Error => invalid(`${shown} is not a valid transaction context: ${why}; pass the ` +
     `value of the header ${TRANSACTION_HEADER} unchanged`);
   if (typeof text !== 'string') throw refuse('it is not a string');
@@ -28,7 +32,11 @@ export function readContext(text: unknown): Context {
   if (!remaining) throw refuse('it lacks remaining-ms=<number>');
   const digits = remaining.slice('remaining-ms='.length);
   if (!/^\d{1,9}$/.test(digits) || Number(digits) > REMAINING_MAX_MS) {
-    throw refuse(`${remaining} must be from 0 to ${REMAINING_MAX_MS}`);
+    throw refuse(`remaining-ms must be from 0 to ${REMAINING_MAX_MS}`);
   }
-  return {gtrid, remainingMs: Number(digits)};
+  const token = fields.find((field) => field.startsWith('token='))?.slice('token='.length);
+  if (token !== undefined && !/^[\w-]{1,64}$/.test(token)) {
+    throw refuse("its token must be 1 to 64 letters, digits, '_' or '-'");
+  }
+  return {gtrid, remainingMs: Number(digits), token: token ?? ''};
 }

@@ -2,6 +2,7 @@
 import {groupOf} from './coordinators.js';
 import {causesOf} from './driver-errors.js';
 import {AbortedError, AssentError, AtomicityViolatedError, invalid, UnknownOutcomeError} from './errors.js';
+import {deniedWork, isDenied} from './failure.js';
 import {messageOf, type Fate} from './fate.js';
 import {ignore} from './guard/patch.js';
 import type {JoinCalls, JoinResult} from './join-calls.js';
@@ -115,7 +116,8 @@ export class Ending {
     const {outcome, abort} = reply ? readReply(reply) : await this.#sendRollback(ROLLBACK_FOR_MS);
     if (outcome === 'COMMITTED') return;
     if (outcome !== 'ABORTED') throw this.#unknown(`the whole join may commit: ${failure?.message ?? outcome}`);
-    if (failure) fate.doom('CLIENT_ROLLBACK', new AssentError('UNAVAILABLE', failure.message, {retryable: true}));
+    if (failure && isDenied(failure)) fate.doom('BRANCH_VOTED_NO', deniedWork(failure, {gtrid: fate.gtrid}));
+    else if (failure) fate.doom('CLIENT_ROLLBACK', new AssentError('UNAVAILABLE', failure.message, {retryable: true}));
     await own.finish(outcome);
     throw fate.abortedError(abort);
   }
@@ -177,7 +179,8 @@ export class Ending {
     const {fate, links} = this;
     try {
       const {reply, failure} = await (join?.fail(this.#violation ?? fate.doomed?.error, forMs) ??
-        links.coordinators.call(Rollback, {gtrid: fate.gtrid}, {giveUp: new Deadline(forMs), settled: isSettled}));
+        links.coordinators.call(Rollback, {gtrid: fate.gtrid, token: fate.token},
+          {giveUp: new Deadline(forMs), settled: isSettled}));
       return reply ? readReply(reply) : unknownBecause(failure.message);
     } catch (error) {
       return unknownBecause(messageOf(error));

@@ -145,6 +145,7 @@ export class Enlistments {
     try {
       const {reply, failed} = await links.agents.first(Enlist, {
         gtrid: fate.gtrid, resource, openId: randomUUID(), appHeld: describe(held, finisher), role: options.role,
+        token: fate.token,
       }, resource, fate);
       if (failed?.dooms) fate.doom(failed.dooms, failed.error);
       if (failed) throw failed.error;

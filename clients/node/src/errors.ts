@@ -6,6 +6,8 @@ import type {AbortCause, BranchCause} from './wire/messages.js';
 export type ErrorCode =
   /** The call or its options are invalid. The message names the value and the remedy. */
   | 'INVALID_ARGUMENT'
+  /** The access policy does not allow the call. The message names the missing grant. */
+  | 'ACCESS_DENIED'
   /** No definite reply arrived before the timeout. */
   | 'UNAVAILABLE'
   /** A limit was reached; the message names it. */
@@ -119,5 +121,8 @@ export class AtomicityViolatedError extends AssentError {
       'a local COMMIT or ROLLBACK ended its branch. Check that database before you retry', {gtrid, resource, cause});
   }
 }
+
+export const isAccessDenied = (error: unknown): boolean =>
+  error instanceof AssentError && error.code === 'ACCESS_DENIED';
 
 export const invalid = (message: string): AssentError => new AssentError('INVALID_ARGUMENT', message);

@@ -1,6 +1,6 @@
 // Why a call failed, read from gRPC's error, and whether it is worth another try.
 import {status, type ServiceError} from '@grpc/grpc-js';
-import {AssentError} from './errors.js';
+import {AssentError, type ErrorDetails} from './errors.js';
 import {ErrorDetail, StatusDetails, type Reason} from './wire/messages.js';
 
 export interface Failure {
@@ -20,7 +20,7 @@ const DETAIL_TYPE = 'type.googleapis.com/assent.v1.ErrorDetail';
 // Codes that gRPC's own libraries never make up.
 const ONLY_SERVERS_SAY = new Set([
   status.INVALID_ARGUMENT, status.NOT_FOUND, status.ALREADY_EXISTS, status.FAILED_PRECONDITION,
-  status.ABORTED, status.OUT_OF_RANGE, status.DATA_LOSS]);
+  status.ABORTED, status.OUT_OF_RANGE, status.DATA_LOSS, status.PERMISSION_DENIED]);
 
 /** Undefined if it is none: what other programs put there, such as a proxy, need not parse. */
 function decoded<T>(type: {decode(bytes: Uint8Array): T}, bytes: Uint8Array): T | undefined {
@@ -118,9 +118,16 @@ const REQUEST_IS_WRONG = new Set([
  * request itself is at fault. */
 export const mayAskAgain = ({code}: Failure): boolean => !REQUEST_IS_WRONG.has(code);
 
+export const isDenied = ({code}: Failure): boolean => code === status.PERMISSION_DENIED;
+
+/** The error for work in a transaction that the access policy has denied. */
+export const deniedWork = ({message}: Failure, place: Pick<ErrorDetails, 'gtrid' | 'resource'>): AssentError =>
+  new AssentError('ACCESS_DENIED', message, {...place, branchCause: 'PERMISSION'});
+
 /** The error for a failed call to a coordinator. */
 export function toError(failure: Failure, gtrid?: string): AssentError {
   const {code, reason, message} = failure;
+  if (isDenied(failure)) return new AssentError('ACCESS_DENIED', message, {gtrid});
   const retryable = mayAskAgain(failure) && code !== status.NOT_FOUND;
   if (reason === 'NOT_ACTIVE' || reason === 'LIMIT' || reason === 'LOCK_LOST' || reason === 'UNKNOWN_RESOURCE') {
     return new AssentError(reason, message, {gtrid, retryable});

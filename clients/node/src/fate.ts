@@ -1,7 +1,7 @@
 // What holds for one transaction in this process: whether it takes work, and whether Commit may be sent
 // at all.
 import {setMaxListeners} from 'node:events';
-import {AbortedError, AssentError} from './errors.js';
+import {AbortedError, AssentError, isAccessDenied} from './errors.js';
 import {abortPasses, type Abort, type Outcome} from './outcome.js';
 import type {Deadline} from './time.js';
 import type {AbortCause, Ticket} from './wire/messages.js';
@@ -40,12 +40,14 @@ export class Fate {
   traceparent = '';
   readonly tickets = new Map<string, Ticket>();
   #doom: Doom | undefined;
+  readonly #token: string;  // Private, so that console.log does not show it.
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal | undefined;
   readonly #forward = (): void => { this.stop(this.#signal?.reason); };
 
-  constructor(readonly gtrid: string, public deadline: Deadline, readonly origin: Origin,
+  constructor(readonly gtrid: string, token: string, public deadline: Deadline, readonly origin: Origin,
     signal: AbortSignal | undefined) {
+    this.#token = token;
     this.#signal = signal;
     setMaxListeners(0, this.#stop.signal);
     if (!signal) return;
@@ -54,6 +56,9 @@ export class Fate {
     if (signal.aborted) this.#forward();
     else signal.addEventListener('abort', this.#forward, {once: true});
   }
+
+  /** The secret that permits a join; empty without an access policy. */
+  get token(): string { return this.#token; }
 
   /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
   get signal(): AbortSignal { return this.#stop.signal; }
@@ -87,7 +92,7 @@ export class Fate {
   abortedError(told: Abort | undefined): AbortedError {
     const doom = this.#doom;
     const ours = !told || doom && (told.reason === 'CLIENT_ROLLBACK' || told.reason === 'UNSPECIFIED' ||
-      (doom.as === 'DEADLINE_PASSED' && told.reason === doom.as) ||
+      isAccessDenied(doom.error) || (doom.as === 'DEADLINE_PASSED' && told.reason === doom.as) ||
       (doom.as === 'BRANCH_VOTED_NO' && ['PRESUMED', 'BRANCH_LOST', 'BRANCH_VOTED_NO'].includes(told.reason)));
     if (!ours) {
       const where = told.resource && ` by ${told.resource}`;

@@ -21,9 +21,11 @@ const mayRepeat = (failure: Failure): boolean =>
   mayAskAgain(failure) && failure.code !== status.ALREADY_EXISTS && failure.code !== status.NOT_FOUND;
 
 export class JoinCalls {
-  readonly #id: {readonly gtrid: string; readonly joinId: string};
+  readonly #id: {readonly gtrid: string; readonly joinId: string; readonly token: string};
 
-  constructor(readonly fate: Fate, readonly links: Links) { this.#id = {gtrid: fate.gtrid, joinId: randomUUID()}; }
+  constructor(readonly fate: Fate, readonly links: Links) {
+    this.#id = {gtrid: fate.gtrid, joinId: randomUUID(), token: fate.token};
+  }
 
   /** Undefined: the leader is too old to track joins. */
   async start(request: Draft<StartJoinRequest>): Promise<StartJoinReply | undefined> {

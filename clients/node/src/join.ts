@@ -54,8 +54,8 @@ export async function join<T, Own extends Connections>(links: Links, context: un
   const {connections, signal, key, fingerprint, label = basename(process.argv[1] ?? 'node').slice(0, 40)} = options;
   checkConnections(connections);
   if (key === '') throw invalid('the idempotency key is empty: pass a key that identifies the request, or none');
-  const {gtrid, remainingMs} = readContext(context);
-  const fate = new Fate(gtrid, new Deadline(remainingMs), 'joined', signal);
+  const {gtrid, remainingMs, token} = readContext(context);
+  const fate = new Fate(gtrid, token, new Deadline(remainingMs), 'joined', signal);
   const calls = new JoinCalls(fate, links);
   const started = await calls.start({key: key ?? '', fingerprint, label}).catch((error: unknown) => {
     fate.forgetSignal();

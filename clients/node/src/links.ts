@@ -4,6 +4,7 @@ import type {Attendance} from './attendance.js';
 import type {Coordinators} from './coordinators.js';
 import type {DateForm} from './dates.js';
 import {AssentError} from './errors.js';
+import {deniedWork, isDenied} from './failure.js';
 import type {Reports} from './reports.js';
 import {Deadline} from './time.js';
 import {GetStatus} from './wire/messages.js';
@@ -32,13 +33,14 @@ export class Kinds {
 
   knows(resource: string): boolean { return this.#kinds.has(resource); }
 
-  async isPostgres(resource: string): Promise<boolean> {
+  async isPostgres(resource: string, gtrid: string): Promise<boolean> {
     if (!this.knows(resource)) {
       const {reply, failure} = await this.coordinators.call(GetStatus, {}, {
         giveUp: new Deadline(5000),
         settled: ({resources}) => resources.some(({name}) => name === resource),
       });
       if (!reply) {
+        if (isDenied(failure)) throw deniedWork(failure, {gtrid, resource});
         throw new AssentError('UNAVAILABLE', `could not get the database kind of ${resource}, which is needed to ` +
           `encode a Date or an array: ${failure.message}`, {resource, retryable: true});
       }

@@ -1,7 +1,7 @@
 // Named locks, owned by a transaction or by this process.
 import {randomInt} from 'node:crypto';
 import {AssentError, invalid} from './errors.js';
-import {toError} from './failure.js';
+import {deniedWork, isDenied, toError} from './failure.js';
 import {ignore} from './guard/patch.js';
 import type {Links} from './links.js';
 import {checkMs, checkOptions, type OptionTypes} from './options.js';
@@ -22,13 +22,15 @@ const OPTIONS: OptionTypes<LockOptions> = {waitMs: 'number', shared: 'boolean', 
 
 /** Returns the fencing token. */
 export async function acquire(links: Links, name: string, owner: Draft<LockOwner>, options: LockOptions,
-  signal?: AbortSignal): Promise<bigint> {
+  signal?: AbortSignal, transactionToken?: string): Promise<bigint> {
   checkOptions('lock', options, OPTIONS);
   if (typeof name !== 'string') throw invalid(`the lock's name is of type ${typeof name}: pass a string`);
   const {waitMs = 0, shared, label} = options;
   checkMs('waitMs', waitMs, 3_600_000);
-  const {reply, failure} = await links.coordinators.call(AcquireLock, {name, owner, shared, waitMs, label},
+  const {reply, failure} = await links.coordinators.call(AcquireLock,
+    {name, owner, shared, waitMs, label, transactionToken},
     {giveUp: new Deadline(waitMs + links.beginForMs), waitMs, signal}).catch(rethrowInterrupted);
+  if (failure && isDenied(failure) && owner.gtrid) throw deniedWork(failure, {gtrid: owner.gtrid});
   if (!reply) throw toError(failure, owner.gtrid);
   if (reply.token) return BigInt(reply.token);
   const holders = reply.holders.map((one) => JSON.stringify(one.label || one.owner?.gtrid || 'another client'));

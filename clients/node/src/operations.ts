@@ -1,5 +1,5 @@
 // Tracks the calls of a transaction's methods, so that one that failed or is still running prevents the commit.
-import {AssentError, StatementError} from './errors.js';
+import {AssentError, isAccessDenied, StatementError} from './errors.js';
 import type {Fate} from './fate.js';
 import {ignore} from './guard/patch.js';
 
@@ -73,7 +73,9 @@ export class Operations {
 
   #failed(error: unknown): unknown {
     // For a StatementError the agent has said whether the branch can continue (keepOnError).
-    if (!this.fate.ended && !(error instanceof StatementError)) this.fate.doom('CLIENT_ROLLBACK', error);
+    if (!this.fate.ended && !(error instanceof StatementError)) {
+      this.fate.doom(isAccessDenied(error) ? 'BRANCH_VOTED_NO' : 'CLIENT_ROLLBACK', error);
+    }
     return error;
   }
 }

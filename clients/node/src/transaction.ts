@@ -79,8 +79,11 @@ export class Transaction<Own extends Connections = Connections> {
   /** The time left until the transaction times out and is rolled back. */
   get remainingMs(): number { return this.#fate.deadline.left; }
 
-  /** The value of the header `assent-transaction`, which a called service passes to `client.join`. */
-  get context(): string { return writeContext(this); }
+  /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
+   * policy it contains a secret: don't log it. */
+  get context(): string {
+    return writeContext({gtrid: this.gtrid, remainingMs: this.remainingMs, token: this.#fate.token});
+  }
   get headers(): {readonly [TRANSACTION_HEADER]: string} { return {[TRANSACTION_HEADER]: this.context}; }
 
   /** The enlisted connections by resource, including those checked out from pools. */
@@ -142,7 +145,7 @@ export class Transaction<Own extends Connections = Connections> {
   lock(name: string, options: LockOptions = {}): Promise<bigint> {
     return this.#operations.run('a request for a named lock', async () => {
       this.#fate.checkTakesWork();
-      return acquire(this.#links, name, {gtrid: this.gtrid}, options, this.#fate.signal);
+      return acquire(this.#links, name, {gtrid: this.gtrid}, options, this.#fate.signal, this.#fate.token);
     });
   }
 

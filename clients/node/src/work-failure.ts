@@ -2,7 +2,7 @@
 // back.
 import {status} from '@grpc/grpc-js';
 import {AssentError, StatementError, type ErrorCode} from './errors.js';
-import type {Failure} from './failure.js';
+import {deniedWork, isDenied, type Failure} from './failure.js';
 import {causePasses} from './outcome.js';
 import type {AbortCause, BranchRefusal, StatementError as StatementErrorMessage} from './wire/messages.js';
 
@@ -27,6 +27,7 @@ export function readFailure(failure: Failure, unclear: boolean, retriedMs: numbe
   };
   const doomed = (dooms: AbortCause, code: ErrorCode, why = ''): WorkFailure =>
     ({dooms, error: new AssentError(code, failure.message + why, {...place, retryable: true})});
+  if (isDenied(failure)) return {dooms: 'BRANCH_VOTED_NO', error: deniedWork(failure, place)};
   if (unclear || !failure.clear) {
     return doomed('AGENT_UNREACHABLE', 'UNAVAILABLE',
       ` (no definite reply within ${retriedMs} ms; the request may or may not have been executed)`);

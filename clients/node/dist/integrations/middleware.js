@@ -16,8 +16,8 @@ const fingerprint_js_1 = require("./fingerprint.js");
 const held_response_js_1 = require("./held-response.js");
 const OPTIONS = { failsOn: 'function', connections: 'object' };
 const STATUS = {
-    INVALID_ARGUMENT: 400, NOT_ACTIVE: 409, ABORTED: 409, KEY_IN_USE: 409, ALREADY_JOINED: 410, KEY_MISMATCH: 422,
-    UNSUPPORTED: 501, UNAVAILABLE: 503, LIMIT: 503, UNKNOWN_OUTCOME: 503,
+    INVALID_ARGUMENT: 400, ACCESS_DENIED: 403, NOT_ACTIVE: 409, ABORTED: 409, KEY_IN_USE: 409, ALREADY_JOINED: 410,
+    KEY_MISMATCH: 422, UNSUPPORTED: 501, UNAVAILABLE: 503, LIMIT: 503, UNKNOWN_OUTCOME: 503,
 };
 // A request can pass the middleware twice, for example in the application and in a router.
 const joined = new WeakSet();

@@ -26,8 +26,8 @@ export type Middleware = (request: IncomingMessage, response: ServerResponse, ne
 
 const OPTIONS: OptionTypes<MiddlewareOptions> = {failsOn: 'function', connections: 'object'};
 const STATUS: Partial<Record<ErrorCode, number>> = {
-  INVALID_ARGUMENT: 400, NOT_ACTIVE: 409, ABORTED: 409, KEY_IN_USE: 409, ALREADY_JOINED: 410, KEY_MISMATCH: 422,
-  UNSUPPORTED: 501, UNAVAILABLE: 503, LIMIT: 503, UNKNOWN_OUTCOME: 503,
+  INVALID_ARGUMENT: 400, ACCESS_DENIED: 403, NOT_ACTIVE: 409, ABORTED: 409, KEY_IN_USE: 409, ALREADY_JOINED: 410,
+  KEY_MISMATCH: 422, UNSUPPORTED: 501, UNAVAILABLE: 503, LIMIT: 503, UNKNOWN_OUTCOME: 503,
 };
 
 // A request can pass the middleware twice, for example in the application and in a router.
