@@ -121,6 +121,8 @@ struct StartOptions {
   std::optional<std::chrono::milliseconds> lock_timeout;  // At least 1 ms; MySQL rounds up to 1 s.
   // The application did not ask for lock_timeout, so a shorter default of the database applies.
   bool lock_timeout_is_cap = false;
+  // With read_only: the branch keeps no change even if its SQL has made it writable.
+  bool must_not_write = false;
 };
 
 // Evidence that travels vote -> DECIDE-C -> COMMIT (docs/internals/protocols.md, "Heuristic

@@ -125,4 +125,20 @@ std::optional<Refusal> Screen(std::string_view sql) {
   return std::nullopt;
 }
 
+std::optional<Refusal> ScreenReader(std::string_view sql) {
+  if (auto refusal = Screen(sql)) return refusal;
+  Lexer lexer(sql);
+  const std::string verb = UpperCase(lexer.Next().text);
+  const std::string_view start = sql.substr(0, sql.size() - lexer.rest().size());
+  // The server's version decides whether such a comment is part of the statement.
+  if (Mentions(start, "/*!") || Mentions(start, "/*m!"))
+    return Refusal{.why = "a query must not begin with an executable comment; remove the comment"};
+  if (IsOneOf(verb, {"SELECT", "WITH", "VALUES", "TABLE", "(", "SHOW", "EXPLAIN", "DESCRIBE",
+                     "DESC", "SAVEPOINT", "RELEASE", "ROLLBACK"}))
+    return std::nullopt;
+  return Refusal{
+      .why =
+          "not a query: only SELECT, WITH, VALUES, TABLE, SHOW, EXPLAIN and DESCRIBE are allowed"};
+}
+
 }  // namespace assent::adapters::mysql

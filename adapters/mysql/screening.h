@@ -20,6 +20,9 @@ struct Refusal {
 };
 // Nothing if the statement may be sent.
 std::optional<Refusal> Screen(std::string_view sql);
+// For a caller that must not write. A procedure or a compound statement could end the read-only
+// transaction and then write, so only queries and savepoints pass.
+std::optional<Refusal> ScreenReader(std::string_view sql);
 
 // The first word in upper case, behind comments; empty if there is none.
 std::string FirstWord(std::string_view sql);

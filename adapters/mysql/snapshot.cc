@@ -15,11 +15,6 @@
 namespace assent::adapters::mysql {
 namespace {
 
-bool Shows(const std::string& sql) {
-  const std::string verb = FirstWord(sql);
-  return verb == "SHOW" || verb == "EXPLAIN" || verb == "DESCRIBE" || verb == "DESC";
-}
-
 class MysqlSnapshot final : public Snapshot {
  public:
   explicit MysqlSnapshot(std::unique_ptr<Connection> connection)
@@ -27,15 +22,8 @@ class MysqlSnapshot final : public Snapshot {
 
   void Cancel() override { connection_->KillQuery(); }
   std::variant<ResultSet, WorkError> Read(const std::string& sql) override {
-    if (auto refused = Screen(sql)) {
+    if (auto refused = ScreenReader(sql)) {
       return WorkError{.cause = refused->cause, .detail = std::move(refused->why)};
-    }
-    // A procedure may end the transaction, and change something behind it.
-    if (!OnlyReads(sql) && !Shows(sql)) {
-      return WorkError{.cause = Cause::kMisuse,
-                       .detail =
-                           "not a query: only SELECT, WITH, VALUES, TABLE, SHOW, EXPLAIN and "
-                           "DESCRIBE are allowed"};
     }
     LimitedRows rows;
     // What comes beyond the limits is dropped, until the statement's time is up.
@@ -84,7 +72,7 @@ std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOpt
   for (const std::string& step :
        {LimitStatements(*connection, options.finish_timeout),
         // At other levels there is no snapshot, and each query would see what is new.
-        std::string("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"),
+        std::string("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY"),
         std::string("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY")}) {
     if (auto error = connection->Run(step)) return ToWorkError(*error, step);
   }

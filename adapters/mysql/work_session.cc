@@ -202,6 +202,7 @@ std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOpti
   }
   gid_ = gid;
   read_only_ = options.read_only;
+  must_not_write_ = options.must_not_write;
   doom_.reset();
   ahead_.reset();
   routines_.WorkOver();
@@ -249,7 +250,7 @@ std::optional<WorkError> MysqlWorkSession::Refuse(const std::string& sql, bool k
     return Misuse("this statement is not the next announced statement");
   }
   if (auto demoted = RetireIfDemoted()) return StatementFailed(sql, *std::move(demoted), true);
-  if (auto refusal = Screen(sql)) {
+  if (auto refusal = must_not_write_ ? ScreenReader(sql) : Screen(sql)) {
     return StatementFailed(sql, {.cause = refusal->cause, .detail = refusal->why}, !keep_on_error);
   }
   leftovers_.NoteStatement(sql);

@@ -166,6 +166,7 @@ class MysqlWorkSession final : public WorkSession {
   State state_ = State::kIdle;
   Gid gid_;
   bool read_only_ = false;
+  bool must_not_write_ = false;
   std::optional<Doom> doom_;
   SessionTimeouts timeouts_;
   LoginDefaults defaults_;

@@ -141,6 +141,7 @@ std::optional<WorkError> PostgresWorkSession::Start(const Gid& gid, const StartO
   }
   gid_ = gid;
   read_only_ = options.read_only;
+  must_not_write_ = options.must_not_write;
   failed_.reset();
   wrote_ = false;
   statements_.clear();
@@ -303,6 +304,7 @@ PrepareAnswer PostgresWorkSession::Prepare() {
                          ": an earlier statement failed: " + failed_->detail});
   }
   if (server_.in_recovery) return EndOnStandby();
+  if (auto answer = RefuseIfWritable()) return *std::move(answer);
   if (ahead_) return PrepareAhead();
   if (connection_->superseded())
     return No(NotPrimary("PREPARE of " + ToString(*gid_), kOtherServer));
@@ -310,6 +312,21 @@ PrepareAnswer PostgresWorkSession::Prepare() {
     if (auto answer = TryReadOnly()) return *std::move(answer);
   }
   return PrepareWriter();
+}
+
+// SQL can turn transaction_read_only off, and on again after a write.
+std::optional<PrepareAnswer> PostgresWorkSession::RefuseIfWritable() {
+  if (!must_not_write_) return std::nullopt;
+  const std::string what = "end of the read-only branch " + ToString(*gid_);
+  // A write to a foreign table assigns no transaction id, and PREPARE refuses it.
+  const auto answer =
+      connection_->Run("SELECT pg_catalog.pg_current_xact_id_if_assigned() IS NULL");
+  if (const auto* failure = std::get_if<Failure>(&answer))
+    return No(Error(CauseOfStatement(failure->code), *failure, what));
+  if (std::get<PgResult>(answer).IsTrue(0, 0)) return std::nullopt;
+  return No({.cause = Cause::kPermission,
+             .detail = what + " on " + resource_ +
+                       ": it has written, but the service has only a read grant"});
 }
 
 // Nothing can be prepared there, and nothing written or notified. ROLLBACK and not COMMIT all the

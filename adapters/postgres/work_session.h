@@ -111,6 +111,7 @@ class PostgresWorkSession final : public WorkSession {
   // Ends a branch that surely wrote nothing; nothing returned if that is not sure.
   std::optional<PrepareAnswer> TryReadOnly();
   PrepareAnswer EndOnStandby();
+  std::optional<PrepareAnswer> RefuseIfWritable();
   PrepareAnswer PrepareWriter();
   // Ends whatever transaction there is and makes the session as new. False: it is lost.
   bool Clean();
@@ -131,6 +132,7 @@ class PostgresWorkSession final : public WorkSession {
 
   std::optional<Gid> gid_;  // The open branch.
   bool read_only_ = false;  // It was opened so.
+  bool must_not_write_ = false;
   // The first failed statement of the open branch: it can only roll back.
   std::optional<WorkError> failed_;
   bool wrote_ = false;      // A statement has changed rows.

@@ -1,9 +1,19 @@
-#include "adapters/mysql/screening.h"
-
 #include <gtest/gtest.h>
+
+#include "adapters/mysql/screening.h"
 
 namespace assent::adapters::mysql {
 namespace {
+
+TEST(MysqlScreening, AReaderMayOnlyQuery) {
+  for (const char* sql :
+       {"CALL p()", "IF 1 THEN DO 1; END IF", "SET @a = 1", "ROLLBACK", "DELETE FROM t",
+        "/*M!999999 SELECT */ CALL p()", "/*!99999 SELECT */ CALL p()"})
+    EXPECT_TRUE(ScreenReader(sql).has_value()) << sql;
+  for (const char* sql : {"/* a */ select 1", "(SELECT 1)", "SELECT /*!40001 SQL_NO_CACHE */ 1",
+                          "SHOW TABLES", "ROLLBACK TO s"})
+    EXPECT_FALSE(ScreenReader(sql).has_value()) << sql;
+}
 
 TEST(MysqlScreening, RefusesWhatWouldEndOrNestTheTransaction) {
   for (const char* sql : {"COMMIT",
