@@ -167,6 +167,10 @@ namespace assent {
   ASSENT_RAFT_MUTANTS(X)                                                                           \
   ASSENT_ETCD_MUTANTS(X)                                                                           \
   ASSENT_QUORUM_MUTANTS(X)                                                                         \
+  X(kAnyToken, "any_token")                  /* access control: every token verifies */            \
+  X(kAnyOpener, "any_opener")                /* a branch takes statements from any service */      \
+  X(kSharedKeys, "shared_keys")              /* idempotency keys of services collide */            \
+  X(kRevokedStaysOpen, "revoked_stays_open") /* revocation closes no connection */                 \
   X(kDeadlockAtOnce, "deadlock_at_once")     /* 5.2: after one look */                             \
   X(kHelperLeavesRest, "helper_leaves_rest") /* base/helped_inbox.h: nobody is woken */
 

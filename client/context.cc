@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <optional>
 
 namespace assent::client {
 namespace {
@@ -9,6 +10,7 @@ namespace {
 constexpr size_t kContextBytesMax = 256;
 constexpr size_t kGtridBytesMax = 64;
 constexpr std::string_view kRemaining = "remaining-ms=";
+constexpr std::string_view kToken = "token=";
 constexpr std::chrono::milliseconds kRemainingMax = std::chrono::hours(24);
 
 bool IsGtrid(std::string_view text) {
@@ -28,9 +30,10 @@ std::string_view NextField(std::string_view* rest) {
 }
 
 Status NoContext(std::string_view text, const std::string& why) {
-  return InvalidArgument("'" + std::string(text.substr(0, kContextBytesMax)) +
-                         "' is not a valid transaction context: " + why +
-                         "; pass the result of TransactionContext::ToString unchanged");
+  return InvalidArgument(
+      "'" + std::string(text.substr(0, std::min(kContextBytesMax, text.find(kToken)))) +
+      "' is not a valid transaction context: " + why +
+      "; pass the result of TransactionContext::ToString unchanged");
 }
 
 }  // namespace
@@ -42,23 +45,33 @@ Result<TransactionContext> TransactionContext::Parse(std::string_view text) {
   std::string_view rest = text;
   std::string_view gtrid = NextField(&rest);
   if (!IsGtrid(gtrid)) return NoContext(text, "it does not begin with a gtrid");
+  std::optional<std::chrono::milliseconds> left;
+  std::string_view token;
   while (!rest.empty()) {
     std::string_view field = NextField(&rest);
-    if (!field.starts_with(kRemaining)) continue;
+    if (field.starts_with(kToken) && token.empty()) {
+      token = field.substr(kToken.size());
+      if (!IsGtrid(token) || token.find_first_of(".:") != std::string_view::npos)
+        return NoContext(text, "its token is malformed");
+    }
+    if (left || !field.starts_with(kRemaining)) continue;
     std::string_view number = field.substr(kRemaining.size());
     int64_t remaining = 0;
     auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), remaining);
     if (error != std::errc() || end != number.data() + number.size() || remaining < 0 ||
         remaining > kRemainingMax.count()) {
-      return NoContext(text, "'" + std::string(field) + "' must be from 0 to 86400000");
+      return NoContext(text, "'" + std::string(field.substr(0, field.find(kToken))) +
+                                 "' must be from 0 to 86400000");
     }
-    return TransactionContext(std::string(gtrid), std::chrono::milliseconds(remaining));
+    left = std::chrono::milliseconds(remaining);
   }
+  if (left) return TransactionContext(std::string(gtrid), *left, std::string(token));
   return NoContext(text, "it lacks " + std::string(kRemaining) + "<number>");
 }
 
 std::string TransactionContext::ToString() const {
-  return gtrid_ + ";" + std::string(kRemaining) + std::to_string(remaining_.count());
+  return gtrid_ + ";" + std::string(kRemaining) + std::to_string(remaining_.count()) +
+         (token_.empty() ? "" : ";" + std::string(kToken) + token_);
 }
 
 }  // namespace assent::client

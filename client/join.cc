@@ -13,6 +13,7 @@ std::shared_ptr<internal::TransactionImpl> MakeJoined(
   auto impl = std::make_shared<internal::TransactionImpl>(
       coordinators, context.gtrid(), coordinators->clock().Now() + context.remaining(),
       internal::TransactionImpl::Origin::kJoined);
+  impl->SetToken(context.token());
   impl->SetJoin(std::move(join));
   return impl;
 }
@@ -21,22 +22,22 @@ std::shared_ptr<internal::TransactionImpl> MakeJoined(
 
 Transaction Client::Join(const TransactionContext& context) {
   const JoinOptions options{.retry_for = impl_->options().begin_retry_for};
-  return Transaction(MakeJoined(impl_, context,
-                                std::make_unique<internal::JoinCalls>(
-                                    *impl_, context.gtrid(), options, /*open_ended=*/true)));
+  return Transaction(MakeJoined(
+      impl_, context,
+      std::make_unique<internal::JoinCalls>(*impl_, context, options, /*open_ended=*/true)));
 }
 
 Result<JoinedWork> Client::StartJoin(const TransactionContext& context,
                                      const JoinOptions& options) {
   if (internal::Forked()) return internal::ForkError();
-  auto join =
-      std::make_unique<internal::JoinCalls>(*impl_, context.gtrid(), options, /*open_ended=*/false);
+  auto join = std::make_unique<internal::JoinCalls>(*impl_, context, options, /*open_ended=*/false);
   const Result<v1::StartJoinReply> reply = join->Start();
   if (!reply.ok()) return reply.status();
   const std::chrono::milliseconds remaining(reply->remaining_ms());
-  auto impl =
-      MakeJoined(impl_, {context.gtrid(), remaining.count() > 0 ? remaining : context.remaining()},
-                 std::move(join));
+  auto impl = MakeJoined(
+      impl_,
+      {context.gtrid(), remaining.count() > 0 ? remaining : context.remaining(), context.token()},
+      std::move(join));
   impl->SetStrict();
   if (!reply->already_finished()) return JoinedWork(Transaction(impl), std::nullopt);
   impl->CloseWork();

@@ -110,7 +110,7 @@ bool Transaction::joined() const { return impl_->joined(); }
 
 std::chrono::milliseconds Transaction::remaining() const { return impl_->deadline().Remaining(); }
 
-TransactionContext Transaction::context() const { return {gtrid(), remaining()}; }
+TransactionContext Transaction::context() const { return {gtrid(), remaining(), impl_->token()}; }
 
 WorkResult<Branch> Transaction::Open(const Agent& agent, std::string resource,
                                      OpenOptions options) {

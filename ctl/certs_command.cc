@@ -10,8 +10,6 @@ namespace {
 
 using certs::Role;
 
-constexpr Role kIssued[] = {Role::kNode, Role::kAgent, Role::kClient};
-
 const char* Meaning(Role role) {
   switch (role) {
     case Role::kNode:
@@ -19,7 +17,15 @@ const char* Meaning(Role role) {
     case Role::kAgent:
       return "Issue a certificate for a participant agent (assent-agent); NAME is its agent_id";
     case Role::kClient:
-      return "Issue a certificate for a service, a monitoring system or an operator";
+      return "Issue a client certificate that names no role";
+    case Role::kService:
+      return "Issue a certificate for an application that runs transactions";
+    case Role::kMonitor:
+      return "Issue a certificate for a monitoring system";
+    case Role::kOperator:
+      return "Issue a certificate for an operator";
+    case Role::kAdmin:
+      return "Issue a certificate for an administrator of the policy and the members";
     case Role::kAuthority:
       break;
   }
@@ -31,13 +37,14 @@ void DescribeIssue(OptionSet& all, Role role, CertsArguments& arguments) {
   issue.AddArgument("dir", &arguments.directory, "CA directory").Path();
   issue.AddArgument("name", &arguments.name,
                     "Common name; the output files are NAME.pem and NAME.key");
-  if (role != Role::kClient) {
+  if (certs::IsServer(role)) {
     issue.Add(
         "host", &arguments.hosts,
         role == Role::kNode
             ? "Every host name and IP address used to connect to the node"
             : "The agent's host names and IP addresses; by default localhost, 127.0.0.1 and ::1");
   }
+  issue.Add("uri", &arguments.uris, "URI SAN that identifies the holder, such as a SPIFFE ID");
   issue.Add("days", &arguments.days, "Validity period in days").Between(1, 36'500);
   issue.Add("force", &arguments.force,
             "Renew the existing certificate with this name and role, using a new key");
@@ -58,7 +65,8 @@ int DoIssue(Role role, const CertsArguments& arguments, WallTime now, const Io& 
                             {.role = role,
                              .name = arguments.name,
                              .hosts = arguments.hosts,
-                             .days = certs::Days(static_cast<int>(arguments.days))},
+                             .days = certs::Days(static_cast<int>(arguments.days)),
+                             .uris = arguments.uris},
                             arguments.force, now);
   if (!files.ok()) return io.Fail(files.status());
   io.out << (io.json ? IssuedJson(*files) : IssuedText(std::string(certs::RoleName(role)), *files));
@@ -85,7 +93,7 @@ void DescribeCerts(OptionSet& program, CertsArguments& arguments) {
   all.AddCommand("init", "Create a certificate authority (CA)")
       .AddArgument("dir", &arguments.directory, "CA directory, created if missing")
       .Path();
-  for (Role role : kIssued) DescribeIssue(all, role, arguments);
+  for (Role role : certs::kIssuedRoles) DescribeIssue(all, role, arguments);
   all.AddCommand("show", "Show certificate details and expiry")
       .AddArgument("path", &arguments.path, "A PEM file, or a directory of PEM files")
       .Path();
@@ -95,7 +103,7 @@ int RunCerts(std::string_view command, const CertsArguments& arguments, WallTime
              const Io& io) {
   if (command == "certs init") return DoInit(arguments, now, io);
   if (command == "certs show") return DoShow(arguments, now, io);
-  for (Role role : kIssued) {
+  for (Role role : certs::kIssuedRoles) {
     if (command.ends_with(certs::RoleName(role))) return DoIssue(role, arguments, now, io);
   }
   return kExitUsage;  // DescribeCerts knows no others.

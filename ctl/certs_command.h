@@ -16,6 +16,7 @@ struct CertsArguments {
   std::string directory;
   std::string name;
   std::vector<std::string> hosts;
+  std::vector<std::string> uris;
   uint32_t days = certs::kDays.count();
   bool force = false;
   std::string path;

@@ -404,6 +404,16 @@ Status Connection::PromoteMember(uint64_t id, const std::string& reason) {
   return Call(&Admin::PromoteMember, request).status();
 }
 
+Result<v1::GetPolicyReply> Connection::GetPolicy(bool local) {
+  v1::GetPolicyRequest request;
+  request.set_local(local);
+  return Read(&Admin::GetPolicy, request);
+}
+
+Result<v1::ApplyPolicyReply> Connection::ApplyPolicy(const v1::ApplyPolicyRequest& request) {
+  return Call(&Admin::ApplyPolicy, request);
+}
+
 Status Connection::SetGroups(uint32_t count, const std::string& reason) {
   v1::SetGroupsRequest request;
   request.set_count(count);

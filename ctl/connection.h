@@ -77,6 +77,8 @@ class Connection {
   Status ReleaseLock(const v1::ReleaseLockRequest& request);
   // Takes no longer than `at_most`.
   Status RenewLease(const v1::RenewLeaseRequest& request, std::chrono::milliseconds at_most);
+  Result<v1::GetPolicyReply> GetPolicy(bool local);
+  Result<v1::ApplyPolicyReply> ApplyPolicy(const v1::ApplyPolicyRequest& request);
   Result<v1::ListActsReply> ListActs(uint32_t limit, uint64_t before);
 
   // From the leader if it can be reached, else from any node, with what that one knows.

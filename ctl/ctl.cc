@@ -23,6 +23,7 @@
 #include "ctl/lock_command.h"
 #include "ctl/maintenance_command.h"
 #include "ctl/member_command.h"
+#include "ctl/policy_command.h"
 #include "ctl/render.h"
 #include "ctl/resolve_command.h"
 #include "ctl/resource_command.h"
@@ -49,6 +50,7 @@ struct Arguments {
   LockArguments lock;
   ResourceArguments resource;
   GroupsArguments groups;
+  PolicyArguments policy;
   dev::Arguments dev;
 };
 
@@ -64,6 +66,8 @@ int RunCommand(const std::string& command, const Arguments& arguments, const Io&
     const WallTime now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
     return RunCerts(command, arguments.certs, now, io);
   }
+  if (command.starts_with("policy "))
+    return RunPolicy(command, arguments.policy, arguments.connection, io);
   if (command == "backup") return RunBackup(arguments.backup, arguments.connection, io);
   Result<Connection> connection = Connection::Make(arguments.connection);
   if (!connection.ok()) return io.Fail(connection.status());
@@ -132,6 +136,7 @@ void Describe(OptionSet& program, Arguments& arguments) {
   DescribeGroups(program, arguments.groups);
   DescribeBackup(program, arguments.backup);
   DescribeBackupPoint(program, arguments.backup_point);
+  DescribePolicy(program, arguments.policy);
   DescribeCerts(program, arguments.certs);
   dev::DescribeDev(program, arguments.dev);
 }

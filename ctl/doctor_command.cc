@@ -40,6 +40,23 @@ void NarrowTo(const std::vector<std::string>& resources, Survey* survey) {
   });
 }
 
+// Only advice, because a cluster without a policy must keep its exit code.
+void AdviseOnPolicy(Survey* survey) {
+  constexpr uint32_t kFirstSetWithPolicy = 3;
+  const std::string& mode = survey->status.policy_mode();
+  if (survey->nodes.empty() || mode == "enforce" ||
+      survey->status.readable_record_set() < kFirstSetWithPolicy)
+    return;
+  v1::Check& check = survey->nodes.front().checks.emplace_back();
+  check.set_level(v1::Check::ADVICE);
+  check.set_name("access policy");
+  check.set_found(std::string(mode.empty() ? "none" : "report mode") +
+                  ": every caller may do everything");
+  check.set_remedy(mode.empty()
+                       ? "apply one with `assentctl policy apply` (docs/operations/security.md)"
+                       : "when `assentctl policy check` lists no denials, set mode = \"enforce\"");
+}
+
 size_t CountAll(const v1::ExamineReply& reply, const std::vector<NodeChecks>& nodes,
                 const std::optional<health::Report>& report) {
   size_t problems = static_cast<size_t>(reply.unasked_size());
@@ -174,6 +191,7 @@ int RunDoctor(const DoctorArguments& arguments, Connection& connection, const Io
   auto survey = TakeSurvey(connection, std::chrono::seconds(2));
   if (!survey.ok()) return io.Fail(survey.status());
   if (!arguments.resources.empty()) NarrowTo(arguments.resources, &*survey);
+  AdviseOnPolicy(&*survey);
   return PrintExamination(*reply, survey->nodes, io, survey->report);
 }
 

@@ -64,6 +64,7 @@ std::string FactsText(const std::string& file, const certs::Facts& facts, certs:
   std::vector<Cells> rows = {{"subject", Visible(facts.subject)},
                              {"role", facts.role ? RoleOf(facts) : "no Assent role"}};
   if (!hosts.empty()) rows.push_back({"hosts", Visible(hosts)});
+  for (const std::string& uri : facts.uris) rows.push_back({"uri", Visible(uri)});
   rows.push_back({"issuer", Visible(facts.issuer)});
   rows.push_back({"serial", facts.serial});
   std::string valid =
@@ -106,6 +107,7 @@ std::string CertificatesJson(const std::vector<certs::Shown>& shown, certs::Wall
                      {"role", RoleOf(facts)},
                      {"name", facts.name},
                      {"hosts", facts.hosts},
+                     {"uris", facts.uris},
                      {"issuer", facts.issuer},
                      {"serial", facts.serial},
                      {"not_before", Timestamp(facts.validity.not_before)},

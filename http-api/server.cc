@@ -9,6 +9,7 @@
 #include "base/http/compression.h"
 #include "base/http/listener.h"
 #include "base/net/address.h"
+#include "base/rpc/caller.h"
 #include "http-api/description.h"
 #include "http-api/forward.h"
 #include "http-api/json.h"
@@ -36,6 +37,7 @@ class ClientCall : public Forward {
              const Request& request)
       : Forward(std::move(channel)) {
     PassCaller(request.peer);
+    PassMetadata(rpc::kIdentityKey, rpc::ForwardedIdentity(*request.identity));
     // W3C Trace Context: of several, none can be believed.
     if (request.headers.count("traceparent") == 1) PassTraceparent(request.Header("traceparent"));
     Send(*match.call->method, *match.request);
@@ -110,7 +112,8 @@ class Server::Impl {
                                            .body_bytes_max = options_.body_bytes_max,
                                            .requests_max = options_.requests_max,
                                            .handle = std::bind_front(&Impl::Handle, this),
-                                           .refuse = std::bind_front(&Impl::Refusal, this)});
+                                           .refuse = std::bind_front(&Impl::Refusal, this),
+                                           .guard = options_.guard});
     if (!listener.ok()) return listener.status();
     listener_ = *std::move(listener);
     return Ok();
@@ -119,7 +122,7 @@ class Server::Impl {
   void RefuseCalls() { options_.channel->Close(); }
 
  private:
-  std::string Scheme() const { return options_.tls.empty() ? "http://" : "https://"; }
+  static std::string Scheme(const Request& request) { return request.tls ? "https://" : "http://"; }
 
   Response Refusal(int status) const {
     switch (status) {
@@ -155,12 +158,12 @@ class Server::Impl {
     const std::string host = request.Header("host");
     // Only browsers send it, for pages that somebody else may have written; and for scripts of
     // ours.
-    if (request.headers.contains("origin") && !(for_page && origin == Scheme() + host)) {
+    if (request.headers.contains("origin") && !(for_page && origin == Scheme(request) + host)) {
       return ResponseOf(403,
                         PermissionDenied("requests from web pages are not allowed: Origin is " +
                                          Excerpt(origin)));
     }
-    if (options_.tls.empty() && IsSentByOthers(request, for_page)) {
+    if (!request.tls && IsSentByOthers(request, for_page)) {
       return ResponseOf(
           403, PermissionDenied("without TLS, browsers must use localhost or 127.0.0.1, not " +
                                 Excerpt(host)));
@@ -170,6 +173,11 @@ class Server::Impl {
       Response response = ResponseOf(405, Unimplemented(path + " is read-only: use GET"));
       response.headers["Allow"] = "GET";
       return response;
+    }
+    if (for_page && options_.guard != nullptr) {
+      const Status allowed =
+          options_.guard->For(request.identity, access::RuleOf("Console")).CheckRole();
+      if (!allowed.ok()) return ResponseOf(403, allowed);
     }
     return for_page ? ShowPage(*page, request) : Response{200, "application/json", description_};
   }
@@ -255,7 +263,7 @@ class Server::Impl {
     if (leader.empty()) return ResponseOf(problem);
     problem.status = 307;
     Response response = ResponseOf(problem);
-    response.headers["Location"] = Scheme() + leader + request.target;
+    response.headers["Location"] = Scheme(request) + leader + request.target;
     return response;
   }
 

@@ -32,6 +32,7 @@ struct ServerOptions {
   // Where the HTTP of the leader is, "host:port", that NOT_LEADER names by the address of its gRPC;
   // empty: not known. May block for a moment. Null: there are no leaders.
   std::function<std::string(const std::string& leader)> find_leader;
+  access::Guard* guard = nullptr;  // For the pages; the services check the calls. May be null.
 };
 
 class Server {

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/ids.h"
+#include "base/types/access_report.h"
 #include "base/types/checkup.h"
 #include "base/types/inspection.h"
 #include "base/types/query_rows.h"
@@ -59,6 +60,7 @@ struct AgentHello {
   bool makes_tables = false;     // And ExamineAsked::make_tables.
   uint32_t group = 0;            // Whose driver it is for.
   bool reports_journal = false;  // It answers InspectAsked::journal.
+  bool enforces_policy = false;
 };
 
 struct GroupIdentity {
@@ -89,6 +91,7 @@ struct AgentWelcome {
   uint64_t node_id = 0;  // Of the node that welcomes; 0: it tells none.
   bool takes_lock_waits = false;
   uint32_t groups = 1;  // So many there are at that node, each with a link of its own.
+  access::PolicyRecord policy{};
 };
 
 // ---- What an agent says, in one message or several ----------------------------------------------
@@ -179,6 +182,14 @@ struct Claim {
   // kCommitting: it was about to commit, and has no confirmation.
   BranchState state = BranchState::kHazard;
 };
+// Whether a caller without a token began or has joined a live transaction.
+struct OwnerQuestion {
+  uint64_t request = 0;
+  Gtrid gtrid;
+  std::vector<std::string> identities;
+  std::string action;
+};
+
 struct AgentInput {
   std::vector<RegisterAsked> registers;
   std::vector<VoteCast> votes;
@@ -192,11 +203,14 @@ struct AgentInput {
   std::vector<LockWaits> lock_waits{};
   std::vector<ResourceTrouble> troubles{};
   std::vector<Claim> claims{};
+  std::vector<OwnerQuestion> owner_questions{};
+  std::optional<access::Report> access{};
 
   bool empty() const {
     return registers.empty() && votes.empty() && lost.empty() && finished.empty() &&
            inquiries.empty() && voter_replies.empty() && inspected.empty() && examined.empty() &&
-           queried.empty() && lock_waits.empty() && troubles.empty() && claims.empty();
+           queried.empty() && lock_waits.empty() && troubles.empty() && claims.empty() &&
+           owner_questions.empty() && !access;
   }
 };
 
@@ -263,6 +277,7 @@ struct QueryAsked {
   std::string sql;
   Duration limit{};         // For which the database may be silent.
   bool of_primary = false;  // Only from a server that has every commit.
+  bool authorized = false;  // The node has checked the caller against an access policy.
 };
 struct AppSession {
   std::string connection_id;
@@ -274,6 +289,11 @@ struct LocksAsked {
   uint64_t round = 0;                  // Never less than before.
   std::vector<AppSession> sessions{};  // All that applications hold there.
 };
+struct OwnerAnswer {
+  uint64_t request = 0;
+  Refusal refusal{};  // With the status OK: yes.
+};
+
 struct AgentOutput {
   std::optional<LeadershipNews> leadership;
   std::optional<std::vector<GroupNode>> members;
@@ -289,12 +309,14 @@ struct AgentOutput {
   std::vector<LocksAsked> lock_looks{};
   std::vector<Gid> absent{};                // "Did you finish these branches?"
   std::vector<std::string> app_finished{};  // As in JournalReport.
+  std::vector<OwnerAnswer> owner_answers{};
+  std::optional<access::PolicyRecord> policy{};
 
   bool empty() const {
     return !leadership && !members && registered.empty() && prepares.empty() && finishes.empty() &&
            answers.empty() && forget.empty() && voter_asks.empty() && inspects.empty() &&
            examines.empty() && queries.empty() && lock_looks.empty() && absent.empty() &&
-           app_finished.empty();
+           app_finished.empty() && owner_answers.empty() && !policy;
   }
 };
 

@@ -57,6 +57,7 @@ void Fill(const QueryAsked& from, v1::QueryDatabase* to) {
   to->set_resource(from.resource);
   to->set_sql(from.sql);
   to->set_of_primary(from.of_primary);
+  to->set_authorized(from.authorized);
   to->set_limit_ms(static_cast<uint32_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(from.limit).count()));
 }
@@ -86,7 +87,8 @@ QueryAsked FromProto(const v1::QueryDatabase& from) {
           .resource = from.resource(),
           .sql = from.sql(),
           .limit = std::chrono::milliseconds(from.limit_ms()),
-          .of_primary = from.of_primary()};
+          .of_primary = from.of_primary(),
+          .authorized = from.authorized()};
 }
 
 QueryTold FromProto(const v1::DatabaseQueried& from) {

@@ -7,6 +7,7 @@
 
 #include "adapters/common/kinds.h"
 #include "base/visible.h"
+#include "link/access_wire.h"
 #include "link/inspection_wire.h"
 #include "link/query_wire.h"
 #include "link/voter_wire.h"
@@ -126,6 +127,7 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
   made.makes_tables = hello.makes_tables();
   made.reports_journal = hello.reports_journal();
   made.group = hello.group();
+  made.enforces_policy = hello.enforces_policy();
   return made;
 }
 
@@ -154,6 +156,7 @@ v1::CoordinatorMessage ToProto(const AgentWelcome& welcome) {
   to->set_takes_lock_waits(welcome.takes_lock_waits);
   if (welcome.groups > 1) to->set_groups(welcome.groups);
   FillMembers(welcome.members, to->mutable_members());
+  if (welcome.policy.version != 0) FillPolicy(welcome.policy, to->mutable_policy());
   return message;
 }
 
@@ -199,6 +202,7 @@ VoteCast ReadVote(Gid gid, const v1::BranchVote& from) {
 
 ReadInput FromProto(const v1::AgentMessage& message) {
   ReadInput read;
+  ReadAccess(message, &read.input);
   auto gid_of = [&](const std::string& text) {
     Result<Gid> gid = ParseGid(text);
     if (!gid.ok()) read.problems.push_back(gid.status().message());
@@ -331,8 +335,10 @@ void Pack(const RegisterAnswer& from, v1::BranchRegistered* to) {
 std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batches) {
   Packer packer;
   for (const AgentOutput& batch : batches) {
+    if (batch.policy) FillPolicy(*batch.policy, packer.Next().mutable_policy());
     if (batch.leadership) FillLeadership(*batch.leadership, packer.Next().mutable_leadership());
     if (batch.members) FillMembers(*batch.members, packer.Next().mutable_members());
+    for (const OwnerAnswer& one : batch.owner_answers) Fill(one, packer.Next().add_owner_answers());
     for (const RegisterAnswer& one : batch.registered) Pack(one, packer.Next().add_registered());
     for (const PrepareOrder& one : batch.prepares) {
       v1::PrepareBranch* to = packer.Next(1 + one.voters.size()).add_prepares();
@@ -398,6 +404,7 @@ v1::Hello ToProto(const AgentHello& hello) {
   made.set_makes_tables(hello.makes_tables);
   made.set_reports_journal(hello.reports_journal);
   made.set_group(hello.group);
+  made.set_enforces_policy(hello.enforces_policy);
   made.set_cluster_uuid(hello.cluster_uuid);
   made.set_group_incarnation(hello.group_incarnation);
   for (const ServedResource& resource : hello.resources) {
@@ -493,10 +500,12 @@ AgentWelcome FromProto(const v1::Welcome& welcome) {
           .members = Read(welcome.members()),
           .node_id = welcome.node_id(),
           .takes_lock_waits = welcome.takes_lock_waits(),
-          .groups = std::max(welcome.groups(), 1u)};
+          .groups = std::max(welcome.groups(), 1u),
+          .policy = ReadPolicy(welcome.policy())};
 }
 
 void Add(const AgentInput& said, v1::AgentMessage* message) {
+  AddAccess(said, message);
   for (const RegisterAsked& one : said.registers) {
     v1::RegisterBranch* to = message->add_registers();
     to->set_request_id(one.request);
@@ -559,6 +568,7 @@ void Add(const AgentInput& said, v1::AgentMessage* message) {
 ReadOutput FromProto(const v1::CoordinatorMessage& message) {
   ReadOutput read;
   AgentOutput& output = read.output;
+  ReadAccess(message, &output);
   if (message.has_leadership()) output.leadership = Read(message.leadership());
   if (message.has_members()) output.members = Read(message.members());
   for (const v1::BranchRegistered& one : message.registered()) {

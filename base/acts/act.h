@@ -25,10 +25,15 @@ enum class Kind : uint32_t {
   kSetGroups = 14,
   kRemoveResource = 15,
   kConfirmResources = 16,
+  kApplyPolicy = 17,
+  kAsk = 18,
+  kBackup = 19,
 };
 
 // The result of an act that was carried out.
 inline constexpr char kDone[] = "done";
+// That of a read, which is logged once, before it runs.
+inline constexpr char kAllowed[] = "allowed";
 // Another operator's resolution was logged first. Compared on replay, so it must never be reworded.
 inline constexpr char kTooLate[] = "another operator was faster, and nothing was done: look again";
 // That of the first of two requests, where two operators have to agree.
@@ -53,6 +58,12 @@ constexpr std::string_view NameOf(Kind kind) {
       return "resource remove";
     case Kind::kConfirmResources:
       return "resource confirm";
+    case Kind::kApplyPolicy:
+      return "policy apply";
+    case Kind::kAsk:
+      return "ask";
+    case Kind::kBackup:
+      return "backup";
     case Kind::kForget:
       return "forget";
     case Kind::kPause:
@@ -88,8 +99,11 @@ constexpr bool NeedsName(Kind kind) {
     case Kind::kConfirmResources:
     case Kind::kPause:
     case Kind::kResume:
+    case Kind::kApplyPolicy:
     case Kind::kDrainAgent:
       return true;
+    case Kind::kAsk:
+    case Kind::kBackup:
     case Kind::kForget:
     case Kind::kAddMember:
     case Kind::kPromoteMember:

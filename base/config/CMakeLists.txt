@@ -1,9 +1,9 @@
 # base/config: program options. Separate from assent_base, so that libassent does not link it.
 find_package(absl REQUIRED)
 add_library(assent_options STATIC option.cc options.cc options_environment.cc options_file.cc options_flags.cc
-  options_manual.cc options_text.cc path_text.cc schema.cc serving.cc toml_text.cc)
+  options_manual.cc options_text.cc path_text.cc schema.cc serving.cc)
 add_library(assent::options ALIAS assent_options)
-target_link_libraries(assent_options PUBLIC assent::base
+target_link_libraries(assent_options PUBLIC assent::base assent::files
                       PRIVATE absl::strings tomlplusplus::tomlplusplus assent::warnings)
 target_compile_definitions(assent_options PRIVATE ASSENT_VERSION="${PROJECT_VERSION}")
 # The top-level keys of both sample configs: a variable meant for the other server is not an error.

@@ -28,6 +28,11 @@ void AddCommonOptions(OptionSet& set, CommonOptions& o, const std::string& api_e
   set.Add("tls_key_file", &o.tls.key_file,
           "PEM file with the certificate's unencrypted private key. Must not be readable by other "
           "users.");
+  set.Add("tls_mode", &o.tls.mode,
+          "With certificates: \"require\" uses only TLS. For moving a cluster to TLS, \"allow\" "
+          "also accepts plaintext and connects in plaintext, and \"prefer\" also accepts plaintext "
+          "and connects with TLS; both need loopback addresses.")
+      .OneOf({"allow", "prefer", "require"});
   set.Add("log_level", &o.log_level, "Minimum severity of logged messages.")
       .OneOf({"debug", "info", "warning", "error"});
   set.Add("log_format", &o.log_format,
@@ -37,10 +42,18 @@ void AddCommonOptions(OptionSet& set, CommonOptions& o, const std::string& api_e
 
 std::vector<std::string> CheckCommonOptions(const CommonOptions& o) {
   std::vector<std::string> problems;
-  const bool has_tls = !o.tls.empty();
+  const bool has_tls = o.tls.required();
+  if (o.tls.empty() && o.tls.mode != "require") {
+    problems.push_back("tls_mode = \"" + o.tls.mode +
+                       "\" needs certificates: set tls_cert_file, tls_key_file and tls_ca_file");
+  }
   AddProblem(net::CheckListenAddress("listen", o.listen, has_tls), &problems);
   AddProblem(http::CheckAddress("http_listen", o.http_listen, has_tls), &problems);
   AddProblem(http::CheckAddress("api_listen", o.api_listen, has_tls), &problems);
+  if (!problems.empty() && !o.tls.empty() && !has_tls) {
+    problems.push_back("tls_mode = \"" + o.tls.mode +
+                       "\" accepts plaintext: keep loopback addresses until it is \"require\"");
+  }
   for (const auto& problem : tls::CheckTlsFiles(o.tls, tls::Side::kServer))
     problems.push_back(problem);
   return problems;

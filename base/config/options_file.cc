@@ -1,9 +1,11 @@
 #include "base/config/options_file.h"
 
 #include <toml++/toml.h>
+
 #include <algorithm>
+
 #include "base/config/path_text.h"
-#include "base/config/toml_text.h"
+#include "base/files/toml_text.h"
 #include "base/read_file.h"
 
 namespace assent {

@@ -6,6 +6,7 @@
 
 #include "base/random.h"
 #include "base/rpc/caller.h"
+#include "base/rpc/status.h"
 
 namespace assent::direct {
 namespace {
@@ -42,11 +43,14 @@ grpc::ServerUnaryReactor* Server::Offer(grpc::CallbackServerContext* context,
     Offered offered{{rpc::ClientOf(*context), rpc::PeerOf(*context), {}}, now + kOfferLasts};
     offered.origin.request.set_purpose(request->purpose());
     offered.origin.request.set_client(request->client());
+    const Status allowed = Authorize(*context, &offered.origin);
     MutexLock lock(mutex_);
     if (offered_.size() >= kOffersMax) {
       std::erase_if(offered_, [now](const auto& one) { return one.second.until < now; });
     }
-    if (offered_.size() < kOffersMax) {
+    if (!allowed.ok()) {
+      status = rpc::ToGrpc(allowed);
+    } else if (offered_.size() < kOffersMax) {
       offer->set_ticket(RandomUuid());
       offered_.emplace(offer->ticket(), std::move(offered));
     } else {
@@ -61,14 +65,27 @@ grpc::ServerUnaryReactor* Server::Offer(grpc::CallbackServerContext* context,
   return reactor;
 }
 
+// The handler checks each call again.
+Status Server::Authorize(const grpc::ServerContextBase& context, Origin* origin) const {
+  if (options_.guard == nullptr) return Ok();
+  origin->identity = rpc::IdentityOf(context, options_.guard->connections());
+  const v1::DirectPurpose purpose = origin->request.purpose();
+  const char* action = purpose == v1::DIRECT_PURPOSE_TRANSACTIONS ? "Converse"
+                       : purpose == v1::DIRECT_PURPOSE_BRANCHES   ? "Open"
+                                                                  : "Connect";
+  return options_.guard->For(origin->identity, access::RuleOf(action)).CheckRole();
+}
+
 rpc::Port::Others Server::AtPort() {
   if (readers_.empty()) return {};
   return {.first_byte = kFirstByte, .take = std::bind_front(&Server::Take, this)};
 }
 
 void Server::Take(net::Fd socket) {
-  auto stream = tls_ != nullptr ? net::TlsServerStream(std::move(socket), *tls_->Current())
-                                : net::PlainStream(std::move(socket));
+  auto stream = tls_ == nullptr ? net::PlainStream(std::move(socket))
+                : options_.tls.required()
+                    ? net::TlsServerStream(std::move(socket), *tls_->Current())
+                    : net::TlsOrPlainServerStream(std::move(socket), tls_->Current());
   readers_[taken_++ % readers_.size()]->Take(std::move(stream), tls_ != nullptr);
 }
 
@@ -85,6 +102,8 @@ std::unique_ptr<Handler> Server::Greet(const std::shared_ptr<Connection>& connec
     if (found.empty() || found.mapped().until < std::chrono::steady_clock::now()) return nullptr;
     offered = std::move(found.mapped());
   }
+  if (options_.guard != nullptr)
+    options_.guard->connections().Add(connection->fd(), offered.origin.identity);
   connection->set_payload_bytes_max(options_.payload_bytes_max);
   connection->Add(Kind::kHello, 0, nullptr);
   return options_.purposes.at(offered.origin.request.purpose())(connection, offered.origin);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "assent/v1/direct.grpc.pb.h"
+#include "base/access/guard.h"
 #include "base/direct/reader.h"
 #include "base/metrics/page.h"
 #include "base/mutex.h"
@@ -23,6 +24,7 @@ struct Origin {
   std::string client;  // As rpc::ClientOf.
   std::string peer;    // As rpc::PeerOf.
   v1::DirectRequest request;
+  access::IdentityPtr identity = access::Anonymous();
 };
 
 using MakeHandler =
@@ -32,6 +34,7 @@ struct ServerOptions {
   tls::TlsFiles tls;  // Those of the port. None for a unix socket.
   size_t payload_bytes_max = 0;
   std::map<v1::DirectPurpose, MakeHandler> purposes;  // Others are not offered.
+  access::Guard* guard = nullptr;                     // Null: no access control.
 };
 
 // Thread-safe. Outlives the gRPC server that it is registered with.
@@ -60,6 +63,7 @@ class Server final : public v1::DirectService::CallbackService {
   };
 
   explicit Server(ServerOptions options) : options_(std::move(options)) {}
+  Status Authorize(const grpc::ServerContextBase& context, Origin* origin) const;
   void Take(net::Fd socket);
   // As Reader::Greet.
   std::unique_ptr<Handler> Greet(const std::shared_ptr<Connection>& connection, const Frame& hello)

@@ -9,9 +9,14 @@
 namespace assent::http {
 namespace {
 
-Response ShowPage(const std::map<std::string, Handler>& pages, const Request& request) {
+Response ShowPage(const std::map<std::string, Handler>& pages, const access::Guard* guard,
+                  const Request& request) {
   const std::string wanted = request.IsRead() ? PercentDecode(request.EncodedPath()) : "";
   if (const auto page = pages.find(wanted); page != pages.end()) {
+    if (guard != nullptr && wanted != "/healthz" && wanted != "/readyz") {
+      const Status allowed = guard->For(request.identity, access::RuleOf("GetMetrics")).CheckRole();
+      if (!allowed.ok()) return {403, "text/plain", allowed.message() + "\n"};
+    }
     Reply reply = page->second();
     return {reply.status, std::move(reply.content_type), std::move(reply.body)};
   }
@@ -49,15 +54,17 @@ Result<std::unique_ptr<Server>> Server::Start(const ServerOptions& options,
   if (Status s = CheckAddress(options.option, options.address, !options.tls.empty()); !s.ok()) {
     return s;
   }
-  auto listener = Listener::Start({.option = options.option,
-                                   .address = options.address,
-                                   .tls = options.tls,
-                                   .body_bytes_max = 1024,
-                                   .requests_max = kThreads,
-                                   .read_only = true,
-                                   .idle_timeout = std::chrono::seconds(kSilenceSecondsMax),
-                                   .handle = std::bind_front(ShowPage, std::move(pages)),
-                                   .refuse = RefusePage});
+  auto listener =
+      Listener::Start({.option = options.option,
+                       .address = options.address,
+                       .tls = options.tls,
+                       .body_bytes_max = 1024,
+                       .requests_max = kThreads,
+                       .read_only = true,
+                       .idle_timeout = std::chrono::seconds(kSilenceSecondsMax),
+                       .handle = std::bind_front(ShowPage, std::move(pages), options.guard),
+                       .refuse = RefusePage,
+                       .guard = options.guard});
   if (!listener.ok()) return listener.status();
   return std::unique_ptr<Server>(new Server(*std::move(listener)));
 }

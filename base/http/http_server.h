@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "base/access/guard.h"
 #include "base/status.h"
 #include "base/tls/files.h"
 
@@ -40,6 +41,7 @@ struct ServerOptions {
   // Not empty: HTTPS, with the same files and the same rules as every other door. With ca_file,
   // clients must show a certificate.
   tls::TlsFiles tls;
+  access::Guard* guard = nullptr;  // If set, all pages but the health checks need a role.
 };
 
 class Listener;

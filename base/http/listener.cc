@@ -21,6 +21,7 @@
 #include "base/net/address.h"
 #include "base/socket/descriptors.h"
 #include "base/socket/sockets.h"
+#include "base/socket/stream.h"
 #include "base/tls/context.h"
 #include "base/tls/renewed_context.h"
 
@@ -133,6 +134,8 @@ class Listener::Connection : public std::enable_shared_from_this<Connection> {
 
   void Handshake(error_code waited) {
     if (waited || phase_ == Phase::kClosed) return Close();
+    if (!options_.tls.required() && !net::BeginsWithTls(socket_.native_handle()).value_or(true))
+      return Read();
     const std::shared_ptr<SSL_CTX> current = loop_.tls->Current();
     SSL_CTX_up_ref(current.get());
     asio::ssl::context context(current.get());  // Takes that reference; the stream gets its own.
@@ -148,7 +151,12 @@ class Listener::Connection : public std::enable_shared_from_this<Connection> {
       LogInfo("http_refused", {{"why", "Handshake failed: " + error.message()}});
       return Linger({});
     }
-    peer_ = "certificate " + tls::PeerNameOf(*tls_->native_handle());
+    identity_ = access::OfCertificate(SSL_get0_peer_certificate(tls_->native_handle()));
+    const std::string name = tls::PeerNameOf(*tls_->native_handle());
+    peer_ =
+        "certificate " + (name.empty() && !identity_->names.empty() ? identity_->Label() : name);
+    if (options_.guard != nullptr)
+      options_.guard->connections().Add(socket_.native_handle(), identity_);
     ExpectInput();
     Read();
   }
@@ -206,6 +214,8 @@ class Listener::Connection : public std::enable_shared_from_this<Connection> {
     } else {
       request_ = reader_->Take();
       request_.peer = peer_;
+      request_.identity = identity_;
+      request_.tls = tls_.has_value();
       request_.disconnected = disconnected_.get_token();
       Enter(Phase::kWorking);
       Post(loop_.work,
@@ -305,6 +315,7 @@ class Listener::Connection : public std::enable_shared_from_this<Connection> {
   std::optional<asio::ssl::stream<tcp::socket&>> tls_;
   asio::steady_timer timer_{loop_.io};
   std::string peer_;
+  access::IdentityPtr identity_ = access::Anonymous();
   Phase phase_ = Phase::kReceiving;
   bool reading_ = false;
   bool admitted_ = false;

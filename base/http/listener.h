@@ -11,6 +11,7 @@
 #include <memory>
 #include <string>
 
+#include "base/access/guard.h"
 #include "base/http/message.h"
 #include "base/status.h"
 #include "base/tls/files.h"
@@ -33,6 +34,7 @@ struct ListenerOptions {
   std::function<Response(const Request&)> handle;
   // The response for a status of the server itself: 400, 413, 414, 500 or 503. Must not block.
   std::function<Response(int status)> refuse;
+  access::Guard* guard = nullptr;  // If set, it closes the connections of revoked clients.
 };
 
 class Listener {

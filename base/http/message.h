@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/access/identity.h"
+
 namespace assent::http {
 
 struct Request {
@@ -17,6 +19,8 @@ struct Request {
   // The client, as rpc::CallerOf reads it: "certificate ops" or "127.0.0.1:40000".
   std::string peer;
   std::stop_token disconnected;
+  access::IdentityPtr identity = access::Anonymous();
+  bool tls = false;
 
   bool IsRead() const { return method == "GET" || method == "HEAD"; }
   // The first header of that name, or an empty string.

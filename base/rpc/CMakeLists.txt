@@ -4,8 +4,8 @@ add_library(assent_rpc STATIC caller.cc checked_services.cc connect_hint.cc cred
   keep_awake.cc list_limits.cc listener.cc log_format.cc port.cc process.cc proxy.cc renewed_credentials.cc services.cc status.cc
   steady_waits.cc)
 add_library(assent::rpc ALIAS assent_rpc)
-target_link_libraries(assent_rpc PUBLIC assent::base assent::net assent::proto assent::socket assent::tls gRPC::grpc++
-                      PRIVATE gRPC::grpc++_reflection absl::synchronization assent::warnings)
+target_link_libraries(assent_rpc PUBLIC assent::access assent::base assent::net assent::proto assent::socket assent::tls gRPC::grpc++
+                      PRIVATE gRPC::grpc++_reflection absl::strings absl::synchronization assent::warnings)
 
 # Apart from assent_rpc: clients have no metrics.
 add_library(assent_link_metrics STATIC link_metrics.cc)

@@ -1,5 +1,8 @@
 #include "base/rpc/caller.h"
 
+#include <absl/strings/str_split.h>
+#include <grpc/grpc_security_constants.h>
+
 #include <algorithm>
 #include <array>
 #include <optional>
@@ -7,6 +10,7 @@
 #include <utility>
 
 #include "base/net/local_user.h"
+#include "base/random.h"
 #include "base/rpc/peer_address.h"
 #include "base/visible.h"
 
@@ -71,7 +75,49 @@ Origin OriginOf(const grpc::ServerContextBase& context) {
   return {.certified = true, .text = {names.front().data(), names.front().size()}};
 }
 
+const std::string& ProcessSecret() {
+  static const auto* const kSecret = new std::string(RandomUuid());
+  return *kSecret;
+}
+
+access::IdentityPtr ReadForwardedIdentity(const grpc::ServerContextBase& context) {
+  const auto found = context.client_metadata().find(kIdentityKey);
+  if (found == context.client_metadata().end()) return access::Anonymous();
+  const std::vector<std::string> lines =
+      absl::StrSplit(std::string(found->second.data(), found->second.size()), '\n');
+  if (lines.size() < 3 || lines[0] != ProcessSecret()) return access::Anonymous();
+  return std::make_shared<access::Identity>(
+      access::Identity{.names = {lines.begin() + 3, lines.end()},
+                       .serial = lines[1],
+                       .this_process = !lines[2].empty()});
+}
+
 }  // namespace
+
+std::string ForwardedIdentity(const access::Identity& identity) {
+  std::string text =
+      ProcessSecret() + "\n" + identity.serial + (identity.this_process ? "\nself" : "\n");
+  for (const std::string& name : identity.names) text += "\n" + name;
+  return text;
+}
+
+access::IdentityPtr IdentityOf(const grpc::ServerContextBase& context,
+                               access::Connections& connections) {
+  const std::string peer = context.peer();
+  if (!IsFromOutside(peer)) return ReadForwardedIdentity(context);
+  access::IdentityPtr identity;
+  if (peer.starts_with(kDescriptor)) {
+    const auto user = net::UserIdAt(std::stoi(peer.substr(kDescriptor.size())));
+    // As in CallerOf.
+    if (user && !context.IsCancelled()) identity = access::OfUnixUser(*user);
+  } else if (const auto auth = context.auth_context()) {
+    const auto pem = auth->FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME);
+    if (!pem.empty()) identity = access::OfPem({pem.front().data(), pem.front().size()});
+  }
+  if (identity == nullptr) return access::Anonymous();
+  connections.Identify(AddressIn(peer), identity);
+  return identity;
+}
 
 Caller CallerOf(const grpc::ServerContextBase& context) {
   const Origin origin = OriginOf(context);

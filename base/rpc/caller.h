@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "base/access/connections.h"
+
 namespace assent::rpc {
 
 struct Caller {
@@ -25,5 +27,14 @@ std::string PeerOf(const grpc::ServerContextBase& context);
 
 // Metadata in which the HTTP server of this process says who calls. Believed of nobody else.
 inline constexpr char kCallerKey[] = "assent-caller-bin";
+
+// The identity for access control; never null. Also tells `connections` whose connection it is.
+access::IdentityPtr IdentityOf(const grpc::ServerContextBase& context,
+                               access::Connections& connections);
+
+// Metadata that carries an identity over an in-process channel. Its value includes a secret of this
+// process, and must not be sent elsewhere.
+inline constexpr char kIdentityKey[] = "assent-identity-bin";
+std::string ForwardedIdentity(const access::Identity& identity);
 
 }  // namespace assent::rpc

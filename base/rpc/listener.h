@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "base/access/connections.h"
 #include "base/net/address.h"
 #include "base/status.h"
 
@@ -20,6 +21,8 @@ struct Listener {
   std::string address;
   std::shared_ptr<grpc::ServerCredentials> credentials;
   bool has_tls = false;
+  bool also_plaintext = false;                 // With has_tls: see TlsFiles::mode.
+  access::Connections* connections = nullptr;  // Null: revocation does not close connections.
 };
 
 // Starts a server that receives its connections from a Port (port.h).

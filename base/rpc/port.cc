@@ -19,6 +19,7 @@
 #include "base/net/address.h"
 #include "base/socket/descriptors.h"
 #include "base/socket/sockets.h"
+#include "base/socket/stream.h"
 
 namespace assent::rpc {
 namespace {
@@ -54,6 +55,14 @@ net::Fd ListenAt(const net::SocketAddress& address) {
   socket.Reset();
   errno = error;
   return socket;
+}
+
+// As AddressIn of gRPC's peer, which shows an IPv4-mapped address as IPv4.
+std::string AsGrpcWrites(const net::SocketAddress& address) {
+  constexpr std::string_view kMapped = "[::ffff:";
+  std::string text = net::ToString(address);
+  if (text.starts_with(kMapped)) text.erase(text.find(']'), 1).erase(0, kMapped.size());
+  return text;
 }
 
 // The port stands at the same place in both families.
@@ -107,10 +116,16 @@ Result<std::unique_ptr<Port>> Port::Open(const Listener& listener, grpc::ServerB
     return FailedPrecondition(listener.option + " " + address +
                               ": cannot listen: " + std::generic_category().message(errno));
   }
+  port->connections_ = listener.connections;
   if (port->path_.empty()) {
-    port->acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
-        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
-        listener.credentials);
+    constexpr auto kFromFd =
+        grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD;
+    port->acceptor_ =
+        builder.experimental().AddExternalConnectionAcceptor(kFromFd, listener.credentials);
+    if (listener.has_tls && listener.also_plaintext) {
+      port->plaintext_acceptor_ = builder.experimental().AddExternalConnectionAcceptor(
+          kFromFd, grpc::InsecureServerCredentials());
+    }
   }
   return port;
 }
@@ -173,7 +188,7 @@ void Port::Accept(int listener) {
     return;
   }
   // Edge-triggered, because Sort leaves the bytes in the socket.
-  if ((budget.plentiful && !others_.take) ||
+  if ((budget.plentiful && !others_.take && plaintext_acceptor_ == nullptr) ||
       !epoll_.Add(fd, EPOLLIN | EPOLLET, static_cast<uint64_t>(fd))) {
     return HandToGrpc(std::move(socket));
   }
@@ -227,15 +242,22 @@ void Port::HandOnSilent(MonotonicTime now) {
 }
 
 void Port::HandToGrpc(net::Fd socket) {
-  if (acceptor_ == nullptr) return grpc::AddInsecureChannelFromFd(server_, socket.Release());
+  if (acceptor_ == nullptr) {
+    if (connections_ != nullptr)
+      connections_->AddUnidentified(socket.get(), std::to_string(socket.get()));
+    return grpc::AddInsecureChannelFromFd(server_, socket.Release());
+  }
   // gRPC logs an error for a connection that has been reset meanwhile.
-  sockaddr_storage peer{};
-  socklen_t length = sizeof peer;
-  if (::getpeername(socket.get(), reinterpret_cast<sockaddr*>(&peer), &length) != 0) return;
+  net::SocketAddress peer{.length = sizeof peer.storage};
+  if (::getpeername(socket.get(), reinterpret_cast<sockaddr*>(&peer.storage), &peer.length) != 0)
+    return;
+  if (connections_ != nullptr) connections_->AddUnidentified(socket.get(), AsGrpcWrites(peer));
+  const bool plaintext =
+      plaintext_acceptor_ != nullptr && !net::BeginsWithTls(socket.get()).value_or(true);
   grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
   connection.listener_fd = listeners_.front().get();
   connection.fd = socket.Release();
-  acceptor_->HandleNewConnection(&connection);
+  (plaintext ? plaintext_acceptor_ : acceptor_)->HandleNewConnection(&connection);
 }
 
 }  // namespace assent::rpc

@@ -65,6 +65,9 @@ class Port {
   int number_ = 1;
   std::vector<net::Fd> listeners_;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;  // For TCP.
+  // Null unless the port accepts plaintext beside TLS.
+  std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> plaintext_acceptor_;
+  access::Connections* connections_ = nullptr;
   grpc::Server* server_ = nullptr;
   Others others_;
   net::Epoll epoll_;

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -41,6 +42,8 @@ class Stream {
   // Is the other side's certificate for `name`, a host name or a numeric address? A plain stream
   // has no certificates and does not mind.
   virtual bool PeerIs(const std::string& name) const = 0;
+  // After the handshake. Null if the peer has presented none.
+  virtual const X509* PeerCertificate() const { return nullptr; }
 
   std::string why() const EXCLUDES(mutex_) {
     MutexLock lock(mutex_);
@@ -67,5 +70,10 @@ std::unique_ptr<Stream> TlsClientStream(Fd fd, SSL_CTX& context, const std::stri
 // The other side: a certificate of the authority is enough here, since only the first frame tells
 // who it is meant to be. Ask PeerIs then.
 std::unique_ptr<Stream> TlsServerStream(Fd fd, SSL_CTX& context);
+
+// Whether the unread bytes of a socket begin a TLS handshake. Nothing: no byte has arrived yet.
+std::optional<bool> BeginsWithTls(int socket);
+// Becomes a TlsServerStream or a PlainStream, depending on the client's first bytes.
+std::unique_ptr<Stream> TlsOrPlainServerStream(Fd fd, std::shared_ptr<SSL_CTX> context);
 
 }  // namespace assent::net

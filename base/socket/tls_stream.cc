@@ -126,6 +126,8 @@ class Tls final : public Stream {
 
   bool wants_write() const override { return blocked_ || written_ < record_.size(); }
 
+  const X509* PeerCertificate() const override { return SSL_get0_peer_certificate(ssl_); }
+
   bool PeerIs(const std::string& name) const override {
     X509* certificate = SSL_get0_peer_certificate(ssl_);
     if (certificate == nullptr) return false;

@@ -14,8 +14,13 @@ struct TlsFiles {
   std::string ca_file;
   std::string cert_file;
   std::string key_file;
+  // A server's tls_mode: "allow" and "prefer" are the steps from plaintext to "require".
+  std::string mode = "require";
 
   bool empty() const { return ca_file.empty() && cert_file.empty() && key_file.empty(); }
+  bool required() const { return !empty() && mode == "require"; }
+  // The files for outgoing connections.
+  TlsFiles ForDialing() const { return mode == "allow" ? TlsFiles{} : *this; }
 };
 
 enum class Side { kServer, kClient };

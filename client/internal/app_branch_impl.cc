@@ -304,6 +304,7 @@ WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transac
   const Finisher finisher =
       wanted.options.finisher.value_or(transaction.joined() ? Finisher::kAgent : Finisher::kApp);
   v1::EnlistRequest request;
+  request.set_token(transaction.token());
   request.set_gtrid(transaction.gtrid());
   request.set_resource(wanted.resource);
   request.set_open_id(transaction.NextOpenId());
@@ -341,6 +342,7 @@ WorkStatus VoteOn(TransactionImpl& transaction, AppBranchImpl& branch, AgentImpl
                      .resource = branch.resource()};
   }
   v1::VoteRequest request;
+  request.set_token(transaction.token());
   request.set_gid(branch.gid());
   ToProto(branch.session(), branch.finisher(), request.mutable_app_held());
   const std::string doing = "Vote on branch " + branch.gid();

@@ -204,6 +204,7 @@ std::optional<WorkError> WhyNotOpen(TransactionImpl& transaction, const BranchTo
 
 void WriteOpen(TransactionImpl& transaction, const BranchToOpen& wanted, v1::OpenRequest* request) {
   const OpenOptions& options = wanted.options;
+  request->set_token(transaction.token());
   if (auto registered = transaction.TakeRegistered(wanted.resource)) {
     request->set_gid(std::move(registered->gid));
     request->set_agent_incarnation(registered->agent_incarnation);

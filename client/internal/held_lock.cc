@@ -44,7 +44,8 @@ std::string DescribeHolders(const v1::AcquireLockReply& reply) {
 }  // namespace
 
 Result<v1::AcquireLockReply> AcquireLock(Coordinators& coordinators, const std::string& name,
-                                         v1::LockOwner owner, const LockOptions& options) {
+                                         v1::LockOwner owner, const LockOptions& options,
+                                         const std::string& transaction_token) {
   if (options.wait < milliseconds(0) || options.wait > kWaitMax) {
     return InvalidArgument("wait is " + std::to_string(options.wait.count()) +
                            " ms; it must be 0 (no wait) to 1 h");
@@ -53,6 +54,7 @@ Result<v1::AcquireLockReply> AcquireLock(Coordinators& coordinators, const std::
   v1::AcquireLockRequest request;
   request.set_name(name);
   *request.mutable_owner() = std::move(owner);
+  request.set_transaction_token(transaction_token);
   request.set_shared(options.shared);
   request.set_wait_ms(static_cast<uint32_t>(options.wait.count()));
   request.set_label(options.label);

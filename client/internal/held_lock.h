@@ -12,7 +12,8 @@ namespace assent::client::internal {
 
 // As Client::Lock and Transaction::Lock, for whoever `owner` says. ALREADY_EXISTS: others have it.
 Result<v1::AcquireLockReply> AcquireLock(Coordinators& coordinators, const std::string& name,
-                                         v1::LockOwner owner, const LockOptions& options);
+                                         v1::LockOwner owner, const LockOptions& options,
+                                         const std::string& transaction_token = {});
 
 // Behind NamedLock.
 class HeldLock {

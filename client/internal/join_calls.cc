@@ -36,10 +36,11 @@ void WarnOfOldLeader() {
 
 }  // namespace
 
-JoinCalls::JoinCalls(Coordinators& coordinators, const std::string& gtrid,
+JoinCalls::JoinCalls(Coordinators& coordinators, const TransactionContext& context,
                      const JoinOptions& options, bool open_ended)
     : coordinators_(coordinators), retry_for_(options.retry_for) {
-  start_.set_gtrid(gtrid);
+  start_.set_gtrid(context.gtrid());
+  start_.set_token(context.token());
   start_.set_join_id(RandomUuid());
   start_.set_key(options.key);
   start_.set_fingerprint(options.fingerprint);
@@ -133,6 +134,7 @@ Result<CommitResult> JoinCalls::SendFinish(v1::FinishJoinRequest request, millis
   CommitResult result;
   if (state_ != State::kRegistered) return result;
   request.set_gtrid(start_.gtrid());
+  request.set_token(start_.token());
   request.set_join_id(start_.join_id());
   v1::FinishJoinReply reply;
   const Failure failure = CallLeader("FinishJoin", &Coordinators::Stub::FinishJoin, request, &reply,

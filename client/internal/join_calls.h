@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/mutex.h"
+#include "client/context.h"
 #include "client/internal/coordinators.h"
 #include "client/options.h"
 #include "client/outcome.h"
@@ -16,8 +17,8 @@ namespace assent::client::internal {
 // Thread-safe. `coordinators` outlives it.
 class JoinCalls {
  public:
-  JoinCalls(Coordinators& coordinators, const std::string& gtrid, const JoinOptions& options,
-            bool open_ended);
+  JoinCalls(Coordinators& coordinators, const TransactionContext& context,
+            const JoinOptions& options, bool open_ended);
   ~JoinCalls();
 
   // Errors as of Client::StartJoin. After a success, further calls send nothing.

@@ -21,7 +21,8 @@ constexpr int kMessageBytesMax = 16 << 20;  // Results are at most 4 MiB, plus t
 bool OnlyServersSay(Code code) {
   return code == Code::kInvalidArgument || code == Code::kNotFound ||
          code == Code::kAlreadyExists || code == Code::kFailedPrecondition ||
-         code == Code::kAborted || code == Code::kOutOfRange || code == Code::kDataLoss;
+         code == Code::kAborted || code == Code::kOutOfRange || code == Code::kDataLoss ||
+         code == Code::kPermissionDenied;
 }
 
 }  // namespace

@@ -171,7 +171,7 @@ Result<uint64_t> TransactionImpl::Lock(const std::string& name, const LockOption
   }
   v1::LockOwner owner;
   owner.set_gtrid(gtrid_);
-  auto acquired = AcquireLock(*coordinators_, name, std::move(owner), options);
+  auto acquired = AcquireLock(*coordinators_, name, std::move(owner), options, token_);
   if (!acquired.ok()) return acquired.status();
   return acquired->token();
 }
@@ -398,6 +398,7 @@ CommitResult TransactionImpl::SendCommit(Acknowledgement ack, MonotonicTime give
 CommitResult TransactionImpl::SendRollback(milliseconds retry_for) {
   v1::RollbackRequest request;
   request.set_gtrid(gtrid_);
+  request.set_token(token_);
   v1::RollbackReply reply;
   Failure failure = coordinators_->Call<v1::RollbackRequest, v1::RollbackReply>(
       "Rollback", &Coordinators::Stub::Rollback, request, &reply,

@@ -68,6 +68,7 @@ class TransactionImpl {
   TransactionImpl& operator=(const TransactionImpl&) = delete;
 
   const std::string& gtrid() const { return gtrid_; }
+  const std::string& token() const { return token_; }
   const std::string& traceparent() const { return traceparent_; }
   Deadline deadline() const { return {coordinators_->clock(), deadline_}; }
   bool already_committed() const { return origin_ == Origin::kCommittedBefore; }
@@ -77,7 +78,8 @@ class TransactionImpl {
   // FAILED_PRECONDITION once Commit or Rollback was called; ABORTED when roll-back-only.
   Status TakesWork() EXCLUDES(mutex_);
 
-  // Both are called before the transaction is handed out.
+  // These three are called before the transaction is handed out.
+  void SetToken(std::string token) { token_ = std::move(token); }
   void SetJoin(std::unique_ptr<JoinCalls> join) { join_ = std::move(join); }
   void SetStrict() { strict_ = true; }
   bool strict() const { return strict_; }
@@ -190,6 +192,7 @@ class TransactionImpl {
   const Origin origin_;
   const std::string traceparent_;
   std::unique_ptr<JoinCalls> join_;  // Set exactly if joined().
+  std::string token_;
   bool strict_ = false;
   std::atomic<int> running_ = 0;
 

@@ -30,6 +30,8 @@ void TransactionImpl::EndOperation(const Operation& operation, WorkError* error)
       reason.error.cause = error->retryable() ? BranchCause::kUnavailable : BranchCause::kMisuse;
       if (error->status.code() == Code::kAlreadyExists)
         reason.error.cause = BranchCause::kLockTimeout;
+      if (error->status.code() == Code::kPermissionDenied)
+        reason.error.cause = BranchCause::kPermission;
       reason.error.doomed = true;
       if (strict_) {
         error->doomed = true;

@@ -29,6 +29,10 @@ WorkFailure Read(const FailedCall& call, milliseconds retry_for) {
     case Code::kNotFound:
       if (failure.reason == v1::REASON_UNKNOWN_RESOURCE) return Harmless(failure.status);
       return Doomed(AbortCause::kBranchLost, failure.status);
+    case Code::kPermissionDenied:
+      return {
+          .error = {.status = failure.status, .cause = BranchCause::kPermission, .doomed = true},
+          .as = AbortCause::kBranchVotedNo};
     case Code::kAborted: {  // The agent got no session, or could not begin a branch on it.
       WorkFailure doomed = Doomed(AbortCause::kBranchVotedNo, failure.status);
       doomed.error.cause = BranchCause::kUnavailable;
@@ -39,7 +43,6 @@ WorkFailure Read(const FailedCall& call, milliseconds retry_for) {
     case Code::kUnknown:
     case Code::kDeadlineExceeded:
     case Code::kAlreadyExists:
-    case Code::kPermissionDenied:
     case Code::kFailedPrecondition:
     case Code::kOutOfRange:
     case Code::kUnimplemented:

@@ -154,6 +154,12 @@ ApplyAnswer DecisionTable::On(Term, const BackupTaken& record) {
   return ApplyAnswer::kAccepted;
 }
 
+ApplyAnswer DecisionTable::On(Term, const access::PolicyRecord& record) {
+  if (record.version <= state_.policy.version) return ApplyAnswer::kAlreadyDecided;
+  state_.policy = record;
+  return ApplyAnswer::kAccepted;
+}
+
 // ---- Locks --------------------------------------------------------------------------------------
 
 ApplyAnswer DecisionTable::On(Term, const LockChanges& record) {

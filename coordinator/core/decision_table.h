@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/acts/act.h"
+#include "base/types/access_report.h"
 #include "coordinator/core/ended_transactions.h"
 #include "coordinator/core/group_records.h"
 #include "coordinator/core/log_features.h"
@@ -99,10 +100,10 @@ struct LockChanges {
   std::vector<LockChange> changes;
 };
 
-using Record =
-    std::variant<GroupStart, Decision, End, Heuristic, ForgetHeuristic, Tick, QuorumBegin,
-                 QuorumAsked, AbortDecision, acts::Act, LockChanges, MoreGroups, OpenGroups,
-                 KeysMoved, GroupNote, RecordSetRaised, CatalogChange, AgentDrained, BackupTaken>;
+using Record = std::variant<GroupStart, Decision, End, Heuristic, ForgetHeuristic, Tick,
+                            QuorumBegin, QuorumAsked, AbortDecision, acts::Act, LockChanges,
+                            MoreGroups, OpenGroups, KeysMoved, GroupNote, RecordSetRaised,
+                            CatalogChange, AgentDrained, BackupTaken, access::PolicyRecord>;
 
 // What applying a record did. The driver acts on this, never on durability alone.
 enum class ApplyAnswer {
@@ -167,6 +168,7 @@ class DecisionTable {
     KeysMoved moved;                      // By which this group takes client keys.
     ResourceCatalog catalog;
     Maintenance maintenance;
+    access::PolicyRecord policy;  // Only in group 0.
 
     bool operator==(const State&) const = default;
   };
@@ -238,6 +240,7 @@ class DecisionTable {
   ApplyAnswer On(Term term, const CatalogChange& record);
   ApplyAnswer On(Term term, const AgentDrained& record);
   ApplyAnswer On(Term term, const BackupTaken& record);
+  ApplyAnswer On(Term term, const access::PolicyRecord& record);
   ApplyAnswer Learn(const Decision& record);
 
   bool IsOurs(const Gtrid& gtrid) const;

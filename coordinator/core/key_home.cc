@@ -1,5 +1,7 @@
 #include "coordinator/core/key_home.h"
 
+#include "coordinator/core/scoped_key.h"
+
 namespace assent::coordinator {
 namespace {
 
@@ -15,7 +17,7 @@ uint64_t HashOf(std::string_view text) {
 
 template <typename Visit>
 void ForEachHome(std::string_view client_key, uint32_t groups, const Visit& visit) {
-  uint64_t random = HashOf(client_key);
+  uint64_t random = HashOf(BareKey(client_key));
   for (int64_t home = 0; home < static_cast<int64_t>(groups);) {
     visit(static_cast<uint32_t>(home));
     random = random * 2862933555777941757u + 1;

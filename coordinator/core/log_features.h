@@ -7,11 +7,11 @@
 namespace assent::coordinator {
 
 // The newest record set that this version reads. Each set includes the earlier ones.
-inline constexpr uint32_t kRecordSet = 2;
+inline constexpr uint32_t kRecordSet = 3;
 // A new group of several nodes starts with this set, until its members have been asked.
 inline constexpr uint32_t kInitialRecordSet = 1;
 
-enum class LogFeature : uint8_t { kAudit, kLocks, kCatalog, kMaintenance };
+enum class LogFeature : uint8_t { kAudit, kLocks, kCatalog, kMaintenance, kPolicy };
 
 // Stored groups depend on these numbers.
 constexpr uint32_t MinimumRecordSet(LogFeature feature) {
@@ -21,9 +21,11 @@ constexpr uint32_t MinimumRecordSet(LogFeature feature) {
       return 1;
     case LogFeature::kCatalog:
     case LogFeature::kMaintenance:
+      return 2;
+    case LogFeature::kPolicy:
       break;
   }
-  return 2;
+  return 3;
 }
 
 // The record that every member reads this set.

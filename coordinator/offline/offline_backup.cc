@@ -44,7 +44,7 @@ Status CheckDestination(const std::string& data_dir, const std::string& file, bo
 
 Status WriteGroup(const StoredGroup& group, const fs::path& file) {
   const DecisionTable::State& state = group.proven.state;
-  const std::string bytes = RecordCodec().EncodeState(state);
+  const std::string bytes = RecordCodec().EncodeBackup(state);
   const std::string header = EncodeBackupHeader({.program = std::string(Version()),
                                                  .cluster = state.group->cluster,
                                                  .cluster_uuid = state.group->cluster_uuid,

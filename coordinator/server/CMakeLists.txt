@@ -1,6 +1,7 @@
 # coordinator/server: the shell around the cores. The driver needs neither gRPC nor .proto, so that
 # ThreadSanitizer can watch it; what does is below.
 add_library(assent_coordinator_driver STATIC
+  access/grants.cc access/owners.cc access/policy_keeper.cc access/policy_review.cc
   audit/audit_recorder.cc audit/found_text.cc
   backup/backup_points.cc backup/backups.cc
   cluster/group_count.cc cluster/group_share.cc cluster/group_upkeep.cc cluster/handover.cc cluster/member_guard.cc
@@ -20,7 +21,7 @@ add_library(assent_coordinator_driver STATIC
   transactions/views.cc)
 add_library(assent::coordinator_driver ALIAS assent_coordinator_driver)
 target_link_libraries(assent_coordinator_driver
-  PUBLIC assent::base assent::coordinator_core assent::metrics
+  PUBLIC assent::access assent::base assent::coordinator_core assent::metrics
   PRIVATE assent::acts assent::adapters_common assent::warnings)
 
 if(ASSENT_GRPC)
@@ -35,6 +36,7 @@ if(ASSENT_GRPC)
 
   add_library(assent_coordinator_server STATIC ${CMAKE_CURRENT_BINARY_DIR}/console_files.cc
     further_groups.cc further_logs.cc restore_node.cc server.cc
+    access/calls.cc access/peer_access.cc
     api/attend_stream.cc api/backup_stream.cc api/client_stream.cc api/console.cc api/console_survey.cc
     api/conversation.cc api/direct_client.cc api/entry_point.cc api/grpc_services.cc api/http_calls.cc
     audit/calls.cc audit/records.cc

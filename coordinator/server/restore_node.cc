@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/access/guard.h"
 #include "base/backup/backup_time.h"
 #include "base/random.h"
 #include "coordinator/core/restore.h"
@@ -103,6 +104,7 @@ Result<Restored> ReadGroup(const Options& options, const std::string& path, uint
   Result<DecisionTable::State> state = RestoredState(std::move(*backup), incarnation);
   if (!state.ok()) return state.status();
   restored.state = *std::move(state);
+  if (restored.state.policy.version != 0) restored.state.policy.secret = access::NewSecret();
   ContinueTokensFromClock(restored.header, last_token, &restored.state.locks);
   return restored;
 }
@@ -155,6 +157,12 @@ Result<RestoredNode> RestoreNode(const Options& options) {
     const Status made = UsesEtcd(options) ? MakeInEtcd(options, *one->state.group, state)
                                           : MakeDirectory(options, *one->state.group, state);
     if (!made.ok()) return made;
+  }
+  if (!UsesEtcd(options)) {
+    // Saves the policy, so that it is in force as soon as the node's ports open.
+    access::Guard guard;
+    if (Status s = guard.Open(options.data_dir); !s.ok()) return s;
+    if (Status s = guard.Install(incarnation, first->state.policy); !s.ok()) return s;
   }
   return RestoredNode{.backup = std::move(first->header), .incarnation = incarnation};
 }

@@ -125,7 +125,7 @@ metrics::Process::CertificateEnds CertificateEndsOf(const Options& options) {
 Server::Server(const Options& options, std::function<void(Status)> on_fatal)
     : options_(options),
       on_fatal_(std::move(on_fatal)),
-      driver_(LimitsOf(options), clock_, codec_,
+      driver_(DriverLimits(), clock_, codec_,
               [this](Status why) {
                 {
                   MutexLock lock(mutex_);
@@ -136,11 +136,19 @@ Server::Server(const Options& options, std::function<void(Status)> on_fatal)
                 on_fatal_(std::move(why));
               }),
       process_(UsesEtcd(options) ? "" : options.data_dir, CertificateEndsOf(options)),
-      entry_(drivers_, {.node_id = options.node_id,
-                        .describe = std::bind_front(&Server::TellNode, this),
-                        .metrics_text = std::bind_front(&Server::MetricsText, this)}),
-      links_(drivers_, options.node_id, clock_, {.silence_max = options.link_silence_max}) {
+      entry_(drivers_, guard_,
+             {.node_id = options.node_id,
+              .describe = std::bind_front(&Server::TellNode, this),
+              .metrics_text = std::bind_front(&Server::MetricsText, this)}),
+      links_(drivers_, guard_, options.node_id, clock_, {.silence_max = options.link_silence_max}) {
   driver_.OnServing([this](bool serving) { OnServing(serving); });
+}
+
+Limits Server::DriverLimits() {
+  Limits limits = LimitsOf(options_);
+  limits.guard = &guard_;
+  limits.member_identity = std::bind_front(&PeerAccess::IdentityOf, &peer_access_);
+  return limits;
 }
 
 Result<std::unique_ptr<Server>> Server::Start(const Options& options,
@@ -150,15 +158,21 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options,
   // With etcd, coordinators are stateless and have no permanent node id.
   if (UsesEtcd(options)) own.node_id = txlog::DrawProcessId();
   std::unique_ptr<Server> server(new Server(own, std::move(on_fatal)));
+  // A Raft node applies its log only once it has a leader, and must not be open to all until then.
+  if (!UsesEtcd(own)) {
+    if (Status policy = server->guard_.Open(own.data_dir); !policy.ok()) return policy;
+    server->guard_.MarkKnown();
+  }
   if (Status pages = server->OpenPages(); !pages.ok()) return pages;
   if (Status tracing = server->OpenTracing(); !tracing.ok()) return tracing;
   if (Status opened = server->OpenLog(); !opened.ok()) return opened;
   if (Status listening = server->Listen(); !listening.ok()) return listening;
-  if (ReadableRecordSet(own) == kRecordSet) {
+  if (ReadableRecordSet(own) > kInitialRecordSet) {
     server->versions_ = std::make_unique<MemberVersions>(
-        server->drivers_,
-        MemberVersions::Settings{
-            .node_id = own.node_id, .tls = own.tls, .vouched = own.record_set != 0});
+        server->drivers_, MemberVersions::Settings{.node_id = own.node_id,
+                                                   .tls = own.tls.ForDialing(),
+                                                   .vouched = own.record_set != 0,
+                                                   .record_set = ReadableRecordSet(own)});
   }
   LogInfo("ready",
           {{"address", server->address_}, {"cluster", own.cluster}, {"node", own.node_id}});
@@ -185,9 +199,12 @@ Status Server::OpenPages() {
   auto scrape = [this]() -> http::Reply {
     return {.content_type = metrics::kTextFormat, .body = MetricsText()};
   };
-  auto pages = http::Server::Start(
-      {.option = "http_listen", .address = options_.http_listen, .tls = options_.tls},
-      {{"/healthz", health}, {"/metrics", scrape}, {"/readyz", health}});
+  auto pages =
+      http::Server::Start({.option = "http_listen",
+                           .address = options_.http_listen,
+                           .tls = options_.tls,
+                           .guard = &guard_},
+                          {{"/healthz", health}, {"/metrics", scrape}, {"/readyz", health}});
   if (!pages.ok()) return pages.status();
   pages_ = std::move(*pages);
   return Ok();
@@ -203,6 +220,7 @@ std::string Server::MetricsText() const {
   Expose(RefusedCalls::OfProcess(), page);
   Expose(span_metrics_, page);
   process_.Expose(page);
+  guard_.Expose(page);
   v1::GetStatusReply own;
   TellNode(&own);
   health_metrics_.Expose(own, page);
@@ -243,8 +261,17 @@ Status Server::OpenEtcdLog() {
   if (!options.ok()) return options.status();
   options->observer = &log_metrics_;
   options->on_death = on_fatal_;
+  const auto loaded = std::make_shared<std::promise<void>>();
+  const std::future<void> policy_known = loaded->get_future();
+  options->on_loaded = [this, loaded] {
+    driver_.Post(PostedTask{[this, loaded] {
+      guard_.MarkKnown();
+      loaded->set_value();
+    }});
+  };
   auto log = txlog::EtcdLog::Open(*options, driver_);
   if (!log.ok()) return log.status();
+  options->on_loaded = nullptr;  // Only group 0 has the policy.
   auto further = std::make_unique<FurtherEtcdLogs>(*std::move(options));
   further_etcd_logs_.store(further.get());
   PrepareFurtherGroups(std::move(further));
@@ -252,15 +279,19 @@ Status Server::OpenEtcdLog() {
   log_ = std::move(*log);
   driver_.Attach(*log_);
   driver_thread_ = std::thread([this] { driver_.Run(); });
+  // If the log takes longer to read, the ports open and refuse calls meanwhile.
+  policy_known.wait_for(std::chrono::seconds(5));
   return Ok();
 }
 
 Status Server::OpenRaftLog() {
   const bool alone = options_.peer_listen.empty();
-  const txlog::TransportOptions transport{.listen = options_.peer_listen,
-                                          .advertise = PeerAddress(options_),
-                                          .tls = options_.tls,
-                                          .stranger_certificate_name = kPeerCertificateName};
+  const txlog::TransportOptions transport{
+      .listen = options_.peer_listen,
+      .advertise = PeerAddress(options_),
+      .tls = options_.tls,
+      .stranger_certificate_name = kPeerCertificateName,
+      .authorize = std::bind_front(&PeerAccess::Authorize, &peer_access_)};
   const txlog::ReplicatedLogOptions options{.directory = options_.data_dir,
                                             .cluster = options_.cluster,
                                             .node_id = options_.node_id,
@@ -287,7 +318,7 @@ Status Server::OpenRaftLog() {
 
 void Server::PrepareFurtherGroups(std::unique_ptr<FurtherLogs> logs) {
   further_logs_ = std::move(logs);
-  Limits limits = LimitsOf(options_);
+  Limits limits = DriverLimits();
   limits.groups = 1;     // Only group 0 counts them,
   limits.locks = false;  // and has named locks.
   FurtherGroupsOptions options{
@@ -344,7 +375,8 @@ Status Server::Listen() {
   const bool local = options_.listen.starts_with(net::kUnixScheme);
   direct::ServerOptions direct{.tls = local ? tls::TlsFiles{} : options_.tls,
                                .payload_bytes_max = options_.message_bytes_max,
-                               .purposes = {}};
+                               .purposes = {},
+                               .guard = &guard_};
   if (options_.direct_connections) {
     direct.purposes = {{v1::DIRECT_PURPOSE_TRANSACTIONS, DirectClients(entry_)},
                        {v1::DIRECT_PURPOSE_LINK, links_.DirectLinks()}};
@@ -357,7 +389,9 @@ Status Server::Listen() {
   auto port = rpc::Port::Open({.option = "listen",
                                .address = options_.listen,
                                .credentials = *credentials,
-                               .has_tls = !options_.tls.empty()},
+                               .has_tls = !options_.tls.empty(),
+                               .also_plaintext = !options_.tls.required(),
+                               .connections = &guard_.connections()},
                               builder);
   if (!port.ok()) return port.status();
   port_ = *std::move(port);
@@ -370,7 +404,7 @@ Status Server::Listen() {
     address_ = address_.substr(0, address_.rfind(':') + 1) + std::to_string(port_->number());
   }
   if (!http::IsOff(options_.api_listen)) {
-    auto calls = ServeHttpCalls(options_, *grpc_);
+    auto calls = ServeHttpCalls(options_, *grpc_, guard_);
     if (!calls.ok()) return calls.status();
     http_calls_ = std::move(*calls);
   }
@@ -386,6 +420,7 @@ void Server::TellNode(v1::GetStatusReply* status) const {
   status->set_api_address(ApiAddress(options_));
   status->set_uptime_ms(LongMilliseconds(clock_.Now() - started_));
   status->mutable_log()->set_engine(options_.engine);
+  if (const auto active = guard_.active()) status->set_policy_mode(active->policy.Mode());
   status->set_readable_record_set(ReadableRecordSet(options_));
   if (const auto* etcd = etcd_log_.load()) Fill(etcd->health(), status->mutable_log());
   const std::chrono::milliseconds now = std::chrono::duration_cast<std::chrono::milliseconds>(

@@ -20,6 +20,7 @@
 #include "base/rpc/keep_awake.h"
 #include "base/rpc/port.h"
 #include "base/status.h"
+#include "coordinator/server/access/peer_access.h"
 #include "coordinator/server/api/grpc_services.h"
 #include "coordinator/server/config/options.h"
 #include "coordinator/server/driver/driver.h"
@@ -69,6 +70,7 @@ class Server {
 
  private:
   Server(const Options& options, std::function<void(Status)> on_fatal);
+  Limits DriverLimits();
   Status OpenPages();
   Status OpenTracing();
   Status OpenLog();
@@ -88,6 +90,8 @@ class Server {
   SystemClock clock_;
   const MonotonicTime started_ = clock_.Now();
   RecordCodec codec_;
+  access::Guard guard_;
+  PeerAccess peer_access_{guard_, options_};
 
   Mutex mutex_;
   CondVar changed_;

@@ -43,13 +43,22 @@ bool IsDnsName(const std::string& host) {
   return label > 0 && has_letter;
 }
 
+bool IsUri(const std::string& text) {
+  constexpr size_t kUriBytesMax = 2048;
+  const auto allowed = [](char c) {
+    return IsLetterOrDigit(c) || std::string_view(":/._-~%@+=").find(c) != std::string_view::npos;
+  };
+  return text.size() <= kUriBytesMax && text.find("://", 1) != std::string::npos &&
+         std::ranges::all_of(text, allowed);
+}
+
 Status CheckHosts(const Request& request) {
   if (request.role == Role::kNode && request.hosts.empty()) {
     return InvalidArgument("node " + request.name +
                            " has no --host: specify every name or address that clients, agents and "
                            "other nodes connect to, such as --host node1.example --host 127.0.0.1");
   }
-  if (request.role == Role::kClient && !request.hosts.empty()) {
+  if (!IsServer(request.role) && !request.hosts.empty()) {
     return InvalidArgument("client " + request.name + " has a --host '" + request.hosts[0] +
                            "', but clients accept no connections; omit it");
   }
@@ -69,9 +78,10 @@ std::string Date(WallTime time) {
          two(static_cast<unsigned>(day.month())) + "-" + two(static_cast<unsigned>(day.day()));
 }
 
-std::string AltNames(const std::vector<std::string>& hosts) {
+std::string AltNames(const Plan& plan) {
   std::string text;
-  for (const std::string& host : hosts) {
+  for (const std::string& uri : plan.uris) text += (text.empty() ? "URI:" : ",URI:") + uri;
+  for (const std::string& host : plan.hosts) {
     text += (text.empty() ? "" : ",") + std::string(IsAddress(host) ? "IP:" : "DNS:") + host;
   }
   return text;
@@ -89,12 +99,21 @@ std::string_view RoleName(Role role) {
       return "agent";
     case Role::kClient:
       return "client";
+    case Role::kService:
+      return "service";
+    case Role::kMonitor:
+      return "monitor";
+    case Role::kOperator:
+      return "operator";
+    case Role::kAdmin:
+      return "admin";
   }
   return "";
 }
 
 std::optional<Role> ParseRole(std::string_view name) {
-  for (Role role : {Role::kAuthority, Role::kNode, Role::kAgent, Role::kClient}) {
+  if (name == RoleName(Role::kAuthority)) return Role::kAuthority;
+  for (Role role : kIssuedRoles) {
     if (name == RoleName(role)) return role;
   }
   return std::nullopt;
@@ -136,6 +155,11 @@ Status CheckName(const std::string& name) {
 Result<Plan> PlanCertificate(const Request& request, const Validity& authority, WallTime now) {
   if (Status name = CheckName(request.name); !name.ok()) return name;
   if (Status hosts = CheckHosts(request); !hosts.ok()) return hosts;
+  for (const std::string& uri : request.uris) {
+    if (!IsUri(uri))
+      return InvalidArgument("--uri '" + uri +
+                             "' is invalid; write it as spiffe://example.org/shop");
+  }
   if (request.days < Days(1)) {
     return InvalidArgument("--days " + std::to_string(request.days.count()) +
                            " is invalid; it must be at least 1");
@@ -151,7 +175,11 @@ Result<Plan> PlanCertificate(const Request& request, const Validity& authority, 
                               std::to_string(DaysLeft(authority, now)) +
                               ", or create a CA in a new directory with certs init");
   }
-  Plan plan{.role = request.role, .name = request.name, .hosts = {}, .validity = {}};
+  Plan plan{.role = request.role,
+            .name = request.name,
+            .hosts = {},
+            .validity = {},
+            .uris = request.uris};
   for (const std::string& host : request.hosts) {
     if (std::count(plan.hosts.begin(), plan.hosts.end(), host) == 0) plan.hosts.push_back(host);
   }
@@ -171,14 +199,14 @@ std::vector<Extension> ExtensionsOf(const Plan& plan) {
             {"keyUsage", "critical,keyCertSign,cRLSign"},
             {"subjectKeyIdentifier", "hash"}};
   }
-  const bool serves = plan.role != Role::kClient || MutantOn(Mutant::kClientMayServe);
+  const bool serves = IsServer(plan.role) || MutantOn(Mutant::kClientMayServe);
   std::vector<Extension> all = {
       {"basicConstraints", "critical,CA:FALSE"},
       {"keyUsage", "critical,digitalSignature"},
       {"extendedKeyUsage", serves ? "serverAuth,clientAuth" : "clientAuth"},
       {"subjectKeyIdentifier", "hash"},
       {"authorityKeyIdentifier", "keyid:always"}};
-  if (!plan.hosts.empty()) all.push_back({"subjectAltName", AltNames(plan.hosts)});
+  if (!AltNames(plan).empty()) all.push_back({"subjectAltName", AltNames(plan)});
   return all;
 }
 

@@ -17,9 +17,14 @@ using WallTime = std::chrono::sys_seconds;
 using Days = std::chrono::days;
 
 // Who a certificate speaks for. It stands in the subject: O=assent, OU=<role>, CN=<name>.
-enum class Role { kAuthority, kNode, kAgent, kClient };
+// Rights come from the access policy, not from this role.
+enum class Role { kAuthority, kNode, kAgent, kClient, kService, kMonitor, kOperator, kAdmin };
+inline constexpr Role kIssuedRoles[] = {Role::kNode,    Role::kAgent,    Role::kService,
+                                        Role::kMonitor, Role::kOperator, Role::kAdmin,
+                                        Role::kClient};
+constexpr bool IsServer(Role role) { return role == Role::kNode || role == Role::kAgent; }
 
-// "authority", "node", "agent", "client".
+// "authority", "node", "agent" and so on.
 std::string_view RoleName(Role role);
 std::optional<Role> ParseRole(std::string_view name);
 
@@ -48,6 +53,7 @@ struct Plan {
   std::string name;
   std::vector<std::string> hosts;  // DNS names and IP addresses that servers are dialled by.
   Validity validity;
+  std::vector<std::string> uris{};  // URI SANs, such as a SPIFFE ID.
 };
 
 // Wanted of an authority.
@@ -60,6 +66,7 @@ struct Request {
   // ::1. Clients have none.
   std::vector<std::string> hosts;
   Days days = kDays;
+  std::vector<std::string> uris{};  // URI SANs, such as a SPIFFE ID.
 };
 
 // `number` tells authorities apart, for people and for OpenSSL, which looks them up by name.

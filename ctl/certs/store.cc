@@ -9,9 +9,9 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/files/new_file.h"
 #include "base/random.h"
 #include "base/read_file.h"
-#include "ctl/certs/new_file.h"
 
 namespace assent::certs {
 namespace {
@@ -32,7 +32,7 @@ bool Exists(const std::string& path) {
 }
 
 // The key first: a certificate always has its key beside it.
-Status WriteBoth(const Files& files, const Identity& identity, Write how) {
+Status WriteBoth(const Files& files, const Identity& identity, WriteMode how) {
   if (Status key = WriteWhole(files.key, identity.key_pem, kSecret, how); !key.ok()) return key;
   return WriteWhole(files.certificate, identity.certificate_pem, kPublic, how);
 }
@@ -105,7 +105,7 @@ Result<Files> InitAuthority(const std::string& directory, WallTime now) {
   snprintf(number, sizeof(number), "%08x", static_cast<unsigned>(SystemRandom64() >> 32));
   auto identity = MakeAuthority(PlanAuthority(number, now));
   if (!identity.ok()) return identity.status();
-  if (Status written = WriteBoth(files, *identity, Write::kNew); !written.ok()) return written;
+  if (Status written = WriteBoth(files, *identity, WriteMode::kNew); !written.ok()) return written;
   return files;
 }
 
@@ -120,12 +120,13 @@ Result<Files> Issue(const std::string& directory, Request request, bool renew, W
     auto old = CheckRenewal(files, request, *authority);
     if (!old.ok()) return old.status();
     if (request.hosts.empty()) request.hosts = old->hosts;
+    if (request.uris.empty()) request.uris = old->uris;
   }
   auto plan = PlanCertificate(request, authority->validity(), now);
   if (!plan.ok()) return plan.status();
   auto identity = authority->Sign(*plan);
   if (!identity.ok()) return identity.status();
-  if (Status written = WriteBoth(files, *identity, taken ? Write::kReplace : Write::kNew);
+  if (Status written = WriteBoth(files, *identity, taken ? WriteMode::kReplace : WriteMode::kNew);
       !written.ok()) {
     return written;
   }

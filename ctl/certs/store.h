@@ -24,7 +24,7 @@ Result<Files> InitAuthority(const std::string& directory, WallTime now);
 // Signs a certificate with the directory's authority.
 //
 // With `renew`, the certificate of that name is replaced by one with a new key; it must be of the
-// same role and from the same authority. Its hosts are kept if the request has none.
+// same role and from the same authority. Its hosts and URIs are kept if the request has none.
 //
 // INVALID_ARGUMENT: see PlanCertificate. NOT_FOUND: no authority there. ALREADY_EXISTS: the name is
 // taken, and `renew` is false. FAILED_PRECONDITION: what stands there is not to be replaced; the

@@ -162,12 +162,21 @@ std::string HostOf(const GENERAL_NAME* name) {
   return text;
 }
 
-std::vector<std::string> HostsOf(const X509* certificate) {
+std::string UriOf(const GENERAL_NAME* name) {
+  int type = 0;
+  const auto* value = static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(name, &type));
+  if (type != GEN_URI) return "";
+  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(value)),
+          static_cast<size_t>(ASN1_STRING_length(value))};
+}
+
+std::vector<std::string> AltNamesOf(const X509* certificate,
+                                    std::string (*read)(const GENERAL_NAME*)) {
   std::vector<std::string> hosts;
   Names names(static_cast<GENERAL_NAMES*>(
       X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
   for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    std::string host = HostOf(sk_GENERAL_NAME_value(names.get(), i));
+    std::string host = read(sk_GENERAL_NAME_value(names.get(), i));
     if (!host.empty()) hosts.push_back(std::move(host));
   }
   return hosts;
@@ -188,8 +197,9 @@ Facts FactsOf(const X509* certificate) {
               .serial = SerialOf(certificate),
               .name = Field(subject, NID_commonName),
               .role = std::nullopt,
-              .hosts = HostsOf(certificate),
-              .validity = ValidityOf(certificate)};
+              .hosts = AltNamesOf(certificate, HostOf),
+              .validity = ValidityOf(certificate),
+              .uris = AltNamesOf(certificate, UriOf)};
   if (Field(subject, NID_organizationName) == kOrganization) {
     facts.role = ParseRole(Field(subject, NID_organizationalUnitName));
   }

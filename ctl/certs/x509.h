@@ -51,6 +51,7 @@ struct Facts {
   std::optional<Role> role;  // None: not made by these tools.
   std::vector<std::string> hosts;
   Validity validity;
+  std::vector<std::string> uris{};
 };
 
 // Every certificate of the text, in its order; none if there is none that can be read.

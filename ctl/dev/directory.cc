@@ -11,10 +11,10 @@
 #include <filesystem>
 #include <thread>
 
+#include "base/files/new_file.h"
 #include "base/random.h"
 #include "base/read_file.h"
 #include "base/visible.h"
-#include "ctl/certs/new_file.h"
 #include "ctl/json_text.h"
 
 namespace assent::ctl::dev {
@@ -101,7 +101,7 @@ Status Directory::SaveState() const {
 bool Directory::Has(const std::string& name) const { return access(File(name).c_str(), F_OK) == 0; }
 
 Status Directory::Write(const std::string& name, const std::string& text) const {
-  return certs::WriteWhole(File(name), text, 0600, certs::Write::kReplace);
+  return WriteWhole(File(name), text, 0600, WriteMode::kReplace);
 }
 
 Status Directory::Rename(const std::string& from, const std::string& to) const {

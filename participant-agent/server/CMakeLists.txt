@@ -2,18 +2,19 @@
 # that ThreadSanitizer can watch it and the simulator run it; what does is below.
 add_library(assent_agent_driver STATIC
   driver/branch_table.cc driver/coordinators.cc driver/driver.cc driver/health_reporter.cc
-  driver/lock_monitor.cc driver/openings.cc driver/operator_requests.cc driver/orders.cc driver/recovery.cc
+  driver/lock_monitor.cc driver/openings.cc driver/operator_requests.cc driver/orders.cc
+  driver/owner_checks.cc driver/policy_sync.cc driver/recovery.cc
   driver/resource.cc driver/resources.cc driver/statement_calls.cc driver/vote_calls.cc state/agent_metrics.cc
   state/convert.cc state/voter_seats.cc)
 add_library(assent::agent_driver ALIAS assent_agent_driver)
 target_link_libraries(assent_agent_driver
-  PUBLIC assent::agent_core assent::agent_journal assent::adapters_common assent::metrics_page
+  PUBLIC assent::access assent::agent_core assent::agent_journal assent::adapters_common assent::metrics_page
          assent::options
   PRIVATE assent::warnings)
 
 if(ASSENT_GRPC)
   add_library(assent_agent_server STATIC
-    api/admission.cc api/direct_branches.cc api/grpc_services.cc api/http_calls.cc api/proto_convert.cc
+    api/admission.cc api/direct_branches.cc api/grants.cc api/grpc_services.cc api/http_calls.cc api/proto_convert.cc
     api/row_writer.cc config/options.cc config/resource_url.cc database/address_watcher.cc
     database/database_threads.cc database/finish_pool.cc database/inspector.cc database/lock_reader.cc
     database/login_gate.cc database/looker.cc database/loss_review.cc database/measured_manager.cc

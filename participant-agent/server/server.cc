@@ -51,6 +51,7 @@ Server::Server(const Options& options, std::unique_ptr<Journal> journal, Manager
                                              inbox_, result_memory_);
   };
   driver_ = std::make_unique<Driver>(options_, *journal_, clock_, std::move(reach), inbox_);
+  driver_->GuardWith(guard_);
 }
 
 Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFactory factory,
@@ -58,22 +59,23 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFac
   KeepStacksSmall();
   auto server_credentials = rpc::ServerCredentials(options.tls);
   if (!server_credentials.ok()) return server_credentials.status();
-  auto channel_credentials = rpc::RenewedChannelCredentials::Make(options.tls);
+  auto channel_credentials = rpc::RenewedChannelCredentials::Make(options.tls.ForDialing());
   if (!channel_credentials.ok()) return channel_credentials.status();
   auto journal = Journal::Open(options.data_dir, options.agent_id, disk);
   if (!journal.ok()) return journal.status();
 
   std::unique_ptr<Server> server(new Server(options, *std::move(journal), std::move(factory)));
+  if (Status policy = server->guard_.Open(options.data_dir); !policy.ok()) return policy;
   if (Status listening = server->Listen(*server_credentials); !listening.ok()) return listening;
   if (!http::IsOff(options.api_listen)) {
-    auto calls = ServeHttpCalls(options, *server->grpc_);
+    auto calls = ServeHttpCalls(options, *server->grpc_, server->guard_);
     if (!calls.ok()) return calls.status();
     server->http_calls_ = *std::move(calls);
   }
 
   if (Status voters = server->ListenForVoters(*server_credentials); !voters.ok()) return voters;
-  LinkSecurity security{*channel_credentials, options.tls_server_name};
-  if (!options.tls.empty()) {
+  LinkSecurity security{*channel_credentials, options.tls_server_name, nullptr, &server->guard_};
+  if (!options.tls.ForDialing().empty()) {
     auto context =
         tls::RenewedContext::Make(options.tls, tls::Side::kClient, &net::PrepareTlsContext);
     if (!context.ok()) return context.status();
@@ -99,9 +101,10 @@ Status Server::Listen(std::shared_ptr<grpc::ServerCredentials> credentials) {
   const bool local = options_.listen.starts_with(net::kUnixScheme);
   direct::ServerOptions direct{.tls = local ? tls::TlsFiles{} : options_.tls,
                                .payload_bytes_max = kRequestBytesMax,
-                               .purposes = {}};
+                               .purposes = {},
+                               .guard = &guard_};
   if (options_.direct_connections) {
-    direct.purposes = {{v1::DIRECT_PURPOSE_BRANCHES, DirectBranches(inbox_)}};
+    direct.purposes = {{v1::DIRECT_PURPOSE_BRANCHES, DirectBranches({inbox_, guard_})}};
   }
   auto direct_server = direct::Server::Start(std::move(direct));
   if (!direct_server.ok()) return direct_server.status();
@@ -110,7 +113,9 @@ Status Server::Listen(std::shared_ptr<grpc::ServerCredentials> credentials) {
   auto port = rpc::Port::Open({.option = "listen",
                                .address = options_.listen,
                                .credentials = std::move(credentials),
-                               .has_tls = !options_.tls.empty()},
+                               .has_tls = !options_.tls.empty(),
+                               .also_plaintext = !options_.tls.required(),
+                               .connections = &guard_.connections()},
                               builder);
   if (!port.ok()) return port.status();
   port_ = *std::move(port);
@@ -128,7 +133,9 @@ Status Server::ListenForVoters(std::shared_ptr<grpc::ServerCredentials> credenti
   auto port = rpc::Port::Open({.option = "voter_listen",
                                .address = options_.voter_listen,
                                .credentials = std::move(credentials),
-                               .has_tls = !options_.tls.empty()},
+                               .has_tls = !options_.tls.empty(),
+                               .also_plaintext = !options_.tls.required(),
+                               .connections = &guard_.connections()},
                               builder);
   if (!port.ok()) return port.status();
   voter_port_ = *std::move(port);
@@ -152,11 +159,14 @@ Status Server::OpenPages() {
     rpc::LinkMetrics::Expose(rpc::LinkMetrics::End::kAgent, links, page);
     direct::Server::Expose(direct_.get(), page);
     process_.Expose(page);
+    guard_.Expose(page);
     return {.content_type = metrics::kTextFormat, .body = page.Text()};
   };
-  auto pages = http::Server::Start(
-      {.option = "http_listen", .address = options_.http_listen, .tls = options_.tls},
-      {{"/healthz", health}, {"/metrics", scrape}});
+  auto pages = http::Server::Start({.option = "http_listen",
+                                    .address = options_.http_listen,
+                                    .tls = options_.tls,
+                                    .guard = &guard_},
+                                   {{"/healthz", health}, {"/metrics", scrape}});
   if (!pages.ok()) return pages.status();
   pages_ = std::move(*pages);
   return Ok();

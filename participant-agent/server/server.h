@@ -52,6 +52,7 @@ class Server {
   std::vector<checkup::Check> LookAtSelf() const;
 
   const Options options_;
+  access::Guard guard_;
   EventInbox inbox_{kInboxMax};
   std::unique_ptr<Journal> journal_;  // Posts completed fsyncs to the inbox.
   std::unique_ptr<Links> links_;
@@ -59,8 +60,8 @@ class Server {
   ResultMemory result_memory_;
   std::unique_ptr<Driver> driver_;
   std::unique_ptr<VoterLinks> voter_links_;
-  BranchServiceImpl service_{inbox_};
-  VoterServiceImpl voter_service_{inbox_};
+  BranchServiceImpl service_{{inbox_, guard_}};
+  VoterServiceImpl voter_service_{{inbox_, guard_}};
   rpc::KeepAwake keep_awake_;
   std::unique_ptr<direct::Server> direct_;
   rpc::CheckedServices checked_;

@@ -4,6 +4,8 @@ assent_test(NAME base_test LABEL unit LIBS assent::base nlohmann_json::nlohmann_
 assent_test(NAME options_test LABEL unit LIBS assent::options
   SOURCES options_manual_test.cc options_test.cc saved_config_test.cc serving_test.cc tool_options_test.cc
           toml_text_test.cc)
+assent_test(NAME access_test LABEL unit LIBS assent::access assent::certs
+  SOURCES access/guard_test.cc access/policy_file_test.cc)
 add_subdirectory(acts)
 add_subdirectory(backup)
 add_subdirectory(metrics)

@@ -1,4 +1,4 @@
-#include "base/config/toml_text.h"
+#include "base/files/toml_text.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -3,6 +3,10 @@ if(ASSENT_GRPC)
     SOURCES app_held_test.cc attending_test.cc begun_ahead_test.cc call_stream_test.cc commit_test.cc decide_test.cc early_prepare_test.cc groups_test.cc
             join_end_test.cc join_test.cc lock_lease_test.cc run_test.cc sessions_test.cc several_agents_test.cc value_test.cc work_test.cc)
 
+  # tests/access runs it.
+  add_executable(access_libassent_calls ../access/libassent_calls.cc)
+  target_link_libraries(access_libassent_calls PRIVATE assent::client GTest::gmock assent::warnings)
+
   # The C++ blocks of the manual become client_sample_<number>.inc, which db/service_test.cc runs.
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/guides/client.md)
   file(READ ${PROJECT_SOURCE_DIR}/docs/guides/client.md page)

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "base/check.h"
-#include "base/config/toml_text.h"
+#include "base/files/toml_text.h"
 #include "base/saved_text.h"
 #include "base/visible.h"
 

@@ -238,7 +238,10 @@ class EtcdLog::Impl {
   void Perform(etcd::GrantLease& action) { client_->Send(action); }
   void Perform(etcd::KeepLease& action) { client_->Send(action); }
   void Perform(etcd::RevokeLease& action) { client_->Send(action); }
-  void Perform(etcd::StartWatch& action) { client_->Watch(action); }
+  void Perform(etcd::StartWatch& action) {
+    client_->Watch(action);
+    if (!std::exchange(loaded_, true) && options_.on_loaded) options_.on_loaded();
+  }
   void Perform(etcd::StopWatch&) { client_->StopWatching(); }
   void Perform(etcd::Restore& action) {
     LogInfo("log_snapshot_read", {{"index", action.index}, {"bytes", action.state.size()}});
@@ -357,6 +360,7 @@ class EtcdLog::Impl {
   etcd::Member member_;
   etcd::Presence presence_;
   bool dead_ = false;
+  bool loaded_ = false;
   bool leads_ = false;
   etcd::LeaseId lease_ = 0;
   Group group_;

@@ -47,6 +47,9 @@ struct EtcdLogOptions {
   // As of ReplicatedLogOptions: called once when this process must not go on, because what is in
   // etcd is not what this program writes there, or not for it. Null: std::abort.
   std::function<void(const Status&)> on_death;
+  // Called once, on the log thread, when the listener has received the entries that etcd held at
+  // the start.
+  std::function<void()> on_loaded{};
 };
 
 // How the log and its etcd are, for people and monitors.

@@ -64,8 +64,10 @@ void Acceptor::AcceptAll() {
     const uint64_t number = ++last_number_;
     auto accepted = std::make_unique<Accepted>(
         *this, number,
-        shared_.tls ? TlsServerStream(std::move(fd), *shared_.tls->Current())
-                    : PlainStream(std::move(fd)),
+        !shared_.tls ? PlainStream(std::move(fd))
+        : shared_.options.tls.required()
+            ? TlsServerStream(std::move(fd), *shared_.tls->Current())
+            : TlsOrPlainServerStream(std::move(fd), shared_.tls->Current()),
         now);
     accepted->remote = ToString(from);
     accepted->remote_host = HostOf(accepted->remote);
@@ -220,6 +222,8 @@ std::optional<Refusal> Acceptor::Judge(const Accepted& accepted, const Hello& he
                        " expects; issue a certificate for this host (subjectAltName), or correct "
                        "the address in the member list"};
   }
+  if (auto denied = shared_.Authorize(hello.from, accepted.link.stream(), /*incoming=*/true))
+    return denied;
   const auto newest = newest_.find(hello.from);
   if (newest != newest_.end()) {
     const Newest& seen = newest->second;

@@ -138,8 +138,9 @@ void Dialer::OnReady(uint32_t events) {
     }
     const std::string& name = peer_.certificate_name.empty() ? at_.host : peer_.certificate_name;
     link_ = std::make_unique<FrameLink>(
-        shared_.tls ? TlsClientStream(std::move(connecting_), *shared_.tls->Current(), name)
-                    : PlainStream(std::move(connecting_)),
+        shared_.DialsWithTls()
+            ? TlsClientStream(std::move(connecting_), *shared_.tls->Current(), name)
+            : PlainStream(std::move(connecting_)),
         now);
     phase_ = Phase::kShaking;
   }
@@ -198,6 +199,8 @@ FrameLink::Take Dialer::OnFrame(Frame& frame) {
     if (welcome.ok()) {
       refusal_ = JudgeWelcome(*welcome, shared_.us, peer_.member);
       if (!refusal_) refusal_ = shared_.directories.Judge(peer_.member, welcome->origin);
+      if (!refusal_)
+        refusal_ = shared_.Authorize(peer_.member, link_->stream(), /*incoming=*/false);
       if (refusal_) {
         return FrameLink::Take::kClose;
       }
@@ -232,7 +235,7 @@ void Dialer::OnWelcome(const Welcome& welcome) {
   LogInfo("peer_up", {{"peer", peer_.member},
                       {"address", peer_.address},
                       {"incarnation", welcome.incarnation},
-                      {"tls", shared_.tls != nullptr}});
+                      {"tls", shared_.DialsWithTls()}});
   shared_.handler.OnPeerUp(peer_.member, welcome.incarnation);
 }
 

@@ -28,6 +28,13 @@ struct Shared {
            {options.first_members, options.directory}},
         outboxes(options.message_bytes_max, options.queue_bytes_max) {}
 
+  std::optional<Refusal> Authorize(MemberId member, const net::Stream& stream,
+                                   bool incoming) const {
+    const Status allowed = options.authorize ? options.authorize(member, stream, incoming) : Ok();
+    if (allowed.ok()) return std::nullopt;
+    return Refusal{RefusalReason::kCertificate, allowed.message()};
+  }
+  bool DialsWithTls() const { return !options.tls.ForDialing().empty(); }
   MonotonicTime Now() const { return std::chrono::steady_clock::now(); }
 
   const TransportOptions options;

@@ -65,7 +65,7 @@ Status CheckPeers(const TransportOptions& options, const std::vector<Peer>& peer
       return InvalidArgument(
           name + ": invalid address; use HOST:PORT with a port of 1 to 65535, or [IPv6]:PORT");
     }
-    if (options.tls.empty() && !net::IsLoopback(at->host)) {
+    if (!options.tls.required() && !net::IsLoopback(at->host)) {
       return FailedPrecondition(name +
                                 ": a member on another machine requires a TLS certificate; set "
                                 "tls_cert_file, tls_key_file and tls_ca_file");

@@ -15,10 +15,12 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "base/socket/stream.h"
 #include "base/status.h"
 #include "base/tls/files.h"
 #include "txlog/transport/message.h"
@@ -61,6 +63,9 @@ struct TransportOptions {
   // nodes of the group should have; empty: they are refused.
   bool accept_strangers = false;
   std::string stranger_certificate_name;
+  // Authorizes each connection in either direction, after its certificate has been verified. Runs
+  // on the transport's thread. Null: all are allowed.
+  std::function<Status(MemberId, const net::Stream&, bool incoming)> authorize{};
 
   // Of one message. Larger ones are not sent, and close the connection if they come.
   size_t message_bytes_max = 8 << 20;

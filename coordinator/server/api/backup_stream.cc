@@ -62,7 +62,8 @@ grpc::ServerWriteReactor<v1::BackupChunk>* BackupStream::Refuse(const Refusal& w
 }
 
 grpc::ServerWriteReactor<v1::BackupChunk>* BackupStream::Start(grpc::CallbackServerContext& context,
-                                                               Driver& driver, BackupSlot& slot) {
+                                                               Driver& driver, BackupSlot& slot,
+                                                               Operator by) {
   if (!slot.Take(context)) {
     return Refuse(
         {ResourceExhausted(
@@ -73,8 +74,8 @@ grpc::ServerWriteReactor<v1::BackupChunk>* BackupStream::Start(grpc::CallbackSer
   }
   auto* stream = new BackupStream(&slot);
   stream->driver_ = &driver;
-  const bool taken = driver.TryPost(
-      BackupCall{[stream](Answer<BackupAnswer> answer) { stream->Begin(std::move(answer)); }});
+  const bool taken = driver.TryPost(BackupCall{
+      [stream](Answer<BackupAnswer> answer) { stream->Begin(std::move(answer)); }, std::move(by)});
   if (!taken) stream->End(ToGrpc(EntryPoint::NotQueued(driver)));
   return stream;
 }

@@ -34,7 +34,8 @@ class BackupSlot {
 class BackupStream final : public grpc::ServerWriteReactor<v1::BackupChunk> {
  public:
   static grpc::ServerWriteReactor<v1::BackupChunk>* Start(grpc::CallbackServerContext& context,
-                                                          Driver& driver, BackupSlot& slot);
+                                                          Driver& driver, BackupSlot& slot,
+                                                          Operator by);
 
  private:
   static grpc::ServerWriteReactor<v1::BackupChunk>* Refuse(const Refusal& why);

@@ -1,10 +1,10 @@
 // The origin of a request, as its transport knows it.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
-#include <cstdint>
 #include "base/rpc/caller.h"
 
 namespace assent::coordinator {
@@ -18,6 +18,8 @@ class Caller {
   virtual ~Caller() = default;
   // The name under which calls share a limit, as rpc::ClientOf.
   virtual std::string Client() const = 0;
+  // For access control; never null.
+  virtual access::IdentityPtr Authenticated() const = 0;
   // For the audit log.
   virtual rpc::Caller Identity() const { return {.name = Client()}; }
   // Calls multiplexed on a connection have no metadata.

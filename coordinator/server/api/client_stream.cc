@@ -8,13 +8,18 @@
 namespace assent::coordinator {
 
 std::shared_ptr<ClientStream> ClientStream::Make(const EntryPoint& entry, std::string client,
-                                                 Gone gone) {
-  std::shared_ptr<ClientStream> stream(new ClientStream(entry, std::move(client), std::move(gone)));
+                                                 access::IdentityPtr identity, Gone gone) {
+  std::shared_ptr<ClientStream> stream(
+      new ClientStream(entry, std::move(client), std::move(identity), std::move(gone)));
   stream->self_ = stream;
   return stream;
 }
 
-void ClientStream::Start() { StartRead(&encoded_); }
+void ClientStream::Start() {
+  if (const Status role = PermitFor("Converse").CheckRole(); !role.ok())
+    return End(rpc::ToGrpc(role));
+  StartRead(&encoded_);
+}
 
 // ---- Reading ------------------------------------------------------------------------------------
 

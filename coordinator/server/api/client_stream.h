@@ -24,7 +24,8 @@ class ClientStream final : public grpc::ServerBidiReactor<grpc::ByteBuffer, v1::
   using Gone = std::function<void(const std::shared_ptr<ClientStream>&)>;
   // `client`: as rpc::ClientOf. `gone` is called last, when the stream is over. `entry` must
   // outlive the stream.
-  static std::shared_ptr<ClientStream> Make(const EntryPoint& entry, std::string client, Gone gone);
+  static std::shared_ptr<ClientStream> Make(const EntryPoint& entry, std::string client,
+                                            access::IdentityPtr identity, Gone gone);
 
   // To be called once.
   void Start();
@@ -32,8 +33,8 @@ class ClientStream final : public grpc::ServerBidiReactor<grpc::ByteBuffer, v1::
   void Close() EXCLUDES(mutex_);
 
  private:
-  ClientStream(const EntryPoint& entry, std::string client, Gone gone)
-      : Conversation(entry, std::move(client)), gone_(std::move(gone)) {}
+  ClientStream(const EntryPoint& entry, std::string client, access::IdentityPtr identity, Gone gone)
+      : Conversation(entry, std::move(client), std::move(identity)), gone_(std::move(gone)) {}
 
   void OnReadDone(bool ok) override EXCLUDES(mutex_);
   void OnWriteDone(bool ok) override EXCLUDES(mutex_);

@@ -20,6 +20,8 @@ grpc::Status AskedNode::Ask(const std::string& method, const google::protobuf::M
   ASSENT_CHECK(described != nullptr);
   http_api::Forward call(channel);
   if (group != 0) call.PassMetadata(kGroupHeader, std::to_string(group));
+  if (in_process)
+    call.PassMetadata(rpc::kIdentityKey, rpc::ForwardedIdentity({.this_process = true}));
   call.EndBy(std::chrono::system_clock::now() + kAnswerMax);
   return call.Ask(*described, request, reply);
 }
@@ -50,7 +52,7 @@ ConsoleSurvey::Seen ConsoleSurvey::Take(const v1::GetStatusReply& status) {
 }
 
 health::GroupState ConsoleSurvey::AskGroup(uint32_t group, AskedNode* leader) {
-  AskedNode asked{own_, group};
+  AskedNode asked{own_, group, /*in_process=*/true};
   v1::ListMembersReply members;
   const auto list = [&] {
     return asked.Ask("AdminService.ListMembers", v1::ListMembersRequest(), &members).ok();
@@ -58,7 +60,7 @@ health::GroupState ConsoleSurvey::AskGroup(uint32_t group, AskedNode* leader) {
   const bool listed = list();
   for (const v1::Member& member : members.members()) {
     if (member.leader() && member.id() != members.node())
-      asked.channel = ChannelTo(member.address());
+      asked = {ChannelTo(member.address()), group};
   }
   health::GroupState state{.group = group};
   v1::GetStatusReply status;

@@ -17,6 +17,7 @@ namespace assent::coordinator {
 struct AskedNode {
   std::shared_ptr<http_api::ClosableChannel> channel;  // Null: every call fails.
   uint32_t group = 0;
+  bool in_process = false;
 
   // `method` is such as "AdminService.GetStatus".
   grpc::Status Ask(const std::string& method, const google::protobuf::Message& request,
@@ -34,7 +35,7 @@ class ConsoleSurvey {
   ConsoleSurvey(std::shared_ptr<http_api::ClosableChannel> own, DialNode dial)
       : own_(std::move(own)), dial_(std::move(dial)) {}
 
-  AskedNode own() const { return {.channel = own_}; }
+  AskedNode own() const { return {.channel = own_, .in_process = true}; }
   // `status` is this node's. Groups and nodes are asked in parallel.
   Seen Take(const v1::GetStatusReply& status) EXCLUDES(mutex_);
 

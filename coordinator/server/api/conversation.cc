@@ -9,7 +9,7 @@
 namespace assent::coordinator {
 
 void Conversation::Introduce(uint64_t client) {
-  if (client == 0 || connection_ != 0) return;
+  if (client == 0 || connection_ != 0 || !PermitFor("Attend").AlsoAllows(*identity_)) return;
   connection_ = entry_.drivers().first().NextConnection();
   entry_.drivers().Came(connection_, client);
 }

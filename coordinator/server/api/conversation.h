@@ -30,8 +30,11 @@ class Conversation : public Caller, public std::enable_shared_from_this<Conversa
 
  protected:
   // `client`: as rpc::ClientOf. `entry` must outlive the connection.
-  Conversation(const EntryPoint& entry, std::string client)
-      : entry_(entry), client_(std::move(client)) {}
+  Conversation(const EntryPoint& entry, std::string client, access::IdentityPtr identity)
+      : entry_(entry), client_(std::move(client)), identity_(std::move(identity)) {}
+  access::Permit PermitFor(std::string_view action) const {
+    return entry_.guard().For(identity_, access::RuleOf(action));
+  }
 
   // ---- Thread-safe
 
@@ -47,6 +50,7 @@ class Conversation : public Caller, public std::enable_shared_from_this<Conversa
   };
 
   std::string Client() const override { return client_; }
+  access::IdentityPtr Authenticated() const override { return identity_; }
   uint64_t WatchCancellation() override;
   // `field` selects the place of the reply in the answer.
   template <typename Request, typename Proto>
@@ -56,6 +60,7 @@ class Conversation : public Caller, public std::enable_shared_from_this<Conversa
 
   const EntryPoint& entry_;
   const std::string client_;
+  const access::IdentityPtr identity_;
   uint64_t connection_ = 0;   // See ClientCame. 0 before Introduce.
   uint64_t lock_caller_ = 0;  // As in LockCallerGone; 0: no lock was requested.
   std::vector<Batch> batches_;

@@ -12,9 +12,10 @@ namespace {
 
 class DirectConversation final : public Conversation {
  public:
-  DirectConversation(const EntryPoint& entry, std::string client,
+  DirectConversation(const EntryPoint& entry, std::string client, access::IdentityPtr identity,
                      std::shared_ptr<direct::Connection> connection)
-      : Conversation(entry, std::move(client)), connection_(std::move(connection)) {}
+      : Conversation(entry, std::move(client), std::move(identity)),
+        connection_(std::move(connection)) {}
 
  private:
   void Gather(const v1::ClientAnswer& answer) override {
@@ -30,7 +31,8 @@ class DirectClient final : public direct::Handler {
   DirectClient(const EntryPoint& entry, std::shared_ptr<direct::Connection> connection,
                const direct::Origin& origin)
       : connection_(std::move(connection)),
-        conversation_(std::make_shared<DirectConversation>(entry, origin.client, connection_)) {
+        conversation_(std::make_shared<DirectConversation>(entry, origin.client, origin.identity,
+                                                           connection_)) {
     conversation_->Introduce(origin.request.client());
   }
   ~DirectClient() override { conversation_->Leave(); }

@@ -14,14 +14,30 @@ Refusal EntryPoint::NotQueued(Driver& driver) {
        Reason::kLimit, 100});
 }
 
-Result<Operator> EntryPoint::OperatorOf(const Caller& caller, const std::string& reason) {
+std::string EntryPoint::MethodOf(const google::protobuf::Descriptor& request) {
+  const std::string name(request.name());
+  return name.substr(0, name.rfind("Request"));
+}
+
+void EntryPoint::IssueToken(const BeginAnswer& begun, v1::BeginReply* reply) const {
+  const auto active = guard_.active();
+  if (active != nullptr && !begun.committed_before)
+    reply->set_token(active->tokens.Of(begun.gtrid));
+}
+
+Result<Operator> EntryPoint::OperatorOf(const Caller& caller, const std::string& reason,
+                                        access::Permit permit) {
   constexpr size_t kReasonBytesMax = 500;
   if (Status length = CheckLength("reason", reason, kReasonBytesMax); !length.ok()) return length;
   rpc::Caller identity = caller.Identity();
+  // The audit log then names a certificate as denials do, by its URI if it has one.
+  if (permit.has_policy() && !permit.identity()->serial.empty())
+    identity.name = "certificate " + permit.identity()->Label();
   return Operator{.who = std::move(identity.name),
                   .named = identity.named,
                   .reason = reason,
-                  .at_ms = LongMilliseconds(std::chrono::system_clock::now().time_since_epoch())};
+                  .at_ms = LongMilliseconds(std::chrono::system_clock::now().time_since_epoch()),
+                  .permit = std::move(permit)};
 }
 
 Result<Driver*> EntryPoint::Route(const Caller& caller, BeginCall& call) const {
@@ -29,14 +45,14 @@ Result<Driver*> EntryPoint::Route(const Caller& caller, BeginCall& call) const {
   call.from = caller.Client();
   call.caller = ParseTraceparent(caller.Traceparent());
   Driver& driver = drivers_.ForBegin(call.client_key);
-  drivers_.PassOn(call.finished, driver);
+  drivers_.PassOn(call.finished, driver, call.permit);
   return &driver;
 }
 
 Result<Driver*> EntryPoint::Route(const Caller& caller, CommitCall& call) const {
   if (call.next) call.next->from = caller.Client();
   Driver& driver = drivers_.Of(call.gtrid);
-  drivers_.PassOn(call.finished, driver);
+  drivers_.PassOn(call.finished, driver, call.permit);
   return &driver;
 }
 

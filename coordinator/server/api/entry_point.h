@@ -4,9 +4,11 @@
 
 #include <functional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
-#include <type_traits>
+#include "coordinator/server/access/calls.h"
+#include "coordinator/server/access/grants.h"
 #include "coordinator/server/api/caller.h"
 #include "coordinator/server/audit/calls.h"
 #include "coordinator/server/backup/calls.h"
@@ -43,19 +45,33 @@ class EntryPoint {
     std::function<std::string()> metrics_text;
   };
 
-  EntryPoint(Drivers& drivers, Process process) : drivers_(drivers), process_(std::move(process)) {}
+  EntryPoint(Drivers& drivers, access::Guard& guard, Process process)
+      : drivers_(drivers), guard_(guard), process_(std::move(process)) {}
 
-  // Validates the request against its limits, attaches the caller's identity and trace context,
+  // Authorizes and validates the request, attaches the caller's identity and trace context,
   // selects the group, and counts a refusal. The transport then calls OnAnswer and posts the call.
   template <typename Request>
   Result<Admitted<CallOf<Request>>> Admit(Caller& caller, const Request& request) const {
     const auto refuse = [](const Status& why) { return RefusedCalls::Count({why}).status; };
+    static const std::string kMethod = MethodOf(*Request::descriptor());
+    static const access::Rule kRule = access::RuleOf(kMethod);
+    if (!guard_.known())
+      return refuse(Unavailable("this coordinator has not read its log yet: retry"));
+    access::Permit permit = guard_.For(caller.Authenticated(), kRule);
+    if (const Status role = permit.CheckRole(); !role.ok()) return refuse(role);
     auto call = FromProto(request);
     if (!call.ok()) return refuse(call.status());
-    if constexpr (requires { call->by; }) {
-      Result<Operator> by = OperatorOf(caller, request.reason());
+    if constexpr (requires { CheckGrants(permit, *call); }) {
+      if (const Status granted = CheckGrants(permit, *call); !granted.ok()) return refuse(granted);
+    }
+    if constexpr (requires { request.reason(); }) {
+      Result<Operator> by = OperatorOf(caller, request.reason(), std::move(permit));
       if (!by.ok()) return refuse(by.status());
       call->by = *std::move(by);
+    } else if constexpr (requires { call->by; }) {  // A read, which is audited only under a policy.
+      call->by = permit.has_policy() ? *OperatorOf(caller, "", permit) : Operator{.permit = permit};
+    } else if constexpr (requires { call->permit; }) {
+      call->permit = std::move(permit);
     }
     if constexpr (requires { call->wait; }) call->caller = caller.WatchCancellation();
     const Result<Driver*> driver = Route(caller, *call);
@@ -85,14 +101,21 @@ class EntryPoint {
     if constexpr (std::is_same_v<Proto, v1::ListMembersReply>) reply->set_node(process_.node_id);
     if constexpr (!std::is_empty_v<T>) Fill(result, reply);
     if constexpr (std::is_same_v<Proto, v1::CommitReply>) {
-      if (reply->has_next()) reply->mutable_next()->set_groups(groups);
+      if (!result.next) return;
+      reply->mutable_next()->set_groups(groups);
+      IssueToken(*result.next, reply->mutable_next());
     }
+    if constexpr (std::is_same_v<Proto, v1::BeginReply>) IssueToken(result, reply);
   }
 
   Drivers& drivers() const { return drivers_; }
+  access::Guard& guard() const { return guard_; }
 
  private:
-  static Result<Operator> OperatorOf(const Caller& caller, const std::string& reason);
+  static Result<Operator> OperatorOf(const Caller& caller, const std::string& reason,
+                                     access::Permit permit);
+  static std::string MethodOf(const google::protobuf::Descriptor& request);
+  void IssueToken(const BeginAnswer& begun, v1::BeginReply* reply) const;
 
   template <typename Call>
   Result<Driver*> Route(const Caller& caller, Call& call) const {
@@ -112,11 +135,13 @@ class EntryPoint {
     return call.gtrid ? &drivers_.Of(*call.gtrid) : DriverFor(caller, Scope::kNamedGroup);
   }
   Result<Driver*> Route(const Caller& caller, AskCall& call) const {
-    return DriverFor(caller, call.consistent ? Scope::kFirstGroup : Scope::kNamedGroup);
+    return DriverFor(caller, call.consistent || call.by.permit.has_policy() ? Scope::kFirstGroup
+                                                                            : Scope::kNamedGroup);
   }
   Result<Driver*> DriverFor(const Caller& caller, Scope scope) const;
 
   Drivers& drivers_;
+  access::Guard& guard_;
   const Process process_;
 };
 

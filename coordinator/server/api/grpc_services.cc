@@ -35,9 +35,12 @@ class LockWaitReactor final : public grpc::ServerUnaryReactor {
 class GrpcCaller final : public Caller {
  public:
   GrpcCaller(GrpcContext& context, const EntryPoint& entry)
-      : context_(context), first_(entry.drivers().first()) {}
+      : context_(context), first_(entry.drivers().first()), guard_(entry.guard()) {}
 
   std::string Client() const override { return rpc::ClientOf(context_); }
+  access::IdentityPtr Authenticated() const override {
+    return rpc::IdentityOf(context_, guard_.connections());
+  }
   rpc::Caller Identity() const override { return rpc::CallerOf(context_); }
   std::optional<std::string> Group() const override {
     const auto named = context_.client_metadata().find(kGroupHeader);
@@ -56,6 +59,7 @@ class GrpcCaller final : public Caller {
  private:
   GrpcContext& context_;
   Driver& first_;
+  access::Guard& guard_;
   uint64_t watched_ = 0;
 };
 
@@ -172,7 +176,7 @@ void GrpcServices::Register(grpc::ServerBuilder& builder, rpc::CheckedServices& 
   using Admin = v1::AdminService::Stub;
   const auto admin = std::make_shared<Methods<v1::AdminService>>(entry_);
   admin->AddUnary(&Admin::GetStatus, &Admin::GetMetrics, &Admin::ListActs, &Admin::Ask,
-                  &Admin::BackupPoint);
+                  &Admin::BackupPoint, &Admin::GetPolicy, &Admin::ApplyPolicy);
   admin->AddUnary(&Admin::Forget, &Admin::EndTransaction, &Admin::ListInDoubt, &Admin::ListOrphans,
                   &Admin::Resolve);
   admin->AddUnary(&Admin::Pause, &Admin::Resume, &Admin::DrainAgent, &Admin::Examine,
@@ -182,7 +186,7 @@ void GrpcServices::Register(grpc::ServerBuilder& builder, rpc::CheckedServices& 
                   &Admin::RemoveMember, &Admin::TransferLeadership, &Admin::SetGroups);
   admin->AddStream<v1::BackupRequest, v1::BackupChunk>(
       [this](GrpcContext& context, const Admitted<BackupCall>& admitted) {
-        return BackupStream::Start(context, admitted.driver, backups_);
+        return BackupStream::Start(context, admitted.driver, backups_, admitted.call.by);
       });
   builder.RegisterService(admin->Complete(checked));
   services_ = {transactions, locks, admin};
@@ -190,6 +194,7 @@ void GrpcServices::Register(grpc::ServerBuilder& builder, rpc::CheckedServices& 
 
 ClientStream* GrpcServices::OpenStream(grpc::CallbackServerContext* context) {
   auto stream = ClientStream::Make(entry_, rpc::ClientOf(*context),
+                                   rpc::IdentityOf(*context, entry_.guard().connections()),
                                    [this](const std::shared_ptr<ClientStream>& gone) {
                                      MutexLock lock(mutex_);
                                      streams_.erase(gone);

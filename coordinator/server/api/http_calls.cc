@@ -81,6 +81,8 @@ std::vector<http_api::Route> HttpRoutes() {
       {"POST", "/v1/locks/{name}/check", locks + "CheckLock",
        "Checks that a fencing token is still valid"},
       {"POST", "/v1/leases/{client}/renew", locks + "RenewLease", "Renews a client's lease"},
+      {"GET", "/v1/policy", admin + "GetPolicy", "Returns the access policy and its denials"},
+      {"POST", "/v1/policy", admin + "ApplyPolicy", "Replaces the access policy"},
       {"GET", "/v1/acts", admin + "ListActs", "Lists audit entries, newest first"},
       {"GET", "/v1/members", admin + "ListMembers", "Lists group members"},
       {"POST", "/v1/members", admin + "AddMember", "Adds a node as a learner"},
@@ -103,12 +105,13 @@ std::string ApiAddress(const Options& options) {
 }
 
 Result<std::unique_ptr<http_api::Server>> ServeHttpCalls(const Options& options,
-                                                         grpc::Server& server) {
+                                                         grpc::Server& server,
+                                                         access::Guard& guard) {
   DialNode dial;
   std::function<std::string(const std::string&)> find_leader;
   // With TLS but no trusted CA, this node cannot connect to others.
   if (options.tls.empty() || !options.tls.ca_file.empty()) {
-    auto credentials = rpc::ChannelCredentials(options.tls);
+    auto credentials = rpc::ChannelCredentials(options.tls.ForDialing());
     if (!credentials.ok()) return credentials.status();
     dial = [credentials = *credentials](const std::string& address) {
       return grpc::CreateCustomChannel(address, credentials, rpc::DialArguments(address));
@@ -124,7 +127,8 @@ Result<std::unique_ptr<http_api::Server>> ServeHttpCalls(const Options& options,
                                   .routes = HttpRoutes(),
                                   .pages = ConsolePages(own, std::move(dial)),
                                   .channel = own,
-                                  .find_leader = std::move(find_leader)});
+                                  .find_leader = std::move(find_leader),
+                                  .guard = &guard});
 }
 
 }  // namespace assent::coordinator

@@ -23,6 +23,7 @@ std::string ApiAddress(const Options& options);
 // Serves on api_listen, which must be enabled. `server` has the services and must outlive the
 // calls. Errors: see http_api::Server::Start.
 Result<std::unique_ptr<http_api::Server>> ServeHttpCalls(const Options& options,
-                                                         grpc::Server& server);
+                                                         grpc::Server& server,
+                                                         access::Guard& guard);
 
 }  // namespace assent::coordinator

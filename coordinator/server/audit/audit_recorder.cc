@@ -36,6 +36,7 @@ std::string TakePart(std::string* list) {
 
 std::optional<Refusal> AuditRecorder::WhyNot(const Operator& by, acts::Kind kind) const {
   if (by.who.empty() || by.named) return std::nullopt;
+  if (kind == acts::Kind::kAsk || kind == acts::Kind::kBackup) return std::nullopt;
   if (!acts::NeedsName(kind) && !node_.limits().named_operators) return std::nullopt;
   return Refusal{PermissionDenied(
       std::string(acts::NameOf(kind)) + " requires an operator name for the audit log, but " +
@@ -63,6 +64,7 @@ void AuditRecorder::Note(const Operator& by, acts::Kind kind, std::string subjec
                 0);
   }
   Shorten(&found);
+  Shorten(&subject);
   Enqueue({.act = {.at_ms = by.at_ms,
                    .kind = kind,
                    .who = by.who,
@@ -71,6 +73,25 @@ void AuditRecorder::Note(const Operator& by, acts::Kind kind, std::string subjec
                    .found = std::move(found),
                    .result = std::move(result)},
            .then = std::move(then)});
+}
+
+void AuditRecorder::NoteQuery(const Operator& by, std::string resources, std::string sql,
+                              Then then) {
+  if (node_.now() >= queries_expire_) {
+    queries_.clear();
+    queries_expire_ = node_.now() + std::chrono::hours(1);
+  }
+  const size_t count = by.permit.IsService() ? ++queries_[by.permit.principal()->name] : 0;
+  if (count > kQueriesPerHour) {
+    Shorten(&sql);
+    LogInfo("service_query", {{"who", by.who}, {"subject", resources}, {"sql", sql}});
+    return then(std::nullopt, 0);
+  }
+  std::string result = acts::kAllowed;
+  if (count == kQueriesPerHour)
+    result += "; for further queries in this hour, see service_query in the leader's log";
+  Note(by, acts::Kind::kAsk, std::move(resources), std::move(sql), std::move(result),
+       std::move(then));
 }
 
 void AuditRecorder::End(const ActEnded& ended) {

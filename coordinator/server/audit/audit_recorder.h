@@ -10,9 +10,8 @@
 #include <type_traits>
 #include <utility>
 
-#include "coordinator/server/state/node.h"
-
 #include "coordinator/server/audit/messages.h"
+#include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/messages.h"
 
 namespace assent::coordinator {
@@ -37,6 +36,11 @@ class AuditRecorder {
   // Begin would count as ordered.
   void Note(const Operator& by, acts::Kind kind, std::string subject, std::string found,
             std::string result, Then then);
+
+  // As Note, for `ask`. A service gets kQueriesPerHour entries, so that it cannot push the
+  // operators' entries out of the audit log. Its further queries are only in the server's log.
+  void NoteQuery(const Operator& by, std::string resources, std::string sql, Then then);
+  static constexpr size_t kQueriesPerHour = 20;
 
   // Wraps a whole call in Begin and End, and logs its reply as the result.
   template <typename Call>
@@ -90,6 +94,8 @@ class AuditRecorder {
   // Entries are proposed one at a time, since each needs the chain hash of the previous one.
   std::deque<Waiting> waiting_;
   std::map<uint64_t, MonotonicTime> under_way_;  // Start times.
+  std::map<std::string, size_t> queries_;        // By service, in the hour before queries_expire_.
+  MonotonicTime queries_expire_{};
 };
 
 }  // namespace assent::coordinator

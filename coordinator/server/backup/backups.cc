@@ -9,6 +9,16 @@
 namespace assent::coordinator {
 
 void Backups::Ask(BackupCall& call) {
+  if (!node_.Has(LogFeature::kPolicy)) return Prove(call);
+  // A full log must not block backups. The server's log still has the event.
+  audit_.Note(call.by, acts::Kind::kBackup, "group " + std::to_string(node_.table().group()->group),
+              "", acts::kAllowed, [this, call](std::optional<Refusal> no, uint64_t) mutable {
+                if (no && no->reason != Reason::kNone) return call.reply(*std::move(no));
+                Prove(call);
+              });
+}
+
+void Backups::Prove(BackupCall& call) {
   if (!node_.Ready()) {
     call.reply(node_.NotLeading());
     return;
@@ -53,7 +63,7 @@ void Backups::Proved(BackupProved& event) {
                       .index = node_.applied_index(),
                       .decisions = CountDecisions(state),
                       .unfinished = state.unfinished.size(),
-                      .state = node_.codec().EncodeState(state)};
+                      .state = node_.codec().EncodeBackup(state)};
   LogInfo("backup", {{"index", answer.index},
                      {"decisions", answer.decisions},
                      {"unfinished", answer.unfinished},

@@ -10,17 +10,18 @@
 
 #include <vector>
 
+#include "coordinator/server/audit/audit_recorder.h"
+#include "coordinator/server/backup/messages.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/finishing_transactions.h"
-
-#include "coordinator/server/backup/messages.h"
 
 namespace assent::coordinator {
 
 // Not thread-safe: the driver thread only.
 class Backups {
  public:
-  Backups(Node& node, FinishingTransactions& finishing) : node_(node), finishing_(finishing) {
+  Backups(Node& node, FinishingTransactions& finishing, AuditRecorder& audit)
+      : node_(node), finishing_(finishing), audit_(audit) {
     finishing_.ends().OnRefused([this] { EndsRefused(); });
   }
 
@@ -34,8 +35,11 @@ class Backups {
   void AnswerWaiting(const Refusal& why);
 
  private:
+  void Prove(BackupCall& call);
+
   Node& node_;
   FinishingTransactions& finishing_;
+  AuditRecorder& audit_;
   std::vector<BackupProved> waiting_;  // For END to be applied.
 };
 

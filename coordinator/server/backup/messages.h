@@ -40,6 +40,7 @@ struct BackupAnswer {
 struct BackupCall {
   static constexpr Scope kScope = Scope::kEachGroup;
   Reply<BackupAnswer> reply;
+  Operator by{};
 };
 // The result of the leadership check for a backup call.
 struct BackupProved {

@@ -6,6 +6,7 @@
 
 #include "base/mutant.h"
 #include "coordinator/core/key_home.h"
+#include "coordinator/core/scoped_key.h"
 
 namespace assent::coordinator {
 namespace {
@@ -78,7 +79,8 @@ std::optional<Answer<BeginAnswer>> GroupShare::Instead(const BeginCall& call) co
   if (Newest() != OnRecord()) return GroupsChange();
   if (HomeOf(call.client_key, OnRecord().open) != node_.table().group()->group)
     return GroupsChange();
-  if (const DecisionTable::Key* known = node_.table().FindKey(call.client_key)) {
+  if (const DecisionTable::Key* known =
+          FindRepeated(node_.table().state().keys, call.client_key, call.service)) {
     return BeginAnswer{.gtrid = known->gtrid, .committed_before = true, .mode = call.mode};
   }
   return OnRecord().number == 0 ? std::nullopt : AskOldHomes(call);
@@ -91,7 +93,7 @@ std::optional<Answer<BeginAnswer>> GroupShare::AskOldHomes(const BeginCall& call
     if (group == node_.table().group()->group || MutantOn(Mutant::kOldHomeNotAsked)) continue;
     const LeftKeys* left = node_.others() == nullptr ? nullptr : node_.others()->KeysLeftIn(group);
     if (left == nullptr) return GroupsChange();
-    const LeftKeys::Found found = left->Look(call.client_key);
+    const LeftKeys::Found found = left->Look(call.client_key, call.service);
     if (found.committed) {
       return BeginAnswer{.gtrid = *found.committed, .committed_before = true, .mode = call.mode};
     }

@@ -82,7 +82,7 @@ std::vector<std::string> CheckGroupOptions(const Options& o) {
   auto check = [&problems](const Status& s) {
     if (!s.ok()) problems.push_back(s.message());
   };
-  const bool tls = !o.tls.empty();
+  const bool tls = o.tls.required();
   if (!o.peer_listen.empty()) check(net::CheckListenAddress("peer_listen", o.peer_listen, tls));
   if (!o.peer_address.empty()) check(net::CheckDialAddress("peer_address", o.peer_address));
   if (!o.address.empty()) check(net::CheckDialAddress("address", o.address));

@@ -50,9 +50,13 @@ void DescribeIdentity(OptionSet& set, Options& o) {
   set.Add("record_set", &o.record_set,
           "Log record types that the group may write. 0: the newest, once every member reports "
           "support for them. 1: only those of the previous release, which keeps a downgrade "
-          "possible; the resource catalog is not stored. 2: the newest, even if a member is "
-          "unreachable.")
+          "possible; the resource catalog is not stored. 2: also the catalog. 3: also the access "
+          "policy. "
+          "2 and 3 apply even if a member is unreachable.")
       .Between(0, kRecordSet);
+  set.Add("extra_peers", &o.extra_peers,
+          "Certificate names accepted on peer_listen although this node's copy of the access "
+          "policy lacks them. For a node that was down while its leader was added.");
   set.Add("named_operators", &o.named_operators,
           "Also require an operator name for assentctl forget and membership changes. Off by "
           "default because scripts written for older versions pass no name.");

@@ -35,6 +35,7 @@ struct Options : CommonOptions {
   bool audit = false;
   bool locks = false;
   uint32_t record_set = 0;  // 0: automatic.
+  std::vector<std::string> extra_peers;
   bool named_operators = false;
   bool two_person = false;
   uint64_t groups = 1;

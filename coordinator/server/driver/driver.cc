@@ -59,7 +59,16 @@ void Driver::HandleEach(std::vector<DriverEvent>& events) {
 
   for (DriverEvent& event : events) {
     if (dead_) return;
-    std::visit([this](auto& e) { this->On(e); }, event);
+    std::visit(
+        [this](auto& e) {
+          if constexpr (requires { e.permit; }) {
+            if (!policy_.Admits(e, e.permit) || !owners_.Admits(e)) return;
+          } else if constexpr (requires { e.by.permit; }) {
+            if (!policy_.Admits(e, e.by.permit)) return;
+          }
+          this->On(e);
+        },
+        event);
   }
   if (dead_) return;
   while (const std::optional<Task> due = node_.timers().PopDue(node_.now())) (*due)();
@@ -74,7 +83,7 @@ void Driver::HandleEach(std::vector<DriverEvent>& events) {
 }
 
 void Driver::PublishGauges() {
-  awaits_record_set_ = node_.Ready() && node_.RecordSet() < kRecordSet;
+  led_record_set_ = node_.Ready() ? node_.RecordSet() : kRecordSet;
   metrics_.live.Set(static_cast<int64_t>(live_.all().size()));
   metrics_.unfinished.Set(static_cast<int64_t>(finishing_.all().size()));
   metrics_.strays.Set(static_cast<int64_t>(node_.table().state().strays.size()));
@@ -100,6 +109,7 @@ void Driver::ShutDown() {
   recorded_.AnswerForgetters(stopping);
   groups_.LeadLost(stopping);
   catalog_.Fail(stopping);
+  policy_.Fail(stopping);
   audit_.LeadLost(stopping);
   backups_.AnswerWaiting(stopping);
   node_.agents().CloseAll(Unavailable("this coordinator is stopping"));
@@ -232,6 +242,9 @@ void Driver::On(LinkOpened& event) {
                         Reason::kNotLeader, 200});
     return;
   }
+  if (Status allowed = policy_.CheckLink(*event.outbox, event.hello); !allowed.ok())
+    return event.reply(Refusal{std::move(allowed)});
+  access::PolicyRecord policy = policy_.For(*event.outbox);
   catalog_.Sighted();
   if (auto refusal = node_.agents().Open(event, *group, node_.now())) {
     metrics_.agents_refused[static_cast<size_t>(refusal->status.code())].Add();
@@ -256,7 +269,8 @@ void Driver::On(LinkOpened& event) {
                                      .incarnation = group->incarnation},
                            .leadership = {node_.term(), node_.Ready(), node_.next_seq()},
                            .members = node_.NodesToDial(),
-                           .takes_lock_waits = true});
+                           .takes_lock_waits = true,
+                           .policy = std::move(policy)});
   if (AgentRegistry::Link* link = node_.agents().Find(event.link)) {
     live_.ResumeWith(*link);
     if (node_.Ready()) finishing_.ResumeWith(*link);
@@ -305,6 +319,10 @@ void Driver::On(LinkInput& event) {
   for (link::QueryTold& told : event.input.queried) queries_.Take(told);
   for (const link::LockWaits& seen : event.input.lock_waits) deadlocks_.Hear(*link, seen);
   for (const link::ResourceTrouble& told : event.input.troubles) link->Hear(told);
+  for (const link::OwnerQuestion& question : event.input.owner_questions) {
+    link->gathered.owner_answers.push_back(owners_.Answer(question));
+  }
+  if (event.input.access) link->access = std::move(event.input.access);
 }
 
 void Driver::OnRegister(AgentRegistry::Link& link, const RegisterAsked& asked) {

@@ -11,12 +11,15 @@
 
 #include "base/clock.h"
 #include "base/helped_inbox.h"
+#include "coordinator/server/access/owners.h"
+#include "coordinator/server/access/policy_keeper.h"
 #include "coordinator/server/audit/audit_recorder.h"
 #include "coordinator/server/backup/backup_points.h"
 #include "coordinator/server/backup/backups.h"
 #include "coordinator/server/cluster/group_count.h"
 #include "coordinator/server/cluster/group_share.h"
 #include "coordinator/server/cluster/handover.h"
+#include "coordinator/server/cluster/membership.h"
 #include "coordinator/server/driver/events.h"
 #include "coordinator/server/driver/log_follower.h"
 #include "coordinator/server/joins/joins.h"
@@ -25,6 +28,7 @@
 #include "coordinator/server/queries/queries.h"
 #include "coordinator/server/recovery/in_doubt.h"
 #include "coordinator/server/recovery/inspections.h"
+#include "coordinator/server/recovery/interventions.h"
 #include "coordinator/server/recovery/resolutions.h"
 #include "coordinator/server/resources/catalog_keeper.h"
 #include "coordinator/server/resources/examinations.h"
@@ -33,6 +37,7 @@
 #include "coordinator/server/state/driver_metrics.h"
 #include "coordinator/server/state/limits.h"
 #include "coordinator/server/state/node.h"
+#include "coordinator/server/status/group_status.h"
 #include "coordinator/server/transactions/absent_branches.h"
 #include "coordinator/server/transactions/attending_clients.h"
 #include "coordinator/server/transactions/commit_barrier.h"
@@ -41,10 +46,6 @@
 #include "coordinator/server/transactions/recorded_transactions.h"
 #include "coordinator/server/transactions/views.h"
 #include "txlog/decision_log.h"
-
-#include "coordinator/server/cluster/membership.h"
-#include "coordinator/server/recovery/interventions.h"
-#include "coordinator/server/status/group_status.h"
 
 namespace assent::coordinator {
 
@@ -78,8 +79,8 @@ class Driver final : public txlog::Listener {
   bool stopping() { return inbox_.closed(); }
   const DriverMetrics& metrics() const { return metrics_; }
   const LeftKeys& left_keys() const { return share_.left(); }
-  // Whether this node leads a group that does not write the newest record set yet.
-  bool awaits_record_set() const { return awaits_record_set_; }
+  // Whether this node leads a group that does not write this record set yet.
+  bool awaits_record_set(uint32_t wanted = kRecordSet) const { return led_record_set_ < wanted; }
   size_t queue_depth() const { return inbox_.size(); }
 
   // txlog::Listener: called on the log thread, posts.
@@ -159,6 +160,8 @@ class Driver final : public txlog::Listener {
   void On(InitResourceCall& call) { maintenance_.Init(call); }
   void On(BackupPointCall& call) { backup_points_.Make(call); }
   void On(AskCall& call) { queries_.Ask(call); }
+  void On(PolicyCall& call) { policy_.Show(call); }
+  void On(ApplyPolicyCall& call) { policy_.Apply(call); }
 
   // The group.
   void On(MembersCall& call) { membership_.List(call); }
@@ -190,7 +193,7 @@ class Driver final : public txlog::Listener {
   const std::function<void(Status)> on_fatal_;
   HelpedInbox<DriverEvent> inbox_;
   std::atomic<uint64_t> connections_ = 0;
-  std::atomic<bool> awaits_record_set_ = false;
+  std::atomic<uint32_t> led_record_set_ = kRecordSet;  // The newest unless this node leads.
   DriverMetrics metrics_;  // Outlives the transactions, whose shares it holds.
 
   // Only the thread that is handling events uses the members below.
@@ -203,12 +206,15 @@ class Driver final : public txlog::Listener {
   LiveTransactions live_{node_,
                          finishing_,
                          {.decided = std::bind_front(&Driver::Decided, this),
-                          .app_held = std::bind_front(&DeadlockBreaker::NoteAppHeld, &deadlocks_)}};
+                          .app_held = std::bind_front(&DeadlockBreaker::NoteAppHeld, &deadlocks_),
+                          .begun = std::bind_front(&Owners::Begun, &owners_)}};
   RecordedTransactions recorded_{node_, live_, finishing_};
+  Owners owners_{node_, live_, finishing_, recorded_};
   AbsentBranches absent_{node_, finishing_, recorded_};
   Handover handover_{node_, live_};
-  Backups backups_{node_, finishing_};
   AuditRecorder audit_{node_};
+  Backups backups_{node_, finishing_, audit_};
+  PolicyKeeper policy_{node_, audit_};
   CatalogKeeper catalog_{node_, audit_};
   AttendingClients clients_{node_, live_};
   Joins joins_{node_, live_, recorded_, clients_, [this](CommitCall& call) { On(call); }};
@@ -220,7 +226,7 @@ class Driver final : public txlog::Listener {
   LogFollower log_{node_,
                    replica_,
                    {live_, finishing_, recorded_, handover_, backups_, audit_, clients_, joins_,
-                    locks_, groups_, share_, absent_, catalog_, maintenance_}};
+                    locks_, groups_, share_, absent_, catalog_, maintenance_, policy_}};
   Views views_{node_, live_, finishing_};
   Inspections inspections_{node_};
   Examinations examinations_{node_};
@@ -234,7 +240,7 @@ class Driver final : public txlog::Listener {
       {live_, finishing_, std::bind_front(&Resolutions::Committing, &resolutions_)},
       [this](CommitCall& call) { On(call); }};
   BackupPoints backup_points_{node_, barrier_, inspections_, audit_};
-  Queries queries_{node_, barrier_};
+  Queries queries_{node_, barrier_, audit_};
 };
 
 }  // namespace assent::coordinator

@@ -84,7 +84,8 @@ Result<Driver*> Drivers::Named(const std::string& text) const {
   return driver;
 }
 
-void Drivers::PassOn(std::vector<Gid>& finished, const Driver& own) const {
+void Drivers::PassOn(std::vector<Gid>& finished, const Driver& own,
+                     const access::Permit& permit) const {
   if (count() == 1 || finished.empty()) return;
   std::map<Driver*, std::vector<Gid>> others;
   std::erase_if(finished, [&](Gid& gid) {
@@ -94,8 +95,8 @@ void Drivers::PassOn(std::vector<Gid>& finished, const Driver& own) const {
     return true;
   });
   for (auto& [driver, gids] : others) {
-    driver->TryPost(
-        ReportCall{.gids = std::move(gids), .reply = [](const Answer<ReportAnswer>&) {}});
+    driver->TryPost(ReportCall{
+        .gids = std::move(gids), .reply = [](const Answer<ReportAnswer>&) {}, .permit = permit});
   }
 }
 
@@ -115,6 +116,7 @@ Driver& Drivers::Divide(ReportCall& call) const {
   }
   Driver& answers = *own->first;
   for (auto& [driver, part] : parts) {
+    part.permit = call.permit;
     if (driver == &answers) continue;
     part.reply = [](const Answer<ReportAnswer>&) {};
     driver->TryPost(std::move(part));

@@ -52,7 +52,8 @@ class Drivers final : public OtherGroups {
   Result<Driver*> Named(const std::string& text) const;
 
   // Forwards the gids of other groups to their drivers, and leaves those of `own` in `finished`.
-  void PassOn(std::vector<Gid>& finished, const Driver& own) const;
+  void PassOn(std::vector<Gid>& finished, const Driver& own,
+              const access::Permit& permit = {}) const;
   // Splits a report that has no `reply` yet among the groups. Returns the driver that replies.
   Driver& Divide(ReportCall& call) const;
 

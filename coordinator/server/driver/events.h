@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "coordinator/server/access/messages.h"
 #include "coordinator/server/audit/messages.h"
 #include "coordinator/server/backup/messages.h"
 #include "coordinator/server/cluster/messages.h"
@@ -58,6 +59,8 @@ using DriverEvent = std::variant<
     ResourcesCall, CatalogCall, PauseCall, DrainCall, ExamineCall, InitResourceCall,
     // cluster
     MembersCall, MembersRead, ChangeCall, TransferCall, SetGroupsCall, LayoutTold, NoteHeard,
+    // access
+    PolicyCall, ApplyPolicyCall,
     // audit, backup, queries, status
     ActsCall, BackupCall, BackupTaken, BackupPointCall, AskCall, StatusCall,
     // Agents and the log.

@@ -47,7 +47,7 @@ Status LogFollower::Take(const LogSnapshot& event) {
   parts_.groups.Applied();
   parts_.live.LookIntoSnapshot();
   parts_.live.SettleOlderThan(event.term);
-  return Ok();
+  return parts_.policy.Applied();
 }
 
 Status LogFollower::Take(const LogApplied& event) {
@@ -235,6 +235,11 @@ Status LogFollower::AfterApply(const RecordSetRaised& record, ApplyAnswer answer
   return Ok();
 }
 
+Status LogFollower::AfterApply(const access::PolicyRecord&, ApplyAnswer) {
+  TellFollowersNow();
+  return parts_.policy.Applied();
+}
+
 // Other groups' leaders wait for the entry. Without a barrier, followers would only learn with the
 // next heartbeat that it is committed.
 void LogFollower::TellFollowersNow() {
@@ -276,6 +281,7 @@ void LogFollower::LoseLeadership() {
   parts_.recorded.AnswerForgetters(lost);
   parts_.groups.LeadLost(lost);
   parts_.catalog.Fail(lost);
+  parts_.policy.Fail(lost);
   parts_.acts.LeadLost(lost);
   parts_.clients.Dismiss(lost);
   parts_.joins.LeadLost(lost);

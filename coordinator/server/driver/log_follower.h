@@ -4,11 +4,13 @@
 #include <functional>
 
 #include "base/status.h"
+#include "coordinator/server/access/policy_keeper.h"
 #include "coordinator/server/audit/audit_recorder.h"
 #include "coordinator/server/backup/backups.h"
 #include "coordinator/server/cluster/group_count.h"
 #include "coordinator/server/cluster/group_share.h"
 #include "coordinator/server/cluster/handover.h"
+#include "coordinator/server/driver/events.h"
 #include "coordinator/server/joins/joins.h"
 #include "coordinator/server/locks/locks.h"
 #include "coordinator/server/resources/catalog_keeper.h"
@@ -19,8 +21,6 @@
 #include "coordinator/server/transactions/finishing_transactions.h"
 #include "coordinator/server/transactions/live_transactions.h"
 #include "coordinator/server/transactions/recorded_transactions.h"
-
-#include "coordinator/server/driver/events.h"
 
 namespace assent::coordinator {
 
@@ -43,6 +43,7 @@ class LogFollower {
     AbsentBranches& absent;
     CatalogKeeper& catalog;
     ResourceMaintenance& operators;
+    PolicyKeeper& policy;
   };
 
   LogFollower(Node& node, Replica& replica, Parts parts)
@@ -80,6 +81,7 @@ class LogFollower {
   static Status AfterApply(const BackupTaken&, ApplyAnswer) { return Ok(); }
   Status AfterApply(const GroupNote& record, ApplyAnswer answer);
 
+  Status AfterApply(const access::PolicyRecord& record, ApplyAnswer answer);
   void TellFollowersNow();
 
   Status BecomeReady();

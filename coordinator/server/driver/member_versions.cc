@@ -34,7 +34,7 @@ std::optional<txlog::GroupProgress> MembersOfGroup(Driver& driver) {
 
 void MemberVersions::Look() {
   for (Driver* driver : drivers_.all()) {
-    if (!driver->awaits_record_set()) continue;
+    if (!driver->awaits_record_set(settings_.record_set)) continue;
     if (++looks_in_vain_ > kEagerLooks && looks_in_vain_ % kLooksPerQuestion != 0) return;
     const auto progress = MembersOfGroup(*driver);
     if (!progress) return;
@@ -43,7 +43,7 @@ void MemberVersions::Look() {
       return;
     }
     looks_in_vain_ = 0;
-    MembersRead read{.record_set = kRecordSet};
+    MembersRead read{.record_set = settings_.record_set};
     for (const txlog::Member& member : progress->group.members) read.members.insert(member.id);
     driver->Post(std::move(read));
   }
@@ -53,7 +53,7 @@ std::optional<std::string> MemberVersions::WhyWait(const txlog::GroupProgress& p
   for (const txlog::Member& member : progress.group.members) {
     if (member.id == settings_.node_id) continue;
     const Result<uint32_t> reads = RecordSetOf(member);
-    if (reads.ok() ? *reads >= kRecordSet : settings_.vouched) continue;
+    if (reads.ok() ? *reads >= settings_.record_set : settings_.vouched) continue;
     return "node " + std::to_string(member.id) + " at " + member.address +
            (reads.ok() ? " runs an older version, or has a lower record_set"
                        : " is unreachable: " + reads.status().message());

@@ -19,7 +19,8 @@ class MemberVersions {
   struct Settings {
     uint64_t node_id = 0;
     tls::TlsFiles tls;
-    bool vouched = false;  // The operator vouches for members that can't be queried.
+    bool vouched = false;              // The operator vouches for members that can't be queried.
+    uint32_t record_set = kRecordSet;  // The newest that this node may write.
   };
 
   // `drivers` must outlive this object.

@@ -4,9 +4,8 @@
 #include <utility>
 
 #include "base/utf8_prefix.h"
-#include "link/wire.h"
-
 #include "coordinator/server/wire/fields.h"
+#include "link/wire.h"
 
 namespace assent::coordinator {
 namespace {
@@ -50,14 +49,16 @@ Result<StartJoinCall> FromProto(const v1::StartJoinRequest& request) {
                                 .key = request.key(),
                                 .fingerprint = request.fingerprint(),
                                 .label = request.label(),
-                                .open_ended_client = request.open_ended_client()}};
+                                .open_ended_client = request.open_ended_client()},
+                       .token = request.token()};
 }
 
 Result<FinishJoinCall> FromProto(const v1::FinishJoinRequest& request) {
   Result<Gtrid> gtrid = ParseGtrid(request.gtrid());
   if (!gtrid.ok()) return gtrid.status();
   if (Status status = CheckJoinId(request.join_id()); !status.ok()) return status;
-  FinishJoinCall call{.gtrid = *std::move(gtrid), .join_id = request.join_id()};
+  FinishJoinCall call{
+      .gtrid = *std::move(gtrid), .join_id = request.join_id(), .token = request.token()};
   if (!request.result_dropped()) call.result = request.result();
   if (!request.has_failure()) return call;
   // A failure is never refused for its details: the transaction has to abort.

@@ -18,6 +18,8 @@ struct StartJoinCall {
   Gtrid gtrid;
   Join join;
   Reply<StartJoinAnswer> reply{};
+  std::string token{};
+  access::Permit permit{};
 };
 
 struct FinishJoinAnswer {
@@ -31,6 +33,8 @@ struct FinishJoinCall {
   std::optional<BranchFailure> failure{};
   std::string resource{};  // Where it failed, if known.
   Reply<FinishJoinAnswer> reply{};
+  std::string token{};
+  access::Permit permit{};
 };
 
 }  // namespace assent::coordinator

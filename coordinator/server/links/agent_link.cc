@@ -4,21 +4,27 @@
 
 #include "base/config/options.h"
 #include "base/log/log.h"
-#include "link/wire.h"
-
+#include "coordinator/server/access/grants.h"
 #include "coordinator/server/wire/refused_calls.h"
+#include "link/wire.h"
 
 namespace assent::coordinator {
 
-AgentLink::AgentLink(LinkId id, std::string peer, const LinkShared& shared)
+AgentLink::AgentLink(LinkId id, std::string peer, access::IdentityPtr identity,
+                     const LinkShared& shared)
     : id_(id),
       peer_(std::move(peer)),
+      identity_(std::move(identity)),
       shared_(shared),
       driver_(&shared.drivers.first()),
       heard_(shared.clock.Now()) {}
 
 void AgentLink::HearHello(const v1::AgentMessage* first) {
   heard_.store(shared_.clock.Now(), std::memory_order_relaxed);
+  if (first != nullptr) {
+    hello_ = link::FromProto(first->hello(), peer_);
+    if (Status allowed = Authorize(); !allowed.ok()) return Answered(Refusal{std::move(allowed)});
+  }
   if (first == nullptr || !first->has_hello()) {
     Answered(Refusal{InvalidArgument("the first message of a link must contain hello")});
     return;
@@ -34,7 +40,7 @@ void AgentLink::HearHello(const v1::AgentMessage* first) {
     return;
   }
   LinkOpened opened{.link = id_,
-                    .hello = link::FromProto(first->hello(), peer_),
+                    .hello = hello_,
                     .outbox = shared_from_this(),
                     .reply = [self = shared_from_this()](Answer<AgentWelcome> answer) {
                       self->Answered(std::move(answer));
@@ -42,6 +48,15 @@ void AgentLink::HearHello(const v1::AgentMessage* first) {
   // Post is all or nothing, and the driver answers every event that it accepts.
   if (driver_.load()->Post(std::move(opened))) return;
   Answered(Refusal{Unavailable("this coordinator is stopping"), Reason::kNotLeader, 200, {}});
+}
+
+Status AgentLink::Authorize() {
+  const uint64_t version = shared_.guard.version();
+  permit_ = shared_.guard.For(identity_, access::RuleOf("Connect"));
+  // A hello without an id is refused as invalid.
+  Status allowed = hello_.agent_id.empty() ? permit_.CheckRole() : CheckAgent(permit_, hello_);
+  if (allowed.ok()) policy_version_ = version;
+  return allowed;
 }
 
 void AgentLink::Answered(Answer<AgentWelcome> answer) {
@@ -58,7 +73,9 @@ void AgentLink::Answered(Answer<AgentWelcome> answer) {
 bool AgentLink::Hear(const v1::AgentMessage& message) {
   heard_.store(shared_.clock.Now(), std::memory_order_relaxed);
   shared_.metrics.Received(message);
+  if (shared_.guard.version() != policy_version_ && !Authorize().ok()) return false;
   link::ReadInput read = link::FromProto(message);
+  if (permit_.has_policy()) DropUngranted(permit_, &read.input);
   for (const std::string& problem : read.problems) {
     LogWarning("agent_message_unreadable", {{"link", id_}, {"problem", problem}});
   }

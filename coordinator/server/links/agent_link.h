@@ -20,12 +20,14 @@ struct LinkShared {
   uint64_t node_id;
   const Clock& clock;
   rpc::LinkMetrics& metrics;
+  access::Guard& guard;
 };
 
 // Shared with the driver, which may hold on to it longer than its connection lives. Thread-safe.
 class AgentLink : public AgentOutbox, public std::enable_shared_from_this<AgentLink> {
  public:
   MonotonicTime LastHeard() const override { return heard_.load(std::memory_order_relaxed); }
+  access::IdentityPtr identity() const override { return identity_; }
 
   // Sends a heartbeat if nothing was sent since `said_before`.
   virtual void KeepAlive(MonotonicTime said_before) = 0;
@@ -33,13 +35,14 @@ class AgentLink : public AgentOutbox, public std::enable_shared_from_this<AgentL
   virtual void CloseSilent() = 0;
 
  protected:
-  AgentLink(LinkId id, std::string peer, const LinkShared& shared);
+  AgentLink(LinkId id, std::string peer, access::IdentityPtr identity, const LinkShared& shared);
 
   // Handles the first message (null if none came). Welcome or Refuse follows, on any thread.
   void HearHello(const v1::AgentMessage* first);
   virtual void Welcome(v1::CoordinatorMessage welcome) = 0;
   virtual void Refuse(grpc::Status why) = 0;
-  // Handles a message after the welcome. False if the driver has stopped.
+  // Handles a message after the welcome. False if the driver has stopped, or a new policy denies
+  // the agent.
   bool Hear(const v1::AgentMessage& message);
   // Call after the last incoming message.
   void TellClosed() const { driver_.load()->Post(LinkClosed{id_}); }
@@ -49,13 +52,21 @@ class AgentLink : public AgentOutbox, public std::enable_shared_from_this<AgentL
   const LinkShared& shared() const { return shared_; }
 
  private:
+  // Checks the hello against the current policy.
+  Status Authorize();
   void Answered(Answer<AgentWelcome> answer);
 
   const LinkId id_;
   const std::string peer_;
+  const access::IdentityPtr identity_;
   const LinkShared& shared_;
   std::atomic<Driver*> driver_;  // That of the group which the hello names.
   std::atomic<MonotonicTime> heard_;
+
+  // For the reader.
+  AgentHello hello_;
+  uint64_t policy_version_ = 0;  // Of the last successful Authorize.
+  access::Permit permit_;
 };
 
 }  // namespace assent::coordinator

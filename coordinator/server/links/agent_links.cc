@@ -14,9 +14,11 @@ constexpr int kLooks = 4;
 
 }  // namespace
 
-AgentLinks::AgentLinks(const Drivers& drivers, uint64_t node_id, const Clock& clock,
-                       LinkTimes times)
-    : times_(times), shared_{drivers, node_id, clock, metrics_}, watcher_([this] { Watch(); }) {}
+AgentLinks::AgentLinks(const Drivers& drivers, access::Guard& guard, uint64_t node_id,
+                       const Clock& clock, LinkTimes times)
+    : times_(times), shared_{drivers, node_id, clock, metrics_, guard}, watcher_([this] {
+        Watch();
+      }) {}
 
 AgentLinks::~AgentLinks() {
   {
@@ -58,8 +60,8 @@ class AgentLinks::DirectHandler final : public direct::Handler {
 direct::MakeHandler AgentLinks::DirectLinks() {
   return [this](std::shared_ptr<direct::Connection> connection, const direct::Origin& origin) {
     return std::make_unique<DirectHandler>(
-        *this, std::make_shared<DirectLink>(next_id_.fetch_add(1), origin.peer, shared_,
-                                            std::move(connection)));
+        *this, std::make_shared<DirectLink>(next_id_.fetch_add(1), origin.peer, origin.identity,
+                                            shared_, std::move(connection)));
   };
 }
 

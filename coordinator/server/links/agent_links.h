@@ -26,7 +26,8 @@ struct LinkTimes {
 class AgentLinks final : public v1::AgentLink::CallbackService {
  public:
   // The arguments must outlive this object, which must outlive the gRPC server.
-  AgentLinks(const Drivers& drivers, uint64_t node_id, const Clock& clock, LinkTimes times);
+  AgentLinks(const Drivers& drivers, access::Guard& guard, uint64_t node_id, const Clock& clock,
+             LinkTimes times);
   ~AgentLinks() override;
 
   grpc::ServerBidiReactor<v1::AgentMessage, v1::CoordinatorMessage>* Connect(

@@ -16,9 +16,10 @@ class DirectLink final : public AgentLink {
   // the agent reconnects.
   static constexpr size_t kWaitingBytesMax = 64 << 20;
 
-  DirectLink(LinkId id, std::string peer, const LinkShared& shared,
+  DirectLink(LinkId id, std::string peer, access::IdentityPtr identity, const LinkShared& shared,
              std::shared_ptr<direct::Connection> connection)
-      : AgentLink(id, std::move(peer), shared), connection_(std::move(connection)) {}
+      : AgentLink(id, std::move(peer), std::move(identity), shared),
+        connection_(std::move(connection)) {}
 
   // ---- The connection's reader thread only
 

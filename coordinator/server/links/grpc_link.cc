@@ -18,7 +18,10 @@ std::shared_ptr<GrpcLink> GrpcLink::Start(LinkId id, grpc::CallbackServerContext
 
 GrpcLink::GrpcLink(LinkId id, grpc::CallbackServerContext* context, const LinkShared& shared,
                    std::function<void(AgentLink*)> gone)
-    : AgentLink(id, rpc::PeerOf(*context), shared), gone_(std::move(gone)), context_(context) {}
+    : AgentLink(id, rpc::PeerOf(*context), rpc::IdentityOf(*context, shared.guard.connections()),
+                shared),
+      gone_(std::move(gone)),
+      context_(context) {}
 
 // ---- Reading ------------------------------------------------------------------------------------
 

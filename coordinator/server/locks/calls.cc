@@ -4,9 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "link/wire.h"
-
 #include "coordinator/server/wire/fields.h"
+#include "link/wire.h"
 
 namespace assent::coordinator {
 namespace {
@@ -98,7 +97,8 @@ Result<AcquireLockCall> FromProto(const v1::AcquireLockRequest& request) {
                          .owner = *std::move(owner),
                          .shared = request.shared(),
                          .wait = std::chrono::milliseconds(request.wait_ms()),
-                         .label = request.label()};
+                         .label = request.label(),
+                         .token = request.transaction_token()};
 }
 
 Result<ReleaseLockCall> FromProto(const v1::ReleaseLockRequest& request) {

@@ -25,6 +25,8 @@ struct AcquireLockCall {
   std::string label{};
   Reply<AcquireLockAnswer> reply{};
   uint64_t caller = 0;  // See LockCallerGone. 0: the call cannot be cancelled.
+  std::string token{};  // Of the transaction.
+  access::Permit permit{};
 };
 
 struct ReleaseLockAnswer {};

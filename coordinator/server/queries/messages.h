@@ -25,6 +25,7 @@ struct AskCall {
   // Each transaction is seen in all databases or in none.
   bool consistent = false;
   Reply<AskAnswer> reply;
+  Operator by{};
 };
 
 }  // namespace assent::coordinator

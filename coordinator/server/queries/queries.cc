@@ -49,6 +49,8 @@ size_t BytesOf(const query::Rows& rows) {
 }  // namespace
 
 void Queries::Ask(AskCall& call) {
+  // Only the leader can write the audit entry.
+  if (call.by.permit.has_policy() && !node_.Ready()) return call.reply(node_.NotLeading());
   std::vector<std::string> resources;
   std::string names;
   for (const auto& [name, served] : node_.Resources()) {
@@ -65,6 +67,20 @@ void Queries::Ask(AskCall& call) {
         InvalidArgument("resources '" + pattern + "': no such database; there " +
                         (names.empty() ? "are none: is an agent connected?" : "are " + names))});
   }
+  std::string subject;
+  for (const std::string& name : resources) {
+    if (Status granted = call.by.permit.CheckRead(name); !granted.ok())
+      return call.reply(Refusal{std::move(granted)});
+    subject += (subject.empty() ? "" : ",") + name;
+  }
+  audit_.NoteQuery(call.by, std::move(subject), call.sql,
+                   [this, call, resources](std::optional<Refusal> no, uint64_t) {
+                     if (no) return call.reply(*std::move(no));
+                     Run(call, resources);
+                   });
+}
+
+void Queries::Run(const AskCall& call, const std::vector<std::string>& resources) {
   if (!call.consistent) {
     return AskAll(call, resources, nullptr, [call](Findings findings) {
       Answer(call, std::move(findings), Duration::zero());
@@ -117,7 +133,8 @@ void Queries::AskAll(const AskCall& call, const std::vector<std::string>& resour
                                       .resource = resource,
                                       .sql = call.sql,
                                       .limit = call.limit,
-                                      .of_primary = call.consistent});
+                                      .of_primary = call.consistent,
+                                      .authorized = call.by.permit.has_policy()});
   }
   questions_.Wait(round);
 }

@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "base/types/query_rows.h"
+#include "coordinator/server/audit/audit_recorder.h"
+#include "coordinator/server/queries/messages.h"
 #include "coordinator/server/state/agent_questions.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/commit_barrier.h"
-
-#include "coordinator/server/queries/messages.h"
 
 namespace assent::coordinator {
 
@@ -26,7 +26,8 @@ class Queries {
   static constexpr size_t kRowsMax = 50'000;
   static constexpr size_t kBytesMax = 32 << 20;
 
-  Queries(Node& node, CommitBarrier& barrier) : node_(node), barrier_(barrier) {}
+  Queries(Node& node, CommitBarrier& barrier, AuditRecorder& audit)
+      : node_(node), barrier_(barrier), audit_(audit) {}
 
   void Ask(AskCall& call);
 
@@ -57,6 +58,7 @@ class Queries {
     std::shared_ptr<WhenAllLetGo> not_begun;  // Held until the database has begun to answer.
   };
 
+  void Run(const AskCall& call, const std::vector<std::string>& resources);
   // `all_begun` runs once every database has begun to answer, or never will: what is committed
   // later is not in the answers. May be null.
   void AskAll(const AskCall& call, const std::vector<std::string>& resources,
@@ -65,6 +67,7 @@ class Queries {
 
   Node& node_;
   CommitBarrier& barrier_;
+  AuditRecorder& audit_;
   AgentQuestions<Findings, Progress> questions_{node_, std::chrono::seconds(10)};
 };
 

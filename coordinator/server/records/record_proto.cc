@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "base/acts/wire.h"
-#include "coordinator/server/cluster/records.h"
-
 #include "coordinator/server/audit/records.h"
+#include "coordinator/server/cluster/records.h"
 #include "coordinator/server/locks/records.h"
 #include "coordinator/server/resources/records.h"
 #include "coordinator/server/transactions/records.h"
+#include "link/access_wire.h"
 
 namespace assent::coordinator {
 namespace {
@@ -46,6 +46,10 @@ Result<Record> AsRecord(Result<T> read) {
 
 void Write(const GroupStart& record, v1::LogRecord* to) {
   FillRecord(record, to->mutable_group_start());
+}
+
+void Write(const access::PolicyRecord& record, v1::LogRecord* to) {
+  link::FillPolicy(record, to->mutable_policy_change());
 }
 
 void Write(const Tick& record, v1::LogRecord* to) {
@@ -103,6 +107,8 @@ Result<Record> FromProto(const v1::LogRecord& proto) {
           AgentDrained{proto.agent_drained().incarnation(), proto.agent_drained().keep_ms()}};
     case v1::LogRecord::kBackupTaken:
       return Record{BackupTaken{proto.backup_taken().at_ms()}};
+    case v1::LogRecord::kPolicyChange:
+      return Record{link::ReadPolicy(proto.policy_change())};
     case v1::LogRecord::KIND_NOT_SET:
       break;
   }
@@ -118,6 +124,7 @@ v1::TableSnapshot ToProto(const DecisionTable::State& state) {
   WriteLocks(state, &proto);
   WriteGroups(state, &proto);
   WriteCatalog(state, &proto);
+  if (state.policy.version != 0) link::FillPolicy(state.policy, proto.mutable_policy());
   return proto;
 }
 
@@ -134,6 +141,7 @@ Result<DecisionTable::State> FromProto(const v1::TableSnapshot& proto) {
   if (Status read = ReadLocks(proto, &state); !read.ok()) return read;
   if (Status read = ReadGroups(proto, &state); !read.ok()) return read;
   ReadCatalog(proto, &state);
+  state.policy = link::ReadPolicy(proto.policy());
   return state;
 }
 

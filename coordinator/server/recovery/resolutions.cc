@@ -151,10 +151,18 @@ std::optional<bool> Resolutions::OrderedBefore(const Gtrid& gtrid, uint64_t numb
 }
 
 void Resolutions::CarryOutIfApproved(ResolveCall& call, ResolveAnswer answer) {
-  std::erase_if(asked_, [this](const auto& one) { return one.second.until <= node_.now(); });
+  const access::Permit& permit = call.by.permit;
+  std::erase_if(asked_, [&](const auto& one) {
+    return one.second.until <= node_.now() ||
+           (permit.has_policy() && !permit.AlsoAllows(*one.second.identity));
+  });
+  // One section of the policy is one person, however many certificates it lists.
+  const auto is_another = [&](const Asked& first) {
+    return permit.enforced() ? !permit.IsSame(*first.identity) : first.who != call.by.who;
+  };
   const std::string what = SubjectOf(call) + " " + answer.plan;
   const auto asked = asked_.find(what);
-  if (asked != asked_.end() && asked->second.who != call.by.who) {
+  if (asked != asked_.end() && is_another(asked->second)) {
     const std::string first = std::move(asked->second.who);
     asked_.erase(asked);
     return CarryOut(call, std::move(answer), first);
@@ -165,7 +173,8 @@ void Resolutions::CarryOutIfApproved(ResolveCall& call, ResolveAnswer answer) {
     return call.reply(std::move(answer));
   }
   answer.approve_within = kApproval;
-  asked_[what] = {.who = call.by.who, .until = node_.now() + kApproval};
+  asked_[what] = {
+      .who = call.by.who, .until = node_.now() + kApproval, .identity = permit.identity()};
   std::string found = PlanText(answer, "");
   audit_.Note(call.by, KindOf(call), SubjectOf(call), std::move(found), acts::kWaitsForSecond,
               [this, what, answer = std::move(answer), reply = std::move(call.reply)](

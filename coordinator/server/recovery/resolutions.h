@@ -9,14 +9,12 @@
 
 #include "coordinator/server/audit/audit_recorder.h"
 #include "coordinator/server/recovery/inspections.h"
+#include "coordinator/server/recovery/messages.h"
 #include "coordinator/server/recovery/shared_look.h"
 #include "coordinator/server/state/node.h"
+#include "coordinator/server/transactions/commit_barrier.h"
 #include "coordinator/server/transactions/finishing_transactions.h"
 #include "coordinator/server/transactions/recorded_transactions.h"
-
-#include "coordinator/server/recovery/messages.h"
-
-#include "coordinator/server/transactions/commit_barrier.h"
 
 namespace assent::coordinator {
 
@@ -67,6 +65,7 @@ class Resolutions {
   struct Asked {
     std::string who;
     MonotonicTime until{};
+    access::IdentityPtr identity{};
   };
 
   void Decide(ResolveCall& call, const Inspections::Findings& findings);

@@ -12,9 +12,8 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "coordinator/server/state/limits.h"
-
 #include "coordinator/core/timeline.h"
+#include "coordinator/server/state/limits.h"
 #include "coordinator/server/state/link_events.h"
 
 namespace assent::coordinator {
@@ -30,6 +29,7 @@ class AgentRegistry {
     AgentOutput gathered;
     std::map<std::string, std::string> troubles{};  // Health problems, by resource.
     std::set<std::string> app_finished{};           // Already sent as AgentOutput::app_finished.
+    std::optional<access::Report> access{};         // Its latest report.
 
     bool Serves(const std::string& resource) const;
     void Hear(const link::ResourceTrouble& trouble);

@@ -24,6 +24,14 @@ class Codec {
   virtual std::string EncodeState(const DecisionTable::State& state) const = 0;
   // Errors as Decode.
   virtual Result<DecisionTable::State> DecodeState(std::string_view bytes) const = 0;
+
+  // Leaves out the key of transaction tokens, which a restore replaces.
+  std::string EncodeBackup(const DecisionTable::State& state) const {
+    if (state.policy.secret.empty()) return EncodeState(state);
+    DecisionTable::State copy = state;
+    copy.policy.secret.clear();
+    return EncodeState(copy);
+  }
 };
 
 }  // namespace assent::coordinator

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "coordinator/core/key_home.h"
+#include "coordinator/core/scoped_key.h"
 
 namespace assent::coordinator {
 namespace {
@@ -15,18 +16,16 @@ bool HasLeft(const DecisionTable& table, const std::string& client_key) {
 
 }  // namespace
 
-LeftKeys::Found LeftKeys::Look(const std::string& client_key) const {
+LeftKeys::Found LeftKeys::Look(const std::string& client_key, const std::string& service) const {
   const MutexLock lock(mutex_);
   Found found{.layout = moved_.layout.number,
-              .in_use = std::ranges::binary_search(moved_.in_use, client_key)};
-  if (const auto kept = committed_.find(client_key); kept != committed_.end()) {
-    found.committed = kept->second;
-  }
+              .in_use = std::ranges::count(moved_.in_use, BareKey(client_key), BareKey) > 0};
+  if (const Gtrid* kept = FindRepeated(committed_, client_key, service)) found.committed = *kept;
   return found;
 }
 
 void LeftKeys::Rebuild(const DecisionTable& table) {
-  std::unordered_map<std::string, Gtrid> committed;
+  std::map<std::string, Gtrid> committed;
   std::vector<std::pair<uint64_t, std::string>> by_tick;
   for (const auto& [client_key, kept] : table.state().keys) {
     if (!HasLeft(table, client_key)) continue;

@@ -4,9 +4,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "base/mutex.h"
@@ -22,7 +22,7 @@ class LeftKeys {
     bool in_use = false;  // By a transaction that may still commit.
     std::optional<Gtrid> committed{};
   };
-  Found Look(const std::string& client_key) const EXCLUDES(mutex_);
+  Found Look(const std::string& client_key, const std::string& service = "") const EXCLUDES(mutex_);
 
   // Call after the table loads a snapshot or a new layout.
   void Rebuild(const DecisionTable& table) EXCLUDES(mutex_);
@@ -36,7 +36,7 @@ class LeftKeys {
  private:
   mutable Mutex mutex_;
   KeysMoved moved_ GUARDED_BY(mutex_);
-  std::unordered_map<std::string, Gtrid> committed_ GUARDED_BY(mutex_);
+  std::map<std::string, Gtrid> committed_ GUARDED_BY(mutex_);
   std::deque<std::string> by_age_;  // Those of committed_, oldest first.
 };
 

@@ -5,7 +5,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 
+#include "base/access/guard.h"
 #include "base/random.h"
 #include "coordinator/core/decision_table.h"
 
@@ -71,6 +73,12 @@ struct Limits {
   uint32_t groups = 1;
 
   TableLimits table;
+
+  // The access policy of this process. Null: there is no access control.
+  access::Guard* guard = nullptr;
+  // With `guard`: the identity that a member last presented. Null if it has presented none; nothing
+  // if it needs none.
+  std::function<std::optional<access::IdentityPtr>(uint64_t member)> member_identity{};
 };
 
 }  // namespace assent::coordinator

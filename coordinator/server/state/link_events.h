@@ -41,6 +41,7 @@ class AgentOutbox {
   virtual void Close(Status why) = 0;
   // When the last message or heartbeat was received.
   virtual MonotonicTime LastHeard() const = 0;
+  virtual access::IdentityPtr identity() const { return access::Anonymous(); }
 };
 
 struct LinkOpened {

@@ -1,13 +1,13 @@
 // The types that the calls of all features share.
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <string>
 #include <variant>
 
+#include "base/access/permit.h"
 #include "link/words.h"
-
-#include <cstdint>
-#include <string>
 
 namespace assent::coordinator {
 
@@ -34,6 +34,7 @@ struct Operator {
   bool named = false;  // Otherwise `who` is only a network address.
   std::string reason;
   uint64_t at_ms = 0;  // Since 1970.
+  access::Permit permit{};
 };
 
 // A database that could not be queried.

@@ -4,6 +4,7 @@
 
 #include "adapters/common/kinds.h"
 #include "base/mutant.h"
+#include "coordinator/core/scoped_key.h"
 
 namespace assent::coordinator {
 namespace {
@@ -62,14 +63,13 @@ std::optional<Refusal> WhyNotVoter(const Node& node, const BranchAsked& asked) {
   return std::nullopt;
 }
 
-std::optional<Refusal> WhyNotKey(const Node& node, const LiveLoad& live,
-                                 const std::string& client_key) {
-  if (auto it = live.client_keys.find(client_key);
-      it != live.client_keys.end() && !MutantOn(Mutant::kKeyTwice)) {
-    return Refusal{
-        AlreadyExists("client_key '" + client_key + "' is in use by the live transaction " +
-                      ToString(it->second) + ": end that one, or wait for its deadline"),
-        Reason::kKeyInUse, kFullRetryMs, ToString(it->second)};
+std::optional<Refusal> WhyNotKey(const Node& node, const LiveLoad& live, const BeginCall& call) {
+  if (const Gtrid* user = FindRepeated(live.client_keys, call.client_key, call.service);
+      user != nullptr && !MutantOn(Mutant::kKeyTwice)) {
+    return Refusal{AlreadyExists("client_key '" + std::string(BareKey(call.client_key)) +
+                                 "' is in use by the live transaction " + ToString(*user) +
+                                 ": end that one, or wait for its deadline"),
+                   Reason::kKeyInUse, kFullRetryMs, ToString(*user)};
   }
   // Live transactions count too, since each may add a retained idempotency key.
   const size_t keys_max = node.limits().table.keys_max;
@@ -152,7 +152,7 @@ std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const Begin
     if (auto refusal = WhyNotVoter(node, asked)) return refusal;
   }
   if (call.client_key.empty()) return std::nullopt;
-  return WhyNotKey(node, live, call.client_key);
+  return WhyNotKey(node, live, call);
 }
 
 }  // namespace assent::coordinator

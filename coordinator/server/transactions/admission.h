@@ -1,20 +1,19 @@
 // Admission control for new transactions and branches.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
-#include <unordered_map>
 
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/client_shares.h"
-
 #include "coordinator/server/transactions/messages.h"
 
 namespace assent::coordinator {
 
 struct LiveLoad {
   size_t transactions = 0;
-  const std::unordered_map<std::string, Gtrid>& client_keys;
+  const std::map<std::string, Gtrid>& client_keys;
   const ClientShares& shares;
 };
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "adapters/common/kinds.h"
+#include "coordinator/core/scoped_key.h"
 #include "link/wire.h"
 
 namespace assent::coordinator {
@@ -238,6 +239,10 @@ Result<std::vector<Gid>> ReadGids(const std::string& field,
 Result<BeginCall> FromProto(const v1::BeginRequest& request) {
   Status key = CheckLength("client_key", request.client_key(), kClientKeyBytesMax);
   if (!key.ok()) return key;
+  if (BareKey(request.client_key()) != request.client_key()) {
+    return InvalidArgument(
+        "client_key contains the reserved sequence U+001E service U+001F: remove it");
+  }
   Status label = CheckLength("label", request.label(), kLabelBytesMax);
   if (!label.ok()) return label;
   if (!v1::Protocol_IsValid(request.protocol())) {
@@ -289,7 +294,7 @@ Result<CommitCall> FromProto(const v1::CommitRequest& request) {
 Result<RollbackCall> FromProto(const v1::RollbackRequest& request) {
   Result<Gtrid> gtrid = ParseGtrid(request.gtrid());
   if (!gtrid.ok()) return gtrid.status();
-  return RollbackCall{.gtrid = std::move(*gtrid)};
+  return RollbackCall{.gtrid = std::move(*gtrid), .token = request.token()};
 }
 
 Result<GetCall> FromProto(const v1::GetRequest& request) {

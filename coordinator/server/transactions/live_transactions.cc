@@ -180,6 +180,7 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
     hooks_.app_held(gtrid);
   }
   node_.metrics().begun.Add();
+  hooks_.begun(gtrid, call.permit);
   if (!call.client_key.empty()) client_keys_.emplace(std::move(call.client_key), gtrid);
   return answer;
 }

@@ -51,6 +51,7 @@ class LiveTransactions {
     // `end_follows`: the transaction's branches have yet to end, and an END to be applied.
     std::function<void(const Gtrid&, bool end_follows)> decided;
     std::function<void(const Gtrid&)> app_held;  // An app-held branch was registered.
+    std::function<void(const Gtrid&, const access::Permit&)> begun;
   };
 
   // Committed transactions move on to `finishing`.
@@ -144,7 +145,7 @@ class LiveTransactions {
   const Hooks hooks_;
   ClientShares shares_;  // Of all_.
   Map all_;
-  std::unordered_map<std::string, Gtrid> client_keys_;
+  std::map<std::string, Gtrid> client_keys_;
   PendingAborts pending_aborts_;
   Term begins_in_ = 0;  // The term of all transactions except resumed ones.
 };

@@ -54,9 +54,11 @@ struct BeginCall {
   Mode mode = Mode::kTwoPhase;  // Or kQuorum.
   Reply<BeginAnswer> reply{};
   std::optional<TraceContext> caller{};
-  MonotonicTime came{};  // When the call reached this process.
-  std::string from{};    // As rpc::ClientOf.
-  uint64_t client = 0;   // See ClientCame. 0 if unknown.
+  MonotonicTime came{};   // When the call reached this process.
+  std::string from{};     // As rpc::ClientOf.
+  uint64_t client = 0;    // See ClientCame. 0 if unknown.
+  std::string service{};  // The scope of client_key (scoped_key.h).
+  access::Permit permit{};
 };
 
 struct PendingBranch {
@@ -80,6 +82,7 @@ struct CommitCall {
   std::vector<Gid> finished{};      // As in ReportCall.
   std::optional<BeginCall> next{};  // A transaction to begin in advance, if admitted.
   Reply<CommitAnswer> reply{};
+  access::Permit permit{};
 };
 
 // The application has committed these app-held branches by itself.
@@ -89,6 +92,7 @@ struct ReportCall {
   Reply<ReportAnswer> reply{};
   std::vector<Gtrid> unused{};  // Begun with a Commit, and not needed.
   uint64_t leaving = 0;         // A client that is closing cleanly, or 0.
+  access::Permit permit{};
 };
 
 // A client has identified itself on a connection, by a random id of its choice.
@@ -113,11 +117,14 @@ struct RollbackCall {
   Gtrid gtrid;
   Reply<RollbackAnswer> reply{};
   std::string message{};  // As in RollbackAsked.
+  std::string token{};
+  access::Permit permit{};
 };
 
 struct GetCall {
   Gtrid gtrid;
   Reply<TransactionView> reply{};
+  access::Permit permit{};
 };
 
 struct ListAnswer {

@@ -13,13 +13,6 @@ namespace {
 constexpr uint32_t kHeuristicRetryMs = 1'000;
 constexpr size_t kReportedCommitsMax = 100'000;
 
-RegisterAnswer RefuseRegister(uint64_t request, Refusal refusal) {
-  RegisterAnswer answer;
-  answer.request = request;
-  answer.refusal = std::move(refusal);
-  return answer;
-}
-
 }  // namespace
 
 // The leader's in-memory state, which supplements the log.
@@ -182,31 +175,35 @@ void RecordedTransactions::AnswerForgetters(const Refusal& why) {
 
 // ---- Agents -------------------------------------------------------------------------------------
 
-void RecordedTransactions::Register(AgentRegistry::Link& link, const RegisterAsked& asked) {
-  const ClientAnswer answer = AnswerClient(asked.gtrid, node_.View(), Live::kNone, node_.table());
+Refusal RecordedTransactions::WhyNoWork(const Gtrid& gtrid) const {
+  const ClientAnswer answer = AnswerClient(gtrid, node_.View(), Live::kNone, node_.table());
   Refusal refusal;
   switch (answer) {
     case ClientAnswer::kRetry:
     case ClientAnswer::kForeign:
     case ClientAnswer::kNeverIssued:
-      refusal = node_.RefusalFor(answer, asked.gtrid);
+      refusal = node_.RefusalFor(answer, gtrid);
       break;
     case ClientAnswer::kCommitted:
     case ClientAnswer::kAborted:
     case ClientAnswer::kPending:
     case ClientAnswer::kUnknown:
     case ClientAnswer::kExpired: {
-      const AbortCause cause = node_.aborts().Of(asked.gtrid).cause;
+      const AbortCause cause = node_.aborts().Of(gtrid).cause;
       std::string what = answer == ClientAnswer::kCommitted
                              ? "is committed"
                              : "has ended (" + std::string(AbortCauseName(cause)) + ")";
-      refusal = {FailedPrecondition("transaction " + ToString(asked.gtrid) + " " + what +
-                                    ": begin a new one"),
-                 Reason::kNotActive, 0};
+      refusal = {
+          FailedPrecondition("transaction " + ToString(gtrid) + " " + what + ": begin a new one"),
+          Reason::kNotActive, 0};
       break;
     }
   }
-  link.gathered.registered.push_back(RefuseRegister(asked.request, std::move(refusal)));
+  return refusal;
+}
+
+void RecordedTransactions::Register(AgentRegistry::Link& link, const RegisterAsked& asked) {
+  link.gathered.registered.push_back({.request = asked.request, .refusal = WhyNoWork(asked.gtrid)});
 }
 
 // Handles a vote that is late or from an older epoch. A vote never creates a transaction. A branch

@@ -6,11 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/core/advice.h"
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/finishing_transactions.h"
 #include "coordinator/server/transactions/live_transactions.h"
-
-#include "coordinator/core/advice.h"
 
 namespace assent::coordinator {
 
@@ -34,6 +33,7 @@ class RecordedTransactions {
   void AnswerForgetters(const Refusal& why);
 
   // ---- Agents ----
+  Refusal WhyNoWork(const Gtrid& gtrid) const;
   void Register(AgentRegistry::Link& link, const RegisterAsked& asked);
   void Vote(AgentRegistry::Link& link, const VoteCast& vote);
   void Finished(AgentRegistry::Link& link, const FinishReported& report);

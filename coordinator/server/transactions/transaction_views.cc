@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordinator/core/scoped_key.h"
 #include "coordinator/core/three_phase.h"
 #include "quorum/progress.h"
 
@@ -94,7 +95,7 @@ TransactionView ViewOf(const Node& node, const LiveTransactions::Transaction& li
                        .state = StateOf(live),
                        .outcome = Outcome::kUnknown,
                        .label = live.label,
-                       .client_key = live.core->client_key(),
+                       .client_key = std::string(BareKey(live.core->client_key())),
                        .begun_by = live.client ? live.client->first : std::string(),
                        .age = node.now() - live.times.begun,
                        .mode = live.core->mode(),
@@ -130,7 +131,7 @@ TransactionView ViewOf(const Node& node, const FinishingTransactions& all,
       .state = StateOf(finishing),
       .outcome = finishing.core.commits() ? Outcome::kCommitted : Outcome::kAborted,
       .label = finishing.label,
-      .client_key = decision.client_key,
+      .client_key = std::string(BareKey(decision.client_key)),
       .age = node.now() - finishing.times.begun,
       .mode = decision.branches.front().bqual.mode,
       .times = finishing.times,

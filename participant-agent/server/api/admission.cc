@@ -5,6 +5,7 @@
 #include "adapters/common/decimal.h"
 #include "link/voter_wire.h"
 #include "link/wire.h"
+#include "participant-agent/server/api/grants.h"
 #include "participant-agent/server/api/proto_convert.h"
 #include "participant-agent/server/state/refusals.h"
 
@@ -234,17 +235,24 @@ CallError InboxFull(bool from_voter) {
 }  // namespace
 
 void Admission::Admit(const Caller& caller, AgentCall call, uint64_t id) {
+  const auto refuse = [&](const Status& why) {
+    refuse_(id, {.code = why.code(), .message = why.message()});
+  };
+  const bool too_early =
+      !gate_.guard.known();  // Read before the policy, which may arrive meanwhile.
+  Participant by{.permit = gate_.guard.For(caller.identity, RuleFor(call)), .too_early = too_early};
+  if (const Status role = by.permit.CheckRole(); !role.ok()) return refuse(role);
   Result<Event> event = std::visit([](auto& one) { return EventOf(one); }, call);
-  if (!event.ok()) {
-    return refuse_(id, {.code = event.status().code(), .message = event.status().message()});
-  }
+  if (!event.ok()) return refuse(event.status());
+  if (const Status granted = CheckGrants(call, std::move(by), *event); !granted.ok())
+    return refuse(granted);
   if (auto* open = std::get_if<OpenAsked>(&*event)) open->client = caller.client();
   events_.push_back(*std::move(event));
   queued_.push_back({.id = id, .from_voter = std::holds_alternative<VotersCall>(call)});
 }
 
 void Admission::Flush() {
-  for (size_t i = driver_.TryPostAll(std::exchange(events_, {})); i < queued_.size(); ++i) {
+  for (size_t i = gate_.driver.TryPostAll(std::exchange(events_, {})); i < queued_.size(); ++i) {
     refuse_(queued_[i].id, InboxFull(queued_[i].from_voter));
   }
   queued_.clear();

@@ -8,6 +8,7 @@
 
 #include "assent/v1/branch_service.pb.h"
 #include "assent/v1/voter_service.pb.h"
+#include "base/access/guard.h"
 #include "participant-agent/server/state/events.h"
 
 namespace assent::agent {
@@ -22,6 +23,7 @@ inline constexpr uint32_t kRemainingMsMax = 3'600'000;  // The longest that a tr
 
 struct Caller {
   std::function<std::string()> client;  // As rpc::ClientOf, which few calls need.
+  access::IdentityPtr identity;
 };
 
 // A decoded request and the destination of its reply.
@@ -38,14 +40,20 @@ using VoteCall = CallOf<v1::VoteRequest, Reply<Verdict>>;
 using VotersCall = CallOf<v1::AskVotersRequest, Reply<std::vector<link::VoterReplied>>>;
 using AgentCall = std::variant<OpenCall, ExecuteCall, StreamCall, EnlistCall, VoteCall, VotersCall>;
 
+// The parts of the agent that every transport needs. They outlive all calls.
+struct Gate {
+  EventInbox& driver;
+  access::Guard& guard;
+};
+
 // Not thread-safe: use one per call or per connection.
 class Admission {
  public:
   // Called from Admit or Flush, in place of the call's reply.
   using Refuse = std::function<void(uint64_t id, const CallError& error)>;
-  Admission(EventInbox& driver, Refuse refuse) : driver_(driver), refuse_(std::move(refuse)) {}
+  Admission(Gate gate, Refuse refuse) : gate_(gate), refuse_(std::move(refuse)) {}
 
-  // Checks the request and its size limits, and queues it. The request is not used afterwards.
+  // Authorizes and validates the request, and queues it. The request is not used afterwards.
   void Admit(const Caller& caller, AgentCall call, uint64_t id = 0);
   // Posts the queued calls to the driver as one batch, and refuses those that exceed kInboxMax.
   void Flush();
@@ -56,7 +64,7 @@ class Admission {
     bool from_voter = false;
   };
 
-  EventInbox& driver_;
+  const Gate gate_;
   const Refuse refuse_;
   std::vector<Event> events_;
   std::vector<Queued> queued_;  // One per event.

@@ -13,12 +13,11 @@ namespace {
 
 class DirectCaller final : public direct::Handler {
  public:
-  DirectCaller(EventInbox& driver, std::shared_ptr<direct::Connection> connection,
-               std::string client)
+  DirectCaller(Gate gate, std::shared_ptr<direct::Connection> connection,
+               const direct::Origin& origin)
       : connection_(std::move(connection)),
-        caller_{[name = std::move(client)] { return name; }},
-        admission_(driver, [this](uint64_t id, const CallError& why) { Refuse(id, ToGrpc(why)); }) {
-  }
+        caller_{[name = origin.client] { return name; }, origin.identity},
+        admission_(gate, [this](uint64_t id, const CallError& why) { Refuse(id, ToGrpc(why)); }) {}
 
   void Take(std::span<const direct::Frame> frames) override {
     for (const direct::Frame& frame : frames) {
@@ -67,9 +66,9 @@ class DirectCaller final : public direct::Handler {
 
 }  // namespace
 
-direct::MakeHandler DirectBranches(EventInbox& driver) {
-  return [&driver](std::shared_ptr<direct::Connection> connection, const direct::Origin& origin) {
-    return std::make_unique<DirectCaller>(driver, std::move(connection), origin.client);
+direct::MakeHandler DirectBranches(Gate gate) {
+  return [gate](std::shared_ptr<direct::Connection> connection, const direct::Origin& origin) {
+    return std::make_unique<DirectCaller>(gate, std::move(connection), origin);
   };
 }
 

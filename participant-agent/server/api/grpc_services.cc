@@ -15,16 +15,18 @@ class UnaryReactor final : public grpc::ServerUnaryReactor {
   void OnDone() override { delete this; }
 };
 
-void Submit(EventInbox& driver, const grpc::CallbackServerContext& context, AgentCall call,
+void Submit(Gate gate, const grpc::CallbackServerContext& context, AgentCall call,
             Admission::Refuse refuse) {
-  Admission admission(driver, std::move(refuse));
-  admission.Admit({.client = [&context] { return rpc::ClientOf(context); }}, std::move(call));
+  Admission admission(gate, std::move(refuse));
+  admission.Admit({.client = [&context] { return rpc::ClientOf(context); },
+                   .identity = rpc::IdentityOf(context, gate.guard.connections())},
+                  std::move(call));
   admission.Flush();
 }
 
 // gRPC lets any thread finish a reactor, once.
 template <typename T, typename Request, typename Proto>
-grpc::ServerUnaryReactor* ServeUnary(EventInbox& driver, const grpc::CallbackServerContext& context,
+grpc::ServerUnaryReactor* ServeUnary(Gate gate, const grpc::CallbackServerContext& context,
                                      const Request& request, Proto* reply) {
   auto* reactor = new UnaryReactor;
   auto finish = [reactor, reply](Answer<T> answer) {
@@ -34,7 +36,7 @@ grpc::ServerUnaryReactor* ServeUnary(EventInbox& driver, const grpc::CallbackSer
     Fill(*value, reply);
     reactor->Finish(grpc::Status::OK);
   };
-  Submit(driver, context, CallOf<Request, Reply<T>>{request, finish},
+  Submit(gate, context, CallOf<Request, Reply<T>>{request, finish},
          [finish](uint64_t, const CallError& error) { finish(error); });
   return reactor;
 }
@@ -44,19 +46,19 @@ grpc::ServerUnaryReactor* ServeUnary(EventInbox& driver, const grpc::CallbackSer
 grpc::ServerUnaryReactor* BranchServiceImpl::Open(grpc::CallbackServerContext* context,
                                                   const v1::OpenRequest* request,
                                                   v1::OpenReply* reply) {
-  return ServeUnary<OpenAnswer>(driver_, *context, *request, reply);
+  return ServeUnary<OpenAnswer>(gate_, *context, *request, reply);
 }
 
 grpc::ServerUnaryReactor* BranchServiceImpl::Execute(grpc::CallbackServerContext* context,
                                                      const v1::ExecuteRequest* request,
                                                      v1::ExecuteReply* reply) {
-  return ServeUnary<ExecuteAnswer>(driver_, *context, *request, reply);
+  return ServeUnary<ExecuteAnswer>(gate_, *context, *request, reply);
 }
 
 grpc::ServerWriteReactor<v1::ExecutePart>* BranchServiceImpl::ExecuteStream(
     grpc::CallbackServerContext* context, const v1::ExecuteRequest* request) {
   const std::shared_ptr<RowWriter> writer = RowWriter::Begin();
-  Submit(driver_, *context, StreamCall{*request, writer},
+  Submit(gate_, *context, StreamCall{*request, writer},
          [&writer](uint64_t, const CallError& error) { writer->Fail(error); });
   return writer.get();
 }
@@ -64,19 +66,19 @@ grpc::ServerWriteReactor<v1::ExecutePart>* BranchServiceImpl::ExecuteStream(
 grpc::ServerUnaryReactor* BranchServiceImpl::Enlist(grpc::CallbackServerContext* context,
                                                     const v1::EnlistRequest* request,
                                                     v1::EnlistReply* reply) {
-  return ServeUnary<EnlistAnswer>(driver_, *context, *request, reply);
+  return ServeUnary<EnlistAnswer>(gate_, *context, *request, reply);
 }
 
 grpc::ServerUnaryReactor* BranchServiceImpl::Vote(grpc::CallbackServerContext* context,
                                                   const v1::VoteRequest* request,
                                                   v1::VoteReply* reply) {
-  return ServeUnary<Verdict>(driver_, *context, *request, reply);
+  return ServeUnary<Verdict>(gate_, *context, *request, reply);
 }
 
 grpc::ServerUnaryReactor* VoterServiceImpl::Ask(grpc::CallbackServerContext* context,
                                                 const v1::AskVotersRequest* request,
                                                 v1::AskVotersReply* reply) {
-  return ServeUnary<std::vector<link::VoterReplied>>(driver_, *context, *request, reply);
+  return ServeUnary<std::vector<link::VoterReplied>>(gate_, *context, *request, reply);
 }
 
 }  // namespace assent::agent

@@ -10,7 +10,7 @@ namespace assent::agent {
 
 class BranchServiceImpl final : public v1::BranchService::CallbackService {
  public:
-  explicit BranchServiceImpl(EventInbox& driver) : driver_(driver) {}
+  explicit BranchServiceImpl(Gate gate) : gate_(gate) {}
 
   grpc::ServerUnaryReactor* Open(grpc::CallbackServerContext* context,
                                  const v1::OpenRequest* request, v1::OpenReply* reply) override;
@@ -26,19 +26,19 @@ class BranchServiceImpl final : public v1::BranchService::CallbackService {
                                  const v1::VoteRequest* request, v1::VoteReply* reply) override;
 
  private:
-  EventInbox& driver_;
+  const Gate gate_;
 };
 
 class VoterServiceImpl final : public v1::VoterService::CallbackService {
  public:
-  explicit VoterServiceImpl(EventInbox& driver) : driver_(driver) {}
+  explicit VoterServiceImpl(Gate gate) : gate_(gate) {}
 
   grpc::ServerUnaryReactor* Ask(grpc::CallbackServerContext* context,
                                 const v1::AskVotersRequest* request,
                                 v1::AskVotersReply* reply) override;
 
  private:
-  EventInbox& driver_;
+  const Gate gate_;
 };
 
 }  // namespace assent::agent

@@ -23,14 +23,16 @@ std::vector<http_api::Route> HttpRoutes() {
 }
 
 Result<std::unique_ptr<http_api::Server>> ServeHttpCalls(const Options& options,
-                                                         grpc::Server& server) {
+                                                         grpc::Server& server,
+                                                         access::Guard& guard) {
   return http_api::Server::Start({.program = "assent-agent",
                                   .option = "api_listen",
                                   .address = options.api_listen,
                                   .tls = options.tls,
                                   .body_bytes_max = kRequestBytesMax,
                                   .routes = HttpRoutes(),
-                                  .channel = http_api::ChannelTo(server)});
+                                  .channel = http_api::ChannelTo(server),
+                                  .guard = &guard});
 }
 
 }  // namespace assent::agent

@@ -18,6 +18,7 @@ std::vector<http_api::Route> HttpRoutes();
 // On api_listen, which is not off. `server` has the service, and must outlive the calls. Errors:
 // those of http_api::Server::Start.
 Result<std::unique_ptr<http_api::Server>> ServeHttpCalls(const Options& options,
-                                                         grpc::Server& server);
+                                                         grpc::Server& server,
+                                                         access::Guard& guard);
 
 }  // namespace assent::agent

@@ -206,7 +206,7 @@ void CheckVoterOptions(const Options& options, std::vector<std::string>* problem
     return;
   }
   Status status =
-      net::CheckListenAddress("voter_listen", options.voter_listen, !options.tls.empty());
+      net::CheckListenAddress("voter_listen", options.voter_listen, options.tls.required());
   const bool given = !options.voter_address.empty();
   if (status.ok()) {
     status = net::CheckDialAddress(given ? "voter_address" : "voter_listen",

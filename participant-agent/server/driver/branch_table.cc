@@ -31,9 +31,11 @@ void BranchTable::Add(const Gid& gid, Resource& resource, Session* session,
   timers_.Add({.at = live.deadline, .kind = Timer::Kind::kDeadline, .gid = gid});
 }
 
-void BranchTable::Start(StartTask task) {
+void BranchTable::Start(StartTask task, access::IdentityPtr opener) {
   if (IsPreparedLater(task.gid)) task.work.prepare = false;
   LiveBranch& live = live_.at(task.gid);
+  live.opener = std::move(opener);
+  live.read_only = task.options.read_only;
   live.started_with_work = !task.work.statements.empty();
   live.core.Step(WorkBegan{.prepares = task.work.prepare});
   live.session->Post(std::move(task));

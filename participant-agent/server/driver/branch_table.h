@@ -34,6 +34,8 @@ struct LiveBranch {
   bool started_with_work = false;  // Open ran statements.
   bool left_behind = false;        // Found prepared and already decided: no caller waits for it.
   bool forgotten = false;          // Its forget arrived while it was being finished.
+  access::IdentityPtr opener{};    // Null unless Open began it.
+  bool read_only = false;
 };
 
 class BranchTable {
@@ -67,7 +69,7 @@ class BranchTable {
   void Add(const Gid& gid, Resource& resource, Session* session, const std::string& open_key,
            Duration remaining);
   // One of these two follows Add.
-  void Start(StartTask task);
+  void Start(StartTask task, access::IdentityPtr opener);
   void Enlist(const Gid& gid, const AppHeldNews& app_held);
   // These add a branch that this process did not open, or has forgotten.
   const LiveBranch& AdoptAppHeld(const Gid& gid, Resource& resource, const AppHeldNews& app_held) {

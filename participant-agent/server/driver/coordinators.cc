@@ -39,7 +39,8 @@ void Coordinators::SendHello(std::vector<link::ServedResource> served) {
             .queries = true,
             .overrules = true,
             .makes_tables = true,
-            .reports_journal = true};
+            .reports_journal = true,
+            .enforces_policy = true};
   for (const ResourceOptions& resource : options_.resources) {
     hello_.configured.push_back(resource.name);
   }
@@ -145,6 +146,12 @@ AgentInput* Coordinators::ToLeader(const Gtrid& gtrid) {
 void Coordinators::Broadcast(const link::ResourceTrouble& problem) {
   for (Peer& peer : peers_) {
     if (peer.accepted) peer.out.troubles.push_back(problem);
+  }
+}
+
+void Coordinators::Broadcast(const access::Report& report) {
+  for (Peer& peer : peers_) {
+    if (peer.accepted && peer.group == 0) peer.out.access = report;
   }
 }
 

@@ -72,6 +72,7 @@ class Coordinators {
   // Null without a leader.
   AgentInput* ToLeader(const Gtrid& gtrid);
   void Broadcast(const link::ResourceTrouble& problem);
+  void Broadcast(const access::Report& report);
   void Flush();
 
   // Whether the agent is pinned to a cluster that it may not leave.

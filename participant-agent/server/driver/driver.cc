@@ -68,6 +68,8 @@ MonotonicTime Driver::Round(std::vector<Event> events) {
   const MonotonicTime asks_again = seats_.Tick(now, coordinators_.Leader() != nullptr);
   journal_.Tend(now);
   health_.Tick(now);
+  policy_.Tick(now);
+  owners_.Tick(now);
   seats_.Flush();
   if (const auto due = coordinators_.hello_due(); due && now >= *due) SendHello();
   coordinators_.Tick(now);
@@ -99,6 +101,7 @@ void Driver::Shutdown() {
                            .message = "the agent is stopping",
                            .retry_delay_ms = 500};
   resources_.Stop();
+  owners_.Tick(MonotonicTime::max());
   openings_.FailAll(stopping);
   statements_.FailAll(stopping);
   votes_.FailAll(stopping);
@@ -113,6 +116,7 @@ void Driver::StartResources() {
 
 void Driver::SetLeadership(const Peer& peer, const link::LeadershipNews& leadership) {
   if (!coordinators_.SetLeadership(peer.link, leadership)) return;
+  policy_.OnLeader(peer);
   branches_.OnNewLeader(peer);
   recovery_.OnNewLeader(peer);
   openings_.ResendRegistrations();
@@ -133,6 +137,7 @@ void Driver::On(VotersReplied& event) {
 void Driver::On(LinkWelcomed& event) {
   const Peer* peer = coordinators_.Accept(event, resources_.started());
   if (peer == nullptr) return;
+  policy_.Welcomed(*peer, event.welcome.policy);
   health_.RepeatTo(*peer);
   SetLeadership(*peer, event.welcome.leadership);
   if (!resources_.started()) StartResources();
@@ -144,10 +149,12 @@ void Driver::On(LinkSaid& event) {
   if (from == nullptr) return;
   const Peer& peer = *from;
   const AgentOutput& said = event.said;
+  if (said.policy.has_value()) policy_.Take(*said.policy);
   if (said.leadership.has_value()) SetLeadership(peer, *said.leadership);
   for (const std::string& name : said.app_finished) {
     if (resources_.Find(name) != nullptr) journal_.AppFinishes(name);
   }
+  for (const link::OwnerAnswer& answer : said.owner_answers) owners_.Answered(answer);
   for (const link::RegisterAnswer& registered : said.registered) openings_.Registered(registered);
   for (const link::PrepareOrder& order : said.prepares) orders_.Prepare(peer, order);
   // A branch that is not known here may be over and forgotten since: only the latest leader knows.
@@ -161,7 +168,9 @@ void Driver::On(LinkSaid& event) {
   orders_.AskVoters(peer, said.voter_asks);
   for (const link::InspectAsked& asked : said.inspects) operators_.Inspect(peer, asked);
   for (const link::ExamineAsked& asked : said.examines) operators_.Examine(peer, asked);
-  for (const link::QueryAsked& asked : said.queries) operators_.Query(peer, asked);
+  for (const link::QueryAsked& asked : said.queries) {
+    operators_.Query(peer, asked, policy_.enforced());
+  }
   for (const link::LocksAsked& asked : said.lock_looks) locks_.Ask(asked, peer.group);
   if (said.members.has_value()) coordinators_.SetMembers(peer, *said.members);
 }

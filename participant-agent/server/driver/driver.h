@@ -4,6 +4,8 @@
 #pragma once
 
 #include "participant-agent/server/driver/operator_requests.h"
+#include "participant-agent/server/driver/owner_checks.h"
+#include "participant-agent/server/driver/policy_sync.h"
 #include "participant-agent/server/driver/recovery.h"
 #include "participant-agent/server/driver/statement_calls.h"
 #include "participant-agent/server/driver/vote_calls.h"
@@ -12,13 +14,14 @@ namespace assent::agent {
 
 class Driver final : private VoterSeats::Branches, private BranchTable::Listener {
  public:
-  // All references, including those passed to the next three methods, must outlive the driver.
+  // All references, including those passed to the next four methods, must outlive the driver.
   Driver(const Options& options, Journal& journal, const Clock& clock, DatabaseFactory factory,
          EventInbox& inbox);
 
   // Call these before Run or Begin. Three-phase commit needs `peers`; `check` must not block.
   void AskVotersWith(VoterPeers& peers) { seats_.AskWith(peers); }
   void CheckSelfWith(HealthReporter::SelfCheck check) { health_.CheckSelfWith(std::move(check)); }
+  void GuardWith(access::Guard& guard) { policy_.Attach(guard); }
   void DialWith(Dialler& dialler) { coordinators_.DialWith(dialler); }
 
   // Runs until the inbox is closed. Then interrupts statements, closes all sessions, which rolls
@@ -40,13 +43,13 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   void SendHello() { coordinators_.SendHello(resources_.Served()); }
   void SetLeadership(const Peer& peer, const link::LeadershipNews& leadership);
 
-  void On(OpenAsked& event) { openings_.On(event); }
-  void On(EnlistAsked& event) { openings_.On(event); }
+  void On(OpenAsked& event) { owners_.Pass(event.gtrid, event, openings_); }
+  void On(EnlistAsked& event) { owners_.Pass(event.gtrid, event, openings_); }
   void On(RoleChecked& event) { openings_.On(event); }
   void On(ExecuteAsked& event) { statements_.On(event); }
   void On(StreamAsked& event) { statements_.On(event); }
   void On(WorkDone& event) { statements_.On(event); }
-  void On(VoteCalled& event) { votes_.On(event); }
+  void On(VoteCalled& event) { owners_.Pass(event.gid.gtrid, event, votes_); }
   void On(LooksDone& event) { votes_.On(event); }
   void On(FinishDone& event) { orders_.On(event); }
   void On(LocksRead& event) { locks_.On(event); }
@@ -83,6 +86,8 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   DedupLog log_;
   Timers timers_;
   Coordinators coordinators_;
+  PolicySync policy_{journal_, log_, coordinators_};
+  OwnerChecks owners_{clock_, coordinators_};
   Resources resources_;
   VoterSeats seats_;
   BranchTable branches_;

@@ -22,6 +22,7 @@ void Openings::On(OpenAsked& event) {
   const std::string key = KeyOf(event);
   if (auto it = openings_.find(key); it != openings_.end()) {
     Opening& known = it->second;
+    if (auto error = WhyNotOpener(event.by.permit, known.opener)) return refuse(*error);
     if (known.enlisting.has_value()) return refuse(KeyIsTaken("an Enlist"));
     if (!known.answer.has_value()) {
       known.waiting.push_back(std::move(event.reply));
@@ -37,7 +38,8 @@ void Openings::On(OpenAsked& event) {
   const std::string& name = event.gid.has_value() ? event.gid->bqual.resource : event.resource;
   if (auto error = resources_.WhyNotServed(name)) return refuse(*error);
   Resource& resource = resources_.At(name);
-  if (!event.gid.has_value() && coordinators_.LeaderOf(event.gtrid) == nullptr)
+  if (event.by.too_early ||
+      (!event.gid.has_value() && coordinators_.LeaderOf(event.gtrid) == nullptr))
     return refuse(NoLeader());
   if (auto error = coordinators_.WhyNotBegun(event.gtrid)) return refuse(*error);
   if (auto error = resources_.WhyNotJournaled()) return refuse(*error);
@@ -56,6 +58,7 @@ void Openings::On(OpenAsked& event) {
   }
   Opening& opening = Add(key, event.gtrid, resource);
   opening.session = session;
+  opening.opener = event.by.permit.identity();
   opening.start = event.start;
   opening.work = std::move(event.work);
   opening.waiting.push_back(std::move(event.reply));
@@ -71,6 +74,7 @@ void Openings::On(EnlistAsked& event) {
   auto refuse = [&](const CallError& error) { event.reply(error); };
   const std::string key = ToString(event.gtrid) + '/' + event.open_id;
   if (auto it = openings_.find(key); it != openings_.end()) {
+    if (auto error = WhyNotOpener(event.by.permit, it->second.opener)) return refuse(*error);
     std::optional<Opening::Enlisting>& known = it->second.enlisting;
     if (!known.has_value()) return refuse(KeyIsTaken("an Open"));
     if (known->answer.has_value()) return event.reply(*known->answer);
@@ -79,7 +83,8 @@ void Openings::On(EnlistAsked& event) {
   }
   if (auto error = resources_.WhyNotServed(event.resource)) return refuse(*error);
   Resource& resource = resources_.At(event.resource);
-  if (coordinators_.LeaderOf(event.gtrid) == nullptr) return refuse(NoLeader());
+  if (event.by.too_early || coordinators_.LeaderOf(event.gtrid) == nullptr)
+    return refuse(NoLeader());
   if (auto error = coordinators_.WhyNotBegun(event.gtrid)) return refuse(*error);
   if (auto error = resources_.WhyNotJournaled()) return refuse(*error);
   if (event.app_held.connection_id.empty() && resource.TiesPrepared()) {
@@ -89,6 +94,7 @@ void Openings::On(EnlistAsked& event) {
   }
   if (auto error = resource.WhyNoRoom()) return refuse(*error);
   Opening& opening = Add(key, event.gtrid, resource);
+  opening.opener = event.by.permit.identity();
   Opening::Enlisting enlisting{.app_held = std::move(event.app_held),
                                .again = std::move(event.again),
                                .role = std::move(event.role)};
@@ -292,7 +298,8 @@ void Openings::BeginWork(const Gid& gid, Opening& opening, Duration remaining) {
   adapters::StartOptions start = opening.start;
   start.lock_timeout_is_cap = !start.lock_timeout.has_value();
   if (start.lock_timeout_is_cap) start.lock_timeout = options_.lock_timeout;
-  branches_.Start({.gid = gid, .options = start, .work = std::exchange(opening.work, {})});
+  branches_.Start({.gid = gid, .options = start, .work = std::exchange(opening.work, {})},
+                  opening.opener);
 }
 
 void Openings::Enlisted(const Gid& gid, Opening& opening, Duration remaining) {

@@ -46,6 +46,7 @@ class Openings {
     MonotonicTime registers_until;
     adapters::StartOptions start;
     Work work;
+    access::IdentityPtr opener;
     std::vector<Reply<OpenAnswer>> waiting;
     std::optional<OpenAnswer> answer;
     bool results_dropped = false;  // From `answer`, because they were large.

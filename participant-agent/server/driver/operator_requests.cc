@@ -109,7 +109,13 @@ void OperatorRequests::On(ExaminationDone& event) {
   if (peer != nullptr) coordinators_.To(*peer).examined.push_back(std::move(event.answer));
 }
 
-void OperatorRequests::Query(const Peer& peer, const link::QueryAsked& asked) {
+void OperatorRequests::Query(const Peer& peer, const link::QueryAsked& asked,
+                             bool policy_enforced) {
+  if (policy_enforced && !asked.authorized) {
+    return coordinators_.To(peer).queried.push_back(
+        {.request = asked.request,
+         .problem = "the coordinator has not read the access policy yet: retry"});
+  }
   Resource* resource = resources_.Find(asked.resource);
   if (resource != nullptr && resource->options().queries) {
     return resource->database().Query(peer.link, asked);

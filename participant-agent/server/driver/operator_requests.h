@@ -23,7 +23,7 @@ class OperatorRequests {
   void On(InspectionDone& event);
   void Examine(const Peer& peer, const link::ExamineAsked& asked);
   void On(ExaminationDone& event);
-  void Query(const Peer& peer, const link::QueryAsked& asked);
+  void Query(const Peer& peer, const link::QueryAsked& asked, bool policy_enforced);
   void On(QueryNews& event);
 
  private:

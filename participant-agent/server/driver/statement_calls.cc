@@ -25,11 +25,18 @@ CallError UnknownBranch(const Gid& gid) {
       ": it restarted, or the transaction has ended; roll back and start a new transaction");
 }
 
+// The grant may have been withdrawn since Open.
+std::optional<CallError> WhyDenied(const access::Permit& permit, const LiveBranch& live) {
+  if (auto error = WhyNotOpener(permit, live.opener)) return error;
+  return live.read_only ? std::nullopt : DenialOf(permit.CheckWrite(live.resource->name()));
+}
+
 }  // namespace
 
 void StatementCalls::On(ExecuteAsked& event) {
   const LiveBranch* live = branches_.Find(event.gid);
   if (live == nullptr) return event.reply(UnknownBranch(event.gid));
+  if (auto error = WhyDenied(event.permit, *live)) return event.reply(*error);
   Calls& calls = CallsOf(event.gid, *live);
   const WorkSequence::Verdict verdict = calls.sequence.Asked(event.seq);
   if (verdict == WorkSequence::Verdict::kReplay) {
@@ -52,6 +59,7 @@ void StatementCalls::On(ExecuteAsked& event) {
 void StatementCalls::On(StreamAsked& event) {
   const LiveBranch* live = branches_.Find(event.gid);
   if (live == nullptr) return event.stream->Fail(UnknownBranch(event.gid));
+  if (auto error = WhyDenied(event.permit, *live)) return event.stream->Fail(*error);
   Calls& calls = CallsOf(event.gid, *live);
   if (auto error = WhyNotNext(*live, calls, event.seq)) return event.stream->Fail(*error);
   calls.sequence.Began(event.seq);

@@ -51,7 +51,8 @@ std::optional<grpc::Status> DirectLinkStream::WaitEnd(MonotonicTime until) {
   for (const direct::Frame& frame : connection_->Receive()) {
     if (frame.kind == direct::Kind::kMessage && Parse(frame, &incoming_) && Hear(incoming_))
       continue;
-    connection_->Close({grpc::INTERNAL, "cannot decode the coordinator's message"});
+    connection_->Close(
+        {grpc::INTERNAL, "the coordinator's message is unreadable, or its certificate is revoked"});
     break;
   }
   if (!connection_->closed()) return std::nullopt;

@@ -11,7 +11,8 @@ size_t Items(const AgentInput& said) {
   return said.registers.size() + said.votes.size() + said.finished.size() + said.inquiries.size() +
          said.lost.size() + said.voter_replies.size() + said.inspected.size() +
          said.examined.size() + said.queried.size() + said.lock_waits.size() +
-         said.troubles.size() + said.claims.size();
+         said.troubles.size() + said.claims.size() + said.owner_questions.size() +
+         (said.access ? 1 : 0);
 }
 
 }  // namespace

@@ -165,7 +165,8 @@ grpc::Status Link::Converse() {
   auto connection = DialDirectly(*dial);
   if (!connection.ok()) return rpc::ToGrpc(connection.status());
   const bool direct = *connection != nullptr;
-  const LinkStream::Owner owner{.link = this, .driver = driver_, .metrics = metrics_};
+  const LinkStream::Owner owner{
+      .link = this, .driver = driver_, .metrics = metrics_, .guard = security_.guard};
   std::shared_ptr<LinkStream> stream;
   {
     MutexLock lock(mutex_);

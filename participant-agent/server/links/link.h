@@ -28,6 +28,7 @@ struct LinkSecurity {
   std::shared_ptr<rpc::RenewedChannelCredentials> credentials;
   std::string server_name;  // The name required in certificates. Empty: the target host.
   std::shared_ptr<tls::RenewedContext> direct = nullptr;  // The same files. Null: no TLS.
+  const access::Guard* guard = nullptr;  // If set, links to revoked nodes are closed.
 };
 
 class Link final : public CoordinatorLink {

@@ -37,6 +37,9 @@ class Pieces {
     Move(message.mutable_lock_waits(), &v1::AgentMessage::add_lock_waits);
     Move(message.mutable_troubles(), &v1::AgentMessage::add_troubles);
     Move(message.mutable_claims(), &v1::AgentMessage::add_claims);
+    Move(message.mutable_owner_questions(), &v1::AgentMessage::add_owner_questions);
+    if (message.has_access())
+      pieces_.emplace_back().mutable_access()->Swap(message.mutable_access());
   }
 
  private:
@@ -69,8 +72,9 @@ bool TellsCommitted([[maybe_unused]] const v1::AgentMessage& message) {
 bool LinkStream::Hear(v1::CoordinatorMessage& message) {
   if (!welcomed_ && !message.has_welcome()) return false;
   heard_.store(std::chrono::steady_clock::now(), std::memory_order_relaxed);
+  if (!welcomed_) Open();  // Also notes the certificate.
+  if (IsRevoked()) return false;
   if (!std::exchange(welcomed_, true)) {
-    Open();
     owner_.driver.Post(
         LinkWelcomed{.from = owner_.link, .welcome = link::FromProto(message.welcome())});
     message.clear_welcome();
@@ -87,6 +91,17 @@ bool LinkStream::Hear(v1::CoordinatorMessage& message) {
   return true;
 }
 
+// The role is not checked: an agent that was down may know none of the current nodes. The
+// certificate has been verified for the node's host.
+bool LinkStream::IsRevoked() {
+  const uint64_t version = owner_.guard == nullptr ? 0 : owner_.guard->version();
+  if (version == checked_version_) return false;
+  if (owner_.guard->Revokes(*node_))
+    return !owner_.guard->For(node_, access::RuleOf("Coordinate")).CheckRole().ok();
+  checked_version_ = version;
+  return false;
+}
+
 void LinkStream::HeardAll() {
   if (welcomed_) owner_.driver.Post(LinkDown{.from = owner_.link});
 }
@@ -97,6 +112,7 @@ void LinkStream::NoteCertificate(const grpc::ClientContext& context) {
   const auto shown = peer->FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME);
   if (shown.empty()) return;
   const std::string pem(shown.front().data(), shown.front().size());
+  node_ = access::OfPem(pem);
   certificate_end_.store(tls::FirstEnd(pem).value_or(0), std::memory_order_relaxed);
 }
 

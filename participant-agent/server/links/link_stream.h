@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "assent/v1/agent_link.pb.h"
+#include "base/access/guard.h"
 #include "base/clock.h"
 #include "base/rpc/link_metrics.h"
 #include "participant-agent/server/state/coordinator_link.h"
@@ -24,6 +25,7 @@ class LinkStream {
     CoordinatorLink* link;
     EventInbox& driver;
     rpc::LinkMetrics& metrics;
+    const access::Guard* guard = nullptr;
   };
 
   // Only once it has ended.
@@ -53,7 +55,7 @@ class LinkStream {
 
   // ---- One thread at a time
 
-  // Returns false if a welcome was expected and this is another message.
+  // Returns false if a welcome was expected and this is another message, or if the node is revoked.
   bool Hear(v1::CoordinatorMessage& message);
   // Called before LinkWelcomed is posted. Send must work from then on.
   virtual void Open() = 0;
@@ -67,10 +69,14 @@ class LinkStream {
   void AfterSending(const v1::AgentMessage& message) const;
 
  private:
+  bool IsRevoked();
+
   const Owner owner_;
   std::atomic<MonotonicTime> heard_;
   std::atomic<int64_t> certificate_end_{0};
   bool welcomed_ = false;
+  access::IdentityPtr node_ = access::Anonymous();
+  uint64_t checked_version_ = 0;  // Of the last policy that did not revoke the node.
 };
 
 }  // namespace assent::agent

@@ -11,6 +11,7 @@
 
 #include "adapters/common/kinds.h"
 #include "adapters/resource_manager.h"
+#include "base/access/permit.h"
 #include "base/clock.h"
 #include "base/helped_inbox.h"
 #include "base/ids.h"
@@ -77,6 +78,13 @@ struct Worked {
   size_t bytes() const { return results_bytes + (error ? error->message.size() : 0); }
 };
 
+// The caller of a call that names a transaction, as far as the entry point has checked it.
+struct Participant {
+  access::Permit permit{};
+  bool unproven = false;   // There is a policy, and the call has no valid token.
+  bool too_early = false;  // The agent did not know yet whether there is a policy.
+};
+
 struct OpenAnswer {
   Gid gid;
   Duration remaining{};
@@ -94,6 +102,7 @@ struct OpenAsked {
   adapters::StartOptions start;
   Work work;
   Reply<OpenAnswer> reply;
+  Participant by{};
 };
 
 struct ExecuteAnswer {
@@ -105,12 +114,14 @@ struct ExecuteAsked {
   uint64_t seq = 0;
   Work work;
   Reply<ExecuteAnswer> reply;
+  access::Permit permit{};
 };
 struct StreamAsked {
   Gid gid;
   uint64_t seq = 0;
   adapters::Statement statement;
   std::shared_ptr<RowStream> stream;
+  access::Permit permit{};
 };
 
 struct EnlistAnswer {
@@ -127,11 +138,13 @@ struct EnlistAsked {
   AppHeldNews app_held;
   std::optional<Gid> again;
   Reply<EnlistAnswer> reply;
+  Participant by{};
 };
 struct VoteCalled {
   Gid gid;
   std::optional<AppHeldNews> app_held;
   Reply<Verdict> reply;
+  Participant by{};
 };
 
 // ---- The databases ------------------------------------------------------------------------------

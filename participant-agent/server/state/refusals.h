@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "base/mutant.h"
 #include "participant-agent/server/state/events.h"
 
 namespace assent::agent {
@@ -24,6 +25,20 @@ inline CallError BranchLost(std::string message) {
 }
 inline CallError LimitReached(std::string message, uint32_t retry_delay_ms) {
   return {Code::kResourceExhausted, Reason::kLimit, std::move(message), retry_delay_ms};
+}
+
+// Nothing if the check has passed.
+inline std::optional<CallError> DenialOf(const Status& check) {
+  if (check.ok()) return std::nullopt;
+  return CallError{.code = check.code(), .message = check.message()};
+}
+
+// A branch takes calls only from the service that opened it.
+inline std::optional<CallError> WhyNotOpener(const access::Permit& permit,
+                                             const access::IdentityPtr& opener) {
+  if (opener == nullptr || permit.IsSame(*opener) || MutantOn(Mutant::kAnyOpener))
+    return std::nullopt;
+  return DenialOf(permit.Deny("ownership of the branch, which another service opened"));
 }
 
 inline CallError NoLeader() {

@@ -6,7 +6,7 @@
 
 #include <filesystem>
 
-#include "ctl/certs/new_file.h"
+#include "base/files/new_file.h"
 #include "tests/support/temp_dir.h"
 
 namespace assent::certs {
@@ -178,13 +178,13 @@ TEST_F(StoreTest, ShowListsTheAuthorityFirstAndSaysWhatHoldsNothing) {
 
 TEST_F(StoreTest, AFileThatAppearedMeanwhileIsKept) {
   const std::string path = dir_.File("one");
-  ASSERT_TRUE(WriteWhole(path, "first", 0600, Write::kNew).ok());
-  EXPECT_EQ(WriteWhole(path, "second", 0644, Write::kNew).code(), Code::kAlreadyExists);
+  ASSERT_TRUE(WriteWhole(path, "first", 0600, WriteMode::kNew).ok());
+  EXPECT_EQ(WriteWhole(path, "second", 0644, WriteMode::kNew).code(), Code::kAlreadyExists);
   EXPECT_EQ(ReadFile(path), "first");
-  ASSERT_TRUE(WriteWhole(path, "second", 0644, Write::kReplace).ok());
+  ASSERT_TRUE(WriteWhole(path, "second", 0644, WriteMode::kReplace).ok());
   EXPECT_EQ(ReadFile(path), "second");
   EXPECT_EQ(ModeOf(path), 0644u);
-  EXPECT_THAT(WriteWhole(dir_.File("a/b"), "x", 0600, Write::kNew).message(),
+  EXPECT_THAT(WriteWhole(dir_.File("a/b"), "x", 0600, WriteMode::kNew).message(),
               HasSubstr(dir_.File("a/b")));
   EXPECT_EQ(std::distance(fs::directory_iterator(dir_.path()), {}), 1);
 }

@@ -1,4 +1,4 @@
-#include "ctl/certs/new_file.h"
+#include "base/files/new_file.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -11,7 +11,7 @@
 
 #include "base/socket/fd.h"
 
-namespace assent::certs {
+namespace assent {
 namespace {
 
 Status Failed(const std::string& path) {
@@ -39,14 +39,14 @@ Status SyncDirectory(const std::string& path) {
 
 }  // namespace
 
-Status WriteWhole(const std::string& path, const std::string& text, mode_t mode, Write how) {
+Status WriteWhole(const std::string& path, const std::string& text, mode_t mode, WriteMode how) {
   std::string temporary = path + ".XXXXXX";
   const net::Fd file(mkostemp(temporary.data(), O_CLOEXEC));  // Mode 0600: never open to others.
   if (file.get() < 0) return Failed(path);
   Status status;
   if (!WriteAll(file.get(), text) || fchmod(file.get(), mode) != 0 || fsync(file.get()) != 0) {
     status = Failed(path);
-  } else if (how == Write::kReplace) {
+  } else if (how == WriteMode::kReplace) {
     if (rename(temporary.c_str(), path.c_str()) == 0) return SyncDirectory(path);
     status = Failed(path);
   } else if (link(temporary.c_str(), path.c_str()) != 0) {
@@ -57,4 +57,4 @@ Status WriteWhole(const std::string& path, const std::string& text, mode_t mode,
   return status.ok() ? SyncDirectory(path) : status;
 }
 
-}  // namespace assent::certs
+}  // namespace assent

@@ -1,4 +1,4 @@
-#include "base/config/toml_text.h"
+#include "base/files/toml_text.h"
 
 #include <absl/strings/ascii.h>
 

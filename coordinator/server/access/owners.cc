@@ -1,0 +1,151 @@
+#include "coordinator/server/access/owners.h"
+
+#include <algorithm>
+
+namespace assent::coordinator {
+namespace {
+
+constexpr char kMissingToken[] =
+    "the token of the transaction, from the context of the service that began it";
+
+template <typename Call>
+bool Passes(Call& call, Status status) {
+  if (status.ok()) return true;
+  call.reply(Refusal{std::move(status)});
+  return false;
+}
+
+template <typename T>
+void Redact(T& answer) {
+  if constexpr (requires { answer.abort; }) {
+    if (answer.abort) answer.abort->failure.message.clear();
+  }
+  if constexpr (std::is_same_v<T, CommitAnswer>) {
+    for (PendingBranch& branch : answer.pending) branch.reason.clear();
+  }
+  if constexpr (std::is_same_v<T, TransactionView>) {
+    answer.label = answer.client_key = answer.begun_by = "";
+    for (BranchView& branch : answer.branches) branch.detail = branch.evidence = "";
+  }
+}
+
+}  // namespace
+
+void Owners::Begun(const Gtrid& gtrid, const access::Permit& permit) {
+  if (!permit.has_policy()) return;
+  by_age_.push_back(
+      &entries_.emplace(gtrid, Entry{.owner = permit.identity(), .scoped = permit.enforced()})
+           .first->first);
+  // Two for each new one, so that the table shrinks again after a backlog.
+  for (int i = 0; i < 2 && by_age_.size() > kRemembered; ++i) {
+    const Gtrid* oldest = by_age_.front();
+    by_age_.pop_front();
+    if (live_.contains(*oldest) || finishing_.all().contains(*oldest)) {
+      by_age_.push_back(oldest);
+    } else {
+      entries_.erase(entries_.find(*oldest));
+    }
+  }
+}
+
+Owners::Entry* Owners::Find(const Gtrid& gtrid) {
+  const auto found = entries_.find(gtrid);
+  return found == entries_.end() ? nullptr : &found->second;
+}
+
+Status Owners::CheckOwner(const access::Permit& permit, const Entry* entry) {
+  if (entry == nullptr || permit.IsSame(*entry->owner)) return Ok();
+  return permit.Deny("ownership of the transaction, which another service began");
+}
+
+Status Owners::CheckParticipant(const access::Permit& permit, const Gtrid& gtrid,
+                                const std::string& token) {
+  Entry* entry = Find(gtrid);
+  const auto is_caller = [&permit](const access::IdentityPtr& one) { return permit.IsSame(*one); };
+  if (entry == nullptr || is_caller(entry->owner) || std::ranges::any_of(entry->joiners, is_caller))
+    return Ok();
+  if (!permit.HasToken(gtrid, token)) return permit.Deny(kMissingToken);
+  entry->joiners.push_back(permit.identity());
+  return Ok();
+}
+
+void Owners::DropForeign(const access::Permit& permit, std::vector<Gid>* gids) {
+  if (!permit.has_policy()) return;
+  std::erase_if(*gids, [&](const Gid& gid) {
+    return !permit.MayWrite(gid.bqual.resource) || !CheckParticipant(permit, gid.gtrid, "").ok();
+  });
+}
+
+template <typename Call>
+void Owners::RedactIfForgotten(Call& call) {
+  if (!call.permit.enforced() || Find(call.gtrid) != nullptr || live_.IsUndecided(call.gtrid))
+    return;
+  call.reply = [reply = std::move(call.reply)](auto answer) {
+    std::visit([](auto& one) { Redact(one); }, answer);
+    reply(std::move(answer));
+  };
+}
+
+bool Owners::Admits(BeginCall& call) {
+  DropForeign(call.permit, &call.finished);
+  return true;
+}
+
+bool Owners::Admits(ReportCall& call) {
+  DropForeign(call.permit, &call.gids);
+  std::erase_if(call.unused,
+                [&](const Gtrid& gtrid) { return !CheckOwner(call.permit, Find(gtrid)).ok(); });
+  return true;
+}
+
+bool Owners::Admits(CommitCall& call) {
+  DropForeign(call.permit, &call.finished);
+  const Entry* entry = Find(call.gtrid);
+  if (entry == nullptr) RedactIfForgotten(call);
+  return Passes(call, CheckOwner(call.permit, entry));
+}
+
+bool Owners::Admits(RollbackCall& call) {
+  RedactIfForgotten(call);
+  return Passes(call, CheckParticipant(call.permit, call.gtrid, call.token));
+}
+
+bool Owners::Admits(GetCall& call) {
+  if (!call.permit.IsService()) return true;
+  RedactIfForgotten(call);
+  return Passes(call, CheckParticipant(call.permit, call.gtrid, ""));
+}
+
+bool Owners::Admits(StartJoinCall& call) {
+  const Entry* entry = Find(call.gtrid);
+  if (entry != nullptr && entry->scoped && call.permit.IsService() && !call.join.key.empty()) {
+    call.join.key += " of " + call.permit.principal()->Section();
+  }
+  return Passes(call, CheckParticipant(call.permit, call.gtrid, call.token));
+}
+
+bool Owners::Admits(FinishJoinCall& call) {
+  RedactIfForgotten(call);
+  return Passes(call, CheckParticipant(call.permit, call.gtrid, call.token));
+}
+
+bool Owners::Admits(AcquireLockCall& call) {
+  if (call.owner.client != 0) return true;
+  const Gtrid& gtrid = call.owner.transaction;
+  if (gtrid.group == 0) return Passes(call, CheckParticipant(call.permit, gtrid, call.token));
+  // Another group's leader knows the owner.
+  return call.permit.HasToken(gtrid, call.token) || Passes(call, call.permit.Deny(kMissingToken));
+}
+
+link::OwnerAnswer Owners::Answer(const link::OwnerQuestion& question) {
+  if (!live_.contains(question.gtrid))
+    return {question.request, recorded_.WhyNoWork(question.gtrid)};
+  const access::Guard* guard = node_.limits().guard;
+  if (guard == nullptr) return {question.request};
+  const access::Permit permit =
+      guard->For(std::make_shared<access::Identity>(access::Identity{.names = question.identities}),
+                 access::RuleOf(question.action));
+  return {question.request, {CheckParticipant(permit, question.gtrid, "")}};
+}
+
+}  // namespace assent::coordinator

@@ -1,0 +1,23 @@
+// `assentctl policy`: shows, checks and applies the access policy.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "ctl/command.h"
+#include "ctl/connection.h"
+
+namespace assent::ctl {
+
+struct PolicyArguments {
+  std::string file;
+  bool offline = false;
+  bool force = false;
+  std::string reason;
+};
+
+void DescribePolicy(OptionSet& program, PolicyArguments& arguments);
+int RunPolicy(std::string_view command, const PolicyArguments& arguments,
+              const ConnectionOptions& options, const Io& io);
+
+}  // namespace assent::ctl
