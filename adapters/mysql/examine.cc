@@ -159,6 +159,13 @@ Trial Try(std::unique_ptr<Connection> session, const ConnectOptions& options) {
            [&] {
              session.reset();
              auto opened = Connection::Open(options, Purpose::kFinish);
+             // The closed session counts toward the server's connection limits until its thread
+             // ends.
+             const auto until = steady_clock::now() + options.examine_timeout;
+             while (std::holds_alternative<WorkError>(opened) && steady_clock::now() < until) {
+               std::this_thread::sleep_for(std::chrono::milliseconds(50));
+               opened = Connection::Open(options, Purpose::kFinish);
+             }
              if (auto* error = std::get_if<WorkError>(&opened)) return Unavailable(error->detail);
              session = std::get<std::unique_ptr<Connection>>(std::move(opened));
              return Ok();
