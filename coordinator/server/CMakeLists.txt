@@ -42,7 +42,7 @@ if(ASSENT_GRPC)
     audit/calls.cc audit/records.cc
     backup/calls.cc
     cluster/calls.cc cluster/records.cc
-    config/etcd_options.cc config/first_members.cc config/options.cc
+    config/etcd_options.cc config/first_members.cc config/node_dialer.cc config/options.cc
     driver/member_versions.cc
     joins/calls.cc
     links/agent_link.cc links/agent_links.cc links/direct_link.cc links/grpc_link.cc

@@ -170,7 +170,7 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options,
   if (ReadableRecordSet(own) > kInitialRecordSet) {
     server->versions_ = std::make_unique<MemberVersions>(
         server->drivers_, MemberVersions::Settings{.node_id = own.node_id,
-                                                   .tls = own.tls.ForDialing(),
+                                                   .dialer = [own] { return NodeDialer(own); },
                                                    .vouched = own.record_set != 0,
                                                    .record_set = ReadableRecordSet(own)});
   }

@@ -23,6 +23,8 @@ data:
   ASSENT_TLS_CA_FILE: /etc/assent/tls/ca.crt
   ASSENT_TLS_CERT_FILE: /etc/assent/tls/tls.crt
   ASSENT_TLS_KEY_FILE: /etc/assent/tls/tls.key
+  # The shared certificate lists no pod addresses.
+  ASSENT_COORDINATOR_TLS_NAME: assentd
   # How long a stopping leader waits for live transactions; the rest abort. Keep
   # terminationGracePeriodSeconds above twice this value.
   ASSENT_TRANSFER_DRAIN_MS: "5000"

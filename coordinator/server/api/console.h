@@ -8,13 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/server/config/node_dialer.h"
 #include "http-api/closable_channel.h"
 #include "http-api/page.h"
 
 namespace assent::coordinator {
-
-// A channel to the coordinator at "host:port". Null: this node can't dial others.
-using DialNode = std::function<std::shared_ptr<grpc::Channel>(const std::string& address)>;
 
 // The page's static files and the endpoint that it polls every second. `own` is a channel to this
 // process.

@@ -1,15 +1,11 @@
 #include "coordinator/server/api/http_calls.h"
 
-#include <grpcpp/create_channel.h>
-
 #include <chrono>
 #include <utility>
 
 #include "assent/v1/admin_service.grpc.pb.h"
 #include "base/http/http_server.h"
 #include "base/net/address.h"
-#include "base/rpc/credentials.h"
-#include "base/rpc/dial.h"
 #include "coordinator/server/api/console.h"
 #include "coordinator/server/config/first_members.h"
 
@@ -111,11 +107,9 @@ Result<std::unique_ptr<http_api::Server>> ServeHttpCalls(const Options& options,
   std::function<std::string(const std::string&)> find_leader;
   // With TLS but no trusted CA, this node cannot connect to others.
   if (options.tls.empty() || !options.tls.ca_file.empty()) {
-    auto credentials = rpc::ChannelCredentials(options.tls.ForDialing());
-    if (!credentials.ok()) return credentials.status();
-    dial = [credentials = *credentials](const std::string& address) {
-      return grpc::CreateCustomChannel(address, credentials, rpc::DialArguments(address));
-    };
+    const Result<DialNode> dialer = NodeDialer(options);
+    if (!dialer.ok()) return dialer.status();
+    dial = *dialer;
     find_leader = [dial](const std::string& leader) { return AskLeader(dial(leader)); };
   }
   const std::shared_ptr<http_api::ClosableChannel> own = http_api::ChannelTo(server);

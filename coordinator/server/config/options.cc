@@ -57,6 +57,9 @@ void DescribeIdentity(OptionSet& set, Options& o) {
   set.Add("extra_peers", &o.extra_peers,
           "Certificate names accepted on peer_listen although this node's copy of the access "
           "policy lacks them. For a node that was down while its leader was added.");
+  set.Add("coordinator_tls_name", &o.coordinator_tls_name,
+          "Name to verify in the certificates of other coordinators when calling their client "
+          "addresses. Set it if the certificates do not list those addresses, as on Kubernetes.");
   set.Add("named_operators", &o.named_operators,
           "Also require an operator name for assentctl forget and membership changes. Off by "
           "default because scripts written for older versions pass no name.");

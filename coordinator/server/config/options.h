@@ -36,6 +36,7 @@ struct Options : CommonOptions {
   bool locks = false;
   uint32_t record_set = 0;  // 0: automatic.
   std::vector<std::string> extra_peers;
+  std::string coordinator_tls_name;  // Empty: the host of each address.
   bool named_operators = false;
   bool two_person = false;
   uint64_t groups = 1;

@@ -1,14 +1,10 @@
 #include "coordinator/server/driver/member_versions.h"
 
-#include <grpcpp/create_channel.h>
-
 #include <future>
 #include <memory>
 
 #include "assent/v1/admin_service.grpc.pb.h"
 #include "base/log/log.h"
-#include "base/rpc/credentials.h"
-#include "base/rpc/dial.h"
 
 namespace assent::coordinator {
 namespace {
@@ -62,10 +58,9 @@ std::optional<std::string> MemberVersions::WhyWait(const txlog::GroupProgress& p
 }
 
 Result<uint32_t> MemberVersions::RecordSetOf(const txlog::Member& member) const {
-  const auto credentials = rpc::ChannelCredentials(settings_.tls);
-  if (!credentials.ok()) return credentials.status();
-  const auto channel =
-      grpc::CreateCustomChannel(member.address, *credentials, rpc::DialArguments(member.address));
+  const Result<DialNode> dial = settings_.dialer();
+  if (!dial.ok()) return dial.status();
+  const auto channel = (*dial)(member.address);
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + kVersionTimeout);
   v1::GetStatusReply reply;

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/metrics/sampler.h"
-#include "base/tls/files.h"
+#include "coordinator/server/config/node_dialer.h"
 #include "coordinator/server/driver/drivers.h"
 
 namespace assent::coordinator {
@@ -18,7 +18,7 @@ class MemberVersions {
  public:
   struct Settings {
     uint64_t node_id = 0;
-    tls::TlsFiles tls;
+    std::function<Result<DialNode>()> dialer;
     bool vouched = false;              // The operator vouches for members that can't be queried.
     uint32_t record_set = kRecordSet;  // The newest that this node may write.
   };
