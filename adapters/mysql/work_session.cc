@@ -251,6 +251,8 @@ std::optional<WorkError> MysqlWorkSession::Refuse(const std::string& sql, bool k
   }
   if (auto demoted = RetireIfDemoted()) return StatementFailed(sql, *std::move(demoted), true);
   if (auto refusal = must_not_write_ ? ScreenReader(sql) : Screen(sql)) {
+    if (must_not_write_ && !Screen(sql))
+      *refusal = {Cause::kPermission, refusal->why + " (the caller has no write grant)"};
     return StatementFailed(sql, {.cause = refusal->cause, .detail = refusal->why}, !keep_on_error);
   }
   leftovers_.NoteStatement(sql);

@@ -47,8 +47,10 @@ Status Guard::Open(const std::string& directory) {
 
 Status Guard::Install(uint64_t incarnation, const PolicyRecord& record) {
   const auto current = active();
-  if (record.version == 0 || (current != nullptr && current->incarnation == incarnation &&
-                              current->record.version >= record.version))
+  if (record.version == 0) return Ok();
+  // An agent gets the same version with the real token key once its certificate has the role.
+  if (current != nullptr && current->incarnation == incarnation &&
+      (current->record.version > record.version || current->record == record))
     return Ok();
   if (Status activated = Activate(incarnation, record); !activated.ok()) return activated;
   Save();

@@ -22,7 +22,7 @@ class Guard {
   // port opens. DATA_LOSS: the file is damaged.
   Status Open(const std::string& directory) EXCLUDES(mutex_);
 
-  // Ignores a version that is not newer. An error leaves the current policy in force.
+  // Ignores an older version. An error leaves the current policy in force.
   Status Install(uint64_t incarnation, const PolicyRecord& record) EXCLUDES(mutex_);
   // Drops a policy of another incarnation, when this one is known to have none.
   void DropUnless(uint64_t incarnation) EXCLUDES(mutex_);

@@ -44,7 +44,8 @@ def main(dumps: Path) -> None:
             [count(bed, dumps) for bed in (without, enforced)] for _ in range(ROUNDS + 1)][1:]
     print("| Server | No policy | Enforced | Cost in each round |\n|:--|--:|--:|--:|")
     for name in rounds[0][0]:
-        medians = [f"{statistics.median(one[side][name] for one in rounds):,.0f}" for side in (0, 1)]
+        medians = [f"{statistics.median(one[side][name] for one in rounds):,.0f}"
+                   for side in (0, 1)]
         costs = ", ".join(f"{after[name] / before[name] - 1:.1%}" for before, after in rounds)
         print(f"| {name} | {' | '.join(medians)} | {costs} |")
 

@@ -121,7 +121,7 @@ access::PolicyRecord PolicyKeeper::For(const AgentOutbox& link) const {
   const access::IdentityPtr identity = link.identity();
   const access::Principal* peer = identity == nullptr ? nullptr : active->policy.Find(*identity);
   if (peer == nullptr || peer->role != access::Role::kAgent || active->policy.Revokes(*identity))
-    record.secret = access::NewSecret();
+    record.secret = access::DigestOf("not an agent " + record.secret);
   return record;
 }
 

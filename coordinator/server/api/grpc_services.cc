@@ -82,7 +82,9 @@ grpc::ServerUnaryReactor* ServeUnary(const EntryPoint& entry, GrpcContext* conte
     }
   };
   if (!admitted.ok()) {
-    respond(Refusal{admitted.status()});
+    // A node that is still starting sends the caller on to another.
+    const bool starting = admitted.status().code() == Code::kUnavailable;
+    respond(Refusal{admitted.status(), starting ? Reason::kNotLeader : Reason::kNone});
   } else if constexpr (std::is_same_v<Request, v1::GetMetricsRequest>) {
     respond(admitted->call);
   } else {

@@ -58,6 +58,15 @@ TEST(GuardTest, OnlyANewerVersionOrAnotherIncarnationReplacesThePolicy) {
   EXPECT_EQ(guard.active(), nullptr);
 }
 
+TEST(GuardTest, TheSameVersionMayBringAnotherTokenKey) {
+  Guard guard;
+  PolicyRecord record = Version(5);
+  ASSERT_TRUE(guard.Install(7, record).ok());
+  record.secret = NewSecret();
+  ASSERT_TRUE(guard.Install(7, record).ok());
+  EXPECT_TRUE(guard.active()->tokens.Verify({}, Tokens(record.secret).Of({})));
+}
+
 TEST(GuardTest, TheSavedPolicyIsLoadedWholeOrRefused) {
   const std::string directory = testing::TempDir() + "assent-guard-" + RandomUuid();
   std::filesystem::create_directory(directory);
