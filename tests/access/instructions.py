@@ -1,33 +1,60 @@
 """Counts the servers' instructions per commit with callgrind; tests/bench/access runs it.
 
-Two clusters with mutual TLS alternate, one without a policy and one with an enforced policy."""
+Two clusters with mutual TLS, one without a policy and one with an enforced policy, take the same
+load at the same time. Timers cost much under callgrind, so the idle rate is subtracted."""
 import re
 import statistics
 import subprocess
 import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Dict, List
+from typing import Callable, Dict, List, Tuple
 from unittest import mock
 
 import testbed
 from policies import policy
 from test_libassent import run_libassent
 
-COMMITS = 1000  # As in LoadTest.
+COMMITS = 250  # As in LoadTest.
 ROUNDS = 3
 
 
-def count(bed: testbed.Testbed, dumps: Path) -> Dict[str, float]:
-    """Instructions per commit, by server."""
-    pids = {server.name: str(server._process.pid) for server in bed.servers if server._process}
-    subprocess.run(["callgrind_control", "--zero", *pids.values()], check=True, capture_output=True)
-    run_libassent(bed, "LoadTest")
-    subprocess.run(["callgrind_control", "--dump", *pids.values()], check=True, capture_output=True)
-    counts = {}
-    for name, pid in pids.items():
-        dump = max(dumps.glob(f"{pid}.*")).read_text()
-        counts[name] = int(re.findall(r"^totals: (\d+)", dump, re.MULTILINE)[0]) / COMMITS
-    return {**counts, "all servers": sum(counts.values())}
+def count(servers: List[testbed.Daemon], dumps: Path,
+          work: Callable[[], object]) -> Tuple[List[int], float]:
+    """The instructions of each server during `work`, and the seconds."""
+    pids = [server._process.pid for server in servers if server._process]
+
+    def control(command: str) -> float:
+        with ThreadPoolExecutor(len(pids)) as pool:
+            list(pool.map(lambda pid: subprocess.run(["vgdb", f"--pid={pid}", command], check=True,
+                                                     capture_output=True), pids))
+        return time.monotonic()
+
+    start = control("zero")
+    work()
+    seconds = control("dump") - start
+    texts = [max(dumps.glob(f"{pid}.*")).read_text() for pid in pids]
+    return [int(re.findall(r"^totals: (\d+)", text, re.MULTILINE)[0]) for text in texts], seconds
+
+
+def measure(beds: List[testbed.Testbed], dumps: Path) -> List[List[Dict[str, float]]]:
+    """Instructions per commit, by round, cluster and server."""
+    def load() -> None:
+        with ThreadPoolExecutor(len(beds)) as pool:
+            list(pool.map(lambda bed: run_libassent(bed, "LoadTest"), beds))
+
+    servers = [server for bed in beds for server in bed.servers]
+    load()  # Warms up the sessions.
+    loaded = [count(servers, dumps, load) for _ in range(ROUNDS)]
+    idle, idle_seconds = count(servers, dumps, lambda: time.sleep(20))
+    rounds = []
+    for totals, seconds in loaded:
+        net = ((total - rest * seconds / idle_seconds) / COMMITS
+               for total, rest in zip(totals, idle))
+        counts = [{server.name: next(net) for server in bed.servers} for bed in beds]
+        rounds.append([{**one, "all servers": sum(one.values())} for one in counts])
+    return rounds
 
 
 def main(dumps: Path) -> None:
@@ -39,9 +66,7 @@ def main(dumps: Path) -> None:
                 f"--callgrind-out-file={dumps}/%p"]
     with mock.patch.object(testbed, "_LAUNCHER", launcher), \
             testbed.Testbed() as without, testbed.Testbed(text) as enforced:
-        # The first round warms up the sessions.
-        rounds: List[List[Dict[str, float]]] = [
-            [count(bed, dumps) for bed in (without, enforced)] for _ in range(ROUNDS + 1)][1:]
+        rounds = measure([without, enforced], dumps)
     print("| Server | No policy | Enforced | Cost in each round |\n|:--|--:|--:|--:|")
     for name in rounds[0][0]:
         medians = [f"{statistics.median(one[side][name] for one in rounds):,.0f}"

@@ -90,9 +90,9 @@ TEST_F(PolicyTest, AnInvalidContextDoesNotShowItsToken) {
 }
 
 // The path with the fewest instructions: direct connections, Begin ahead, and one call per branch.
-TEST(LoadTest, AThousandCommits) {
+TEST(LoadTest, Commits) {
   Service shop("shop");
-  for (int i = 0; i < 1'000; ++i) {
+  for (int i = 0; i < 250; ++i) {
     Transaction transaction = shop.client.Begin({.branches = {{"bank_pg"}, {"bank_my"}}}).value();
     const std::string id = RandomUuid().substr(0, 18);
     ASSERT_TRUE(
