@@ -133,6 +133,11 @@ void SimAgent::GoOn() {
 
 void SimAgent::ToDriver(agent::Event event) {
   if (!up()) return;
+  if (const auto* heard = std::get_if<agent::LinkSaid>(&event)) {
+    for (const link::FinishOrder& order : heard->said.finishes) {
+      if (order.commit) first_commits_.try_emplace(order.gid.gtrid.incarnation, order.gid.gtrid);
+    }
+  }
   life_->inbox.Post(std::move(event));
   HandleAt(world_.timeline.now() + world_.timeline.Between(10, 300));
 }

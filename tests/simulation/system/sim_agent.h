@@ -37,6 +37,13 @@ class SimAgent final : public AgentLife {
   uint64_t pinned() const;
   bool awaits_repin() const { return up() && life_->options.repin && pinned() == life_->first_pin; }
   bool has_coverage() const { return up() && !life_->journal->coverage().commits().terms.empty(); }
+  // Until its first commit order, a journal covers only the terms whose start the agent has seen.
+  bool MayHaveMissedTermOf(const Gtrid& gtrid) const {
+    const auto first = first_commits_.find(gtrid.incarnation);
+    return has_coverage() &&
+           life_->journal->coverage().commits().terms.front().epoch < gtrid.epoch &&
+           (first == first_commits_.end() || gtrid < first->second);
+  }
   // While it is down. It restarts under the same id with an empty data directory.
   void LoseJournal();
   void Start(bool repin = false);
@@ -109,6 +116,7 @@ class SimAgent final : public AgentLife {
   std::unique_ptr<Life> life_;
   std::vector<std::unique_ptr<Life>> dead_;  // Until nothing of it is on the stack.
   uint64_t lives_ = 0;
+  std::map<uint64_t, Gtrid> first_commits_;  // By group incarnation.
 };
 
 }  // namespace assent::simulation

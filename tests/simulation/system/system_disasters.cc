@@ -118,7 +118,9 @@ void SystemStory::RepinLoop() {
 // A second restore loses the record of the operator's rollbacks, and an agent that was repinned
 // late can't vouch for the first transactions between the two.
 bool SystemStory::MayStayUnresolved(const Gtrid& gtrid) const {
-  return (loses_evidence_ || met_.restores > 1) && recovery_.IsUnprovable(gtrid);
+  const bool missed = std::ranges::any_of(
+      agents_, [&](const auto& agent) { return agent->MayHaveMissedTermOf(gtrid); });
+  return (loses_evidence_ || met_.restores > 1 || missed) && recovery_.IsUnprovable(gtrid);
 }
 
 bool SystemStory::AllRepinned() const {
