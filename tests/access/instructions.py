@@ -45,7 +45,8 @@ def measure(beds: List[testbed.Testbed], dumps: Path) -> List[List[Dict[str, flo
             list(pool.map(lambda bed: run_libassent(bed, "LoadTest"), beds))
 
     servers = [server for bed in beds for server in bed.servers]
-    load()  # Warms up the sessions.
+    for bed in beds:  # Warms up the sessions, and issues the certificates one at a time.
+        run_libassent(bed, "LoadTest")
     loaded = [count(servers, dumps, load) for _ in range(ROUNDS)]
     idle, idle_seconds = count(servers, dumps, lambda: time.sleep(20))
     rounds = []
