@@ -22,6 +22,10 @@ BRANCH_STATE_READ_ONLY: BranchState
 BRANCH_STATE_ROLLED_BACK: BranchState
 BRANCH_STATE_UNSPECIFIED: BranchState
 DESCRIPTOR: _descriptor.FileDescriptor
+LOCAL_COMMIT_NEVER: LocalCommit
+LOCAL_COMMIT_SENT: LocalCommit
+LOCAL_COMMIT_UNSPECIFIED: LocalCommit
+LOCAL_COMMIT_WANTED: LocalCommit
 MOMENT_KIND_COMMIT: MomentKind
 MOMENT_KIND_CONFIRMED: MomentKind
 MOMENT_KIND_DECIDED: MomentKind
@@ -30,6 +34,10 @@ MOMENT_KIND_PROPOSED: MomentKind
 MOMENT_KIND_REGISTERED: MomentKind
 MOMENT_KIND_UNSPECIFIED: MomentKind
 MOMENT_KIND_VOTE: MomentKind
+ONE_PHASE_DECLINED: OnePhase
+ONE_PHASE_GRANTED: OnePhase
+ONE_PHASE_UNPROVABLE: OnePhase
+ONE_PHASE_UNSPECIFIED: OnePhase
 PROTOCOL_THREE_PHASE: Protocol
 PROTOCOL_TWO_PHASE: Protocol
 PROTOCOL_UNSPECIFIED: Protocol
@@ -54,10 +62,11 @@ class AttendRequest(_message.Message):
     def __init__(self, client: _Optional[int] = ...) -> None: ...
 
 class BeginReply(_message.Message):
-    __slots__ = ["branches", "groups", "gtrid", "outcome", "protocol", "remaining_ms", "token"]
+    __slots__ = ["branches", "groups", "gtrid", "one_phase", "outcome", "protocol", "remaining_ms", "token"]
     BRANCHES_FIELD_NUMBER: _ClassVar[int]
     GROUPS_FIELD_NUMBER: _ClassVar[int]
     GTRID_FIELD_NUMBER: _ClassVar[int]
+    ONE_PHASE_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     PROTOCOL_FIELD_NUMBER: _ClassVar[int]
     REMAINING_MS_FIELD_NUMBER: _ClassVar[int]
@@ -65,19 +74,21 @@ class BeginReply(_message.Message):
     branches: _containers.RepeatedCompositeFieldContainer[RegisteredBranch]
     groups: int
     gtrid: str
+    one_phase: bool
     outcome: _common_pb2.Outcome
     protocol: Protocol
     remaining_ms: int
     token: str
-    def __init__(self, gtrid: _Optional[str] = ..., remaining_ms: _Optional[int] = ..., outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., branches: _Optional[_Iterable[_Union[RegisteredBranch, _Mapping]]] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., groups: _Optional[int] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, gtrid: _Optional[str] = ..., remaining_ms: _Optional[int] = ..., outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., branches: _Optional[_Iterable[_Union[RegisteredBranch, _Mapping]]] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., groups: _Optional[int] = ..., token: _Optional[str] = ..., one_phase: bool = ...) -> None: ...
 
 class BeginRequest(_message.Message):
-    __slots__ = ["branches", "client", "client_key", "finished", "label", "protocol", "timeout_ms"]
+    __slots__ = ["branches", "client", "client_key", "finished", "label", "one_phase", "protocol", "timeout_ms"]
     BRANCHES_FIELD_NUMBER: _ClassVar[int]
     CLIENT_FIELD_NUMBER: _ClassVar[int]
     CLIENT_KEY_FIELD_NUMBER: _ClassVar[int]
     FINISHED_FIELD_NUMBER: _ClassVar[int]
     LABEL_FIELD_NUMBER: _ClassVar[int]
+    ONE_PHASE_FIELD_NUMBER: _ClassVar[int]
     PROTOCOL_FIELD_NUMBER: _ClassVar[int]
     TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     branches: _containers.RepeatedCompositeFieldContainer[BranchRequest]
@@ -85,9 +96,10 @@ class BeginRequest(_message.Message):
     client_key: str
     finished: _containers.RepeatedScalarFieldContainer[str]
     label: str
+    one_phase: bool
     protocol: Protocol
     timeout_ms: int
-    def __init__(self, timeout_ms: _Optional[int] = ..., client_key: _Optional[str] = ..., label: _Optional[str] = ..., branches: _Optional[_Iterable[_Union[BranchRequest, _Mapping]]] = ..., finished: _Optional[_Iterable[str]] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., client: _Optional[int] = ...) -> None: ...
+    def __init__(self, timeout_ms: _Optional[int] = ..., client_key: _Optional[str] = ..., label: _Optional[str] = ..., branches: _Optional[_Iterable[_Union[BranchRequest, _Mapping]]] = ..., finished: _Optional[_Iterable[str]] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., client: _Optional[int] = ..., one_phase: bool = ...) -> None: ...
 
 class Branch(_message.Message):
     __slots__ = ["agent", "detail", "evidence", "gid", "kind", "resource", "state"]
@@ -194,34 +206,40 @@ class ClientCalls(_message.Message):
     def __init__(self, calls: _Optional[_Iterable[_Union[ClientCall, _Mapping]]] = ..., client: _Optional[int] = ...) -> None: ...
 
 class CommitReply(_message.Message):
-    __slots__ = ["abort", "applied", "heuristic", "next", "outcome", "pending"]
+    __slots__ = ["abort", "applied", "heuristic", "next", "one_phase", "outcome", "pending"]
     ABORT_FIELD_NUMBER: _ClassVar[int]
     APPLIED_FIELD_NUMBER: _ClassVar[int]
     HEURISTIC_FIELD_NUMBER: _ClassVar[int]
     NEXT_FIELD_NUMBER: _ClassVar[int]
+    ONE_PHASE_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     PENDING_FIELD_NUMBER: _ClassVar[int]
     abort: _common_pb2.Abort
     applied: bool
     heuristic: bool
     next: BeginReply
+    one_phase: OnePhase
     outcome: _common_pb2.Outcome
     pending: _containers.RepeatedCompositeFieldContainer[PendingBranch]
-    def __init__(self, outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., applied: bool = ..., pending: _Optional[_Iterable[_Union[PendingBranch, _Mapping]]] = ..., abort: _Optional[_Union[_common_pb2.Abort, _Mapping]] = ..., heuristic: bool = ..., next: _Optional[_Union[BeginReply, _Mapping]] = ...) -> None: ...
+    def __init__(self, outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., applied: bool = ..., pending: _Optional[_Iterable[_Union[PendingBranch, _Mapping]]] = ..., abort: _Optional[_Union[_common_pb2.Abort, _Mapping]] = ..., heuristic: bool = ..., next: _Optional[_Union[BeginReply, _Mapping]] = ..., one_phase: _Optional[_Union[OnePhase, str]] = ...) -> None: ...
 
 class CommitRequest(_message.Message):
-    __slots__ = ["acknowledgement", "finished", "gtrid", "next", "tickets"]
+    __slots__ = ["acknowledgement", "finished", "gtrid", "local_commit", "next", "tickets", "token"]
     ACKNOWLEDGEMENT_FIELD_NUMBER: _ClassVar[int]
     FINISHED_FIELD_NUMBER: _ClassVar[int]
     GTRID_FIELD_NUMBER: _ClassVar[int]
+    LOCAL_COMMIT_FIELD_NUMBER: _ClassVar[int]
     NEXT_FIELD_NUMBER: _ClassVar[int]
     TICKETS_FIELD_NUMBER: _ClassVar[int]
+    TOKEN_FIELD_NUMBER: _ClassVar[int]
     acknowledgement: Acknowledgement
     finished: _containers.RepeatedScalarFieldContainer[str]
     gtrid: str
+    local_commit: LocalCommit
     next: BeginRequest
     tickets: _containers.RepeatedCompositeFieldContainer[_common_pb2.Ticket]
-    def __init__(self, gtrid: _Optional[str] = ..., acknowledgement: _Optional[_Union[Acknowledgement, str]] = ..., tickets: _Optional[_Iterable[_Union[_common_pb2.Ticket, _Mapping]]] = ..., finished: _Optional[_Iterable[str]] = ..., next: _Optional[_Union[BeginRequest, _Mapping]] = ...) -> None: ...
+    token: str
+    def __init__(self, gtrid: _Optional[str] = ..., acknowledgement: _Optional[_Union[Acknowledgement, str]] = ..., tickets: _Optional[_Iterable[_Union[_common_pb2.Ticket, _Mapping]]] = ..., finished: _Optional[_Iterable[str]] = ..., next: _Optional[_Union[BeginRequest, _Mapping]] = ..., local_commit: _Optional[_Union[LocalCommit, str]] = ..., token: _Optional[str] = ...) -> None: ...
 
 class FinishJoinReply(_message.Message):
     __slots__ = ["abort", "outcome"]
@@ -370,12 +388,14 @@ class RollbackReply(_message.Message):
     def __init__(self, outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., abort: _Optional[_Union[_common_pb2.Abort, _Mapping]] = ...) -> None: ...
 
 class RollbackRequest(_message.Message):
-    __slots__ = ["gtrid", "token"]
+    __slots__ = ["gtrid", "local_commit", "token"]
     GTRID_FIELD_NUMBER: _ClassVar[int]
+    LOCAL_COMMIT_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
     gtrid: str
+    local_commit: LocalCommit
     token: str
-    def __init__(self, gtrid: _Optional[str] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, gtrid: _Optional[str] = ..., token: _Optional[str] = ..., local_commit: _Optional[_Union[LocalCommit, str]] = ...) -> None: ...
 
 class StartJoinReply(_message.Message):
     __slots__ = ["already_finished", "remaining_ms", "result", "result_dropped"]
@@ -454,6 +474,12 @@ class Transaction(_message.Message):
     def __init__(self, gtrid: _Optional[str] = ..., state: _Optional[_Union[State, str]] = ..., outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., branches: _Optional[_Iterable[_Union[Branch, _Mapping]]] = ..., abort: _Optional[_Union[_common_pb2.Abort, _Mapping]] = ..., label: _Optional[str] = ..., client_key: _Optional[str] = ..., remaining_ms: _Optional[int] = ..., age_ms: _Optional[int] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., progress: _Optional[str] = ..., timing: _Optional[_Union[Timing, _Mapping]] = ..., begun_by: _Optional[str] = ...) -> None: ...
 
 class Protocol(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class LocalCommit(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class OnePhase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class Acknowledgement(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
