@@ -1,6 +1,6 @@
-import type { ChannelCredentials } from '@grpc/grpc-js';
-import { Channel, type TlsOptions } from './channel.js';
+import { Channel } from './channel.js';
 import type { Fate } from './fate.js';
+import type { TlsOptions } from './tls.js';
 import type { Draft, Method } from './wire/codec.js';
 import { type WorkFailure } from './work-failure.js';
 export declare const DEADLINE_SLACK_MS = 2000;
@@ -25,10 +25,9 @@ export declare const sizeProblem: (bytes: Uint8Array) => string | undefined;
 export type AgentAddresses = string | readonly string[] | Readonly<Record<string, string>>;
 export declare class Agents {
     #private;
-    readonly secure: ChannelCredentials;
     readonly tls: TlsOptions | undefined;
     readonly retryForMs: number;
-    constructor(addresses: AgentAddresses | undefined, secure: ChannelCredentials, tls: TlsOptions | undefined, retryForMs: number);
+    constructor(addresses: AgentAddresses | undefined, tls: TlsOptions | undefined, retryForMs: number);
     /** The agent to try first. Throws if the resource has none. */
     of(resource: string): Agent;
     /** Sends a branch's first request to the agent that serves its resource. Another agent is tried only if the request

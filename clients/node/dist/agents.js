@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Agents = exports.sizeProblem = exports.Agent = exports.DEADLINE_SLACK_MS = void 0;
+// The agents beside the databases, and calls to them that are repeated under the same id or number.
 const addresses_js_1 = require("./addresses.js");
 const channel_js_1 = require("./channel.js");
 const coordinators_js_1 = require("./coordinators.js");
@@ -58,7 +59,6 @@ const sizeProblem = (bytes) => bytes.length <= REQUEST_BYTES_MAX ? undefined :
 exports.sizeProblem = sizeProblem;
 const isList = (addresses) => typeof addresses !== 'object' || Array.isArray(addresses);
 class Agents {
-    secure;
     tls;
     retryForMs;
     #byAddress = new Map();
@@ -66,8 +66,7 @@ class Agents {
     #list;
     /** The address of each resource's agent, as given or as last found. */
     #serving;
-    constructor(addresses, secure, tls, retryForMs) {
-        this.secure = secure;
+    constructor(addresses, tls, retryForMs) {
         this.tls = tls;
         this.retryForMs = retryForMs;
         this.#list = isList(addresses) ? (0, addresses_js_1.addressList)('agents', addresses) : [];
@@ -111,8 +110,7 @@ class Agents {
     close() { for (const { channel } of this.#byAddress.values())
         channel.close(); }
     #at(address) {
-        const agent = this.#byAddress.get(address) ??
-            new Agent(new channel_js_1.Channel(address, this.secure, this.tls), this.retryForMs);
+        const agent = this.#byAddress.get(address) ?? new Agent(new channel_js_1.Channel(address, this.tls), this.retryForMs);
         this.#byAddress.set(address, agent);
         return agent;
     }

@@ -1,4 +1,4 @@
-import type { TlsOptions } from './channel.js';
+import { type TlsOptions } from './tls.js';
 /** Several coordinators lead where there are several groups of them. */
 export declare class Attendance {
     #private;

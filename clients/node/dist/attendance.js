@@ -8,6 +8,7 @@ const node_http2_1 = require("node:http2");
 const node_net_1 = require("node:net");
 const node_querystring_1 = require("node:querystring");
 const grpc_js_1 = require("@grpc/grpc-js");
+const tls_js_1 = require("./tls.js");
 const warnings_js_1 = require("./warnings.js");
 const messages_js_1 = require("./wire/messages.js");
 const AGAIN_AFTER_MS = 1000;
@@ -20,13 +21,7 @@ function dial(endpoint, tls) {
     if (endpoint.startsWith(UNIX)) {
         return (0, node_http2_1.connect)('http://localhost', { createConnection: () => (0, node_net_1.connect)(endpoint.slice(UNIX.length)) });
     }
-    if (!tls)
-        return (0, node_http2_1.connect)(`http://${endpoint}`);
-    const buffer = (pem) => pem === undefined ? pem : Buffer.from(pem);
-    return (0, node_http2_1.connect)(`https://${endpoint}`, {
-        ca: buffer(tls.ca), cert: buffer(tls.cert), key: buffer(tls.key),
-        ...(tls.servername && { servername: tls.servername }),
-    });
+    return tls ? (0, node_http2_1.connect)(`https://${endpoint}`, (0, tls_js_1.socketOptions)(endpoint, tls)) : (0, node_http2_1.connect)(`http://${endpoint}`);
 }
 // gRPC puts five bytes before a message: not compressed, and its length.
 function framed(message) {

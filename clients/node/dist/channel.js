@@ -1,13 +1,15 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.encode = exports.Channel = void 0;
-exports.makeCredentials = makeCredentials;
 exports.checkEndpoint = checkEndpoint;
 // A connection to one server, with a promise for each call.
 const grpc_js_1 = require("@grpc/grpc-js");
+const route_js_1 = require("./direct/route.js");
 const errors_js_1 = require("./errors.js");
-const options_js_1 = require("./options.js");
+const patch_js_1 = require("./guard/patch.js");
 const time_js_1 = require("./time.js");
+const tls_js_1 = require("./tls.js");
+const messages_js_1 = require("./wire/messages.js");
 const MESSAGE_BYTES_MAX = 16 << 20; // Results are at most 4 MiB, plus their wrapping.
 const OPTIONS = {
     'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
@@ -21,26 +23,6 @@ const OPTIONS = {
     'grpc.keepalive_timeout_ms': 1500,
     'grpc.keepalive_permit_without_calls': 0,
 };
-const isPem = (value) => Buffer.from(value).includes('-----BEGIN ');
-/** How servers are spoken to. Without `tls` in clear text. */
-function makeCredentials(tls) {
-    if (!tls)
-        return grpc_js_1.credentials.createInsecure();
-    (0, options_js_1.checkOptions)('tls', tls, { ca: 'any', cert: 'any', key: 'any', servername: 'string' });
-    const pem = (name) => {
-        const value = tls[name];
-        if (value === undefined && name !== 'ca')
-            return null;
-        if (value !== undefined && isPem(value))
-            return Buffer.from(value);
-        throw (0, errors_js_1.invalid)(`tls.${name} is not PEM text: pass the content of the file, such as ` +
-            `readFileSync('${name}.pem')`);
-    };
-    const [ca, cert, key] = [pem('ca'), pem('cert'), pem('key')];
-    if (!cert !== !key)
-        throw (0, errors_js_1.invalid)(`tls.${cert ? 'key' : 'cert'} is missing: pass both or neither`);
-    return grpc_js_1.credentials.createSsl(ca, key, cert);
-}
 function checkEndpoint(option, endpoint) {
     const [, port] = typeof endpoint === 'string' ? /^(?:\[[^\]]+\]|[^\s:/[\]]+):(\d+)$/.exec(endpoint) ?? [] : [];
     if (Number(port) > 0 && Number(port) < 65536)
@@ -51,19 +33,29 @@ function checkEndpoint(option, endpoint) {
         'or unix:/path');
 }
 const isLoopback = (endpoint) => /^(localhost|127\.[\d.]+|\[::1\]):/.test(endpoint);
+function usesProxy(endpoint) {
+    const { grpc_proxy, https_proxy, http_proxy } = process.env;
+    return Boolean(grpc_proxy || https_proxy || http_proxy) && !isLoopback(endpoint) && !endpoint.startsWith('unix:');
+}
 class Channel {
     endpoint;
     #client;
-    constructor(endpoint, secure, tls) {
+    #direct;
+    /** `onLost` is called when a direct connection to the server ends. */
+    constructor(endpoint, tls, onLost = patch_js_1.ignore) {
         this.endpoint = endpoint;
-        this.#client = new grpc_js_1.Client(endpoint, endpoint.startsWith('unix:') ? grpc_js_1.credentials.createInsecure() : secure, {
-            ...OPTIONS,
-            ...(isLoopback(endpoint) && { 'grpc.enable_http_proxy': 0 }),
-            ...(tls?.servername && { 'grpc.ssl_target_name_override': tls.servername }),
-        });
+        const [secure, options] = (0, tls_js_1.channelSecurity)(endpoint, tls);
+        this.#client = new grpc_js_1.Client(endpoint, secure, { ...OPTIONS, ...options, ...(isLoopback(endpoint) && { 'grpc.enable_http_proxy': 0 }) });
+        if (usesProxy(endpoint))
+            return;
+        this.#direct = new route_js_1.DirectRoute(endpoint, tls, (timeoutMs) => this.#unary(messages_js_1.Offer, (0, exports.encode)(messages_js_1.Offer, { purpose: 'TRANSACTIONS' }), { timeoutMs }), onLost);
     }
     /** Rejects with gRPC's ServiceError, or Interrupted. */
-    call(method, request, { timeoutMs, signal, headers }) {
+    call(method, request, options) {
+        const route = options.headers ? undefined : this.#direct;
+        return route?.call(method, request, options.timeoutMs, options.signal) ?? this.#unary(method, request, options);
+    }
+    #unary(method, request, { timeoutMs, signal, headers }) {
         const metadata = new grpc_js_1.Metadata();
         for (const [name, value] of headers ?? [])
             metadata.set(name, value);
@@ -76,10 +68,13 @@ class Channel {
             };
             const done = (error, reply) => {
                 signal?.removeEventListener('abort', interrupt);
-                if (error)
+                if (error) {
                     reject(error);
-                else
+                }
+                else {
                     resolve(reply);
+                    this.#direct?.noteCall(method, call.getPeer());
+                }
             };
             const call = this.#client.makeUnaryRequest(method.path, (bytes) => bytes, (bytes) => method.reply.decode(bytes), request, metadata, { deadline: Date.now() + timeoutMs }, done);
             if (headers) {
@@ -127,7 +122,10 @@ class Channel {
                 return false;
         }
     }
-    close() { this.#client.close(); }
+    close() {
+        this.#direct?.close();
+        this.#client.close();
+    }
 }
 exports.Channel = Channel;
 /** The bytes of a request, made once: a repeated call is the very same. */

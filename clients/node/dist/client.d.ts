@@ -1,7 +1,6 @@
 import { type AgentAddresses } from './agents.js';
 import { type AskOptions, type AskResult } from './ask.js';
 import { type BeginOptions } from './begin.js';
-import { type TlsOptions } from './channel.js';
 import type { DateForm } from './dates.js';
 import { type CommitOptions } from './ending.js';
 import { type EnlistOptions } from './enlistments.js';
@@ -10,6 +9,7 @@ import { type JoinOptions } from './join.js';
 import { NamedLock, type LockOptions } from './locks.js';
 import { type Outcome } from './outcome.js';
 import type { AnyRow } from './rows.js';
+import { type TlsOptions } from './tls.js';
 import type { Connections, NoConnections, Transaction } from './transaction.js';
 export interface ClientOptions {
     /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */

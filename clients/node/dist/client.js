@@ -7,7 +7,6 @@ const agents_js_1 = require("./agents.js");
 const ask_js_1 = require("./ask.js");
 const attendance_js_1 = require("./attendance.js");
 const begin_js_1 = require("./begin.js");
-const channel_js_1 = require("./channel.js");
 const connections_js_1 = require("./connections.js");
 const coordinators_js_1 = require("./coordinators.js");
 const driver_errors_js_1 = require("./driver-errors.js");
@@ -24,6 +23,7 @@ const options_js_1 = require("./options.js");
 const outcome_js_1 = require("./outcome.js");
 const reports_js_1 = require("./reports.js");
 const time_js_1 = require("./time.js");
+const tls_js_1 = require("./tls.js");
 const messages_js_1 = require("./wire/messages.js");
 // The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
 const TRY_TIMEOUT_MS = 20_000;
@@ -58,11 +58,11 @@ class Client {
                 return value;
             throw (0, errors_js_1.invalid)(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
         };
-        const secure = (0, channel_js_1.makeCredentials)(tls);
-        const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.addressList)('coordinators', nodes), secure, tls, TRY_TIMEOUT_MS);
+        (0, tls_js_1.checkTls)(tls);
+        const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.addressList)('coordinators', nodes), tls, TRY_TIMEOUT_MS);
         this.#links = {
             coordinators,
-            agents: new agents_js_1.Agents(agents, secure, tls, ms('executeForMs', 5000)),
+            agents: new agents_js_1.Agents(agents, tls, ms('executeForMs', 5000)),
             kinds: new links_js_1.Kinds(coordinators),
             reports: new reports_js_1.Reports(async (gids) => {
                 const group = (0, coordinators_js_1.groupOf)(gids[0] ?? '');

@@ -1,7 +1,7 @@
-import { type ChannelCredentials, type ServiceError } from '@grpc/grpc-js';
-import { type TlsOptions } from './channel.js';
+import { type ServiceError } from '@grpc/grpc-js';
 import { type Failure } from './failure.js';
 import { Deadline } from './time.js';
+import type { TlsOptions } from './tls.js';
 import type { Draft, Method } from './wire/codec.js';
 /** For Begin, which the leader of any group can serve. */
 export declare const ANY_GROUP = "any";
@@ -31,11 +31,12 @@ export type Answer<Reply> = {
 };
 export declare class Coordinators {
     #private;
-    readonly secure: ChannelCredentials;
     readonly tls: TlsOptions | undefined;
     readonly tryTimeoutMs: number;
     severalGroups: boolean;
-    constructor(endpoints: readonly string[], secure: ChannelCredentials, tls: TlsOptions | undefined, tryTimeoutMs: number);
+    /** Counts the signs that a leader may have been lost, and its transactions with it. */
+    disruptions: number;
+    constructor(endpoints: readonly string[], tls: TlsOptions | undefined, tryTimeoutMs: number);
     /** Calls until the answer is settled, a failure may not be repeated, or patience ends; then answers
      * the last failure. At least one try is made. Rejects with Interrupted alone. */
     call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, patience: Patience<Reply>): Promise<Answer<Reply>>;

@@ -29,7 +29,6 @@ exports.ANY_GROUP = 'any';
 const groupOf = (id) => id.split('.')[2] ?? FIRST_GROUP;
 exports.groupOf = groupOf;
 class Coordinators {
-    secure;
     tls;
     tryTimeoutMs;
     // Those of the options, then leaders that others named; of those, the oldest makes room.
@@ -41,8 +40,9 @@ class Coordinators {
     #avoided = new WeakMap();
     #turn = 0;
     severalGroups = false;
-    constructor(endpoints, secure, tls, tryTimeoutMs) {
-        this.secure = secure;
+    /** Counts the signs that a leader may have been lost, and its transactions with it. */
+    disruptions = 0;
+    constructor(endpoints, tls, tryTimeoutMs) {
         this.tls = tls;
         this.tryTimeoutMs = tryTimeoutMs;
         if (endpoints.length === 0 || endpoints.length > NODES_MAX) {
@@ -128,6 +128,8 @@ class Coordinators {
     #next(node, failure, tried) {
         if (failure.reason === 'UNSPECIFIED')
             this.#avoided.set(node, new time_js_1.Deadline(AVOID_MS));
+        if (!this.severalGroups || !failure.leader)
+            ++this.disruptions;
         const named = /^[^\s/]+:\d+$/.test(failure.leader) ? this.#find(failure.leader) : undefined;
         const after = this.#nodes.indexOf(node) + 1;
         const order = [...named ? [named] : [], ...this.#nodes.slice(after), ...this.#nodes.slice(0, after)];
@@ -143,12 +145,11 @@ class Coordinators {
         const place = this.#nodes.length < NODES_MAX ? this.#nodes.length :
             this.#configured + this.#oldestNamed++ % (NODES_MAX - this.#configured);
         this.#nodes[place]?.close();
-        return this.#nodes[place] = new channel_js_1.Channel(endpoint, this.secure, this.tls);
+        return this.#nodes[place] = new channel_js_1.Channel(endpoint, this.tls, () => { ++this.disruptions; });
     }
 }
 exports.Coordinators = Coordinators;
-const unavailable = (details) => Object.assign(new Error(details), { code: grpc_js_1.status.UNAVAILABLE, details, metadata: new grpc_js_1.Metadata() });
-const NOT_DIALLED = unavailable(`no connection within ${DIAL_PATIENCE_MS} ms`);
-const NOT_SETTLED = unavailable('the outcome is not known yet; retry the call');
+const NOT_DIALLED = (0, failure_js_1.serviceError)(grpc_js_1.status.UNAVAILABLE, `no connection within ${DIAL_PATIENCE_MS} ms`);
+const NOT_SETTLED = (0, failure_js_1.serviceError)(grpc_js_1.status.UNAVAILABLE, 'the outcome is not known yet; retry the call');
 const isServiceError = (error) => typeof error === 'object' && error !== null && 'details' in error && 'code' in error;
 exports.isServiceError = isServiceError;

@@ -12,6 +12,8 @@ export interface Failure {
     readonly leader: string;
     readonly gtrid: string;
 }
+/** An error as gRPC reports it. `detail` is an encoded ErrorDetail. */
+export declare function serviceError(code: number, details: string, detail?: Buffer): ServiceError;
 /** `doing` says what was tried and where; it begins the message. */
 export declare function toFailure(error: ServiceError, doing: string): Failure;
 /** Of a call to an agent: the answer was lost on the way, or says to come back. */

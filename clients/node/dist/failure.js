@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.deniedWork = exports.isDenied = exports.mayAskAgain = exports.mayBeginAgain = void 0;
+exports.serviceError = serviceError;
 exports.toFailure = toFailure;
 exports.isPassing = isPassing;
 exports.toError = toError;
@@ -9,6 +10,14 @@ const grpc_js_1 = require("@grpc/grpc-js");
 const errors_js_1 = require("./errors.js");
 const messages_js_1 = require("./wire/messages.js");
 const DETAIL_TYPE = 'type.googleapis.com/assent.v1.ErrorDetail';
+const DETAIL_KEY = 'grpc-status-details-bin';
+/** An error as gRPC reports it. `detail` is an encoded ErrorDetail. */
+function serviceError(code, details, detail) {
+    const metadata = new grpc_js_1.Metadata();
+    if (detail)
+        metadata.set(DETAIL_KEY, detail);
+    return Object.assign(new Error(details), { code, details, metadata });
+}
 // Codes that gRPC's own libraries never make up.
 const ONLY_SERVERS_SAY = new Set([
     grpc_js_1.status.INVALID_ARGUMENT, grpc_js_1.status.NOT_FOUND, grpc_js_1.status.ALREADY_EXISTS, grpc_js_1.status.FAILED_PRECONDITION,
@@ -25,7 +34,7 @@ function decoded(type, bytes) {
 }
 // Inside a google.rpc.Status, or bare as older servers send it.
 function detailOf(error) {
-    const [bytes] = error.metadata.get('grpc-status-details-bin');
+    const [bytes] = error.metadata.get(DETAIL_KEY);
     if (!(bytes instanceof Buffer))
         return undefined;
     const outer = decoded(messages_js_1.StatusDetails, bytes);
@@ -37,8 +46,8 @@ function detailOf(error) {
         return undefined;
     return decoded(messages_js_1.ErrorDetail, bytes);
 }
-// What gRPC says when it has no connection to send anything on.
-const NEVER_SENT = /^(No connection established|Name resolution failed)/;
+// What gRPC or this package says when it has no connection to send anything on.
+const NEVER_SENT = /^(No connection established|Name resolution failed|no connection within)/;
 // Without gRPC's own frame: "No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:7400.
 // Resolution note: ".
 function plain(details) {

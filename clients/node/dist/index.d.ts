@@ -11,7 +11,7 @@ export type { LockOptions, NamedLock } from './locks.js';
 export type { AgentAddresses } from './agents.js';
 export type { BranchOptions, Isolation } from './agent-branch.js';
 export type { BeginOptions } from './begin.js';
-export type { TlsOptions } from './channel.js';
+export type { TlsOptions } from './tls.js';
 export type { Connectable, Lent, OwnConnection } from './connections.js';
 export type { DateForm } from './dates.js';
 export type { CommitOptions } from './ending.js';

@@ -45,7 +45,7 @@ class OwnBranch {
         this.finisher = finisher;
         this.modes = modes;
         this.#sql = branch.statements ?? { begin: [], prepare: [], abandon: [], commit: '', rollback: '', mark: '',
-            prepareTells: false, checkPrimary: '', checkWritable: '' };
+            prepareTells: false, checkPrimary: '', checkWritable: '', onePhaseCheck: '', onePhaseCommit: '' };
         this.postgres = branch.kind === 'postgresql';
         // Unlike XA PREPARE, this statement does not check which transaction it prepares.
         if (this.#sql.prepare.at(-1)?.startsWith('PREPARE TRANSACTION'))

@@ -1,12 +1,12 @@
 // The agents beside the databases, and calls to them that are repeated under the same id or number.
-import type {ChannelCredentials} from '@grpc/grpc-js';
 import {addressList} from './addresses.js';
-import {Channel, checkEndpoint, encode, type TlsOptions} from './channel.js';
+import {Channel, checkEndpoint, encode} from './channel.js';
 import {isServiceError} from './coordinators.js';
 import {AssentError, invalid} from './errors.js';
 import {isPassing, toFailure, type Failure} from './failure.js';
 import type {Fate} from './fate.js';
 import {Backoff, Deadline, sleep} from './time.js';
+import type {TlsOptions} from './tls.js';
 import type {Draft, Method} from './wire/codec.js';
 import {readFailure, type WorkFailure} from './work-failure.js';
 
@@ -71,8 +71,8 @@ export class Agents {
   /** The address of each resource's agent, as given or as last found. */
   readonly #serving: Map<string, string>;
 
-  constructor(addresses: AgentAddresses | undefined, readonly secure: ChannelCredentials,
-    readonly tls: TlsOptions | undefined, readonly retryForMs: number) {
+  constructor(addresses: AgentAddresses | undefined, readonly tls: TlsOptions | undefined,
+    readonly retryForMs: number) {
     this.#list = isList(addresses) ? addressList('agents', addresses) : [];
     this.#serving = new Map(isList(addresses) ? [] : Object.entries(addresses));
     for (const [name, address] of this.#serving) checkEndpoint(`agents.${name}`, address);
@@ -113,8 +113,7 @@ export class Agents {
   close(): void { for (const {channel} of this.#byAddress.values()) channel.close(); }
 
   #at(address: string): Agent {
-    const agent = this.#byAddress.get(address) ??
-      new Agent(new Channel(address, this.secure, this.tls), this.retryForMs);
+    const agent = this.#byAddress.get(address) ?? new Agent(new Channel(address, this.tls), this.retryForMs);
     this.#byAddress.set(address, agent);
     return agent;
   }

@@ -5,7 +5,7 @@ import {connect, type ClientHttp2Session, type IncomingHttpHeaders} from 'node:h
 import {connect as connectTo} from 'node:net';
 import {unescape} from 'node:querystring';
 import {status} from '@grpc/grpc-js';
-import type {TlsOptions} from './channel.js';
+import {socketOptions, type TlsOptions} from './tls.js';
 import {warn} from './warnings.js';
 import {Attend} from './wire/messages.js';
 
@@ -21,12 +21,7 @@ function dial(endpoint: string, tls: TlsOptions | undefined): ClientHttp2Session
   if (endpoint.startsWith(UNIX)) {
     return connect('http://localhost', {createConnection: () => connectTo(endpoint.slice(UNIX.length))});
   }
-  if (!tls) return connect(`http://${endpoint}`);
-  const buffer = (pem?: string | Uint8Array): Buffer | undefined => pem === undefined ? pem : Buffer.from(pem);
-  return connect(`https://${endpoint}`, {
-    ca: buffer(tls.ca), cert: buffer(tls.cert), key: buffer(tls.key),
-    ...(tls.servername && {servername: tls.servername}),
-  });
+  return tls ? connect(`https://${endpoint}`, socketOptions(endpoint, tls)) : connect(`http://${endpoint}`);
 }
 
 // gRPC puts five bytes before a message: not compressed, and its length.

@@ -1,21 +1,12 @@
 // A connection to one server, with a promise for each call.
-import {Client, connectivityState, credentials, Metadata, type ChannelCredentials, type ServiceError}
-  from '@grpc/grpc-js';
+import {Client, connectivityState, Metadata, type ServiceError} from '@grpc/grpc-js';
+import {DirectRoute} from './direct/route.js';
 import {invalid} from './errors.js';
-import {checkOptions} from './options.js';
+import {ignore} from './guard/patch.js';
 import {Interrupted} from './time.js';
+import {channelSecurity, type TlsOptions} from './tls.js';
 import type {Draft, Method} from './wire/codec.js';
-
-/** PEM text, or the bytes of a PEM file: `ca: readFileSync('ca.pem')`. */
-export interface TlsOptions {
-  /** The CA certificates that verify the server. */
-  ca: string | Uint8Array;
-  /** The client's certificate and private key. */
-  cert?: string | Uint8Array;
-  key?: string | Uint8Array;
-  /** The name to verify in the server's certificate. Default: the host of its address. */
-  servername?: string;
-}
+import {Offer} from './wire/messages.js';
 
 export interface CallOptions {
   readonly timeoutMs: number;
@@ -38,24 +29,6 @@ const OPTIONS = {
   'grpc.keepalive_permit_without_calls': 0,
 };
 
-const isPem = (value: string | Uint8Array): boolean => Buffer.from(value).includes('-----BEGIN ');
-
-/** How servers are spoken to. Without `tls` in clear text. */
-export function makeCredentials(tls: TlsOptions | undefined): ChannelCredentials {
-  if (!tls) return credentials.createInsecure();
-  checkOptions('tls', tls, {ca: 'any', cert: 'any', key: 'any', servername: 'string'});
-  const pem = (name: 'ca' | 'cert' | 'key'): Buffer | null => {
-    const value = tls[name];
-    if (value === undefined && name !== 'ca') return null;
-    if (value !== undefined && isPem(value)) return Buffer.from(value);
-    throw invalid(`tls.${name} is not PEM text: pass the content of the file, such as ` +
-      `readFileSync('${name}.pem')`);
-  };
-  const [ca, cert, key] = [pem('ca'), pem('cert'), pem('key')];
-  if (!cert !== !key) throw invalid(`tls.${cert ? 'key' : 'cert'} is missing: pass both or neither`);
-  return credentials.createSsl(ca, key, cert);
-}
-
 export function checkEndpoint(option: string, endpoint: unknown): asserts endpoint is string {
   const [, port] = typeof endpoint === 'string' ? /^(?:\[[^\]]+\]|[^\s:/[\]]+):(\d+)$/.exec(endpoint) ?? [] : [];
   if (Number(port) > 0 && Number(port) < 65536) return;
@@ -66,20 +39,32 @@ export function checkEndpoint(option: string, endpoint: unknown): asserts endpoi
 
 const isLoopback = (endpoint: string): boolean => /^(localhost|127\.[\d.]+|\[::1\]):/.test(endpoint);
 
+function usesProxy(endpoint: string): boolean {
+  const {grpc_proxy, https_proxy, http_proxy} = process.env;
+  return Boolean(grpc_proxy || https_proxy || http_proxy) && !isLoopback(endpoint) && !endpoint.startsWith('unix:');
+}
+
 export class Channel {
   readonly #client: Client;
+  readonly #direct: DirectRoute | undefined;
 
-  constructor(readonly endpoint: string, secure: ChannelCredentials, tls: TlsOptions | undefined) {
-    this.#client = new Client(
-      endpoint, endpoint.startsWith('unix:') ? credentials.createInsecure() : secure, {
-        ...OPTIONS,
-        ...(isLoopback(endpoint) && {'grpc.enable_http_proxy': 0}),
-        ...(tls?.servername && {'grpc.ssl_target_name_override': tls.servername}),
-      });
+  /** `onLost` is called when a direct connection to the server ends. */
+  constructor(readonly endpoint: string, tls: TlsOptions | undefined, onLost = ignore) {
+    const [secure, options] = channelSecurity(endpoint, tls);
+    this.#client = new Client(endpoint, secure,
+      {...OPTIONS, ...options, ...(isLoopback(endpoint) && {'grpc.enable_http_proxy': 0})});
+    if (usesProxy(endpoint)) return;
+    this.#direct = new DirectRoute(endpoint, tls,
+      (timeoutMs) => this.#unary(Offer, encode(Offer, {purpose: 'TRANSACTIONS'}), {timeoutMs}), onLost);
   }
 
   /** Rejects with gRPC's ServiceError, or Interrupted. */
-  call<Request, Reply>(method: Method<Request, Reply>, request: Buffer,
+  call<Request, Reply>(method: Method<Request, Reply>, request: Buffer, options: CallOptions): Promise<Reply> {
+    const route = options.headers ? undefined : this.#direct;
+    return route?.call(method, request, options.timeoutMs, options.signal) ?? this.#unary(method, request, options);
+  }
+
+  #unary<Request, Reply>(method: Method<Request, Reply>, request: Buffer,
     {timeoutMs, signal, headers}: CallOptions): Promise<Reply> {
     const metadata = new Metadata();
     for (const [name, value] of headers ?? []) metadata.set(name, value);
@@ -91,8 +76,12 @@ export class Channel {
       };
       const done = (error: ServiceError | null, reply?: Reply): void => {
         signal?.removeEventListener('abort', interrupt);
-        if (error) reject(error);
-        else resolve(reply as Reply);
+        if (error) {
+          reject(error);
+        } else {
+          resolve(reply as Reply);
+          this.#direct?.noteCall(method, call.getPeer());
+        }
       };
       const call = this.#client.makeUnaryRequest(
         method.path, (bytes: Buffer) => bytes, (bytes) => method.reply.decode(bytes), request,
@@ -141,7 +130,10 @@ export class Channel {
     }
   }
 
-  close(): void { this.#client.close(); }
+  close(): void {
+    this.#direct?.close();
+    this.#client.close();
+  }
 }
 
 /** The bytes of a request, made once: a repeated call is the very same. */

@@ -4,7 +4,6 @@ import {Agents, type AgentAddresses} from './agents.js';
 import {ask, type AskOptions, type AskResult} from './ask.js';
 import {Attendance} from './attendance.js';
 import {begin, BEGIN_OPTIONS, type BeginOptions} from './begin.js';
-import {makeCredentials, type TlsOptions} from './channel.js';
 import {closedConnections, isFramework, needsScope} from './connections.js';
 import {Coordinators, groupOf} from './coordinators.js';
 import type {DateForm} from './dates.js';
@@ -23,6 +22,7 @@ import {readTransaction, UNKNOWN, unknownBecause, wordOf, type Outcome} from './
 import {Reports} from './reports.js';
 import type {AnyRow} from './rows.js';
 import {Backoff, Deadline, finishesWithin, Interrupted, sleep} from './time.js';
+import {checkTls, type TlsOptions} from './tls.js';
 import type {Connections, NoConnections, Transaction} from './transaction.js';
 import {Get, ReportFinished} from './wire/messages.js';
 
@@ -107,11 +107,11 @@ export class Client {
       if (value >= 0 && Number.isFinite(value)) return value;
       throw invalid(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
     };
-    const secure = makeCredentials(tls);
-    const coordinators = new Coordinators(addressList('coordinators', nodes), secure, tls, TRY_TIMEOUT_MS);
+    checkTls(tls);
+    const coordinators = new Coordinators(addressList('coordinators', nodes), tls, TRY_TIMEOUT_MS);
     this.#links = {
       coordinators,
-      agents: new Agents(agents, secure, tls, ms('executeForMs', 5000)),
+      agents: new Agents(agents, tls, ms('executeForMs', 5000)),
       kinds: new Kinds(coordinators),
       reports: new Reports(async (gids) => {
         const group = groupOf(gids[0] ?? '');

@@ -1,10 +1,11 @@
 // The nodes of a group of coordinators: finds the one that leads, and repeats calls that may be
 // repeated.
-import {Metadata, status, type ChannelCredentials, type ServiceError} from '@grpc/grpc-js';
-import {Channel, checkEndpoint, encode, type TlsOptions} from './channel.js';
+import {status, type ServiceError} from '@grpc/grpc-js';
+import {Channel, checkEndpoint, encode} from './channel.js';
 import {invalid} from './errors.js';
-import {mayAskAgain, toFailure, type Failure} from './failure.js';
+import {mayAskAgain, serviceError, toFailure, type Failure} from './failure.js';
 import {Backoff, Deadline, sleep} from './time.js';
+import type {TlsOptions} from './tls.js';
 import type {Draft, Method} from './wire/codec.js';
 
 // Wrong hints, or coordinators that come and go at ever new addresses, must not make the list grow
@@ -57,9 +58,10 @@ export class Coordinators {
   readonly #avoided = new WeakMap<Channel, Deadline>();
   #turn = 0;
   severalGroups = false;
+  /** Counts the signs that a leader may have been lost, and its transactions with it. */
+  disruptions = 0;
 
-  constructor(endpoints: readonly string[], readonly secure: ChannelCredentials,
-    readonly tls: TlsOptions | undefined, readonly tryTimeoutMs: number) {
+  constructor(endpoints: readonly string[], readonly tls: TlsOptions | undefined, readonly tryTimeoutMs: number) {
     if (endpoints.length === 0 || endpoints.length > NODES_MAX) {
       throw invalid(`coordinators has ${endpoints.length} entries: pass 1 to ${NODES_MAX}, host:port each`);
     }
@@ -136,6 +138,7 @@ export class Coordinators {
    * reachable only at its configured address. */
   #next(node: Channel, failure: Failure, tried: ReadonlySet<Channel>): Channel {
     if (failure.reason === 'UNSPECIFIED') this.#avoided.set(node, new Deadline(AVOID_MS));
+    if (!this.severalGroups || !failure.leader) ++this.disruptions;
     const named = /^[^\s/]+:\d+$/.test(failure.leader) ? this.#find(failure.leader) : undefined;
     const after = this.#nodes.indexOf(node) + 1;
     const order = [...named ? [named] : [], ...this.#nodes.slice(after), ...this.#nodes.slice(0, after)];
@@ -152,14 +155,12 @@ export class Coordinators {
     const place = this.#nodes.length < NODES_MAX ? this.#nodes.length :
       this.#configured + this.#oldestNamed++ % (NODES_MAX - this.#configured);
     this.#nodes[place]?.close();
-    return this.#nodes[place] = new Channel(endpoint, this.secure, this.tls);
+    return this.#nodes[place] = new Channel(endpoint, this.tls, () => { ++this.disruptions; });
   }
 }
 
-const unavailable = (details: string): ServiceError =>
-  Object.assign(new Error(details), {code: status.UNAVAILABLE, details, metadata: new Metadata()});
-const NOT_DIALLED = unavailable(`no connection within ${DIAL_PATIENCE_MS} ms`);
-const NOT_SETTLED = unavailable('the outcome is not known yet; retry the call');
+const NOT_DIALLED = serviceError(status.UNAVAILABLE, `no connection within ${DIAL_PATIENCE_MS} ms`);
+const NOT_SETTLED = serviceError(status.UNAVAILABLE, 'the outcome is not known yet; retry the call');
 
 export const isServiceError = (error: unknown): error is ServiceError =>
   typeof error === 'object' && error !== null && 'details' in error && 'code' in error;

@@ -1,5 +1,5 @@
 // Why a call failed, read from gRPC's error, and whether it is worth another try.
-import {status, type ServiceError} from '@grpc/grpc-js';
+import {Metadata, status, type ServiceError} from '@grpc/grpc-js';
 import {AssentError, type ErrorDetails} from './errors.js';
 import {ErrorDetail, StatusDetails, type Reason} from './wire/messages.js';
 
@@ -16,6 +16,14 @@ export interface Failure {
 }
 
 const DETAIL_TYPE = 'type.googleapis.com/assent.v1.ErrorDetail';
+const DETAIL_KEY = 'grpc-status-details-bin';
+
+/** An error as gRPC reports it. `detail` is an encoded ErrorDetail. */
+export function serviceError(code: number, details: string, detail?: Buffer): ServiceError {
+  const metadata = new Metadata();
+  if (detail) metadata.set(DETAIL_KEY, detail);
+  return Object.assign(new Error(details), {code, details, metadata});
+}
 
 // Codes that gRPC's own libraries never make up.
 const ONLY_SERVERS_SAY = new Set([
@@ -33,7 +41,7 @@ function decoded<T>(type: {decode(bytes: Uint8Array): T}, bytes: Uint8Array): T 
 
 // Inside a google.rpc.Status, or bare as older servers send it.
 function detailOf(error: ServiceError): ErrorDetail | undefined {
-  const [bytes] = error.metadata.get('grpc-status-details-bin');
+  const [bytes] = error.metadata.get(DETAIL_KEY);
   if (!(bytes instanceof Buffer)) return undefined;
   const outer = decoded(StatusDetails, bytes);
   const found = outer?.details.find(({typeUrl}) => typeUrl === DETAIL_TYPE);
@@ -43,8 +51,8 @@ function detailOf(error: ServiceError): ErrorDetail | undefined {
   return decoded(ErrorDetail, bytes);
 }
 
-// What gRPC says when it has no connection to send anything on.
-const NEVER_SENT = /^(No connection established|Name resolution failed)/;
+// What gRPC or this package says when it has no connection to send anything on.
+const NEVER_SENT = /^(No connection established|Name resolution failed|no connection within)/;
 
 // Without gRPC's own frame: "No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:7400.
 // Resolution note: ".

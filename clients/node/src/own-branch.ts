@@ -50,7 +50,7 @@ export class OwnBranch {
   constructor(readonly fate: Fate, readonly resource: string, readonly branch: Registered, readonly held: Held,
     readonly finisher: Finisher, readonly modes: Modes = {}) {
     this.#sql = branch.statements ?? {begin: [], prepare: [], abandon: [], commit: '', rollback: '', mark: '',
-      prepareTells: false, checkPrimary: '', checkWritable: ''};
+      prepareTells: false, checkPrimary: '', checkWritable: '', onePhaseCheck: '', onePhaseCommit: ''};
     this.postgres = branch.kind === 'postgresql';
     // Unlike XA PREPARE, this statement does not check which transaction it prepares.
     if (this.#sql.prepare.at(-1)?.startsWith('PREPARE TRANSACTION')) this.#marks = new PostgresMarks();

@@ -9,10 +9,13 @@ const CALLS = {
   BranchService: ['Open', 'Execute', 'ExecuteStream', 'Enlist'],
   AdminService: ['GetStatus', 'Ask'],
   LockService: ['AcquireLock', 'ReleaseLock', 'RenewLease'],
+  BatchService: ['Batch'],
+  DirectService: ['Offer'],
 };
-// Not named by any call: they travel with errors.
-const DETAILS = ['StatusDetails', 'ErrorDetail'];
-const FILES = ['transaction_service', 'branch_service', 'admin_service', 'lock_service', 'status_details'];
+// Not named by any call: they travel with errors, or on direct connections.
+const DETAILS = ['StatusDetails', 'ErrorDetail', 'DirectError', 'ClientCall', 'ClientAnswer'];
+const FILES = ['transaction_service', 'branch_service', 'admin_service', 'lock_service', 'batch_service', 'direct',
+  'status_details'];
 
 const protos = new URL('../../../proto/', import.meta.url);
 const root = new protobuf.Root();

@@ -18,7 +18,6 @@ const fromPackage = (name) => require(`../../../clients/node/dist/${name}.js`);
 const mysql = require('mysql2/promise');
 const pg = require('pg');
 const {Client} = fromPackage('index');
-const {makeCredentials} = fromPackage('channel');
 const {Coordinators} = fromPackage('coordinators');
 const {Deadline} = fromPackage('time');
 const {Begin, ReportFinished, Rollback} = fromPackage('wire/messages');
@@ -45,7 +44,7 @@ const ledgers = databases.map((text) => {
 });
 const client = new Client(
   {coordinators, agents: Object.fromEntries(ledgers.map(({resource, agent}) => [resource, agent]))});
-const transport = new Coordinators(coordinators.split(','), makeCredentials(), undefined, CALL_TIMEOUT_MS);
+const transport = new Coordinators(coordinators.split(','), undefined, CALL_TIMEOUT_MS);
 
 /** @type {(id: number) => number} */
 const amountOf = (id) => id % 2 === 0 ? 1 : -1;
@@ -97,7 +96,7 @@ async function shortPathOf({resource, connection, postgres}) {
   return {
     begin: step(postgres ? `${sql.begin[0]}; SET assent.committed = '${gid}'` : sql.begin[0]),
     prepare: step(sql.prepare.join('; ')),
-    commit: postgres ? step(sql.commit) : step(sql.checkPrimary, sql.commit),
+    commit: postgres ? step(sql.commit) : step(`BEGIN NOT ATOMIC ${sql.checkPrimary}; ${sql.commit}; END`),
   };
 }
 

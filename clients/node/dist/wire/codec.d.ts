@@ -19,6 +19,8 @@ export declare class Message<T> {
     readonly name: string;
     constructor(name: string, fields: readonly Field[]);
     encode(draft: Draft<T>): Buffer;
+    /** Encodes a message whose only field is a message that is already encoded. */
+    wrap(name: keyof T, inner: Buffer): Buffer;
     decode(bytes: Buffer): T;
 }
 export {};

@@ -140,6 +140,14 @@ class Message {
         }
         return writer.done();
     }
+    /** Encodes a message whose only field is a message that is already encoded. */
+    wrap(name, inner) {
+        const [number] = this.#fields.find((field) => field[1] === name);
+        const writer = new Writer();
+        writer.varint(number * 8 + LENGTH);
+        writer.block(inner);
+        return writer.done();
+    }
     decode(bytes) {
         const values = {};
         for (const [, name, kind, presence] of this.#fields) {

@@ -19,6 +19,12 @@ export interface ErrorDetail {
     gtrid: string;
 }
 export declare const ErrorDetail: Message<ErrorDetail>;
+export interface DirectError {
+    code: number;
+    message: Buffer;
+    details: Buffer;
+}
+export declare const DirectError: Message<DirectError>;
 export declare const FinisherNames: readonly ["UNSPECIFIED", "AGENT", "APP"];
 export type Finisher = (typeof FinisherNames)[number];
 export interface AppHeld {
@@ -44,8 +50,112 @@ export interface BeginRequest {
     finished: string[];
     protocol: Protocol;
     client: Integer64;
+    onePhase: boolean;
 }
 export declare const BeginRequest: Message<BeginRequest>;
+export declare const AcknowledgementNames: readonly ["UNSPECIFIED", "DECIDED", "APPLIED"];
+export type Acknowledgement = (typeof AcknowledgementNames)[number];
+export interface Ticket {
+    gid: string;
+    agentIncarnation: Integer64;
+    evidence: string;
+    readOnly: boolean;
+}
+export declare const Ticket: Message<Ticket>;
+export declare const LocalCommitNames: readonly ["UNSPECIFIED", "WANTED", "SENT", "NEVER"];
+export type LocalCommit = (typeof LocalCommitNames)[number];
+export interface CommitRequest {
+    gtrid: string;
+    acknowledgement: Acknowledgement;
+    tickets: Ticket[];
+    finished: string[];
+    next?: BeginRequest;
+    localCommit: LocalCommit;
+    token: string;
+}
+export declare const CommitRequest: Message<CommitRequest>;
+export interface RollbackRequest {
+    gtrid: string;
+    token: string;
+    localCommit: LocalCommit;
+}
+export declare const RollbackRequest: Message<RollbackRequest>;
+export interface GetRequest {
+    gtrid: string;
+}
+export declare const GetRequest: Message<GetRequest>;
+export interface ReportFinishedRequest {
+    gids: string[];
+    unused: string[];
+    leaving: Integer64;
+}
+export declare const ReportFinishedRequest: Message<ReportFinishedRequest>;
+export interface LockOwner {
+    client: Integer64;
+    number: Integer64;
+    gtrid: string;
+}
+export declare const LockOwner: Message<LockOwner>;
+export interface AcquireLockRequest {
+    name: string;
+    owner?: LockOwner;
+    shared: boolean;
+    waitMs: number;
+    label: string;
+    transactionToken: string;
+}
+export declare const AcquireLockRequest: Message<AcquireLockRequest>;
+export interface ReleaseLockRequest {
+    name: string;
+    owner?: LockOwner;
+}
+export declare const ReleaseLockRequest: Message<ReleaseLockRequest>;
+export interface RenewLeaseRequest {
+    client: Integer64;
+}
+export declare const RenewLeaseRequest: Message<RenewLeaseRequest>;
+export interface StartJoinRequest {
+    gtrid: string;
+    joinId: string;
+    key: string;
+    fingerprint: string;
+    label: string;
+    openEndedClient: Integer64;
+    token: string;
+}
+export declare const StartJoinRequest: Message<StartJoinRequest>;
+export declare const BranchCauseNames: readonly ["UNSPECIFIED", "STATEMENT_FAILED", "DEADLOCK", "SERIALIZATION", "LOCK_TIMEOUT", "TRANSACTION_FAILED", "READ_ONLY_VIOLATION", "NOT_PREPARABLE", "PREPARED_LIMIT", "DUPLICATE_GID", "PERMISSION", "CONNECTION_LOST", "UNAVAILABLE", "NOT_PRIMARY", "CONFIGURATION", "MISUSE", "STATEMENT_RUNNING", "UNKNOWN_BRANCH", "NOT_PREPARED", "WRONG_DATABASE"];
+export type BranchCause = (typeof BranchCauseNames)[number];
+export interface JoinFailure {
+    message: string;
+    branchCause: BranchCause;
+    databaseCode: string;
+    resource: string;
+}
+export declare const JoinFailure: Message<JoinFailure>;
+export interface FinishJoinRequest {
+    gtrid: string;
+    joinId: string;
+    result: Buffer;
+    resultDropped: boolean;
+    failure?: JoinFailure;
+    token: string;
+}
+export declare const FinishJoinRequest: Message<FinishJoinRequest>;
+export interface ClientCall {
+    id: Integer64;
+    begin?: BeginRequest;
+    commit?: CommitRequest;
+    rollback?: RollbackRequest;
+    get?: GetRequest;
+    reportFinished?: ReportFinishedRequest;
+    acquireLock?: AcquireLockRequest;
+    releaseLock?: ReleaseLockRequest;
+    renewLease?: RenewLeaseRequest;
+    startJoin?: StartJoinRequest;
+    finishJoin?: FinishJoinRequest;
+}
+export declare const ClientCall: Message<ClientCall>;
 export declare const OutcomeNames: readonly ["UNSPECIFIED", "COMMITTED", "ABORTED", "UNKNOWN", "EXPIRED"];
 export type Outcome = (typeof OutcomeNames)[number];
 export interface BranchStatements {
@@ -58,6 +168,8 @@ export interface BranchStatements {
     prepareTells: boolean;
     checkPrimary: string;
     checkWritable: string;
+    onePhaseCheck: string;
+    onePhaseCommit: string;
 }
 export declare const BranchStatements: Message<BranchStatements>;
 export interface RegisteredBranch {
@@ -76,26 +188,9 @@ export interface BeginReply {
     protocol: Protocol;
     groups: number;
     token: string;
+    onePhase: boolean;
 }
 export declare const BeginReply: Message<BeginReply>;
-export declare const Begin: Method<BeginRequest, BeginReply>;
-export declare const AcknowledgementNames: readonly ["UNSPECIFIED", "DECIDED", "APPLIED"];
-export type Acknowledgement = (typeof AcknowledgementNames)[number];
-export interface Ticket {
-    gid: string;
-    agentIncarnation: Integer64;
-    evidence: string;
-    readOnly: boolean;
-}
-export declare const Ticket: Message<Ticket>;
-export interface CommitRequest {
-    gtrid: string;
-    acknowledgement: Acknowledgement;
-    tickets: Ticket[];
-    finished: string[];
-    next?: BeginRequest;
-}
-export declare const CommitRequest: Message<CommitRequest>;
 export interface PendingBranch {
     gid: string;
     resource: string;
@@ -106,8 +201,6 @@ export interface PendingBranch {
 export declare const PendingBranch: Message<PendingBranch>;
 export declare const AbortCauseNames: readonly ["UNSPECIFIED", "CLIENT_ROLLBACK", "DEADLINE_PASSED", "PREPARE_TIMEOUT", "AGENT_UNREACHABLE", "BRANCH_VOTED_NO", "BRANCH_LOST", "PRESUMED", "LOG_REFUSED", "KEY_CONFLICT", "CLIENT_GONE", "DEADLOCK", "JOIN_UNFINISHED", "SELF_DEADLOCK"];
 export type AbortCause = (typeof AbortCauseNames)[number];
-export declare const BranchCauseNames: readonly ["UNSPECIFIED", "STATEMENT_FAILED", "DEADLOCK", "SERIALIZATION", "LOCK_TIMEOUT", "TRANSACTION_FAILED", "READ_ONLY_VIOLATION", "NOT_PREPARABLE", "PREPARED_LIMIT", "DUPLICATE_GID", "PERMISSION", "CONNECTION_LOST", "UNAVAILABLE", "NOT_PRIMARY", "CONFIGURATION", "MISUSE", "STATEMENT_RUNNING", "UNKNOWN_BRANCH", "NOT_PREPARED", "WRONG_DATABASE"];
-export type BranchCause = (typeof BranchCauseNames)[number];
 export interface Abort {
     cause: AbortCause;
     resource: string;
@@ -117,6 +210,8 @@ export interface Abort {
     message: string;
 }
 export declare const Abort: Message<Abort>;
+export declare const OnePhaseNames: readonly ["UNSPECIFIED", "GRANTED", "DECLINED", "UNPROVABLE"];
+export type OnePhase = (typeof OnePhaseNames)[number];
 export interface CommitReply {
     outcome: Outcome;
     applied: boolean;
@@ -124,24 +219,14 @@ export interface CommitReply {
     abort?: Abort;
     heuristic: boolean;
     next?: BeginReply;
+    onePhase: OnePhase;
 }
 export declare const CommitReply: Message<CommitReply>;
-export declare const Commit: Method<CommitRequest, CommitReply>;
-export interface RollbackRequest {
-    gtrid: string;
-    token: string;
-}
-export declare const RollbackRequest: Message<RollbackRequest>;
 export interface RollbackReply {
     outcome: Outcome;
     abort?: Abort;
 }
 export declare const RollbackReply: Message<RollbackReply>;
-export declare const Rollback: Method<RollbackRequest, RollbackReply>;
-export interface GetRequest {
-    gtrid: string;
-}
-export declare const GetRequest: Message<GetRequest>;
 export declare const StateNames: readonly ["UNSPECIFIED", "ACTIVE", "PREPARING", "PROPOSED", "COMMITTED", "ABORTED", "ENDED", "HEURISTIC", "EXPIRED"];
 export type State = (typeof StateNames)[number];
 export declare const BranchStateNames: readonly ["UNSPECIFIED", "OPEN", "PREPARING", "PREPARED", "READ_ONLY", "FAILED", "COMMITTING", "COMMITTED", "ROLLED_BACK", "HEURISTIC_ROLLBACK", "HEURISTIC_COMMIT", "HAZARD"];
@@ -193,16 +278,66 @@ export interface GetReply {
     transaction?: Transaction;
 }
 export declare const GetReply: Message<GetReply>;
-export declare const Get: Method<GetRequest, GetReply>;
-export interface ReportFinishedRequest {
-    gids: string[];
-    unused: string[];
-    leaving: Integer64;
-}
-export declare const ReportFinishedRequest: Message<ReportFinishedRequest>;
 export interface ReportFinishedReply {
 }
 export declare const ReportFinishedReply: Message<ReportFinishedReply>;
+export interface CallError {
+    code: number;
+    message: string;
+    detail?: ErrorDetail;
+}
+export declare const CallError: Message<CallError>;
+export interface LockHolder {
+    owner?: LockOwner;
+    token: Integer64;
+    shared: boolean;
+    label: string;
+}
+export declare const LockHolder: Message<LockHolder>;
+export interface AcquireLockReply {
+    token: Integer64;
+    leaseMs: number;
+    holders: LockHolder[];
+}
+export declare const AcquireLockReply: Message<AcquireLockReply>;
+export interface ReleaseLockReply {
+}
+export declare const ReleaseLockReply: Message<ReleaseLockReply>;
+export interface RenewLeaseReply {
+    leaseMs: number;
+}
+export declare const RenewLeaseReply: Message<RenewLeaseReply>;
+export interface StartJoinReply {
+    alreadyFinished: boolean;
+    result: Buffer;
+    resultDropped: boolean;
+    remainingMs: number;
+}
+export declare const StartJoinReply: Message<StartJoinReply>;
+export interface FinishJoinReply {
+    outcome: Outcome;
+    abort?: Abort;
+}
+export declare const FinishJoinReply: Message<FinishJoinReply>;
+export interface ClientAnswer {
+    id: Integer64;
+    begin?: BeginReply;
+    commit?: CommitReply;
+    rollback?: RollbackReply;
+    get?: GetReply;
+    reportFinished?: ReportFinishedReply;
+    error?: CallError;
+    acquireLock?: AcquireLockReply;
+    releaseLock?: ReleaseLockReply;
+    renewLease?: RenewLeaseReply;
+    startJoin?: StartJoinReply;
+    finishJoin?: FinishJoinReply;
+}
+export declare const ClientAnswer: Message<ClientAnswer>;
+export declare const Begin: Method<BeginRequest, BeginReply>;
+export declare const Commit: Method<CommitRequest, CommitReply>;
+export declare const Rollback: Method<RollbackRequest, RollbackReply>;
+export declare const Get: Method<GetRequest, GetReply>;
 export declare const ReportFinished: Method<ReportFinishedRequest, ReportFinishedReply>;
 export interface AttendRequest {
     client: Integer64;
@@ -212,45 +347,7 @@ export interface AttendReply {
 }
 export declare const AttendReply: Message<AttendReply>;
 export declare const Attend: Method<AttendRequest, AttendReply>;
-export interface StartJoinRequest {
-    gtrid: string;
-    joinId: string;
-    key: string;
-    fingerprint: string;
-    label: string;
-    openEndedClient: Integer64;
-    token: string;
-}
-export declare const StartJoinRequest: Message<StartJoinRequest>;
-export interface StartJoinReply {
-    alreadyFinished: boolean;
-    result: Buffer;
-    resultDropped: boolean;
-    remainingMs: number;
-}
-export declare const StartJoinReply: Message<StartJoinReply>;
 export declare const StartJoin: Method<StartJoinRequest, StartJoinReply>;
-export interface JoinFailure {
-    message: string;
-    branchCause: BranchCause;
-    databaseCode: string;
-    resource: string;
-}
-export declare const JoinFailure: Message<JoinFailure>;
-export interface FinishJoinRequest {
-    gtrid: string;
-    joinId: string;
-    result: Buffer;
-    resultDropped: boolean;
-    failure?: JoinFailure;
-    token: string;
-}
-export declare const FinishJoinRequest: Message<FinishJoinRequest>;
-export interface FinishJoinReply {
-    outcome: Outcome;
-    abort?: Abort;
-}
-export declare const FinishJoinReply: Message<FinishJoinReply>;
 export declare const FinishJoin: Method<FinishJoinRequest, FinishJoinReply>;
 export declare const IsolationLevelNames: readonly ["UNSPECIFIED", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"];
 export type IsolationLevel = (typeof IsolationLevelNames)[number];
@@ -486,50 +583,48 @@ export interface AskReply {
 }
 export declare const AskReply: Message<AskReply>;
 export declare const Ask: Method<AskRequest, AskReply>;
-export interface LockOwner {
-    client: Integer64;
-    number: Integer64;
-    gtrid: string;
-}
-export declare const LockOwner: Message<LockOwner>;
-export interface AcquireLockRequest {
-    name: string;
-    owner?: LockOwner;
-    shared: boolean;
-    waitMs: number;
-    label: string;
-    transactionToken: string;
-}
-export declare const AcquireLockRequest: Message<AcquireLockRequest>;
-export interface LockHolder {
-    owner?: LockOwner;
-    token: Integer64;
-    shared: boolean;
-    label: string;
-}
-export declare const LockHolder: Message<LockHolder>;
-export interface AcquireLockReply {
-    token: Integer64;
-    leaseMs: number;
-    holders: LockHolder[];
-}
-export declare const AcquireLockReply: Message<AcquireLockReply>;
 export declare const AcquireLock: Method<AcquireLockRequest, AcquireLockReply>;
-export interface ReleaseLockRequest {
-    name: string;
-    owner?: LockOwner;
-}
-export declare const ReleaseLockRequest: Message<ReleaseLockRequest>;
-export interface ReleaseLockReply {
-}
-export declare const ReleaseLockReply: Message<ReleaseLockReply>;
 export declare const ReleaseLock: Method<ReleaseLockRequest, ReleaseLockReply>;
-export interface RenewLeaseRequest {
+export declare const RenewLease: Method<RenewLeaseRequest, RenewLeaseReply>;
+export interface BatchStatement {
+    resource: string;
+    sql: string;
+    parameters: Value[];
+    expect?: Integer64;
+}
+export declare const BatchStatement: Message<BatchStatement>;
+export interface BatchRequest {
+    statements: BatchStatement[];
+    clientKey: string;
+    label: string;
+    timeoutMs: number;
+    protocol: Protocol;
+    isolation: IsolationLevel;
+}
+export declare const BatchRequest: Message<BatchRequest>;
+export interface BatchReply {
+    gtrid: string;
+    outcome: Outcome;
+    applied: boolean;
+    pending: PendingBranch[];
+    abort?: Abort;
+    heuristic: boolean;
+    alreadyCommitted: boolean;
+    results: StatementResult[];
+    failedStatement?: number;
+    groups: number;
+}
+export declare const BatchReply: Message<BatchReply>;
+export declare const Batch: Method<BatchRequest, BatchReply>;
+export declare const DirectPurposeNames: readonly ["UNSPECIFIED", "TRANSACTIONS", "BRANCHES", "LINK"];
+export type DirectPurpose = (typeof DirectPurposeNames)[number];
+export interface DirectRequest {
+    purpose: DirectPurpose;
     client: Integer64;
 }
-export declare const RenewLeaseRequest: Message<RenewLeaseRequest>;
-export interface RenewLeaseReply {
-    leaseMs: number;
+export declare const DirectRequest: Message<DirectRequest>;
+export interface DirectOffer {
+    ticket: string;
 }
-export declare const RenewLeaseReply: Message<RenewLeaseReply>;
-export declare const RenewLease: Method<RenewLeaseRequest, RenewLeaseReply>;
+export declare const DirectOffer: Message<DirectOffer>;
+export declare const Offer: Method<DirectRequest, DirectOffer>;

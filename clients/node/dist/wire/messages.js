@@ -1,7 +1,8 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.IsolationLevelNames = exports.FinishJoin = exports.FinishJoinReply = exports.FinishJoinRequest = exports.JoinFailure = exports.StartJoin = exports.StartJoinReply = exports.StartJoinRequest = exports.Attend = exports.AttendReply = exports.AttendRequest = exports.ReportFinished = exports.ReportFinishedReply = exports.ReportFinishedRequest = exports.Get = exports.GetReply = exports.Transaction = exports.Timing = exports.Moment = exports.MomentKindNames = exports.Branch = exports.BranchStateNames = exports.StateNames = exports.GetRequest = exports.Rollback = exports.RollbackReply = exports.RollbackRequest = exports.Commit = exports.CommitReply = exports.Abort = exports.BranchCauseNames = exports.AbortCauseNames = exports.PendingBranch = exports.CommitRequest = exports.Ticket = exports.AcknowledgementNames = exports.Begin = exports.BeginReply = exports.RegisteredBranch = exports.BranchStatements = exports.OutcomeNames = exports.BeginRequest = exports.ProtocolNames = exports.BranchRequest = exports.AppHeld = exports.FinisherNames = exports.ErrorDetail = exports.ReasonNames = exports.StatusDetails = exports.StatusDetailsAny = void 0;
-exports.RenewLease = exports.RenewLeaseReply = exports.RenewLeaseRequest = exports.ReleaseLock = exports.ReleaseLockReply = exports.ReleaseLockRequest = exports.AcquireLock = exports.AcquireLockReply = exports.LockHolder = exports.AcquireLockRequest = exports.LockOwner = exports.Ask = exports.AskReply = exports.UnaskedResource = exports.AskRequest = exports.GetStatus = exports.GetStatusReply = exports.Check = exports.CheckLevelNames = exports.LogStatus = exports.LogServer = exports.ResourceStatus = exports.AgentTrouble = exports.AgentStatus = exports.GetStatusRequest = exports.Enlist = exports.EnlistReply = exports.EnlistRequest = exports.ExecuteStream = exports.ExecutePart = exports.Execute = exports.ExecuteReply = exports.ExecuteRequest = exports.Open = exports.OpenReply = exports.BranchVerdict = exports.BranchRefusal = exports.StatementResult = exports.ResultSet = exports.StatementError = exports.Row = exports.Column = exports.OpenRequest = exports.Statement = exports.Value = void 0;
+exports.RenewLeaseReply = exports.ReleaseLockReply = exports.AcquireLockReply = exports.LockHolder = exports.CallError = exports.ReportFinishedReply = exports.GetReply = exports.Transaction = exports.Timing = exports.Moment = exports.MomentKindNames = exports.Branch = exports.BranchStateNames = exports.StateNames = exports.RollbackReply = exports.CommitReply = exports.OnePhaseNames = exports.Abort = exports.AbortCauseNames = exports.PendingBranch = exports.BeginReply = exports.RegisteredBranch = exports.BranchStatements = exports.OutcomeNames = exports.ClientCall = exports.FinishJoinRequest = exports.JoinFailure = exports.BranchCauseNames = exports.StartJoinRequest = exports.RenewLeaseRequest = exports.ReleaseLockRequest = exports.AcquireLockRequest = exports.LockOwner = exports.ReportFinishedRequest = exports.GetRequest = exports.RollbackRequest = exports.CommitRequest = exports.LocalCommitNames = exports.Ticket = exports.AcknowledgementNames = exports.BeginRequest = exports.ProtocolNames = exports.BranchRequest = exports.AppHeld = exports.FinisherNames = exports.DirectError = exports.ErrorDetail = exports.ReasonNames = exports.StatusDetails = exports.StatusDetailsAny = void 0;
+exports.ReleaseLock = exports.AcquireLock = exports.Ask = exports.AskReply = exports.UnaskedResource = exports.AskRequest = exports.GetStatus = exports.GetStatusReply = exports.Check = exports.CheckLevelNames = exports.LogStatus = exports.LogServer = exports.ResourceStatus = exports.AgentTrouble = exports.AgentStatus = exports.GetStatusRequest = exports.Enlist = exports.EnlistReply = exports.EnlistRequest = exports.ExecuteStream = exports.ExecutePart = exports.Execute = exports.ExecuteReply = exports.ExecuteRequest = exports.Open = exports.OpenReply = exports.BranchVerdict = exports.BranchRefusal = exports.StatementResult = exports.ResultSet = exports.StatementError = exports.Row = exports.Column = exports.OpenRequest = exports.Statement = exports.Value = exports.IsolationLevelNames = exports.FinishJoin = exports.StartJoin = exports.Attend = exports.AttendReply = exports.AttendRequest = exports.ReportFinished = exports.Get = exports.Rollback = exports.Commit = exports.Begin = exports.ClientAnswer = exports.FinishJoinReply = exports.StartJoinReply = void 0;
+exports.Offer = exports.DirectOffer = exports.DirectRequest = exports.DirectPurposeNames = exports.Batch = exports.BatchReply = exports.BatchRequest = exports.BatchStatement = exports.RenewLease = void 0;
 // Made from proto/assent/v1 by tools/make-wire.mjs: change that instead.
 const codec_js_1 = require("./codec.js");
 exports.StatusDetailsAny = new codec_js_1.Message('StatusDetailsAny', [
@@ -32,6 +33,11 @@ exports.ErrorDetail = new codec_js_1.Message('ErrorDetail', [
     [3, 'leader', 'string', 'single'],
     [4, 'gtrid', 'string', 'single'],
 ]);
+exports.DirectError = new codec_js_1.Message('DirectError', [
+    [1, 'code', 'uint32', 'single'],
+    [2, 'message', 'bytes', 'single'],
+    [3, 'details', 'bytes', 'single'],
+]);
 exports.FinisherNames = [
     'UNSPECIFIED',
     'AGENT',
@@ -61,6 +67,124 @@ exports.BeginRequest = new codec_js_1.Message('BeginRequest', [
     [5, 'finished', 'string', 'repeated'],
     [6, 'protocol', exports.ProtocolNames, 'single'],
     [7, 'client', 'uint64', 'single'],
+    [8, 'onePhase', 'bool', 'single'],
+]);
+exports.AcknowledgementNames = [
+    'UNSPECIFIED',
+    'DECIDED',
+    'APPLIED',
+];
+exports.Ticket = new codec_js_1.Message('Ticket', [
+    [1, 'gid', 'string', 'single'],
+    [2, 'agentIncarnation', 'uint64', 'single'],
+    [3, 'evidence', 'string', 'single'],
+    [4, 'readOnly', 'bool', 'single'],
+]);
+exports.LocalCommitNames = [
+    'UNSPECIFIED',
+    'WANTED',
+    'SENT',
+    'NEVER',
+];
+exports.CommitRequest = new codec_js_1.Message('CommitRequest', [
+    [1, 'gtrid', 'string', 'single'],
+    [2, 'acknowledgement', exports.AcknowledgementNames, 'single'],
+    [3, 'tickets', exports.Ticket, 'repeated'],
+    [4, 'finished', 'string', 'repeated'],
+    [5, 'next', exports.BeginRequest, 'optional'],
+    [6, 'localCommit', exports.LocalCommitNames, 'single'],
+    [7, 'token', 'string', 'single'],
+]);
+exports.RollbackRequest = new codec_js_1.Message('RollbackRequest', [
+    [1, 'gtrid', 'string', 'single'],
+    [2, 'token', 'string', 'single'],
+    [3, 'localCommit', exports.LocalCommitNames, 'single'],
+]);
+exports.GetRequest = new codec_js_1.Message('GetRequest', [
+    [1, 'gtrid', 'string', 'single'],
+]);
+exports.ReportFinishedRequest = new codec_js_1.Message('ReportFinishedRequest', [
+    [1, 'gids', 'string', 'repeated'],
+    [2, 'unused', 'string', 'repeated'],
+    [3, 'leaving', 'uint64', 'single'],
+]);
+exports.LockOwner = new codec_js_1.Message('LockOwner', [
+    [1, 'client', 'uint64', 'single'],
+    [2, 'number', 'uint64', 'single'],
+    [3, 'gtrid', 'string', 'single'],
+]);
+exports.AcquireLockRequest = new codec_js_1.Message('AcquireLockRequest', [
+    [1, 'name', 'string', 'single'],
+    [2, 'owner', exports.LockOwner, 'optional'],
+    [3, 'shared', 'bool', 'single'],
+    [4, 'waitMs', 'uint32', 'single'],
+    [5, 'label', 'string', 'single'],
+    [6, 'transactionToken', 'string', 'single'],
+]);
+exports.ReleaseLockRequest = new codec_js_1.Message('ReleaseLockRequest', [
+    [1, 'name', 'string', 'single'],
+    [2, 'owner', exports.LockOwner, 'optional'],
+]);
+exports.RenewLeaseRequest = new codec_js_1.Message('RenewLeaseRequest', [
+    [1, 'client', 'uint64', 'single'],
+]);
+exports.StartJoinRequest = new codec_js_1.Message('StartJoinRequest', [
+    [1, 'gtrid', 'string', 'single'],
+    [2, 'joinId', 'string', 'single'],
+    [3, 'key', 'string', 'single'],
+    [4, 'fingerprint', 'string', 'single'],
+    [5, 'label', 'string', 'single'],
+    [6, 'openEndedClient', 'uint64', 'single'],
+    [7, 'token', 'string', 'single'],
+]);
+exports.BranchCauseNames = [
+    'UNSPECIFIED',
+    'STATEMENT_FAILED',
+    'DEADLOCK',
+    'SERIALIZATION',
+    'LOCK_TIMEOUT',
+    'TRANSACTION_FAILED',
+    'READ_ONLY_VIOLATION',
+    'NOT_PREPARABLE',
+    'PREPARED_LIMIT',
+    'DUPLICATE_GID',
+    'PERMISSION',
+    'CONNECTION_LOST',
+    'UNAVAILABLE',
+    'NOT_PRIMARY',
+    'CONFIGURATION',
+    'MISUSE',
+    'STATEMENT_RUNNING',
+    'UNKNOWN_BRANCH',
+    'NOT_PREPARED',
+    'WRONG_DATABASE',
+];
+exports.JoinFailure = new codec_js_1.Message('JoinFailure', [
+    [1, 'message', 'string', 'single'],
+    [2, 'branchCause', exports.BranchCauseNames, 'single'],
+    [3, 'databaseCode', 'string', 'single'],
+    [4, 'resource', 'string', 'single'],
+]);
+exports.FinishJoinRequest = new codec_js_1.Message('FinishJoinRequest', [
+    [1, 'gtrid', 'string', 'single'],
+    [2, 'joinId', 'string', 'single'],
+    [3, 'result', 'bytes', 'single'],
+    [4, 'resultDropped', 'bool', 'single'],
+    [5, 'failure', exports.JoinFailure, 'optional'],
+    [6, 'token', 'string', 'single'],
+]);
+exports.ClientCall = new codec_js_1.Message('ClientCall', [
+    [1, 'id', 'uint64', 'single'],
+    [2, 'begin', exports.BeginRequest, 'optional'],
+    [3, 'commit', exports.CommitRequest, 'optional'],
+    [4, 'rollback', exports.RollbackRequest, 'optional'],
+    [5, 'get', exports.GetRequest, 'optional'],
+    [6, 'reportFinished', exports.ReportFinishedRequest, 'optional'],
+    [7, 'acquireLock', exports.AcquireLockRequest, 'optional'],
+    [8, 'releaseLock', exports.ReleaseLockRequest, 'optional'],
+    [9, 'renewLease', exports.RenewLeaseRequest, 'optional'],
+    [10, 'startJoin', exports.StartJoinRequest, 'optional'],
+    [11, 'finishJoin', exports.FinishJoinRequest, 'optional'],
 ]);
 exports.OutcomeNames = [
     'UNSPECIFIED',
@@ -79,6 +203,8 @@ exports.BranchStatements = new codec_js_1.Message('BranchStatements', [
     [7, 'prepareTells', 'bool', 'single'],
     [8, 'checkPrimary', 'string', 'single'],
     [9, 'checkWritable', 'string', 'single'],
+    [10, 'onePhaseCheck', 'string', 'single'],
+    [11, 'onePhaseCommit', 'string', 'single'],
 ]);
 exports.RegisteredBranch = new codec_js_1.Message('RegisteredBranch', [
     [1, 'gid', 'string', 'single'],
@@ -95,27 +221,7 @@ exports.BeginReply = new codec_js_1.Message('BeginReply', [
     [5, 'protocol', exports.ProtocolNames, 'single'],
     [20, 'groups', 'uint32', 'single'],
     [6, 'token', 'string', 'single'],
-]);
-exports.Begin = {
-    path: '/assent.v1.TransactionService/Begin', name: 'Begin', request: exports.BeginRequest, reply: exports.BeginReply,
-};
-exports.AcknowledgementNames = [
-    'UNSPECIFIED',
-    'DECIDED',
-    'APPLIED',
-];
-exports.Ticket = new codec_js_1.Message('Ticket', [
-    [1, 'gid', 'string', 'single'],
-    [2, 'agentIncarnation', 'uint64', 'single'],
-    [3, 'evidence', 'string', 'single'],
-    [4, 'readOnly', 'bool', 'single'],
-]);
-exports.CommitRequest = new codec_js_1.Message('CommitRequest', [
-    [1, 'gtrid', 'string', 'single'],
-    [2, 'acknowledgement', exports.AcknowledgementNames, 'single'],
-    [3, 'tickets', exports.Ticket, 'repeated'],
-    [4, 'finished', 'string', 'repeated'],
-    [5, 'next', exports.BeginRequest, 'optional'],
+    [7, 'onePhase', 'bool', 'single'],
 ]);
 exports.PendingBranch = new codec_js_1.Message('PendingBranch', [
     [1, 'gid', 'string', 'single'],
@@ -140,28 +246,6 @@ exports.AbortCauseNames = [
     'JOIN_UNFINISHED',
     'SELF_DEADLOCK',
 ];
-exports.BranchCauseNames = [
-    'UNSPECIFIED',
-    'STATEMENT_FAILED',
-    'DEADLOCK',
-    'SERIALIZATION',
-    'LOCK_TIMEOUT',
-    'TRANSACTION_FAILED',
-    'READ_ONLY_VIOLATION',
-    'NOT_PREPARABLE',
-    'PREPARED_LIMIT',
-    'DUPLICATE_GID',
-    'PERMISSION',
-    'CONNECTION_LOST',
-    'UNAVAILABLE',
-    'NOT_PRIMARY',
-    'CONFIGURATION',
-    'MISUSE',
-    'STATEMENT_RUNNING',
-    'UNKNOWN_BRANCH',
-    'NOT_PREPARED',
-    'WRONG_DATABASE',
-];
 exports.Abort = new codec_js_1.Message('Abort', [
     [1, 'cause', exports.AbortCauseNames, 'single'],
     [2, 'resource', 'string', 'single'],
@@ -170,6 +254,12 @@ exports.Abort = new codec_js_1.Message('Abort', [
     [5, 'databaseCode', 'string', 'single'],
     [6, 'message', 'string', 'single'],
 ]);
+exports.OnePhaseNames = [
+    'UNSPECIFIED',
+    'GRANTED',
+    'DECLINED',
+    'UNPROVABLE',
+];
 exports.CommitReply = new codec_js_1.Message('CommitReply', [
     [1, 'outcome', exports.OutcomeNames, 'single'],
     [2, 'applied', 'bool', 'single'],
@@ -177,23 +267,11 @@ exports.CommitReply = new codec_js_1.Message('CommitReply', [
     [4, 'abort', exports.Abort, 'optional'],
     [5, 'heuristic', 'bool', 'single'],
     [6, 'next', exports.BeginReply, 'optional'],
-]);
-exports.Commit = {
-    path: '/assent.v1.TransactionService/Commit', name: 'Commit', request: exports.CommitRequest, reply: exports.CommitReply,
-};
-exports.RollbackRequest = new codec_js_1.Message('RollbackRequest', [
-    [1, 'gtrid', 'string', 'single'],
-    [2, 'token', 'string', 'single'],
+    [7, 'onePhase', exports.OnePhaseNames, 'single'],
 ]);
 exports.RollbackReply = new codec_js_1.Message('RollbackReply', [
     [1, 'outcome', exports.OutcomeNames, 'single'],
     [2, 'abort', exports.Abort, 'optional'],
-]);
-exports.Rollback = {
-    path: '/assent.v1.TransactionService/Rollback', name: 'Rollback', request: exports.RollbackRequest, reply: exports.RollbackReply,
-};
-exports.GetRequest = new codec_js_1.Message('GetRequest', [
-    [1, 'gtrid', 'string', 'single'],
 ]);
 exports.StateNames = [
     'UNSPECIFIED',
@@ -270,15 +348,63 @@ exports.Transaction = new codec_js_1.Message('Transaction', [
 exports.GetReply = new codec_js_1.Message('GetReply', [
     [1, 'transaction', exports.Transaction, 'optional'],
 ]);
+exports.ReportFinishedReply = new codec_js_1.Message('ReportFinishedReply', []);
+exports.CallError = new codec_js_1.Message('CallError', [
+    [1, 'code', 'uint32', 'single'],
+    [2, 'message', 'string', 'single'],
+    [3, 'detail', exports.ErrorDetail, 'optional'],
+]);
+exports.LockHolder = new codec_js_1.Message('LockHolder', [
+    [1, 'owner', exports.LockOwner, 'optional'],
+    [2, 'token', 'uint64', 'single'],
+    [3, 'shared', 'bool', 'single'],
+    [4, 'label', 'string', 'single'],
+]);
+exports.AcquireLockReply = new codec_js_1.Message('AcquireLockReply', [
+    [1, 'token', 'uint64', 'single'],
+    [2, 'leaseMs', 'uint32', 'single'],
+    [3, 'holders', exports.LockHolder, 'repeated'],
+]);
+exports.ReleaseLockReply = new codec_js_1.Message('ReleaseLockReply', []);
+exports.RenewLeaseReply = new codec_js_1.Message('RenewLeaseReply', [
+    [1, 'leaseMs', 'uint32', 'single'],
+]);
+exports.StartJoinReply = new codec_js_1.Message('StartJoinReply', [
+    [1, 'alreadyFinished', 'bool', 'single'],
+    [2, 'result', 'bytes', 'single'],
+    [3, 'resultDropped', 'bool', 'single'],
+    [4, 'remainingMs', 'uint32', 'single'],
+]);
+exports.FinishJoinReply = new codec_js_1.Message('FinishJoinReply', [
+    [1, 'outcome', exports.OutcomeNames, 'single'],
+    [2, 'abort', exports.Abort, 'optional'],
+]);
+exports.ClientAnswer = new codec_js_1.Message('ClientAnswer', [
+    [1, 'id', 'uint64', 'single'],
+    [2, 'begin', exports.BeginReply, 'optional'],
+    [3, 'commit', exports.CommitReply, 'optional'],
+    [4, 'rollback', exports.RollbackReply, 'optional'],
+    [5, 'get', exports.GetReply, 'optional'],
+    [6, 'reportFinished', exports.ReportFinishedReply, 'optional'],
+    [7, 'error', exports.CallError, 'optional'],
+    [8, 'acquireLock', exports.AcquireLockReply, 'optional'],
+    [9, 'releaseLock', exports.ReleaseLockReply, 'optional'],
+    [10, 'renewLease', exports.RenewLeaseReply, 'optional'],
+    [11, 'startJoin', exports.StartJoinReply, 'optional'],
+    [12, 'finishJoin', exports.FinishJoinReply, 'optional'],
+]);
+exports.Begin = {
+    path: '/assent.v1.TransactionService/Begin', name: 'Begin', request: exports.BeginRequest, reply: exports.BeginReply,
+};
+exports.Commit = {
+    path: '/assent.v1.TransactionService/Commit', name: 'Commit', request: exports.CommitRequest, reply: exports.CommitReply,
+};
+exports.Rollback = {
+    path: '/assent.v1.TransactionService/Rollback', name: 'Rollback', request: exports.RollbackRequest, reply: exports.RollbackReply,
+};
 exports.Get = {
     path: '/assent.v1.TransactionService/Get', name: 'Get', request: exports.GetRequest, reply: exports.GetReply,
 };
-exports.ReportFinishedRequest = new codec_js_1.Message('ReportFinishedRequest', [
-    [1, 'gids', 'string', 'repeated'],
-    [2, 'unused', 'string', 'repeated'],
-    [3, 'leaving', 'uint64', 'single'],
-]);
-exports.ReportFinishedReply = new codec_js_1.Message('ReportFinishedReply', []);
 exports.ReportFinished = {
     path: '/assent.v1.TransactionService/ReportFinished', name: 'ReportFinished', request: exports.ReportFinishedRequest, reply: exports.ReportFinishedReply,
 };
@@ -289,42 +415,9 @@ exports.AttendReply = new codec_js_1.Message('AttendReply', []);
 exports.Attend = {
     path: '/assent.v1.TransactionService/Attend', name: 'Attend', request: exports.AttendRequest, reply: exports.AttendReply,
 };
-exports.StartJoinRequest = new codec_js_1.Message('StartJoinRequest', [
-    [1, 'gtrid', 'string', 'single'],
-    [2, 'joinId', 'string', 'single'],
-    [3, 'key', 'string', 'single'],
-    [4, 'fingerprint', 'string', 'single'],
-    [5, 'label', 'string', 'single'],
-    [6, 'openEndedClient', 'uint64', 'single'],
-    [7, 'token', 'string', 'single'],
-]);
-exports.StartJoinReply = new codec_js_1.Message('StartJoinReply', [
-    [1, 'alreadyFinished', 'bool', 'single'],
-    [2, 'result', 'bytes', 'single'],
-    [3, 'resultDropped', 'bool', 'single'],
-    [4, 'remainingMs', 'uint32', 'single'],
-]);
 exports.StartJoin = {
     path: '/assent.v1.TransactionService/StartJoin', name: 'StartJoin', request: exports.StartJoinRequest, reply: exports.StartJoinReply,
 };
-exports.JoinFailure = new codec_js_1.Message('JoinFailure', [
-    [1, 'message', 'string', 'single'],
-    [2, 'branchCause', exports.BranchCauseNames, 'single'],
-    [3, 'databaseCode', 'string', 'single'],
-    [4, 'resource', 'string', 'single'],
-]);
-exports.FinishJoinRequest = new codec_js_1.Message('FinishJoinRequest', [
-    [1, 'gtrid', 'string', 'single'],
-    [2, 'joinId', 'string', 'single'],
-    [3, 'result', 'bytes', 'single'],
-    [4, 'resultDropped', 'bool', 'single'],
-    [5, 'failure', exports.JoinFailure, 'optional'],
-    [6, 'token', 'string', 'single'],
-]);
-exports.FinishJoinReply = new codec_js_1.Message('FinishJoinReply', [
-    [1, 'outcome', exports.OutcomeNames, 'single'],
-    [2, 'abort', exports.Abort, 'optional'],
-]);
 exports.FinishJoin = {
     path: '/assent.v1.TransactionService/FinishJoin', name: 'FinishJoin', request: exports.FinishJoinRequest, reply: exports.FinishJoinReply,
 };
@@ -554,47 +647,57 @@ exports.AskReply = new codec_js_1.Message('AskReply', [
 exports.Ask = {
     path: '/assent.v1.AdminService/Ask', name: 'Ask', request: exports.AskRequest, reply: exports.AskReply,
 };
-exports.LockOwner = new codec_js_1.Message('LockOwner', [
-    [1, 'client', 'uint64', 'single'],
-    [2, 'number', 'uint64', 'single'],
-    [3, 'gtrid', 'string', 'single'],
-]);
-exports.AcquireLockRequest = new codec_js_1.Message('AcquireLockRequest', [
-    [1, 'name', 'string', 'single'],
-    [2, 'owner', exports.LockOwner, 'optional'],
-    [3, 'shared', 'bool', 'single'],
-    [4, 'waitMs', 'uint32', 'single'],
-    [5, 'label', 'string', 'single'],
-    [6, 'transactionToken', 'string', 'single'],
-]);
-exports.LockHolder = new codec_js_1.Message('LockHolder', [
-    [1, 'owner', exports.LockOwner, 'optional'],
-    [2, 'token', 'uint64', 'single'],
-    [3, 'shared', 'bool', 'single'],
-    [4, 'label', 'string', 'single'],
-]);
-exports.AcquireLockReply = new codec_js_1.Message('AcquireLockReply', [
-    [1, 'token', 'uint64', 'single'],
-    [2, 'leaseMs', 'uint32', 'single'],
-    [3, 'holders', exports.LockHolder, 'repeated'],
-]);
 exports.AcquireLock = {
     path: '/assent.v1.LockService/AcquireLock', name: 'AcquireLock', request: exports.AcquireLockRequest, reply: exports.AcquireLockReply,
 };
-exports.ReleaseLockRequest = new codec_js_1.Message('ReleaseLockRequest', [
-    [1, 'name', 'string', 'single'],
-    [2, 'owner', exports.LockOwner, 'optional'],
-]);
-exports.ReleaseLockReply = new codec_js_1.Message('ReleaseLockReply', []);
 exports.ReleaseLock = {
     path: '/assent.v1.LockService/ReleaseLock', name: 'ReleaseLock', request: exports.ReleaseLockRequest, reply: exports.ReleaseLockReply,
 };
-exports.RenewLeaseRequest = new codec_js_1.Message('RenewLeaseRequest', [
-    [1, 'client', 'uint64', 'single'],
-]);
-exports.RenewLeaseReply = new codec_js_1.Message('RenewLeaseReply', [
-    [1, 'leaseMs', 'uint32', 'single'],
-]);
 exports.RenewLease = {
     path: '/assent.v1.LockService/RenewLease', name: 'RenewLease', request: exports.RenewLeaseRequest, reply: exports.RenewLeaseReply,
+};
+exports.BatchStatement = new codec_js_1.Message('BatchStatement', [
+    [1, 'resource', 'string', 'single'],
+    [2, 'sql', 'string', 'single'],
+    [3, 'parameters', exports.Value, 'repeated'],
+    [4, 'expect', 'uint64', 'optional'],
+]);
+exports.BatchRequest = new codec_js_1.Message('BatchRequest', [
+    [1, 'statements', exports.BatchStatement, 'repeated'],
+    [2, 'clientKey', 'string', 'single'],
+    [3, 'label', 'string', 'single'],
+    [4, 'timeoutMs', 'uint32', 'single'],
+    [5, 'protocol', exports.ProtocolNames, 'single'],
+    [6, 'isolation', exports.IsolationLevelNames, 'single'],
+]);
+exports.BatchReply = new codec_js_1.Message('BatchReply', [
+    [1, 'gtrid', 'string', 'single'],
+    [2, 'outcome', exports.OutcomeNames, 'single'],
+    [3, 'applied', 'bool', 'single'],
+    [4, 'pending', exports.PendingBranch, 'repeated'],
+    [5, 'abort', exports.Abort, 'optional'],
+    [6, 'heuristic', 'bool', 'single'],
+    [7, 'alreadyCommitted', 'bool', 'single'],
+    [8, 'results', exports.StatementResult, 'repeated'],
+    [9, 'failedStatement', 'uint32', 'optional'],
+    [20, 'groups', 'uint32', 'single'],
+]);
+exports.Batch = {
+    path: '/assent.v1.BatchService/Batch', name: 'Batch', request: exports.BatchRequest, reply: exports.BatchReply,
+};
+exports.DirectPurposeNames = [
+    'UNSPECIFIED',
+    'TRANSACTIONS',
+    'BRANCHES',
+    'LINK',
+];
+exports.DirectRequest = new codec_js_1.Message('DirectRequest', [
+    [1, 'purpose', exports.DirectPurposeNames, 'single'],
+    [2, 'client', 'uint64', 'single'],
+]);
+exports.DirectOffer = new codec_js_1.Message('DirectOffer', [
+    [1, 'ticket', 'string', 'single'],
+]);
+exports.Offer = {
+    path: '/assent.v1.DirectService/Offer', name: 'Offer', request: exports.DirectRequest, reply: exports.DirectOffer,
 };

@@ -158,6 +158,15 @@ export class Message<T> {
     return writer.done();
   }
 
+  /** Encodes a message whose only field is a message that is already encoded. */
+  wrap(name: keyof T, inner: Buffer): Buffer {
+    const [number] = this.#fields.find((field) => field[1] === name) as Field;
+    const writer = new Writer();
+    writer.varint(number * 8 + LENGTH);
+    writer.block(inner);
+    return writer.done();
+  }
+
   decode(bytes: Buffer): T {
     const values: Record<string, unknown> = {};
     for (const [, name, kind, presence] of this.#fields) {

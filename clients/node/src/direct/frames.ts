@@ -1,0 +1,44 @@
+// The frames of a direct connection (docs/internals/direct-connections.md).
+
+export const KIND = {hello: 1, ping: 2, end: 3, error: 4, message: 5} as const;
+
+export interface Frame {
+  readonly kind: number;
+  readonly id: number;
+  readonly payload: Buffer;
+}
+
+const HEADER_BYTES = 13;
+// Of the id's eight bytes; a number holds these exactly.
+const ID_BYTES = 6;
+const PAYLOAD_BYTES_MAX = 16 << 20;
+
+export function writeFrame({kind, id, payload}: Frame): Buffer {
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + payload.length);
+  bytes.writeUInt32LE(payload.length, 0);
+  bytes.writeUInt8(kind, 4);
+  bytes.writeUInt16LE(0, bytes.writeUIntLE(id, 5, ID_BYTES));
+  bytes.set(payload, HEADER_BYTES);
+  return bytes;
+}
+
+export class FrameReader {
+  #rest: Buffer = Buffer.alloc(0);
+
+  /** Returns the frames that these bytes complete. Throws if one is too large. */
+  read(chunk: Buffer): Frame[] {
+    const frames: Frame[] = [];
+    let bytes = this.#rest.length > 0 ? Buffer.concat([this.#rest, chunk]) : chunk;
+    while (bytes.length >= HEADER_BYTES) {
+      const size = bytes.readUInt32LE(0);
+      if (size > PAYLOAD_BYTES_MAX) throw new Error(`invalid response: a frame of ${size} bytes`);
+      const end = HEADER_BYTES + size;
+      if (end > bytes.length) break;
+      const payload = bytes.subarray(HEADER_BYTES, end);
+      frames.push({kind: bytes.readUInt8(4), id: bytes.readUIntLE(5, ID_BYTES), payload});
+      bytes = bytes.subarray(end);
+    }
+    this.#rest = bytes;
+    return frames;
+  }
+}
