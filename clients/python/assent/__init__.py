@@ -5,6 +5,7 @@
         tx.execute("orders_pg", "UPDATE account SET balance = balance - %s WHERE id = %s", 50, 1)
         tx.execute("stock_my", "UPDATE account SET balance = balance + %s WHERE id = %s", 50, 2)
 """
+from ._core.batch import BatchResult
 from ._core.channels import Tls
 from ._core.handle import current, headers
 from ._core.scope import detached
@@ -23,11 +24,11 @@ from .outcome import Abort, AbortCause, BranchCause, Outcome, Pending, Result
 
 __all__ = [
     "HEADER", "Abort", "AbortCause", "Aborted", "AccessDenied", "AlreadyCommitted", "AlreadyJoined",
-    "AsyncClient", "AsyncLock", "AsyncTransaction", "AtomicityViolated", "BranchCause", "Client",
-    "Error", "IncompleteAnswer", "InvalidArgument", "JoinTooLate", "Json", "KeyInUse",
-    "KeyMismatch", "Lock", "LockLost", "LockNotAvailable", "Outcome", "OutcomeUnknown", "Patience",
-    "Pending", "Result", "Row", "Rows", "Session", "StatementError", "Tls", "Transaction",
-    "Unavailable", "current", "detached", "headers",
+    "AsyncClient", "AsyncLock", "AsyncTransaction", "AtomicityViolated", "BatchResult",
+    "BranchCause", "Client", "Error", "IncompleteAnswer", "InvalidArgument", "JoinTooLate", "Json",
+    "KeyInUse", "KeyMismatch", "Lock", "LockLost", "LockNotAvailable", "Outcome", "OutcomeUnknown",
+    "Patience", "Pending", "Result", "Row", "Rows", "Session", "StatementError", "Tls",
+    "Transaction", "Unavailable", "current", "detached", "headers",
 ]
 
 # Tracebacks show the public names, such as assent.Aborted.

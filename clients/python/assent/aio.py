@@ -8,6 +8,7 @@ from . import context
 from ._core.agent_branch import Statement
 from ._core.agents import Addresses
 from ._core.ask import ask
+from ._core.batch import BatchCall, BatchResult
 from ._core.channels import Tls
 from ._core.handle import Batch, Handle, batch_statements, operation
 from ._core.join import JoinCore
@@ -66,8 +67,8 @@ class AsyncTransaction(Handle):
     async def stream(self, resource: str, sql: str, *parameters: Any,
                      more_results: Optional[List[Rows]] = None) -> AsyncIterator[Row]:
         with self._core.working():
-            branch = self._core.agent_work.branch(resource)
-            stream = await branch.stream(Statement(sql, collect(parameters)), more_results)
+            statement = Statement(sql, collect(parameters))
+            stream = await self._core.agent_work.stream(resource, statement, more_results)
         while True:
             with self._core.working():
                 rows = await stream.next()
@@ -106,8 +107,9 @@ class AsyncClient:
 
     def __init__(self, coordinators: Optional[Union[str, Sequence[str]]] = None, *,
                  agents: Optional[Addresses] = None, tls: Optional[Tls] = None,
-                 agent_tls: Optional[Tls] = None, patience: Patience = Patience()) -> None:
-        self._shared = Shared(AsyncIo(), coordinators, agents, tls, agent_tls, patience)
+                 agent_tls: Optional[Tls] = None, patience: Patience = Patience(),
+                 one_phase: Optional[bool] = None) -> None:
+        self._shared = Shared(AsyncIo(), coordinators, agents, tls, agent_tls, patience, one_phase)
 
     async def __aenter__(self) -> "AsyncClient":
         return self
@@ -121,9 +123,9 @@ class AsyncClient:
     def transaction(self, *, label: str = "", client_key: str = "", timeout: float = 0,
                     protocol: str = "2pc", connections: Optional[Mapping[str, Any]] = None,
                     resources: Sequence[str] = (), wait_applied: bool = True,
-                    traceparent: str = "") -> AsyncTransaction:
+                    traceparent: str = "", one_phase: Optional[bool] = None) -> AsyncTransaction:
         options = BeginOptions(label, client_key, timeout, protocol, resources, connections or {},
-                               wait_applied, traceparent)
+                               wait_applied, traceparent, one_phase)
         return AsyncTransaction(TransactionCore(self._shared, options))
 
     def join(self, carrier: context.Carrier, *, connections: Optional[Mapping[str, Any]] = None,
@@ -142,6 +144,12 @@ class AsyncClient:
         make = partial(self.transaction, **options)
         answer: T = await repeat(self._shared.io, make, work, retry_for)
         return answer
+
+    async def batch(self, statements: Iterable[Sequence[Any]], *, label: str = "",
+                    client_key: str = "", timeout: float = 0, protocol: str = "2pc",
+                    isolation: Optional[str] = None, retry_for: float = 30) -> BatchResult:
+        options = BeginOptions(label, client_key, timeout, protocol)
+        return await BatchCall(self._shared, statements, options, isolation).run(retry_for)
 
     def lock(self, name: str, *, wait: float = 0, shared: bool = False,
              label: str = "") -> AsyncLock:

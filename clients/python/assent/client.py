@@ -8,6 +8,7 @@ from . import context
 from ._core.agent_branch import RowStream, Statement
 from ._core.agents import Addresses
 from ._core.ask import ask
+from ._core.batch import BatchCall, BatchResult
 from ._core.channels import Tls
 from ._core.handle import Batch, Handle, batch_statements, operation
 from ._core.join import JoinCore
@@ -86,8 +87,8 @@ class Transaction(Handle):
         """Streams a result of any size. Unread rows are discarded before the next statement on the
         resource. The later result sets of a CALL are appended to `more_results` after the last row
         has arrived."""
-        branch = self._core.agent_work.branch(resource)
-        return self._read(finish(branch.stream(Statement(sql, collect(parameters)), more_results)))
+        statement = Statement(sql, collect(parameters))
+        return self._read(finish(self._core.agent_work.stream(resource, statement, more_results)))
 
     def _read(self, stream: RowStream) -> Iterator[Row]:
         while True:
@@ -143,12 +144,15 @@ class Client:
     agents: HOST:PORT or unix:/path of each agent, in the same form or as a dict by resource. The
         client finds each resource's agent. Default: ASSENT_AGENTS, or 127.0.0.1:7410.
     tls, agent_tls: TLS settings for coordinators and for agents. Default: plaintext.
-    patience: timeouts and retry periods."""
+    patience: timeouts and retry periods.
+    one_phase: the default for its transactions."""
 
     def __init__(self, coordinators: Optional[Union[str, Sequence[str]]] = None, *,
                  agents: Optional[Addresses] = None, tls: Optional[Tls] = None,
-                 agent_tls: Optional[Tls] = None, patience: Patience = Patience()) -> None:
-        self._shared = Shared(BlockingIo(), coordinators, agents, tls, agent_tls, patience)
+                 agent_tls: Optional[Tls] = None, patience: Patience = Patience(),
+                 one_phase: Optional[bool] = None) -> None:
+        self._shared = Shared(BlockingIo(), coordinators, agents, tls, agent_tls, patience,
+                              one_phase)
 
     def __enter__(self) -> "Client":
         return self
@@ -162,7 +166,7 @@ class Client:
     def transaction(self, *, label: str = "", client_key: str = "", timeout: float = 0,
                     protocol: str = "2pc", connections: Optional[Mapping[str, Any]] = None,
                     resources: Sequence[str] = (), wait_applied: bool = True,
-                    traceparent: str = "") -> Transaction:
+                    traceparent: str = "", one_phase: Optional[bool] = None) -> Transaction:
         """Creates a transaction, which begins when its with statement is entered.
 
         label: shown by assentctl.
@@ -173,9 +177,12 @@ class Client:
         connections: your own connections to enlist, by resource.
         resources: resources to register at once, saving a round trip each. All must then be used.
         wait_applied: if False, commit returns once the decision is durable.
-        traceparent: the W3C Trace Context header of the parent span."""
+        traceparent: the W3C Trace Context header of the parent span.
+        one_phase: commits without PREPARE if one PostgreSQL connection did all the work. Some
+            crashes then leave the outcome unknown permanently. By default it is on for Django's
+            databases and registered SQLAlchemy engines, and off for other connections."""
         options = BeginOptions(label, client_key, timeout, protocol, resources, connections or {},
-                               wait_applied, traceparent)
+                               wait_applied, traceparent, one_phase)
         return Transaction(TransactionCore(self._shared, options))
 
     def join(self, carrier: context.Carrier, *, connections: Optional[Mapping[str, Any]] = None,
@@ -205,6 +212,15 @@ class Client:
         make = partial(self.transaction, **options)
         answer: T = finish(repeat(self._shared.io, make, work, retry_for))
         return answer
+
+    def batch(self, statements: Iterable[Sequence[Any]], *, label: str = "", client_key: str = "",
+              timeout: float = 0, protocol: str = "2pc", isolation: Optional[str] = None,
+              retry_for: float = 30) -> BatchResult:
+        """Runs up to 100 statements as one transaction, in one call, and retries as `run` does.
+        Each is `(resource, sql)`, `(resource, sql, parameters)` or `(resource, sql, parameters,
+        expect)`. Without a `client_key`, a lost reply raises OutcomeUnknown."""
+        options = BeginOptions(label, client_key, timeout, protocol)
+        return finish(BatchCall(self._shared, statements, options, isolation).run(retry_for))
 
     def lock(self, name: str, *, wait: float = 0, shared: bool = False,
              label: str = "") -> Lock:

@@ -28,6 +28,9 @@ class AccessDenied(Error):
 class Aborted(Error):
     """No database keeps any change. A retry is safe, and may succeed if `retryable` is true."""
 
+    # For Client.batch: the index of the statement that failed or missed its `expect`.
+    failed_statement: Optional[int] = None
+
     def __init__(self, message: str, *, gtrid: str = "", abort: Abort = Abort(),
                  retryable: Optional[bool] = None) -> None:
         super().__init__(message, gtrid=gtrid)

@@ -211,3 +211,4 @@ def _install_hooks() -> None:
     event.listen(Session, "after_transaction_create", _note_session)
     event.listen(Session, "before_attach", _note_session)
     Unit.observers.append(_observe)
+    Unit.enlisters.append(lambda: any(_resources.values()))

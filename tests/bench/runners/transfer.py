@@ -137,7 +137,7 @@ class Bare(Connected):
                 connection_id=str(session), finisher=common_pb2.FINISHER_APP, mark=self._prefix,
                 tells=True))
         begun = self._call("Begin", request)
-        self._call("ReportFinished", api.ReportFinishedRequest(unused=[begun.gtrid]))
+        self._call("Rollback", api.RollbackRequest(gtrid=begun.gtrid, token=begun.token))
         self._steps = {one.resource: self._templates(one.statements) for one in begun.branches}
         for one in begun.branches:
             self.cursors[one.resource].execute(one.statements.mark)

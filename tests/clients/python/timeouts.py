@@ -20,5 +20,5 @@ def _with_long_keepalive(*arguments: Any) -> Any:
 
 mock.patch.object(channels, "_options", _with_long_keepalive).start()
 for _name in ("attendance._GOODBYE_TIMEOUT", "coordinators._TRY_MIN", "transaction._LEAVING",
-              "transaction._REPORT_TIMEOUT"):
+              "reports._TIMEOUT", "direct._PING_TIMEOUT"):
     mock.patch(f"assent._core.{_name}", HANG_TIMEOUT).start()

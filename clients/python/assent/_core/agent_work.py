@@ -1,13 +1,13 @@
 """The statements that a unit runs through agents."""
 import uuid
 import weakref
-from typing import TYPE_CHECKING, Dict, List, Sequence
+from typing import TYPE_CHECKING, Dict, List, Optional, Sequence
 
 from ..errors import Aborted, InvalidArgument
 from ..outcome import Abort, AbortCause
 from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
-from .agent_branch import AgentBranch, Place, Statement
+from .agent_branch import AgentBranch, Place, RowStream, Statement
 from .options import SessionOptions
 from .results import Rows
 
@@ -23,11 +23,16 @@ class AgentWork:
         self._branches: Dict[str, AgentBranch] = {}
 
     @property
+    def empty(self) -> bool:
+        return not (self._branches or self.registered)
+
+    @property
     def tickets(self) -> List[common_pb2.Ticket]:
         return [branch.ticket for branch in self._branches.values() if branch.ticket is not None]
 
     async def run(self, resource: str, statements: Sequence[Statement],
                   last: bool = False) -> List[Rows]:
+        await self._unit.ensure_gtrid()
         results = await self.branch(resource).run(statements, last)
         for statement, rows in zip(statements, results):
             if statement.expect is not None and rows.rowcount != statement.expect:
@@ -37,8 +42,14 @@ class AgentWork:
                               abort=Abort(AbortCause.CLIENT_ROLLBACK, resource, message=message))
         return results
 
+    async def stream(self, resource: str, statement: Statement,
+                     more_results: Optional[List[Rows]]) -> RowStream:
+        await self._unit.ensure_gtrid()
+        return await self.branch(resource).stream(statement, more_results)
+
     async def open(self, resource: str, options: SessionOptions) -> None:
         options.check()
+        await self._unit.ensure_gtrid()
         if resource in self._branches:
             raise InvalidArgument(f"{resource} is already open in this transaction: open it "
                                   "before its first statement", gtrid=self._unit.gtrid)
@@ -53,7 +64,7 @@ class AgentWork:
         if known is not None:
             return known
         unit, shared = self._unit, self._unit.shared
-        if any(own.resource == resource for own in unit.own):
+        if unit.has_connection(resource):
             raise InvalidArgument(f"{resource} uses an enlisted connection in this "
                                   "transaction: execute the statement there", gtrid=unit.gtrid)
         place = Place(unit.gtrid, unit.token, unit.deadline, resource, shared.agents, shared.kinds)

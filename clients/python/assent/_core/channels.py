@@ -1,5 +1,6 @@
 """Where servers are, and how they are dialled."""
 import ipaddress
+import os
 import threading
 from dataclasses import dataclass
 from typing import Any, Callable, List, NamedTuple, Optional, Tuple
@@ -71,6 +72,12 @@ def _goes_by_proxy(target: str) -> bool:
     except ValueError:
         loopback = host == "localhost"
     return not (loopback or target.startswith("unix:") or proxy_bypass(target))
+
+
+def is_plain_tcp(target: str, tls: Optional[Tls]) -> bool:
+    proxied = _goes_by_proxy(target) and any(
+        os.environ.get(f"{scheme}_proxy") for scheme in ("grpc", "https", "http"))
+    return tls is None and not proxied and not target.startswith("unix:")
 
 
 def _options(target: str, tls: Optional[Tls], connect_max: float) -> ChannelOptions:

@@ -1,16 +1,20 @@
 """Calls the coordinators: finds the leader, and retries what may be retried."""
+import copy
 from contextlib import suppress
-from typing import Any, Callable, Dict, List, Optional, Sequence, Set
+from typing import Any, Callable, Dict, List, NamedTuple, Optional, Sequence, Set
 
 import grpc
 from grpc import StatusCode
 
 from ..errors import InvalidArgument
-from ..v1 import admin_service_pb2_grpc, lock_service_pb2_grpc, transaction_service_pb2_grpc
+from ..v1 import (admin_service_pb2_grpc, batch_service_pb2_grpc, direct_pb2_grpc,
+                  lock_service_pb2_grpc, transaction_service_pb2_grpc)
 from .backoff import Backoff, left
-from .channels import Server, Tls, check_address
+from .begun_ahead import BegunAhead
+from .channels import Server, Tls, check_address, is_plain_tcp
+from .direct import DirectPool
 from .failure import CallFailed, Failure, read
-from .io import Io, OneThreadIo, finish
+from .io import BlockingIo, Io, OneThreadIo, finish
 from .routes import NODES_MAX, Routes, group_of
 
 # Seconds that dialling a node may take: its host may be down, and there are others to ask.
@@ -40,9 +44,17 @@ class _Stub:
     """The methods of a coordinator's services, on one channel."""
 
     def __init__(self, channel: Any) -> None:
-        self.Ask = admin_service_pb2_grpc.AdminServiceStub(channel).Ask
+        admin = admin_service_pb2_grpc.AdminServiceStub(channel)
+        self.Ask, self.GetStatus = admin.Ask, admin.GetStatus
+        self.Batch = batch_service_pb2_grpc.BatchServiceStub(channel).Batch
+        self.Offer = direct_pb2_grpc.DirectServiceStub(channel).Offer
         vars(self).update(vars(lock_service_pb2_grpc.LockServiceStub(channel)))
         vars(self).update(vars(transaction_service_pb2_grpc.TransactionServiceStub(channel)))
+
+
+class _Node(NamedTuple):
+    server: Server
+    direct: Optional[DirectPool]
 
 
 class Coordinators:
@@ -57,27 +69,41 @@ class Coordinators:
         self._try_timeout = try_timeout
         self._connect_max = _CONNECT_MAX_OF_SEVERAL if len(addresses) > 1 else _CONNECT_MAX
         self._routes = Routes([check_address("coordinators", address) for address in addresses])
-        self._nodes: Dict[str, Server] = {}
+        self._nodes: Dict[str, _Node] = {}
+        self.ahead = BegunAhead()
+        self._twin: Optional[Coordinators] = None
+        if not io.blocks:
+            self._twin = copy.copy(self)
+            self._twin._io, self._twin._nodes = BlockingIo(), {}
 
-    def _node(self, address: str) -> Server:
+    @property
+    def blocking(self) -> "Coordinators":
+        """The same coordinators, for a caller that can't await."""
+        return self._twin or self
+
+    def _node(self, address: str) -> _Node:
         node = self._nodes.get(address)
         if node is not None:
             return node
         for dropped in set(self._nodes).difference(self._routes.addresses):
             self._nodes.pop(dropped, None)
-        return self._nodes.setdefault(address, Server(
-            self._io, address, self._tls, self._credentials, _Stub, self._connect_max))
+        server = Server(self._io, address, self._tls, self._credentials, _Stub, self._connect_max)
+        direct = DirectPool(self._io, server) if is_plain_tcp(address, self._tls) else None
+        return self._nodes.setdefault(address, _Node(server, direct))
 
     async def call(self, verb: str, request: Any, give_up_at: float,
                    may_repeat: Callable[[Failure], bool],
                    settled: Callable[[Any], bool] = lambda reply: True,
-                   headers: Optional[Dict[str, str]] = None, server_wait: float = 0) -> Any:
+                   headers: Optional[Dict[str, str]] = None, server_wait: float = 0,
+                   group: Optional[str] = None) -> Any:
         """Calls until the answer is settled; raises the last failure as CallFailed when it may not
         be repeated, or time is up. At least one try is made.
 
         headers: go with the call, and are replaced by those of the answer.
-        server_wait: seconds for which the request lets the server wait."""
-        group = None if verb == "Begin" else group_of(getattr(request, "gtrid", ""))
+        server_wait: seconds for which the request lets the server wait.
+        group: by default that of the request's gtrid."""
+        if group is None and verb not in ("Begin", "Batch"):
+            group = group_of(getattr(request, "gtrid", ""))
         address = self._routes.first(group)
         backoff = Backoff(_PAUSE_MAX)
         tried: Set[str] = set()
@@ -95,7 +121,11 @@ class Coordinators:
                 failure = Failure(StatusCode.UNAVAILABLE, f"{doing}: the outcome is not known yet")
             except grpc.RpcError as error:
                 failure = read(error, doing)
+                if failure.code is StatusCode.UNAVAILABLE and (group or not failure.answered):
+                    self.ahead.expire()  # They would be lost with their leader.
                 if not may_repeat(failure):
+                    if is_transient(failure) and not failure.answered:
+                        self._routes.failed(address, failure, tried)
                     raise CallFailed(failure, address) from error
                 if failure.code is not StatusCode.RESOURCE_EXHAUSTED:  # Else the leader is busy.
                     address = self._routes.failed(address, failure, tried)
@@ -109,10 +139,16 @@ class Coordinators:
 
     async def _try(self, address: str, verb: str, request: Any, timeout: float,
                    headers: Optional[Dict[str, str]]) -> Any:
-        method = getattr(self._node(address).stub, verb)
+        server, direct = self._node(address)
         if not headers:
-            return await self._io.call(method, request, timeout)
-        reply, told = await self._io.call_with(method, request, timeout, list(headers.items()))
+            reply = direct and await direct.call(verb, request, timeout)
+            if reply is None:
+                reply = await self._io.call(getattr(server.stub, verb), request, timeout)
+                if direct:
+                    direct.note_grpc_reply()
+            return reply
+        reply, told = await self._io.call_with(getattr(server.stub, verb), request, timeout,
+                                               list(headers.items()))
         headers.clear()
         headers.update(told)
         return reply
@@ -121,14 +157,14 @@ class Coordinators:
         """The address that last answered for the transaction's group."""
         return self._routes.first(group_of(gtrid))
 
+    def has_turn(self, gtrid: str) -> bool:
+        """Whether Begin would now go to the leader of the transaction's group."""
+        return self._routes.first(None) == self.leader_of(gtrid)
+
     def dial(self, address: str) -> Server:
         """For the calls of one thread alone."""
         return Server(OneThreadIo(), address, self._tls, self._credentials,
                       transaction_service_pb2_grpc.TransactionServiceStub, self._connect_max)
-
-    def tell(self, gtrid: str, verb: str, request: Any, timeout: float) -> None:
-        """Says something that may be lost."""
-        self._io.tell(getattr(self._node(self.leader_of(gtrid)).stub, verb), request, timeout)
 
     def tell_now(self, verb: str, requests: Sequence[Any], timeout: float) -> None:
         """One blocking attempt for each, for a caller that can't await. The first failure at a
@@ -145,4 +181,8 @@ class Coordinators:
 
     async def close(self) -> None:
         for node in list(self._nodes.values()):
-            await node.close()
+            if node.direct:
+                node.direct.close()
+            await node.server.close()
+        if self._twin is not None:
+            await self._twin.close()

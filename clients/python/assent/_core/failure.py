@@ -1,6 +1,6 @@
 """Why a call failed, as far as its error tells."""
 from dataclasses import dataclass
-from typing import TypeVar
+from typing import Any, TypeVar
 
 import grpc
 from google.protobuf.message import DecodeError, Message
@@ -73,6 +73,23 @@ class CallFailed(Exception):
         super().__init__(failure.message)
         self.failure = failure
         self.address = address
+
+
+class RpcFailed(grpc.RpcError):  # type: ignore[misc]
+    """The gRPC error that corresponds to a failure on a direct connection."""
+
+    def __init__(self, code: StatusCode, message: str, detail: bytes = b"") -> None:
+        super().__init__(message)
+        self._code, self._detail = code, detail
+
+    def code(self) -> StatusCode:
+        return self._code
+
+    def details(self) -> str:
+        return str(self)
+
+    def trailing_metadata(self) -> Any:
+        return [("grpc-status-details-bin", self._detail)]
 
 
 def _parsed(message: _Parsed, data: bytes) -> _Parsed:

@@ -2,17 +2,17 @@
 import os
 import threading
 import weakref
-from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Set
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, List, Optional, Set, Tuple
 
 from ..errors import Aborted, Error, InvalidArgument
 from ..outcome import BranchCause
 from . import scope, threads
 from .database_errors import branch_failure, from_driver
-from .screening import Command, Verb, commands
+from .screening import Command, Verb, commands, is_plain
 
 if TYPE_CHECKING:
     from .._drivers.base import Driver
+    from .unit import Unit
 
 _lock = threading.RLock()  # Never held during I/O.
 os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release,
@@ -31,11 +31,18 @@ def inherited_guards() -> List["Guard"]:
 
 def refuse_late_work(connection: Any) -> None:
     """Raises if the caller belongs to a transaction that has finished with this connection."""
-    for guard in inherited_guards():
-        if guard.driver.connection is connection and not guard.driver.recycled():
-            if guard.sealed and scope.caller() not in guard.borrowers:
-                raise late_work(guard.resource)
-            return
+    guard = _innermost_guard(scope.units(), connection) or _innermost_guard(
+        (threads.starter(),), connection)
+    if guard is not None and guard.sealed and scope.caller() not in guard.borrowers:
+        raise late_work(guard.resource)
+
+
+def _innermost_guard(units: Tuple[Optional["Unit"], ...], connection: Any) -> Optional["Guard"]:
+    for unit in units:
+        for own in unit.own if unit else ():
+            if own.driver.connection is connection and not own.driver.recycled():
+                return own.guard
+    return None
 
 
 def late_work(resource: str) -> InvalidArgument:
@@ -51,6 +58,8 @@ class Guard:
         self.resource = resource
         self.driver = driver
         self.started = False
+        # Begins the branch. Set while that waits for the first use of the connection.
+        self.wake: Optional[Callable[[], Coroutine[Any, Any, None]]] = None
         self.sealed = False
         self.running = 0
         self.unawaited: Set[object] = set()
@@ -71,6 +80,7 @@ class Guard:
                                   "separate connection for each transaction and resource")
 
     def detach(self) -> None:
+        self.wake = None
         self.observer = lambda _: None
         if guard_of(self.driver.connection) is self:
             del _active[id(self.driver.connection)]
@@ -78,7 +88,7 @@ class Guard:
     def seal(self) -> Optional[Aborted]:
         """Refuses all further calls. Returns why the work can't be committed, if it can't."""
         with _lock:
-            self.sealed = True
+            self.sealed, self.wake = True, None
         if self.failure is None and (self.running or self.unawaited):
             return branch_failure(self.resource, "a call on its connection was still running or "
                                   "was never awaited", BranchCause.STATEMENT_RUNNING)
@@ -109,18 +119,28 @@ class Guard:
             self.failure = self.last_failure = from_driver(
                 self.resource, "a statement on its connection failed", error, self.driver.closed())
 
-    @contextmanager
-    def call(self, sql: str, rewritable: bool) -> Iterator[Optional[str]]:
-        """Surrounds one call of the driver. Yields the SQL to run instead of `sql`, if any."""
+    def enter(self, sql: str, rewritable: bool) -> Tuple[Optional[str], List[Command]]:
+        """Starts one call of the driver. Returns the SQL to run instead of `sql`, if any, and the
+        commands to pass to leave()."""
         self._admit()
         try:
+            if is_plain(sql):
+                return None, []
             found = commands(sql, self.driver.dialect())
             replacement = self._translate(found, rewritable)
-            yield replacement
-            self._track(commands(replacement, self.driver.dialect()) if replacement else found)
+            if replacement:
+                found = commands(replacement, self.driver.dialect())
+            return replacement, found
         except BaseException as error:
-            self.record(error)
+            self.leave([], error)
             raise
+
+    def leave(self, found: List[Command], error: Optional[BaseException]) -> None:
+        try:
+            if error is not None:
+                self.record(error)
+            elif found:
+                self._track(found)
         finally:
             with _lock:
                 self.running -= 1

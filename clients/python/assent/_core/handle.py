@@ -80,16 +80,19 @@ class Handle:
     def gtrid(self) -> str:
         """The global transaction ID. Store it before the end if another process may have to ask
         for the outcome (Client.resolve)."""
+        self._core.identify()
         return self._core.gtrid
 
     @property
     def traceparent(self) -> str:
         """The W3C Trace Context header for the spans of the work. Empty if none was given."""
+        self._core.identify()
         return self._core.traceparent
 
     @property
     def remaining(self) -> float:
         """Seconds until the deadline."""
+        self._core.identify()
         return self._core.remaining
 
     @property
@@ -100,6 +103,7 @@ class Handle:
     def headers(self) -> Dict[str, str]:
         """The headers that let another service join this transaction (Client.join). With an
         access policy they contain a secret: don't log them."""
+        self._core.exported = True
         return {context.HEADER: context.write(self.gtrid, self.remaining, self._core.token)}
 
     @operation
@@ -118,9 +122,11 @@ class Handle:
 
     def _join(self, method: str) -> JoinCore:
         if not isinstance(self._core, JoinCore):
-            raise InvalidArgument(f"{method}() applies only to Client.join", gtrid=self.gtrid)
+            raise InvalidArgument(f"{method}() applies only to Client.join", gtrid=self._core.gtrid)
         return self._core
 
     async def _lock(self, options: locks.LockOptions) -> int:
+        self._core.locking = True
+        await self._core.ensure_gtrid()
         owner = common_pb2.LockOwner(gtrid=self.gtrid)
         return (await locks.acquire(self._core.shared, options, owner, self._core.token)).token

@@ -1,12 +1,17 @@
 """All that differs between threads and asyncio. The rest of the package is written once, as
 coroutines that wait through one of these; with BlockingIo every wait blocks the thread, so that a
-coroutine runs to its end without ever being suspended."""
+coroutine runs to its end without an event loop."""
 import asyncio
 import inspect
+import itertools
 import os
+import select
+import socket
 import threading
 import time
-from typing import (Any, AsyncContextManager, Callable, Coroutine, List, Optional, Protocol,
+import types
+from concurrent.futures import ThreadPoolExecutor
+from typing import (Any, AsyncContextManager, Callable, Coroutine, Dict, Generator, List, Protocol,
                     Sequence, Set, Tuple, TypeVar)
 
 import grpc
@@ -23,6 +28,8 @@ BACKGROUND_THREAD = "assent-background"
 
 
 class Io(Protocol):
+    blocks: bool
+
     def place(self) -> object:
         """Where a channel that is made now can be used; elsewhere it must be made anew."""
 
@@ -41,18 +48,19 @@ class Io(Protocol):
     def stream(self, method: Any, request: Any, timeout: float) -> "Parts":
         """Of a call whose reply comes in parts."""
 
-    def tell(self, method: Any, request: Any, timeout: float) -> None:
-        """Calls without waiting for the answer."""
+    async def connect(self, host: str, port: int, timeout: float) -> socket.socket: ...
 
-    async def told(self) -> None:
-        """Waits until the calls of `tell` have ended."""
+    async def readable(self, connection: socket.socket, timeout: float) -> bool: ...
 
     async def sleep(self, seconds: float) -> None: ...
 
     def lock(self) -> AsyncContextManager[Any]: ...
 
-    async def together(self, steps: List[Coroutine[Any, Any, T]]) -> List[T]:
-        """Runs all of them at the same time. They must not raise."""
+    async def together(self, steps: List[Coroutine[Any, Any, T]],
+                       pausing: Sequence[bool] = ()) -> List[T]:
+        """Runs all of them at the same time. They must not raise.
+
+        pausing: for each step, whether it calls pause() and so needs no thread."""
 
     async def outside(self, function: Callable[..., Any], *arguments: Any) -> Any:
         """Calls a function of a driver or of the user."""
@@ -67,10 +75,17 @@ class Io(Protocol):
         """Runs the step in the background. `daemon`: its thread does not delay the exit."""
 
 
+@types.coroutine
+def pause() -> Generator[Any, None, None]:
+    """With BlockingIo, between a request and its reply: lets the other steps of `together` run."""
+    yield pause
+
+
 def finish(coroutine: Coroutine[Any, Any, T]) -> T:
     """Runs a coroutine that waits with BlockingIo alone."""
     try:
-        coroutine.send(None)
+        while coroutine.send(None) is pause:
+            pass
     except StopIteration as end:
         result: T = end.value
         return result
@@ -96,22 +111,6 @@ class _ThreadLock:
         self._lock.release()
 
 
-class _Calls(Set[Any]):
-    """That nobody waits for yet: gRPC cancels a call that is forgotten."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self._pid = os.getpid()
-
-    def unfinished(self) -> List[Any]:
-        """Empty after a fork, where the parent's calls would never finish."""
-        return list(self) if self._pid == os.getpid() else []
-
-    def keep(self, call: Any) -> None:
-        self.add(call)
-        call.add_done_callback(self.discard)
-
-
 class _BlockingParts:
     def __init__(self, call: Any) -> None:
         self._call = call
@@ -124,8 +123,7 @@ class _BlockingParts:
 
 
 class BlockingIo:
-    def __init__(self) -> None:
-        self._calls = _Calls()
+    blocks = True
 
     def place(self) -> object:
         return os.getpid()
@@ -149,12 +147,15 @@ class BlockingIo:
     def stream(self, method: Any, request: Any, timeout: float) -> Parts:
         return _BlockingParts(method(request, timeout=timeout))
 
-    def tell(self, method: Any, request: Any, timeout: float) -> None:
-        self._calls.keep(method.future(request, timeout=timeout))
+    async def connect(self, host: str, port: int, timeout: float) -> socket.socket:
+        return socket.create_connection((host, port), timeout)
 
-    async def told(self) -> None:
-        for call in self._calls.unfinished():
-            call.exception()
+    async def readable(self, connection: socket.socket, timeout: float) -> bool:
+        if not hasattr(select, "poll"):  # eventlet removes it.
+            return bool(select.select([connection], [], [], timeout)[0])
+        poll = select.poll()
+        poll.register(connection, select.POLLIN)
+        return bool(poll.poll(1000 * timeout))
 
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
@@ -162,25 +163,46 @@ class BlockingIo:
     def lock(self) -> AsyncContextManager[Any]:
         return _ThreadLock()
 
-    async def together(self, steps: List[Coroutine[Any, Any, T]]) -> List[T]:
-        ends: List[Optional[T]] = [None] * len(steps)
+    async def together(self, steps: List[Coroutine[Any, Any, T]],
+                       pausing: Sequence[bool] = ()) -> List[T]:
+        if len(steps) < 2:
+            return [finish(step) for step in steps]
+        ends: Dict[int, T] = {}
+        paused: List[int] = []
+        threads: List[threading.Thread] = []
 
         def run(index: int) -> None:
             ends[index] = finish(steps[index])
 
-        threads = [threading.Thread(target=run, args=(index,)) for index in range(1, len(steps))]
-        for thread in threads:
-            thread.start()
+        blocking = [index for index in range(len(steps)) if not (pausing and pausing[index])]
         try:
-            if steps:
-                run(0)
+            for index in blocking[1:]:
+                thread = threading.Thread(target=run, args=(index,))
+                thread.start()
+                threads.append(thread)
+            for index in itertools.compress(range(len(steps)), pausing):
+                try:
+                    steps[index].send(None)
+                    paused.append(index)
+                except StopIteration as end:
+                    ends[index] = end.value
+            if blocking:
+                run(blocking[0])
         finally:
-            for thread in threads:
-                thread.join()
-        return ends  # type: ignore[return-value]
+            try:
+                for index in paused:
+                    run(index)
+            finally:
+                for thread in threads:
+                    thread.join()
+                for step in steps:
+                    step.close()  # Unfinished only after an exception from a signal handler.
+        return [ends[index] for index in range(len(steps))]
 
     async def outside(self, function: Callable[..., Any], *arguments: Any) -> Any:
         result = function(*arguments)
+        if result is None:
+            return None
         if inspect.iscoroutine(result):
             result.close()
         if inspect.isawaitable(result):
@@ -224,9 +246,10 @@ class _AsyncParts:
 
 
 class AsyncIo:
+    blocks = False
+
     def __init__(self) -> None:
-        self._tasks = _Calls()
-        self._calls = _Calls()
+        self._tasks: Set[Any] = set()  # The event loop holds only weak references.
 
     def place(self) -> object:
         return os.getpid(), asyncio.get_running_loop()
@@ -250,12 +273,28 @@ class AsyncIo:
     def stream(self, method: Any, request: Any, timeout: float) -> Parts:
         return _AsyncParts(method(request, timeout=timeout))
 
-    def tell(self, method: Any, request: Any, timeout: float) -> None:
-        self._calls.keep(method(request, timeout=timeout))
+    async def connect(self, host: str, port: int, timeout: float) -> socket.socket:
+        # The default executor may be full of threads that wait for this transaction's locks.
+        thread = ThreadPoolExecutor(1)
+        connecting = thread.submit(socket.create_connection, (host, port), timeout)
+        thread.shutdown(wait=False)
+        return await asyncio.wrap_future(connecting)
 
-    async def told(self) -> None:
-        for call in self._calls.unfinished():
-            await call.code()
+    async def readable(self, connection: socket.socket, timeout: float) -> bool:
+        loop = asyncio.get_running_loop()
+        ready: "asyncio.Future[bool]" = loop.create_future()
+
+        def settle(value: bool) -> None:
+            if not ready.done():
+                ready.set_result(value)
+
+        loop.add_reader(connection.fileno(), settle, True)
+        timer = loop.call_later(timeout, settle, False)
+        try:
+            return await ready
+        finally:
+            timer.cancel()
+            loop.remove_reader(connection.fileno())
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
@@ -263,7 +302,10 @@ class AsyncIo:
     def lock(self) -> AsyncContextManager[Any]:
         return asyncio.Lock()
 
-    async def together(self, steps: List[Coroutine[Any, Any, T]]) -> List[T]:
+    async def together(self, steps: List[Coroutine[Any, Any, T]],
+                       pausing: Sequence[bool] = ()) -> List[T]:
+        if len(steps) < 2:
+            return [await step for step in steps]
         # With return_exceptions, a cancellation waits for all the steps.
         ends: List[Any] = await asyncio.gather(*steps, return_exceptions=True)
         for end in ends:
@@ -293,4 +335,6 @@ class AsyncIo:
         await asyncio.sleep(0)
 
     def spawn(self, step: Coroutine[Any, Any, None], daemon: bool) -> None:
-        self._tasks.keep(asyncio.ensure_future(step))
+        task = asyncio.ensure_future(step)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)

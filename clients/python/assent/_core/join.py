@@ -23,7 +23,7 @@ from .connect_errors import is_connect_failure
 from .coordinators import is_transient, may_ask_again
 from .failure import CallFailed, Failure, denied_work
 from .options import BeginOptions, check_text, truncated
-from .own_branch import log
+from .own_branch import OwnBranch, each, log
 from .shared import Shared
 from .unit import Unit
 
@@ -96,8 +96,8 @@ class JoinCore(Unit):
             address = self.shared.coordinators.leader_of(self.gtrid)
             await self.shared.io.outside(self.shared.attendance.attend_and_wait, address,
                                          self.shared.patience.work)
-        for resource, connection in self._options.connections.items():
-            await self.enlist(resource, connection)
+        await self._take_given(may_enlist=True)
+        await self._begin_eager_branches()
 
     async def _register(self) -> None:
         give_up_at = time.monotonic() + self.shared.patience.work
@@ -267,7 +267,7 @@ class JoinCore(Unit):
                     "Rollback", self._rollback_request(), time.monotonic() + patience,
                     may_ask_again, replies.is_settled))
             if self.result is not None and self.result.aborted:
-                await self.shared.io.together([own.roll_back() for own in self.own])
+                await each(self.shared.io, OwnBranch.roll_back, self.own)
         except CallFailed as failed:
             self._rollback_failure = failed.failure.message
             log.warning("transaction %s: the rollback was not confirmed: %s", self.gtrid, failed)

@@ -5,6 +5,7 @@ from typing import Any, Mapping, Optional, Sequence
 from ..errors import InvalidArgument
 from ..v1 import branch_service_pb2 as wire
 
+DEFAULT_TIMEOUT = 60.0  # The coordinator's, unless it is configured otherwise.
 ISOLATIONS = {
     None: wire.ISOLATION_LEVEL_UNSPECIFIED,
     "read committed": wire.ISOLATION_LEVEL_READ_COMMITTED,
@@ -59,6 +60,7 @@ class BeginOptions:
     connections: Mapping[str, Any] = field(default_factory=dict)
     wait_applied: bool = True
     traceparent: str = ""
+    one_phase: Optional[bool] = None
 
     def check(self) -> None:
         if not 0 <= self.timeout <= 3600:

@@ -5,7 +5,7 @@ import logging
 import time
 from contextlib import suppress
 from dataclasses import replace
-from typing import Any, List, Optional, Sequence
+from typing import Any, Callable, Coroutine, Hashable, List, Optional, Sequence, TypeVar
 from weakref import WeakKeyDictionary
 
 from .._drivers import pools
@@ -19,6 +19,9 @@ from .backoff import left
 from .database_errors import classify, from_driver
 from .guard import Guard
 from .io import Io
+from .own_vote import OwnVote
+
+T = TypeVar("T")
 
 log = logging.getLogger("assent")
 
@@ -34,20 +37,23 @@ class State(enum.Enum):
     TAKEN = enum.auto()     # The connection is ready for a branch.
     WORKING = enum.auto()   # PREPARE was not sent: the work may be given up at will.
     PREPARED = enum.auto()  # PREPARE was sent, and had its effect, or may have had it.
+    COMMITTING = enum.auto()  # A one-phase COMMIT may have been sent.
     OVER = enum.auto()      # The connection is the user's again.
 
 
 class OwnBranch:
     """Used by one thread at a time, as its connection is."""
 
-    def __init__(self, io: Io, resource: str, driver: Driver,
-                 finisher: common_pb2.Finisher) -> None:
+    def __init__(self, io: Io, resource: str, driver: Driver, finisher: common_pb2.Finisher,
+                 client: Hashable) -> None:
         self.resource = resource
         self.driver = driver
         self.guard = Guard(resource, driver)
         self.gid = ""
         self.held = common_pb2.AppHeld(finisher=finisher)
         self.state = State.NEW
+        self.vote = OwnVote(driver.session, (client, resource))
+        self.used = False  # The branch was begun on the connection, or that was tried.
         self.discarded = False  # The connection was closed instead of being given back.
         self.escaped = False  # The application ended the transaction on it.
         self._io = io
@@ -71,19 +77,30 @@ class OwnBranch:
                 lost = classify(error)[0] is BranchCause.CONNECTION_LOST
                 self.discarded = lost or self.driver.closed()
                 raise
+            if age_ms := self.driver.session.age_ms():
+                self.held.age_ms = age_ms
             self.state = State.TAKEN
 
-    async def begin(self, gtrid: str, branch: Any) -> None:
+    def offer_vote(self) -> None:
+        """Before Begin, since only a branch that it registers can vote itself."""
+        if self.driver.votes:
+            self.held.mark, self.held.tells = self.driver.session.mark, self.driver.tells
+
+    def register(self, branch: Any) -> None:
         """`branch`: a RegisteredBranch or an EnlistReply."""
         self.gid, self._statements = branch.gid, branch.statements
         self._ties_prepared = branch.kind != "postgresql"
         # A demoted MySQL or MariaDB still executes XA statements, which the new primary never sees.
         if self._ties_prepared and self._statements.check_primary:
             self._xa_checks = [self._statements.check_primary]
-        statements = list(self._statements.begin)
-        self._marked = statements == ["BEGIN"]
+
+    async def begin(self, gtrid: str) -> None:
+        self.used = True
+        statements = self._statements.begin[:]
+        self._marked = statements == ["BEGIN"] or self._statements.prepare_tells
         if self._marked:
-            statements = postgresql_marker.begin(self.driver.modes, self.driver.commit_guard)
+            statements[:1] = postgresql_marker.begin(statements[0], self.driver.modes,
+                                                     self.driver.commit_guard)
         try:
             await self._io.shielded(self._start(statements))
         except InvalidArgument:
@@ -105,18 +122,27 @@ class OwnBranch:
 
     async def _start(self, statements: List[str]) -> None:
         async with self._starting:
-            if self.state is State.TAKEN and self._statements.check_primary:
-                await self._check_primary()
-            for sql in self._combined(statements) if self.state is State.TAKEN else ():
-                await self.driver.run(self._io, sql)
+            if self.state is not State.TAKEN:
+                return
+            await self._check_and_mark()
+            for sql in self._combined(statements):
+                await self.driver.run_paused(self._io, sql)
                 self.state = State.WORKING
-            self.guard.started = True
+            self.guard.started, self.guard.wake = True, None
+            if self.driver.on_begun is not None:
+                self.driver.on_begun()
 
-    async def _check_primary(self) -> None:
-        now = time.monotonic()
-        if now >= _next_check.get(self.driver.connection, now):
-            await self.driver.run_before_branch(self._io, self._statements.check_primary)
-            _next_check[self.driver.connection] = now + _CHECK_INTERVAL
+    async def _check_and_mark(self) -> None:
+        now, session = time.monotonic(), self.driver.session
+        check = now >= _next_check.get(self.driver.connection, now) and (
+            self._statements.check_primary)
+        mark = not session.marked and self._statements.mark
+        if check or mark:
+            for sql in self._combined([sql for sql in (check, mark) if sql]):
+                await self.driver.run_before_branch(self._io, sql)
+            session.marked |= bool(mark)
+            if check:
+                _next_check[self.driver.connection] = now + _CHECK_INTERVAL
 
     def _combined(self, statements: List[str]) -> List[str]:
         return ["; ".join(statements)] if self.driver.multi_statement else statements
@@ -125,23 +151,85 @@ class OwnBranch:
         """Why the transaction can't be committed, if so."""
         if self.state is not State.WORKING:
             return None
-        checks = postgresql_marker.before_prepare(self.driver.commit_guard) if self._marked else []
-        *first, last = self._combined([*checks, *self._statements.prepare])
         try:
             await self.driver.before_prepare(self._io)
-            for sql in first + self._xa_checks:
-                await self.driver.run(self._io, sql)
-            self.state = State.PREPARED
-            await self.driver.run(self._io, last)
+            await (self._prepare_and_vote() if self._statements.mark else self._prepare())
         except Exception as error:
-            self.escaped = postgresql_marker.was_ended(error)
-            if self.state is State.PREPARED and not self._ties_prepared:
+            return await self._not_prepared("PREPARE", error)
+        return None
+
+    async def _prepare(self) -> None:
+        checks = postgresql_marker.before_prepare(self.driver.commit_guard) if self._marked else []
+        *first, last = self._combined([*checks, *self._statements.prepare])
+        for sql in first + self._xa_checks:
+            await self.driver.run(self._io, sql)
+        self.state = State.PREPARED
+        await self.driver.run_paused(self._io, last)
+
+    async def _prepare_and_vote(self) -> None:
+        """The statements for a marked session contain all checks."""
+        self.state = State.PREPARED
+        if self._statements.prepare_tells:
+            self.vote.told(await self.driver.tell(self._io, self._statements.prepare[:]))
+            return
+        for sql in self._statements.prepare[:]:
+            await self.driver.run_paused(self._io, sql)
+        self.vote.mark_checked()
+
+    async def _not_prepared(self, verb: str, error: Exception) -> Aborted:
+        lost = self.driver.closed()
+        if not self._ties_prepared:
+            self.escaped = postgresql_marker.was_ended(error) or self.vote.check_failed(error)
+            if self.state is State.PREPARED:
                 # Frees the session of a failed transaction, and leaves alone what is prepared.
                 await self._try(self._statements.abandon)
-            self.guard.last_failure = from_driver(
-                self.resource, "PREPARE failed on its connection", error, self.driver.closed())
-            return self.guard.last_failure
-        return None
+        elif self.vote.check_failed(error):  # Before XA END: a demotion, or another session.
+            self.state = State.WORKING
+            self.escaped = "NON-EXISTING" in str(await self._try(self._statements.abandon[:1]))
+            demotion = await self._try(self._xa_checks)
+            error, lost = demotion or error, demotion is None
+            # Whatever has removed the mark unseen would abort every transaction.
+            self.driver.session.lose_mark(permanently=lost)
+            self.driver.session.reset()
+        self.guard.last_failure = from_driver(self.resource, f"{verb} failed on its connection",
+                                              error, lost)
+        return self.guard.last_failure
+
+    def ticket(self) -> Optional[common_pb2.Ticket]:
+        """None: the agent has to vote."""
+        if not self.used:
+            return common_pb2.Ticket(gid=self.gid, read_only=True) if self.gid else None
+        evidence = self.vote.cast()
+        return common_pb2.Ticket(gid=self.gid, evidence=evidence) if evidence else None
+
+    async def check_for_one_phase(self) -> bool:
+        """Whether ticket() now allows a one-phase commit. Raises what prepare() would return."""
+        if not (self._statements.one_phase_check and self.vote.verified):
+            return False
+        try:
+            await self.driver.before_prepare(self._io)
+            self.vote.told(await self.driver.tell(self._io, [self._statements.one_phase_check]))
+        except Exception as error:
+            raise await self._not_prepared("the check before COMMIT", error)
+        return self.vote.verified
+
+    async def commit_locally(self) -> Optional[Aborted]:
+        """After GRANTED. The error that it returns does not by itself prove a rollback."""
+        self.state = State.COMMITTING
+        error = await self._try([self._statements.one_phase_commit])
+        if error is None:
+            return None
+        return from_driver(self.resource, "COMMIT failed on its connection", error,
+                           self.driver.closed())
+
+    async def end_local_commit(self, committed: bool) -> None:
+        """Afterwards the database does not wait for this session to end the transaction."""
+        try:
+            if committed or not await self._try(self._statements.abandon):
+                await self._give_back(None)
+        finally:
+            if self.state is not State.OVER:
+                await self._close()
 
     async def abandon(self) -> None:
         """Gives the work up, unless it may be prepared."""
@@ -201,7 +289,14 @@ class OwnBranch:
             await self._give_back(await self._finish(self._statements.rollback))
 
     async def _finish(self, sql: str) -> Optional[Exception]:
-        return await self._try(self._xa_checks) or await self._try([sql])
+        if self._xa_checks and self._statements.mark:  # MariaDB, which has compound statements.
+            return await self._try([f"BEGIN NOT ATOMIC {self._xa_checks[0]}; {sql}; END"])
+        try:
+            for check in self._xa_checks:
+                await self.driver.run(self._io, check)
+        except Exception as error:
+            return error
+        return await self._try([sql])
 
     async def leave_to_agent(self) -> None:
         """Of a prepared branch. Where that is tied to its session, nobody else may use it: a pool
@@ -216,7 +311,7 @@ class OwnBranch:
         failed: Optional[Exception] = None
         for sql in statements:
             try:
-                await self.driver.run(self._io, sql)
+                await self.driver.run_paused(self._io, sql)
                 failed = None
             except Exception as error:
                 failed = error
@@ -241,6 +336,7 @@ class OwnBranch:
         self.state, self.discarded = State.OVER, True
         # Its server may be demoted, where other connections would wait for this branch's locks.
         _next_check.clear()
+        self.driver.session.reset()
         try:
             with exempt(self.driver.connection):
                 await self.driver.close(self._io)
@@ -250,8 +346,15 @@ class OwnBranch:
             self.guard.detach()
 
 
+async def each(io: Io, step: Callable[[OwnBranch], Coroutine[Any, Any, T]],
+               branches: Sequence[OwnBranch]) -> List[T]:
+    """Runs a step on the branches at the same time."""
+    return await io.together([step(one) for one in branches],
+                             [one.driver.pauses or not one.used for one in branches])
+
+
 async def prepare_all(io: Io, branches: Sequence[OwnBranch]) -> None:
     """At the same time. Raises the first failure."""
-    for failure in await io.together([one.prepare() for one in branches]):
+    for failure in await each(io, OwnBranch.prepare, [one for one in branches if one.used]):
         if failure is not None:
             raise failure

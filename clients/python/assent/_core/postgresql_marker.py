@@ -14,8 +14,9 @@ _GUARD = ("DECLARE assent_guard CURSOR WITH HOLD FOR "
           f"SELECT (CASE WHEN random() < 2 THEN '{_REFUSED}' END)::int")
 
 
-def begin(modes: str, commit_guard: bool) -> List[str]:
-    return [f"BEGIN {modes}".strip(), _MARK] + [_GUARD] * commit_guard
+def begin(sql: str, modes: str, commit_guard: bool) -> List[str]:
+    """`sql`: the coordinator's text, which starts with BEGIN."""
+    return [sql.replace("BEGIN", f"BEGIN {modes}".strip(), 1), _MARK] + [_GUARD] * commit_guard
 
 
 def before_prepare(commit_guard: bool) -> List[str]:

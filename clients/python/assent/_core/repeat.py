@@ -36,7 +36,7 @@ def _is_transient(error: BaseException, unit: Unit) -> bool:
 
 def _cannot_reconnect(error: Exception, unit: Unit, used_before: List[Any]) -> bool:
     """Whether a connection that was passed in is unusable, and no framework replaces it."""
-    if unit.gtrid or is_connect_failure(error):
+    if unit.gtrid or unit.deferred or is_connect_failure(error):
         return False
     if any(own.discarded and own.driver.connection not in used_before for own in unit.own):
         return False  # A pool may hold several dead connections.

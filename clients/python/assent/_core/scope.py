@@ -17,15 +17,16 @@ _units: ContextVar[Tuple["Unit", ...]] = ContextVar("assent_units", default=())
 
 def caller() -> object:
     """The running task, or else the running thread."""
-    try:
-        return asyncio.current_task() or threading.current_thread()
-    except RuntimeError:
-        return threading.current_thread()
+    loop = asyncio._get_running_loop()
+    return loop and asyncio.current_task(loop) or threading.current_thread()
 
 
 def units() -> Tuple["Unit", ...]:
     """Innermost first. Includes units that have ended, if the caller has outlived them."""
-    return tuple(unit for unit in _units.get()
+    found = _units.get()
+    if not found or len(found) == 1 and found[0].scoped and found[0].stragglers is None:
+        return found
+    return tuple(unit for unit in found
                  if unit.scoped and (unit.stragglers is None or caller() in unit.stragglers))
 
 

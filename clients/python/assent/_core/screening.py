@@ -91,9 +91,14 @@ def _classify(words: List[str], dialect: Dialect) -> Command:
     return Command(Verb.OTHER)
 
 
+def is_plain(sql: str) -> bool:
+    """A quick test for one statement that is no transaction control, in any dialect."""
+    return ";" not in sql and _PLAIN.match(sql) is not None
+
+
 def commands(sql: str, dialect: Dialect) -> List[Command]:
     """One entry for each statement of the text."""
-    if ";" not in sql and _PLAIN.match(sql):
+    if is_plain(sql):
         return [Command(Verb.OTHER)]
     return [_classify(words, dialect) for words in _statements(sql, dialect)]
 

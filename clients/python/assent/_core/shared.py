@@ -3,7 +3,7 @@ import os
 import time
 import weakref
 from dataclasses import dataclass
-from typing import Any, Callable, Optional, Sequence, Union
+from typing import Any, Callable, Optional, Sequence, Set, Union
 
 from ..errors import AccessDenied, InvalidArgument
 from ..outcome import Outcome, Result
@@ -17,6 +17,7 @@ from .failure import CallFailed
 from .io import Io
 from .kinds import Kinds
 from .open_joins import OpenJoins
+from .reports import Reports
 
 
 @dataclass(frozen=True)
@@ -39,16 +40,19 @@ class Patience:
                                       "most 86400")
 
 
-def _leave(open_joins: OpenJoins, attendance: Attendance) -> None:
+def _leave(open_joins: OpenJoins, reports: Reports, attendance: Attendance) -> None:
     open_joins.finish()
+    reports.close()
     attendance.leave()
 
 
 class Shared:
     def __init__(self, io: Io, coordinators: Optional[Union[str, Sequence[str]]],
                  agents: Optional[Addresses], tls: Optional[Tls],
-                 agent_tls: Optional[Tls], patience: Patience) -> None:
+                 agent_tls: Optional[Tls], patience: Patience, one_phase: Optional[bool]) -> None:
         patience.check()
+        self.one_phase = one_phase
+        self.agents_configured = agents is not None or "ASSENT_AGENTS" in os.environ
         if coordinators is None:
             coordinators = os.environ.get("ASSENT_COORDINATORS", "127.0.0.1:7400")
         if agents is None:
@@ -62,10 +66,12 @@ class Shared:
         self.coordinators = Coordinators(io, coordinators, tls, patience.one_try)
         self.agents = Agents(io, agents, agent_tls, patience.work)
         self.kinds = Kinds(self.coordinators)
+        self.reports = Reports(self.coordinators)
+        self.undeferred_labels: Set[str] = set()  # See TransactionCore.identify.
         self.attendance = Attendance(self.coordinators.dial)
         self.open_joins = OpenJoins(self.coordinators, patience.rollback)
         # Also when the process ends without a call of `close`.
-        self._leave = weakref.finalize(self, _leave, self.open_joins, self.attendance)
+        self._leave = weakref.finalize(self, _leave, self.open_joins, self.reports, self.attendance)
 
     async def outcome(self, gtrid: str) -> Result:
         """Of this moment; but somebody must answer, and a group may just be choosing its leader."""
@@ -80,6 +86,7 @@ class Shared:
                         lambda reply: not replies.from_get(reply).pending)
 
     async def _ask(self, gtrid: str, wait: float, settled: Callable[[Any], bool]) -> Result:
+        await self.reports.send_now(gtrid)
         try:
             reply = await self.coordinators.call("Get", api.GetRequest(gtrid=gtrid),
                                                  time.monotonic() + wait, may_ask_again, settled)
@@ -94,7 +101,6 @@ class Shared:
     async def close(self) -> None:
         self.closed = True
         self.open_joins.close()
-        await self.io.told()
         await self.io.outside(self._leave)
         await self.coordinators.close()
         await self.agents.close()

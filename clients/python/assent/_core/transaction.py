@@ -1,80 +1,145 @@
 """One transaction, from Begin to its outcome. The rules of safety live here: when Commit may be
 sent at all, and what may be said of its end."""
+import threading
 import time
 from contextlib import suppress
 from dataclasses import replace
-from typing import Set
+from typing import List, Optional, Set
 
-from grpc import StatusCode
-
-from ..errors import (AccessDenied, AlreadyCommitted, Error, InvalidArgument, KeyInUse,
-                      OutcomeUnknown, Unavailable)
+from ..errors import AlreadyCommitted, Error, InvalidArgument, OutcomeUnknown
 from ..outcome import Abort, AbortCause, Outcome, Result
 from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
-from . import replies
-from .coordinators import is_transient, may_ask_again
-from .failure import CallFailed, Failure
-from .own_branch import State, log
+from . import replies, scope
+from .beginning import Beginning
+from .coordinators import Coordinators
+from .ending import Ending, outcome_unknown
+from .failure import CallFailed
+from .io import finish
+from .one_phase import OnePhaseCommit
+from .options import DEFAULT_TIMEOUT, BeginOptions
+from .own_branch import OwnBranch, State, each, log
+from .shared import Shared
 from .unit import Unit
 
 # How long leaving a failed transaction tries to say so; its deadline does it otherwise.
 _LEAVING = 1.0
-# A report that is lost costs the agent a look into the database.
-_REPORT_TIMEOUT = 1.0
-
-# The header of W3C Trace Context.
-_TRACEPARENT = "traceparent"
+_UNDEFERRED_LABELS_MAX = 64
 
 
 class TransactionCore(Unit):
     finisher = common_pb2.FINISHER_APP
-    _commit_sent = False
+
+    def __init__(self, shared: Shared, options: BeginOptions) -> None:
+        super().__init__(shared, options)
+        self._commit_sent = False
+        self._rolling_back = False
+        self._calls: Optional[Ending] = None  # Set by Begin.
+        self._adopting = threading.Lock()
+        self._tickets: List[common_pb2.Ticket] = []
+        self._one_phase: Optional[OnePhaseCommit] = None
 
     async def _start(self) -> None:
-        for resource, connection in self._options.connections.items():
-            await self._take(resource, connection)
-        await self._send_begin()
+        postponed = await self._take_given(may_enlist=self.shared.agents_configured)
+        # Only a connection that Begin registers can vote itself or commit in one phase.
+        if (postponed or any(active() for active in self.enlisters)) and self._may_defer():
+            self.deferred = True
+            self.deadline = time.monotonic() + (self._options.timeout or DEFAULT_TIMEOUT)
+        else:
+            await self._send_begin(self.shared.coordinators)
+            await self._begin_eager_branches()
 
-    async def _send_begin(self) -> None:
+    def _may_defer(self) -> bool:
+        options, labels = self._options, self.shared.undeferred_labels
+        return (not (options.client_key or options.resources) and options.protocol == "2pc" and
+                all(own.driver.managed and own.guard.wake for own in self.own) and
+                options.label not in labels and len(labels) < _UNDEFERRED_LABELS_MAX)
+
+    async def ensure_gtrid(self) -> None:
+        if self._calls is None:
+            async with self._enlisting:
+                if self._calls is None:
+                    with scope.detached():
+                        await self._send_begin(self.shared.coordinators)
+
+    def identify(self) -> None:
+        if self._calls is not None or not self.deferred or self.sealed or self._doom:
+            return
+        with self.working(), scope.detached():
+            if self.shared.io.blocks:
+                finish(self.ensure_gtrid())
+            else:  # This blocks the event loop, so later transactions like this begin at once.
+                self.shared.undeferred_labels.add(self._options.label)
+                finish(self._send_begin(self.shared.coordinators.blocking))
+
+    def _may_commit_in_one_phase(self, own: List[OwnBranch]) -> bool:
+        """A one-phase gtrid loses presumed abort, so it is requested only where it can be used."""
         options = self._options
-        three_phase = options.protocol == "3pc"
-        request = api.BeginRequest(
-            timeout_ms=round(1000 * options.timeout), client_key=options.client_key,
-            label=options.label,
-            protocol=api.PROTOCOL_THREE_PHASE if three_phase else api.PROTOCOL_UNSPECIFIED,
-            client=self.shared.attendance.client)
-        for resource in options.resources:
-            request.branches.add(resource=resource)
-        for own in self.own:
-            request.branches.add(resource=own.resource, app_held=own.held)
-        # gRPC refuses to send what can't be one; the coordinator ignores what is none.
-        passable = options.traceparent.isascii() and options.traceparent.isprintable()
-        trace = {_TRACEPARENT: options.traceparent} if options.traceparent and passable else {}
-        try:
-            reply = await self.shared.coordinators.call(
-                "Begin", request, time.monotonic() + self.shared.patience.begin,
-                is_transient, headers=trace)
-        except CallFailed as failed:
-            raise _not_begun(failed.failure) from failed
-        if reply.outcome == common_pb2.OUTCOME_COMMITTED:
-            raise AlreadyCommitted(f"client_key '{options.client_key}': transaction {reply.gtrid} "
-                                   "has already committed with this key", gtrid=reply.gtrid)
-        self.shared.attendance.attend(self.shared.coordinators.leader_of(reply.gtrid))
-        self.gtrid, self.token = reply.gtrid, reply.token
-        self.traceparent = trace.get(_TRACEPARENT, "")
-        self.deadline = time.monotonic() + reply.remaining_ms / 1000
-        if three_phase and reply.protocol != api.PROTOCOL_THREE_PHASE:
+        allowed = self.shared.one_phase if options.one_phase is None else options.one_phase
+        if allowed is None:
+            allowed = all(one.driver.managed for one in own)
+        if not allowed or options.client_key or options.resources or self.exported or self.locking:
+            return False
+        eager = [one for one in own if one.guard.wake is None]
+        return len(eager) < 2 and any(one.held.tells and one.vote.verified for one in eager or own)
+
+    async def _send_begin(self, coordinators: Coordinators) -> None:
+        # The agent checks the role of a connection that is passed to enlist().
+        own = [one for one in self.own
+               if one.state is State.TAKEN and (one.driver.managed or not self.deferred)]
+        for one in own:
+            one.offer_vote()
+        beginning = Beginning(self.shared, self._options, own, self._may_commit_in_one_phase(own))
+        reply = await beginning.obtain(coordinators)
+        calls = Ending(self.shared, beginning, reply, self._options.wait_applied)
+        with self._adopting:
+            if self._calls is None and self.result is None:
+                self._adopt(reply, own)
+                self.traceparent, self._calls = beginning.traceparent, calls
+        if self._calls is not calls:  # identify() or a rollback came first.
+            with suppress(CallFailed):
+                await calls.roll_back(coordinators, _LEAVING)
+            self.check_open()
+        if self._options.protocol == "3pc" and reply.protocol != api.PROTOCOL_THREE_PHASE:
             raise InvalidArgument("protocol is '3pc', but the coordinator is too old for it: "
                                   "upgrade the coordinator, or use '2pc'", gtrid=self.gtrid)
-        for branch in reply.branches:
-            self.shared.kinds.note(branch.resource, branch.kind)
-        planned = len(options.resources)
+
+    def _adopt(self, reply: api.BeginReply, own: List[OwnBranch]) -> None:
+        self.gtrid, self.token = reply.gtrid, reply.token
+        self.deadline = time.monotonic() + reply.remaining_ms / 1000
+        planned = len(self._options.resources)
         # Without a gid it was not registered, since several agents serve it: opening it does that.
         self.agent_work.registered = {one.resource: one for one in reply.branches[:planned]
                                       if one.gid}
-        for own, branch in zip(self.own, reply.branches[planned:]):
-            await own.begin(self.gtrid, branch)
+        for one, branch in zip(own, reply.branches[planned:]):
+            one.register(branch)
+
+    async def _prepare(self) -> None:
+        self._refuse_after_rollback()
+        await self.ensure_gtrid()
+        assert self._calls is not None
+        used = [own for own in self.own if own.used]
+        if self.own and not used and not self.own[0].driver.managed:
+            # Released programs expect a logged outcome and key, even if they ran no statement.
+            await self._begin_branch(self.own[0])
+        alone = len(used) == 1 and self.agent_work.empty and not (self.exported or self.locking)
+        if self._calls.one_phase and alone and await used[0].check_for_one_phase():
+            one_phase = OnePhaseCommit(self.shared, self._calls, used[0], self._own_tickets())
+            if await one_phase.ask():
+                self._refuse_after_rollback()
+                self._one_phase = one_phase
+                return
+        await super()._prepare()
+        self._refuse_after_rollback()
+        self._tickets = self.agent_work.tickets + self._own_tickets()
+
+    def _refuse_after_rollback(self) -> None:
+        """An unfinished rollback() has abandoned the work, and may have sent NEVER."""
+        if self._rolling_back:
+            raise InvalidArgument("rollback() was called", gtrid=self.gtrid)
+
+    def _own_tickets(self) -> List[common_pb2.Ticket]:
+        return [ticket for own in self.own if (ticket := own.ticket()) is not None]
 
     async def commit(self) -> Result:
         if not self._begun:
@@ -125,33 +190,33 @@ class TransactionCore(Unit):
             await self._roll_back(self.shared.patience.commit if prepared else _LEAVING)
 
     async def _send_commit(self, patience: float) -> Result:
-        acknowledgement = (api.ACKNOWLEDGEMENT_APPLIED if self._options.wait_applied else
-                           api.ACKNOWLEDGEMENT_DECIDED)
-        request = api.CommitRequest(gtrid=self.gtrid, acknowledgement=acknowledgement,
-                                    tickets=self.agent_work.tickets)
+        assert self._calls is not None
         try:
-            reply = await self.shared.coordinators.call(
-                "Commit", request, time.monotonic() + patience,
-                may_ask_again, replies.is_settled)
+            if self._one_phase is not None:
+                return await self._one_phase.outcome(patience)
+            reply = await self._calls.commit(self._tickets, patience)
         except CallFailed as failed:
-            raise OutcomeUnknown(
-                f"transaction {self.gtrid}: its outcome is not known ({failed.failure.message}). "
-                "It may have committed or aborted: do not repeat the work, and call "
-                f"Client.resolve('{self.gtrid}')", gtrid=self.gtrid) from failed
+            raise outcome_unknown(self.gtrid, failed.failure.message) from failed
+        evidence = {one.gid: one.later_evidence for one in reply.pending}
+        for own in self.own:
+            if evidence.get(own.gid) and own.state is State.PREPARED:
+                own.vote.verify(evidence[own.gid])
         return replies.from_commit(self.gtrid, reply)
 
     async def _end_own(self, result: Result) -> Result:
         """Ends the branches on connections of the user's as the outcome says."""
+        used = [own for own in self.own if own.used]
         if result.aborted:
-            await self.shared.io.together([own.roll_back() for own in self.own])
-        if not result.committed or not self.own:
+            await each(self.shared.io, OwnBranch.roll_back, used)
+        if not result.committed or not used:
             return result
-        done = await self.shared.io.together([own.commit() for own in self.own])
-        gids = {own.gid for own, committed in zip(self.own, done) if committed}
+        done = await each(self.shared.io, OwnBranch.commit, used)
+        gids = {own.gid for own, committed in zip(used, done) if committed}
         if not gids:
             return result
-        self.shared.coordinators.tell(self.gtrid, "ReportFinished",
-                                      api.ReportFinishedRequest(gids=gids), _REPORT_TIMEOUT)
+        self.shared.reports.add(self.gtrid, gids)
+        if self.locking:  # Its locks are held until the report arrives.
+            await self.shared.reports.send_now(self.gtrid)
         known = _without(result, gids)
         if not known.pending or not all(done) or not self._options.wait_applied:
             return known
@@ -162,19 +227,27 @@ class TransactionCore(Unit):
             return known
 
     async def _roll_back(self, retry_for: float) -> None:
+        if self._one_phase is not None and self._one_phase.sent:
+            await self._apply(await self._send_commit(retry_for))  # Only the database can tell.
+            return
+        if self._one_phase is not None:  # Gives up the permission for a local COMMIT.
+            self._one_phase, self._commit_sent = None, False
+        self._rolling_back = True
         await self._abandon_own()
+        with self._adopting:
+            if self._calls is None and self.deferred:
+                self.result = self._explained(
+                    Result("", Outcome.ABORTED, abort=Abort(AbortCause.CLIENT_ROLLBACK)))
         try:
-            if self.gtrid:
-                await self._apply(self._explained(await self._send_rollback(retry_for)))
+            if self._calls is not None:
+                result = await self._send_rollback(self._calls, retry_for)
+                await self._apply(self._explained(result))
         finally:
             await self._leave_to_agents()
 
-    async def _send_rollback(self, retry_for: float) -> Result:
+    async def _send_rollback(self, calls: Ending, retry_for: float) -> Result:
         try:
-            reply = await self.shared.coordinators.call(
-                "Rollback", self._rollback_request(), time.monotonic() + retry_for,
-                may_ask_again, replies.is_settled)
-            return replies.from_rollback(self.gtrid, reply)
+            return await calls.roll_back(self.shared.coordinators, retry_for)
         except CallFailed as failed:
             why = failed.failure.message
             if self._commit_sent:
@@ -190,6 +263,8 @@ class TransactionCore(Unit):
             log.error("transaction %s has a heuristic outcome: a database or an operator ended a "
                       "branch independently; inspect it with assentctl show", self.gtrid)
         if result.aborted:
+            if self._one_phase is not None and self._one_phase.failure is not None:
+                raise self._aborted(result) from self._one_phase.failure
             raise self._aborted(result)
         if not result.committed:
             raise OutcomeUnknown(f"the outcome of transaction {self.gtrid} has expired: "
@@ -201,15 +276,3 @@ def _without(result: Result, gids: Set[str]) -> Result:
     pending = tuple(one for one in result.pending if one.gid not in gids)
     done = len(pending) < len(result.pending) and not pending
     return replace(result, pending=pending, applied=result.applied or done and not result.heuristic)
-
-
-def _not_begun(failure: Failure) -> Error:
-    if failure.denied:
-        return AccessDenied(failure.message)
-    if failure.code is StatusCode.ALREADY_EXISTS:
-        return KeyInUse(f"{failure.message}; it ends by its deadline: wait for its outcome with "
-                        f"Client.resolve('{failure.gtrid}')", gtrid=failure.gtrid)
-    if failure.code in (StatusCode.INVALID_ARGUMENT, StatusCode.NOT_FOUND,
-                        StatusCode.FAILED_PRECONDITION):
-        return InvalidArgument(failure.message)
-    return Unavailable(failure.message, retryable=is_transient(failure))

@@ -1,5 +1,6 @@
 """A unit of work in one process: a transaction that the process began, or a join. Decides whether
 the work is complete enough to count. The subclasses talk to the coordinator."""
+import functools
 import os
 import time
 import uuid
@@ -9,7 +10,7 @@ from dataclasses import replace
 from typing import (Any, AsyncIterator, Callable, ClassVar, Container, Dict, Iterator, List,
                     Optional, Protocol, Set)
 
-from .._frameworks import adopt
+from .._frameworks import adopt, postpone
 from ..errors import Aborted, AtomicityViolated, Error, InvalidArgument, StatementError
 from ..outcome import Abort, AbortCause, BranchCause, Result
 from ..v1 import branch_service_pb2, common_pb2
@@ -20,7 +21,7 @@ from .agents import AgentFailed, explain
 from .backoff import left
 from .database_errors import classify, is_database_error
 from .options import BeginOptions
-from .own_branch import OwnBranch, State, log, prepare_all
+from .own_branch import OwnBranch, State, each, log, prepare_all
 from .patching import restore_wrappers
 from .shared import Shared
 
@@ -44,6 +45,8 @@ class Unit(ABC):
     finisher: ClassVar[common_pb2.Finisher]
     # Integrations that are notified of each unit as it begins.
     observers: ClassVar[List[Callable[["Unit"], object]]] = []
+    # Each tells whether its integration may enlist connections that no unit was given.
+    enlisters: ClassVar[List[Callable[[], bool]]] = []
 
     def __init__(self, shared: Shared, options: BeginOptions) -> None:
         options.check()
@@ -62,12 +65,16 @@ class Unit(ABC):
         self.repeatable = True  # False if it includes work that was done before it began.
         self.across_retries: Dict[object, Any] = {}  # Shared by the attempts of Client.run.
         self.own: List[OwnBranch] = []
+        self.deferred = False  # Its Begin call is left to its first use.
+        self.exported = False  # Its context may have reached another service.
+        self.locking = False  # It has requested a named lock.
         self.bindings: List[Binding] = []
         self.callbacks: List[Callable[[], Any]] = []
         self.operations: Set[object] = set()  # Those that have not returned.
         self.agent_work = AgentWork(self)
         self._options = options
         self._begun = False
+        self._enlisting = shared.io.lock()
         self._in_block = False
         self._pid = os.getpid()
         self._doom: Optional[BaseException] = None  # The first failure: it can only roll back.
@@ -120,31 +127,83 @@ class Unit(ABC):
         if self.scoped:
             scope.enter(self)
 
-    async def _take(self, resource: str, connection: Any) -> OwnBranch:
+    async def ensure_gtrid(self) -> None:
+        """Makes the Begin call, if it was deferred."""
+
+    def identify(self) -> None:
+        """ensure_gtrid() for a caller that can't await."""
+
+    async def _take_given(self, may_enlist: bool) -> bool:
+        """Takes `connections`. Returns whether some are not opened before their first use, which
+        is possible only if agents `may_enlist` them."""
+        postponed = False
+        for resource, connection in self._options.connections.items():
+            if postpone(self, resource, connection, may_enlist):
+                postponed = True
+            else:
+                await self._take(resource, connection, lazily=True)
+        return postponed
+
+    async def _take(self, resource: str, connection: Any, lazily: bool = False) -> OwnBranch:
+        io = self.shared.io
         try:
-            driver = await adopt(self, connection)
+            driver = await adopt(self, connection, lazily and io.blocks)
             self.check_open()
-            own = OwnBranch(self.shared.io, resource, driver, self.finisher)
+            own = OwnBranch(io, resource, driver, self.finisher, self.shared.attendance.client)
             self.own.append(own)
             await own.take()
         except InvalidArgument as error:
             raise InvalidArgument(f"{resource}: {error}") from error
+        # Errors are better reported before the body, where a connection is certain to be needed.
+        optional = driver.managed or (self.finisher == common_pb2.FINISHER_APP and
+                                      len(self._options.connections) > 1)
+        if lazily and optional and driver.lazy and driver.asynchronous != io.blocks:
+            own.guard.wake = functools.partial(self._wake, own)
         return own
+
+    async def _wake(self, own: OwnBranch) -> None:
+        with self.working():
+            await self.ensure_gtrid()
+            async with self._enlisting:
+                try:
+                    if own.guard.wake is not None:
+                        await self._begin_branch(own)
+                except BaseException as error:
+                    # The body is running, and its next statement would be outside the branch.
+                    own.guard.seal()
+                    if isinstance(error, Aborted):
+                        own.guard.failure = error
+                    raise
 
     async def enlist(self, resource: str, connection: Any, role: str = "") -> None:
         with self.working():
             own = await self._take(resource, connection)
+            await self.ensure_gtrid()
+            await self._begin_branch(own, role)
+
+    async def _begin_branch(self, own: OwnBranch, role: str = "") -> None:
+        if not own.gid:
             request = branch_service_pb2.EnlistRequest(
-                gtrid=self.gtrid, resource=resource, app_held=own.held, open_id=uuid.uuid4().hex,
-                role=role, token=self.token)
+                gtrid=self.gtrid, resource=own.resource, app_held=own.held,
+                open_id=uuid.uuid4().hex, role=role, token=self.token)
             try:
-                _, reply = await self.shared.agents.first(resource, "Enlist", request,
+                _, reply = await self.shared.agents.first(own.resource, "Enlist", request,
                                                           self.deadline)
             except AgentFailed as failed:
-                raise explain(failed, self.gtrid, resource) from failed
-            self.shared.kinds.note(resource, reply.kind)
+                raise explain(failed, self.gtrid, own.resource) from failed
+            self.shared.kinds.note(own.resource, reply.kind)
             self.check_open()
-            await own.begin(self.gtrid, reply)
+            own.register(reply)
+        await own.begin(self.gtrid)
+
+    async def _begin_eager_branches(self) -> None:
+        for own in self.own:
+            if own.guard.wake is None:
+                await self._begin_branch(own)
+
+    def has_connection(self, resource: str) -> bool:
+        return resource in self._options.connections or any(
+            own.resource == resource for own in self.own)
 
     def discarded(self, connection: Any) -> bool:
         """Whether the branch on this driver connection has closed it."""
@@ -305,7 +364,7 @@ class Unit(ABC):
             self._doom = self._doom or failure
             self._check_complete()
             await self.agent_work.settle()
-            await prepare_all(self.shared.io, self.own)
+            await self._prepare()
         except BaseException as error:
             self._doom = self._doom or error
             await self.shared.io.shielded(self._abort())
@@ -313,14 +372,21 @@ class Unit(ABC):
                 raise
             raise self._doomed() from self._doom
 
+    async def _prepare(self) -> None:
+        await prepare_all(self.shared.io, self.own)
+
     def _seal(self) -> Optional[Aborted]:
         self.sealed = True
         return next(filter(None, [own.guard.seal() for own in self.own]), None)
 
     async def _abandon_own(self) -> None:
         self._seal()
-        await self.shared.io.together([own.abandon() for own in self.own])
+        await each(self.shared.io, OwnBranch.abandon, self.own)
 
     async def _leave_to_agents(self) -> None:
-        await self.shared.io.together([own.leave_to_agent() for own in self.own
-                                       if own.state is State.PREPARED])
+        """Also releases the connections that were never used."""
+        for own in self.own:
+            if own.state is State.PREPARED:
+                await own.leave_to_agent()
+            elif own.state is State.TAKEN:
+                await own.abandon()

@@ -3,7 +3,7 @@ from typing import Any
 
 from ..errors import InvalidArgument
 from .base import Driver
-from .mysql import Aiomysql, Mysql, Mysqlclient, MysqlConnector
+from .mysql import Aiomysql, Mysqlclient, MysqlConnector, PyMysql
 from .postgresql import Asyncpg, AsyncPsycopg, Psycopg, Psycopg2
 from .session import Session
 
@@ -28,7 +28,7 @@ def driver_of(given: Any) -> Driver:
         if package == "MySQLdb":
             return Mysqlclient(given, package)
         if package == "pymysql":
-            return Mysql(given, package)
+            return PyMysql(given, package)
         if module.startswith("mysql.connector.") and not module.startswith("mysql.connector.aio"):
             return MysqlConnector(given)
         if package == "aiomysql":

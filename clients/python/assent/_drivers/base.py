@@ -1,9 +1,10 @@
 """What a branch needs from a connection, whatever its driver."""
 from abc import ABC, abstractmethod
-from typing import Any, Optional
+from typing import Any, Callable, Optional, Sequence
 
 from .._core import screening
 from .._core.io import Io
+from .._core.session_state import state_of
 from ..errors import InvalidArgument
 from .hooks import exempt
 
@@ -21,6 +22,10 @@ def begin_modes(isolation: Optional[str], read_only: Optional[bool],
     return " ".join(modes)
 
 
+def first_field(row: Any) -> Any:
+    return next(iter(row.values())) if isinstance(row, dict) else row[0]
+
+
 class Driver(ABC):
     """Adapts one connection for one branch."""
 
@@ -28,9 +33,16 @@ class Driver(ABC):
     multi_statement = False  # execute() accepts several statements in one string.
     interruptible = False  # terminate() is safe while a call is running.
     commit_guard = False  # The database itself has to refuse COMMIT.
+    votes = True  # Its session may be marked, and then vote for its own branches.
+    tells = False  # It implements tell().
+    pauses = False  # run_paused() lets other branches work in the same thread.
+    lazy = False  # No first use can bypass the hooks, so the branch may wait for it.
+    managed = False  # It was enlisted by a framework integration.
+    on_begun: Optional[Callable[[], None]] = None  # Called when a lazy branch has begun.
 
     def __init__(self, connection: Any) -> None:
         self.connection = connection
+        self.session = state_of(connection)
         self.modes = ""  # See begin_modes().
 
     @abstractmethod
@@ -46,10 +58,23 @@ class Driver(ABC):
         """Closes the connection without resetting the session."""
 
     async def run(self, io: Io, sql: str) -> Any:
+        return await self._call(io, self.execute, sql)
+
+    async def _call(self, io: Io, method: Callable[[Any], Any], argument: Any) -> Any:
         with exempt(self.connection):
-            call = io.outside(self.execute, sql)
+            if io.blocks and not self.asynchronous:
+                return method(argument)
+            call = io.outside(method, argument)
             # A cancelled call would continue in its thread, concurrently with the rollback.
             return await (call if self.asynchronous else io.shielded(call))
+
+    async def run_paused(self, io: Io, sql: str) -> None:
+        """Runs a statement without a result, in a step of Io.together."""
+        await self.run(io, sql)
+
+    async def tell(self, io: Io, statements: Sequence[str]) -> str:
+        """Runs the statements, and returns the first field of the first one; "" for NULL."""
+        raise NotImplementedError
 
     async def run_before_branch(self, io: Io, sql: str) -> None:
         """Leaves no transaction open."""
@@ -81,6 +106,8 @@ class Driver(ABC):
         return screening.POSTGRESQL
 
     def text(self, query: Any) -> str:
+        if type(query) is str:
+            return query
         if isinstance(query, (bytes, bytearray)):
             return query.decode("latin-1")
         return str(query.as_string(self.connection) if hasattr(query, "as_string") else query)

@@ -1,12 +1,13 @@
 """Routes the methods of a driver through the guard of their connection. Calls on a connection that
 is not enlisted pass through unchanged."""
 import sys
-from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
+from typing import Any, Callable, Dict, List, Optional, Tuple
 
 from .._core.guard import Guard, guard_of, refuse_late_work
+from .._core.io import finish
 from .._core.patching import is_async, unguardable, wrap_method
+from .._core.session_state import note_reset
 
 Arguments = Tuple[Any, ...]
 Keywords = Dict[str, Any]
@@ -16,35 +17,49 @@ _exempt: ContextVar[List[Any]] = ContextVar("assent_exempt", default=[])
 _SQL_KEYWORDS = ("query", "sql", "operation", "command", "statement")
 
 
-@contextmanager
-def exempt(connection: Any) -> Iterator[None]:
+class exempt:
     """For Assent's own statements, and for calls that a guarded method makes internally."""
-    holder = [connection]
-    token = _exempt.set(holder)
-    try:
-        yield
-    finally:
-        holder.clear()
-        _exempt.reset(token)
 
+    def __init__(self, connection: Any) -> None:
+        self._holder = [connection]
 
-def _active_guard(connection: Any) -> Optional[Guard]:
-    if any(one is connection for one in _exempt.get()):
-        return None
-    refuse_late_work(connection)
-    return guard_of(connection)
+    def __enter__(self) -> None:
+        self._token = _exempt.set(self._holder)
+
+    def __exit__(self, *_: object) -> None:
+        self._holder.clear()
+        _exempt.reset(self._token)
 
 
 def _invoke(guard: Guard, sql: str, rewritable: bool, asynchronous: bool,
             call: Callable[[Optional[str]], Any]) -> Any:
+    """Makes one call of the driver. `call` receives the SQL to run instead of `sql`, if any."""
     if not asynchronous:
-        with guard.call(sql, rewritable) as replacement, exempt(guard.driver.connection):
-            return call(replacement)
+        if wake := guard.wake:
+            finish(wake())
+        replacement, found = guard.enter(sql, rewritable)
+        try:
+            with exempt(guard.driver.connection):
+                result = call(replacement)
+        except BaseException as error:
+            guard.leave(found, error)
+            raise
+        guard.leave(found, None)
+        return result
 
     async def awaited() -> Any:
         guard.unawaited.discard(call)
-        with guard.call(sql, rewritable) as replacement, exempt(guard.driver.connection):
-            return await call(replacement)
+        if wake := guard.wake:
+            await wake()
+        replacement, found = guard.enter(sql, rewritable)
+        try:
+            with exempt(guard.driver.connection):
+                result = await call(replacement)
+        except BaseException as error:
+            guard.leave(found, error)
+            raise
+        guard.leave(found, None)
+        return result
 
     guard.unawaited.add(call)
     return awaited()
@@ -70,7 +85,11 @@ class Hooks:
     def custom(self, names: str,
                handler: Callable[[Guard, Any, Any, Arguments, Keywords], Any]) -> "Hooks":
         def around(original: Any, target: Any, /, *args: Any, **kwargs: Any) -> Any:
-            guard = _active_guard(self._connection_of(target))
+            connection = self._connection_of(target)
+            if connection in _exempt.get():
+                return original(target, *args, **kwargs)
+            refuse_late_work(connection)
+            guard = guard_of(connection)
             if guard is None:
                 return original(target, *args, **kwargs)
             return handler(guard, original, target, args, kwargs)
@@ -122,15 +141,40 @@ class Hooks:
             guard = guard_of(self._connection_of(target))
             if guard is not None:
                 raise guard.refuse(f"{original.__name__}()", "call it after the transaction")
+            note_reset(self._connection_of(target))
             return original(target, *args, **kwargs)
+
+        return self._wrap(names, around)
+
+    def first_use(self, names: str) -> "Hooks":
+        """Methods through which every request passes, even one that has bypassed other hooks."""
+        def around(original: Any, connection: Any, /, *args: Any, **kwargs: Any) -> Any:
+            guard = None if connection in _exempt.get() else guard_of(connection)
+            if guard is None or guard.started:
+                return original(connection, *args, **kwargs)
+            return _invoke(guard, "", False, is_async(original),
+                           lambda _: original(connection, *args, **kwargs))
+
+        return self._wrap(names, around)
+
+    def pings(self, names: str) -> "Hooks":
+        """Methods whose argument turns silent reconnection on or off."""
+        def around(original: Any, connection: Any, /, *args: Any) -> Any:
+            if connection not in _exempt.get():
+                refuse_late_work(connection)
+                if guard := guard_of(connection):
+                    return _invoke(guard, "", False, False, lambda _: original(connection, False))
+            if any(args):
+                note_reset(connection)
+            return original(connection, *args)
 
         return self._wrap(names, around)
 
     def results(self, names: str) -> "Hooks":
         """Methods that may report the failure of an earlier statement."""
         def around(original: Any, target: Any, /, *args: Any, **kwargs: Any) -> Any:
-            guard = guard_of(self._connection_of(target))
-            if guard is None or guard.sealed or _exempt.get():
+            guard = None if _exempt.get() else guard_of(self._connection_of(target))
+            if guard is None or guard.sealed or guard.wake:
                 return original(target, *args, **kwargs)
             return _invoke(guard, "", False, is_async(original),
                            lambda _: original(target, *args, **kwargs))

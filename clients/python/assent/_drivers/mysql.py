@@ -2,30 +2,44 @@
 level to an XA branch, and refuses XA START inside a transaction."""
 import functools
 import sys
+from abc import abstractmethod
 from contextlib import suppress
 from operator import attrgetter
 from typing import Any
 
 from .._core import screening
-from .._core.guard import Guard
-from .._core.io import Io
-from .base import Driver
+from .._core.database_errors import is_database_error
+from .._core.io import Io, pause
+from .base import Driver, first_field
 from .hooks import Hooks, exempt
 
 _FETCHES = "fetchone fetchmany fetchall"
+_COM_QUERY = 3
+_IN_TRANSACTION = 1  # SERVER_STATUS_IN_TRANS
 
 
 class Mysql(Driver):
-    """PyMySQL, and the base class of the others."""
-
     def __init__(self, connection: Any, package: str) -> None:
         super().__init__(connection)
         _hook(package)
 
     async def take(self, io: Io) -> int:
+        # XA START is to refuse such a connection before the body runs.
+        if getattr(self.connection, "server_status", 0) & _IN_TRANSACTION:
+            self.lazy = False
+        known = self.session.connection_id
+        if known is None or self.closed() or self.session.handshake != self._handshake():
+            known = await self._identify(io)
+            self.session.identify(known, self._handshake())
+        return known
+
+    async def _identify(self, io: Io) -> int:
         # The driver's own ID may be that of a proxy.
         row, = await self.run(io, "SELECT CONNECTION_ID() + 0")
-        return int(next(iter(row.values())) if isinstance(row, dict) else row[0])
+        return int(first_field(row))
+
+    def _handshake(self) -> object:
+        return self.connection.thread_id(), getattr(self.connection, "salt", None)
 
     def execute(self, sql: str) -> Any:
         cursor = self.connection.cursor()
@@ -51,18 +65,62 @@ class Mysql(Driver):
         return screening.MYSQL
 
 
-class Mysqlclient(Mysql):
-    async def take(self, io: Io) -> int:
-        connection_id = await super().take(io)
+class _Pausing(Mysql):
+    """Can send a statement and read its reply separately."""
+
+    pauses = True
+
+    @abstractmethod
+    def _send(self, sql: str) -> None: ...
+
+    @abstractmethod
+    def _receive(self) -> None: ...
+
+    async def run_paused(self, io: Io, sql: str) -> None:
+        if not io.blocks:
+            await self.run(io, sql)
+            return
+        try:
+            with exempt(self.connection):
+                self._send(sql)
+            await pause()
+            self._receive()
+        except BaseException as error:
+            if not is_database_error(error):
+                self.terminate()  # The next statement would read this one's reply.
+            raise
+
+
+class PyMysql(_Pausing):
+    lazy = True
+
+    def _send(self, sql: str) -> None:
+        self.connection._execute_command(_COM_QUERY, sql)
+
+    def _receive(self) -> None:
+        self.connection._read_query_result()
+
+
+class Mysqlclient(_Pausing):
+    async def _identify(self, io: Io) -> int:
+        connection_id = await super()._identify(io)
         # After ping(True) the C library reconnects silently. Only ping(False) turns that off.
-        with exempt(self.connection):
-            await io.shielded(io.outside(self.connection.ping, False))
+        await self._call(io, self.connection.ping, False)
         return connection_id
+
+    def _send(self, sql: str) -> None:
+        self.connection.send_query(sql.encode())
+
+    def _receive(self) -> None:
+        self.connection.read_query_result()
 
 
 class MysqlConnector(Mysql):
     def __init__(self, connection: Any) -> None:
         super().__init__(getattr(connection, "_cnx", connection), "mysql.connector")
+
+    def _handshake(self) -> object:
+        return getattr(self.connection, "connection_id", None)
 
     def terminate(self) -> None:
         # close() of a pooled connection resets it, and a prepared branch would lose its work.
@@ -70,17 +128,12 @@ class MysqlConnector(Mysql):
 
 
 class Aiomysql(Mysql):
-    asynchronous = interruptible = True
+    asynchronous = interruptible = lazy = True
 
     async def execute(self, sql: str) -> Any:
         async with self.connection.cursor() as cursor:
             await cursor.execute(sql)
             return list(await cursor.fetchall()) if cursor.description else None
-
-
-def _ping_without_reconnect(guard: Guard, original: Any, connection: Any, *_: Any) -> None:
-    with guard.call("", rewritable=False):
-        original(connection, False)
 
 
 def _hook_cursor(cursor: Hooks) -> None:
@@ -99,11 +152,11 @@ def _hook(package: str) -> None:
                   .forbidden("connect? _connect? change_user?"))
     owner = attrgetter("connection")
     if package == "MySQLdb":
-        connection.results("store_result").custom("ping", _ping_without_reconnect)
+        connection.results("store_result").pings("ping")
         _hook_cursor(Hooks("MySQLdb.cursors.BaseCursor", owner))
         Hooks("MySQLdb.cursors.CursorUseResultMixIn", owner).results(_FETCHES)
     else:
-        connection.operations("ping")
+        connection.operations("ping").first_use("_execute_command")
         _hook_cursor(Hooks(f"{package}.cursors.Cursor", owner))
         Hooks(f"{package}.cursors.SSCursor", owner).results(_FETCHES)
 

@@ -1,22 +1,25 @@
 """psycopg2, psycopg 3 and asyncpg."""
 import functools
+import itertools
 import re
 import sys
 from abc import abstractmethod
 from operator import attrgetter
-from typing import Any, List
+from typing import Any, List, Sequence, Tuple
 
 from .._core import screening
 from .._core.guard import Guard
 from .._core.io import Io
 from ..errors import InvalidArgument
-from .base import Driver, begin_modes
+from .base import Driver, begin_modes, first_field
 from .hooks import Arguments, Hooks, Keywords, control, exempt
 
 _IDLE = 0  # PQTRANS_IDLE
 _LOCKS_ROWS = re.compile(r"\bFOR\s+(?:NO\s+)?(?:KEY\s+)?(?:UPDATE|SHARE)\b", re.I)
 _PSYCOPG2_LEVELS = {1: "read committed", 2: "repeatable read", 3: "serializable",
                     4: "read uncommitted"}
+_SHOW_TOLD = "SHOW assent.told"
+_serials = itertools.count()
 
 
 def _dialect(standard_conforming_strings: str) -> screening.Dialect:
@@ -24,10 +27,23 @@ def _dialect(standard_conforming_strings: str) -> screening.Dialect:
             screening.POSTGRESQL)
 
 
+def _storing_first_field(statements: Sequence[str]) -> Tuple[str, str]:
+    """For drivers that drop the first result of a text: stores it in a setting, which outlasts
+    PREPARE. Returns the text, and a prefix that tells this value from earlier ones."""
+    prefix = f"{next(_serials)}:"
+    storing = (f"SELECT set_config('assent.told', concat('{prefix}', told), false), t.* "
+               f"FROM ({statements[0]}) t(told)")
+    return "; ".join([storing, *statements[1:]]), prefix
+
+
+def _stored(value: Any, prefix: str) -> str:
+    return value[len(prefix):] if isinstance(value, str) and value.startswith(prefix) else ""
+
+
 class _Libpq(Driver):
     """The driver is in autocommit mode during the branch, so that it sends no BEGIN itself."""
 
-    multi_statement = True
+    multi_statement = tells = True
 
     def __init__(self, connection: Any) -> None:
         super().__init__(connection)
@@ -48,9 +64,9 @@ class _Libpq(Driver):
 
     async def before_prepare(self, io: Io) -> None:
         # PREPARE refuses a cursor WITH HOLD, and a later CLOSE would fail the next transaction.
-        with exempt(self.connection):
-            for cursor in self._named_cursors:
-                await io.outside(cursor.close)
+        while self._named_cursors:
+            with exempt(self.connection):
+                await io.outside(self._named_cursors.pop().close)
 
     async def give_back(self, io: Io) -> None:
         self.require_idle(self.connection.info.transaction_status == _IDLE)
@@ -80,10 +96,21 @@ class Psycopg2(_Libpq):
         with self.connection.cursor() as cursor:
             cursor.execute(sql)
 
+    def _fetch(self, sql: str) -> Any:
+        with self.connection.cursor() as cursor:
+            cursor.execute(sql)
+            return first_field(cursor.fetchone())
+
+    async def tell(self, io: Io, statements: Sequence[str]) -> str:
+        if len(statements) == 1:
+            return _stored(await self._call(io, self._fetch, statements[0]), "")
+        sql, prefix = _storing_first_field(statements)
+        return _stored(await self._call(io, self._fetch, f"{sql}; {_SHOW_TOLD}"), prefix)
+
     async def run_before_branch(self, io: Io, sql: str) -> None:
         await self.run(io, sql)
         with exempt(self.connection):
-            self.connection.rollback()  # See give_back.
+            self.connection.commit()  # See give_back.
 
     def before_statement(self, cursor: Any, sql: str) -> None:
         # Autocommit mode allows only cursors WITH HOLD, and those can't lock rows. Outside that
@@ -121,7 +148,11 @@ class Psycopg(_Libpq):
                            self.connection.deferrable)
 
     def execute(self, sql: str) -> Any:
-        self.connection.execute(sql, prepare=False)
+        return self.connection.execute(sql, prepare=False)
+
+    async def tell(self, io: Io, statements: Sequence[str]) -> str:
+        cursor = await self.run(io, "; ".join(statements))
+        return bytes(cursor.pgresult.get_value(0, 0) or b"").decode()
 
     def before_statement(self, cursor: Any, sql: str) -> None:
         if getattr(cursor, "withhold", False):  # Django asks for it in autocommit mode.
@@ -143,12 +174,12 @@ class AsyncPsycopg(Psycopg):
     async def _set_autocommit(self, io: Io, value: bool) -> None:
         await io.outside(self.connection.set_autocommit, value)
 
-    async def execute(self, sql: str) -> None:
-        await self.connection.execute(sql, prepare=False)
+    async def execute(self, sql: str) -> Any:
+        return await self.connection.execute(sql, prepare=False)
 
 
 class Asyncpg(Driver):
-    asynchronous = multi_statement = interruptible = True
+    asynchronous = multi_statement = interruptible = tells = True
 
     def __init__(self, connection: Any) -> None:
         super().__init__(getattr(connection, "_con", connection))  # A pool hands out proxies.
@@ -165,6 +196,18 @@ class Asyncpg(Driver):
 
     async def execute(self, sql: str) -> None:
         await self.connection.execute(sql)
+
+    async def tell(self, io: Io, statements: Sequence[str]) -> str:
+        # Only prepared statements return rows, and one for each gid would flush the driver's cache.
+        sql, prefix = _storing_first_field(statements)
+        await self.run(io, sql)
+        try:
+            with exempt(self.connection):
+                return _stored(await self.connection.fetchval(_SHOW_TOLD), prefix)
+        except Exception:
+            if len(statements) == 1:
+                raise
+            return ""  # After PREPARE, a pooler may have switched to another session.
 
     async def give_back(self, io: Io) -> None:
         self.connection._top_xact = None

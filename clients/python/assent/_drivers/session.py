@@ -16,6 +16,8 @@ class Session(Driver):
     which is too early for SET TRANSACTION, LOCK TABLE and named locks.
     """
 
+    votes = False
+
     def __init__(self, connection_id: int, execute: Callable[[str], Any],
                  close: Optional[Callable[[], Any]] = None, *, commit_guard: bool = False) -> None:
         super().__init__(self)

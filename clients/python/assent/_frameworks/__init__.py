@@ -10,8 +10,17 @@ if TYPE_CHECKING:
     from .._core.unit import Unit
 
 
-async def adopt(unit: "Unit", given: Any) -> Driver:
-    """Binds the framework above `given`, if any, to the unit. Returns the connection's driver."""
+def postpone(unit: "Unit", resource: str, given: Any, may_enlist: bool) -> bool:
+    """Whether a framework will open the connection, and enlist it, at its first use."""
+    if not (may_enlist and unit.shared.io.blocks and "django.db" in sys.modules):
+        return False
+    from . import django_binding
+    return django_binding.postpone(unit, resource, given)
+
+
+async def adopt(unit: "Unit", given: Any, lazily: bool) -> Driver:
+    """Binds the framework above `given`, if any, to the unit. Returns the connection's driver.
+    `lazily`: the branch may wait for the first use of the connection."""
     if isinstance(given, Driver):
         return given
     if "sqlalchemy" in sys.modules:
@@ -21,5 +30,5 @@ async def adopt(unit: "Unit", given: Any) -> Driver:
             return driver
     if "django.db" in sys.modules:
         from . import django_binding
-        given = django_binding.adopt(unit, given)
+        return django_binding.adopt(unit, given, lazily)
     return driver_of(given)

@@ -58,6 +58,7 @@ class Checkout:
 
     def driver(self) -> Driver:
         driver = driver_of(self.raw)
+        driver.lazy = False  # A passed Session may have a transaction, which must be refused.
         if self.engine.dialect.driver == "asyncpg":  # SQLAlchemy's adapter keeps the modes.
             adapter = self.pooled.dbapi_connection
             level = self._adapter_state["isolation_level"] = adapter.isolation_level
@@ -83,7 +84,9 @@ class Checkout:
     async def _enlist_once(self) -> None:
         if not self.enlisted:
             with self.unit.working():
-                await self.unit.enlist(self.resource, self.driver())
+                driver = self.driver()
+                driver.managed = True
+                await self.unit.enlist(self.resource, driver)
             self.enlisted = True
 
     async def _enlist_from_task(self) -> None:

@@ -26,13 +26,18 @@ class _View:
         self.unit: Any = scope.current()
         self.rolled_back = False
 
-    def watch(self, execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
+    def watch(self, database: Any) -> None:
         """The atomic block of ATOMIC_REQUESTS is a savepoint in each database. If Django rolls
         one of them back, the other databases and services must follow."""
-        database = context["connection"]
-        if not database.savepoint_ids and str(sql).startswith("ROLLBACK TO SAVEPOINT"):
-            self.fail(f"the view's changes to {database.alias!r} were rolled back")
-        return execute(sql, params, many, context)
+        original = database.savepoint_rollback
+
+        def roll_back(savepoint: str) -> None:
+            if not database.savepoint_ids:
+                self.fail(f"the view's changes to {database.alias!r} were rolled back")
+            original(savepoint)
+
+        database.savepoint_rollback = roll_back
+        self.stack.callback(vars(database).pop, "savepoint_rollback", None)
 
     def fail(self, why: str) -> None:
         self.rolled_back = True
@@ -81,11 +86,19 @@ class Middleware:
             label = truncated(f"{request.method} {request.path}", 128)
             view.unit = view.stack.enter_context(atomic(label=label))._core
         for database in atomic_databases:
-            view.stack.enter_context(database.execute_wrapper(view.watch))
+            view.watch(database)
 
-    def process_exception(self, request: Any, error: Exception) -> None:
-        if request._assent_view.unit is not None:
-            request._assent_view.fail(f"{type(error).__name__}: {error}")
+    def process_exception(self, request: Any, error: Exception) -> Any:
+        view = request._assent_view
+        if view.unit is None:
+            return None
+        view.fail(f"{type(error).__name__}: {error}")
+        # A database is enlisted inside the view, but that failure is the middleware's.
+        if ("HTTP_ASSENT_TRANSACTION" in request.META and isinstance(error, Aborted) and
+                any(own.resource == error.resource and not own.guard.started
+                    for own in view.unit.own)):
+            return _to_django(http.error_response(error))
+        return None
 
     async def _respond_buffered(self, request: Any, _tx: Any) -> http.Response:
         response = self._respond(request)

@@ -11,6 +11,7 @@ from .._core import scope, threads
 from .._core.guard import guard_of, late_work
 from .._core.patching import wrap_method
 from .._core.screening import may_write
+from .._frameworks.django_dormant import dormant_of
 from ..client import Transaction
 from ..context import Carrier
 from ..errors import InvalidArgument
@@ -66,7 +67,8 @@ def _block(using: Aliases, options: Dict[str, Any]) -> Iterator[Transaction]:
         if not isinstance(unit.public, Transaction):
             raise InvalidArgument("Django can't take part in a transaction of AsyncClient: use "
                                   "assent.django.Middleware, also under ASGI")
-        missing = [one.alias for one in databases(using).values() if not guard_of(one.connection)]
+        missing = [one.alias for one in databases(using).values()
+                   if not (dormant_of(one) or guard_of(one.connection))]
         for resource, database in _idle_databases(missing).items():
             unit.public.enlist(resource, database)
         yield unit.public

@@ -1,0 +1,55 @@
+"""Notices the first use of a Django database, and sends it nothing until then."""
+from typing import Any, Callable, List, Optional
+
+from django.db.backends.base.base import BaseDatabaseWrapper
+
+_ATTRIBUTE = "_assent_dormant"
+
+
+class Dormant:
+    """Every use of a database reads the attribute `connection` of its wrapper, so this removes the
+    attribute. Savepoints are deferred, because ATOMIC_REQUESTS sets one in every database."""
+
+    def __init__(self, wrapper: Any, wake: Callable[[], None]) -> None:
+        self.wake = wake
+        self.savepoints: List[str] = []
+        self._attributes = vars(wrapper)
+        self._connection: Any = None
+
+    def start(self) -> None:
+        self._connection = self._attributes.pop("connection")
+        self._attributes.update(
+            {_ATTRIBUTE: self}, get_autocommit=lambda: False, _savepoint=self.savepoints.append,
+            _savepoint_commit=self._release, _savepoint_rollback=self._roll_back_to)
+
+    def stop(self) -> None:
+        if self._attributes.pop(_ATTRIBUTE, None):
+            self._attributes.setdefault("connection", self._connection)
+            for name in ("get_autocommit", "_savepoint", "_savepoint_commit",
+                         "_savepoint_rollback"):
+                del self._attributes[name]
+
+    def _release(self, savepoint: str) -> None:
+        del self.savepoints[self.savepoints.index(savepoint):]
+
+    def _roll_back_to(self, savepoint: str) -> None:
+        del self.savepoints[self.savepoints.index(savepoint) + 1:]
+
+
+def dormant_of(wrapper: Any) -> Optional[Dormant]:
+    dormant: Optional[Dormant] = vars(wrapper).get(_ATTRIBUTE)
+    return dormant
+
+
+class _FirstUse:
+    """Python consults this descriptor only if the instance lacks the attribute."""
+
+    def __get__(self, wrapper: Any, _owner: object = None) -> Any:
+        dormant = None if wrapper is None else dormant_of(wrapper)
+        if dormant is None:
+            raise AttributeError("connection")
+        dormant.wake()
+        return vars(wrapper)["connection"]
+
+
+BaseDatabaseWrapper.connection = _FirstUse()
