@@ -4,10 +4,11 @@ export declare class Attendance {
     #private;
     readonly tls: TlsOptions | undefined;
     readonly goodbye: (client: number) => Promise<unknown>;
+    readonly flush: () => Promise<unknown>;
     /** Goes with each Begin. */
     readonly client: number;
-    /** `goodbye` tells the coordinators that this client leaves its transactions to others. */
-    constructor(tls: TlsOptions | undefined, goodbye: (client: number) => Promise<unknown>);
+    /** `goodbye` tells the coordinators that this client leaves its transactions to others. `flush` precedes it. */
+    constructor(tls: TlsOptions | undefined, goodbye: (client: number) => Promise<unknown>, flush: () => Promise<unknown>);
     /** A transaction was begun there. */
     attend(endpoint: string): void;
     leave(): Promise<void>;

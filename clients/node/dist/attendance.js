@@ -110,13 +110,15 @@ const leaveAll = () => { for (const one of attending)
 class Attendance {
     tls;
     goodbye;
+    flush;
     /** Goes with each Begin. */
     client = (0, node_crypto_1.randomInt)(1, 2 ** 48 - 1);
     #places = new Map(); // By endpoint, the one that was used last at the end.
-    /** `goodbye` tells the coordinators that this client leaves its transactions to others. */
-    constructor(tls, goodbye) {
+    /** `goodbye` tells the coordinators that this client leaves its transactions to others. `flush` precedes it. */
+    constructor(tls, goodbye, flush) {
         this.tls = tls;
         this.goodbye = goodbye;
+        this.flush = flush;
     }
     /** A transaction was begun there. */
     attend(endpoint) {
@@ -139,6 +141,7 @@ class Attendance {
             return;
         if (attending.size === 0)
             process.off('beforeExit', leaveAll);
+        await this.flush();
         if (![...this.#places.values()].every((one) => one.useless))
             await this.goodbye(this.client);
         for (const one of this.#places.values())

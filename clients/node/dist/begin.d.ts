@@ -17,5 +17,9 @@ export interface BeginOptions<Own extends Connections = Connections> {
     connections?: Own;
     /** The W3C Trace Context header of the parent span. */
     traceparent?: string;
+    /** Commits without PREPARE if one connection of pg does all the work. Some crashes then leave the outcome unknown
+     * permanently. Default: the Client's option; without that, true only for attached sources and framework instances. */
+    onePhase?: boolean;
 }
+export declare function checkBegin(options: BeginOptions): void;
 export declare function begin<Own extends Connections>(links: Links, options: BeginOptions<Own>): Promise<Transaction<Own>>;

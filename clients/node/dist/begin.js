@@ -1,29 +1,28 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.BEGIN_OPTIONS = void 0;
+exports.checkBegin = checkBegin;
 exports.begin = begin;
 // How a transaction begins, and the connections of one's own with it.
-const grpc_js_1 = require("@grpc/grpc-js");
+const begin_calls_js_1 = require("./begin-calls.js");
+const begin_plan_js_1 = require("./begin-plan.js");
 const connections_js_1 = require("./connections.js");
-const coordinators_js_1 = require("./coordinators.js");
 const errors_js_1 = require("./errors.js");
-const failure_js_1 = require("./failure.js");
 const fate_js_1 = require("./fate.js");
-const outcome_js_1 = require("./outcome.js");
 const own_branch_js_1 = require("./own-branch.js");
+const own_branches_js_1 = require("./own-branches.js");
 const scope_js_1 = require("./scope.js");
 const time_js_1 = require("./time.js");
 const transaction_js_1 = require("./transaction.js");
-const messages_js_1 = require("./wire/messages.js");
 /** @internal */
 exports.BEGIN_OPTIONS = {
     label: 'string', clientKey: 'string', timeoutMs: 'any', signal: 'object', protocol: 'string', connections: 'object',
-    traceparent: 'any',
+    traceparent: 'any', onePhase: 'boolean',
 };
 const NAME_BYTES_MAX = 128;
 const TIMEOUT_MAX_MS = 3_600_000;
-const TRACEPARENT = 'traceparent';
-function check({ label, clientKey, timeoutMs = 0, protocol = '2pc', connections = {} }) {
+function checkBegin(options) {
+    const { label, clientKey, timeoutMs = 0, protocol = '2pc', connections = {} } = options;
     (0, connections_js_1.checkConnections)(connections);
     for (const [name, text = ''] of Object.entries({ label, clientKey })) {
         const bytes = Buffer.byteLength(text);
@@ -39,6 +38,9 @@ function check({ label, clientKey, timeoutMs = 0, protocol = '2pc', connections 
     if (protocol === '3pc' && Object.keys(connections).length > 0) {
         throw (0, errors_js_1.invalid)("protocol '3pc' does not support the option connections: use tx.execute, or '2pc'");
     }
+    const request = (0, scope_js_1.findScope)(({ fate, servesRequest }) => servesRequest && !fate.ended);
+    if (request)
+        throw (0, scope_js_1.nestedTransaction)(request);
 }
 async function takeAll(connections, signal) {
     const taken = new Map();
@@ -56,70 +58,25 @@ async function takeAll(connections, signal) {
         throw error;
     }
 }
-// gRPC refuses to send what can't be one; the coordinator ignores what is none.
-const traceOf = ({ traceparent = '' }) => /^[!-~]{1,256}$/.test(traceparent) ? new Map([[TRACEPARENT, traceparent]]) : undefined;
-/** Begins it; a key whose transaction is alive is waited for. */
-async function call(links, options, held, headers) {
-    const { label, clientKey, timeoutMs, signal, protocol } = options;
-    const { coordinators, reports, attendance } = links;
-    const giveUp = new time_js_1.Deadline(links.beginForMs);
-    for (;;) {
-        // With several groups it is not known which of them receives the call.
-        const finished = coordinators.severalGroups ? [] : reports.take();
-        const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Begin, {
-            client: attendance.client, label, clientKey, timeoutMs: timeoutMs && Math.ceil(timeoutMs), finished,
-            protocol: protocol === '3pc' ? 'THREE_PHASE' : 'UNSPECIFIED',
-            branches: [...held].map(([resource, one]) => ({ resource, appHeld: (0, own_branch_js_1.describe)(one, 'APP') })),
-        }, { giveUp, mayRepeat: failure_js_1.mayBeginAgain, signal, headers, group: coordinators_js_1.ANY_GROUP });
-        if (reply) {
-            coordinators.noteBegun(reply, endpoint);
-            attendance.attend(endpoint);
-            return reply;
-        }
-        reports.add(finished);
-        const { gtrid, reason } = failure;
-        if (reason !== 'KEY_IN_USE' || !gtrid || giveUp.left === 0)
-            throw beginError(failure, clientKey);
-        const waited = await coordinators.call(messages_js_1.Get, { gtrid }, {
-            giveUp, signal, settled: ({ transaction }) => (0, outcome_js_1.wordOf)(transaction?.outcome ?? 'UNKNOWN') !== 'UNKNOWN'
-        });
-        // Get is denied at once if the transaction belongs to another service.
-        if (waited.failure || giveUp.left === 0)
-            throw beginError(failure, clientKey);
-    }
-}
-function beginError(failure, clientKey = '') {
-    const { message, gtrid, reason } = failure;
-    if (reason === 'KEY_IN_USE') {
-        return new errors_js_1.AssentError('KEY_IN_USE', `client key ${JSON.stringify(clientKey)} belongs to transaction ${gtrid}, ` +
-            'which is still active: retry once client.outcomeOf(error.gtrid) reports its outcome', { gtrid, retryable: true });
-    }
-    const code = (0, failure_js_1.isDenied)(failure) ? 'ACCESS_DENIED' : reason === 'UNKNOWN_RESOURCE' ? 'UNKNOWN_RESOURCE' :
-        failure.code === grpc_js_1.status.RESOURCE_EXHAUSTED ? 'LIMIT' : (0, failure_js_1.mayBeginAgain)(failure) ? 'UNAVAILABLE' : 'INVALID_ARGUMENT';
-    return new errors_js_1.AssentError(code, `${message}. No transaction was begun`, { retryable: (0, failure_js_1.mayBeginAgain)(failure) });
-}
 async function begin(links, options) {
-    check(options);
-    const request = (0, scope_js_1.findScope)(({ fate, servesRequest }) => servesRequest && !fate.ended);
-    if (request)
-        throw (0, scope_js_1.nestedTransaction)(request);
+    checkBegin(options);
     const { connections = {}, signal, protocol } = options;
     signal?.throwIfAborted();
     const held = await takeAll(connections, signal);
-    const trace = traceOf(options);
-    let reply;
+    let obtained;
     try {
-        reply = await call(links, options, held, trace);
+        obtained = await (0, begin_calls_js_1.obtain)(new begin_plan_js_1.BeginPlan(links, { ...options }, held), links.beginForMs, signal);
     }
     catch (error) {
         for (const one of held.values())
             one.release();
         throw error instanceof time_js_1.Interrupted ? error.reason : error;
     }
+    const { reply } = obtained.begun;
     const committed = reply.outcome === 'COMMITTED';
-    const fate = new fate_js_1.Fate(reply.gtrid, reply.token, new time_js_1.Deadline(reply.remainingMs), committed ? 'committed-before' : 'begun', signal);
-    fate.traceparent = trace?.get(TRACEPARENT) ?? '';
-    const own = new own_branch_js_1.OwnBranches();
+    const fate = new fate_js_1.Fate(reply.gtrid, reply.token, new time_js_1.Deadline(obtained.remainingMs), committed ? 'committed-before' : 'begun', signal);
+    fate.adopt(obtained);
+    const own = new own_branches_js_1.OwnBranches();
     const transaction = new transaction_js_1.Transaction(fate, links, own);
     const registered = [...held].map(([resource, one], index) => new own_branch_js_1.OwnBranch(fate, resource, reply.branches[index] ?? { gid: '', kind: '' }, one, 'APP', one.pool?.attachments.get(links)?.options));
     if (committed) {
@@ -133,7 +90,7 @@ async function begin(links, options) {
         'the coordinator has not registered the connections with Begin: it is older than this client; use tx.enlist' :
         protocol === '3pc' && reply.protocol !== 'THREE_PHASE' ?
             "protocol is '3pc', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'" : undefined;
-    const failure = problem ? { error: (0, errors_js_1.invalid)(problem) } : await own.begin();
+    const failure = problem ? { error: (0, errors_js_1.invalid)(problem) } : await own.open();
     for (const branch of registered)
         transaction.enlistments.add(branch);
     if (!failure)

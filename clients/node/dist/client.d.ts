@@ -1,5 +1,6 @@
 import { type AgentAddresses } from './agents.js';
 import { type AskOptions, type AskResult } from './ask.js';
+import { type BatchOptions, type ResourceStatement } from './batch.js';
 import { type BeginOptions } from './begin.js';
 import type { DateForm } from './dates.js';
 import { type CommitOptions } from './ending.js';
@@ -8,7 +9,7 @@ import { type Middleware, type MiddlewareOptions } from './integrations/middlewa
 import { type JoinOptions } from './join.js';
 import { NamedLock, type LockOptions } from './locks.js';
 import { type Outcome } from './outcome.js';
-import type { AnyRow } from './rows.js';
+import type { AnyRow, Result } from './rows.js';
 import { type TlsOptions } from './tls.js';
 import type { Connections, NoConnections, Transaction } from './transaction.js';
 export interface ClientOptions {
@@ -27,6 +28,8 @@ export interface ClientOptions {
     commitForMs?: number;
     /** How long a statement is retried after a lost reply; it never runs twice. Default: 5 s. */
     executeForMs?: number;
+    /** The default of the transactions' option `onePhase`. */
+    onePhase?: boolean;
 }
 export interface TransactionOptions<Own extends Connections = Connections> extends BeginOptions<Own>, CommitOptions {
     /** The maximum number of attempts. A transient error, such as a deadlock, starts a new transaction. Default: 1. */
@@ -60,6 +63,12 @@ export declare class Client {
         clientKey: string;
     }, work: Work<Own, T>): Promise<T | undefined>;
     run<T, Own extends Connections = NoConnections>(options: RunOptions<Own>, work: Work<Own, T>): Promise<T>;
+    /** Runs the statements as one transaction, in one call to the coordinator, and returns their results. Retries as
+     * `run` does, but after a lost reply only with `clientKey`. The result is undefined if that key was committed. */
+    batch<Row = AnyRow>(statements: readonly ResourceStatement[], options?: BatchOptions & {
+        clientKey?: undefined;
+    }): Promise<Result<Row>[]>;
+    batch<Row = AnyRow>(statements: readonly ResourceStatement[], options: BatchOptions): Promise<Result<Row>[] | undefined>;
     /** Begins a transaction for manual control: call `commit` or `rollback`, and finally `close`. */
     begin<Own extends Connections = NoConnections>(options?: BeginOptions<Own>, ...extra: never[]): Promise<Transaction<Own>>;
     /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after

@@ -6,7 +6,10 @@ const addresses_js_1 = require("./addresses.js");
 const agents_js_1 = require("./agents.js");
 const ask_js_1 = require("./ask.js");
 const attendance_js_1 = require("./attendance.js");
+const batch_js_1 = require("./batch.js");
+const begin_calls_js_1 = require("./begin-calls.js");
 const begin_js_1 = require("./begin.js");
+const begun_ahead_js_1 = require("./begun-ahead.js");
 const connections_js_1 = require("./connections.js");
 const coordinators_js_1 = require("./coordinators.js");
 const driver_errors_js_1 = require("./driver-errors.js");
@@ -22,16 +25,16 @@ const locks_js_1 = require("./locks.js");
 const options_js_1 = require("./options.js");
 const outcome_js_1 = require("./outcome.js");
 const reports_js_1 = require("./reports.js");
+const retries_js_1 = require("./retries.js");
 const time_js_1 = require("./time.js");
 const tls_js_1 = require("./tls.js");
 const messages_js_1 = require("./wire/messages.js");
 // The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
 const TRY_TIMEOUT_MS = 20_000;
-const REPORT_FOR_MS = 1000;
 const CLOSE_WAIT_MS = 2000;
 const CLIENT_OPTIONS = {
     coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
-    executeForMs: 'any',
+    executeForMs: 'any', onePhase: 'boolean',
 };
 const TRANSACTION_OPTIONS = { ...begin_js_1.BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string' };
 const RUN_OPTIONS = { ...begin_js_1.BEGIN_OPTIONS, retryForMs: 'any', acknowledge: 'string' };
@@ -60,19 +63,20 @@ class Client {
         };
         (0, tls_js_1.checkTls)(tls);
         const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.addressList)('coordinators', nodes), tls, TRY_TIMEOUT_MS);
+        const reports = new reports_js_1.Reports(coordinators);
+        const ahead = new begun_ahead_js_1.BegunAhead(coordinators, (unused) => (0, begin_calls_js_1.discard)(coordinators, unused));
         this.#links = {
             coordinators,
             agents: new agents_js_1.Agents(agents, tls, ms('executeForMs', 5000)),
             kinds: new links_js_1.Kinds(coordinators),
-            reports: new reports_js_1.Reports(async (gids) => {
-                const group = (0, coordinators_js_1.groupOf)(gids[0] ?? '');
-                await coordinators.call(messages_js_1.ReportFinished, { gids }, { giveUp: new time_js_1.Deadline(REPORT_FOR_MS), group });
-            }),
-            attendance: new attendance_js_1.Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) => coordinators.call(messages_js_1.ReportFinished, { leaving }, { giveUp: new time_js_1.Deadline(REPORT_FOR_MS), group })))),
+            reports,
+            ahead,
+            attendance: new attendance_js_1.Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) => coordinators.call(messages_js_1.ReportFinished, { leaving }, { giveUp: new time_js_1.Deadline(reports_js_1.REPORT_FOR_MS), group }))), () => Promise.all([reports.flush(), ahead.discardAll()])),
             locks: new Set(),
             commits: new Set(),
             attached: new Set(),
             dates,
+            onePhase: options.onePhase,
             beginForMs: ms('beginForMs', 10_000),
             commitForMs: ms('commitForMs', 30_000),
         };
@@ -85,33 +89,23 @@ class Client {
             throw (0, errors_js_1.invalid)(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
         }
         let left = options.attempts ?? 1;
-        return this.#repeat(options, work, ({ passes }) => left-- > 1 && passes);
+        return (0, retries_js_1.repeat)(() => this.#run(options, work), options.signal, ({ passes }) => left-- > 1 && passes);
     }
     async run(first, second, ...extra) {
         const [options = {}, work] = splitArguments('run', first, second, extra);
         (0, options_js_1.checkOptions)('run', options, RUN_OPTIONS);
         (0, ending_js_1.checkAcknowledge)(options);
-        const { retryForMs = 30_000, connections = {} } = options;
-        if (typeof retryForMs !== 'number' || !(retryForMs >= 0)) {
-            throw (0, errors_js_1.invalid)(`retryForMs is ${String(retryForMs)}: pass a number of milliseconds, such as 30000`);
-        }
-        const giveUp = new time_js_1.Deadline(retryForMs);
-        return this.#repeat(options, work, ({ error, passes, notBegun }) => (passes || (notBegun === true && error instanceof errors_js_1.AssentError && error.retryable)) && giveUp.left > 0 &&
+        const { connections = {} } = options;
+        const giveUp = (0, retries_js_1.retryDeadline)(options);
+        return (0, retries_js_1.repeat)(() => this.#run(options, work), options.signal, ({ error, passes, notBegun }) => (passes || (notBegun === true && error instanceof errors_js_1.AssentError && error.retryable)) && giveUp.left > 0 &&
             !Object.values(connections).some((source) => connections_js_1.closedConnections.has(source)));
     }
-    async #repeat(options, work, mayRetry) {
-        const backoff = new time_js_1.Backoff();
-        for (;;) {
-            const run = await this.#run(options, work);
-            if ('result' in run)
-                return run.result;
-            const { error } = run;
-            // Another transaction with the key was quicker: then the next Begin finds it committed.
-            const again = mayRetry(run) || (error instanceof errors_js_1.AbortedError && error.reason === 'KEY_CONFLICT');
-            if (!again)
-                throw error;
-            await (0, time_js_1.sleep)(backoff.next(), options.signal).catch(() => { throw error; });
-        }
+    async batch(statements, options = {}, ...extra) {
+        (0, options_js_1.checkNoMore)('client.batch([statements], options)', extra);
+        const call = await batch_js_1.BatchCall.create(this.#links, statements, options);
+        const giveUp = (0, retries_js_1.retryDeadline)(options);
+        const attempt = () => call.run().then((result) => ({ result }), (error) => ({ error, passes: error instanceof errors_js_1.AssentError && error.retryable }));
+        return (0, retries_js_1.repeat)(attempt, options.signal, ({ passes }) => passes && giveUp.left > 0);
     }
     async #run(options, work) {
         let tx;
@@ -193,8 +187,9 @@ class Client {
     async outcomeOf(gtrid, options = {}) {
         (0, options_js_1.checkOptions)('outcomeOf', options, { waitMs: 'any', signal: 'object' });
         const { waitMs = 0, signal } = options;
-        const { coordinators, beginForMs } = this.#links;
+        const { coordinators, beginForMs, reports } = this.#links;
         try {
+            await reports.flush(); // The leader learns of a one-phase commit from its report.
             const { reply, failure } = await coordinators.call(messages_js_1.Get, { gtrid }, {
                 // While a group chooses its leader, nobody has the answer.
                 giveUp: new time_js_1.Deadline(Math.max(waitMs, beginForMs)),

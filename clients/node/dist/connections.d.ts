@@ -2,6 +2,7 @@ import { AssentError } from './errors.js';
 import type { Driver } from './guard/driver.js';
 import type { Guard } from './guard/guard.js';
 import type { SharedPool } from './integrations/shared-pool.js';
+import { Session } from './session.js';
 /** A connection of a driver other than pg and mysql2. */
 export interface OwnConnection {
     /** The result of `SELECT pg_backend_pid()` or `SELECT CONNECTION_ID() + 0` on this connection. */
@@ -37,14 +38,16 @@ export declare class Held {
     readonly driver: Driver;
     readonly pool: SharedPool | undefined;
     private lease;
-    id: string;
+    /** Set by `take`. */
+    session: Session;
     private constructor();
-    /** At least so long ago it was named. */
-    get ageMs(): number;
+    /** Whether the branch can begin at its first statement. The application may have bound `query` of its own client of
+     * pg before that was intercepted. A single connection that may be in a transaction is refused at once. */
+    get canBeginLater(): boolean;
     static take(resource: string, source: Connectable, waitMs: number, signal?: AbortSignal): Promise<Held>;
     /** Returns what the application works with. */
     lend(guard: Guard): object;
-    /** The branch has begun: calls that are made directly on the connection go to its guard. */
+    /** From now on, calls that are made directly on the connection go to its guard. */
     admit(guard: Guard): void;
     /** Runs statements of this client. If the database does not respond in time, it closes the connection and throws. */
     within<T>(send: () => Promise<T>, ms: number, signal?: AbortSignal): Promise<T>;

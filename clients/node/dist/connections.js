@@ -10,10 +10,9 @@ const handle_js_1 = require("./guard/handle.js");
 const patch_js_1 = require("./guard/patch.js");
 const sources_js_1 = require("./integrations/sources.js");
 const scope_js_1 = require("./scope.js");
+const session_js_1 = require("./session.js");
 const time_js_1 = require("./time.js");
 const warnings_js_1 = require("./warnings.js");
-/** One for each connection: what the server calls it, and since when we know. */
-const known = new WeakMap();
 /** The connections that this client has closed and that no pool replaces. */
 exports.closedConnections = new WeakSet();
 const alreadyInTransaction = (resource) => (0, errors_js_1.invalid)(`the connection for ${resource} is already in a transaction: end that one first, or pass a pool`);
@@ -46,8 +45,8 @@ class Held {
     driver;
     pool;
     lease;
-    id = '';
-    #since = 0;
+    /** Set by `take`. */
+    session;
     #guard;
     #closed = false;
     #restoreRelease = patch_js_1.ignore;
@@ -69,8 +68,13 @@ class Held {
         if (!pool)
             this.#deferRelease();
     }
-    /** At least so long ago it was named. */
-    get ageMs() { return Math.min(Math.floor(performance.now() - this.#since), 2 ** 32 - 1); }
+    /** Whether the branch can begin at its first statement. The application may have bound `query` of its own client of
+     * pg before that was intercepted. A single connection that may be in a transaction is refused at once. */
+    get canBeginLater() {
+        const { driver, pool } = this;
+        return (pool !== undefined || (driver.family === 'mysql' && driver.isIdle?.() === true)) &&
+            driver.interceptsAll?.() === true;
+    }
     static async take(resource, source, waitMs, signal) {
         const pool = (0, sources_js_1.poolOf)(source);
         const lease = pool && await leaseFrom(pool, resource, waitMs, signal);
@@ -85,10 +89,12 @@ class Held {
         }
         const held = new Held(source, driver, pool, lease);
         try {
-            const busy = await held.within(async () => driver.inTransaction?.(), waitMs + agents_js_1.DEADLINE_SLACK_MS, signal);
+            const busy = driver.inTransaction && !driver.isIdle?.() &&
+                await held.within(async () => driver.inTransaction?.(), waitMs + agents_js_1.DEADLINE_SLACK_MS, signal);
             if (busy)
                 throw (0, exports.alreadyInTransaction)(resource);
-            await held.within(() => held.#name(), waitMs + agents_js_1.DEADLINE_SLACK_MS, signal);
+            held.session = session_js_1.Session.known(driver) ??
+                await held.within(() => session_js_1.Session.identify(driver), waitMs + agents_js_1.DEADLINE_SLACK_MS, signal);
         }
         catch (error) {
             if (pool)
@@ -107,7 +113,7 @@ class Held {
         const handle = (0, handle_js_1.makeHandle)(connection, guard.main);
         return (0, sources_js_1.takesCallbacks)(source) ? handle : handle.promise?.() ?? handle;
     }
-    /** The branch has begun: calls that are made directly on the connection go to its guard. */
+    /** From now on, calls that are made directly on the connection go to its guard. */
     admit(guard) {
         if (this.#usedEarly)
             guard.fate.doom('CLIENT_ROLLBACK', this.#usedEarly);
@@ -164,27 +170,6 @@ class Held {
         this.#hasNewUser = () => connection.release !== deferred;
         this.#restoreRelease = () => { if (!this.#hasNewUser())
             connection.release = release; };
-    }
-    async #name() {
-        const { connection } = this.driver;
-        let found = known.get(connection);
-        if (!found) {
-            const since = performance.now();
-            found = { id: await this.#askId(), since };
-            known.set(connection, found);
-        }
-        this.id = found.id;
-        this.#since = found.since;
-    }
-    async #askId() {
-        const { driver } = this;
-        if (driver.family === 'custom')
-            return String(driver.connection.connectionId);
-        // A bare CONNECTION_ID() is answered by some proxies with a number of their own.
-        let value = await driver.run(driver.family === 'pg' ? 'SELECT pg_backend_pid() AS id' : 'SELECT CONNECTION_ID() + 0 AS id');
-        while (typeof value === 'object' && value && !Buffer.isBuffer(value))
-            value = Object.values(value)[0];
-        return String(value);
     }
     get #emitter() {
         return (0, patch_js_1.can)(this.driver.connection, 'on', 'off') ? this.driver.connection : undefined;

@@ -85,8 +85,8 @@ class Coordinators {
                 failure = (0, failure_js_1.toFailure)(error, doing);
                 if (!mayRepeat(failure))
                     return { failure };
-                // With RESOURCE_EXHAUSTED the leader is just busy.
-                if (failure.code !== grpc_js_1.status.RESOURCE_EXHAUSTED)
+                const busy = failure.code === grpc_js_1.status.RESOURCE_EXHAUSTED || failure.reason === 'KEY_IN_USE';
+                if (!busy)
                     node = this.#next(node, failure, tried);
                 this.#remember(group, node);
             }

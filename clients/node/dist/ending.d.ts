@@ -2,7 +2,7 @@ import { type Fate } from './fate.js';
 import type { JoinCalls, JoinResult } from './join-calls.js';
 import type { Links } from './links.js';
 import { type Outcome } from './outcome.js';
-import type { OwnBranches } from './own-branch.js';
+import type { OwnBranches } from './own-branches.js';
 export interface CommitOptions {
     /** When commit returns: once every database has `applied` the decision (it waits at most 5 s for that), or as soon as
      * the transaction is `decided`. Default: applied. */

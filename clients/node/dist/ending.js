@@ -3,35 +3,38 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.Ending = void 0;
 exports.checkAcknowledge = checkAcknowledge;
 // How a transaction ends: the rules by which Commit or Rollback is sent, and what the caller is told.
-const coordinators_js_1 = require("./coordinators.js");
 const driver_errors_js_1 = require("./driver-errors.js");
+const ending_calls_js_1 = require("./ending-calls.js");
 const errors_js_1 = require("./errors.js");
 const failure_js_1 = require("./failure.js");
 const fate_js_1 = require("./fate.js");
 const patch_js_1 = require("./guard/patch.js");
+const one_phase_js_1 = require("./one-phase.js");
 const outcome_js_1 = require("./outcome.js");
 const time_js_1 = require("./time.js");
 const warnings_js_1 = require("./warnings.js");
-const messages_js_1 = require("./wire/messages.js");
 function checkAcknowledge({ acknowledge }) {
     if (acknowledge && !['applied', 'decided'].includes(acknowledge)) {
         throw (0, errors_js_1.invalid)(`acknowledge is ${JSON.stringify(acknowledge)}: pass 'applied' or 'decided'`);
     }
 }
 const ROLLBACK_FOR_MS = 5000;
-const isSettled = ({ outcome }) => (0, outcome_js_1.wordOf)(outcome) !== 'UNKNOWN';
 class Ending {
     fate;
     links;
     own;
     join;
     #committing;
+    #calls;
+    #onePhase;
     /** `join` is set if the coordinator tracks this join. */
     constructor(fate, links, own, join) {
         this.fate = fate;
         this.links = links;
         this.own = own;
         this.join = join;
+        this.#calls = new ending_calls_js_1.EndingCalls(fate, links, own);
+        this.#onePhase = new one_phase_js_1.OnePhaseCommit(fate, links, own, this.#calls);
     }
     /** Calls that come while one is under way share its answer. */
     async commit(options) {
@@ -51,6 +54,8 @@ class Ending {
     async rollback() {
         this.fate.ended = true;
         this.fate.rollsBack = true;
+        if (this.fate.localCommitSent)
+            await this.#committing;
         const outcome = this.fate.final ?? await this.#rollBack(ROLLBACK_FOR_MS);
         this.#keep(outcome);
         return outcome;
@@ -115,7 +120,7 @@ class Ending {
         if (reply && reply.outcome !== 'ABORTED' && reply.outcome !== 'EXPIRED')
             return;
         // An unconfirmed FinishJoin may have arrived, so only a confirmed rollback proves that the work does not count.
-        const { outcome, abort } = reply ? (0, outcome_js_1.readReply)(reply) : await this.#sendRollback(ROLLBACK_FOR_MS);
+        const { outcome, abort } = reply ? (0, outcome_js_1.readReply)(reply) : await this.#calls.rollback(ROLLBACK_FOR_MS);
         if (outcome === 'COMMITTED')
             return;
         if (outcome !== 'ABORTED')
@@ -148,18 +153,23 @@ class Ending {
         if (fate.origin === 'committed-before')
             return { ...outcome_js_1.UNKNOWN, outcome: 'COMMITTED' };
         this.#checkOwner();
+        const alone = fate.onePhase && !fate.commitSent ? await this.#onePhase.attempt() : undefined;
+        const outcome = alone ??
+            await (fate.localCommitSent ? this.#onePhase.resolve(links.commitForMs) : this.#commitInTwoPhases(acknowledge));
+        this.#keep(outcome);
+        return outcome;
+    }
+    async #commitInTwoPhases(acknowledge) {
+        const { fate, links: { commitForMs } } = this;
         if (!fate.commitSent)
             await this.#prepare();
         fate.rollsBack ||= fate.doomed !== undefined;
-        const outcome = fate.rollsBack ? await this.#rollBack(links.commitForMs) :
-            await this.#endOwn(acknowledge, new time_js_1.Deadline(links.commitForMs));
-        this.#keep(outcome);
-        return outcome;
+        return fate.rollsBack ? this.#rollBack(commitForMs) : this.#endOwn(acknowledge, new time_js_1.Deadline(commitForMs));
     }
     async #prepare() {
         const { fate, own } = this;
         fate.ended = true;
-        const failure = fate.rollsBack || fate.doomed || fate.signal.aborted ? undefined : await own.prepare();
+        const failure = fate.mayCommit() ? await own.prepare() : undefined;
         if (fate.signal.aborted)
             fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
         if (failure)
@@ -177,17 +187,17 @@ class Ending {
         this.own.leave();
     }
     async #rollBack(forMs) {
+        if (this.fate.localCommitSent)
+            return this.#onePhase.resolve(forMs);
         await this.own.abandon();
-        const outcome = await this.#sendRollback(forMs, this.join);
+        const outcome = await (this.join ? this.#failJoin(this.join, forMs) : this.#calls.rollback(forMs));
         await this.own.finish(outcome.outcome);
         return outcome;
     }
     /** Never rejects, not even if the client was closed. */
-    async #sendRollback(forMs, join) {
-        const { fate, links } = this;
+    async #failJoin(join, forMs) {
         try {
-            const { reply, failure } = await (join?.fail(this.#violation ?? fate.doomed?.error, forMs) ??
-                links.coordinators.call(messages_js_1.Rollback, { gtrid: fate.gtrid, token: fate.token }, { giveUp: new time_js_1.Deadline(forMs), settled: isSettled }));
+            const { reply, failure } = await join.fail(this.#violation ?? this.fate.doomed?.error, forMs);
             return reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message);
         }
         catch (error) {
@@ -214,22 +224,13 @@ class Ending {
         return again.outcome === 'COMMITTED' ? withoutOurs(again) : told;
     }
     async #send(acknowledge, giveUp) {
-        const { fate, links: { coordinators, reports } } = this;
-        const finished = reports.take((0, coordinators_js_1.groupOf)(fate.gtrid));
+        const { fate, own } = this;
         fate.commitSent = true;
-        try {
-            const { reply, failure } = await coordinators.call(messages_js_1.Commit, {
-                gtrid: fate.gtrid, acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
-                tickets: [...fate.tickets.values()], finished,
-            }, { giveUp, settled: isSettled });
-            if (reply)
-                return (0, outcome_js_1.readReply)(reply);
-            reports.add(finished);
-            return (0, outcome_js_1.unknownBecause)(failure.message);
-        }
-        catch (error) {
-            return (0, outcome_js_1.unknownBecause)((0, fate_js_1.messageOf)(error)); // The client was closed.
-        }
+        const { outcome } = await this.#calls.commit({
+            acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
+            tickets: [...fate.tickets.values(), ...own.tickets], giveUp,
+        });
+        return outcome;
     }
     #tell(outcome) {
         const { fate } = this;
@@ -248,8 +249,9 @@ class Ending {
     }
     #unknown(why = '') {
         const { gtrid, signal } = this.fate;
+        const advice = this.#onePhase.unprovable ? 'check the data' : 'call client.outcomeOf(error.gtrid, {waitMs: 60000})';
         return new errors_js_1.UnknownOutcomeError(`the outcome of transaction ${gtrid} is not known${why && `: ${why}`}. ` +
-            'Do not repeat the work; call client.outcomeOf(error.gtrid, {waitMs: 60000})', gtrid, signal.aborted ? signal.reason : undefined);
+            `Do not repeat the work; ${advice}`, gtrid, signal.aborted ? signal.reason : undefined);
     }
     #checkOwner() {
         const { gtrid, origin } = this.fate;

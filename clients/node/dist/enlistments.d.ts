@@ -6,7 +6,8 @@ import type { Guard } from './guard/guard.js';
 import type { SharedPool } from './integrations/shared-pool.js';
 import type { Links } from './links.js';
 import type { Operations } from './operations.js';
-import { OwnBranch, type OwnBranches } from './own-branch.js';
+import { OwnBranch } from './own-branch.js';
+import type { OwnBranches } from './own-branches.js';
 export interface EnlistOptions {
     /** PostgreSQL: the connection's role, if it differs from the agent's. The agent checks
      * that it can finish that role's prepared transactions. */
@@ -41,7 +42,7 @@ export declare class Enlistments {
     /** For `client.begin`. A statement that bypassed the transaction looks like one of another request, so it cannot be
      * refused. */
     warnIfUnreached(): void;
-    /** Offers a branch that has begun to the application. */
+    /** Offers a branch to the application. */
     add(branch: OwnBranch): void;
     /** Enlists an attached pool at its first use. */
     branchOf(pool: SharedPool): Promise<OwnBranch>;

@@ -5,6 +5,7 @@ exports.checkEnlistOptions = checkEnlistOptions;
 // The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
 const node_crypto_1 = require("node:crypto");
 const agent_branch_js_1 = require("./agent-branch.js");
+const begin_again_js_1 = require("./begin-again.js");
 const connections_js_1 = require("./connections.js");
 const driver_errors_js_1 = require("./driver-errors.js");
 const errors_js_1 = require("./errors.js");
@@ -41,6 +42,7 @@ class Enlistments {
     suspended = false;
     #lent = new Map();
     #resources = new Set();
+    #firstRegistration;
     constructor(fate, links, own, operations, usesAgent) {
         this.fate = fate;
         this.links = links;
@@ -72,7 +74,7 @@ class Enlistments {
         (0, warnings_js_1.warn)(`transaction ${fate.gtrid} used neither tx.run(work) nor tx.connections: any statement on a pool or a ` +
             'framework has committed independently of it');
     }
-    /** Offers a branch that has begun to the application. */
+    /** Offers a branch to the application. */
     add(branch) {
         const { held, guard, resource } = branch;
         this.#resources.add(resource);
@@ -137,28 +139,37 @@ class Enlistments {
         const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
         let branch;
         try {
-            const { reply, failed } = await links.agents.first(messages_js_1.Enlist, {
-                gtrid: fate.gtrid, resource, openId: (0, node_crypto_1.randomUUID)(), appHeld: (0, own_branch_js_1.describe)(held, finisher), role: options.role,
-                token: fate.token,
-            }, resource, fate);
-            if (failed?.dooms)
-                fate.doom(failed.dooms, failed.error);
-            if (failed)
-                throw failed.error;
+            const registered = await this.#register(resource, held, finisher, options);
             fate.checkTakesWork();
-            branch = new own_branch_js_1.OwnBranch(fate, resource, reply, held, finisher, options);
+            branch = new own_branch_js_1.OwnBranch(fate, resource, registered, held, finisher, options);
         }
         catch (error) {
             held.release();
             throw error instanceof time_js_1.Interrupted ? error.reason : error;
         }
         this.own.add(branch);
-        await branch.begin();
-        this.add(branch);
-        if (!branch.failure)
-            return branch;
-        fate.doom('BRANCH_VOTED_NO', branch.failure.error);
-        throw branch.failure.error;
+        await branch.begin().finally(() => { this.add(branch); });
+        return branch;
+    }
+    async #register(resource, held, finisher, { role }) {
+        const { fate, links } = this;
+        // Only the agent checks `role`.
+        if (!this.#firstRegistration && !role) {
+            const registered = await (this.#firstRegistration = (0, begin_again_js_1.beginAgain)(fate, resource, held));
+            if (registered)
+                return registered;
+        }
+        await this.#firstRegistration;
+        fate.pinned = true;
+        const { reply, failed } = await links.agents.first(messages_js_1.Enlist, {
+            gtrid: fate.gtrid, resource, openId: (0, node_crypto_1.randomUUID)(), appHeld: held.session.describe(finisher), role,
+            token: fate.token,
+        }, resource, fate);
+        if (failed?.dooms)
+            fate.doom(failed.dooms, failed.error);
+        if (failed)
+            throw failed.error;
+        return reply;
     }
 }
 exports.Enlistments = Enlistments;

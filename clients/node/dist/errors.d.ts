@@ -75,12 +75,15 @@ export declare class StatementError extends AssentError {
 export declare class AbortedError extends AssentError {
     readonly name: string;
     readonly reason: AbortCause;
+    /** For `client.batch`: the index of the statement that failed or missed its `expect`. */
+    readonly failedStatement?: number;
     constructor(message: string, reason: AbortCause, details: ErrorDetails);
 }
 /** Commit was sent, but no outcome arrived. The transaction may have committed, so do not repeat the work. Call
  * `client.outcomeOf(error.gtrid)`, from any process. */
 export declare class UnknownOutcomeError extends AssentError {
     readonly name: string;
+    /** Empty if the reply to `client.batch` was lost. */
     readonly gtrid: string;
     constructor(message: string, gtrid: string, cause?: unknown);
 }

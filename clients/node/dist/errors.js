@@ -49,7 +49,8 @@ exports.AbortedError = AbortedError;
 class UnknownOutcomeError extends AssentError {
     name = 'UnknownOutcomeError';
     constructor(message, gtrid, cause) {
-        super('UNKNOWN_OUTCOME', message, { gtrid, cause });
+        super('UNKNOWN_OUTCOME', message, { cause });
+        this.gtrid = gtrid;
     }
 }
 exports.UnknownOutcomeError = UnknownOutcomeError;

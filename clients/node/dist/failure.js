@@ -16,7 +16,8 @@ function serviceError(code, details, detail) {
     const metadata = new grpc_js_1.Metadata();
     if (detail)
         metadata.set(DETAIL_KEY, detail);
-    return Object.assign(new Error(details), { code, details, metadata });
+    const known = Object.values(grpc_js_1.status).find((one) => Object.is(one, code)) ?? grpc_js_1.status.UNKNOWN;
+    return Object.assign(new Error(details), { code: known, details, metadata });
 }
 // Codes that gRPC's own libraries never make up.
 const ONLY_SERVERS_SAY = new Set([

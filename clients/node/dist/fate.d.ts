@@ -1,3 +1,4 @@
+import type { Obtained } from './begin-calls.js';
 import { AbortedError } from './errors.js';
 import { type Abort, type Outcome } from './outcome.js';
 import type { Deadline } from './time.js';
@@ -9,9 +10,11 @@ export interface Doom {
     readonly as: AbortCause;
     readonly error: unknown;
 }
+/** The error for an abort, in the coordinator's words. */
+export declare function toldAbort(gtrid: string, told: Abort, cause?: unknown): AbortedError;
 export declare class Fate {
     #private;
-    readonly gtrid: string;
+    gtrid: string;
     deadline: Deadline;
     readonly origin: Origin;
     /** Commit or Rollback was called. */
@@ -20,14 +23,28 @@ export declare class Fate {
     rollsBack: boolean;
     /** Commit was sent: from then on the outcome is the coordinators' to tell. */
     commitSent: boolean;
+    /** The COMMIT of a one-phase commit may have reached the database. Only evidence can then show an abort. */
+    localCommitSent: boolean;
+    /** Its gtrid is in use, or known to the application, and must not change any more. */
+    pinned: boolean;
+    /** It has an agent's branch or a named lock, or another service may have joined it. */
+    hasOtherWork: boolean;
+    /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
+    enforcesDeadline: boolean;
     /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn: string | undefined;
     /** Once it is known. */
     final: Outcome | undefined;
-    /** The header of W3C Trace Context that the coordinator answered. */
-    traceparent: string;
     readonly tickets: Map<string, Ticket>;
     constructor(gtrid: string, token: string, deadline: Deadline, origin: Origin, signal: AbortSignal | undefined);
+    /** Makes it stand for a transaction that this client has begun. */
+    adopt(obtained: Obtained): void;
+    /** Unset in a join. */
+    get obtained(): Obtained | undefined;
+    /** This client has begun it, and it has a one-phase gtrid. */
+    get onePhase(): boolean;
+    noteOtherWork(): void;
+    mayCommit(): boolean;
     /** The secret that permits a join; empty without an access policy. */
     get token(): string;
     /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
@@ -36,6 +53,7 @@ export declare class Fate {
     forgetSignal(): void;
     /** The first failure that dooms it is kept. */
     doom(as: AbortCause, error: unknown): void;
+    expire(hint?: string): void;
     get doomed(): Doom | undefined;
     /** Throws, unless the transaction takes work. */
     checkTakesWork(): void;

@@ -4,6 +4,7 @@ export { AbortedError, AssentError, AtomicityViolatedError, StatementError, Unkn
 export { decimal, type Decimal } from './decimal.js';
 export { currentTransaction, outside } from './scope.js';
 export type { AskOptions, AskResult } from './ask.js';
+export type { BatchOptions, ResourceStatement } from './batch.js';
 export type { EnlistOptions } from './enlistments.js';
 export type { Middleware, MiddlewareOptions } from './integrations/middleware.js';
 export type { JoinOptions } from './join.js';

@@ -10,7 +10,7 @@ const errors_js_1 = require("./errors.js");
 const fate_js_1 = require("./fate.js");
 const join_calls_js_1 = require("./join-calls.js");
 const options_js_1 = require("./options.js");
-const own_branch_js_1 = require("./own-branch.js");
+const own_branches_js_1 = require("./own-branches.js");
 const time_js_1 = require("./time.js");
 const transaction_js_1 = require("./transaction.js");
 const OPTIONS = { connections: 'object', signal: 'object', key: 'string', fingerprint: 'string', label: 'string' };
@@ -55,7 +55,7 @@ async function join(links, context, work, options) {
     // The header may be old by the time a retry arrives.
     if (started?.remainingMs)
         fate.deadline = new time_js_1.Deadline(Math.min(started.remainingMs, fate.deadline.left));
-    const tx = new transaction_js_1.Transaction(fate, links, new own_branch_js_1.OwnBranches(), started && calls);
+    const tx = new transaction_js_1.Transaction(fate, links, new own_branches_js_1.OwnBranches(), started && calls);
     try {
         for (const [resource, source] of Object.entries(connections ?? {}))
             await tx.enlist(resource, source);

@@ -35,10 +35,13 @@ export declare const UNKNOWN: Outcome;
 export declare const unknownBecause: (why: string) => Outcome;
 /** A word of a newer coordinator counts as UNKNOWN. */
 export declare const wordOf: (outcome: OutcomeName) => OutcomeWord;
+export declare const isSettled: ({ outcome }: {
+    outcome: OutcomeName;
+}) => boolean;
 /** The same work, begun anew as a new transaction, may well succeed. */
 export declare const causePasses: (cause: BranchCause) => boolean;
 export declare function abortPasses({ reason, branchCause }: Pick<Abort, 'reason' | 'branchCause'>): boolean;
-/** Of Commit, or of Rollback. */
+/** Of Commit, Batch or Rollback. */
 export declare function readReply(reply: CommitReply | RollbackReply): Outcome;
 /** Of Get. */
 export declare function readTransaction(transaction: Transaction): Outcome;

@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.causePasses = exports.wordOf = exports.unknownBecause = exports.UNKNOWN = void 0;
+exports.causePasses = exports.isSettled = exports.wordOf = exports.unknownBecause = exports.UNKNOWN = void 0;
 exports.abortPasses = abortPasses;
 exports.readReply = readReply;
 exports.readTransaction = readTransaction;
@@ -10,6 +10,8 @@ exports.unknownBecause = unknownBecause;
 /** A word of a newer coordinator counts as UNKNOWN. */
 const wordOf = (outcome) => outcome === 'UNSPECIFIED' ? 'UNKNOWN' : outcome;
 exports.wordOf = wordOf;
+const isSettled = ({ outcome }) => (0, exports.wordOf)(outcome) !== 'UNKNOWN';
+exports.isSettled = isSettled;
 const PASSING = new Set([
     'DEADLOCK', 'SERIALIZATION', 'LOCK_TIMEOUT', 'PREPARED_LIMIT', 'CONNECTION_LOST', 'UNAVAILABLE',
     'NOT_PRIMARY', 'UNKNOWN_BRANCH'
@@ -48,7 +50,7 @@ const readAbort = (abort) => ({
     message: abort?.message ?? '',
 });
 const readPending = ({ resource, gid, reason }) => ({ resource, gid, reason });
-/** Of Commit, or of Rollback. */
+/** Of Commit, Batch or Rollback. */
 function readReply(reply) {
     const outcome = (0, exports.wordOf)(reply.outcome);
     const commit = 'pending' in reply ? reply : undefined;

@@ -1,18 +1,14 @@
+import { type Registered } from './branch-sql.js';
 import { type Held } from './connections.js';
-import { AssentError } from './errors.js';
+import type { AssentError } from './errors.js';
 import type { Fate } from './fate.js';
 import { Guard } from './guard/guard.js';
 import { type Modes } from './guard/sql.js';
 import type { OutcomeWord } from './outcome.js';
-import type { AppHeld, BranchStatements, Finisher } from './wire/messages.js';
+import { OwnVote } from './own-vote.js';
+import type { Finisher, Ticket } from './wire/messages.js';
 import type { WorkFailure } from './work-failure.js';
-type State = 'working' | 'prepared' | 'unclear' | 'over';
-export interface Registered {
-    readonly gid: string;
-    readonly kind: string;
-    readonly statements?: BranchStatements | undefined;
-}
-export declare const describe: (held: Held, finisher: Finisher) => AppHeld;
+type State = 'registered' | 'working' | 'prepared' | 'unclear' | 'over';
 export declare class OwnBranch {
     #private;
     readonly fate: Fate;
@@ -26,31 +22,29 @@ export declare class OwnBranch {
     isolation: string | undefined;
     readonly postgres: boolean;
     readonly guard: Guard;
+    readonly vote: OwnVote | undefined;
     constructor(fate: Fate, resource: string, branch: Registered, held: Held, finisher: Finisher, modes?: Modes);
+    get begun(): boolean;
+    /** The database may hold work of it. */
+    get live(): boolean;
+    /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
+    get unused(): boolean;
+    get ticket(): Ticket | undefined;
     run(sql: string, signal?: AbortSignal): Promise<unknown>;
     setIsolation(level: string): Promise<void>;
+    /** For a branch that Begin has registered: begins it now, unless that can wait for its first statement. */
+    open(): Promise<void>;
+    /** A failure prevents the commit, and is thrown. */
     begin(): Promise<void>;
     prepare(): Promise<void>;
     abandon(): Promise<void>;
+    /** Returns the session's vote for a one-phase commit, if it can cast one. */
+    checkAlone(): Promise<Ticket | undefined>;
+    /** Sends the local COMMIT, and returns its error. Either way the session leaves the transaction. */
+    commitAlone(): Promise<AssentError | undefined>;
     /** Ends it as the outcome says. True: it was committed here. */
     finish(outcome: OutcomeWord): Promise<boolean>;
     /** Gives the connection back; or closes it, where the branch may still live on it. */
-    leave(): void;
-}
-/** All of a transaction. */
-export declare class OwnBranches {
-    #private;
-    add(branch: OwnBranch): void;
-    /** The failed statement that explains why the function threw. */
-    failureBehind(thrown: unknown, joined: boolean): AssentError | undefined;
-    begin(): Promise<WorkFailure | undefined>;
-    prepare(): Promise<WorkFailure | undefined>;
-    abandon(): Promise<void>;
-    /** The gids that were committed here, to be reported; and whether others are left to their agents. */
-    finish(outcome: OutcomeWord): Promise<{
-        committed: string[];
-        failed: boolean;
-    }>;
     leave(): void;
 }
 export {};

@@ -1,18 +1,18 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.OwnBranches = exports.OwnBranch = exports.describe = void 0;
+exports.OwnBranch = void 0;
 // Branches that live on connections of the application's own. The rules that bind an application
 // (docs/internals/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
 // outcome is known.
 const agents_js_1 = require("./agents.js");
+const branch_sql_js_1 = require("./branch-sql.js");
 const connections_js_1 = require("./connections.js");
 const driver_errors_js_1 = require("./driver-errors.js");
-const errors_js_1 = require("./errors.js");
 const guard_js_1 = require("./guard/guard.js");
 const postgres_marks_js_1 = require("./guard/postgres-marks.js");
 const sql_js_1 = require("./guard/sql.js");
-const describe = (held, finisher) => ({ connectionId: held.id, finisher, ageMs: held.ageMs, mark: '', tells: false });
-exports.describe = describe;
+const own_vote_js_1 = require("./own-vote.js");
+const session_js_1 = require("./session.js");
 // A connection that has passed checkPrimary begins branches without it for this long.
 const CHECK_INTERVAL_MS = 1000;
 let nextCheck = new WeakMap();
@@ -23,13 +23,13 @@ class OwnBranch {
     held;
     finisher;
     modes;
-    state = 'working';
+    state = 'registered';
     failure;
     isolation;
     postgres;
     guard;
+    vote;
     #sql;
-    #marks;
     #spoiled = false;
     #deadlineTimer;
     #stopping;
@@ -44,15 +44,24 @@ class OwnBranch {
         this.held = held;
         this.finisher = finisher;
         this.modes = modes;
-        this.#sql = branch.statements ?? { begin: [], prepare: [], abandon: [], commit: '', rollback: '', mark: '',
-            prepareTells: false, checkPrimary: '', checkWritable: '', onePhaseCheck: '', onePhaseCommit: '' };
-        this.postgres = branch.kind === 'postgresql';
-        // Unlike XA PREPARE, this statement does not check which transaction it prepares.
-        if (this.#sql.prepare.at(-1)?.startsWith('PREPARE TRANSACTION'))
-            this.#marks = new postgres_marks_js_1.PostgresMarks();
+        this.#sql = new branch_sql_js_1.BranchSql(branch, held.driver.family);
+        this.postgres = this.#sql.postgres;
+        const { mark, prepareTells } = this.#sql.given;
+        if (mark)
+            this.vote = new own_vote_js_1.OwnVote(held.session, branch.gid, resource, prepareTells);
         this.isolation = (0, sql_js_1.isolationIn)(modes.isolation ?? held.pool?.isolation ?? '');
         this.guard = new guard_js_1.Guard(resource, fate, this);
         fate.signal.addEventListener('abort', this.#onSignal);
+    }
+    get begun() { return this.state !== 'registered'; }
+    /** The database may hold work of it. */
+    get live() { return this.begun && this.state !== 'over'; }
+    /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
+    get unused() { return !this.begun && this.held.driver.interceptsAll?.() === true; }
+    get ticket() {
+        if (!this.begun)
+            return { gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true };
+        return this.state === 'prepared' ? this.vote?.ticket : undefined;
     }
     run(sql, signal) {
         return this.held.within(() => this.held.driver.run(sql), this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS, signal);
@@ -61,31 +70,86 @@ class OwnBranch {
         this.isolation = level;
         // An XA transaction cannot change its level. This one is empty, so it is started again.
         await this.#runAll(this.postgres ? [`SET TRANSACTION ISOLATION LEVEL ${level}`] :
-            [...this.#sql.abandon, ...this.#beginStatements()]);
+            [...this.#sql.given.abandon, ...this.#beginStatements()]);
     }
-    begin() { return this.#step(() => this.#begin()); }
-    prepare() { return this.#step(() => this.#prepare()); }
+    /** For a branch that Begin has registered: begins it now, unless that can wait for its first statement. */
+    async open() {
+        if (this.held.canBeginLater)
+            this.#admit();
+        else
+            await this.#beginOnce();
+    }
+    /** A failure prevents the commit, and is thrown. */
+    async begin() {
+        await this.#beginOnce();
+        if (!this.failure)
+            return;
+        this.fate.doom('BRANCH_VOTED_NO', this.failure.error);
+        throw this.failure.error;
+    }
+    prepare() {
+        if (!this.unused)
+            void this.#beginOnce();
+        return this.#step(() => this.#prepare(this.#sql.prepare()));
+    }
     abandon() { return this.#step(() => this.#abandon()); }
+    /** Returns the session's vote for a one-phase commit, if it can cast one. */
+    async checkAlone() {
+        const { vote } = this;
+        const { onePhaseCheck, onePhaseCommit } = this.#sql.given;
+        if (!onePhaseCheck || !onePhaseCommit || !vote?.verified)
+            return undefined;
+        await this.#step(() => this.run(onePhaseCheck, this.fate.signal).then((rows) => { vote.read(rows); }, (error) => this.#prepareFailed('the check before COMMIT', error, false)));
+        return this.state === 'working' ? vote.ticket : undefined;
+    }
+    /** Sends the local COMMIT, and returns its error. Either way the session leaves the transaction. */
+    async commitAlone() {
+        this.state = 'over';
+        try {
+            await this.run(this.#sql.given.onePhaseCommit);
+        }
+        catch (error) {
+            this.#fail('COMMIT', error);
+            await this.#giveUp();
+            // The database has no evidence while the transaction is in progress.
+            if (this.#stuck)
+                this.held.interrupt();
+        }
+        return this.failure?.error;
+    }
+    #beginOnce() {
+        if (this.begun)
+            return this.#lastStep;
+        this.state = 'working';
+        return this.#step(() => this.#begin());
+    }
     #step(step) {
         return this.#lastStep = this.#lastStep.then(() => this.state === 'working' ? step() : undefined);
     }
     #beginStatements() {
-        const modes = [this.isolation && `ISOLATION LEVEL ${this.isolation}`, this.modes.readOnly && 'READ ONLY']
-            .filter(Boolean).join(', ');
-        const set = modes ? [`SET TRANSACTION ${modes}`] : [];
-        return this.postgres ? [...this.#sql.begin, ...set, ...this.#marks?.set ?? []] : [...set, ...this.#sql.begin];
+        return this.#sql.begin({ isolation: this.isolation, readOnly: this.modes.readOnly });
+    }
+    #admit() {
+        if (this.#deadlineTimer)
+            return;
+        this.held.admit(this.guard);
+        this.#deadlineTimer = setTimeout(() => { this.#expire(); }, this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS).unref();
     }
     async #begin() {
+        const { driver, session } = this.held;
         let busy = false;
         try {
-            if (this.#marks && this.held.driver.family === 'custom')
+            if (this.#sql.marks && driver.family === 'custom')
                 busy = await (0, postgres_marks_js_1.isInTransaction)((sql) => this.run(sql));
             if (busy)
                 throw (0, connections_js_1.alreadyInTransaction)(this.resource);
             await this.#checkPrimary();
+            if (this.vote && !session.marked) {
+                await this.run(this.#sql.given.mark);
+                session.marked = true;
+            }
             await this.#runAll(this.#beginStatements());
-            this.held.admit(this.guard);
-            this.#deadlineTimer = setTimeout(() => { this.#expire(); }, this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS).unref();
+            this.#admit();
         }
         catch (error) {
             this.state = 'over';
@@ -95,75 +159,86 @@ class OwnBranch {
                 return;
             }
             this.#fail('begin', error);
-            await this.#runRegardless(this.#sql.abandon);
+            await this.#runRegardless(this.#sql.given.abandon);
         }
     }
     async #checkPrimary() {
         const { connection } = this.held.driver;
         const now = performance.now();
-        if (!this.#sql.checkPrimary || now < (nextCheck.get(connection) ?? now))
+        if (!this.#sql.given.checkPrimary || now < (nextCheck.get(connection) ?? now))
             return;
-        await this.run(this.#sql.checkPrimary);
+        await this.run(this.#sql.given.checkPrimary);
         nextCheck.set(connection, now + CHECK_INTERVAL_MS);
-    }
-    /** A demoted MySQL or MariaDB still executes XA statements, which the new primary never sees. */
-    #onlyOnPrimary(statements) {
-        const { checkPrimary } = this.#sql;
-        if (this.postgres || !checkPrimary)
-            return statements;
-        return [...statements.slice(0, -1), checkPrimary, ...statements.slice(-1)];
     }
     /** PostgreSQL has one error for a read-only server and a read-only transaction. Only the former is transient. */
     async #explainReadOnly() {
         const failure = this.guard.lastFailure;
-        if (failure?.sqlState !== '25006' || !this.#sql.checkWritable)
+        if (failure?.sqlState !== '25006' || !this.#sql.given.checkWritable)
             return;
-        const demoted = await this.run(this.#sql.checkWritable).then(() => false, driver_errors_js_1.isNotPrimary);
+        const demoted = await this.run(this.#sql.given.checkWritable).then(() => false, driver_errors_js_1.isNotPrimary);
         if (demoted)
             Object.assign(failure, { branchCause: 'NOT_PRIMARY', retryable: true });
     }
-    async #prepare() {
-        const { abandon, rollback } = this.#sql;
-        const prepare = this.#combine([...this.#marks ? [this.#marks.checkSame] : [], ...this.#onlyOnPrimary(this.#sql.prepare)]);
+    async #prepare(texts, votes = true) {
         let sent = false;
         try {
-            for (const [index, sql] of prepare.entries()) {
+            let rows;
+            for (const [index, sql] of texts.entries()) {
                 // The last statement is the one that prepares. Once it was sent, the agent may see the branch
                 // prepared and vote yes: then only the outcome may end it.
-                sent = index === prepare.length - 1;
-                await this.run(sql, this.fate.signal);
+                sent = index === texts.length - 1;
+                rows = await this.run(sql, this.fate.signal);
             }
             this.state = 'prepared';
+            if (votes)
+                this.vote?.read(rows);
         }
         catch (error) {
-            this.#fail('PREPARE', error);
-            this.#noteEscape(error);
-            this.state = sent ? 'unclear' : 'over';
-            // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
-            if (!sent || !abandon.includes(rollback))
-                await this.#giveUp();
-            if (!sent || (0, driver_errors_js_1.codeOf)(error) === '25P02')
-                await this.#check(this.#marks?.checkUndone);
+            if (this.#sql.compound && this.vote?.isMismatch(error))
+                await this.#prepareUnmarked(error);
+            else
+                await this.#prepareFailed('PREPARE', error, sent);
         }
+    }
+    /** A reset between two transactions removes the mark, and must not cost the second one. The agent votes for it. */
+    async #prepareUnmarked(mismatch) {
+        const { driver, session } = this.held;
+        session.loseMark();
+        const id = await this.run((0, session_js_1.idQuery)(driver)).then(session_js_1.firstValue, () => undefined);
+        if (id === session.id)
+            return this.#prepare(this.#sql.prepareUnmarked(), false);
+        // The agent could not take over a branch that is tied to another session than the registered one.
+        session.forget();
+        await this.#prepareFailed('PREPARE', mismatch, false);
+        Object.assign(this.failure?.error ?? {}, { branchCause: 'CONNECTION_LOST', retryable: true });
+    }
+    async #prepareFailed(verb, error, sent) {
+        const { abandon, rollback } = this.#sql.given;
+        this.#fail(verb, error);
+        this.#noteEscape(error);
+        this.state = sent ? 'unclear' : 'over';
+        // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
+        if (!sent || !abandon.includes(rollback))
+            await this.#giveUp();
+        if (!sent || (0, driver_errors_js_1.codeOf)(error) === '25P02')
+            await this.#check(this.#sql.marks?.checkUndone);
     }
     async #abandon() {
         this.state = 'over';
         if (!await this.#stopWork())
             return;
         if (!this.guard.failure)
-            await this.#check(this.#marks?.checkSame);
+            await this.#check(this.#sql.marks?.checkSame);
         await this.#giveUp();
-        await this.#check(this.#marks?.checkUndone);
+        await this.#check(this.#sql.marks?.checkUndone);
         await this.#explainReadOnly();
     }
     /** No agent ends a statement on this connection, so one that is blocked would outlast the transaction. */
     #expire() {
-        const { ended, gtrid } = this.fate;
-        if (ended)
+        if (this.fate.ended)
             return;
-        const hint = this.guard.waitsForStream ?
-            `: a statement on ${this.resource} waited for a stream on the same connection; read the stream first` : '';
-        this.fate.doom('DEADLINE_PASSED', new errors_js_1.AssentError('NOT_ACTIVE', `the work took longer than timeoutMs${hint}`, { gtrid, retryable: true }));
+        this.fate.expire(this.guard.waitsForStream ?
+            `: a statement on ${this.resource} waited for a stream on the same connection; read the stream first` : '');
         void this.#stopWork();
     }
     /** False: the connection had to be closed, because a statement kept running. */
@@ -182,16 +257,13 @@ class OwnBranch {
     #noteEscape(error) {
         // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
         const xaLost = this.held.driver.family === 'custom' && /XAER_RMFAIL.*NON-EXISTING/.test(String(error));
-        if (xaLost || (0, postgres_marks_js_1.isMarkFailure)(error))
+        const left = this.postgres && this.vote?.isMismatch(error);
+        if (xaLost || left || (0, postgres_marks_js_1.isMarkFailure)(error))
             this.fate.escapedIn ??= this.resource;
-    }
-    /** pg sends several statements in one round trip. */
-    #combine(statements) {
-        return this.held.driver.family === 'pg' ? [statements.join('; ')] : statements;
     }
     async #runAll(statements) {
         try {
-            for (const sql of this.#combine(statements))
+            for (const sql of statements)
                 await this.run(sql);
         }
         catch (error) {
@@ -213,8 +285,11 @@ class OwnBranch {
             this.#spoiled = true; // Where the branch is tied to its connection, the agent ends that.
             return false;
         }
-        const sql = outcome === 'COMMITTED' ? this.#sql.commit : this.#sql.rollback;
-        const done = await this.#runAll(this.#onlyOnPrimary([sql])).then(() => true, () => false);
+        // The compound statement may have failed before its XA END.
+        if (state === 'unclear' && this.#sql.compound)
+            await this.#runRegardless(this.#sql.given.abandon.slice(0, -1));
+        const texts = outcome === 'COMMITTED' ? this.#sql.commit() : this.#sql.rollback();
+        const done = await this.#runAll(texts).then(() => true, () => false);
         this.#spoiled ||= !done;
         return done && outcome === 'COMMITTED';
     }
@@ -222,7 +297,7 @@ class OwnBranch {
     leave() {
         clearTimeout(this.#deadlineTimer);
         // A prepared branch of PostgreSQL is tied to no connection.
-        const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.state !== 'over');
+        const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.live);
         const demoted = [this.failure?.error, this.guard.lastFailure].some((error) => error?.branchCause === 'NOT_PRIMARY');
         if (tied || demoted || this.#stuck)
             this.held.close();
@@ -231,7 +306,7 @@ class OwnBranch {
     // Its work could not be given up.
     #stuck = false;
     async #giveUp() {
-        const { abandon } = this.#sql;
+        const { abandon } = this.#sql.given;
         for (const sql of abandon.slice(0, -1))
             await this.#check(sql);
         this.#stuck = !await this.#runRegardless(abandon.slice(-1));
@@ -249,35 +324,3 @@ class OwnBranch {
     }
 }
 exports.OwnBranch = OwnBranch;
-/** All of a transaction. */
-class OwnBranches {
-    #all = [];
-    add(branch) { this.#all.push(branch); }
-    /** The failed statement that explains why the function threw. */
-    failureBehind(thrown, joined) {
-        const guards = this.#all.map(({ guard }) => guard);
-        // In a join, the web framework may have replaced the error with a response.
-        return guards.find(({ failure }) => failure)?.failure ?? guards.map((guard) => guard.lastFailure)
-            .find((failure) => failure && ((0, driver_errors_js_1.causesOf)(thrown).includes(failure.cause) || (joined && failure.retryable))) ??
-            guards.find(({ lost }) => lost)?.lost;
-    }
-    begin() { return this.#each((branch) => branch.begin()); }
-    async prepare() {
-        return this.#firstFailure() ?? await this.#each((branch) => branch.prepare());
-    }
-    async abandon() { await this.#each((branch) => branch.abandon()); }
-    /** The gids that were committed here, to be reported; and whether others are left to their agents. */
-    async finish(outcome) {
-        const mine = this.#all.filter(({ state, finisher }) => finisher === 'APP' && state !== 'over');
-        const committed = (await Promise.all(this.#all.map(async (branch) => await branch.finish(outcome) ? [branch.branch.gid] : []))).flat();
-        return { committed, failed: committed.length < mine.length };
-    }
-    leave() { for (const branch of this.#all.splice(0))
-        branch.leave(); }
-    async #each(step) {
-        await Promise.all(this.#all.map(step));
-        return this.#firstFailure();
-    }
-    #firstFailure() { return this.#all.find(({ failure }) => failure)?.failure; }
-}
-exports.OwnBranches = OwnBranches;

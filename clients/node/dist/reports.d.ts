@@ -1,11 +1,16 @@
+import { type Coordinators } from './coordinators.js';
+export declare const REPORT_FOR_MS = 1000;
 export declare class Reports {
     #private;
-    readonly send: (gids: string[]) => Promise<void>;
-    constructor(send: (gids: string[]) => Promise<void>);
+    readonly coordinators: Coordinators;
+    readonly field: 'gids' | 'unused';
+    /** With `unused` it reports the gtrids of unused transactions instead. */
+    constructor(coordinators: Coordinators, field?: 'gids' | 'unused');
     add(gids: readonly string[]): void;
     /** Takes the oldest of one group for a request that is about to go out. If it fails, `add` them again: reporting
      * twice is harmless. */
     take(group?: string): string[];
+    /** Sends those that are waiting now. */
     flush(): Promise<void>;
     close(): Promise<void>;
 }

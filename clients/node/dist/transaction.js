@@ -41,9 +41,17 @@ class Transaction {
         this.enlistments = new enlistments_js_1.Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource));
     }
     /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
-    get gtrid() { return this.#fate.gtrid; }
+    get gtrid() {
+        this.#fate.pinned = true;
+        return this.#fate.gtrid;
+    }
     /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
-    get traceparent() { return this.#fate.traceparent; }
+    get traceparent() {
+        const traceparent = this.#fate.obtained?.traceparent ?? '';
+        if (traceparent)
+            this.#fate.pinned = true;
+        return traceparent;
+    }
     /** A transaction with this `clientKey` has already committed: there is nothing to do. */
     get alreadyCommitted() { return this.#fate.origin === 'committed-before'; }
     /** The time left until the transaction times out and is rolled back. */
@@ -51,6 +59,7 @@ class Transaction {
     /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
      * policy it contains a secret: don't log it. */
     get context() {
+        this.#fate.noteOtherWork();
         return (0, context_js_1.writeContext)({ gtrid: this.gtrid, remainingMs: this.remainingMs, token: this.#fate.token });
     }
     get headers() { return { [context_js_1.TRANSACTION_HEADER]: this.context }; }
@@ -104,6 +113,9 @@ class Transaction {
     lock(name, options = {}) {
         return this.#operations.run('a request for a named lock', async () => {
             this.#fate.checkTakesWork();
+            this.#fate.noteOtherWork();
+            // The previous transaction holds its locks until its branches are reported.
+            await this.#links.reports.flush();
             return (0, locks_js_1.acquire)(this.#links, name, { gtrid: this.gtrid }, options, this.#fate.signal, this.#fate.token);
         });
     }
@@ -198,6 +210,8 @@ class Transaction {
                 guard.checkComplete();
             this.#operations.checkComplete();
         }
+        if (this.#fate.enforcesDeadline && this.remainingMs === 0)
+            this.#fate.expire();
         this.#fate.ended = true;
     }
     async #execute(resource, statements, { keepOnError, last = false }) {
@@ -229,6 +243,7 @@ class Transaction {
             if (this.enlistments.has(resource)) {
                 throw (0, errors_js_1.invalid)(`${resource} uses an enlisted connection: use tx.connections.${resource}`);
             }
+            this.#fate.noteOtherWork();
             branch = new agent_branch_js_1.AgentBranch(resource, options, this.#fate, this.#links, () => this.#nextOpenId());
             this.#branches.set(resource, branch);
         }

@@ -107,8 +107,9 @@ export class Attendance {
   readonly client = randomInt(1, 2 ** 48 - 1);
   readonly #places = new Map<string, Place>();  // By endpoint, the one that was used last at the end.
 
-  /** `goodbye` tells the coordinators that this client leaves its transactions to others. */
-  constructor(readonly tls: TlsOptions | undefined, readonly goodbye: (client: number) => Promise<unknown>) {}
+  /** `goodbye` tells the coordinators that this client leaves its transactions to others. `flush` precedes it. */
+  constructor(readonly tls: TlsOptions | undefined, readonly goodbye: (client: number) => Promise<unknown>,
+    readonly flush: () => Promise<unknown>) {}
 
   /** A transaction was begun there. */
   attend(endpoint: string): void {
@@ -128,6 +129,7 @@ export class Attendance {
   async leave(): Promise<void> {
     if (!attending.delete(this)) return;
     if (attending.size === 0) process.off('beforeExit', leaveAll);
+    await this.flush();
     if (![...this.#places.values()].every((one) => one.useless)) await this.goodbye(this.client);
     for (const one of this.#places.values()) one.stop();
     this.#places.clear();

@@ -3,9 +3,12 @@ import {addressList} from './addresses.js';
 import {Agents, type AgentAddresses} from './agents.js';
 import {ask, type AskOptions, type AskResult} from './ask.js';
 import {Attendance} from './attendance.js';
+import {BatchCall, type BatchOptions, type ResourceStatement} from './batch.js';
+import {discard} from './begin-calls.js';
 import {begin, BEGIN_OPTIONS, type BeginOptions} from './begin.js';
+import {BegunAhead} from './begun-ahead.js';
 import {closedConnections, isFramework, needsScope} from './connections.js';
-import {Coordinators, groupOf} from './coordinators.js';
+import {Coordinators} from './coordinators.js';
 import type {DateForm} from './dates.js';
 import {causesOf, driverErrorPasses} from './driver-errors.js';
 import {checkAcknowledge, type CommitOptions} from './ending.js';
@@ -19,9 +22,10 @@ import {Kinds, type Links} from './links.js';
 import {NamedLock, type LockOptions} from './locks.js';
 import {checkNoMore, checkOptions, type OptionTypes} from './options.js';
 import {readTransaction, UNKNOWN, unknownBecause, wordOf, type Outcome} from './outcome.js';
-import {Reports} from './reports.js';
-import type {AnyRow} from './rows.js';
-import {Backoff, Deadline, finishesWithin, Interrupted, sleep} from './time.js';
+import {REPORT_FOR_MS, Reports} from './reports.js';
+import {repeat, retryDeadline, type Run} from './retries.js';
+import type {AnyRow, Result} from './rows.js';
+import {Deadline, finishesWithin, Interrupted} from './time.js';
 import {checkTls, type TlsOptions} from './tls.js';
 import type {Connections, NoConnections, Transaction} from './transaction.js';
 import {Get, ReportFinished} from './wire/messages.js';
@@ -42,6 +46,8 @@ export interface ClientOptions {
   commitForMs?: number;
   /** How long a statement is retried after a lost reply; it never runs twice. Default: 5 s. */
   executeForMs?: number;
+  /** The default of the transactions' option `onePhase`. */
+  onePhase?: boolean;
 }
 
 export interface TransactionOptions<Own extends Connections = Connections> extends BeginOptions<Own>, CommitOptions {
@@ -62,23 +68,14 @@ export interface OutcomeOptions {
 
 // The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
 const TRY_TIMEOUT_MS = 20_000;
-const REPORT_FOR_MS = 1000;
 const CLOSE_WAIT_MS = 2000;
 
 const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
   coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
-  executeForMs: 'any',
+  executeForMs: 'any', onePhase: 'boolean',
 };
 const TRANSACTION_OPTIONS: OptionTypes<TransactionOptions> = {...BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string'};
 const RUN_OPTIONS: OptionTypes<RunOptions> = {...BEGIN_OPTIONS, retryForMs: 'any', acknowledge: 'string'};
-
-/** What came of one attempt. `passes`: nothing was kept, and another one may well succeed. */
-type Run<T> = {readonly result: T | undefined} | FailedRun;
-interface FailedRun {
-  readonly error: unknown;
-  readonly passes: boolean;
-  readonly notBegun?: boolean;
-}
 
 const abortPasses = (error: unknown): boolean => error instanceof AbortedError && error.retryable;
 
@@ -109,20 +106,22 @@ export class Client {
     };
     checkTls(tls);
     const coordinators = new Coordinators(addressList('coordinators', nodes), tls, TRY_TIMEOUT_MS);
+    const reports = new Reports(coordinators);
+    const ahead = new BegunAhead(coordinators, (unused) => discard(coordinators, unused));
     this.#links = {
       coordinators,
       agents: new Agents(agents, tls, ms('executeForMs', 5000)),
       kinds: new Kinds(coordinators),
-      reports: new Reports(async (gids) => {
-        const group = groupOf(gids[0] ?? '');
-        await coordinators.call(ReportFinished, {gids}, {giveUp: new Deadline(REPORT_FOR_MS), group});
-      }),
+      reports,
+      ahead,
       attendance: new Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) =>
-        coordinators.call(ReportFinished, {leaving}, {giveUp: new Deadline(REPORT_FOR_MS), group})))),
+        coordinators.call(ReportFinished, {leaving}, {giveUp: new Deadline(REPORT_FOR_MS), group}))),
+      () => Promise.all([reports.flush(), ahead.discardAll()])),
       locks: new Set(),
       commits: new Set(),
       attached: new Set(),
       dates,
+      onePhase: options.onePhase,
       beginForMs: ms('beginForMs', 10_000),
       commitForMs: ms('commitForMs', 30_000),
     };
@@ -146,7 +145,7 @@ export class Client {
       throw invalid(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
     }
     let left = options.attempts ?? 1;
-    return this.#repeat(options, work, ({passes}) => left-- > 1 && passes);
+    return repeat(() => this.#run(options, work), options.signal, ({passes}) => left-- > 1 && passes);
   }
 
   /** As `transaction`, but retries after transient errors for `retryForMs`, which outlasts a database switchover. */
@@ -159,28 +158,27 @@ export class Client {
     const [options = {}, work] = splitArguments('run', first, second, extra);
     checkOptions('run', options, RUN_OPTIONS);
     checkAcknowledge(options);
-    const {retryForMs = 30_000, connections = {}} = options;
-    if (typeof retryForMs !== 'number' || !(retryForMs >= 0)) {
-      throw invalid(`retryForMs is ${String(retryForMs)}: pass a number of milliseconds, such as 30000`);
-    }
-    const giveUp = new Deadline(retryForMs);
-    return this.#repeat(options, work, ({error, passes, notBegun}) =>
+    const {connections = {}} = options;
+    const giveUp = retryDeadline(options);
+    return repeat(() => this.#run(options, work), options.signal, ({error, passes, notBegun}) =>
       (passes || (notBegun === true && error instanceof AssentError && error.retryable)) && giveUp.left > 0 &&
       !Object.values<object>(connections).some((source) => closedConnections.has(source)));
   }
 
-  async #repeat<T, Own extends Connections>(options: TransactionOptions<Own>, work: Work<Own, T>,
-    mayRetry: (failed: FailedRun) => boolean): Promise<T | undefined> {
-    const backoff = new Backoff();
-    for (;;) {
-      const run = await this.#run(options, work);
-      if ('result' in run) return run.result;
-      const {error} = run;
-      // Another transaction with the key was quicker: then the next Begin finds it committed.
-      const again = mayRetry(run) || (error instanceof AbortedError && error.reason === 'KEY_CONFLICT');
-      if (!again) throw error;
-      await sleep(backoff.next(), options.signal).catch(() => { throw error; });
-    }
+  /** Runs the statements as one transaction, in one call to the coordinator, and returns their results. Retries as
+   * `run` does, but after a lost reply only with `clientKey`. The result is undefined if that key was committed. */
+  batch<Row = AnyRow>(statements: readonly ResourceStatement[], options?: BatchOptions & {clientKey?: undefined}):
+    Promise<Result<Row>[]>;
+  batch<Row = AnyRow>(statements: readonly ResourceStatement[], options: BatchOptions):
+    Promise<Result<Row>[] | undefined>;
+  async batch<Row>(statements: readonly ResourceStatement[], options: BatchOptions = {}, ...extra: unknown[]):
+    Promise<Result<Row>[] | undefined> {
+    checkNoMore('client.batch([statements], options)', extra);
+    const call = await BatchCall.create(this.#links, statements, options);
+    const giveUp = retryDeadline(options);
+    const attempt = (): Promise<Run<Result<Row>[]>> => call.run<Row>().then((result) => ({result}),
+      (error: unknown) => ({error, passes: error instanceof AssentError && error.retryable}));
+    return repeat(attempt, options.signal, ({passes}) => passes && giveUp.left > 0);
   }
 
   async #run<T, Own extends Connections>(options: TransactionOptions<Own>, work: Work<Own, T>): Promise<Run<T>> {
@@ -265,8 +263,9 @@ export class Client {
   async outcomeOf(gtrid: string, options: OutcomeOptions = {}): Promise<Outcome> {
     checkOptions('outcomeOf', options, {waitMs: 'any', signal: 'object'});
     const {waitMs = 0, signal} = options;
-    const {coordinators, beginForMs} = this.#links;
+    const {coordinators, beginForMs, reports} = this.#links;
     try {
+      await reports.flush();  // The leader learns of a one-phase commit from its report.
       const {reply, failure} = await coordinators.call(Get, {gtrid}, {
         // While a group chooses its leader, nobody has the answer.
         giveUp: new Deadline(Math.max(waitMs, beginForMs)),

@@ -12,6 +12,7 @@ import {can, ignore} from './guard/patch.js';
 import type {Lease, SharedPool} from './integrations/shared-pool.js';
 import {poolOf, takesCallbacks} from './integrations/sources.js';
 import {outside} from './scope.js';
+import {Session} from './session.js';
 import {finishesWithin} from './time.js';
 import {warn} from './warnings.js';
 
@@ -38,9 +39,6 @@ export type Lent<Source> =
   Source extends {getConnection(): Promise<infer Connection>} ? Connection :
   Source extends {getConnection(callback: (error: unknown, connection: infer Connection) => void): void} ? Connection :
   Source;
-
-/** One for each connection: what the server calls it, and since when we know. */
-const known = new WeakMap<object, {readonly id: string; readonly since: number}>();
 
 /** The connections that this client has closed and that no pool replaces. */
 export const closedConnections = new WeakSet();
@@ -75,8 +73,8 @@ const GRACE_MS = 1000;
 
 /** A connection for the time of one transaction. */
 export class Held {
-  id = '';
-  #since = 0;
+  /** Set by `take`. */
+  session!: Session;
   #guard: Guard | undefined;
   #closed = false;
   #restoreRelease = ignore;
@@ -96,8 +94,13 @@ export class Held {
     if (!pool) this.#deferRelease();
   }
 
-  /** At least so long ago it was named. */
-  get ageMs(): number { return Math.min(Math.floor(performance.now() - this.#since), 2 ** 32 - 1); }
+  /** Whether the branch can begin at its first statement. The application may have bound `query` of its own client of
+   * pg before that was intercepted. A single connection that may be in a transaction is refused at once. */
+  get canBeginLater(): boolean {
+    const {driver, pool} = this;
+    return (pool !== undefined || (driver.family === 'mysql' && driver.isIdle?.() === true)) &&
+      driver.interceptsAll?.() === true;
+  }
 
   static async take(resource: string, source: Connectable, waitMs: number, signal?: AbortSignal): Promise<Held> {
     const pool = poolOf(source);
@@ -112,9 +115,11 @@ export class Held {
     }
     const held = new Held(source, driver, pool, lease);
     try {
-      const busy = await held.within(async () => driver.inTransaction?.(), waitMs + DEADLINE_SLACK_MS, signal);
+      const busy = driver.inTransaction && !driver.isIdle?.() &&
+        await held.within(async () => driver.inTransaction?.(), waitMs + DEADLINE_SLACK_MS, signal);
       if (busy) throw alreadyInTransaction(resource);
-      await held.within(() => held.#name(), waitMs + DEADLINE_SLACK_MS, signal);
+      held.session = Session.known(driver) ??
+        await held.within(() => Session.identify(driver), waitMs + DEADLINE_SLACK_MS, signal);
     } catch (error) {
       if (pool) held.close();
       held.release();
@@ -132,7 +137,7 @@ export class Held {
     return takesCallbacks(source) ? handle : handle.promise?.() ?? handle;
   }
 
-  /** The branch has begun: calls that are made directly on the connection go to its guard. */
+  /** From now on, calls that are made directly on the connection go to its guard. */
   admit(guard: Guard): void {
     if (this.#usedEarly) guard.fate.doom('CLIENT_ROLLBACK', this.#usedEarly);
     const newUser = refusing(() => invalid('this connection was returned to its pool during transaction ' +
@@ -187,28 +192,6 @@ export class Held {
     // pg's pool also hands out a `done` callback, which cannot be deferred. It sets a new method for the next user.
     this.#hasNewUser = () => connection.release !== deferred;
     this.#restoreRelease = () => { if (!this.#hasNewUser()) connection.release = release; };
-  }
-
-  async #name(): Promise<void> {
-    const {connection} = this.driver;
-    let found = known.get(connection);
-    if (!found) {
-      const since = performance.now();
-      found = {id: await this.#askId(), since};
-      known.set(connection, found);
-    }
-    this.id = found.id;
-    this.#since = found.since;
-  }
-
-  async #askId(): Promise<string> {
-    const {driver} = this;
-    if (driver.family === 'custom') return String((driver.connection as OwnConnection).connectionId);
-    // A bare CONNECTION_ID() is answered by some proxies with a number of their own.
-    let value = await driver.run(
-      driver.family === 'pg' ? 'SELECT pg_backend_pid() AS id' : 'SELECT CONNECTION_ID() + 0 AS id');
-    while (typeof value === 'object' && value && !Buffer.isBuffer(value)) value = Object.values(value)[0];
-    return String(value);
   }
 
   get #emitter(): EventEmitter | undefined {

@@ -98,8 +98,8 @@ export class Coordinators {
         if (!isServiceError(error)) throw error;
         failure = toFailure(error, doing);
         if (!mayRepeat(failure)) return {failure};
-        // With RESOURCE_EXHAUSTED the leader is just busy.
-        if (failure.code !== status.RESOURCE_EXHAUSTED) node = this.#next(node, failure, tried);
+        const busy = failure.code === status.RESOURCE_EXHAUSTED || failure.reason === 'KEY_IN_USE';
+        if (!busy) node = this.#next(node, failure, tried);
         this.#remember(group, node);
       }
       if (giveUp.left === 0 || failure.retryDelayMs > giveUp.left) return {failure};

@@ -1,17 +1,17 @@
 // How a transaction ends: the rules by which Commit or Rollback is sent, and what the caller is told.
-import {groupOf} from './coordinators.js';
 import {causesOf} from './driver-errors.js';
+import {EndingCalls} from './ending-calls.js';
 import {AbortedError, AssentError, AtomicityViolatedError, invalid, UnknownOutcomeError} from './errors.js';
 import {deniedWork, isDenied} from './failure.js';
 import {messageOf, type Fate} from './fate.js';
 import {ignore} from './guard/patch.js';
 import type {JoinCalls, JoinResult} from './join-calls.js';
 import type {Links} from './links.js';
-import {abortPasses, readReply, UNKNOWN, unknownBecause, wordOf, type Outcome} from './outcome.js';
-import type {OwnBranches} from './own-branch.js';
+import {OnePhaseCommit} from './one-phase.js';
+import {abortPasses, readReply, UNKNOWN, unknownBecause, type Outcome} from './outcome.js';
+import type {OwnBranches} from './own-branches.js';
 import {Deadline, finishesWithin} from './time.js';
 import {warn} from './warnings.js';
-import {Commit, Rollback, type Outcome as OutcomeName} from './wire/messages.js';
 
 export interface CommitOptions {
   /** When commit returns: once every database has `applied` the decision (it waits at most 5 s for that), or as soon as
@@ -27,13 +27,16 @@ export function checkAcknowledge({acknowledge}: CommitOptions): void {
 
 const ROLLBACK_FOR_MS = 5000;
 
-const isSettled = ({outcome}: {outcome: OutcomeName}): boolean => wordOf(outcome) !== 'UNKNOWN';
-
 export class Ending {
   #committing: Promise<Outcome> | undefined;
+  readonly #calls: EndingCalls;
+  readonly #onePhase: OnePhaseCommit;
 
   /** `join` is set if the coordinator tracks this join. */
-  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly join?: JoinCalls) {}
+  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly join?: JoinCalls) {
+    this.#calls = new EndingCalls(fate, links, own);
+    this.#onePhase = new OnePhaseCommit(fate, links, own, this.#calls);
+  }
 
   /** Calls that come while one is under way share its answer. */
   async commit(options: CommitOptions): Promise<Outcome> {
@@ -54,6 +57,7 @@ export class Ending {
   async rollback(): Promise<Outcome> {
     this.fate.ended = true;
     this.fate.rollsBack = true;
+    if (this.fate.localCommitSent) await this.#committing;
     const outcome = this.fate.final ?? await this.#rollBack(ROLLBACK_FOR_MS);
     this.#keep(outcome);
     return outcome;
@@ -113,7 +117,7 @@ export class Ending {
     const {reply, failure} = await join.finish(result);
     if (reply && reply.outcome !== 'ABORTED' && reply.outcome !== 'EXPIRED') return;
     // An unconfirmed FinishJoin may have arrived, so only a confirmed rollback proves that the work does not count.
-    const {outcome, abort} = reply ? readReply(reply) : await this.#sendRollback(ROLLBACK_FOR_MS);
+    const {outcome, abort} = reply ? readReply(reply) : await this.#calls.rollback(ROLLBACK_FOR_MS);
     if (outcome === 'COMMITTED') return;
     if (outcome !== 'ABORTED') throw this.#unknown(`the whole join may commit: ${failure?.message ?? outcome}`);
     if (failure && isDenied(failure)) fate.doom('BRANCH_VOTED_NO', deniedWork(failure, {gtrid: fate.gtrid}));
@@ -139,18 +143,24 @@ export class Ending {
     if (fate.final) return fate.final;
     if (fate.origin === 'committed-before') return {...UNKNOWN, outcome: 'COMMITTED'};
     this.#checkOwner();
-    if (!fate.commitSent) await this.#prepare();
-    fate.rollsBack ||= fate.doomed !== undefined;
-    const outcome = fate.rollsBack ? await this.#rollBack(links.commitForMs) :
-      await this.#endOwn(acknowledge, new Deadline(links.commitForMs));
+    const alone = fate.onePhase && !fate.commitSent ? await this.#onePhase.attempt() : undefined;
+    const outcome = alone ??
+      await (fate.localCommitSent ? this.#onePhase.resolve(links.commitForMs) : this.#commitInTwoPhases(acknowledge));
     this.#keep(outcome);
     return outcome;
+  }
+
+  async #commitInTwoPhases(acknowledge: CommitOptions['acknowledge']): Promise<Outcome> {
+    const {fate, links: {commitForMs}} = this;
+    if (!fate.commitSent) await this.#prepare();
+    fate.rollsBack ||= fate.doomed !== undefined;
+    return fate.rollsBack ? this.#rollBack(commitForMs) : this.#endOwn(acknowledge, new Deadline(commitForMs));
   }
 
   async #prepare(): Promise<void> {
     const {fate, own} = this;
     fate.ended = true;
-    const failure = fate.rollsBack || fate.doomed || fate.signal.aborted ? undefined : await own.prepare();
+    const failure = fate.mayCommit() ? await own.prepare() : undefined;
     if (fate.signal.aborted) fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
     if (failure) fate.doom('BRANCH_VOTED_NO', failure.error);
   }
@@ -168,19 +178,17 @@ export class Ending {
   }
 
   async #rollBack(forMs: number): Promise<Outcome> {
+    if (this.fate.localCommitSent) return this.#onePhase.resolve(forMs);
     await this.own.abandon();
-    const outcome = await this.#sendRollback(forMs, this.join);
+    const outcome = await (this.join ? this.#failJoin(this.join, forMs) : this.#calls.rollback(forMs));
     await this.own.finish(outcome.outcome);
     return outcome;
   }
 
   /** Never rejects, not even if the client was closed. */
-  async #sendRollback(forMs: number, join?: JoinCalls): Promise<Outcome> {
-    const {fate, links} = this;
+  async #failJoin(join: JoinCalls, forMs: number): Promise<Outcome> {
     try {
-      const {reply, failure} = await (join?.fail(this.#violation ?? fate.doomed?.error, forMs) ??
-        links.coordinators.call(Rollback, {gtrid: fate.gtrid, token: fate.token},
-          {giveUp: new Deadline(forMs), settled: isSettled}));
+      const {reply, failure} = await join.fail(this.#violation ?? this.fate.doomed?.error, forMs);
       return reply ? readReply(reply) : unknownBecause(failure.message);
     } catch (error) {
       return unknownBecause(messageOf(error));
@@ -206,20 +214,13 @@ export class Ending {
   }
 
   async #send(acknowledge: CommitOptions['acknowledge'], giveUp: Deadline): Promise<Outcome> {
-    const {fate, links: {coordinators, reports}} = this;
-    const finished = reports.take(groupOf(fate.gtrid));
+    const {fate, own} = this;
     fate.commitSent = true;
-    try {
-      const {reply, failure} = await coordinators.call(Commit, {
-        gtrid: fate.gtrid, acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
-        tickets: [...fate.tickets.values()], finished,
-      }, {giveUp, settled: isSettled});
-      if (reply) return readReply(reply);
-      reports.add(finished);
-      return unknownBecause(failure.message);
-    } catch (error) {
-      return unknownBecause(messageOf(error));  // The client was closed.
-    }
+    const {outcome} = await this.#calls.commit({
+      acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
+      tickets: [...fate.tickets.values(), ...own.tickets], giveUp,
+    });
+    return outcome;
   }
 
   #tell(outcome: Outcome): Outcome {
@@ -237,9 +238,9 @@ export class Ending {
 
   #unknown(why = ''): UnknownOutcomeError {
     const {gtrid, signal} = this.fate;
+    const advice = this.#onePhase.unprovable ? 'check the data' : 'call client.outcomeOf(error.gtrid, {waitMs: 60000})';
     return new UnknownOutcomeError(`the outcome of transaction ${gtrid} is not known${why && `: ${why}`}. ` +
-      'Do not repeat the work; call client.outcomeOf(error.gtrid, {waitMs: 60000})', gtrid,
-    signal.aborted ? signal.reason : undefined);
+      `Do not repeat the work; ${advice}`, gtrid, signal.aborted ? signal.reason : undefined);
   }
 
   #checkOwner(): void {

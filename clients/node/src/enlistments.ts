@@ -1,6 +1,8 @@
 // The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
 import {randomUUID} from 'node:crypto';
 import {checkIsolation, type Isolation} from './agent-branch.js';
+import {beginAgain} from './begin-again.js';
+import type {Registered} from './branch-sql.js';
 import {Held, isFramework, needsScope, type Connectable} from './connections.js';
 import {causesOf, driverErrorPasses, driverFailure} from './driver-errors.js';
 import {invalid} from './errors.js';
@@ -13,11 +15,12 @@ import {poolOf} from './integrations/sources.js';
 import type {Links} from './links.js';
 import type {Operations} from './operations.js';
 import {checkOptions, type OptionTypes} from './options.js';
-import {describe, OwnBranch, type OwnBranches} from './own-branch.js';
+import {OwnBranch} from './own-branch.js';
+import type {OwnBranches} from './own-branches.js';
 import {findScope, nestedTransaction} from './scope.js';
 import {Interrupted} from './time.js';
 import {warn} from './warnings.js';
-import {Enlist} from './wire/messages.js';
+import {Enlist, type Finisher} from './wire/messages.js';
 
 export interface EnlistOptions {
   /** PostgreSQL: the connection's role, if it differs from the agent's. The agent checks
@@ -51,6 +54,7 @@ export class Enlistments {
   suspended = false;
   readonly #lent = new Map<string, object>();
   readonly #resources = new Set<string>();
+  #firstRegistration: Promise<unknown> | undefined;
 
   constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly operations: Operations,
     readonly usesAgent: (resource: string) => boolean) {}
@@ -79,7 +83,7 @@ export class Enlistments {
       'framework has committed independently of it');
   }
 
-  /** Offers a branch that has begun to the application. */
+  /** Offers a branch to the application. */
   add(branch: OwnBranch): void {
     const {held, guard, resource} = branch;
     this.#resources.add(resource);
@@ -143,23 +147,33 @@ export class Enlistments {
     const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
     let branch: OwnBranch;
     try {
-      const {reply, failed} = await links.agents.first(Enlist, {
-        gtrid: fate.gtrid, resource, openId: randomUUID(), appHeld: describe(held, finisher), role: options.role,
-        token: fate.token,
-      }, resource, fate);
-      if (failed?.dooms) fate.doom(failed.dooms, failed.error);
-      if (failed) throw failed.error;
+      const registered = await this.#register(resource, held, finisher, options);
       fate.checkTakesWork();
-      branch = new OwnBranch(fate, resource, reply, held, finisher, options);
+      branch = new OwnBranch(fate, resource, registered, held, finisher, options);
     } catch (error) {
       held.release();
       throw error instanceof Interrupted ? error.reason : error;
     }
     this.own.add(branch);
-    await branch.begin();
-    this.add(branch);
-    if (!branch.failure) return branch;
-    fate.doom('BRANCH_VOTED_NO', branch.failure.error);
-    throw branch.failure.error;
+    await branch.begin().finally(() => { this.add(branch); });
+    return branch;
+  }
+
+  async #register(resource: string, held: Held, finisher: Finisher, {role}: EnlistOptions): Promise<Registered> {
+    const {fate, links} = this;
+    // Only the agent checks `role`.
+    if (!this.#firstRegistration && !role) {
+      const registered = await (this.#firstRegistration = beginAgain(fate, resource, held));
+      if (registered) return registered;
+    }
+    await this.#firstRegistration;
+    fate.pinned = true;
+    const {reply, failed} = await links.agents.first(Enlist, {
+      gtrid: fate.gtrid, resource, openId: randomUUID(), appHeld: held.session.describe(finisher), role,
+      token: fate.token,
+    }, resource, fate);
+    if (failed?.dooms) fate.doom(failed.dooms, failed.error);
+    if (failed) throw failed.error;
+    return reply;
   }
 }

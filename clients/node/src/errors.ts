@@ -96,6 +96,8 @@ export class StatementError extends AssentError {
 export class AbortedError extends AssentError {
   override readonly name: string = 'AbortedError';
   readonly reason: AbortCause;
+  /** For `client.batch`: the index of the statement that failed or missed its `expect`. */
+  declare readonly failedStatement?: number;
   constructor(message: string, reason: AbortCause, details: ErrorDetails) {
     super('ABORTED', message, details);
     this.reason = reason;
@@ -106,9 +108,11 @@ export class AbortedError extends AssentError {
  * `client.outcomeOf(error.gtrid)`, from any process. */
 export class UnknownOutcomeError extends AssentError {
   override readonly name: string = 'UnknownOutcomeError';
+  /** Empty if the reply to `client.batch` was lost. */
   declare readonly gtrid: string;
   constructor(message: string, gtrid: string, cause?: unknown) {
-    super('UNKNOWN_OUTCOME', message, {gtrid, cause});
+    super('UNKNOWN_OUTCOME', message, {cause});
+    this.gtrid = gtrid;
   }
 }
 

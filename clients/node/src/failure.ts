@@ -22,7 +22,8 @@ const DETAIL_KEY = 'grpc-status-details-bin';
 export function serviceError(code: number, details: string, detail?: Buffer): ServiceError {
   const metadata = new Metadata();
   if (detail) metadata.set(DETAIL_KEY, detail);
-  return Object.assign(new Error(details), {code, details, metadata});
+  const known = Object.values(status).find((one): one is status => Object.is(one, code)) ?? status.UNKNOWN;
+  return Object.assign(new Error(details), {code: known, details, metadata});
 }
 
 // Codes that gRPC's own libraries never make up.

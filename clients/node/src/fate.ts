@@ -1,6 +1,7 @@
 // What holds for one transaction in this process: whether it takes work, and whether Commit may be sent
 // at all.
 import {setMaxListeners} from 'node:events';
+import type {Obtained} from './begin-calls.js';
 import {AbortedError, AssentError, isAccessDenied} from './errors.js';
 import {abortPasses, type Abort, type Outcome} from './outcome.js';
 import type {Deadline} from './time.js';
@@ -25,6 +26,15 @@ const EXPLAINED: Partial<Record<AbortCause, string>> = {
   CLIENT_ROLLBACK: 'rollback was called',
 };
 
+/** The error for an abort, in the coordinator's words. */
+export function toldAbort(gtrid: string, told: Abort, cause?: unknown): AbortedError {
+  const where = told.resource && ` by ${told.resource}`;
+  const reason = told.branchCause === 'UNSPECIFIED' ? told.reason : `${told.reason} ${told.branchCause}`;
+  const message = `transaction ${gtrid} was aborted${where}: ` +
+    [reason, told.databaseCode, told.message || EXPLAINED[told.reason]].filter(Boolean).join(': ');
+  return new AbortedError(message, told.reason, {...told, gtrid, retryable: abortPasses(told), cause});
+}
+
 export class Fate {
   /** Commit or Rollback was called. */
   ended = false;
@@ -32,20 +42,28 @@ export class Fate {
   rollsBack = false;
   /** Commit was sent: from then on the outcome is the coordinators' to tell. */
   commitSent = false;
+  /** The COMMIT of a one-phase commit may have reached the database. Only evidence can then show an abort. */
+  localCommitSent = false;
+  /** Its gtrid is in use, or known to the application, and must not change any more. */
+  pinned = false;
+  /** It has an agent's branch or a named lock, or another service may have joined it. */
+  hasOtherWork = false;
+  /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
+  enforcesDeadline = false;
   /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
   escapedIn: string | undefined;
   /** Once it is known. */
   final: Outcome | undefined;
-  /** The header of W3C Trace Context that the coordinator answered. */
-  traceparent = '';
   readonly tickets = new Map<string, Ticket>();
   #doom: Doom | undefined;
-  readonly #token: string;  // Private, so that console.log does not show it.
+  // These two are private, so that console.log does not show the token.
+  #token: string;
+  #obtained: Obtained | undefined;
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal | undefined;
   readonly #forward = (): void => { this.stop(this.#signal?.reason); };
 
-  constructor(readonly gtrid: string, token: string, public deadline: Deadline, readonly origin: Origin,
+  constructor(public gtrid: string, token: string, public deadline: Deadline, readonly origin: Origin,
     signal: AbortSignal | undefined) {
     this.#token = token;
     this.#signal = signal;
@@ -57,6 +75,26 @@ export class Fate {
     else signal.addEventListener('abort', this.#forward, {once: true});
   }
 
+  /** Makes it stand for a transaction that this client has begun. */
+  adopt(obtained: Obtained): void {
+    const {reply: {gtrid, token, branches}, chain} = obtained.begun;
+    this.enforcesDeadline = chain > 0 || this.#obtained !== undefined;
+    this.#obtained = obtained;
+    this.gtrid = gtrid;
+    this.#token = token;
+    this.pinned = branches.length > 0;
+  }
+
+  /** Unset in a join. */
+  get obtained(): Obtained | undefined { return this.#obtained; }
+
+  /** This client has begun it, and it has a one-phase gtrid. */
+  get onePhase(): boolean { return this.#obtained?.begun.reply.onePhase === true; }
+
+  noteOtherWork(): void { this.pinned = this.hasOtherWork = true; }
+
+  mayCommit(): boolean { return !this.rollsBack && !this.#doom && !this.signal.aborted; }
+
   /** The secret that permits a join; empty without an access policy. */
   get token(): string { return this.#token; }
 
@@ -67,6 +105,10 @@ export class Fate {
 
   /** The first failure that dooms it is kept. */
   doom(as: AbortCause, error: unknown): void { this.#doom ??= {as, error}; }
+  expire(hint = ''): void {
+    this.doom('DEADLINE_PASSED', new AssentError('NOT_ACTIVE', `the work took longer than timeoutMs${hint}`,
+      {gtrid: this.gtrid, retryable: true}));
+  }
   get doomed(): Doom | undefined { return this.#doom; }
 
   /** Throws, unless the transaction takes work. */
@@ -94,14 +136,7 @@ export class Fate {
     const ours = !told || doom && (told.reason === 'CLIENT_ROLLBACK' || told.reason === 'UNSPECIFIED' ||
       isAccessDenied(doom.error) || (doom.as === 'DEADLINE_PASSED' && told.reason === doom.as) ||
       (doom.as === 'BRANCH_VOTED_NO' && ['PRESUMED', 'BRANCH_LOST', 'BRANCH_VOTED_NO'].includes(told.reason)));
-    if (!ours) {
-      const where = told.resource && ` by ${told.resource}`;
-      const cause = told.branchCause === 'UNSPECIFIED' ? '' : ` ${told.branchCause}`;
-      const message = `transaction ${this.gtrid} was aborted${where}: ` +
-        [told.reason + cause, told.databaseCode, told.message || EXPLAINED[told.reason]].filter(Boolean).join(': ');
-      return new AbortedError(message, told.reason,
-        {...told, gtrid: this.gtrid, retryable: abortPasses(told), cause: doom?.error});
-    }
+    if (!ours) return toldAbort(this.gtrid, told, doom?.error);
     const error = doom?.error instanceof AssentError ? doom.error : undefined;
     return new AbortedError(
       `transaction ${this.gtrid} ${told ? 'was' : 'will be'} rolled back: ` +

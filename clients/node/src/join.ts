@@ -8,7 +8,7 @@ import {Fate} from './fate.js';
 import {JoinCalls, type JoinResult} from './join-calls.js';
 import type {Links} from './links.js';
 import {checkOptions, type OptionTypes} from './options.js';
-import {OwnBranches} from './own-branch.js';
+import {OwnBranches} from './own-branches.js';
 import {Deadline, rethrowInterrupted} from './time.js';
 import {Transaction, type Connections} from './transaction.js';
 import type {StartJoinReply} from './wire/messages.js';

@@ -1,6 +1,7 @@
 // What all transactions of a client share.
 import type {Agents} from './agents.js';
 import type {Attendance} from './attendance.js';
+import type {BegunAhead} from './begun-ahead.js';
 import type {Coordinators} from './coordinators.js';
 import type {DateForm} from './dates.js';
 import {AssentError} from './errors.js';
@@ -14,6 +15,7 @@ export interface Links {
   readonly agents: Agents;
   readonly kinds: Kinds;
   readonly reports: Reports;
+  readonly ahead: BegunAhead;
   readonly attendance: Attendance;
   /** The named locks that this client waits for or has not released. */
   readonly locks: Set<{release(): Promise<void>}>;
@@ -22,6 +24,7 @@ export interface Links {
   /** The resources of `client.attach`. */
   readonly attached: Set<string>;
   readonly dates: DateForm;
+  readonly onePhase: boolean | undefined;
   readonly beginForMs: number;
   readonly commitForMs: number;
 }

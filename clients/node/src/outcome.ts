@@ -45,6 +45,8 @@ export const unknownBecause = (why: string): Outcome => ({...UNKNOWN, why});
 export const wordOf = (outcome: OutcomeName): OutcomeWord =>
   outcome === 'UNSPECIFIED' ? 'UNKNOWN' : outcome;
 
+export const isSettled = ({outcome}: {outcome: OutcomeName}): boolean => wordOf(outcome) !== 'UNKNOWN';
+
 const PASSING: ReadonlySet<BranchCause> = new Set<BranchCause>([
   'DEADLOCK', 'SERIALIZATION', 'LOCK_TIMEOUT', 'PREPARED_LIMIT', 'CONNECTION_LOST', 'UNAVAILABLE',
   'NOT_PRIMARY', 'UNKNOWN_BRANCH']);
@@ -86,7 +88,7 @@ const readAbort = (abort: AbortMessage | undefined): Abort => ({
 
 const readPending = ({resource, gid, reason}: PendingMessage): PendingBranch => ({resource, gid, reason});
 
-/** Of Commit, or of Rollback. */
+/** Of Commit, Batch or Rollback. */
 export function readReply(reply: CommitReply | RollbackReply): Outcome {
   const outcome = wordOf(reply.outcome);
   const commit = 'pending' in reply ? reply : undefined;

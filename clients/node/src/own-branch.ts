@@ -2,44 +2,39 @@
 // (docs/internals/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
 // outcome is known.
 import {DEADLINE_SLACK_MS} from './agents.js';
+import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
-import {causesOf, codeOf, driverFailure, isDriverTimeout, isNotPrimary} from './driver-errors.js';
-import {AssentError} from './errors.js';
+import {codeOf, driverFailure, isDriverTimeout, isNotPrimary} from './driver-errors.js';
+import type {AssentError} from './errors.js';
 import type {Fate} from './fate.js';
 import {Guard} from './guard/guard.js';
-import {isInTransaction, isMarkFailure, PostgresMarks} from './guard/postgres-marks.js';
+import {isInTransaction, isMarkFailure} from './guard/postgres-marks.js';
 import {isolationIn, type Modes} from './guard/sql.js';
 import type {OutcomeWord} from './outcome.js';
-import type {AppHeld, BranchStatements, Finisher} from './wire/messages.js';
+import {OwnVote} from './own-vote.js';
+import {firstValue, idQuery} from './session.js';
+import type {Finisher, Ticket} from './wire/messages.js';
 import type {WorkFailure} from './work-failure.js';
 
 type State =
+  | 'registered'  // Nothing was sent on the connection.
   | 'working'  // PREPARE was not sent: the work may be given up at will.
   | 'prepared'  // As far as the connection can tell.
   | 'unclear'  // PREPARE was sent and failed: it may have had its effect.
   | 'over';  // The connection is free of it, as far as we could see to it.
-
-export interface Registered {
-  readonly gid: string;
-  readonly kind: string;
-  readonly statements?: BranchStatements | undefined;
-}
-
-export const describe = (held: Held, finisher: Finisher): AppHeld =>
-  ({connectionId: held.id, finisher, ageMs: held.ageMs, mark: '', tells: false});
 
 // A connection that has passed checkPrimary begins branches without it for this long.
 const CHECK_INTERVAL_MS = 1000;
 let nextCheck = new WeakMap<object, number>();
 
 export class OwnBranch {
-  state: State = 'working';
+  state: State = 'registered';
   failure: WorkFailure | undefined;
   isolation: string | undefined;
   readonly postgres: boolean;
   readonly guard: Guard;
-  readonly #sql: BranchStatements;
-  readonly #marks: PostgresMarks | undefined;
+  readonly vote: OwnVote | undefined;
+  readonly #sql: BranchSql;
   #spoiled = false;
   #deadlineTimer: NodeJS.Timeout | undefined;
   #stopping: Promise<boolean> | undefined;
@@ -49,14 +44,26 @@ export class OwnBranch {
 
   constructor(readonly fate: Fate, readonly resource: string, readonly branch: Registered, readonly held: Held,
     readonly finisher: Finisher, readonly modes: Modes = {}) {
-    this.#sql = branch.statements ?? {begin: [], prepare: [], abandon: [], commit: '', rollback: '', mark: '',
-      prepareTells: false, checkPrimary: '', checkWritable: '', onePhaseCheck: '', onePhaseCommit: ''};
-    this.postgres = branch.kind === 'postgresql';
-    // Unlike XA PREPARE, this statement does not check which transaction it prepares.
-    if (this.#sql.prepare.at(-1)?.startsWith('PREPARE TRANSACTION')) this.#marks = new PostgresMarks();
+    this.#sql = new BranchSql(branch, held.driver.family);
+    this.postgres = this.#sql.postgres;
+    const {mark, prepareTells} = this.#sql.given;
+    if (mark) this.vote = new OwnVote(held.session, branch.gid, resource, prepareTells);
     this.isolation = isolationIn(modes.isolation ?? held.pool?.isolation ?? '');
     this.guard = new Guard(resource, fate, this);
     fate.signal.addEventListener('abort', this.#onSignal);
+  }
+
+  get begun(): boolean { return this.state !== 'registered'; }
+
+  /** The database may hold work of it. */
+  get live(): boolean { return this.begun && this.state !== 'over'; }
+
+  /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
+  get unused(): boolean { return !this.begun && this.held.driver.interceptsAll?.() === true; }
+
+  get ticket(): Ticket | undefined {
+    if (!this.begun) return {gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true};
+    return this.state === 'prepared' ? this.vote?.ticket : undefined;
   }
 
   run(sql: string, signal?: AbortSignal): Promise<unknown> {
@@ -67,33 +74,87 @@ export class OwnBranch {
     this.isolation = level;
     // An XA transaction cannot change its level. This one is empty, so it is started again.
     await this.#runAll(this.postgres ? [`SET TRANSACTION ISOLATION LEVEL ${level}`] :
-      [...this.#sql.abandon, ...this.#beginStatements()]);
+      [...this.#sql.given.abandon, ...this.#beginStatements()]);
   }
 
-  begin(): Promise<void> { return this.#step(() => this.#begin()); }
-  prepare(): Promise<void> { return this.#step(() => this.#prepare()); }
+  /** For a branch that Begin has registered: begins it now, unless that can wait for its first statement. */
+  async open(): Promise<void> {
+    if (this.held.canBeginLater) this.#admit();
+    else await this.#beginOnce();
+  }
+
+  /** A failure prevents the commit, and is thrown. */
+  async begin(): Promise<void> {
+    await this.#beginOnce();
+    if (!this.failure) return;
+    this.fate.doom('BRANCH_VOTED_NO', this.failure.error);
+    throw this.failure.error;
+  }
+
+  prepare(): Promise<void> {
+    if (!this.unused) void this.#beginOnce();
+    return this.#step(() => this.#prepare(this.#sql.prepare()));
+  }
+
   abandon(): Promise<void> { return this.#step(() => this.#abandon()); }
+
+  /** Returns the session's vote for a one-phase commit, if it can cast one. */
+  async checkAlone(): Promise<Ticket | undefined> {
+    const {vote} = this;
+    const {onePhaseCheck, onePhaseCommit} = this.#sql.given;
+    if (!onePhaseCheck || !onePhaseCommit || !vote?.verified) return undefined;
+    await this.#step(() => this.run(onePhaseCheck, this.fate.signal).then((rows) => { vote.read(rows); },
+      (error: unknown) => this.#prepareFailed('the check before COMMIT', error, false)));
+    return this.state === 'working' ? vote.ticket : undefined;
+  }
+
+  /** Sends the local COMMIT, and returns its error. Either way the session leaves the transaction. */
+  async commitAlone(): Promise<AssentError | undefined> {
+    this.state = 'over';
+    try {
+      await this.run(this.#sql.given.onePhaseCommit);
+    } catch (error) {
+      this.#fail('COMMIT', error);
+      await this.#giveUp();
+      // The database has no evidence while the transaction is in progress.
+      if (this.#stuck) this.held.interrupt();
+    }
+    return this.failure?.error;
+  }
+
+  #beginOnce(): Promise<void> {
+    if (this.begun) return this.#lastStep;
+    this.state = 'working';
+    return this.#step(() => this.#begin());
+  }
 
   #step(step: () => Promise<void>): Promise<void> {
     return this.#lastStep = this.#lastStep.then(() => this.state === 'working' ? step() : undefined);
   }
 
-  #beginStatements(): string[] {
-    const modes = [this.isolation && `ISOLATION LEVEL ${this.isolation}`, this.modes.readOnly && 'READ ONLY']
-      .filter(Boolean).join(', ');
-    const set = modes ? [`SET TRANSACTION ${modes}`] : [];
-    return this.postgres ? [...this.#sql.begin, ...set, ...this.#marks?.set ?? []] : [...set, ...this.#sql.begin];
+  #beginStatements(): readonly string[] {
+    return this.#sql.begin({isolation: this.isolation, readOnly: this.modes.readOnly});
+  }
+
+  #admit(): void {
+    if (this.#deadlineTimer) return;
+    this.held.admit(this.guard);
+    this.#deadlineTimer = setTimeout(() => { this.#expire(); }, this.fate.deadline.left + DEADLINE_SLACK_MS).unref();
   }
 
   async #begin(): Promise<void> {
+    const {driver, session} = this.held;
     let busy = false;
     try {
-      if (this.#marks && this.held.driver.family === 'custom') busy = await isInTransaction((sql) => this.run(sql));
+      if (this.#sql.marks && driver.family === 'custom') busy = await isInTransaction((sql) => this.run(sql));
       if (busy) throw alreadyInTransaction(this.resource);
       await this.#checkPrimary();
+      if (this.vote && !session.marked) {
+        await this.run(this.#sql.given.mark);
+        session.marked = true;
+      }
       await this.#runAll(this.#beginStatements());
-      this.held.admit(this.guard);
-      this.#deadlineTimer = setTimeout(() => { this.#expire(); }, this.fate.deadline.left + DEADLINE_SLACK_MS).unref();
+      this.#admit();
     } catch (error) {
       this.state = 'over';
       this.#stuck = this.held.pool !== undefined;
@@ -102,73 +163,80 @@ export class OwnBranch {
         return;
       }
       this.#fail('begin', error);
-      await this.#runRegardless(this.#sql.abandon);
+      await this.#runRegardless(this.#sql.given.abandon);
     }
   }
 
   async #checkPrimary(): Promise<void> {
     const {connection} = this.held.driver;
     const now = performance.now();
-    if (!this.#sql.checkPrimary || now < (nextCheck.get(connection) ?? now)) return;
-    await this.run(this.#sql.checkPrimary);
+    if (!this.#sql.given.checkPrimary || now < (nextCheck.get(connection) ?? now)) return;
+    await this.run(this.#sql.given.checkPrimary);
     nextCheck.set(connection, now + CHECK_INTERVAL_MS);
-  }
-
-  /** A demoted MySQL or MariaDB still executes XA statements, which the new primary never sees. */
-  #onlyOnPrimary(statements: readonly string[]): readonly string[] {
-    const {checkPrimary} = this.#sql;
-    if (this.postgres || !checkPrimary) return statements;
-    return [...statements.slice(0, -1), checkPrimary, ...statements.slice(-1)];
   }
 
   /** PostgreSQL has one error for a read-only server and a read-only transaction. Only the former is transient. */
   async #explainReadOnly(): Promise<void> {
     const failure = this.guard.lastFailure;
-    if (failure?.sqlState !== '25006' || !this.#sql.checkWritable) return;
-    const demoted = await this.run(this.#sql.checkWritable).then(() => false, isNotPrimary);
+    if (failure?.sqlState !== '25006' || !this.#sql.given.checkWritable) return;
+    const demoted = await this.run(this.#sql.given.checkWritable).then(() => false, isNotPrimary);
     if (demoted) Object.assign(failure, {branchCause: 'NOT_PRIMARY', retryable: true});
   }
 
-  async #prepare(): Promise<void> {
-    const {abandon, rollback} = this.#sql;
-    const prepare = this.#combine(
-      [...this.#marks ? [this.#marks.checkSame] : [], ...this.#onlyOnPrimary(this.#sql.prepare)]);
+  async #prepare(texts: readonly string[], votes = true): Promise<void> {
     let sent = false;
     try {
-      for (const [index, sql] of prepare.entries()) {
+      let rows;
+      for (const [index, sql] of texts.entries()) {
         // The last statement is the one that prepares. Once it was sent, the agent may see the branch
         // prepared and vote yes: then only the outcome may end it.
-        sent = index === prepare.length - 1;
-        await this.run(sql, this.fate.signal);
+        sent = index === texts.length - 1;
+        rows = await this.run(sql, this.fate.signal);
       }
       this.state = 'prepared';
+      if (votes) this.vote?.read(rows);
     } catch (error) {
-      this.#fail('PREPARE', error);
-      this.#noteEscape(error);
-      this.state = sent ? 'unclear' : 'over';
-      // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
-      if (!sent || !abandon.includes(rollback)) await this.#giveUp();
-      if (!sent || codeOf(error) === '25P02') await this.#check(this.#marks?.checkUndone);
+      if (this.#sql.compound && this.vote?.isMismatch(error)) await this.#prepareUnmarked(error);
+      else await this.#prepareFailed('PREPARE', error, sent);
     }
+  }
+
+  /** A reset between two transactions removes the mark, and must not cost the second one. The agent votes for it. */
+  async #prepareUnmarked(mismatch: unknown): Promise<void> {
+    const {driver, session} = this.held;
+    session.loseMark();
+    const id = await this.run(idQuery(driver)).then(firstValue, () => undefined);
+    if (id === session.id) return this.#prepare(this.#sql.prepareUnmarked(), false);
+    // The agent could not take over a branch that is tied to another session than the registered one.
+    session.forget();
+    await this.#prepareFailed('PREPARE', mismatch, false);
+    Object.assign(this.failure?.error ?? {}, {branchCause: 'CONNECTION_LOST', retryable: true});
+  }
+
+  async #prepareFailed(verb: string, error: unknown, sent: boolean): Promise<void> {
+    const {abandon, rollback} = this.#sql.given;
+    this.#fail(verb, error);
+    this.#noteEscape(error);
+    this.state = sent ? 'unclear' : 'over';
+    // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
+    if (!sent || !abandon.includes(rollback)) await this.#giveUp();
+    if (!sent || codeOf(error) === '25P02') await this.#check(this.#sql.marks?.checkUndone);
   }
 
   async #abandon(): Promise<void> {
     this.state = 'over';
     if (!await this.#stopWork()) return;
-    if (!this.guard.failure) await this.#check(this.#marks?.checkSame);
+    if (!this.guard.failure) await this.#check(this.#sql.marks?.checkSame);
     await this.#giveUp();
-    await this.#check(this.#marks?.checkUndone);
+    await this.#check(this.#sql.marks?.checkUndone);
     await this.#explainReadOnly();
   }
 
   /** No agent ends a statement on this connection, so one that is blocked would outlast the transaction. */
   #expire(): void {
-    const {ended, gtrid} = this.fate;
-    if (ended) return;
-    const hint = this.guard.waitsForStream ?
-      `: a statement on ${this.resource} waited for a stream on the same connection; read the stream first` : '';
-    this.fate.doom('DEADLINE_PASSED',
-      new AssentError('NOT_ACTIVE', `the work took longer than timeoutMs${hint}`, {gtrid, retryable: true}));
+    if (this.fate.ended) return;
+    this.fate.expire(this.guard.waitsForStream ?
+      `: a statement on ${this.resource} waited for a stream on the same connection; read the stream first` : '');
     void this.#stopWork();
   }
 
@@ -188,17 +256,13 @@ export class OwnBranch {
   #noteEscape(error: unknown): void {
     // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
     const xaLost = this.held.driver.family === 'custom' && /XAER_RMFAIL.*NON-EXISTING/.test(String(error));
-    if (xaLost || isMarkFailure(error)) this.fate.escapedIn ??= this.resource;
-  }
-
-  /** pg sends several statements in one round trip. */
-  #combine(statements: readonly string[]): readonly string[] {
-    return this.held.driver.family === 'pg' ? [statements.join('; ')] : statements;
+    const left = this.postgres && this.vote?.isMismatch(error);
+    if (xaLost || left || isMarkFailure(error)) this.fate.escapedIn ??= this.resource;
   }
 
   async #runAll(statements: readonly string[]): Promise<void> {
     try {
-      for (const sql of this.#combine(statements)) await this.run(sql);
+      for (const sql of statements) await this.run(sql);
     } catch (error) {
       // The branch may keep its locks on the demoted server, where other connections would wait for them.
       if (isNotPrimary(error)) nextCheck = new WeakMap();
@@ -216,8 +280,10 @@ export class OwnBranch {
       this.#spoiled = true;  // Where the branch is tied to its connection, the agent ends that.
       return false;
     }
-    const sql = outcome === 'COMMITTED' ? this.#sql.commit : this.#sql.rollback;
-    const done = await this.#runAll(this.#onlyOnPrimary([sql])).then(() => true, () => false);
+    // The compound statement may have failed before its XA END.
+    if (state === 'unclear' && this.#sql.compound) await this.#runRegardless(this.#sql.given.abandon.slice(0, -1));
+    const texts = outcome === 'COMMITTED' ? this.#sql.commit() : this.#sql.rollback();
+    const done = await this.#runAll(texts).then(() => true, () => false);
     this.#spoiled ||= !done;
     return done && outcome === 'COMMITTED';
   }
@@ -226,7 +292,7 @@ export class OwnBranch {
   leave(): void {
     clearTimeout(this.#deadlineTimer);
     // A prepared branch of PostgreSQL is tied to no connection.
-    const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.state !== 'over');
+    const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.live);
     const demoted = [this.failure?.error, this.guard.lastFailure].some((error) => error?.branchCause === 'NOT_PRIMARY');
     if (tied || demoted || this.#stuck) this.held.close();
     this.held.release();
@@ -236,7 +302,7 @@ export class OwnBranch {
   #stuck = false;
 
   async #giveUp(): Promise<void> {
-    const {abandon} = this.#sql;
+    const {abandon} = this.#sql.given;
     for (const sql of abandon.slice(0, -1)) await this.#check(sql);
     this.#stuck = !await this.#runRegardless(abandon.slice(-1));
   }
@@ -252,43 +318,4 @@ export class OwnBranch {
     const place = {gtrid: this.fate.gtrid, resource: this.resource};
     this.failure = {dooms: 'BRANCH_VOTED_NO', error: driverFailure(verb, cause, place)};
   }
-}
-
-/** All of a transaction. */
-export class OwnBranches {
-  #all: OwnBranch[] = [];
-
-  add(branch: OwnBranch): void { this.#all.push(branch); }
-
-  /** The failed statement that explains why the function threw. */
-  failureBehind(thrown: unknown, joined: boolean): AssentError | undefined {
-    const guards = this.#all.map(({guard}) => guard);
-    // In a join, the web framework may have replaced the error with a response.
-    return guards.find(({failure}) => failure)?.failure ?? guards.map((guard) => guard.lastFailure)
-      .find((failure) => failure && (causesOf(thrown).includes(failure.cause) || (joined && failure.retryable))) ??
-      guards.find(({lost}) => lost)?.lost;
-  }
-
-  begin(): Promise<WorkFailure | undefined> { return this.#each((branch) => branch.begin()); }
-  async prepare(): Promise<WorkFailure | undefined> {
-    return this.#firstFailure() ?? await this.#each((branch) => branch.prepare());
-  }
-  async abandon(): Promise<void> { await this.#each((branch) => branch.abandon()); }
-
-  /** The gids that were committed here, to be reported; and whether others are left to their agents. */
-  async finish(outcome: OutcomeWord): Promise<{committed: string[]; failed: boolean}> {
-    const mine = this.#all.filter(({state, finisher}) => finisher === 'APP' && state !== 'over');
-    const committed = (await Promise.all(this.#all.map(
-      async (branch) => await branch.finish(outcome) ? [branch.branch.gid] : []))).flat();
-    return {committed, failed: committed.length < mine.length};
-  }
-
-  leave(): void { for (const branch of this.#all.splice(0)) branch.leave(); }
-
-  async #each(step: (branch: OwnBranch) => Promise<void>): Promise<WorkFailure | undefined> {
-    await Promise.all(this.#all.map(step));
-    return this.#firstFailure();
-  }
-
-  #firstFailure(): WorkFailure | undefined { return this.#all.find(({failure}) => failure)?.failure; }
 }

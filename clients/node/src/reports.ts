@@ -1,8 +1,11 @@
 // The news that this process has committed branches on its own connections: it rides in the next call
 // that goes to the coordinators anyway, or goes out alone when none comes. A lost report costs no more
 // than the coordinator's finish_grace: the agent then looks, and finds the branch committed.
-import {groupOf} from './coordinators.js';
+import {groupOf, type Coordinators} from './coordinators.js';
+import {Deadline} from './time.js';
+import {ReportFinished} from './wire/messages.js';
 
+export const REPORT_FOR_MS = 1000;
 const ALONE_AFTER_MS = 250;  // Well before finish_grace (2 s) has passed.
 const PER_CALL_MAX = 256;
 const WAITING_MAX = 16_384;  // Beyond it new ones are dropped.
@@ -11,7 +14,8 @@ export class Reports {
   #waiting: string[] = [];
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(readonly send: (gids: string[]) => Promise<void>) {}
+  /** With `unused` it reports the gtrids of unused transactions instead. */
+  constructor(readonly coordinators: Coordinators, readonly field: 'gids' | 'unused' = 'gids') {}
 
   add(gids: readonly string[]): void {
     this.#waiting.push(...gids.slice(0, WAITING_MAX - this.#waiting.length));
@@ -34,8 +38,14 @@ export class Reports {
     return taken;
   }
 
+  /** Sends those that are waiting now. */
   async flush(): Promise<void> {
-    for (let some = this.take(); some.length > 0; some = this.take()) await this.send(some);
+    const calls = [];
+    for (let some = this.take(); some.length > 0; some = this.take()) {
+      calls.push(this.coordinators.call(ReportFinished, {[this.field]: some},
+        {giveUp: new Deadline(REPORT_FOR_MS), group: groupOf(some[0] ?? '')}));
+    }
+    await Promise.all(calls);
   }
 
   close(): Promise<void> {

@@ -15,7 +15,7 @@ import {acquire, type LockOptions} from './locks.js';
 import {Operations} from './operations.js';
 import {checkNoMore, checkOptions, type OptionTypes} from './options.js';
 import type {Outcome} from './outcome.js';
-import type {OwnBranches} from './own-branch.js';
+import type {OwnBranches} from './own-branches.js';
 import type {Parameter} from './parameters.js';
 import {readMoreResults, readResult, rowReader, type AnyRow, type Result, type RowStream} from './rows.js';
 import {inScope} from './scope.js';
@@ -68,10 +68,17 @@ export class Transaction<Own extends Connections = Connections> {
   }
 
   /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
-  get gtrid(): string { return this.#fate.gtrid; }
+  get gtrid(): string {
+    this.#fate.pinned = true;
+    return this.#fate.gtrid;
+  }
 
   /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
-  get traceparent(): string { return this.#fate.traceparent; }
+  get traceparent(): string {
+    const traceparent = this.#fate.obtained?.traceparent ?? '';
+    if (traceparent) this.#fate.pinned = true;
+    return traceparent;
+  }
 
   /** A transaction with this `clientKey` has already committed: there is nothing to do. */
   get alreadyCommitted(): boolean { return this.#fate.origin === 'committed-before'; }
@@ -82,6 +89,7 @@ export class Transaction<Own extends Connections = Connections> {
   /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
    * policy it contains a secret: don't log it. */
   get context(): string {
+    this.#fate.noteOtherWork();
     return writeContext({gtrid: this.gtrid, remainingMs: this.remainingMs, token: this.#fate.token});
   }
   get headers(): {readonly [TRANSACTION_HEADER]: string} { return {[TRANSACTION_HEADER]: this.context}; }
@@ -145,6 +153,9 @@ export class Transaction<Own extends Connections = Connections> {
   lock(name: string, options: LockOptions = {}): Promise<bigint> {
     return this.#operations.run('a request for a named lock', async () => {
       this.#fate.checkTakesWork();
+      this.#fate.noteOtherWork();
+      // The previous transaction holds its locks until its branches are reported.
+      await this.#links.reports.flush();
       return acquire(this.#links, name, {gtrid: this.gtrid}, options, this.#fate.signal, this.#fate.token);
     });
   }
@@ -241,6 +252,7 @@ export class Transaction<Own extends Connections = Connections> {
       for (const guard of guards) guard.checkComplete();
       this.#operations.checkComplete();
     }
+    if (this.#fate.enforcesDeadline && this.remainingMs === 0) this.#fate.expire();
     this.#fate.ended = true;
   }
 
@@ -276,6 +288,7 @@ export class Transaction<Own extends Connections = Connections> {
       if (this.enlistments.has(resource)) {
         throw invalid(`${resource} uses an enlisted connection: use tx.connections.${resource}`);
       }
+      this.#fate.noteOtherWork();
       branch = new AgentBranch(resource, options, this.#fate, this.#links, () => this.#nextOpenId());
       this.#branches.set(resource, branch);
     }

@@ -150,6 +150,12 @@ class Guard {
             throw this.#misuse(`${excerpt(operation.sql)} is refused on an enlisted connection because it controls the ` +
                 'transaction: send a plain BEGIN, COMMIT or ROLLBACK as a statement of its own');
         }
+        if (!this.session.begun) {
+            if (this.#active)
+                await this.session.begin();
+            if (!this.#active)
+                throw this.#refusal();
+        }
         if (kind === 'write' || kind === 'select')
             this.#locals.noteWork(borrower);
         if (this.failure && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {

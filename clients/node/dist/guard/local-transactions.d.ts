@@ -4,6 +4,8 @@ export interface BranchSession {
     readonly postgres: boolean;
     /** The isolation level that this client has set, if any. */
     readonly isolation: string | undefined;
+    readonly begun: boolean;
+    begin(): Promise<void>;
     run(sql: string): Promise<unknown>;
     /** Only before the first statement. */
     setIsolation(level: string): Promise<void>;

@@ -11,8 +11,8 @@ interface Command extends EventEmitter {
     onResult?: Callback;
 }
 export interface Mysql2Connection {
-    addCommand(command: Command): unknown;
-    query(options: object, callback: Callback): unknown;
+    addCommand: (command: Command) => unknown;
+    query(options: object, callback: (error: Error | null, result: unknown) => void): unknown;
     destroy(): void;
     readonly stream?: {
         destroy(): void;

@@ -4,9 +4,9 @@ exports.mysql2Driver = mysql2Driver;
 // Intercepts a connection of mysql2 at addCommand, through which queries, streams and prepared statements of both
 // the promise and the callback API pass.
 const node_async_hooks_1 = require("node:async_hooks");
-const node_util_1 = require("node:util");
 const borrower_js_1 = require("./borrower.js");
 const patch_js_1 = require("./patch.js");
+const SERVER_STATUS_IN_TRANS = 1;
 function toOperation(connection, command) {
     const context = new node_async_hooks_1.AsyncResource('assent.query');
     const { onResult } = command;
@@ -54,7 +54,10 @@ function toOperation(connection, command) {
     };
 }
 function mysql2Driver(connection) {
+    let commands = 0;
+    let idleAfter = -1; // The number of the last command whose reply showed no open transaction.
     (0, patch_js_1.patch)(connection, 'addCommand', (original, args) => {
+        ++commands;
         const command = args[0];
         const recipient = (0, borrower_js_1.recipientFor)(connection);
         return (0, borrower_js_1.callAs)(undefined, () => {
@@ -64,6 +67,7 @@ function mysql2Driver(connection) {
             return command;
         });
     });
+    const { addCommand } = connection;
     // These throw before there is a command, for example if a parameter is undefined.
     for (const name of ['query', 'execute']) {
         (0, patch_js_1.patch)(connection, name, (original, args) => {
@@ -78,9 +82,21 @@ function mysql2Driver(connection) {
     }
     return {
         connection, family: 'mysql',
-        run: (0, node_util_1.promisify)((sql, callback) => {
-            (0, borrower_js_1.callAs)('unguarded', () => connection.query({ sql, nestTables: false }, callback));
+        run: (sql) => new Promise((resolve, reject) => {
+            const number = commands + 1;
+            (0, borrower_js_1.callAs)('unguarded', () => connection.query({ sql, nestTables: false }, (error, result) => {
+                const { serverStatus = SERVER_STATUS_IN_TRANS } = (result ?? {});
+                if (!(serverStatus & SERVER_STATUS_IN_TRANS))
+                    idleAfter = number;
+                if (error)
+                    reject(error);
+                else
+                    resolve(result);
+            }));
         }),
+        isIdle: () => idleAfter === commands,
+        // mysql2 replaces the method when the connection closes.
+        interceptsAll: () => connection.addCommand === addCommand,
         close: () => {
             connection.destroy();
             connection.stream?.destroy(); // destroy() only half-closes the socket, which a paused stream would keep open.

@@ -1,10 +1,11 @@
 import type { Driver } from './driver.js';
+interface PgResult {
+    readonly rows?: {
+        busy?: unknown;
+    }[];
+}
 export interface PgClient {
-    query(sql: string): Promise<{
-        rows?: {
-            busy?: unknown;
-        }[];
-    }>;
+    query: (sql: string) => Promise<PgResult | PgResult[]>;
     end?(): unknown;
     getTransactionStatus?(): string | null;
     readonly readyForQuery?: boolean;
@@ -13,6 +14,9 @@ export interface PgClient {
         readonly stream?: {
             remoteAddress?: string;
         };
+        prependListener?(event: string, listener: (message: {
+            status?: string;
+        }) => void): unknown;
     };
     readonly host: string;
     readonly port: number;
@@ -20,3 +24,4 @@ export interface PgClient {
     readonly secretKey?: unknown;
 }
 export declare function pgDriver(client: PgClient): Driver;
+export {};

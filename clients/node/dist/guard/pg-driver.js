@@ -95,6 +95,8 @@ function cancel({ host, port, processID, secretKey, connection }) {
         (0, node_net_1.connect)(port, connection?.stream?.remoteAddress ?? host);
     socket.on('error', patch_js_1.ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
 }
+/** A method that the application has added may hold the original `query`. */
+const hasAddedMethod = (client) => Object.keys(client).some((name) => (0, patch_js_1.can)(client, name) && !['query', 'release', 'password', '_Promise', '_connectionCallback'].includes(name));
 function pgDriver(client) {
     let intercepted = 0;
     const intercept = () => {
@@ -105,20 +107,28 @@ function pgDriver(client) {
         });
     };
     intercept();
+    let guardedQuery = client.query;
+    // Older versions of pg do not keep the status.
+    let lastStatus;
+    client.connection?.prependListener?.('readyForQuery', ({ status }) => { lastStatus = status; });
+    const statusNow = () => client.readyForQuery ? client.getTransactionStatus?.() ?? lastStatus : undefined;
     const run = async (sql) => {
         const before = intercepted;
-        const { rows } = await (0, borrower_js_1.callAs)('unguarded', () => client.query(sql));
+        const result = await (0, borrower_js_1.callAs)('unguarded', () => client.query(sql));
         // The application has put back a method that it had saved before the connection was first enlisted.
         if (intercepted === before)
             intercept();
-        return rows;
+        guardedQuery = client.query;
+        return (Array.isArray(result) ? result[0] : result)?.rows;
     };
     return {
         connection: client, family: 'pg', run,
         close: () => client.end?.(),
         cancel: () => { cancel(client); },
+        isIdle: () => statusNow() === 'I',
+        interceptsAll: () => client.query === guardedQuery && !hasAddedMethod(client),
         inTransaction: async () => {
-            const status = client.readyForQuery && client.getTransactionStatus?.();
+            const status = statusNow();
             if (status)
                 return status !== 'I';
             try {

@@ -1,12 +1,15 @@
 export declare const isMarkFailure: (error: unknown) => boolean;
 export declare class PostgresMarks {
-    #private;
+    readonly gid: string;
+    readonly gidIsSet: boolean;
+    /** `gidIsSet`: the server's statements set assent.gid themselves. */
+    constructor(gid: string, gidIsSet: boolean);
     /** After BEGIN. */
-    readonly set: string[];
+    get set(): string[];
     /** Before PREPARE or ROLLBACK. */
-    readonly checkSame: string;
+    get checkSame(): string;
     /** After ROLLBACK: a session setting survives only if its transaction was committed. */
-    readonly checkUndone: string;
+    get checkUndone(): string;
 }
 /** For an OwnConnection. It leaves a transaction that it finds usable. */
 export declare function isInTransaction(run: (sql: string) => Promise<unknown>): Promise<boolean>;

@@ -5,7 +5,6 @@ exports.isInTransaction = isInTransaction;
 // Statements that detect, inside PostgreSQL, a COMMIT or ROLLBACK that bypassed the guard. SET takes no snapshot, so
 // the application can still start with SET TRANSACTION or LOCK TABLE. The checks report by failing, because an
 // OwnConnection need not return rows.
-const node_crypto_1 = require("node:crypto");
 const node_util_1 = require("node:util");
 const driver_errors_js_1 = require("../driver-errors.js");
 const fate_js_1 = require("../fate.js");
@@ -15,13 +14,21 @@ const failIf = (setting, comparison) => `SELECT CAST(CASE WHEN coalesce(current_
 const isMarkFailure = (error) => (0, driver_errors_js_1.causesOf)(error).some((cause) => (0, fate_js_1.messageOf)(cause).includes(SIGNAL));
 exports.isMarkFailure = isMarkFailure;
 class PostgresMarks {
-    #mark = `'${(0, node_crypto_1.randomUUID)()}'`;
+    gid;
+    gidIsSet;
+    /** `gidIsSet`: the server's statements set assent.gid themselves. */
+    constructor(gid, gidIsSet) {
+        this.gid = gid;
+        this.gidIsSet = gidIsSet;
+    }
     /** After BEGIN. */
-    set = [`SET LOCAL assent.branch = ${this.#mark}`, `SET assent.committed = ${this.#mark}`];
+    get set() {
+        return [...this.gidIsSet ? [] : [`SET LOCAL assent.gid = '${this.gid}'`], `SET assent.committed = '${this.gid}'`];
+    }
     /** Before PREPARE or ROLLBACK. */
-    checkSame = failIf('branch', `<> ${this.#mark}`);
+    get checkSame() { return failIf('gid', `<> '${this.gid}'`); }
     /** After ROLLBACK: a session setting survives only if its transaction was committed. */
-    checkUndone = failIf('committed', `= ${this.#mark}`);
+    get checkUndone() { return failIf('committed', `= '${this.gid}'`); }
 }
 exports.PostgresMarks = PostgresMarks;
 /** For an OwnConnection. It leaves a transaction that it finds usable. */

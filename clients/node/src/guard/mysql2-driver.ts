@@ -2,7 +2,6 @@
 // the promise and the callback API pass.
 import {AsyncResource} from 'node:async_hooks';
 import type {EventEmitter} from 'node:events';
-import {promisify} from 'node:util';
 import {callAs, recipientFor, type Operation} from './borrower.js';
 import type {Driver} from './driver.js';
 import {ignore, patch, type Callback} from './patch.js';
@@ -16,11 +15,13 @@ interface Command extends EventEmitter {
 }
 
 export interface Mysql2Connection {
-  addCommand(command: Command): unknown;
-  query(options: object, callback: Callback): unknown;
+  addCommand: (command: Command) => unknown;
+  query(options: object, callback: (error: Error | null, result: unknown) => void): unknown;
   destroy(): void;
   readonly stream?: {destroy(): void};
 }
+
+const SERVER_STATUS_IN_TRANS = 1;
 
 function toOperation(connection: Mysql2Connection, command: Command): Operation {
   const context = new AsyncResource('assent.query');
@@ -63,7 +64,10 @@ function toOperation(connection: Mysql2Connection, command: Command): Operation 
 }
 
 export function mysql2Driver(connection: Mysql2Connection): Driver {
+  let commands = 0;
+  let idleAfter = -1;  // The number of the last command whose reply showed no open transaction.
   patch(connection, 'addCommand', (original, args) => {
+    ++commands;
     const command = args[0] as Command;
     const recipient = recipientFor(connection);
     return callAs(undefined, () => {
@@ -72,6 +76,7 @@ export function mysql2Driver(connection: Mysql2Connection): Driver {
       return command;
     });
   });
+  const {addCommand} = connection;
   // These throw before there is a command, for example if a parameter is undefined.
   for (const name of ['query', 'execute']) {
     patch(connection, name, (original, args) => {
@@ -86,9 +91,18 @@ export function mysql2Driver(connection: Mysql2Connection): Driver {
   }
   return {
     connection, family: 'mysql',
-    run: promisify((sql: string, callback: Callback) => {
-      callAs('unguarded', () => connection.query({sql, nestTables: false}, callback));
+    run: (sql) => new Promise((resolve, reject) => {
+      const number = commands + 1;
+      callAs('unguarded', () => connection.query({sql, nestTables: false}, (error, result) => {
+        const {serverStatus = SERVER_STATUS_IN_TRANS} = (result ?? {}) as {serverStatus?: number};
+        if (!(serverStatus & SERVER_STATUS_IN_TRANS)) idleAfter = number;
+        if (error) reject(error);
+        else resolve(result);
+      }));
     }),
+    isIdle: () => idleAfter === commands,
+    // mysql2 replaces the method when the connection closes.
+    interceptsAll: () => connection.addCommand === addCommand,
     close: () => {
       connection.destroy();
       connection.stream?.destroy();  // destroy() only half-closes the socket, which a paused stream would keep open.

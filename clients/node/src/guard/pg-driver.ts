@@ -6,14 +6,17 @@ import {callAs, recipientFor, type Operation, type Recipient} from './borrower.j
 import type {Driver} from './driver.js';
 import {can, deferred, ignore, patch, type Callback, type Method} from './patch.js';
 
+interface PgResult { readonly rows?: {busy?: unknown}[] }
+
 export interface PgClient {
-  query(sql: string): Promise<{rows?: {busy?: unknown}[]}>;
+  query: (sql: string) => Promise<PgResult | PgResult[]>;
   end?(): unknown;
   getTransactionStatus?(): string | null;
   readonly readyForQuery?: boolean;
   readonly connection?: {
     readonly parsedStatements?: Record<string, string>;
     readonly stream?: {remoteAddress?: string};
+    prependListener?(event: string, listener: (message: {status?: string}) => void): unknown;
   };
   readonly host: string;
   readonly port: number;
@@ -115,6 +118,10 @@ function cancel({host, port, processID, secretKey, connection}: PgClient): void 
   socket.on('error', ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
 }
 
+/** A method that the application has added may hold the original `query`. */
+const hasAddedMethod = (client: object): boolean => Object.keys(client).some((name) =>
+  can(client, name) && !['query', 'release', 'password', '_Promise', '_connectionCallback'].includes(name));
+
 export function pgDriver(client: PgClient): Driver {
   let intercepted = 0;
   const intercept = (): void => {
@@ -125,19 +132,28 @@ export function pgDriver(client: PgClient): Driver {
     });
   };
   intercept();
+  let guardedQuery = client.query;
+  // Older versions of pg do not keep the status.
+  let lastStatus: string | undefined;
+  client.connection?.prependListener?.('readyForQuery', ({status}) => { lastStatus = status; });
+  const statusNow = (): string | undefined =>
+    client.readyForQuery ? client.getTransactionStatus?.() ?? lastStatus : undefined;
   const run = async (sql: string): Promise<{busy?: unknown}[] | undefined> => {
     const before = intercepted;
-    const {rows} = await callAs('unguarded', () => client.query(sql));
+    const result = await callAs('unguarded', () => client.query(sql));
     // The application has put back a method that it had saved before the connection was first enlisted.
     if (intercepted === before) intercept();
-    return rows;
+    guardedQuery = client.query;
+    return (Array.isArray(result) ? result[0] : result)?.rows;
   };
   return {
     connection: client, family: 'pg', run,
     close: () => client.end?.(),
     cancel: () => { cancel(client); },
+    isIdle: () => statusNow() === 'I',
+    interceptsAll: () => client.query === guardedQuery && !hasAddedMethod(client),
     inTransaction: async () => {
-      const status = client.readyForQuery && client.getTransactionStatus?.();
+      const status = statusNow();
       if (status) return status !== 'I';
       try {
         return Boolean((await run('SELECT 1 AS busy WHERE now() <> statement_timestamp()'))?.[0]?.busy);

@@ -1,7 +1,6 @@
 // Statements that detect, inside PostgreSQL, a COMMIT or ROLLBACK that bypassed the guard. SET takes no snapshot, so
 // the application can still start with SET TRANSACTION or LOCK TABLE. The checks report by failing, because an
 // OwnConnection need not return rows.
-import {randomUUID} from 'node:crypto';
 import {inspect} from 'node:util';
 import {causesOf} from '../driver-errors.js';
 import {messageOf} from '../fate.js';
@@ -16,13 +15,17 @@ export const isMarkFailure = (error: unknown): boolean =>
   causesOf(error).some((cause) => messageOf(cause).includes(SIGNAL));
 
 export class PostgresMarks {
-  readonly #mark = `'${randomUUID()}'`;
+  /** `gidIsSet`: the server's statements set assent.gid themselves. */
+  constructor(readonly gid: string, readonly gidIsSet: boolean) {}
+
   /** After BEGIN. */
-  readonly set = [`SET LOCAL assent.branch = ${this.#mark}`, `SET assent.committed = ${this.#mark}`];
+  get set(): string[] {
+    return [...this.gidIsSet ? [] : [`SET LOCAL assent.gid = '${this.gid}'`], `SET assent.committed = '${this.gid}'`];
+  }
   /** Before PREPARE or ROLLBACK. */
-  readonly checkSame = failIf('branch', `<> ${this.#mark}`);
+  get checkSame(): string { return failIf('gid', `<> '${this.gid}'`); }
   /** After ROLLBACK: a session setting survives only if its transaction was committed. */
-  readonly checkUndone = failIf('committed', `= ${this.#mark}`);
+  get checkUndone(): string { return failIf('committed', `= '${this.gid}'`); }
 }
 
 /** For an OwnConnection. It leaves a transaction that it finds usable. */

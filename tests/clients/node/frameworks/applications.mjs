@@ -45,7 +45,7 @@ for (const resource of RESOURCES) {
       await client.transaction({attempts: 3}, async (tx) => {
         await transaction(async (local) => {
           await add(++attempt, local);
-          const {id} = tx.enlistments.guards[0].session.held;
+          const {id} = tx.enlistments.guards[0].session.held.session;
           const kill = resource === 'bank_pg' ? `SELECT pg_terminate_backend(${id}, 60000)` : `KILL ${id}`;
           if (attempt === 1) await observe(resource, kill);
           await add(10 + attempt, local);

@@ -79,13 +79,14 @@ for (const resource of RESOURCES) for (const create of Object.values(models)) {
     await assertKept(resource, []);
   });
 
-  scenario('nothing is written while the agent is down', async ({add, source}, t) => {
+  scenario('nothing is written if Enlist finds the agent down', async ({add, source}, t) => {
     const down = await unreachable();
     const other = new Client({...OPTIONS, agents: down.endpoint, executeForMs: 0});
     t.after(() => other.close().then(down.close));
     other.attach(resource, source);
     for (const id of [1, 2, 3]) {
-      await assert.rejects(other.transaction(() => add(id).catch(ignore)), {...ABORTED, retryable: true});
+      // Once its gtrid was read, a transaction enlists through the agent.
+      await assert.rejects(other.transaction((tx) => tx.gtrid && add(id).catch(ignore)), {...ABORTED, retryable: true});
     }
     await add(4);
     await assertKept(resource, [4]);

@@ -1,0 +1,28 @@
+import { type Isolation } from './agent-branch.js';
+import { type BeginOptions } from './begin.js';
+import type { Links } from './links.js';
+import { type Result } from './rows.js';
+import type { BatchStatement } from './transaction.js';
+import type { Draft } from './wire/codec.js';
+import { type BatchRequest } from './wire/messages.js';
+export interface ResourceStatement extends BatchStatement {
+    resource: string;
+}
+export interface BatchOptions extends Pick<BeginOptions, 'label' | 'clientKey' | 'timeoutMs' | 'protocol'> {
+    /** In every database. Default: the database's own. */
+    isolation?: Isolation;
+    /** No new attempt starts after this time. Default: 30 s. */
+    retryForMs?: number;
+    /** Once the batch was sent it only cancels the wait, with UnknownOutcomeError. */
+    signal?: AbortSignal;
+}
+export declare class BatchCall {
+    #private;
+    readonly links: Links;
+    readonly request: Draft<BatchRequest>;
+    readonly signal?: AbortSignal | undefined;
+    private constructor();
+    static create(links: Links, statements: readonly ResourceStatement[], options: BatchOptions): Promise<BatchCall>;
+    /** One attempt. Undefined: the key had already been committed. */
+    run<Row>(): Promise<Result<Row>[] | undefined>;
+}

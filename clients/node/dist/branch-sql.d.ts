@@ -1,0 +1,26 @@
+import type { Driver } from './guard/driver.js';
+import { PostgresMarks } from './guard/postgres-marks.js';
+import type { Modes } from './guard/sql.js';
+import { BranchStatements } from './wire/messages.js';
+export interface Registered {
+    readonly gid: string;
+    readonly kind: string;
+    readonly statements?: BranchStatements | undefined;
+}
+export declare class BranchSql {
+    #private;
+    readonly family: Driver['family'];
+    readonly given: BranchStatements;
+    readonly postgres: boolean;
+    readonly marks: PostgresMarks | undefined;
+    /** MariaDB: one statement checks the session and the server, and ends and prepares the branch. */
+    readonly compound: boolean;
+    constructor({ gid, kind, statements }: Registered, family: Driver['family']);
+    begin({ isolation, readOnly }: Modes): readonly string[];
+    /** The last text is the one that prepares. */
+    prepare(): readonly string[];
+    /** Instead of a compound statement that has refused a session without its mark. */
+    prepareUnmarked(): readonly string[];
+    commit(): readonly string[];
+    rollback(): readonly string[];
+}

@@ -1,0 +1,19 @@
+import type { EndingCalls } from './ending-calls.js';
+import type { Fate } from './fate.js';
+import type { Links } from './links.js';
+import { type Outcome } from './outcome.js';
+import type { OwnBranches } from './own-branches.js';
+export declare class OnePhaseCommit {
+    #private;
+    readonly fate: Fate;
+    readonly links: Links;
+    readonly own: OwnBranches;
+    readonly calls: EndingCalls;
+    /** The database can no longer tell whether the local COMMIT took effect. */
+    unprovable: boolean;
+    constructor(fate: Fate, links: Links, own: OwnBranches, calls: EndingCalls);
+    /** Undefined: nothing was committed. Continue with two phases, or roll back if the transaction is doomed. */
+    attempt(): Promise<Outcome | undefined>;
+    /** Asks for the result of a local COMMIT that may have been sent. */
+    resolve(forMs: number): Promise<Outcome>;
+}

@@ -1,0 +1,62 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Session = exports.idQuery = void 0;
+exports.firstValue = firstValue;
+// What is known about a connection's database session, so that nothing is asked twice.
+const node_crypto_1 = require("node:crypto");
+// A pool that resets its connections removes every mark. After this many losses, the agent votes for the session.
+const LOSSES_MAX = 3;
+const sessions = new WeakMap();
+/** The first field of a driver's rows, as text. */
+function firstValue(rows) {
+    let value = rows;
+    while (typeof value === 'object' && value && !Buffer.isBuffer(value))
+        value = Object.values(value)[0];
+    return String(value);
+}
+// A bare CONNECTION_ID() is answered by some proxies with a number of their own.
+const idQuery = ({ family }) => family === 'pg' ? 'SELECT pg_backend_pid() AS id' : 'SELECT CONNECTION_ID() + 0 AS id';
+exports.idQuery = idQuery;
+class Session {
+    driver;
+    id;
+    since;
+    /** Identifies the session in its own votes (docs/internals/protocols.md 5.1). Empty: it does not vote. */
+    mark;
+    /** The mark was set in the database. */
+    marked = false;
+    /** By the cluster and resource whose agent has verified the session: the evidence for its votes. */
+    evidence = new Map();
+    #losses = 0;
+    constructor(driver, id, since) {
+        this.driver = driver;
+        this.id = id;
+        this.since = since;
+        // An OwnConnection need not return rows, nor accept several statements in one text.
+        this.mark = driver.family === 'custom' ? '' : (0, node_crypto_1.randomUUID)();
+    }
+    static known(driver) { return sessions.get(driver.connection); }
+    static async identify(driver) {
+        const since = performance.now();
+        const id = driver.family === 'custom' ? String(driver.connection.connectionId) :
+            firstValue(await driver.run((0, exports.idQuery)(driver)));
+        const session = new Session(driver, id, since);
+        sessions.set(driver.connection, session);
+        return session;
+    }
+    /** For Enlist. */
+    describe(finisher) {
+        const ageMs = Math.min(Math.floor(performance.now() - this.since), 2 ** 32 - 1);
+        return { connectionId: this.id, finisher, ageMs, mark: '', tells: false };
+    }
+    /** For Begin, whose branches can vote for themselves. */
+    describeVoter() { return { ...this.describe('APP'), mark: this.mark, tells: this.mark !== '' }; }
+    loseMark() {
+        this.mark = ++this.#losses < LOSSES_MAX ? (0, node_crypto_1.randomUUID)() : '';
+        this.marked = false;
+        this.evidence.clear();
+    }
+    /** The connection now leads to another session. */
+    forget() { sessions.delete(this.driver.connection); }
+}
+exports.Session = Session;

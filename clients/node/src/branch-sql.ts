@@ -1,0 +1,66 @@
+// Combines the server's statements for a branch with this client's checks. Each text that it returns is one round trip.
+import type {Driver} from './guard/driver.js';
+import {PostgresMarks} from './guard/postgres-marks.js';
+import type {Modes} from './guard/sql.js';
+import {BranchStatements} from './wire/messages.js';
+
+export interface Registered {
+  readonly gid: string;
+  readonly kind: string;
+  readonly statements?: BranchStatements | undefined;
+}
+
+export class BranchSql {
+  readonly given: BranchStatements;
+  readonly postgres: boolean;
+  readonly marks: PostgresMarks | undefined;
+  /** MariaDB: one statement checks the session and the server, and ends and prepares the branch. */
+  readonly compound: boolean;
+
+  constructor({gid, kind, statements}: Registered, readonly family: Driver['family']) {
+    const {mark, prepare, prepareTells} = this.given = statements ?? BranchStatements.decode(Buffer.alloc(0));
+    this.postgres = kind === 'postgresql';
+    this.compound = kind === 'mariadb' && mark !== '';
+    // Unlike XA PREPARE, this statement does not check which transaction it prepares.
+    if (prepare.at(-1)?.startsWith('PREPARE TRANSACTION')) this.marks = new PostgresMarks(gid, prepareTells);
+  }
+
+  begin({isolation, readOnly}: Modes): readonly string[] {
+    const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly && 'READ ONLY'].filter(Boolean).join(', ');
+    const set = modes ? [`SET TRANSACTION ${modes}`] : [];
+    const {begin} = this.given;
+    return this.#combine(this.postgres ? [...begin, ...set, ...this.marks?.set ?? []] : [...set, ...begin]);
+  }
+
+  /** The last text is the one that prepares. */
+  prepare(): readonly string[] {
+    const {mark, prepare} = this.given;
+    if (mark) return this.#combine(prepare);
+    return this.#combine([...this.marks ? [this.marks.checkSame] : [], ...this.#onlyOnPrimary(prepare)]);
+  }
+
+  /** Instead of a compound statement that has refused a session without its mark. */
+  prepareUnmarked(): readonly string[] {
+    const {abandon, commit} = this.given;
+    return this.#onlyOnPrimary([...abandon.slice(0, -1), commit.replace('XA COMMIT', 'XA PREPARE')]);
+  }
+
+  commit(): readonly string[] {
+    const texts = this.#onlyOnPrimary([this.given.commit]);
+    return this.compound && texts.length > 1 ? [`BEGIN NOT ATOMIC ${texts.join('; ')}; END`] : texts;
+  }
+
+  rollback(): readonly string[] { return this.#onlyOnPrimary([this.given.rollback]); }
+
+  /** A demoted MySQL or MariaDB still executes XA statements, which the new primary never sees. */
+  #onlyOnPrimary(statements: readonly string[]): readonly string[] {
+    const {checkPrimary} = this.given;
+    if (this.postgres || !checkPrimary) return statements;
+    return [...statements.slice(0, -1), checkPrimary, ...statements.slice(-1)];
+  }
+
+  /** pg sends several statements in one round trip. */
+  #combine(statements: readonly string[]): readonly string[] {
+    return this.family === 'pg' ? [statements.join('; ')] : statements;
+  }
+}
