@@ -21,6 +21,7 @@ from .results import Rows, read_rows
 from .shared import Shared
 
 _STATEMENTS_MAX = 100
+_REQUEST_BYTES_MAX = 1 << 20
 _FIELD_TYPES: Any = (str, str, (list, tuple, dict), (int, type(None)))
 
 
@@ -139,6 +140,9 @@ class BatchCall:
             native = Statement(sql, *rest[:1]).to_wire(self._shared.kinds.is_postgresql(resource))
             request.statements.add(resource=resource, sql=native.sql, parameters=native.parameters,
                                    expect=rest[1] if rest[1:] else None)
+        if request.ByteSize() > _REQUEST_BYTES_MAX:
+            raise InvalidArgument(f"the batch has {request.ByteSize()} bytes: at most "
+                                  f"{_REQUEST_BYTES_MAX} are allowed; use Client.transaction")
         return request
 
     async def _call(self, verb: str, request: Any) -> Any:

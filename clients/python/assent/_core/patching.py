@@ -23,6 +23,8 @@ def unguardable(what: str, why: object) -> InvalidArgument:
 
 def wrap_method(cls: type, name: str, around: Callable[..., Any]) -> None:
     """Replaces a method with `around(original, self, ...)`, once. Raises if it can't."""
+    if (cls, name) in _wrapped:
+        return
     with _lock:
         if (cls, name) not in _wrapped:
             _install(cls, name, around)
@@ -64,6 +66,7 @@ def _install(cls: type, name: str, around: Callable[..., Any]) -> None:
     _wrapped[cls, name] = method, around
 
 
+@functools.lru_cache(maxsize=None, typed=True)
 def is_async(function: Callable[..., Any]) -> bool:
     return inspect.iscoroutinefunction(inspect.unwrap(function))
 

@@ -10,6 +10,7 @@ from ..v1 import transaction_service_pb2 as api
 _OUTCOMES = {common_pb2.OUTCOME_COMMITTED: Outcome.COMMITTED,
              common_pb2.OUTCOME_ABORTED: Outcome.ABORTED,
              common_pb2.OUTCOME_EXPIRED: Outcome.EXPIRED}
+_NO_ABORT = Abort()
 
 Named = TypeVar("Named", bound=enum.Enum)
 
@@ -30,6 +31,8 @@ def is_settled(reply: Any) -> bool:
 
 
 def _abort(abort: common_pb2.Abort) -> Abort:
+    if not abort.ByteSize():
+        return _NO_ABORT
     return Abort(known(AbortCause, abort.cause), abort.resource,
                  known(BranchCause, abort.branch_cause), abort.database_code, abort.message)
 

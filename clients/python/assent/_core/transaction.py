@@ -3,7 +3,6 @@ sent at all, and what may be said of its end."""
 import threading
 import time
 from contextlib import suppress
-from dataclasses import replace
 from typing import List, Optional, Set
 
 from ..errors import AlreadyCommitted, Error, InvalidArgument, OutcomeUnknown
@@ -208,7 +207,7 @@ class TransactionCore(Unit):
         used = [own for own in self.own if own.used]
         if result.aborted:
             await each(self.shared.io, OwnBranch.roll_back, used)
-        if not result.committed or not used:
+        if not result.committed or not used or self._one_phase is not None:
             return result
         done = await each(self.shared.io, OwnBranch.commit, used)
         gids = {own.gid for own, committed in zip(used, done) if committed}
@@ -275,4 +274,5 @@ def _without(result: Result, gids: Set[str]) -> Result:
     """As it is once these branches have committed."""
     pending = tuple(one for one in result.pending if one.gid not in gids)
     done = len(pending) < len(result.pending) and not pending
-    return replace(result, pending=pending, applied=result.applied or done and not result.heuristic)
+    applied = result.applied or done and not result.heuristic
+    return Result(result.gtrid, result.outcome, applied, pending, result.abort, result.heuristic)

@@ -21,7 +21,9 @@ _CHECKOUTS = (("psycopg2.pool", "AbstractConnectionPool", "_getconn", ""),
 def install_hooks() -> None:
     """Without a hook, the new use is refused."""
     for module, name, method, attribute in _CHECKOUTS:
-        cls: Any = getattr(sys.modules.get(module), name, None)
+        if module not in sys.modules:
+            continue
+        cls: Any = getattr(sys.modules[module], name, None)
         if hasattr(cls, method):
             wrap_method(cls, method, _checkout(attribute))
 
