@@ -8,6 +8,7 @@ from queue import Queue
 from typing import Any, Callable, Deque, Dict, Iterator, List, Optional, Sequence, Tuple
 
 import grpc
+from assent.v1 import batch_service_pb2_grpc as batch_grpc
 from assent.v1 import branch_service_pb2 as work
 from assent.v1 import branch_service_pb2_grpc as work_grpc
 from assent.v1 import common_pb2, status_details_pb2
@@ -98,6 +99,11 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
 
     def _register(self, server: grpc.Server) -> None:
         door_grpc.add_TransactionServiceServicer_to_server(self, server)
+        batch_grpc.add_BatchServiceServicer_to_server(self, server)
+
+    def Batch(self, request: Any, call: grpc.ServicerContext) -> Any:
+        return self._answer("Batch", request, call,
+                            refuse(grpc.StatusCode.UNIMPLEMENTED, "", with_detail=False))
 
     def Begin(self, request: api.BeginRequest, call: grpc.ServicerContext) -> api.BeginReply:
         def usual(request: api.BeginRequest, _call: Any) -> api.BeginReply:

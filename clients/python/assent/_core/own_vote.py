@@ -41,4 +41,5 @@ class OwnVote:
     def check_failed(self, error: BaseException) -> bool:
         """Whether the error says that this is not the session or transaction that was begun."""
         text = f"session {self._session.mark} was reset"
-        return text in str(error).replace(f"'{text}", "")  # Some drivers quote the statement.
+        # Some PostgreSQL drivers quote the statement in every error.
+        return text in str(error).replace(f"ELSE '{text}", "")
