@@ -70,7 +70,8 @@ async function discard(coordinators, unused) {
     const report = new reports_js_1.Reports(coordinators, 'unused');
     report.add(unused.map(({ reply }) => reply.gtrid));
     await report.close();
-    // A coordinator may take back only what a Commit has begun. Unlike Rollback, this is not listed as an abort.
+    // What Begin has begun is not taken back by an older coordinator, or if it has a branch. Unlike Rollback, an empty
+    // Commit is not listed as an abort.
     await Promise.all(unused.filter(({ chain }) => chain === 0).map(({ reply: { gtrid, token, branches, onePhase } }) => coordinators.call(messages_js_1.Commit, {
         gtrid, token, localCommit: onePhase ? 'NEVER' : undefined,
         tickets: branches.map(({ gid }) => ({ gid, readOnly: true })),

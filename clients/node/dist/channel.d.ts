@@ -12,6 +12,7 @@ export declare class Channel {
     readonly endpoint: string;
     /** `onLost` is called when a direct connection to the server ends. */
     constructor(endpoint: string, tls: TlsOptions | undefined, onLost?: () => void);
+    get isDirect(): boolean;
     /** Rejects with gRPC's ServiceError, or Interrupted. */
     call<Request, Reply>(method: Method<Request, Reply>, request: Buffer, options: CallOptions): Promise<Reply>;
     /** Ends with gRPC's ServiceError, or Interrupted. */

@@ -50,6 +50,7 @@ class Channel {
             return;
         this.#direct = new route_js_1.DirectRoute(endpoint, tls, (timeoutMs) => this.#unary(messages_js_1.Offer, (0, exports.encode)(messages_js_1.Offer, { purpose: 'TRANSACTIONS' }), { timeoutMs }), onLost);
     }
+    get isDirect() { return this.#direct?.ready === true; }
     /** Rejects with gRPC's ServiceError, or Interrupted. */
     call(method, request, options) {
         const route = options.headers ? undefined : this.#direct;

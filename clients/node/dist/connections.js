@@ -39,6 +39,8 @@ function checkConnections(connections) {
 }
 // How long a statement may still take after its time limit or the caller's signal.
 const GRACE_MS = 1000;
+const unresponsive = (signal) => signal?.aborted ? signal.reason :
+    Object.assign(new Error('the database did not respond, and the connection was closed'), { code: 'ETIMEDOUT' });
 /** A connection for the time of one transaction. */
 class Held {
     source;
@@ -122,15 +124,38 @@ class Held {
         borrower_js_1.enlisted.set(this.driver.connection, { submit: (operation) => { (this.#hasNewUser() ? newUser : guard.main).submit(operation); } });
     }
     /** Runs statements of this client. If the database does not respond in time, it closes the connection and throws. */
-    async within(send, ms, signal) {
-        if (!this.#closed) {
+    within(send, ms, signal) {
+        // One promise, because AsyncLocalStorage makes each of them expensive.
+        return new Promise((resolve, reject) => {
+            if (this.#closed)
+                throw unresponsive(signal);
             const result = send();
-            if (await (0, time_js_1.finishesWithin)(result, ms, signal) || await (0, time_js_1.finishesWithin)(result, GRACE_MS))
-                return result;
-            this.interrupt();
-        }
-        signal?.throwIfAborted();
-        throw Object.assign(new Error('the database did not respond, and the connection was closed'), { code: 'ETIMEDOUT' });
+            const giveUp = () => {
+                stopWatching();
+                this.interrupt();
+                reject(unresponsive(signal));
+            };
+            let timer = ms === Infinity ? undefined : setTimeout(giveUp, ms + GRACE_MS);
+            const stopWatching = () => {
+                clearTimeout(timer);
+                signal?.removeEventListener('abort', hurry);
+            };
+            const hurry = () => {
+                clearTimeout(timer);
+                timer = setTimeout(giveUp, GRACE_MS);
+            };
+            if (signal?.aborted)
+                hurry();
+            else
+                signal?.addEventListener('abort', hurry);
+            result.then((value) => {
+                stopWatching();
+                resolve(value);
+            }, () => {
+                stopWatching();
+                resolve(result);
+            });
+        });
     }
     /** Closes the connection while a statement is running. */
     interrupt() {
@@ -153,6 +178,8 @@ class Held {
         // The end of a closed connection may still be reported as an error.
         if (!this.#closed)
             this.#emitter?.off('error', this.#onError);
+        if (!this.lease)
+            return;
         (0, scope_js_1.outside)(() => this.lease?.release(this.#closed)).catch((error) => {
             (0, warnings_js_1.warn)('a connection could not be returned to its pool', error);
         });

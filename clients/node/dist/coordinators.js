@@ -70,7 +70,7 @@ class Coordinators {
             let failure;
             tried.add(node);
             try {
-                if (this.#nodes.length > 1 && !await node.dialled(DIAL_PATIENCE_MS))
+                if (this.#nodes.length > 1 && !node.isDirect && !await node.dialled(DIAL_PATIENCE_MS))
                     throw NOT_DIALLED;
                 const reply = await node.call(method, bytes, { timeoutMs, signal, headers });
                 this.#avoided.delete(node);

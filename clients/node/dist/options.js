@@ -7,17 +7,17 @@ exports.checkMs = checkMs;
 const node_util_1 = require("node:util");
 const errors_js_1 = require("./errors.js");
 function checkOptions(call, options, types) {
-    const valid = Object.keys(types).join(', ');
+    const valid = () => Object.keys(types).join(', ');
     if (typeof options !== 'object' || options === null || Array.isArray(options) ||
         [AbortSignal, Map, Promise].some((type) => options instanceof type)) {
-        throw (0, errors_js_1.invalid)(`${call}: the options are ${(0, node_util_1.inspect)(options, { depth: -1 })}; pass an object with any of ${valid}`);
+        throw (0, errors_js_1.invalid)(`${call}: the options are ${(0, node_util_1.inspect)(options, { depth: -1 })}; pass an object with any of ${valid()}`);
     }
     for (const [name, value] of Object.entries(options)) {
         if (value === undefined)
             continue;
         const type = Object.hasOwn(types, name) ? types[name] : undefined;
         if (!type)
-            throw (0, errors_js_1.invalid)(`${call}: unknown option ${JSON.stringify(name)}; the options are ${valid}`);
+            throw (0, errors_js_1.invalid)(`${call}: unknown option ${JSON.stringify(name)}; the options are ${valid()}`);
         if (value !== null && type !== 'any' && typeof value !== type) {
             throw (0, errors_js_1.invalid)(`${call}: ${name} is ${(0, node_util_1.inspect)(value, { depth: -1 })}; pass a value of type ${type}`);
         }

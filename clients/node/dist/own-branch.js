@@ -144,9 +144,10 @@ class OwnBranch {
             if (busy)
                 throw (0, connections_js_1.alreadyInTransaction)(this.resource);
             await this.#checkPrimary();
-            if (this.vote && !session.marked) {
-                await this.run(this.#sql.given.mark);
-                session.marked = true;
+            const { mark } = this.#sql.given;
+            if (mark && mark !== session.markedBy) {
+                await this.run(mark);
+                session.noteMarked(mark);
             }
             await this.#runAll(this.#beginStatements());
             this.#admit();

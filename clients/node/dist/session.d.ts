@@ -10,8 +10,8 @@ export declare class Session {
     readonly since: number;
     /** Identifies the session in its own votes (docs/internals/protocols.md 5.1). Empty: it does not vote. */
     mark: string;
-    /** The mark was set in the database. */
-    marked: boolean;
+    /** The statement that has set the mark. An upgraded coordinator may send another one. */
+    markedBy: string;
     /** By the cluster and resource whose agent has verified the session: the evidence for its votes. */
     readonly evidence: Map<string, string>;
     private constructor();
@@ -22,6 +22,7 @@ export declare class Session {
     /** For Begin, whose branches can vote for themselves. */
     describeVoter(): AppHeld;
     loseMark(): void;
+    noteMarked(sql: string): void;
     /** The connection now leads to another session. */
     forget(): void;
 }

@@ -23,8 +23,8 @@ class Session {
     since;
     /** Identifies the session in its own votes (docs/internals/protocols.md 5.1). Empty: it does not vote. */
     mark;
-    /** The mark was set in the database. */
-    marked = false;
+    /** The statement that has set the mark. An upgraded coordinator may send another one. */
+    markedBy = '';
     /** By the cluster and resource whose agent has verified the session: the evidence for its votes. */
     evidence = new Map();
     #losses = 0;
@@ -53,7 +53,10 @@ class Session {
     describeVoter() { return { ...this.describe('APP'), mark: this.mark, tells: this.mark !== '' }; }
     loseMark() {
         this.mark = ++this.#losses < LOSSES_MAX ? (0, node_crypto_1.randomUUID)() : '';
-        this.marked = false;
+        this.noteMarked('');
+    }
+    noteMarked(sql) {
+        this.markedBy = sql;
         this.evidence.clear();
     }
     /** The connection now leads to another session. */

@@ -13,7 +13,7 @@ export interface TlsOptions {
 /** The host of `host:port`, without the brackets of an IPv6 address. */
 export declare const hostOf: (endpoint: string) => string;
 export declare function checkTls(tls: TlsOptions | undefined): void;
-/** For Node's own TLS sockets. */
+/** For Node's own TLS sockets. SNI must not carry an IP address. */
 export declare function socketOptions(endpoint: string, tls: TlsOptions): ConnectionOptions;
 /** For a gRPC channel. A Unix socket uses no TLS. */
 export declare function channelSecurity(endpoint: string, tls: TlsOptions | undefined): [ChannelCredentials, ChannelOptions];

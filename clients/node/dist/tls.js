@@ -9,9 +9,8 @@ const node_net_1 = require("node:net");
 const node_tls_1 = require("node:tls");
 const grpc_js_1 = require("@grpc/grpc-js");
 const errors_js_1 = require("./errors.js");
+const patch_js_1 = require("./guard/patch.js");
 const options_js_1 = require("./options.js");
-// SNI must not carry an IP address, and gRPC cannot omit it. The certificate is still checked against the address.
-const NO_NAME = 'assent.invalid';
 const bytesOf = (pem) => pem === undefined ? pem : Buffer.from(pem);
 /** The host of `host:port`, without the brackets of an IPv6 address. */
 const hostOf = (endpoint) => endpoint.replace(/^\[|\]?:\d+$/g, '');
@@ -28,7 +27,7 @@ function checkTls(tls) {
     if (!tls.cert !== !tls.key)
         throw (0, errors_js_1.invalid)(`tls.${tls.cert ? 'key' : 'cert'} is missing: pass both or neither`);
 }
-/** For Node's own TLS sockets. */
+/** For Node's own TLS sockets. SNI must not carry an IP address. */
 function socketOptions(endpoint, tls) {
     const name = tls.servername || (0, exports.hostOf)(endpoint);
     return {
@@ -36,11 +35,22 @@ function socketOptions(endpoint, tls) {
         checkServerIdentity: (_, certificate) => (0, node_tls_1.checkServerIdentity)(name, certificate),
     };
 }
+// gRPC has no option to omit SNI, and a made-up name makes the server log an error. If these internals differ, only
+// Node's warning DEP0123 remains.
+function omitAddressFromSni(secure) {
+    (0, patch_js_1.patch)(secure, '_createSecureConnector', (original, args) => {
+        const connector = original(...args);
+        const { connectionOptions: options } = connector;
+        if (options?.servername && (0, node_net_1.isIP)(options.servername))
+            options.servername = '';
+        return connector;
+    });
+}
 /** For a gRPC channel. A Unix socket uses no TLS. */
 function channelSecurity(endpoint, tls) {
     if (!tls || endpoint.startsWith('unix:'))
         return [grpc_js_1.credentials.createInsecure(), {}];
-    const { servername, checkServerIdentity: check } = socketOptions(endpoint, tls);
-    return [grpc_js_1.credentials.createSsl(bytesOf(tls.ca), bytesOf(tls.key), bytesOf(tls.cert), { checkServerIdentity: check }),
-        { 'grpc.ssl_target_name_override': servername || NO_NAME }];
+    const secure = grpc_js_1.credentials.createSsl(bytesOf(tls.ca), bytesOf(tls.key), bytesOf(tls.cert));
+    omitAddressFromSni(secure);
+    return [secure, tls.servername ? { 'grpc.ssl_target_name_override': tls.servername } : {}];
 }

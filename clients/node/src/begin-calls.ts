@@ -82,7 +82,8 @@ export async function discard(coordinators: Coordinators, unused: readonly Begun
   const report = new Reports(coordinators, 'unused');
   report.add(unused.map(({reply}) => reply.gtrid));
   await report.close();
-  // A coordinator may take back only what a Commit has begun. Unlike Rollback, this is not listed as an abort.
+  // What Begin has begun is not taken back by an older coordinator, or if it has a branch. Unlike Rollback, an empty
+  // Commit is not listed as an abort.
   await Promise.all(unused.filter(({chain}) => chain === 0).map(({reply: {gtrid, token, branches, onePhase}}) =>
     coordinators.call(Commit, {
       gtrid, token, localCommit: onePhase ? 'NEVER' : undefined,

@@ -58,6 +58,8 @@ export class Channel {
       (timeoutMs) => this.#unary(Offer, encode(Offer, {purpose: 'TRANSACTIONS'}), {timeoutMs}), onLost);
   }
 
+  get isDirect(): boolean { return this.#direct?.ready === true; }
+
   /** Rejects with gRPC's ServiceError, or Interrupted. */
   call<Request, Reply>(method: Method<Request, Reply>, request: Buffer, options: CallOptions): Promise<Reply> {
     const route = options.headers ? undefined : this.#direct;

@@ -71,6 +71,9 @@ export function checkConnections(connections: object | undefined): void {
 // How long a statement may still take after its time limit or the caller's signal.
 const GRACE_MS = 1000;
 
+const unresponsive = (signal?: AbortSignal): Error => signal?.aborted ? signal.reason as Error :
+  Object.assign(new Error('the database did not respond, and the connection was closed'), {code: 'ETIMEDOUT'});
+
 /** A connection for the time of one transaction. */
 export class Held {
   /** Set by `take`. */
@@ -147,14 +150,35 @@ export class Held {
   }
 
   /** Runs statements of this client. If the database does not respond in time, it closes the connection and throws. */
-  async within<T>(send: () => Promise<T>, ms: number, signal?: AbortSignal): Promise<T> {
-    if (!this.#closed) {
+  within<T>(send: () => Promise<T>, ms: number, signal?: AbortSignal): Promise<T> {
+    // One promise, because AsyncLocalStorage makes each of them expensive.
+    return new Promise((resolve, reject) => {
+      if (this.#closed) throw unresponsive(signal);
       const result = send();
-      if (await finishesWithin(result, ms, signal) || await finishesWithin(result, GRACE_MS)) return result;
-      this.interrupt();
-    }
-    signal?.throwIfAborted();
-    throw Object.assign(new Error('the database did not respond, and the connection was closed'), {code: 'ETIMEDOUT'});
+      const giveUp = (): void => {
+        stopWatching();
+        this.interrupt();
+        reject(unresponsive(signal));
+      };
+      let timer = ms === Infinity ? undefined : setTimeout(giveUp, ms + GRACE_MS);
+      const stopWatching = (): void => {
+        clearTimeout(timer);
+        signal?.removeEventListener('abort', hurry);
+      };
+      const hurry = (): void => {
+        clearTimeout(timer);
+        timer = setTimeout(giveUp, GRACE_MS);
+      };
+      if (signal?.aborted) hurry();
+      else signal?.addEventListener('abort', hurry);
+      result.then((value) => {
+        stopWatching();
+        resolve(value);
+      }, () => {
+        stopWatching();
+        resolve(result);
+      });
+    });
   }
 
   /** Closes the connection while a statement is running. */
@@ -176,6 +200,7 @@ export class Held {
     this.#restoreRelease();
     // The end of a closed connection may still be reported as an error.
     if (!this.#closed) this.#emitter?.off('error', this.#onError);
+    if (!this.lease) return;
     outside(() => this.lease?.release(this.#closed)).catch((error: unknown) => {
       warn('a connection could not be returned to its pool', error);
     });

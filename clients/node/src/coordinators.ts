@@ -88,7 +88,7 @@ export class Coordinators {
       let failure: Failure;
       tried.add(node);
       try {
-        if (this.#nodes.length > 1 && !await node.dialled(DIAL_PATIENCE_MS)) throw NOT_DIALLED;
+        if (this.#nodes.length > 1 && !node.isDirect && !await node.dialled(DIAL_PATIENCE_MS)) throw NOT_DIALLED;
         const reply = await node.call(method, bytes, {timeoutMs, signal, headers});
         this.#avoided.delete(node);
         this.#remember(group, node);

@@ -7,15 +7,15 @@ export type OptionTypes<Options> = Readonly<Record<keyof Options,
   'string' | 'number' | 'boolean' | 'object' | 'function' | 'any'>>;
 
 export function checkOptions(call: string, options: unknown, types: Readonly<Record<string, string>>): void {
-  const valid = Object.keys(types).join(', ');
+  const valid = (): string => Object.keys(types).join(', ');
   if (typeof options !== 'object' || options === null || Array.isArray(options) ||
     [AbortSignal, Map, Promise].some((type) => options instanceof type)) {
-    throw invalid(`${call}: the options are ${inspect(options, {depth: -1})}; pass an object with any of ${valid}`);
+    throw invalid(`${call}: the options are ${inspect(options, {depth: -1})}; pass an object with any of ${valid()}`);
   }
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined) continue;
     const type = Object.hasOwn(types, name) ? types[name] : undefined;
-    if (!type) throw invalid(`${call}: unknown option ${JSON.stringify(name)}; the options are ${valid}`);
+    if (!type) throw invalid(`${call}: unknown option ${JSON.stringify(name)}; the options are ${valid()}`);
     if (value !== null && type !== 'any' && typeof value !== type) {
       throw invalid(`${call}: ${name} is ${inspect(value, {depth: -1})}; pass a value of type ${type}`);
     }

@@ -149,9 +149,10 @@ export class OwnBranch {
       if (this.#sql.marks && driver.family === 'custom') busy = await isInTransaction((sql) => this.run(sql));
       if (busy) throw alreadyInTransaction(this.resource);
       await this.#checkPrimary();
-      if (this.vote && !session.marked) {
-        await this.run(this.#sql.given.mark);
-        session.marked = true;
+      const {mark} = this.#sql.given;
+      if (mark && mark !== session.markedBy) {
+        await this.run(mark);
+        session.noteMarked(mark);
       }
       await this.#runAll(this.#beginStatements());
       this.#admit();

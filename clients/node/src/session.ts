@@ -22,8 +22,8 @@ export const idQuery = ({family}: Driver): string =>
 export class Session {
   /** Identifies the session in its own votes (docs/internals/protocols.md 5.1). Empty: it does not vote. */
   mark: string;
-  /** The mark was set in the database. */
-  marked = false;
+  /** The statement that has set the mark. An upgraded coordinator may send another one. */
+  markedBy = '';
   /** By the cluster and resource whose agent has verified the session: the evidence for its votes. */
   readonly evidence = new Map<string, string>();
   #losses = 0;
@@ -55,7 +55,11 @@ export class Session {
 
   loseMark(): void {
     this.mark = ++this.#losses < LOSSES_MAX ? randomUUID() : '';
-    this.marked = false;
+    this.noteMarked('');
+  }
+
+  noteMarked(sql: string): void {
+    this.markedBy = sql;
     this.evidence.clear();
   }
 

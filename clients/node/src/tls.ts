@@ -3,6 +3,7 @@ import {isIP} from 'node:net';
 import {checkServerIdentity, type ConnectionOptions} from 'node:tls';
 import {credentials, type ChannelCredentials, type ChannelOptions} from '@grpc/grpc-js';
 import {invalid} from './errors.js';
+import {patch} from './guard/patch.js';
 import {checkOptions} from './options.js';
 
 /** PEM text, or the bytes of a PEM file: `ca: readFileSync('ca.pem')`. */
@@ -15,9 +16,6 @@ export interface TlsOptions {
   /** The name to verify in the server's certificate. Default: the host of its address. */
   servername?: string;
 }
-
-// SNI must not carry an IP address, and gRPC cannot omit it. The certificate is still checked against the address.
-const NO_NAME = 'assent.invalid';
 
 const bytesOf = (pem: string | Uint8Array | undefined): Buffer | undefined =>
   pem === undefined ? pem : Buffer.from(pem);
@@ -35,7 +33,7 @@ export function checkTls(tls: TlsOptions | undefined): void {
   if (!tls.cert !== !tls.key) throw invalid(`tls.${tls.cert ? 'key' : 'cert'} is missing: pass both or neither`);
 }
 
-/** For Node's own TLS sockets. */
+/** For Node's own TLS sockets. SNI must not carry an IP address. */
 export function socketOptions(endpoint: string, tls: TlsOptions): ConnectionOptions {
   const name = tls.servername || hostOf(endpoint);
   return {
@@ -44,10 +42,21 @@ export function socketOptions(endpoint: string, tls: TlsOptions): ConnectionOpti
   };
 }
 
+// gRPC has no option to omit SNI, and a made-up name makes the server log an error. If these internals differ, only
+// Node's warning DEP0123 remains.
+function omitAddressFromSni(secure: ChannelCredentials): void {
+  patch(secure, '_createSecureConnector', (original, args) => {
+    const connector = original(...args) as {connectionOptions?: ConnectionOptions};
+    const {connectionOptions: options} = connector;
+    if (options?.servername && isIP(options.servername)) options.servername = '';
+    return connector;
+  });
+}
+
 /** For a gRPC channel. A Unix socket uses no TLS. */
 export function channelSecurity(endpoint: string, tls: TlsOptions | undefined): [ChannelCredentials, ChannelOptions] {
   if (!tls || endpoint.startsWith('unix:')) return [credentials.createInsecure(), {}];
-  const {servername, checkServerIdentity: check} = socketOptions(endpoint, tls);
-  return [credentials.createSsl(bytesOf(tls.ca), bytesOf(tls.key), bytesOf(tls.cert), {checkServerIdentity: check}),
-    {'grpc.ssl_target_name_override': servername || NO_NAME}];
+  const secure = credentials.createSsl(bytesOf(tls.ca), bytesOf(tls.key), bytesOf(tls.cert));
+  omitAddressFromSni(secure);
+  return [secure, tls.servername ? {'grpc.ssl_target_name_override': tls.servername} : {}];
 }

@@ -7,11 +7,11 @@ import grpc from '@grpc/grpc-js';
 import loader from '@grpc/proto-loader';
 
 const definition = loader.loadSync(
-  ['transaction_service', 'branch_service', 'admin_service', 'lock_service', 'status_details']
+  ['transaction_service', 'branch_service', 'admin_service', 'lock_service', 'batch_service', 'status_details']
     .map((name) => `assent/v1/${name}.proto`),
   {includeDirs: [fileURLToPath(new URL('../../../proto', import.meta.url))], longs: String, enums: String,
     defaults: true, oneofs: true});
-const SERVICES = ['TransactionService', 'BranchService', 'AdminService', 'LockService'];
+const SERVICES = ['TransactionService', 'BranchService', 'AdminService', 'LockService', 'BatchService'];
 
 /** An error as servers send it: with an ErrorDetail, if `detail` is given. */
 export function refusal(code, message, detail) {

@@ -9,6 +9,7 @@ export declare class DirectRoute {
     readonly onLost: () => void;
     /** `offer` gets a ticket over gRPC. `onLost` is called when an established connection ends. */
     constructor(endpoint: string, tls: TlsOptions | undefined, offer: (timeoutMs: number) => Promise<DirectOffer>, onLost: () => void);
+    get ready(): boolean;
     /** Undefined: use gRPC. Rejects as a gRPC call does. */
     call<Reply>(method: Method<unknown, Reply>, request: Buffer, timeoutMs: number, signal?: AbortSignal): Promise<Reply> | undefined;
     /** A gRPC call has succeeded. `peer` is the address that it used. */

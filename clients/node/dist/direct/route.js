@@ -43,6 +43,7 @@ class DirectRoute {
         this.offer = offer;
         this.onLost = onLost;
     }
+    get ready() { return this.#ready !== undefined; }
     /** Undefined: use gRPC. Rejects as a gRPC call does. */
     call(method, request, timeoutMs, signal) {
         const field = FIELDS[method.name];

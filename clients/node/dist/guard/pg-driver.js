@@ -38,7 +38,9 @@ function snapshot(config) {
     if (typeof config !== 'object' || config === null)
         return config;
     const { text, name, values } = config; // Template libraries define these as getters.
-    return Object.setPrototypeOf({ ...config, text, name, values: copyValues(values), callback: undefined }, config);
+    const copy = Object.assign({}, config, { text, name, values: copyValues(values), callback: undefined });
+    // Making an object a prototype is slow, and a plain one has nothing more to offer.
+    return Object.getPrototypeOf(config) === Object.prototype ? copy : Object.setPrototypeOf(copy, config);
 }
 function submit(client, recipient, send, [config, ...rest]) {
     const query = (typeof config === 'string' ? { text: config } : config ?? {});

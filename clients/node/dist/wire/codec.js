@@ -42,6 +42,12 @@ class Writer {
         this.#bytes.set(bytes, this.#length);
         this.#length += bytes.length;
     }
+    text(value) {
+        const length = Buffer.byteLength(value);
+        this.varint(length);
+        this.#reserve(length);
+        this.#length += this.#bytes.write(value, this.#length);
+    }
     #reserve(more) {
         if (this.#length + more <= this.#bytes.length)
             return;
@@ -117,10 +123,14 @@ class Message {
     name;
     #fields;
     #byNumber;
+    #defaults;
+    #lists;
     constructor(name, fields) {
         this.name = name;
         this.#fields = fields;
         this.#byNumber = new Map(fields.map((field) => [field[0], field]));
+        this.#defaults = Object.fromEntries(fields.filter((field) => field[3] !== 'optional').map(([, name, kind]) => [name, defaultOf(kind)]));
+        this.#lists = fields.filter((field) => field[3] === 'repeated').map(([, name]) => name);
     }
     encode(draft) {
         const writer = new Writer();
@@ -149,11 +159,9 @@ class Message {
         return writer.done();
     }
     decode(bytes) {
-        const values = {};
-        for (const [, name, kind, presence] of this.#fields) {
-            if (presence !== 'optional')
-                values[name] = presence === 'repeated' ? [] : defaultOf(kind);
-        }
+        const values = { ...this.#defaults };
+        for (const name of this.#lists)
+            values[name] = [];
         const reader = new Reader(bytes);
         while (reader.more) {
             const tag = Number(reader.unsigned());
@@ -190,7 +198,7 @@ function write(writer, [number, , kind], value) {
     if (kind === 'double')
         writer.double(value);
     else if (kind === 'string')
-        writer.block(Buffer.from(value));
+        writer.text(value);
     else if (kind === 'bytes')
         writer.block(value);
     else if (kind === 'bool')

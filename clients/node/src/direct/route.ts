@@ -37,6 +37,8 @@ export class DirectRoute {
   constructor(readonly endpoint: string, readonly tls: TlsOptions | undefined,
     readonly offer: (timeoutMs: number) => Promise<DirectOffer>, readonly onLost: () => void) {}
 
+  get ready(): boolean { return this.#ready !== undefined; }
+
   /** Undefined: use gRPC. Rejects as a gRPC call does. */
   call<Reply>(method: Method<unknown, Reply>, request: Buffer, timeoutMs: number, signal?: AbortSignal):
     Promise<Reply> | undefined {

@@ -65,7 +65,9 @@ const copyValues = (values: unknown): unknown => Array.isArray(values) ? values.
 function snapshot(config: unknown): unknown {
   if (typeof config !== 'object' || config === null) return config;
   const {text, name, values} = config as Query;  // Template libraries define these as getters.
-  return Object.setPrototypeOf({...config, text, name, values: copyValues(values), callback: undefined}, config);
+  const copy = Object.assign({}, config, {text, name, values: copyValues(values), callback: undefined});
+  // Making an object a prototype is slow, and a plain one has nothing more to offer.
+  return Object.getPrototypeOf(config) === Object.prototype ? copy : Object.setPrototypeOf(copy, config);
 }
 
 function submit(client: PgClient, recipient: Recipient, send: Method, [config, ...rest]: unknown[]): unknown {

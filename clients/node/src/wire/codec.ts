@@ -66,6 +66,13 @@ class Writer {
     this.#length += bytes.length;
   }
 
+  text(value: string): void {
+    const length = Buffer.byteLength(value);
+    this.varint(length);
+    this.#reserve(length);
+    this.#length += this.#bytes.write(value, this.#length);
+  }
+
   #reserve(more: number): void {
     if (this.#length + more <= this.#bytes.length) return;
     const larger = Buffer.allocUnsafe(2 * (this.#length + more));
@@ -136,10 +143,15 @@ function narrow(value: bigint): Integer64 {
 export class Message<T> {
   readonly #fields: readonly Field[];
   readonly #byNumber: ReadonlyMap<number, Field>;
+  readonly #defaults: Readonly<Record<string, unknown>>;
+  readonly #lists: readonly string[];
 
   constructor(readonly name: string, fields: readonly Field[]) {
     this.#fields = fields;
     this.#byNumber = new Map(fields.map((field) => [field[0], field]));
+    this.#defaults = Object.fromEntries(
+      fields.filter((field) => field[3] !== 'optional').map(([, name, kind]) => [name, defaultOf(kind)]));
+    this.#lists = fields.filter((field) => field[3] === 'repeated').map(([, name]) => name);
   }
 
   encode(draft: Draft<T>): Buffer {
@@ -168,10 +180,8 @@ export class Message<T> {
   }
 
   decode(bytes: Buffer): T {
-    const values: Record<string, unknown> = {};
-    for (const [, name, kind, presence] of this.#fields) {
-      if (presence !== 'optional') values[name] = presence === 'repeated' ? [] : defaultOf(kind);
-    }
+    const values = {...this.#defaults};
+    for (const name of this.#lists) values[name] = [];
     const reader = new Reader(bytes);
     while (reader.more) {
       const tag = Number(reader.unsigned());
@@ -204,7 +214,7 @@ function defaultOf(kind: Kind): unknown {
 function write(writer: Writer, [number, , kind]: Field, value: unknown): void {
   writer.varint(number * 8 + wireOf(kind));
   if (kind === 'double') writer.double(value as number);
-  else if (kind === 'string') writer.block(Buffer.from(value as string));
+  else if (kind === 'string') writer.text(value as string);
   else if (kind === 'bytes') writer.block(value as Uint8Array);
   else if (kind === 'bool') writer.varint(value === true ? 1 : 0);
   else if (kind instanceof Message) writer.block(kind.encode(value));

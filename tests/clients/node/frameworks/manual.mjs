@@ -39,7 +39,7 @@ async function assertCredits(run) {
   assert.equal(await balance(), before + 50);
 }
 
-for (const text of ['new Sequelize', 'new Kysely', 'client.lock']) {
+for (const text of ['new Sequelize', 'new Kysely', 'client.lock', 'client.batch']) {
   test(`the manual's example with ${text}`, (t) => {
     const {example, node} = project(t);
     return assertCredits(() => node(example(text)));

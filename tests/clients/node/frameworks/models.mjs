@@ -13,11 +13,11 @@ import {DataSource, EntitySchema} from 'typeorm';
 import {MARIADB_URL, POSTGRESQL_URL} from '../system/fixture.mjs';
 
 const urlOf = (postgres) => postgres ? POSTGRESQL_URL : MARIADB_URL;
-const poolOf = (postgres) => postgres ? new pg.Pool({connectionString: POSTGRESQL_URL, max: 2}) :
-  mysql.createPool({uri: MARIADB_URL, connectionLimit: 2});
+const poolOf = (postgres, url) => postgres ? new pg.Pool({connectionString: url, max: 2}) :
+  mysql.createPool({uri: url, connectionLimit: 2});
 
-export function withKnex(postgres) {
-  const db = knex({client: postgres ? 'pg' : 'mysql2', connection: urlOf(postgres), pool: {min: 0, max: 2}});
+export function withKnex(postgres, url = urlOf(postgres)) {
+  const db = knex({client: postgres ? 'pg' : 'mysql2', connection: url, pool: {min: 0, max: 2}});
   return {
     source: db, close: () => db.destroy(),
     add: async (id, local = db) => local('items').insert({id, n: 0}),
@@ -27,8 +27,8 @@ export function withKnex(postgres) {
   };
 }
 
-export function withKysely(postgres) {
-  const pool = poolOf(postgres);
+export function withKysely(postgres, url = urlOf(postgres)) {
+  const pool = poolOf(postgres, url);
   const db = new Kysely({dialect: new (postgres ? PostgresDialect : MysqlDialect)({pool})});
   return {
     source: pool, close: () => db.destroy(),
@@ -39,9 +39,9 @@ export function withKysely(postgres) {
   };
 }
 
-export function withDrizzle(postgres) {
+export function withDrizzle(postgres, url = urlOf(postgres)) {
   const [drizzle, table, column] = postgres ? [drizzlePg, pgTable, integer] : [drizzleMysql, mysqlTable, int];
-  const db = drizzle(poolOf(postgres));
+  const db = drizzle(poolOf(postgres, url));
   const items = table('items', {id: column('id'), n: column('n')});
   return {
     source: db, close: () => db.$client.end(),
@@ -52,10 +52,10 @@ export function withDrizzle(postgres) {
   };
 }
 
-export async function withTypeorm(postgres) {
+export async function withTypeorm(postgres, url = urlOf(postgres)) {
   const Item = new EntitySchema({name: 'items', columns: {id: {type: 'int', primary: true}, n: {type: 'int'}}});
   const db = await new DataSource(
-    {type: postgres ? 'postgres' : 'mariadb', url: urlOf(postgres), entities: [Item], poolSize: 2}).initialize();
+    {type: postgres ? 'postgres' : 'mariadb', url, entities: [Item], poolSize: 2}).initialize();
   return {
     source: db, close: () => db.destroy(),
     add: (id, local) => local ? local.insert(Item, {id, n: 0}) : db.getRepository(Item).save({id, n: 0}),

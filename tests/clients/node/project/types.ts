@@ -17,13 +17,17 @@ export async function main(): Promise<void> {
   const once: number | undefined = await client.transaction({clientKey: 'k'}, () => 7);
   // @ts-expect-error: undefined is no value for a column.
   await client.transaction((tx) => tx.execute('orders', 'SELECT ...', [undefined]));
-  console.log(left, once);
+  const statements = [{resource: 'orders', sql: 'SELECT ...', parameters: [1], expect: 1}];
+  const [read] = await client.batch<{id: number}>(statements, {isolation: 'SERIALIZABLE'});
+  // @ts-expect-error: with a key there may be no results.
+  const [again] = await client.batch(statements, {clientKey: 'k'});
+  console.log(left, once, read.rows[0].id, again);
 
   const connections = {
     a: new pg.Pool(), b: mysql.createPool(''), c: mysqlCallbacks.createPool(''), d: new pg.Client(),
     e: {connectionId: 7, run: (sql: string) => Promise.resolve(sql), close: () => undefined},
   };
-  await client.transaction({connections}, async (tx) => {
+  await client.transaction({connections, onePhase: true}, async (tx) => {
     const {a, b, c, d} = tx.connections;
     const lent: [pg.PoolClient, mysql.PoolConnection, mysqlCallbacks.PoolConnection, pg.Client] = [a, b, c, d];
     await a.query('UPDATE ...', [1]);

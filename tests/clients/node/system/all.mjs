@@ -2,3 +2,8 @@
 import './guards.mjs';
 import './features.mjs';
 import './joins.mjs';
+import './first-use.mjs';
+import './costs.mjs';
+import './one-phase.mjs';
+import './batch.mjs';
+import './tls.mjs';

@@ -1,0 +1,45 @@
+// A route to a database that names each round trip, and can interfere with one.
+import {once} from 'node:events';
+import {connect, createServer} from 'node:net';
+import {ignore} from './fixture.mjs';
+
+const NAMES = Object.entries({
+  'PREPARE': /PREPARE TRANSACTION|XA PREPARE/, 'COMMIT PREPARED': /COMMIT PREPARED|XA COMMIT/, 'COMMIT': /; COMMIT/,
+  'ROLLBACK': /ROLLBACK/, 'BEGIN': /BEGIN|XA START/, 'check': /pg_current_xact_id/, 'work': /items/,
+  'mark': /assent.mark/, 'id': / AS id/, 'primary': /is not the primary/, 'other': /^/,
+});
+
+/**
+ * @typedef {{send: () => void, loseRequest: () => void, loseReply: () => Promise<void>}} Trip
+ * @typedef {{url: string, take: () => string[], at: (name: string, action: (trip: Trip) => unknown) => void}} Relay
+ */
+
+/** `take` returns the round trips since its last call. `at` hands the next one of that name to `action`.
+ * @type {(t: any, database: string) => Promise<Relay>} */
+export async function relayTo(t, database) {
+  const url = new URL(database);
+  const {hostname: host, port} = url;
+  const trips = [];
+  const actions = new Map();
+  const server = createServer({noDelay: true}, (near) => {
+    const far = connect({host, port, noDelay: true});
+    const cut = () => { for (const socket of [near, far]) socket.destroy(); };
+    for (const socket of [near, far]) socket.on('error', ignore).on('close', cut);
+    far.pipe(near);
+    near.on('data', (bytes) => {
+      const [name] = NAMES.find(([, pattern]) => pattern.test(bytes.toString()));
+      const send = () => { far.write(bytes); };
+      const action = actions.get(name) ?? send;
+      trips.push(name);
+      actions.delete(name);
+      action({send, loseRequest: cut, loseReply: async () => {
+        send();
+        await once(far.unpipe().resume(), 'data').finally(cut);
+      }});
+    });
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  t.after(() => { server.close(); });
+  url.port = server.address().port;
+  return {url: url.href, take: () => trips.splice(0), at: (name, action) => { actions.set(name, action); }};
+}
