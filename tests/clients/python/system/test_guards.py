@@ -169,6 +169,8 @@ class Shared:
         def test_no_reconnect(self) -> None:
             for ping in (False, True):
                 self.own = self.open()
+                with self.transaction():  # What is cached about the session must not hide the ping.
+                    pass
                 self.own.ping(True)  # In mysqlclient, this enables reconnecting for good.
                 with self.assertRaises(assent.Aborted), self.transaction():
                     self.kill(self.own)

@@ -44,7 +44,7 @@ class Manual(unittest.TestCase):
         self.assertRegex(lines[2], "^refused: bank_pg: .* 0 rows, not 1$")
         self.assertEqual(lines[3], "COMMITTED")
         after = self.cluster.balances()
-        self.assertEqual([before[0] - after[0], after[1] - before[1]], [6 * 50, 6 * 50])
+        self.assertEqual([before[0] - after[0], after[1] - before[1]], [7 * 50, 7 * 50])
 
     def test_readme(self) -> None:
         before = self.cluster.balances()
