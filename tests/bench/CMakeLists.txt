@@ -9,7 +9,7 @@ target_include_directories(assent_bench_histogram PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_bench_histogram PRIVATE assent::warnings)
 
 add_library(assent_bench_lib STATIC
-  agent_held_worker.cc app_held_worker.cc bitronix.cc counts.cc crew.cc distance.cc house.cc onlookers.cc plot.cc processor_time.cc
+  agent_held_worker.cc app_held_worker.cc one_writer.cc runner.cc counts.cc crew.cc distance.cc house.cc onlookers.cc plot.cc processor_time.cc
   bare_log.cc bare_loop.cc bare_wire.cc checked_worker.cc raw_worker.cc recovery.cc relay.cc relayed_worker.cc report.cc sessions.cc transfer.cc worker.cc)
 target_include_directories(assent_bench_lib PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_bench_lib
@@ -27,10 +27,10 @@ add_library(assent::test_wire_agent ALIAS assent_test_wire_agent)
 target_include_directories(assent_test_wire_agent PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_test_wire_agent
   PUBLIC assent_bench_histogram assent::agent_server PRIVATE assent::warnings)
-add_executable(assent_wire_bench wire.cc wire_main.cc)
+add_executable(assent_wire_bench stored_keys.cc wire.cc wire_main.cc)
 set_target_properties(assent_wire_bench PROPERTIES OUTPUT_NAME assent-wire-bench)
 target_link_libraries(assent_wire_bench
-  PRIVATE assent_bench_lib assent::test_wire_agent assent::options assent::warnings)
+  PRIVATE assent_bench_lib assent::test_wire_agent assent::coordinator_server assent::options assent::warnings)
 add_dependencies(assent_wire_bench assentd)
 
 # How fast the replicated log is, beside the disk and etcd. tests/bench/log runs it.

@@ -16,12 +16,12 @@
 #include <vector>
 
 #include "base/config/options.h"
-#include "tests/bench/bitronix.h"
 #include "tests/bench/distance.h"
 #include "tests/bench/median.h"
 #include "tests/bench/plot.h"
 #include "tests/bench/recovery.h"
 #include "tests/bench/report.h"
+#include "tests/bench/runner.h"
 
 namespace assent::bench {
 namespace {
@@ -78,7 +78,7 @@ int Transfer(const Arguments& arguments) {
   TransferOptions options;
   for (const Mode& mode : Modes()) {
     // What is fetched from elsewhere is measured only for those who ask for it.
-    if (arguments.modes.empty() && !IsBitronix(mode.name)) options.modes.push_back(mode);
+    if (arguments.modes.empty() && !mode.external) options.modes.push_back(mode);
   }
   for (const std::string& name : arguments.modes) {
     auto mode = FindMode(name);
@@ -127,6 +127,7 @@ int Transfer(const Arguments& arguments) {
   const std::vector<Line> lines = Summarize(*measured);
   std::printf("%s", Table(lines).c_str());
   PrintFigures("Throughput relative to the other build", FiguresTable(lines, &Line::against, ""));
+  PrintFigures("Throughput in percent of other modes", FiguresTable(lines, &Line::baselines, ""));
   PrintFigures("Per transfer", FiguresTable(lines, &Line::counts, ""));
   if (arguments.calls) {
     PrintFigures("Calls, p50 ms", FiguresTable(lines, &Line::calls, ""));
@@ -204,7 +205,7 @@ int main(int argc, char** argv) {
       "transfer", "One UPDATE and one INSERT in PostgreSQL and in MariaDB, committed atomically");
   transfer.Add("mode", &arguments.modes,
                "raw-seq, raw-overlapped, raw-logged, raw-checked, raw-relayed, app-held, "
-               "agent-held, three-phase, and, with Java, bitronix and bitronix-overlapped. The "
+               "agent-held, three-phase, and the others of docs/reference/benchmarks.md. The "
                "suffix \"-watched\" adds a metrics scrape per second and an open console. Modes "
                "run alternately. Default: all that need no Java");
   transfer.Add("concurrency", &arguments.concurrencies, "Number of concurrent clients")

@@ -1,6 +1,7 @@
-// A transfer with the statements of app-held and the bare log of raw-logged: what app-held would
-// cost if libassent and assentd had nothing to do but write these statements, pass one message and
-// force one record.
+// A transfer with the statements of self-voting sessions and the bare log of raw-logged. With the
+// guards, it is what app-held would cost if libassent and assentd only sent the statements, passed
+// one message and forced one record. With parallel commit, that record is written during the
+// prepares, and the votes follow in a message that needs no fsync.
 #include <memory>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "adapters/common/kinds.h"
 #include "base/ids.h"
 #include "base/random.h"
+#include "tests/bench/guarded_sql.h"
 #include "tests/bench/sessions.h"
 #include "tests/bench/worker.h"
 
@@ -21,6 +23,17 @@ class CheckedWorker final : public Worker {
  public:
   CheckedWorker(Sessions sessions, int64_t account, net::Fd log)
       : sessions_(std::move(sessions)), account_(account), log_(std::move(log)) {}
+
+  Status AddGuards() {
+    for (const auto& postgres : sessions_.postgres()) {
+      auto guards = GuardedSql::For(*postgres);
+      if (!guards.ok()) return guards.status();
+      guards_.push_back(*std::move(guards));
+    }
+    return Ok();
+  }
+
+  void CommitInParallel(net::Fd votes) { votes_ = std::move(votes); }
 
   Status MarkSessions() {
     Name(0);
@@ -37,6 +50,8 @@ class CheckedWorker final : public Worker {
     status = sessions_.Work(id, account_);
     if (!status.ok()) return status;
     calls_.End(Call::kWork);
+    char record = static_cast<char>(BareLog::Ask::kRecord);
+    if (votes_.valid() && !SendByte(log_, record)) return Unavailable("the baseline log is gone");
 
     status = Each([](const BranchStatements& of) {
       return of.prepare.size() == 1 ? of.prepare[0] : of.prepare[0] + "; " + of.prepare[1];
@@ -44,7 +59,9 @@ class CheckedWorker final : public Worker {
     if (!status.ok()) return status;
     calls_.End(Call::kPrepare);
 
-    status = BareLog::Record(log_);
+    status = votes_.valid() ? BareLog::Call(votes_, BareLog::Ask::kEcho) : BareLog::Record(log_);
+    if (votes_.valid() && !ReceiveByte(log_, &record))
+      return Unavailable("the baseline log is gone");
     if (!status.ok()) return status;
     calls_.End(Call::kCommit);
 
@@ -64,11 +81,16 @@ class CheckedWorker final : public Worker {
                               .attempt = 1}};
       statements_.push_back(kind.statements(gid));
       kind.vote_itself(gid, {mark_, std::to_string(connection_id)}, &statements_.back());
+      if (gid.bqual.branch < guards_.size())
+        guards_[gid.bqual.branch].AddTo(gid, &statements_.back());
     };
     for (const auto& postgres : sessions_.postgres()) {
       add(*adapters::FindKind("postgresql"), postgres->backend_pid());
     }
     add(*adapters::FindKind("mariadb"), sessions_.mariadb().connection_id());
+    BranchStatements& last = statements_.back();
+    if (!guards_.empty())
+      last.commit = "BEGIN NOT ATOMIC " + last.check_primary + "; " + last.commit + "; END";
   }
 
   // One step in all databases at once; `text` makes it of a branch's statements.
@@ -83,6 +105,8 @@ class CheckedWorker final : public Worker {
   Sessions sessions_;
   const int64_t account_;
   const net::Fd log_;
+  net::Fd votes_;
+  std::vector<GuardedSql> guards_;
   const std::string mark_ = RandomUuid();
   std::vector<BranchStatements> statements_;  // Of this transfer; MariaDB's are the last.
 };
@@ -97,6 +121,21 @@ Result<std::unique_ptr<Worker>> MakeRawChecked(const House& house, int64_t accou
   auto worker = std::make_unique<CheckedWorker>(*std::move(sessions), account, *std::move(log));
   if (Status marked = worker->MarkSessions(); !marked.ok()) return marked;
   return std::unique_ptr<Worker>(std::move(worker));
+}
+
+Result<std::unique_ptr<Worker>> MakeRawGuarded(const House& house, int64_t account) {
+  auto worker = MakeRawChecked(house, account);
+  if (!worker.ok()) return worker;
+  if (Status added = static_cast<CheckedWorker&>(**worker).AddGuards(); !added.ok()) return added;
+  return worker;
+}
+
+Result<std::unique_ptr<Worker>> MakeRawParallel(const House& house, int64_t account) {
+  auto votes = house.bare_log->ConnectEcho();
+  if (!votes.ok()) return votes.status();
+  auto worker = MakeRawGuarded(house, account);
+  if (worker.ok()) static_cast<CheckedWorker&>(**worker).CommitInParallel(*std::move(votes));
+  return worker;
 }
 
 }  // namespace assent::bench

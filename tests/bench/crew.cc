@@ -6,7 +6,7 @@
 #include <thread>
 #include <utility>
 
-#include "tests/bench/bitronix.h"
+#include "tests/bench/runner.h"
 
 namespace assent::bench {
 namespace {
@@ -87,6 +87,21 @@ MakeCrew ThreadsOf(MakeWorker make) {
   };
 }
 
+Mode Compared(std::string name, MakeWorker make, std::vector<std::string> baselines) {
+  return {.name = std::move(name), .make = ThreadsOf(make), .baselines = std::move(baselines)};
+}
+
+Mode OneWriter(std::string name, MakeWorker make, std::vector<std::string> baselines) {
+  Mode mode = Compared(std::move(name), make, std::move(baselines));
+  mode.one_writer = true;
+  return mode;
+}
+
+Mode External(const std::string& name, std::vector<std::string> baselines = {}) {
+  return {
+      .name = name, .make = RunnerCrews(name), .baselines = std::move(baselines), .external = true};
+}
+
 }  // namespace
 
 const std::vector<Mode>& Modes() {
@@ -96,11 +111,28 @@ const std::vector<Mode>& Modes() {
       {"raw-logged", ThreadsOf(MakeRawLogged)},
       {"raw-checked", ThreadsOf(MakeRawChecked)},
       {"raw-relayed", ThreadsOf(MakeRawRelayed)},
-      {"app-held", ThreadsOf(MakeAppHeld)},
-      {"agent-held", ThreadsOf(MakeAgentHeld)},
+      Compared("app-held", MakeAppHeld,
+               {"raw-checked", "raw-guarded", kBitronix, kBitronixOverlapped}),
+      Compared("agent-held", MakeAgentHeld, {"raw-relayed", kBitronix, kBitronixOverlapped}),
       {"three-phase", ThreadsOf(MakeThreePhase)},
-      {kBitronix, BitronixCrews(kBitronix)},
-      {kBitronixOverlapped, BitronixCrews(kBitronixOverlapped)},
+      External(kBitronix),
+      External(kBitronixOverlapped),
+      Compared("raw-guarded", MakeRawGuarded, {"raw-checked", kBitronix, kBitronixOverlapped}),
+      {"raw-parallel", ThreadsOf(MakeRawParallel)},
+      OneWriter("raw-local", MakeRawLocal, {}),
+      OneWriter("raw-one-phase", MakeRawOnePhase, {"raw-local", "one-writer"}),
+      OneWriter("one-writer", MakeOneWriter, {"raw-local"}),
+      OneWriter("one-phase", MakeOnePhase, {"raw-local", "raw-one-phase", "one-writer"}),
+      External("python-xa"),
+      External("python-bare", {"python-xa"}),
+      External("python-own", {"python-xa", "python-bare"}),
+      External("python-execute"),
+      External("python-batch", {"python-execute"}),
+      External("node-xa"),
+      External("node-bare", {"node-xa"}),
+      External("node-own", {"node-xa", "node-bare"}),
+      External("node-execute"),
+      External("node-batch", {"node-execute"}),
   };
   return modes;
 }
@@ -109,7 +141,8 @@ Result<Mode> FindMode(const std::string& name) {
   std::string known;
   for (const Mode& mode : Modes()) {
     if (mode.name == name) return mode;
-    if (mode.name + "-watched" == name) return Mode{name, mode.make, /*watched=*/true};
+    if (mode.name + "-watched" == name && !mode.external)
+      return Mode{.name = name, .make = mode.make, .watched = true, .one_writer = mode.one_writer};
     known += (known.empty() ? "" : ", ") + mode.name;
   }
   return InvalidArgument("mode \"" + name + "\" is unknown; use one of " + known);

@@ -55,7 +55,10 @@ using MakeCrew = std::function<Result<std::unique_ptr<Crew>>(const House& house,
 struct Mode {
   std::string name;
   MakeCrew make;
-  bool watched = false;  // By Onlookers.
+  bool watched = false;                  // By Onlookers.
+  std::vector<std::string> baselines{};  // Modes that it is compared with, besides the reference.
+  bool external = false;                 // It needs a Runner, and is measured only on request.
+  bool one_writer = false;               // Only the first database of PostgreSQL changes.
 };
 
 const std::vector<Mode>& Modes();

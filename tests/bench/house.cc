@@ -99,7 +99,7 @@ Result<House> StartHouse(const HouseOptions& options) {
                .in_postgres = std::move(in_postgres),
                .in_mariadb = *std::move(in_mariadb),
                .ack = options.ack,
-               .bitronix = {}};
+               .runners = {}};
 }
 
 Status InAll(const House& house, const std::string& sql) {

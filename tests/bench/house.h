@@ -16,7 +16,7 @@
 
 namespace assent::bench {
 
-class Bitronix;
+class Runner;
 
 struct HouseOptions {
   int coordinators = 1;
@@ -46,7 +46,7 @@ struct House {
   std::vector<Ledger> in_postgres;  // On one server.
   Ledger in_mariadb;
   client::Acknowledgement ack = client::Acknowledgement::kApplied;
-  std::map<std::string, const Bitronix*> bitronix;  // By its modes that are measured.
+  std::map<std::string, const Runner*> runners;  // By mode.
 };
 
 Result<House> StartHouse(const HouseOptions& options);

@@ -119,6 +119,11 @@ std::vector<Line> Summarize(const std::vector<Measurement>& measurements) {
     line.ratio = RatioOf(line, kReferenceMode, measurements);
     if (const auto ratio = RatioOf(line, line.mode + kOtherBuild, measurements))
       line.against = {{"percent", *ratio * 100}};
+    const auto mode = FindMode(line.mode);
+    for (const std::string& baseline : mode.ok() ? mode->baselines : std::vector<std::string>()) {
+      if (const auto ratio = RatioOf(line, baseline, measurements))
+        line.baselines.push_back({baseline, *ratio * 100});
+    }
     line.calls = MedianFigures(line, measurements, &Measurement::calls);
     line.cpu = MedianFigures(line, measurements, &Measurement::cpu);
     line.counts = MedianFigures(line, measurements, &Measurement::counts);

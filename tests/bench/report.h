@@ -25,7 +25,8 @@ struct Line {
   Figures calls;  // As in Measurement, each the median over the rounds.
   Figures cpu;
   Figures counts;
-  Figures against;  // As `ratio`, to the same mode of TransferOptions::against.
+  Figures against;      // As `ratio`, to the same mode of TransferOptions::against.
+  Figures baselines{};  // As `against`, to each of Mode::baselines.
 };
 
 // By concurrency, then in the order in which the modes were measured first.

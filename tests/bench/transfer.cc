@@ -8,11 +8,11 @@
 #include <utility>
 
 #include "assent/v1/admin_service.grpc.pb.h"
-#include "tests/bench/bitronix.h"
 #include "tests/bench/counts.h"
 #include "tests/bench/histogram.h"
 #include "tests/bench/onlookers.h"
 #include "tests/bench/processor_time.h"
+#include "tests/bench/runner.h"
 
 namespace assent::bench {
 namespace {
@@ -85,7 +85,7 @@ class Bench {
   Status FillTables(int accounts) const;
   // Waits until the coordinator has nothing under way.
   Status WaitAllEnded() const;
-  Status Check(const std::vector<Tally>& tallies) const;
+  Status Check(const std::vector<Tally>& tallies, bool one_writer) const;
   Status CheckOne(const std::string& database, const Result<Rows>& transfers,
                   const Result<Rows>& accounts, const std::vector<Tally>& tallies,
                   int64_t times) const;
@@ -129,7 +129,7 @@ Result<Measurement> Bench::Measure(const Mode& mode, int concurrency, millisecon
   crew->reset();
   const std::vector<Tally>& tallies = worked->tallies;
   if (Status ended = WaitAllEnded(); !ended.ok()) return ended;
-  if (Status checked = Check(tallies); !checked.ok()) return checked;
+  if (Status checked = Check(tallies, mode.one_writer); !checked.ok()) return checked;
   auto counts_after = ReadCounts(deployment());
   if (!counts_after.ok()) return counts_after.status();
 
@@ -172,7 +172,7 @@ Status Bench::WaitAllEnded() const {
   return ended ? Ok() : DeadlineExceeded("at the end the coordinator has " + last);
 }
 
-Status Bench::Check(const std::vector<Tally>& tallies) const {
+Status Bench::Check(const std::vector<Tally>& tallies, bool one_writer) const {
   auto prepared = deployment().WaitNothingPrepared(kSettle);
   if (!prepared.ok()) return prepared.status();
   if (*prepared != 0) {
@@ -185,7 +185,7 @@ Status Bench::Check(const std::vector<Tally>& tallies) const {
     const std::string& name = ledger.connect.database;
     Status checked = CheckOne("PostgreSQL, " + name, postgres.Query(transfers, name),
                               postgres.Query(accounts, name), tallies, -1);
-    if (!checked.ok()) return checked;
+    if (!checked.ok() || one_writer) return checked;
   }
   const auto& mariadb = deployment().mariadb();
   return CheckOne("MariaDB", mariadb.Query(transfers), mariadb.Query(accounts), tallies,
@@ -221,14 +221,15 @@ Result<std::vector<Measurement>> RunTransfer(const TransferOptions& options,
   if (!house.ok()) return house.status();
   Bench bench(*house);
   if (Status made = CreateTables(*house); !made.ok()) return made;
-  std::vector<std::unique_ptr<Bitronix>> java;
+  std::vector<std::unique_ptr<Runner>> runners;
   for (const Mode& mode : options.modes) {
-    if (!IsBitronix(mode.name)) continue;
-    auto started = Bitronix::Start(mode.name, options.bitronix_class_path, *house);
+    if (!mode.external) continue;
+    auto started = Runner::Start(mode.name, options.bitronix_class_path, *house);
     if (!started.ok()) return started.status();
-    java.push_back(*std::move(started));
-    house->bitronix[mode.name] = java.back().get();
-    auto warmed = bench.Measure(mode, kJavaWorkers, kJavaWarmup);
+    runners.push_back(*std::move(started));
+    house->runners[mode.name] = runners.back().get();
+    auto warmed =
+        bench.Measure(mode, kJavaWorkers, IsBitronix(mode.name) ? kJavaWarmup : kJavaWarmup / 4);
     if (!warmed.ok()) return warmed.status();
   }
 
@@ -247,7 +248,7 @@ Result<std::vector<Measurement>> RunTransfer(const TransferOptions& options,
   }
   for (const Mode& mode : options.modes) {
     turns.emplace_back(mode, &bench);
-    if (other_bench == nullptr || IsBitronix(mode.name)) continue;
+    if (other_bench == nullptr || mode.external) continue;
     turns.emplace_back(mode, other_bench.get()).first.name += kOtherBuild;
   }
 

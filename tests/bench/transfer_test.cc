@@ -5,8 +5,6 @@
 #include <map>
 #include <string>
 
-#include "tests/bench/bitronix.h"
-
 namespace assent::bench {
 namespace {
 
@@ -15,7 +13,7 @@ TEST(Transfer, EveryModeCommitsAndForcesWhatItSays) {
   TransferOptions options{
       .concurrencies = {1}, .length = std::chrono::milliseconds(1500), .rounds = 1};
   for (const Mode& mode : Modes()) {
-    if (!IsBitronix(mode.name)) options.modes.push_back(mode);
+    if (!mode.external) options.modes.push_back(mode);
   }
   const auto measured = RunTransfer(options, [](const Measurement&) {});
   ASSERT_TRUE(measured.ok()) << measured.status().ToString();
@@ -23,7 +21,9 @@ TEST(Transfer, EveryModeCommitsAndForcesWhatItSays) {
   for (const Measurement& one : *measured) {
     std::map<std::string, double> counts;
     for (const auto& [name, value] : one.counts) counts[name] = value;
-    EXPECT_GE(counts.at("mariadbd forced"), 1.9) << one.mode;
+    EXPECT_EQ(counts.at("mariadbd forced") >= 1.9, !FindMode(one.mode)->one_writer) << one.mode;
+    if (one.mode == "one-phase")
+      continue;  // Its lazy records depend on time; cost_test counts them.
     EXPECT_EQ(counts.at("assentd forced") >= 0.99, !one.mode.starts_with("raw-")) << one.mode;
   }
 }

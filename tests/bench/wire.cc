@@ -16,8 +16,10 @@
 #include "base/ids.h"
 #include "client/assent.h"
 #include "tests/bench/bare_log.h"
+#include "tests/bench/stored_keys.h"
 #include "tests/bench/wire_agent.h"
 #include "tests/support/assent_processes.h"
+#include "tests/support/memory_in_use.h"
 #include "tests/support/process.h"
 #include "tests/support/temp_dir.h"
 
@@ -77,6 +79,8 @@ class Meter {
     cost->wall += steady_clock::now() - from_;
     cost->own_cpu += CpuOf(0) - own_cpu_;
     cost->server_cpu += ServerCpu() - server_cpu_;
+    cost->server_bytes = test_support::MemoryInUse(servers_.front()->pid());
+    cost->server_peak_bytes = test_support::MemoryPeak(servers_.front()->pid());
     cost->own_waits += OwnWaits() - own_waits_;
     cost->server_waits += ServerWaits() - server_waits_;
   }
@@ -174,7 +178,9 @@ class WireBenchImpl final : public WireBench {
       case WireOp::kWhole:
         status = Transactions(&WireBenchImpl::CommitRegistered, length, &cost);
         break;
+      case WireOp::kKeyed:
       case WireOp::kOwn:
+        keyed_ = op == WireOp::kKeyed;
         status = Own(length, &cost);
         break;
       case WireOp::kBare:
@@ -210,6 +216,8 @@ class WireBenchImpl final : public WireBench {
   std::unique_ptr<WireAgent> agent_;
   std::unique_ptr<BareLog> bare_log_;
   std::atomic<uint64_t> sessions_ = 0;
+  std::atomic<uint64_t> keys_ = 0;
+  bool keyed_ = false;
 };
 
 Status WireBenchImpl::Calls(WireOp op, milliseconds length, WireCost* cost) {
@@ -302,7 +310,8 @@ Result<std::string> WireBenchImpl::CommitOwn(Hand& hand) {
   while (hand.branches.size() < 2) {
     hand.branches.push_back({WireAgent::kResource, SessionWithoutServer(++sessions_)});
   }
-  auto one = client_.Begin({.branches = hand.branches});
+  auto one = client_.Begin(
+      {.client_key = keyed_ ? "order-" + std::to_string(++keys_) : "", .branches = hand.branches});
   if (!one.ok()) return one.status();
   if (!one->Commit().applied) return Internal("a commit failed");
   return one->gtrid();
@@ -406,6 +415,8 @@ std::string NameOf(WireOp op) {
       return "whole";
     case WireOp::kOwn:
       return "own";
+    case WireOp::kKeyed:
+      return "keyed";
     case WireOp::kBare:
       return "bare";
     case WireOp::kLock:
@@ -426,12 +437,16 @@ Result<std::unique_ptr<WireBench>> WireBench::Start(const WireSide& side) {
     auto server = test_support::AssentdProcess::Create(*dir, options);
     if (!server.ok()) return server.status();
     servers.push_back(*std::move(server));
+    const Status stored =
+        side.keys == 0 ? Ok() : RestoreWithKeys(*servers[0], options.cluster, side.keys);
+    if (!stored.ok()) return stored;
   } else {
     auto group = test_support::AssentdProcess::CreateGroup(*dir, options, side.nodes);
     if (!group.ok()) return group.status();
     servers = *std::move(group);
   }
   client::ClientOptions client_options;
+  client_options.begin_retry_for = test_support::kHangTimeout;
   for (const auto& server : servers) {
     // It says that it is ready at level info.
     if (Status status = server->Launch(); !status.ok()) return status;

@@ -23,8 +23,9 @@ enum class WireOp {
             // that only says yes.
   kOwn,  // Begin and Commit with two sessions of the application, which vote for themselves and end
          // their branches. They get the statements of PostgreSQL, and send them nowhere.
-  kBare,  // The round trips and the forced write of kWhole, of one byte each, with the bare log.
-  kLock,  // A named lock of its own for each of those at work, taken and given back: two records.
+  kBare,   // The round trips and the forced write of kWhole, of one byte each, with the bare log.
+  kKeyed,  // kOwn with a new idempotency key each time, which costs a call of Begin.
+  kLock,   // A named lock of its own for each of those at work, taken and given back: two records.
 };
 std::string NameOf(WireOp op);
 
@@ -37,6 +38,8 @@ struct WireCost {
   std::chrono::nanoseconds own_cpu{0};     // Of this process: clients, or the agent's end.
   uint64_t server_waits = 0;               // How often a thread of it gave up its processor.
   uint64_t own_waits = 0;
+  size_t server_bytes = 0;  // The resident memory of the first node afterwards, and its peak.
+  size_t server_peak_bytes = 0;
   Histogram latency;
   // Of kWhole and kOwn: the transactions that each node led.
   std::vector<uint64_t> led;
@@ -45,7 +48,8 @@ struct WireCost {
 struct WireSide {
   std::string bin_dir;  // Where its assentd lies. Empty: beside this program.
   int nodes = 1;
-  int groups = 1;  // On these nodes.
+  int groups = 1;     // On these nodes.
+  uint64_t keys = 0;  // Idempotency keys that a single node has at the start.
 };
 
 // Some assentd, each a process of its own, with this process as their clients and their agent.

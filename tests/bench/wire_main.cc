@@ -17,6 +17,7 @@ namespace assent::bench {
 namespace {
 
 struct Arguments {
+  uint64_t keys = 0;
   std::vector<WireOp> ops = {WireOp::kBegin, WireOp::kCommit, WireOp::kLink,
                              WireOp::kWhole, WireOp::kOwn,    WireOp::kBare};
   std::vector<int> concurrencies = {1, 8, 32};
@@ -58,6 +59,13 @@ void Print(const std::string& side, const std::vector<WireCost>& costs) {
       median([](const WireCost& c) { return static_cast<double>(c.server_waits) / c.calls; }),
       median([](const WireCost& c) { return static_cast<double>(c.own_waits) / c.calls; }),
       side.c_str());
+  if (costs[0].op == WireOp::kKeyed) {
+    Histogram all;
+    for (const WireCost& cost : costs) all.Merge(cost.latency);
+    std::printf("  server memory: %zu MiB, peak %zu MiB; slowest commit: %.0f ms\n",
+                costs.back().server_bytes >> 20, costs.back().server_peak_bytes >> 20,
+                static_cast<double>(all.Quantile(1).count()) / 1000);
+  }
   if (costs[0].led.size() < 2) return;
   std::printf("  led by node:");
   const double share = 100 / median([](const WireCost& c) { return static_cast<double>(c.calls); });
@@ -85,7 +93,8 @@ std::vector<WireSide> SidesOf(const Arguments& arguments) {
   std::vector<WireSide> sides;
   for (const std::string& bin_dir : arguments.bin_dirs) {
     for (int groups : arguments.groups) {
-      sides.push_back({.bin_dir = bin_dir, .nodes = arguments.nodes, .groups = groups});
+      sides.push_back(
+          {.bin_dir = bin_dir, .nodes = arguments.nodes, .groups = groups, .keys = arguments.keys});
     }
   }
   return sides;
@@ -140,24 +149,27 @@ int main(int argc, char** argv) {
   const std::map<std::string, WireOp> names = {
       {"begin", WireOp::kBegin}, {"commit", WireOp::kCommit}, {"link", WireOp::kLink},
       {"whole", WireOp::kWhole}, {"own", WireOp::kOwn},       {"bare", WireOp::kBare},
-      {"lock", WireOp::kLock}};
+      {"lock", WireOp::kLock},   {"keyed", WireOp::kKeyed}};
   std::vector<std::string> ops;
   OptionSet set("assent-wire-bench", "measures client calls and the agent link, without databases",
                 ProgramKind::kTool);
-  set.Add("op", &ops, "begin, commit, link, whole, own, bare, lock; default: all but lock");
+  set.Add("op", &ops,
+          "begin, commit, link, whole, own, bare, lock, keyed; default: all but the last two");
   set.Add("concurrency", &arguments.concurrencies, "Concurrent calls").Between(1, 1000);
   set.Add("side", &arguments.bin_dirs,
           "Directories that each contain an assentd, measured alternately; default: this build");
   set.Add("nodes", &arguments.nodes, "Number of nodes").Between(1, 9);
   set.Add("groups", &arguments.groups, "Number of groups; several values are measured alternately")
       .Between(1, 64);
+  set.Add("keys", &arguments.keys, "Idempotency keys that a single node has at the start")
+      .Between(0, 20'000'000);
   set.Add("ms", &arguments.milliseconds, "Duration of one measurement").Between(10, 60'000);
   set.Add("rounds", &arguments.rounds, "Rounds; the median is reported").Between(1, 1000);
   set.AddCheck([&]() -> std::vector<std::string> {
     if (!ops.empty()) arguments.ops.clear();
     for (const std::string& op : ops) {
       if (!names.contains(op))
-        return {"--op " + op + ": choose among begin, commit, link, whole, own, bare, lock"};
+        return {"--op " + op + ": choose among begin, commit, link, whole, own, bare, lock, keyed"};
       arguments.ops.push_back(names.at(op));
     }
     return {};

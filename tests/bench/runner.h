@@ -1,4 +1,4 @@
-// Bitronix, a transaction manager that works within a Java application: what transfers cost there.
+// Modes that run in another program: Bitronix in Java, and the Python and Node.js clients.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,7 @@
 
 namespace assent::bench {
 
-// Its modes. It tells one database after the other to prepare and to commit, unless it is told to
+// Bitronix tells one database after the other to prepare and to commit, unless it is told to
 // overlap that, for which it has threads.
 inline constexpr char kBitronix[] = "bitronix";
 inline constexpr char kBitronixOverlapped[] = "bitronix-overlapped";
@@ -21,26 +21,26 @@ inline bool IsBitronix(const std::string& mode) { return mode.starts_with(kBitro
 // JDK can't be had here; the message says why.
 Result<std::string> FindBitronix();
 
-// The Java program (tests/bench/bitronix/TransferRunner.java), which runs as long as this, so that
-// what Java has compiled serves all measurements. Not thread-safe.
-class Bitronix {
+// The program of a mode (tests/bench/bitronix, tests/bench/runners). It runs as long as this
+// object, so that its JIT-compiled code serves all measurements. Not thread-safe.
+class Runner {
  public:
-  static Result<std::unique_ptr<Bitronix>> Start(const std::string& mode,
-                                                 const std::string& class_path, const House& house);
+  static Result<std::unique_ptr<Runner>> Start(const std::string& mode,
+                                               const std::string& class_path, const House& house);
 
   // The body of the answer to POST `what`; UNAVAILABLE with what went wrong there.
   Result<std::string> Ask(const std::string& what, std::chrono::milliseconds timeout) const;
   pid_t pid() const { return process_->pid(); }
 
  private:
-  Bitronix() = default;
+  Runner() = default;
 
   test_support::TempDir dir_;  // Its journal and its log.
   const uint16_t port_ = test_support::PickFreePort();
   std::unique_ptr<test_support::Process> process_;
 };
 
-// With the program that House::bitronix has for the mode.
-MakeCrew BitronixCrews(const std::string& mode);
+// With the program that House::runners has for the mode.
+MakeCrew RunnerCrews(const std::string& mode);
 
 }  // namespace assent::bench

@@ -1,4 +1,4 @@
-#include "tests/bench/bitronix.h"
+#include "tests/bench/runner.h"
 
 #include <httplib.h>
 
@@ -16,12 +16,31 @@ using std::chrono::duration_cast;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr seconds kJavaPatience{60};
+constexpr seconds kRunnerPatience{60};
 
 std::string Folder() { return tests::SourceDir() + "/tests/bench/bitronix"; }
 
 std::string UrlOf(const std::string& kind, const adapters::ConnectOptions& to) {
   return kind + "://" + to.user + "@" + to.host + ":" + std::to_string(to.port) + "/" + to.database;
+}
+
+// For the modes "python-NAME" and "node-NAME".
+test_support::Argv ScriptCommand(const std::string& mode, uint16_t port, const House& house) {
+  const bool python = mode.starts_with("python-");
+  std::string endpoints;
+  for (const std::string& one : house.deployment->endpoints())
+    endpoints += (endpoints.empty() ? "" : ",") + one;
+  test_support::Argv argv = {
+      python ? "/usr/bin/python3" : "node",
+      tests::SourceDir() + "/tests/bench/runners/transfer." + (python ? "py" : "mjs"),
+      std::to_string(port), mode.substr(mode.find('-') + 1), endpoints};
+  const auto add = [&argv](const std::string& kind, const Ledger& ledger) {
+    argv.push_back(ledger.connect.resource + "=" + ledger.agent.endpoint() + "=" +
+                   UrlOf(kind, ledger.connect));
+  };
+  for (const Ledger& ledger : house.in_postgres) add("postgresql", ledger);
+  add("mariadb", house.in_mariadb);
+  return argv;
 }
 
 // "COMMITTED TO_MARIADB MICROSECONDS..." for each worker.
@@ -32,7 +51,7 @@ Result<std::vector<Tally>> ParseTallies(const std::string& text) {
     std::istringstream numbers(line);
     Tally tally;
     if (!(numbers >> tally.committed >> tally.to_mariadb)) {
-      return Internal("unexpected response from the Bitronix runner: " + text.substr(0, 200));
+      return Internal("unexpected response from the runner: " + text.substr(0, 200));
     }
     for (int64_t us = 0; numbers >> us;) tally.histogram.Add(std::chrono::microseconds(us));
     tallies.push_back(tally);
@@ -40,24 +59,24 @@ Result<std::vector<Tally>> ParseTallies(const std::string& text) {
   return tallies;
 }
 
-class BitronixCrew final : public Crew {
+class RunnerCrew final : public Crew {
  public:
-  explicit BitronixCrew(const Bitronix& bitronix) : bitronix_(bitronix) {}
+  explicit RunnerCrew(const Runner& runner) : runner_(runner) {}
 
   Result<std::vector<Tally>> Work(const Times& times) override {
     const auto warmup =
         duration_cast<milliseconds>(times.measure_from - std::chrono::steady_clock::now());
     const auto length = duration_cast<milliseconds>(times.end - times.measure_from);
-    auto answer = bitronix_.Ask("/work?warmup_ms=" + std::to_string(warmup.count()) +
-                                    "&length_ms=" + std::to_string(length.count()),
-                                warmup + length + kJavaPatience);
+    auto answer = runner_.Ask("/work?warmup_ms=" + std::to_string(warmup.count()) +
+                                  "&length_ms=" + std::to_string(length.count()),
+                              warmup + length + kRunnerPatience);
     if (!answer.ok()) return answer.status();
     return ParseTallies(*answer);
   }
-  pid_t pid() const override { return bitronix_.pid(); }
+  pid_t pid() const override { return runner_.pid(); }
 
  private:
-  const Bitronix& bitronix_;
+  const Runner& runner_;
 };
 
 }  // namespace
@@ -81,10 +100,9 @@ Result<std::string> FindBitronix() {
   return output;
 }
 
-Result<std::unique_ptr<Bitronix>> Bitronix::Start(const std::string& mode,
-                                                  const std::string& class_path,
-                                                  const House& house) {
-  std::unique_ptr<Bitronix> made(new Bitronix);
+Result<std::unique_ptr<Runner>> Runner::Start(const std::string& mode,
+                                              const std::string& class_path, const House& house) {
+  std::unique_ptr<Runner> made(new Runner);
   const std::string log = made->dir_.File("log");
   test_support::SpawnOptions options;
   options.stdout_file = options.stderr_file = log;
@@ -101,34 +119,35 @@ Result<std::unique_ptr<Bitronix>> Bitronix::Start(const std::string& mode,
     argv.push_back(UrlOf("postgresql", ledger.connect));
   }
   argv.push_back(UrlOf("mariadb", house.in_mariadb.connect));
+  if (!IsBitronix(mode)) argv = ScriptCommand(mode, made->port_, house);
   auto process = test_support::Process::Spawn(argv, {}, options);
   if (!process.ok()) return process.status();
   made->process_ = *std::move(process);
   httplib::Client client("127.0.0.1", made->port_);
   const bool answers = test_support::WaitUntil(
-      kJavaPatience, [&] { return !made->process_->Running() || client.Get("/") != nullptr; });
+      kRunnerPatience, [&] { return !made->process_->Running() || client.Get("/") != nullptr; });
   if (answers && made->process_->Running()) return made;
-  return Unavailable("cannot start the Bitronix runner: " + test_support::Tail(log));
+  return Unavailable("cannot start the runner: " + test_support::Tail(log));
 }
 
-Result<std::string> Bitronix::Ask(const std::string& what, milliseconds timeout) const {
+Result<std::string> Runner::Ask(const std::string& what, milliseconds timeout) const {
   httplib::Client client("127.0.0.1", port_);
   client.set_read_timeout(timeout);
   auto answer = client.Post(what);
   if (!answer) {
-    return Unavailable("Bitronix runner: " + httplib::to_string(answer.error()) +
+    return Unavailable("runner: " + httplib::to_string(answer.error()) +
                        "; its log: " + test_support::Tail(dir_.File("log")));
   }
-  if (answer->status != 200) return Unavailable("Bitronix: " + answer->body);
+  if (answer->status != 200) return Unavailable("runner: " + answer->body);
   return answer->body;
 }
 
-MakeCrew BitronixCrews(const std::string& mode) {
+MakeCrew RunnerCrews(const std::string& mode) {
   return [mode](const House& house, int workers) -> Result<std::unique_ptr<Crew>> {
-    const Bitronix& bitronix = *house.bitronix.at(mode);
-    auto opened = bitronix.Ask("/open?workers=" + std::to_string(workers), kJavaPatience);
+    const Runner& runner = *house.runners.at(mode);
+    auto opened = runner.Ask("/open?workers=" + std::to_string(workers), kRunnerPatience);
     if (!opened.ok()) return opened.status();
-    return std::unique_ptr<Crew>(std::make_unique<BitronixCrew>(bitronix));
+    return std::unique_ptr<Crew>(std::make_unique<RunnerCrew>(runner));
   };
 }
 
