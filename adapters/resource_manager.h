@@ -440,6 +440,9 @@ struct InspectRequest {
   // database, however many there are. An error if any of those has no answer.
   bool endings_only = false;
   std::chrono::milliseconds limit{1'500};  // Of the server's time for each question.
+  // Their evidence is that of one-phase commits (Kind::commit_in_one_phase). kAttached then means
+  // that the transaction is still open, and kUnknown that its outcome can never be proved.
+  bool one_phase = false;
 };
 
 // What was committed when it was taken, and nothing else. Nothing can be changed through it. Not

@@ -18,3 +18,6 @@ add_subdirectory(metrics)
 add_subdirectory(net)
 add_subdirectory(socket)
 add_subdirectory(tls)
+
+add_library(assent_sha256 STATIC sha256.cc)
+target_link_libraries(assent_sha256 PUBLIC assent::base PRIVATE OpenSSL::Crypto assent::warnings)

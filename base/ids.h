@@ -33,7 +33,7 @@ inline constexpr int32_t kXidFormatId = 0x41534E54;
 enum class Mode : char {
   kTwoPhase = 'A',  // Two-phase commit, presumed abort.
   kParallel = 'P',  // Reserved.
-  kQuorum = 'Q',    // Reserved.
+  kQuorum = 'Q',    // Three-phase commit.
   kSingle = 'S',    // Reserved: begun as single-branch.
 };
 

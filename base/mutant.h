@@ -167,6 +167,14 @@ namespace assent {
   ASSENT_RAFT_MUTANTS(X)                                                                           \
   ASSENT_ETCD_MUTANTS(X)                                                                           \
   ASSENT_QUORUM_MUTANTS(X)                                                                         \
+  /* One-phase commit: 5.6. */                                                                     \
+  X(kOnePhasePresumesAbort, "one_phase_presumes_abort")                                            \
+  X(kOnePhaseUnannounced, "one_phase_unannounced")                                                 \
+  X(kOnePhaseAbortsGranted, "one_phase_aborts_granted")                                            \
+  X(kOnePhaseBesideWriter, "one_phase_beside_writer")                                              \
+  X(kOnePhaseOpenIsAborted, "one_phase_open_is_aborted")                                           \
+  X(kOnePhaseGuessesAbort, "one_phase_guesses_abort")                                              \
+  X(kOnePhaseTrustsReusedId, "one_phase_trusts_reused_id")                                         \
   X(kAnyToken, "any_token")                  /* access control: every token verifies */            \
   X(kAnyOpener, "any_opener")                /* a branch takes statements from any service */      \
   X(kSharedKeys, "shared_keys")              /* idempotency keys of services collide */            \

@@ -1,8 +1,8 @@
 # client: libassent. Its public headers (assent.h and what it includes) need std and base/status.h
 # only; gRPC and protobuf stay behind client/internal.
 set(client_sources
-  app_session.cc ask.cc client.cc context.cc join.cc lock.cc outcome.cc run.cc session_guard.cc transaction.cc value.cc
-  internal/body.cc internal/fork.cc internal/join_calls.cc internal/session_watch.cc internal/text_check.cc
+  app_session.cc ask.cc batch.cc client.cc context.cc join.cc lock.cc outcome.cc run.cc session_guard.cc transaction.cc value.cc
+  internal/body.cc internal/fork.cc internal/join_calls.cc internal/local_commit.cc internal/session_watch.cc internal/text_check.cc
   internal/transaction_join.cc internal/transaction_operations.cc
   internal/agent_impl.cc internal/agent_set.cc internal/app_branch_impl.cc internal/begun_ahead.cc internal/branch_impl.cc
   internal/call_stream.cc internal/convert.cc

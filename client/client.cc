@@ -165,6 +165,7 @@ Result<Transaction> Client::BeginWithCause(BeginOptions options, BranchCause* se
       impl_, reply.gtrid(), impl_->clock().Now() + milliseconds(reply.remaining_ms()),
       committed ? Origin::kCommittedBefore : Origin::kBegun, std::move(traceparent));
   impl->SetToken(std::move(*reply.mutable_token()));
+  if (reply.one_phase()) impl->local_commit().Allow();
   if (options.strict) impl->SetStrict();
   Transaction transaction(impl);  // If it is not handed out, it is rolled back.
   if (asked.again) impl->ExpectNext({options, std::move(kind)});

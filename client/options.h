@@ -91,6 +91,10 @@ struct BeginOptions {
   // Every failed call dooms the transaction, also one that was refused without any effect.
   // TryExecute and a Lock that does not wait are exempt. Always on in Run, RunJoin and StartJoin.
   bool strict = false;
+  // Commits without PREPARE if `branches` is a single PostgreSQL session, and the transaction has
+  // no other branch, key, lock or join. Some crashes then leave the outcome kUnknown permanently,
+  // as in a local transaction.
+  bool one_phase = false;
 };
 
 struct JoinOptions {
@@ -118,6 +122,22 @@ struct AskOptions {
 };
 
 enum class Isolation : uint8_t { kDefault, kReadCommitted, kRepeatableRead, kSerializable };
+
+struct BatchStatement {
+  std::string resource;
+  Statement statement;  // Without keep_on_error.
+};
+
+struct BatchOptions {
+  // These four are as in BeginOptions. Without a key, a lost reply leaves the outcome unknown.
+  std::string client_key;
+  std::string label;
+  std::chrono::milliseconds timeout{0};
+  Protocol protocol = Protocol::kTwoPhase;
+  Isolation isolation = Isolation::kDefault;
+  // How long transient failures are retried.
+  std::chrono::milliseconds retry_for{30'000};
+};
 
 struct OpenOptions {
   Isolation isolation = Isolation::kDefault;

@@ -110,7 +110,10 @@ bool Transaction::joined() const { return impl_->joined(); }
 
 std::chrono::milliseconds Transaction::remaining() const { return impl_->deadline().Remaining(); }
 
-TransactionContext Transaction::context() const { return {gtrid(), remaining(), impl_->token()}; }
+TransactionContext Transaction::context() const {
+  impl_->local_commit().RuleOut();
+  return {gtrid(), remaining(), impl_->token()};
+}
 
 WorkResult<Branch> Transaction::Open(const Agent& agent, std::string resource,
                                      OpenOptions options) {

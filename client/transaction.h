@@ -41,6 +41,16 @@ struct [[nodiscard]] RunResult : CommitResult {
   std::exception_ptr exception;
 };
 
+// The result of the last attempt of Client::Batch.
+struct [[nodiscard]] BatchResult : CommitResult {
+  std::string gtrid;  // Empty if no reply arrived.
+  Status error;       // Set if the call itself failed.
+  // An earlier call with the key has committed, and its results are not available.
+  bool already_committed = false;
+  std::vector<ResultSet> results;  // Otherwise, with kCommitted: one for each statement.
+  std::optional<size_t> failed_statement;
+};
+
 // What Transaction::OpenAll opens.
 struct Opening {
   Agent agent;
@@ -200,6 +210,11 @@ class Client {
   // propagates.
   RunResult RunWith(const std::function<BeginOptions()>& options, const Body& body,
                     std::chrono::milliseconds retry_for = std::chrono::seconds(30));
+
+  // Runs and commits up to 100 statements with one call, and retries like Run. The statements of
+  // one resource run together, and the resources in the order of their first statements.
+  BatchResult Batch(const std::vector<BatchStatement>& statements,
+                    const BatchOptions& options = {});
 
   // Runs one read-only query on several databases and combines the rows. UNAVAILABLE if any of
   // them did not answer: the result is never partial.

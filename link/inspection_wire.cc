@@ -133,6 +133,7 @@ void Fill(const InspectAsked& from, v1::InspectDatabase* to) {
   }
   to->set_list_all(from.list_all);
   to->set_journal(from.journal);
+  to->set_one_phase(from.one_phase);
   to->set_position(from.position);
 }
 
@@ -150,7 +151,8 @@ Result<InspectAsked> FromProto(const v1::InspectDatabase& from) {
                   .resource = from.resource(),
                   .list_all = from.list_all(),
                   .position = from.position(),
-                  .journal = from.journal()};
+                  .journal = from.journal(),
+                  .one_phase = from.one_phase()};
   for (const v1::InspectedBranch& one : from.branches()) {
     Result<Gid> gid = ParseGid(one.gid());
     if (!gid.ok()) return gid.status();

@@ -61,6 +61,8 @@ struct AgentHello {
   uint32_t group = 0;            // Whose driver it is for.
   bool reports_journal = false;  // It answers InspectAsked::journal.
   bool enforces_policy = false;
+  bool reads_one_phase = false;  // It answers InspectAsked::one_phase.
+  bool runs_batches = false;
 };
 
 struct GroupIdentity {
@@ -190,6 +192,18 @@ struct OwnerQuestion {
   std::string action;
 };
 
+// The answer to BatchPart.
+struct BatchPartDone {
+  Gtrid gtrid;
+  Refusal refusal{};  // With the status OK: the branch was opened.
+  std::optional<BranchFailure> failure{};
+  // With `failure`: the statement's index in the part, and whether it only missed its `expect`.
+  std::optional<uint32_t> failed_statement{};
+  bool unexpected = false;
+  std::optional<Ticket> ticket{};
+  std::string results{};  // An encoded assent.v1.BatchReply with only `results`.
+};
+
 struct AgentInput {
   std::vector<RegisterAsked> registers;
   std::vector<VoteCast> votes;
@@ -205,12 +219,13 @@ struct AgentInput {
   std::vector<Claim> claims{};
   std::vector<OwnerQuestion> owner_questions{};
   std::optional<access::Report> access{};
+  std::vector<BatchPartDone> batch_parts{};
 
   bool empty() const {
     return registers.empty() && votes.empty() && lost.empty() && finished.empty() &&
            inquiries.empty() && voter_replies.empty() && inspected.empty() && examined.empty() &&
            queried.empty() && lock_waits.empty() && troubles.empty() && claims.empty() &&
-           owner_questions.empty() && !access;
+           owner_questions.empty() && !access && batch_parts.empty();
   }
 };
 
@@ -262,6 +277,7 @@ struct InspectAsked {
   bool position = false;  // Only where the database's log stands.
   // Asks the agent instead, about the transactions of `branches` and those of other incarnations.
   bool journal = false;
+  bool one_phase = false;  // The branches commit without a PREPARE.
 };
 // "Try this database for real." For an operator.
 struct ExamineAsked {
@@ -294,6 +310,22 @@ struct OwnerAnswer {
   Refusal refusal{};  // With the status OK: yes.
 };
 
+// The statements of a Batch call for one resource: a call of Open on behalf of the client.
+struct BatchPart {
+  Gtrid gtrid;
+  std::optional<Gid> gid{};  // If Begin has registered the branch, for the incarnation `holder`.
+  uint64_t holder = 0;
+  Duration remaining{};
+  std::string statements{};  // An encoded assent.v1.BatchRequest with `statements` and `isolation`.
+  bool read_only = false;
+  uint64_t result_bytes_max = 0;
+  // The caller.
+  std::string client{};
+  std::vector<std::string> identities{};
+  std::string serial{};
+  std::string token{};
+};
+
 struct AgentOutput {
   std::optional<LeadershipNews> leadership;
   std::optional<std::vector<GroupNode>> members;
@@ -311,12 +343,13 @@ struct AgentOutput {
   std::vector<std::string> app_finished{};  // As in JournalReport.
   std::vector<OwnerAnswer> owner_answers{};
   std::optional<access::PolicyRecord> policy{};
+  std::vector<BatchPart> batch_parts{};
 
   bool empty() const {
     return !leadership && !members && registered.empty() && prepares.empty() && finishes.empty() &&
            answers.empty() && forget.empty() && voter_asks.empty() && inspects.empty() &&
            examines.empty() && queries.empty() && lock_looks.empty() && absent.empty() &&
-           app_finished.empty() && owner_answers.empty() && !policy;
+           app_finished.empty() && owner_answers.empty() && !policy && batch_parts.empty();
   }
 };
 

@@ -8,6 +8,7 @@
 #include "adapters/common/kinds.h"
 #include "base/visible.h"
 #include "link/access_wire.h"
+#include "link/batch_wire.h"
 #include "link/inspection_wire.h"
 #include "link/query_wire.h"
 #include "link/voter_wire.h"
@@ -70,6 +71,8 @@ void Fill(adapters::BranchStatements from, v1::BranchStatements* to) {
   to->set_prepare_tells(from.prepare_tells);
   to->set_check_primary(std::move(from.check_primary));
   to->set_check_writable(std::move(from.check_writable));
+  to->set_one_phase_check(std::move(from.one_phase_check));
+  to->set_one_phase_commit(std::move(from.one_phase_commit));
 }
 
 void Fill(const AppHeldNews& from, v1::AppHeld* to) {
@@ -128,6 +131,8 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
   made.reports_journal = hello.reports_journal();
   made.group = hello.group();
   made.enforces_policy = hello.enforces_policy();
+  made.reads_one_phase = hello.reads_one_phase();
+  made.runs_batches = hello.runs_batches();
   return made;
 }
 
@@ -203,6 +208,7 @@ VoteCast ReadVote(Gid gid, const v1::BranchVote& from) {
 ReadInput FromProto(const v1::AgentMessage& message) {
   ReadInput read;
   ReadAccess(message, &read.input);
+  ReadBatchParts(message, &read.input);
   auto gid_of = [&](const std::string& text) {
     Result<Gid> gid = ParseGid(text);
     if (!gid.ok()) read.problems.push_back(gid.status().message());
@@ -376,6 +382,8 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
     for (const ExamineAsked& one : batch.examines) Fill(one, packer.Next().add_examines());
     // With its text, one may be as long as a message of ids.
     for (const QueryAsked& one : batch.queries) Fill(one, packer.Next(kItemsMax).add_queries());
+    for (const BatchPart& one : batch.batch_parts)
+      Fill(one, packer.Next(1 + one.statements.size() / 1024).add_batch_parts());
     for (const LocksAsked& one : batch.lock_looks) {
       v1::LookAtLocks* to = packer.Next(1 + one.sessions.size()).add_look_at_locks();
       to->set_resource(one.resource);
@@ -405,6 +413,8 @@ v1::Hello ToProto(const AgentHello& hello) {
   made.set_reports_journal(hello.reports_journal);
   made.set_group(hello.group);
   made.set_enforces_policy(hello.enforces_policy);
+  made.set_reads_one_phase(hello.reads_one_phase);
+  made.set_runs_batches(hello.runs_batches);
   made.set_cluster_uuid(hello.cluster_uuid);
   made.set_group_incarnation(hello.group_incarnation);
   for (const ServedResource& resource : hello.resources) {
@@ -506,6 +516,7 @@ AgentWelcome FromProto(const v1::Welcome& welcome) {
 
 void Add(const AgentInput& said, v1::AgentMessage* message) {
   AddAccess(said, message);
+  for (const BatchPartDone& one : said.batch_parts) Fill(one, message->add_batch_parts());
   for (const RegisterAsked& one : said.registers) {
     v1::RegisterBranch* to = message->add_registers();
     to->set_request_id(one.request);
@@ -569,6 +580,7 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
   ReadOutput read;
   AgentOutput& output = read.output;
   ReadAccess(message, &output);
+  ReadBatchParts(message, &output);
   if (message.has_leadership()) output.leadership = Read(message.leadership());
   if (message.has_members()) output.members = Read(message.members());
   for (const v1::BranchRegistered& one : message.registered()) {

@@ -154,6 +154,10 @@ class DecisionLog {
   // drops the entries that it covers. A failure to write keeps the old snapshot and all entries and
   // is logged.
   virtual void SaveSnapshot(Index index, std::string state) = 0;
+  // The same for a large state. `encode` may run later, on any thread.
+  virtual void SaveLargeSnapshot(Index index, const std::function<std::string()>& encode) {
+    SaveSnapshot(index, encode());
+  }
 
   // Runs `done` once the change is committed. Only a leader can do it.
   // UNAVAILABLE: this node does not lead (ask the leader), or lost the lead meanwhile (list the

@@ -74,6 +74,22 @@ void PostgresVotesItself(const Gid& gid, const SessionMark& mark, BranchStatemen
   to->prepare_tells = true;
 }
 
+// The token becomes "<xid>@<run>". A session reads the run once, which is slow before
+// PostgreSQL 15. COMMIT alone would also succeed in a failed transaction or outside of one, and
+// might not wait for the disk.
+void PostgresCommitsInOnePhase(const Gid& gid, BranchStatements* to) {
+  constexpr std::string_view kToken = "pg_current_xact_id())";
+  to->one_phase_check = to->prepare.front();
+  to->one_phase_check.insert(to->one_phase_check.find(kToken) + kToken.size(),
+                             Concat({" || '@' || coalesce(nullif(current_setting('assent.run', "
+                                     "true), ''), set_config('assent.run', ",
+                                     kPostgresRunSql, ", false))"}));
+  to->one_phase_commit =
+      Concat({"SELECT (CASE current_setting('assent.gid', true) WHEN ", PostgresLiteral(gid),
+              " THEN '0' ELSE 'assent: the transaction has ended' END)::int; SET LOCAL "
+              "synchronous_commit = on; COMMIT"});
+}
+
 // "xid=<number> ...": each transaction has its own. A zero before the timeline says that a standby
 // has the vote, for which a session that votes for itself does not wait.
 std::string LaterPostgresEvidence(const std::string& evidence) {
@@ -127,6 +143,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .vote_itself = PostgresVotesItself,
      .vote_needs_answer = true,
      .later_evidence = LaterPostgresEvidence,
+     .commit_in_one_phase = PostgresCommitsInOnePhase,
      .hand_sql =
          [](const Gid& gid) {
            const BranchStatements steps = PostgresStatements(gid);

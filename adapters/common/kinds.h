@@ -26,6 +26,9 @@ struct BranchStatements {
   // These fail on a server that is not the primary.
   std::string check_primary{};
   std::string check_writable{};
+  // Set if the branch may commit in one phase.
+  std::string one_phase_check{};
+  std::string one_phase_commit{};
 };
 
 // By what the session of an application is known that votes for itself. Nothing in it needs
@@ -68,8 +71,17 @@ struct Kind {
   // stands for what `prepare` tells.
   std::string (*later_evidence)(const std::string& evidence) = nullptr;
 
+  // Adds the statements of a one-phase commit, after the two functions above. Null: the database
+  // keeps no evidence of one.
+  void (*commit_in_one_phase)(const Gid& gid, BranchStatements* to) = nullptr;
   HandSql (*hand_sql)(const Gid& gid) = nullptr;
 };
+
+// Identifies a run of a PostgreSQL server. A crash of one backend keeps the start time, but resets
+// the statistics. The binary form does not depend on the session's settings.
+inline constexpr std::string_view kPostgresRunSql =
+    "encode(timestamptz_send(pg_postmaster_start_time()) || "
+    "timestamptz_send(pg_stat_get_bgwriter_stat_reset_time()), 'hex')";
 
 // What a configuration means that names no kind.
 inline constexpr std::string_view kDefaultKind = "postgresql";

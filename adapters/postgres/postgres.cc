@@ -4,6 +4,7 @@
 #include "adapters/postgres/examine.h"
 #include "adapters/postgres/finish_session.h"
 #include "adapters/postgres/inspect.h"
+#include "adapters/postgres/one_phase.h"
 #include "adapters/postgres/probe.h"
 #include "adapters/postgres/setup.h"
 #include "adapters/postgres/snapshot.h"
@@ -76,6 +77,8 @@ class PostgresResource final : public ResourceManager {
     limited.connect_timeout = limited.finish_timeout = request.limit;
     auto opened = Connection::Open(limited, Purpose::kFinish);
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
+    if (request.one_phase)
+      return ReadOnePhaseOutcomes(*std::get<std::unique_ptr<Connection>>(opened), request);
     return postgres::Inspect(*std::get<std::unique_ptr<Connection>>(opened), limited, *positions_,
                              request);
   }

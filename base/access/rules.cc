@@ -17,6 +17,7 @@ constexpr Rule kRules[] = {
     // Transactions and branches.
     {"Begin", kServices},
     {"Commit", kServices},
+    {"Batch", kServices},
     {"Rollback", kServices},
     {"StartJoin", kServices},
     {"FinishJoin", kServices},

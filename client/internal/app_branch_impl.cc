@@ -109,12 +109,44 @@ void AppBranchImpl::Vouched(const std::string& later_evidence) {
 void AppBranchImpl::LoseMark() const { session_.vote() = {.lost = session_.vote().lost + 1}; }
 
 std::optional<v1::Ticket> AppBranchImpl::OwnVote() const {
+  return MayVoteItself(state_ == State::kPrepared) ? OwnTicket() : std::nullopt;
+}
+
+std::optional<v1::Ticket> AppBranchImpl::CheckForOnePhase() {
+  const std::string& check = identity_.statements.one_phase_check();
+  if (check.empty() || session_.vote().evidence.empty() || state_ != State::kWorking)
+    return std::nullopt;
+  if (!failure_) Seal();
+  if (failure_) return std::nullopt;
+  const Status checked = session_.Execute(check, &told_);
+  if (!checked.ok()) {
+    PrepareEnded({checked, 0});  // It fails like the first statement of PrepareStep.
+    return std::nullopt;
+  }
+  return OwnTicket();
+}
+
+Outcome AppBranchImpl::CommitInOnePhase() {
+  std::vector<std::string> commit = {identity_.statements.one_phase_commit()};
+  if (session_.guard() != nullptr) session_.guard()->AdjustPrepare(&commit);
+  const Status status = session_.Execute(commit.back());
+  Outcome outcome = Outcome::kCommitted;
+  if (!status.ok()) {
+    failure_ = Failed("COMMIT", status);
+    outcome =
+        IsCommitRejected(failure_->error.database_code) ? Outcome::kAborted : Outcome::kUnknown;
+    RunRegardless(AbandonStep());
+  }
+  Over();
+  return outcome;
+}
+
+std::optional<v1::Ticket> AppBranchImpl::OwnTicket() const {
   // The evidence says that the application ends what is missing later.
   if (finisher_ != Finisher::kApp) return std::nullopt;
   std::string evidence = session_.vote().evidence;
   const std::optional<std::string> told = Told();
   if (identity_.statements.mark().empty() || evidence.empty() || !told) return std::nullopt;
-  if (!MayVoteItself(state_ == State::kPrepared)) return std::nullopt;
   constexpr std::string_view kPlace = "{}";
   if (const size_t place = evidence.find(kPlace); place != std::string::npos) {
     evidence.replace(place, kPlace.size(), *told);
@@ -133,6 +165,13 @@ SessionStep AppBranchImpl::FinishStep(bool commit) const {
   SessionStep step{session_,
                    {commit ? identity_.statements.commit() : identity_.statements.rollback()}};
   if (state_ == State::kPrepared) watch_.CheckBeforeLast(&step.statements);
+  // A session that prepares with a compound statement can also save this round trip.
+  const auto& prepare = identity_.statements.prepare();
+  if (step.statements.size() == 2 && prepare.size() == 1 &&
+      prepare[0].starts_with("BEGIN NOT ATOMIC ")) {
+    step.statements = {"BEGIN NOT ATOMIC " + step.statements[0] + "; " + step.statements[1] +
+                       "; END"};
+  }
   return step;
 }
 

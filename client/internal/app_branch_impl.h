@@ -89,6 +89,10 @@ class AppBranchImpl {
 
   // The vote of its own session; nothing if its agent has to look.
   std::optional<v1::Ticket> OwnVote() const;
+  // Ends the work without preparing it. Returns the session's vote if it can commit in one phase.
+  std::optional<v1::Ticket> CheckForOnePhase();
+  // Ends the branch. Unless it returns kCommitted, failure() has the error.
+  Outcome CommitInOnePhase();
   // The agent has looked: how the session votes for itself in later branches.
   void Vouched(const std::string& later_evidence);
 
@@ -103,6 +107,8 @@ class AppBranchImpl {
   bool AbandonEndsPrepared() const;
   // What goes into the evidence, if the session is the one that was marked.
   std::optional<std::string> Told() const;
+  // The ticket with the evidence of this session, if that is known.
+  std::optional<v1::Ticket> OwnTicket() const;
   // The session may be another one by now: its agent has to look again.
   void LoseMark() const;
 

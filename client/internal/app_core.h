@@ -1,6 +1,8 @@
 // The rules of docs/internals/protocols.md 5 that bind an application whose sessions hold branches.
 #pragma once
 
+#include <string_view>
+
 #include "base/mutant.h"
 
 namespace assent::client::internal {
@@ -15,6 +17,12 @@ inline bool MayGiveUp(bool prepare_sent, bool ends_prepared) {
 // Whether a session's own word is a vote. `prepared`: its server has answered PREPARE with success.
 inline bool MayVoteItself(bool prepared) {
   return prepared || MutantOn(Mutant::kAppVotesUnprepared);
+}
+
+// Whether this SQLSTATE proves that a one-phase COMMIT rolled back. Other errors may follow a
+// commit.
+inline bool IsCommitRejected(std::string_view code) {
+  return code.starts_with("23") || code.starts_with("P0") || code == "40001" || code == "40P01";
 }
 
 // Whether Commit may be sent. `failed`: a session did not prepare, or nobody knows.

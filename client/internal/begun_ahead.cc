@@ -20,6 +20,7 @@ v1::BeginRequest ToProto(const BeginOptions& options) {
   request.set_timeout_ms(static_cast<uint32_t>(options.timeout.count()));
   request.set_client_key(options.client_key);
   request.set_label(options.label);
+  request.set_one_phase(options.one_phase && options.branches.size() == 1);
   if (options.protocol == Protocol::kThreePhase) request.set_protocol(v1::PROTOCOL_THREE_PHASE);
   for (const PlannedBranch& planned : options.branches) {
     v1::BranchRequest* branch = request.add_branches();
@@ -46,6 +47,7 @@ std::string BegunAhead::KindOf(const BeginOptions& options) {
   };
   add_number(options.timeout.count());
   add_number(options.protocol);
+  add_number(options.one_phase);
   add_text(options.label);
   for (const PlannedBranch& planned : options.branches) {
     add_text(planned.resource);

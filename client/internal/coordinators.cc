@@ -261,6 +261,29 @@ grpc::Status Coordinators::Ask(const Node& node, Method<v1::AskRequest, v1::AskR
   return v1::AdminService::NewStub(node.channel)->Ask(&context, request, reply);
 }
 
+// A batch without a key can't be resent, so it goes only to a connected node, and has all of its
+// timeout.
+grpc::Status Coordinators::Ask(const Node& node, Method<v1::BatchRequest, v1::BatchReply>,
+                               const v1::BatchRequest& request, v1::BatchReply* reply,
+                               milliseconds /*wait*/, std::string*) {
+  constexpr uint32_t kDefaultTimeoutMs = 60'000;
+  if (node.channel->GetState(true) != GRPC_CHANNEL_READY &&
+      !node.channel->WaitForConnected(GrpcDeadline(clock_->RealTimeout(kDialPatience)))) {
+    v1::ErrorDetail unsent;
+    unsent.set_reason(v1::REASON_NOT_LEADER);
+    return {grpc::StatusCode::UNAVAILABLE, "no connection: check the endpoint and the TLS options",
+            unsent.SerializeAsString()};
+  }
+  const milliseconds timeout(request.timeout_ms() == 0 ? kDefaultTimeoutMs : request.timeout_ms());
+  grpc::ClientContext context;
+  context.set_deadline(GrpcDeadline(clock_->RealTimeout(timeout + options_.try_timeout)));
+  const grpc::Status status =
+      v1::BatchService::NewStub(node.channel)->Batch(&context, request, reply);
+  groups_ = std::max(groups_.load(), reply->groups());
+  if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) return status;
+  return {status.error_code(), "the coordinator is too old for this call: upgrade it"};
+}
+
 bool Coordinators::MoveFrom(const Node* node, const Failure& failure, Group group,
                             std::set<std::string>* tried) {
   tried->insert(node->endpoint);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "assent/v1/admin_service.grpc.pb.h"
+#include "assent/v1/batch_service.grpc.pb.h"
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "base/clock.h"
 #include "base/mutex.h"
@@ -91,6 +92,7 @@ inline Group GroupOf(const v1::GetRequest& request) { return GroupOf(request.gtr
 inline Group GroupOf(const v1::ReportFinishedRequest&) { return std::nullopt; }
 inline Group GroupOf(const v1::StartJoinRequest& request) { return GroupOf(request.gtrid()); }
 inline Group GroupOf(const v1::FinishJoinRequest& request) { return GroupOf(request.gtrid()); }
+inline Group GroupOf(const v1::BatchRequest&) { return std::nullopt; }
 inline Group GroupOf(const v1::AskRequest&) { return 0; }
 // Named locks are those of the first.
 inline Group GroupOf(const v1::AcquireLockRequest&) { return 0; }
@@ -194,6 +196,9 @@ class Coordinators {
   static grpc::Status Ask(const Node& node, Method<v1::AskRequest, v1::AskReply>,
                           const v1::AskRequest& request, v1::AskReply* reply, milliseconds wait,
                           std::string*);
+  grpc::Status Ask(const Node& node, Method<v1::BatchRequest, v1::BatchReply>,
+                   const v1::BatchRequest& request, v1::BatchReply* reply, milliseconds wait,
+                   std::string*);
   // Chooses another node after a failure of `node`; false if there is no other to try. `tried` has
   // the endpoints that failed in this call: none is chosen again before all have been tried.
   bool MoveFrom(const Node* node, const Failure& failure, Group group, std::set<std::string>* tried)
@@ -270,17 +275,18 @@ Failure Coordinators::Call(const char* verb, Method<Request, Reply> method, cons
   constexpr milliseconds kTryMin{100};
   // A group without a leader has one within a second, and many wait for it.
   constexpr milliseconds kPauseMax{100};
+  constexpr bool kBatch = std::is_same_v<Request, v1::BatchRequest>;
   Backoff backoff(kPauseMax);
   size_t hops = 0;
   std::set<std::string> tried;
   if (Forked()) return {.status = ForkError()};
-  if constexpr (std::is_same_v<Request, v1::BeginRequest>) TakeTurn();
+  if constexpr (std::is_same_v<Request, v1::BeginRequest> || kBatch) TakeTurn();
   for (;;) {
     const std::shared_ptr<const Node> node = Current(group);
     const milliseconds wait =
         std::min(options_.try_timeout + patience.answer_takes, Left(*clock_, patience.give_up_at));
     reply->Clear();
-    grpc::Status answer = Dial(*node);
+    grpc::Status answer = kBatch ? grpc::Status::OK : Dial(*node);
     if (answer.ok()) {
       answer = Ask(*node, method, request, reply, clock_->RealTimeout(std::max(wait, kTryMin)),
                    traceparent);

@@ -13,6 +13,9 @@ namespace {
 
 template <typename Reply>
 bool IsSettled(const Reply& reply) {
+  if constexpr (std::is_same_v<Reply, v1::CommitReply>) {
+    if (reply.one_phase() != v1::ONE_PHASE_UNSPECIFIED) return true;
+  }
   return FromProto(reply.outcome()) != Outcome::kUnknown;
 }
 
@@ -231,7 +234,14 @@ std::optional<CommitResult> TransactionImpl::PrepareToCommit(milliseconds retry_
     doomed = rolls_back_ || doom_;
   }
   if (!doomed) {
-    if (auto failure = PrepareAll(threads(), held())) Doom(failure->as, failure->error);
+    const AppBranches own = held();
+    const auto ended = local_commit_.Try(own, [&](v1::OnePhase* answer) {
+      return SendCommit(Acknowledgement::kDecided, coordinators_->clock().Now() + retry_for,
+                        answer);
+    });
+    if (ended && ended->committed()) coordinators_->reports().Add(own.front()->gid());
+    if (ended) return Keep(*ended);
+    if (auto failure = PrepareAll(threads(), own)) Doom(failure->as, failure->error);
   }
   {
     MutexLock lock(mutex_);
@@ -355,7 +365,8 @@ CommitResult TransactionImpl::EndOwn(CommitResult result, Acknowledgement ack,
   return again;
 }
 
-CommitResult TransactionImpl::SendCommit(Acknowledgement ack, MonotonicTime give_up_at) {
+CommitResult TransactionImpl::SendCommit(Acknowledgement ack, MonotonicTime give_up_at,
+                                         v1::OnePhase* one_phase) {
   v1::CommitRequest request;
   request.set_gtrid(gtrid_);
   request.set_acknowledgement(ack == Acknowledgement::kDecided ? v1::ACKNOWLEDGEMENT_DECIDED
@@ -375,6 +386,9 @@ CommitResult TransactionImpl::SendCommit(Acknowledgement ack, MonotonicTime give
     if (auto vote = branch->OwnVote()) *request.add_tickets() = *std::move(vote);
   }
 
+  request.set_local_commit(local_commit_.state());
+  if (request.local_commit() != v1::LOCAL_COMMIT_UNSPECIFIED) request.set_token(token_);
+  if (const v1::Ticket* vote = local_commit_.vote()) *request.add_tickets() = *vote;
   coordinators_->reports().Take(request.mutable_finished());
   const MonotonicTime sent = coordinators_->clock().Now();
   v1::CommitReply reply;
@@ -389,14 +403,22 @@ CommitResult TransactionImpl::SendCommit(Acknowledgement ack, MonotonicTime give
     if (next && reply.has_next()) {
       coordinators_->KeepAhead(next->kind, std::move(*reply.mutable_next()), sent);
     }
-    return FromProto(reply);
+    if (one_phase != nullptr) *one_phase = reply.one_phase();
+    if (reply.one_phase() != v1::ONE_PHASE_UNPROVABLE) return FromProto(reply);
+    return {.why_unknown =
+                FailedPrecondition("the database cannot prove whether the one-phase commit of " +
+                                   gtrid_ + " took effect: check the data before you retry")};
   }
   coordinators_->reports().PutBack(request.finished());
   return UnknownBecause(failure);
 }
 
 CommitResult TransactionImpl::SendRollback(milliseconds retry_for) {
+  // Only the database knows whether a failed local COMMIT took effect.
+  if (local_commit_.sent())
+    return SendCommit(Acknowledgement::kDecided, coordinators_->clock().Now() + retry_for);
   v1::RollbackRequest request;
+  request.set_local_commit(local_commit_.state());
   request.set_gtrid(gtrid_);
   request.set_token(token_);
   v1::RollbackReply reply;
@@ -413,6 +435,7 @@ CommitResult TransactionImpl::Keep(CommitResult result) {
   const AbortCause told = result.abort.cause;
   if (result.aborted() && doom_ &&
       (told == AbortCause::kClientRollback || told == AbortCause::kUnspecified ||
+       local_commit_.sent() ||
        (told == AbortCause::kPresumed && doom_->as == AbortCause::kBranchVotedNo))) {
     const WorkError& error = doom_->error;
     result.abort = {doom_->as, error.resource, error.cause, error.database_code,

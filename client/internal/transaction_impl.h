@@ -18,6 +18,7 @@
 #include "client/internal/coordinators.h"
 #include "client/internal/fork.h"
 #include "client/internal/join_calls.h"
+#include "client/internal/local_commit.h"
 #include "client/join.h"
 #include "client/lock.h"
 #include "client/options.h"
@@ -83,11 +84,13 @@ class TransactionImpl {
   void SetJoin(std::unique_ptr<JoinCalls> join) { join_ = std::move(join); }
   void SetStrict() { strict_ = true; }
   bool strict() const { return strict_; }
+  LocalCommit& local_commit() { return local_commit_; }
 
   // Runs `work`, which returns a WorkResult, and records its failure.
   template <typename Work>
   auto Track(const Operation& operation, Work work) -> decltype(work()) {
     if (Forked()) return WorkError{.status = ForkError()};
+    local_commit_.RuleOut();
     struct Running {
       std::atomic<int>& count;
       ~Running() { --count; }
@@ -178,7 +181,8 @@ class TransactionImpl {
   std::optional<CommitResult> PrepareToCommit(milliseconds retry_for) EXCLUDES(mutex_);
   // Does what Decide has left of a commit. Nothing if it has left nothing.
   std::optional<CommitResult> EndDecided(const CommitOptions& options) EXCLUDES(mutex_);
-  CommitResult SendCommit(Acknowledgement ack, MonotonicTime give_up_at) EXCLUDES(mutex_);
+  CommitResult SendCommit(Acknowledgement ack, MonotonicTime give_up_at,
+                          v1::OnePhase* one_phase = nullptr) EXCLUDES(mutex_);
   CommitResult SendRollback(milliseconds retry_for);
   // Gives up the sessions' work and sends Rollback; then rolls back what is prepared.
   CommitResult EndByRollback(milliseconds retry_for) EXCLUDES(mutex_);
@@ -194,6 +198,7 @@ class TransactionImpl {
   std::unique_ptr<JoinCalls> join_;  // Set exactly if joined().
   std::string token_;
   bool strict_ = false;
+  LocalCommit local_commit_;
   std::atomic<int> running_ = 0;
 
   Mutex mutex_;

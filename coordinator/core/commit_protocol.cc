@@ -276,6 +276,7 @@ std::vector<Action> CommitProtocol::DecideIfAllVoted() {
 }
 
 bool CommitProtocol::MayStillAbort() const {
+  if (MutantOn(Mutant::kOnePhaseAbortsGranted) && granted() != nullptr) return true;
   if (MutantOn(Mutant::kAbortWhileProposing) && phase_ == Phase::kProposed) return true;
   return phase_ == Phase::kActive || phase_ == Phase::kPreparing;
 }

@@ -71,7 +71,7 @@ struct DeadlockFound {
   std::string message;   // For people: who waits for whom.
   bool self = false;     // It waits for another of its own branches.
 };
-// A join has failed, or has not finished in time (join_table.h).
+// A join or a part of a batch has failed, or a join has not finished in time (join_table.h).
 struct JoinFailed {
   AbortReason reason;
   std::string resource{};  // Where it failed, if known.
@@ -121,11 +121,23 @@ struct VoterAnswered {
 };
 struct AskAgain {};
 
-using Event =
-    std::variant<RegisterAtBegin, Register, CommitAsked, RollbackAsked, DeadlinePassed, ClientGone,
-                 DeadlockFound, JoinFailed, PrepareTimedOut, VoteReceived, BranchLost,
-                 HolderRestarted, DecisionApplied, ProposalRefused, ProposalInDoubt,
-                 LaterTermApplied, BeginApplied, VoterAnswered, AskAgain>;
+// One-phase commit alone. The session of the only writer asks for permission to commit.
+struct LocalCommitWanted {
+  std::vector<Ticket> tickets;
+};
+// The transaction needs the log, for example because it has asked for a named lock.
+struct OnePhaseRuledOut {};
+// The result of a granted commit. kUnknown: the database cannot prove it.
+struct LocalCommitEnded {
+  Outcome outcome = Outcome::kUnknown;
+  AbortReason abort{};
+};
+
+using Event = std::variant<RegisterAtBegin, Register, CommitAsked, RollbackAsked, DeadlinePassed,
+                           ClientGone, DeadlockFound, JoinFailed, PrepareTimedOut, VoteReceived,
+                           BranchLost, HolderRestarted, DecisionApplied, ProposalRefused,
+                           ProposalInDoubt, LaterTermApplied, BeginApplied, VoterAnswered, AskAgain,
+                           LocalCommitWanted, OnePhaseRuledOut, LocalCommitEnded>;
 
 // ---- What must happen next, in this order -------------------------------------------------------
 
@@ -175,6 +187,7 @@ struct Settle {
   // Of a three-phase commit whose voters are on record, or may be: all of them, who must hear the
   // outcome and end their branches before anybody forgets it. No record says it yet.
   std::optional<Decision> to_end{};
+  bool one_phase = false;  // The database decided, so no phase two follows.
 };
 
 using Action = std::variant<AcknowledgeRegistration, RefuseRegistration, SendPrepare, ProposeCommit,
@@ -215,6 +228,8 @@ class CommitProtocol {
   Phase phase() const { return phase_; }
   const std::vector<Branch>& branches() const { return branches_; }
   const std::optional<AbortReason>& abort() const { return abort_; }
+  // The session that may commit in one phase, or null. The phase is then kProposed.
+  virtual const Ticket* granted() const { return nullptr; }
   // Branches whose vote is still awaited.
   std::vector<Gid> Awaited() const;
   // An attempt that was replaced by a newer one: it will never be committed.
@@ -234,6 +249,7 @@ class CommitProtocol {
   // What happens to this protocol alone, such as the fate of what Decide has proposed.
   virtual std::vector<Action> TakeOwn(const Event& event) = 0;
 
+  static bool MayVote(const Branch& branch, uint64_t agent_incarnation);
   void set_phase(Phase phase) { phase_ = phase; }
   void set_branches(std::vector<Branch> branches) { branches_ = std::move(branches); }
   std::vector<Action> Abort(AbortReason reason);
@@ -256,7 +272,6 @@ class CommitProtocol {
   std::vector<Action> AbortAt(const std::string& resource, AbortReason reason);
   Branch* Find(const Gid& gid);
   bool WasGivenOut(const Gid& gid) const;
-  static bool MayVote(const Branch& branch, uint64_t agent_incarnation);
   const Gid& Add(const NewBranch& asked);
   std::vector<Action> RegisterAgain(const Register& event);
   void Count(const Ticket& ticket);

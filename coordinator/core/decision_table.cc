@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/mutant.h"
+#include "coordinator/core/scoped_key.h"
 
 namespace assent::coordinator {
 
@@ -40,15 +41,30 @@ ApplyAnswer DecisionTable::WhyNot(Term term, const Gtrid& gtrid,
     return ApplyAnswer::kAlreadyDecided;
   }
   if (state_.ended.Forgot(position)) return ApplyAnswer::kForgotten;
-  const bool taken = state_.keys.contains(client_key) || begun_keys_.contains(client_key);
-  if (!client_key.empty() && taken && !MutantOn(Mutant::kKeyTwice)) {
+  if (client_key.empty()) return ApplyAnswer::kAccepted;
+  const bool taken = state_.keys.contains(client_key) || begun_keys_.contains(client_key) ||
+                     state_.archived_keys.Contains(client_key);
+  if (taken && !MutantOn(Mutant::kKeyTwice)) {
     return ApplyAnswer::kKeyConflict;
   }
   return ApplyAnswer::kAccepted;
 }
 
+bool DecisionTable::ArchivesKeys() const {
+  return state_.group && state_.group->record_set >= MinimumRecordSet(LogFeature::kKeyArchive);
+}
+
+size_t DecisionTable::KeysMax() const {
+  return ArchivesKeys() ? limits_.keys_max
+                        : std::min(limits_.keys_max, limits_.unarchived_keys_max);
+}
+
 void DecisionTable::Keep(const std::string& client_key, const Gtrid& gtrid) {
   if (client_key.empty()) return;
+  if (state_.keys.size() >= limits_.recent_keys_max && ArchivesKeys()) {
+    state_.archived_keys.Add(std::exchange(state_.keys, {}));
+    keys_by_age_.clear();
+  }
   state_.keys.emplace(client_key, Key{.gtrid = gtrid, .tick = state_.ticks});
   keys_by_age_.emplace_back(state_.ticks, client_key);
 }
@@ -123,6 +139,19 @@ ApplyAnswer DecisionTable::On(Term, const AbortDecision& record) {
   if (it == state_.begun.end()) return ApplyAnswer::kNotFound;
   if (std::exchange(it->second.aborted, true)) return ApplyAnswer::kAlreadyDecided;
   begun_keys_.erase(it->second.begin.client_key);
+  return ApplyAnswer::kAccepted;
+}
+
+// ---- One-phase commits --------------------------------------------------------------------------
+
+ApplyAnswer DecisionTable::On(Term term, const OnePhaseFrom& record) {
+  return state_.one_phase.from.emplace(term, record.seq).second ? ApplyAnswer::kAccepted
+                                                                : ApplyAnswer::kAlreadyDecided;
+}
+
+ApplyAnswer DecisionTable::On(Term, const OnePhaseEnds& record) {
+  state_.one_phase.Add(record);
+  if (const auto newest = record.Newest()) state_.ended.NoteDecided(*newest);
   return ApplyAnswer::kAccepted;
 }
 
@@ -250,6 +279,8 @@ ApplyAnswer DecisionTable::On(Term, const Tick& record) {
   const uint64_t keys = record.key_retention.value_or(limits_.key_retention_ticks);
   ++state_.ticks;
   state_.ended.Tick(state_.ticks, outcomes);
+  if (state_.ended.watermark) state_.one_phase.ForgetBefore(*state_.ended.watermark);
+  if (state_.ticks > keys) state_.archived_keys.ExpireBefore(state_.ticks - keys);
   for (auto& [incarnation, ended] : state_.older) ended.Tick(state_.ticks, outcomes);
   std::erase_if(state_.older, [](const auto& one) { return one.second.Spent(); });
   while (!keys_by_age_.empty() && keys_by_age_.front().first + keys < state_.ticks) {
@@ -321,6 +352,12 @@ const std::vector<Heuristic>* DecisionTable::FindStrays(const Gtrid& gtrid) cons
 const DecisionTable::Key* DecisionTable::FindKey(const std::string& client_key) const {
   auto it = state_.keys.find(client_key);
   return it == state_.keys.end() ? nullptr : &it->second;
+}
+
+std::optional<Gtrid> DecisionTable::CommittedWith(const std::string& client_key,
+                                                  const std::string& service) const {
+  if (const Key* recent = FindRepeated(state_.keys, client_key, service)) return recent->gtrid;
+  return state_.archived_keys.Repeated(client_key, service);
 }
 
 void DecisionTable::Restore(State state) {

@@ -18,9 +18,11 @@
 #include "base/types/access_report.h"
 #include "coordinator/core/ended_transactions.h"
 #include "coordinator/core/group_records.h"
+#include "coordinator/core/key_archive.h"
 #include "coordinator/core/log_features.h"
 #include "coordinator/core/maintenance.h"
 #include "coordinator/core/named_locks.h"
+#include "coordinator/core/one_phase_outcomes.h"
 #include "coordinator/core/operator_acts.h"
 #include "coordinator/core/resource_catalog.h"
 #include "coordinator/core/types.h"
@@ -100,10 +102,11 @@ struct LockChanges {
   std::vector<LockChange> changes;
 };
 
-using Record = std::variant<GroupStart, Decision, End, Heuristic, ForgetHeuristic, Tick,
-                            QuorumBegin, QuorumAsked, AbortDecision, acts::Act, LockChanges,
-                            MoreGroups, OpenGroups, KeysMoved, GroupNote, RecordSetRaised,
-                            CatalogChange, AgentDrained, BackupTaken, access::PolicyRecord>;
+using Record =
+    std::variant<GroupStart, Decision, End, Heuristic, ForgetHeuristic, Tick, QuorumBegin,
+                 QuorumAsked, AbortDecision, acts::Act, LockChanges, MoreGroups, OpenGroups,
+                 KeysMoved, GroupNote, RecordSetRaised, CatalogChange, AgentDrained, BackupTaken,
+                 access::PolicyRecord, OnePhaseFrom, OnePhaseEnds>;
 
 // What applying a record did. The driver acts on this, never on durability alone.
 enum class ApplyAnswer {
@@ -122,7 +125,10 @@ enum class ApplyAnswer {
 struct TableLimits {
   uint64_t outcome_retention_ticks = 7 * 24 * 60;  // With one tick a minute: 7 days.
   uint64_t key_retention_ticks = 60;
-  size_t keys_max = 1'000'000;  // Beyond it Begin with a key is refused, none is evicted early.
+  size_t keys_max = 1'000'000;     // Beyond it Begin with a key is refused, none is evicted early.
+  size_t recent_keys_max = 8'192;  // So many are moved to the archive at once.
+  // The limit on keys while the group's record set has no archive.
+  size_t unarchived_keys_max = SIZE_MAX;
 };
 
 class DecisionTable {
@@ -142,12 +148,7 @@ class DecisionTable {
 
     bool operator==(const Begun&) const = default;
   };
-  struct Key {
-    Gtrid gtrid;
-    uint64_t tick = 0;
-
-    bool operator==(const Key&) const = default;
-  };
+  using Key = KeyArchive::Key;
   // Everything, as plain values: what a snapshot keeps.
   struct State {
     std::optional<GroupStart> group;
@@ -160,7 +161,8 @@ class DecisionTable {
     EndedTransactions ended;  // Of the group's own incarnation.
     // Of those that it was restored from, by incarnation, until all is forgotten.
     std::map<uint64_t, EndedTransactions> older;
-    std::map<std::string, Key> keys;
+    std::map<std::string, Key> keys;  // The most recent idempotency keys.
+    KeyArchive archived_keys;
     OperatorActs acts;
     NamedLocks locks;
     std::vector<MoreGroups> more_groups;  // In the order of their counts.
@@ -169,6 +171,7 @@ class DecisionTable {
     ResourceCatalog catalog;
     Maintenance maintenance;
     access::PolicyRecord policy;  // Only in group 0.
+    OnePhaseOutcomes one_phase;
 
     bool operator==(const State&) const = default;
   };
@@ -204,8 +207,18 @@ class DecisionTable {
   // The heuristic outcomes on record that no unfinished commit of this gtrid lists, or null.
   const std::vector<Heuristic>* FindStrays(const Gtrid& gtrid) const;
 
+  // Searches only the recent keys.
   const Key* FindKey(const std::string& client_key) const;
-  bool KeysFull() const { return state_.keys.size() >= limits_.keys_max; }
+  // The committed transaction that a Begin of `service` with this key repeats (scoped_key.h).
+  std::optional<Gtrid> CommittedWith(const std::string& client_key,
+                                     const std::string& service) const;
+  size_t KeyCount() const { return state_.keys.size() + state_.archived_keys.size(); }
+  size_t KeysMax() const;
+  bool KeysFull() const { return KeyCount() >= KeysMax(); }
+  // Whether the transaction may commit without a record.
+  bool IsOnePhase(const Gtrid& gtrid) const {
+    return state_.one_phase.Covers(PositionOf(gtrid)) && IsOurs(gtrid);
+  }
   // As NamedLocks::TakeChanged.
   std::vector<std::string> TakeChangedLocks() { return state_.locks.TakeChanged(); }
 
@@ -241,6 +254,8 @@ class DecisionTable {
   ApplyAnswer On(Term term, const AgentDrained& record);
   ApplyAnswer On(Term term, const BackupTaken& record);
   ApplyAnswer On(Term term, const access::PolicyRecord& record);
+  ApplyAnswer On(Term term, const OnePhaseFrom& record);
+  ApplyAnswer On(Term term, const OnePhaseEnds& record);
   ApplyAnswer Learn(const Decision& record);
 
   bool IsOurs(const Gtrid& gtrid) const;
@@ -251,6 +266,7 @@ class DecisionTable {
   void ReleaseLocksOf(const Gtrid& gtrid);
   // What keeps a transaction of this term from being put on record.
   ApplyAnswer WhyNot(Term term, const Gtrid& gtrid, const std::string& client_key) const;
+  bool ArchivesKeys() const;
   void Keep(const std::string& client_key, const Gtrid& gtrid);
 
   const TableLimits limits_;

@@ -35,6 +35,18 @@ bool NotIssuedYet(const Gtrid& gtrid, const NodeView& node) {
   return gtrid.epoch == node.term && gtrid.seq >= node.next_seq;
 }
 
+// Model: AnswerClient in one_phase.pml.
+ClientAnswer LearnedOutcome(Position position, const NodeView& node, const DecisionTable& table) {
+  Outcome outcome = table.state().one_phase.Of(position);
+  if (outcome == Outcome::kExpired) return ClientAnswer::kExpired;
+  if (outcome == Outcome::kUnknown && node.unlogged != nullptr)
+    outcome = node.unlogged->Of(position);
+  if (outcome == Outcome::kCommitted) return ClientAnswer::kCommitted;
+  return outcome == Outcome::kAborted || MutantOn(Mutant::kOnePhasePresumesAbort)
+             ? ClientAnswer::kAborted
+             : ClientAnswer::kUnknown;
+}
+
 }  // namespace
 
 // Model: AnswerAgent, PresumeAbort.
@@ -116,6 +128,7 @@ ClientAnswer AnswerClient(const Gtrid& gtrid, const NodeView& node, Live live,
   }
   if (live != Live::kNone) return ClientAnswer::kPending;
   if (NotIssuedYet(gtrid, node)) return ClientAnswer::kNeverIssued;
+  if (table.IsOnePhase(gtrid)) return LearnedOutcome(PositionOf(gtrid), node, table);
   return ClientAnswer::kAborted;  // Presumed abort.
 }
 

@@ -17,6 +17,7 @@ struct NodeView {
   Term term = 0;
   bool own_entry_applied = false;  // The no-op of its own term: every older decision is known here.
   uint64_t next_seq = 0;           // The seq that Begin gives out next in this term.
+  const OnePhaseEnds* unlogged = nullptr;  // Outcomes that are not in the table yet.
 };
 
 // What this leader's memory adds to the records, of a transaction or of one gid of it.
@@ -43,6 +44,8 @@ enum class ClientAnswer {
 
 AgentAnswer AnswerAgent(const Gid& gid, const NodeView& node, Live live,
                         const DecisionTable& table);
+// For a one-phase gtrid that is not live, kUnknown means that only its owner can supply the
+// outcome.
 ClientAnswer AnswerClient(const Gtrid& gtrid, const NodeView& node, Live live,
                           const DecisionTable& table);
 

@@ -7,11 +7,19 @@
 namespace assent::coordinator {
 
 // The newest record set that this version reads. Each set includes the earlier ones.
-inline constexpr uint32_t kRecordSet = 3;
+inline constexpr uint32_t kRecordSet = 4;
 // A new group of several nodes starts with this set, until its members have been asked.
 inline constexpr uint32_t kInitialRecordSet = 1;
 
-enum class LogFeature : uint8_t { kAudit, kLocks, kCatalog, kMaintenance, kPolicy };
+enum class LogFeature : uint8_t {
+  kAudit,
+  kLocks,
+  kCatalog,
+  kMaintenance,
+  kPolicy,
+  kOnePhase,
+  kKeyArchive
+};
 
 // Stored groups depend on these numbers.
 constexpr uint32_t MinimumRecordSet(LogFeature feature) {
@@ -23,9 +31,12 @@ constexpr uint32_t MinimumRecordSet(LogFeature feature) {
     case LogFeature::kMaintenance:
       return 2;
     case LogFeature::kPolicy:
+      return 3;
+    case LogFeature::kOnePhase:
+    case LogFeature::kKeyArchive:
       break;
   }
-  return 3;
+  return 4;
 }
 
 // The record that every member reads this set.

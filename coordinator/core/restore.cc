@@ -25,6 +25,7 @@ Result<DecisionTable::State> RestoredState(DecisionTable::State backup, uint64_t
   if (MutantOn(Mutant::kRestoreDropsUnfinished)) backup.unfinished.clear();
   // The voters may have gone on since: the group knows nothing of their outcome any more.
   backup.begun.clear();
+  backup.one_phase = {};  // Its positions are those of the old incarnation.
   backup.locks.GoOnFromBackup();
   backup.group->incarnation = incarnation;
   // A resource or an agent may have been added after the backup.

@@ -11,14 +11,16 @@
 
 namespace assent::coordinator {
 
-class TwoPhase final : public CommitProtocol {
+class TwoPhase : public CommitProtocol {
  public:
   TwoPhase(Gtrid gtrid, std::string client_key)
       : CommitProtocol(Mode::kTwoPhase, std::move(gtrid), std::move(client_key)) {}
 
+ protected:
+  std::vector<Action> TakeOwn(const Event& event) override;
+
  private:
   std::vector<Action> Decide(Decision decision) override;
-  std::vector<Action> TakeOwn(const Event& event) override;
 
   std::vector<Action> On(const DecisionApplied& event);
   std::vector<Action> On(const ProposalRefused& event);

@@ -4,12 +4,14 @@ add_library(assent_coordinator_driver STATIC
   access/grants.cc access/owners.cc access/policy_keeper.cc access/policy_review.cc
   audit/audit_recorder.cc audit/found_text.cc
   backup/backup_points.cc backup/backups.cc
+  batches/batches.cc
   cluster/group_count.cc cluster/group_share.cc cluster/group_upkeep.cc cluster/handover.cc cluster/member_guard.cc
   cluster/membership.cc
   driver/driver.cc driver/drivers.cc driver/group_keeper.cc driver/log_follower.cc
   joins/joins.cc
   locks/deadlock_breaker.cc locks/locks.cc locks/transaction_ages.cc locks/watched_owners.cc
   monitoring/group_metrics.cc
+  one_phase/one_phase_commits.cc
   queries/queries.cc
   recovery/evidence.cc recovery/in_doubt.cc recovery/inspections.cc recovery/interventions.cc recovery/resolutions.cc
   resources/catalog_keeper.cc resources/examinations.cc resources/resource_maintenance.cc
@@ -18,7 +20,7 @@ add_library(assent_coordinator_driver STATIC
   transactions/absent_branches.cc transactions/admission.cc transactions/attending_clients.cc
   transactions/commit_barrier.cc transactions/end_batch.cc transactions/finishing_transactions.cc
   transactions/live_transactions.cc transactions/recorded_transactions.cc transactions/transaction_views.cc
-  transactions/views.cc)
+  transactions/decision_report.cc transactions/one_phase_log.cc transactions/views.cc)
 add_library(assent::coordinator_driver ALIAS assent_coordinator_driver)
 target_link_libraries(assent_coordinator_driver
   PUBLIC assent::access assent::base assent::coordinator_core assent::metrics
@@ -41,6 +43,7 @@ if(ASSENT_GRPC)
     api/conversation.cc api/direct_client.cc api/entry_point.cc api/grpc_services.cc api/http_calls.cc
     audit/calls.cc audit/records.cc
     backup/calls.cc
+    batches/calls.cc
     cluster/calls.cc cluster/records.cc
     config/etcd_options.cc config/first_members.cc config/node_dialer.cc config/options.cc
     driver/member_versions.cc
@@ -48,6 +51,7 @@ if(ASSENT_GRPC)
     links/agent_link.cc links/agent_links.cc links/direct_link.cc links/grpc_link.cc
     locks/calls.cc locks/records.cc
     monitoring/etcd_health.cc monitoring/health_metrics.cc monitoring/metrics_page.cc
+    one_phase/records.cc
     queries/calls.cc
     records/record_codec.cc records/record_proto.cc
     recovery/calls.cc

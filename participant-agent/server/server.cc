@@ -12,6 +12,7 @@
 #include "base/rpc/services.h"
 #include "base/tls/certificate_ends.h"
 #include "base/types/self_check.h"
+#include "participant-agent/server/api/batch_parts.h"
 #include "participant-agent/server/api/direct_branches.h"
 #include "participant-agent/server/api/http_calls.h"
 #include "participant-agent/server/database/database_threads.h"
@@ -52,6 +53,8 @@ Server::Server(const Options& options, std::unique_ptr<Journal> journal, Manager
   };
   driver_ = std::make_unique<Driver>(options_, *journal_, clock_, std::move(reach), inbox_);
   driver_->GuardWith(guard_);
+  if (RunsBatches(options))
+    driver_->RunBatchesWith(std::bind_front(&RunBatchPart, Gate{inbox_, guard_}));
 }
 
 Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFactory factory,

@@ -1,7 +1,8 @@
 """Counts the servers' instructions per commit with callgrind; tests/bench/access runs it.
 
 Two clusters with mutual TLS, one without a policy and one with an enforced policy, take the same
-load at the same time. Timers cost much under callgrind, so the idle rate is subtracted."""
+load at the same time. Timers cost much under callgrind, so the idle rate is subtracted. Batching
+still varies the totals by several percent, so the calls into access control are also counted."""
 import re
 import statistics
 import subprocess
@@ -18,11 +19,29 @@ from test_libassent import run_libassent
 
 COMMITS = 250  # As in LoadTest.
 ROUNDS = 3
+ACCESS = re.compile(r"assent::(access::|rpc::IdentityOf|\w+::(Owners::|OwnerChecks::(Ask|Answ)"
+                    r"|CheckGrants|DropUngranted|RuleFor|WhyNotOpener|EntryPoint::IssueToken"
+                    r"|PolicyKeeper::|PolicySync::))")
+
+
+def in_access_control(dump: str) -> int:
+    """The inclusive cost of the calls into access control from other functions."""
+    total, caller, callee, is_call = 0, False, False, False
+    for line in dump.splitlines():
+        if is_call and callee and not caller:
+            total += int((line.split() + ["0"])[1])
+        key, _, name = line.partition("=")
+        is_call = key == "calls"
+        if key == "fn":
+            caller = bool(ACCESS.match(name))
+        elif key == "cfn":
+            callee = bool(ACCESS.match(name))
+    return total
 
 
 def count(servers: List[testbed.Daemon], dumps: Path,
-          work: Callable[[], object]) -> Tuple[List[int], float]:
-    """The instructions of each server during `work`, and the seconds."""
+          work: Callable[[], object]) -> Tuple[List[Tuple[int, int]], float]:
+    """The instructions of each server during `work` (all, and access control), and the seconds."""
     pids = [server._process.pid for server in servers if server._process]
 
     def control(command: str) -> float:
@@ -35,10 +54,11 @@ def count(servers: List[testbed.Daemon], dumps: Path,
     work()
     seconds = control("dump") - start
     texts = [max(dumps.glob(f"{pid}.*")).read_text() for pid in pids]
-    return [int(re.findall(r"^totals: (\d+)", text, re.MULTILINE)[0]) for text in texts], seconds
+    return [(int(re.findall(r"^totals: (\d+)", text, re.MULTILINE)[0]), in_access_control(text))
+            for text in texts], seconds
 
 
-def measure(beds: List[testbed.Testbed], dumps: Path) -> List[List[Dict[str, float]]]:
+def measure(beds: List[testbed.Testbed], dumps: Path) -> List[List[Dict[str, List[float]]]]:
     """Instructions per commit, by round, cluster and server."""
     def load() -> None:
         with ThreadPoolExecutor(len(beds)) as pool:
@@ -51,10 +71,11 @@ def measure(beds: List[testbed.Testbed], dumps: Path) -> List[List[Dict[str, flo
     idle, idle_seconds = count(servers, dumps, lambda: time.sleep(20))
     rounds = []
     for totals, seconds in loaded:
-        net = ((total - rest * seconds / idle_seconds) / COMMITS
-               for total, rest in zip(totals, idle))
+        net = ([(total - rest * seconds / idle_seconds) / COMMITS for total, rest in zip(*pair)]
+               for pair in zip(totals, idle))
         counts = [{server.name: next(net) for server in bed.servers} for bed in beds]
-        rounds.append([{**one, "all servers": sum(one.values())} for one in counts])
+        rounds.append([{**one, "all servers": list(map(sum, zip(*one.values())))}
+                       for one in counts])
     return rounds
 
 
@@ -64,16 +85,19 @@ def main(dumps: Path) -> None:
                    "revoked": {"names": [f"old{n}" for n in range(10)],
                                "serials": [f"{n:x}" * 40 for n in range(1, 11)]}})
     launcher = [*testbed._LAUNCHER, "valgrind", "--tool=callgrind", "--fair-sched=yes",
-                f"--callgrind-out-file={dumps}/%p"]
+                "--compress-strings=no", f"--callgrind-out-file={dumps}/%p"]
     with mock.patch.object(testbed, "_LAUNCHER", launcher), \
             testbed.Testbed() as without, testbed.Testbed(text) as enforced:
         rounds = measure([without, enforced], dumps)
-    print("| Server | No policy | Enforced | Cost in each round |\n|:--|--:|--:|--:|")
+    print("| Server | No policy | Enforced | Difference in each round | In access control |\n"
+          "|:--|--:|--:|--:|--:|")
     for name in rounds[0][0]:
-        medians = [f"{statistics.median(one[side][name] for one in rounds):,.0f}"
+        medians = [f"{statistics.median(one[side][name][0] for one in rounds):,.0f}"
                    for side in (0, 1)]
-        costs = ", ".join(f"{after[name] / before[name] - 1:.1%}" for before, after in rounds)
-        print(f"| {name} | {' | '.join(medians)} | {costs} |")
+        costs = ", ".join(f"{after[name][0] / before[name][0] - 1:.1%}"
+                          for before, after in rounds)
+        share = statistics.median(after[name][1] / after[name][0] for _, after in rounds)
+        print(f"| {name} | {' | '.join(medians)} | {costs} | {share:.2%} |")
 
 
 if __name__ == "__main__":

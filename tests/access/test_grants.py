@@ -39,6 +39,20 @@ class Grants(unittest.TestCase):
         self.assertEqual(bed.commit("shop", begun), "COMMITTED")
         self.assertEqual(stored_in(entry), ["bank_pg"])
 
+    def test_a_batch_has_the_grants_of_its_caller(self) -> None:
+        def batch(caller: str, resource: str, sql: str) -> str:
+            statements = [{"resource": resource, "sql": sql}]
+            return enum_name(self.bed.node.call(caller, "Batch", statements=statements), "outcome")
+
+        entry = unique()
+        with denied("bank_my"):
+            batch("shop", "bank_my", insert(entry))
+        for resource in self.bed.agents:
+            self.assertEqual(batch("reports", resource, "SELECT 1"), "OUTCOME_COMMITTED")
+            self.assertEqual(batch("reports", resource, insert(entry)), "OUTCOME_ABORTED")
+        self.assertEqual(batch("shop", "bank_pg", insert(entry)), "OUTCOME_COMMITTED")
+        self.assertEqual(stored_in(entry), ["bank_pg"])
+
     def test_read_grant_needs_a_read_only_branch(self) -> None:
         bed = self.bed
         for resource, agent in bed.agents.items():

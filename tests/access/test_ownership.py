@@ -114,6 +114,20 @@ class Ownership(unittest.TestCase):
         bed.open("billing", begun, "bank_my", insert(unique()))
         self.assertEqual(bed.commit("shop", begun), "COMMITTED")
 
+    def test_a_later_leader_takes_a_one_phase_outcome_only_with_the_token(self) -> None:
+        bed = self.bed
+        session = {"finisher": "FINISHER_APP", "connection_id": "1", "mark": "m", "tells": True}
+        branches = [{"resource": "bank_pg", "app_held": session}]
+        while not (begun := bed.begin("shop", one_phase=True, branches=branches)).one_phase:
+            bed.node.call("shop", "Rollback", gtrid=begun.gtrid)
+        bed.node.stop()
+        bed.node.start()
+        bed.wait_until_ready()
+        bed.node.call("rival", "ReportFinished", gids=[begun.branches[0].gid])
+        never = {"local_commit": "LOCAL_COMMIT_NEVER"}
+        self.assertEqual(bed.commit("rival", begun, **never), "UNKNOWN")
+        self.assertEqual(bed.commit("shop", begun, token=begun.token, **never), "ABORTED")
+
     def test_owner_and_joiner_need_no_token(self) -> None:
         bed, entry = self.bed, unique()
         begun = bed.begin("shop")

@@ -171,5 +171,31 @@ TEST_F(VoterSeatsTest, AnOutcomeThatAnotherAgentTellsIsCarriedOut) {
             quorum::Answer(quorum::Decided{Value::kCommit}));
 }
 
+TEST(VoterSeatsOfGroups, OnlyAGroupWithoutALeaderIsTerminated) {
+  struct Peers final : VoterPeers {
+    void Ask(const std::string&, std::vector<link::VoterAsked> asks) override {
+      for (const link::VoterAsked& one : asks) groups.insert(one.gid.gtrid.group);
+    }
+    std::set<uint32_t> groups;
+  };
+  for (const uint32_t unled : {0, 1}) {
+    Disk disk;
+    Peers peers;
+    Life life(disk, 1);
+    life.seats().AskWith(peers);
+    for (const uint32_t group : {0, 1}) {
+      Gid gid = GidNumber(1);
+      gid.gtrid.group = group;
+      life.seats().Bind(gid, {{gid.bqual, "here"}, {{Mode::kQuorum, "other", 1, 1}, "there"}});
+    }
+    for (int second = 1; second < 10; ++second) {
+      life.seats().Tick(MonotonicTime(std::chrono::seconds(second)),
+                        [unled](uint32_t group) { return group != unled; });
+    }
+    life.seats().Flush();
+    EXPECT_EQ(peers.groups, std::set{unled});
+  }
+}
+
 }  // namespace
 }  // namespace assent::agent

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <thread>
 
+#include "base/ids.h"
 #include "client/assent.h"
 #include "tests/support/connect.h"
 #include "tests/support/deployment.h"
@@ -24,6 +25,7 @@ using test_support::kHangTimeout;
 struct Row {
   const char* step;
   int rows;  // In each database.
+  bool further_group = false;
 };
 
 class LeaderlessTest : public testing::TestWithParam<Row> {};
@@ -33,6 +35,7 @@ void KillCoordinatorAt(const Row& row, std::chrono::nanoseconds* elapsed) {
   test_support::DeploymentOptions options;
   options.three_phase = true;
   options.coordinator_settings["prepare_timeout_ms"] = "60000";
+  if (row.further_group) options.coordinator_settings["groups"] = "2";
   auto house = Deployment::Start(options);
   ASSERT_TRUE(house.ok()) << house.status().ToString();
   constexpr const char* kSchema = "CREATE TABLE orders (id INT PRIMARY KEY)";
@@ -57,7 +60,16 @@ void KillCoordinatorAt(const Row& row, std::chrono::nanoseconds* elapsed) {
   client::BeginOptions begin;
   begin.protocol = client::Protocol::kThreePhase;
   auto transaction = coordinators->Begin(begin);
+  // A key determines the group.
+  test_support::WaitUntil([&] {
+    if (!row.further_group || !transaction.ok() || ParseGtrid(transaction->gtrid())->group == 1)
+      return true;
+    begin.client_key = transaction->gtrid();
+    transaction = coordinators->Begin(begin);
+    return false;
+  });
   ASSERT_TRUE(transaction.ok()) << transaction.status().ToString();
+  ASSERT_EQ(ParseGtrid(transaction->gtrid())->group, row.further_group ? 1u : 0u);
   client::OpenOptions insert;
   insert.statements = {{"INSERT INTO orders VALUES (1)", {}}};
   ASSERT_TRUE(transaction->Open(*postgres, Deployment::kPostgresResource, insert).ok());
@@ -102,8 +114,10 @@ TEST_P(LeaderlessTest, PerfAgentsEndItWithinFiveSeconds) {
 
 INSTANTIATE_TEST_SUITE_P(Each, LeaderlessTest,
                          testing::Values(Row{"coord.accept.before_send", 0},
-                                         Row{"coord.commit.before_send", 1}),
+                                         Row{"coord.commit.before_send", 1},
+                                         Row{"coord.commit.before_send", 1, true}),
                          [](const auto& row) {
+                           if (row.param.further_group) return "InAFurtherGroup";
                            return row.param.rows == 0 ? "BeforePreCommit" : "AfterPreCommit";
                          });
 

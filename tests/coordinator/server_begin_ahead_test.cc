@@ -71,13 +71,16 @@ TEST_F(BeginAheadTest, ItsTimeBeginsWhenItIsUsed) {
   EXPECT_EQ(StateOf(commit->next->gtrid), ViewState::kAborted);
 }
 
-TEST_F(BeginAheadTest, OnlyWhatWasBegunAheadAndIsUnusedCanBeGivenBack) {
+TEST_F(BeginAheadTest, OnlyAnUnusedTransactionCanBeGivenBack) {
   Boot();
+  pg_ = Connect("agent-pg", {"pg"});
+  GiveBack(Begin());
+  EXPECT_TRUE(List().transactions.empty());
   const Gtrid asked_for = Begin();
+  Open(*pg_, asked_for, "pg");
   GiveBack(asked_for);
   EXPECT_EQ(StateOf(asked_for), ViewState::kActive);
 
-  pg_ = Connect("agent-pg", {"pg"});
   const auto commit = CommitWithNext(Begin(), {.client_key = "", .branches = {{"pg"}}});
   const Gid gid = commit->next->branches.at(0).gid.value();
   const auto next = Commit(gid.gtrid, false, {{.gid = gid, .agent_incarnation = 1}});

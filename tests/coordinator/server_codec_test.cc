@@ -233,6 +233,11 @@ TEST(RecordCodecTest, TheTableComesBackAsItWas) {
       {.gid = stray, .end = BranchEnd::kHeuristicCommit, .detail = "by hand"}};
   state.ended.marks[10] = {7, 3};
   state.keys["order-1"] = {.gtrid = SomeGtrid(), .tick = 10};
+  state.archived_keys.Add({{"order-2", {SomeGtrid(), 8}}, {"order-3", {SomeGtrid(), 9}}});
+  state.archived_keys.ExpireBefore(9);
+  state.one_phase.from = {{4, 0}, {5, 17}};
+  state.one_phase.ends.Set({4, 1}, /*committed=*/true);
+  state.one_phase.ends.Set({5, 129}, /*committed=*/false);
   state.begun[SomeGtrid(8)] = {
       .begin = {.gtrid = SomeGtrid(8), .voters = {{{.resource = "pg", .attempt = 1}, "agent-1"}}},
       .accepted = quorum::Proposal{.ballot = {.round = 1, .proposer = 7}},

@@ -133,7 +133,7 @@ std::map<std::string, double> Messages(const Pages& pages, bool at_coordinator) 
 std::map<std::string, double> Totals(const Pages& pages) {
   std::map<std::string, double> totals = Messages(pages, true);
   for (const char* kind : {"decision", "end", "heuristic", "forget", "tick", "quorum_begin",
-                           "quorum_asked", "abort"}) {
+                           "quorum_asked", "abort", "one_phase_end"}) {
     totals[std::string("record ") + kind] =
         pages.coordinator.Sum("assent_log_proposals_total", {{"kind", kind}});
   }
@@ -309,6 +309,49 @@ TEST_F(CostTest, ABranchThatTheApplicationHoldsAndEnds) {
   // The agent notes once that applications commit on this resource
   // (docs/internals/protocols.md 10.1).
   ExpectEachCosts(EndedByTheApplication(1), flow, {{"journal forced write", 1}});
+}
+
+TEST_F(CostTest, OneWriterCommitsInOnePhase) {
+  pqxx::connection connection(House().postgres().Url());
+  pqxx::nontransaction session(connection);
+  std::vector<std::string> sent;
+  const client::AppSession own(connection.backendpid(), [&](const std::string& sql) -> std::string {
+    if (sql.find("pg_is_in_recovery") == std::string::npos) sent.push_back(sql);  // Once a second.
+    const pqxx::result result = session.exec(sql);
+    return result.empty() ? "" : result[0][0].c_str();
+  });
+  const auto write = [&](client::Client& client) {
+    sent.clear();
+    auto transaction =
+        client.Begin({.branches = {{Deployment::kPostgresResource, own}}, .one_phase = true})
+            .value();
+    session.exec("INSERT INTO kept VALUES ('" + NextId() + "')");
+    Commit(transaction);
+  };
+  {
+    client::Client first = Coordinators();  // Verifies the session, with two phases.
+    write(first);
+  }
+  WriteInBoth();
+  WaitQuiet();
+  // No agent takes part. The only record follows the report, and is shared under load.
+  ExpectEachCosts({{"record one_phase_end", 1}, {"log forced write", 1}}, [&] {
+    client::Client client = Coordinators();
+    write(client);
+    EXPECT_THAT(sent,
+                testing::ElementsAre(testing::StartsWith("BEGIN"), testing::StartsWith("SELECT"),
+                                     testing::EndsWith("; COMMIT")));
+  });
+}
+
+TEST_F(CostTest, ABatch) {
+  ExpectEachCosts(PreparedEarly(2), [&] {
+    const std::string id = NextId();
+    ASSERT_TRUE(Coordinators()
+                    .Batch({{Deployment::kPostgresResource, {"INSERT INTO kept VALUES ($1)", {id}}},
+                            {Deployment::kMariadbResource, {"INSERT INTO kept VALUES (?)", {id}}}})
+                    .committed());
+  });
 }
 
 TEST_F(CostTest, OneBranchThatWroteAndOneThatRead) {

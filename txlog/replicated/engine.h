@@ -49,6 +49,7 @@ struct BarrierAsked {
 struct SnapshotGiven {
   Index index = 0;
   std::string state;
+  std::function<std::string()> encode{};  // If set, it produces the state.
 };
 struct ChangeAsked {
   MembershipChange change;

@@ -37,10 +37,11 @@ void ReplicatedEngine::On(SnapshotGiven& input) {
   // A newer one is there, or on its way.
   if (dead_.load() || !meta || meta->index <= snapshot_given_) return;
   snapshot_given_ = meta->index;
-  RunSlowly([this, index = meta->index, term = meta->term,
-             state = std::make_shared<std::string>(
-                 PackSnapshot(meta->config, input.state))]() -> std::function<void()> {
-    Status s = LogStore::WriteSnapshot(disk_, options_.directory, index, term, *state);
+  RunSlowly([this, index = meta->index, term = meta->term, config = meta->config,
+             given = std::make_shared<SnapshotGiven>(std::move(input))]() -> std::function<void()> {
+    const std::string state =
+        PackSnapshot(config, given->encode ? given->encode() : std::move(given->state));
+    Status s = LogStore::WriteSnapshot(disk_, options_.directory, index, term, state);
     if (s.code() == Code::kDataLoss) Die(s);
     return [this, index, s] {
       if (s.ok()) {

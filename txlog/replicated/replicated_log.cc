@@ -447,6 +447,10 @@ void ReplicatedLog::SaveSnapshot(Index index, std::string state) {
   impl_->Post(SnapshotGiven{index, std::move(state)});
 }
 
+void ReplicatedLog::SaveLargeSnapshot(Index index, const std::function<std::string()>& encode) {
+  impl_->Post(SnapshotGiven{index, "", encode});
+}
+
 void ReplicatedLog::ChangeMembership(MembershipChange change, std::function<void(Status)> done) {
   impl_->Post(ChangeAsked{std::move(change), std::move(done)});
 }

@@ -82,6 +82,7 @@ class ReplicatedLog final : public DecisionLog {
   void ProposeWithNext(std::string record, Term term, std::function<void(Fate)> done) override;
   void ReadBarrier(std::function<void(Status)> done) override;
   void SaveSnapshot(Index index, std::string state) override;
+  void SaveLargeSnapshot(Index index, const std::function<std::string()>& encode) override;
   void ChangeMembership(MembershipChange change, std::function<void(Status)> done) override;
   void TransferLeadership(uint64_t to, std::function<void(Status)> done) override;
   void ListMembers(std::function<void(GroupProgress)> done) override;

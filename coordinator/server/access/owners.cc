@@ -72,6 +72,9 @@ Status Owners::CheckParticipant(const access::Permit& permit, const Gtrid& gtrid
 void Owners::DropForeign(const access::Permit& permit, std::vector<Gid>* gids) {
   if (!permit.has_policy()) return;
   std::erase_if(*gids, [&](const Gid& gid) {
+    // Such a report would decide the outcome, and its sender can't be verified.
+    if (permit.enforced() && node_.table().IsOnePhase(gid.gtrid) && Find(gid.gtrid) == nullptr)
+      return true;
     return !permit.MayWrite(gid.bqual.resource) || !CheckParticipant(permit, gid.gtrid, "").ok();
   });
 }
@@ -84,6 +87,18 @@ void Owners::RedactIfForgotten(Call& call) {
     std::visit([](auto& one) { Redact(one); }, answer);
     reply(std::move(answer));
   };
+}
+
+template <typename Call>
+void Owners::DropForeignClaim(Call& call) {
+  if (call.local_commit == LocalCommit::kUnspecified || call.local_commit == LocalCommit::kWanted ||
+      !call.permit.enforced())
+    return;
+  const Entry* entry = Find(call.gtrid);
+  if (entry != nullptr ? call.permit.IsSame(*entry->owner)
+                       : call.permit.HasToken(call.gtrid, call.token))
+    return;
+  call.local_commit = LocalCommit::kUnspecified;
 }
 
 bool Owners::Admits(BeginCall& call) {
@@ -99,6 +114,7 @@ bool Owners::Admits(ReportCall& call) {
 }
 
 bool Owners::Admits(CommitCall& call) {
+  DropForeignClaim(call);
   DropForeign(call.permit, &call.finished);
   const Entry* entry = Find(call.gtrid);
   if (entry == nullptr) RedactIfForgotten(call);
@@ -106,6 +122,7 @@ bool Owners::Admits(CommitCall& call) {
 }
 
 bool Owners::Admits(RollbackCall& call) {
+  DropForeignClaim(call);
   RedactIfForgotten(call);
   return Passes(call, CheckParticipant(call.permit, call.gtrid, call.token));
 }

@@ -12,6 +12,8 @@
 
 namespace assent::coordinator {
 
+struct BatchCall;
+
 // Not thread-safe: the driver thread only.
 class Owners {
  public:
@@ -28,6 +30,7 @@ class Owners {
   // of other services have been removed.
   bool Admits(BeginCall& call);
   bool Admits(ReportCall& call);
+  static bool Admits(BatchCall&) { return true; }
   bool Admits(CommitCall& call);
   bool Admits(RollbackCall& call);
   bool Admits(GetCall& call);
@@ -50,6 +53,9 @@ class Owners {
   // A valid token makes the caller a joiner.
   Status CheckParticipant(const access::Permit& permit, const Gtrid& gtrid,
                           const std::string& token);
+  // Only the owner can speak for its session. If the owner is not known, the token has to do.
+  template <typename Call>
+  void DropForeignClaim(Call& call);
   void DropForeign(const access::Permit& permit, std::vector<Gid>* gids);
   // Removes the application's text from the reply if the owner is no longer known.
   template <typename Call>

@@ -12,6 +12,7 @@
 #include "coordinator/server/api/caller.h"
 #include "coordinator/server/audit/calls.h"
 #include "coordinator/server/backup/calls.h"
+#include "coordinator/server/batches/calls.h"
 #include "coordinator/server/cluster/calls.h"
 #include "coordinator/server/driver/drivers.h"
 #include "coordinator/server/joins/calls.h"
@@ -129,6 +130,9 @@ class EntryPoint {
   }
   Result<Driver*> Route(const Caller& caller, BeginCall& call) const;
   Result<Driver*> Route(const Caller& caller, CommitCall& call) const;
+  Result<Driver*> Route(const Caller& caller, BatchCall& call) const {
+    return Route(caller, call.begin);
+  }
   Result<Driver*> Route(const Caller&, ReportCall& call) const { return &drivers_.Divide(call); }
   Result<Driver*> Route(const Caller&, ClientCame&) const { return &drivers_.ForBegin(""); }
   Result<Driver*> Route(const Caller& caller, InDoubtCall& call) const {

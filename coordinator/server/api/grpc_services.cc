@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "assent/v1/admin_service.grpc.pb.h"
+#include "assent/v1/batch_service.grpc.pb.h"
 #include "assent/v1/lock_service.grpc.pb.h"
 #include "assent/v1/transaction_service.grpc.pb.h"
 #include "base/check.h"
@@ -169,6 +170,10 @@ void GrpcServices::Register(grpc::ServerBuilder& builder, rpc::CheckedServices& 
           std::bind_front(&GrpcServices::OpenStream, this)));
   builder.RegisterService(transactions->Complete(checked));
 
+  const auto batches = std::make_shared<Methods<v1::BatchService>>(entry_);
+  batches->AddUnary(&v1::BatchService::Stub::Batch);
+  builder.RegisterService(batches->Complete(checked));
+
   using Lock = v1::LockService::Stub;
   const auto locks = std::make_shared<Methods<v1::LockService>>(entry_);
   locks->AddUnary(&Lock::AcquireLock, &Lock::ReleaseLock, &Lock::RenewLease, &Lock::CheckLock,
@@ -191,7 +196,7 @@ void GrpcServices::Register(grpc::ServerBuilder& builder, rpc::CheckedServices& 
         return BackupStream::Start(context, admitted.driver, backups_, admitted.call.by);
       });
   builder.RegisterService(admin->Complete(checked));
-  services_ = {transactions, locks, admin};
+  services_ = {transactions, batches, locks, admin};
 }
 
 ClientStream* GrpcServices::OpenStream(grpc::CallbackServerContext* context) {

@@ -1,12 +1,13 @@
-// TransactionService, LockService and AdminService over gRPC. HTTP calls arrive here too, by an
+// The coordinator's services over gRPC. HTTP calls arrive here too, by an
 // in-process channel.
 #pragma once
+
+#include <grpcpp/server_builder.h>
 
 #include <memory>
 #include <set>
 #include <vector>
 
-#include <grpcpp/server_builder.h>
 #include "base/mutex.h"
 #include "base/rpc/checked_services.h"
 #include "coordinator/server/api/backup_stream.h"

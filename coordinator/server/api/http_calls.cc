@@ -32,6 +32,8 @@ std::vector<http_api::Route> HttpRoutes() {
   const std::string locks = "assent.v1.LockService.";
   return {
       {"POST", "/v1/transactions", transactions + "Begin", "Begins a transaction"},
+      {"POST", "/v1/batches", "assent.v1.BatchService.Batch",
+       "Runs and commits a whole transaction"},
       {"GET", "/v1/transactions", transactions + "List", "Lists live and unfinished transactions"},
       {"GET", "/v1/past-transactions", transactions + "ListPast",
        "Lists the slowest commits of the last hour and the latest aborts"},

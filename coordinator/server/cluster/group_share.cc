@@ -6,7 +6,6 @@
 
 #include "base/mutant.h"
 #include "coordinator/core/key_home.h"
-#include "coordinator/core/scoped_key.h"
 
 namespace assent::coordinator {
 namespace {
@@ -79,9 +78,8 @@ std::optional<Answer<BeginAnswer>> GroupShare::Instead(const BeginCall& call) co
   if (Newest() != OnRecord()) return GroupsChange();
   if (HomeOf(call.client_key, OnRecord().open) != node_.table().group()->group)
     return GroupsChange();
-  if (const DecisionTable::Key* known =
-          FindRepeated(node_.table().state().keys, call.client_key, call.service)) {
-    return BeginAnswer{.gtrid = known->gtrid, .committed_before = true, .mode = call.mode};
+  if (const auto known = node_.table().CommittedWith(call.client_key, call.service)) {
+    return BeginAnswer{.gtrid = *known, .committed_before = true, .mode = call.mode};
   }
   return OnRecord().number == 0 ? std::nullopt : AskOldHomes(call);
 }

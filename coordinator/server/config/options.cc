@@ -37,6 +37,9 @@ void DescribeIdentity(OptionSet& set, Options& o) {
           "Address advertised to the other nodes, HOST:PORT. If empty, peer_listen is used.");
   set.Add("address", &o.address,
           "Address advertised to clients and agents, HOST:PORT. If empty, `listen` is used.");
+  set.Add("one_phase", &o.one_phase,
+          "Allows one-phase commit for transactions that request it. With false, all of them use "
+          "two phases.");
   set.Add("three_phase", &o.three_phase,
           "Allow transactions to choose three-phase commit at Begin. Set it on every node, but "
           "only after all nodes support it: an older node cannot read the records and exits.");
@@ -51,8 +54,8 @@ void DescribeIdentity(OptionSet& set, Options& o) {
           "Log record types that the group may write. 0: the newest, once every member reports "
           "support for them. 1: only those of the previous release, which keeps a downgrade "
           "possible; the resource catalog is not stored. 2: also the catalog. 3: also the access "
-          "policy. "
-          "2 and 3 apply even if a member is unreachable.")
+          "policy. 4: also one-phase commit and compact idempotency keys. "
+          "2 and above apply even if a member is unreachable.")
       .Between(0, kRecordSet);
   set.Add("extra_peers", &o.extra_peers,
           "Certificate names accepted on peer_listen although this node's copy of the access "
@@ -114,8 +117,8 @@ void DescribeLimits(OptionSet& set, Options& o) {
   set.Add("client_keys_max", &o.client_keys_max,
           "Maximum number of stored client keys (idempotency keys); above it, Begin with a key "
           "returns RESOURCE_EXHAUSTED. Keys are never evicted early. Must be the same on every "
-          "node.")
-      .Between(1, 100'000'000)
+          "node. 0: 20 million with engine = \"raft\", and 5 million with \"etcd\".")
+      .Between(0, 100'000'000)
       .Unit("keys");
   set.Add("message_bytes_max", &o.message_bytes_max, "Maximum size of a received message.")
       .Between(64 << 10, 64 << 20)
@@ -223,10 +226,6 @@ std::vector<std::string> ValidateOptions(const Options& o) {
         "data_dir is empty: engine = \"raft\" needs a directory for the decision log, such as "
         "/var/lib/assent/assentd");
   }
-  if (o.groups > 1 && o.three_phase) {
-    problems.push_back("groups = " + std::to_string(o.groups) +
-                       ": must be 1 with three_phase = true");
-  }
   for (auto& problem : CheckTracingOptions(o.tracing)) problems.push_back(std::move(problem));
   for (std::string& problem : CheckGroupOptions(o)) problems.push_back(std::move(problem));
   if (o.transaction_timeout > o.transaction_timeout_max) {
@@ -263,6 +262,7 @@ Limits LimitsOf(const Options& o) {
   };
   limits.link_takeover = o.link_takeover;
   limits.three_phase = o.three_phase;
+  limits.one_phase = o.one_phase;
   limits.audit = o.audit;
   limits.locks = o.locks;
   limits.lock_lease = o.lock_lease;
@@ -290,6 +290,13 @@ Limits LimitsOf(const Options& o) {
   limits.table.outcome_retention_ticks = ticks(o.outcome_retention);
   limits.table.key_retention_ticks = ticks(o.client_key_retention);
   limits.table.keys_max = o.client_keys_max;
+  if (o.client_keys_max == 0) {
+    // Each snapshot contains all keys, and several snapshots must fit into etcd's default quota.
+    limits.table.keys_max = UsesEtcd(o) ? 5'000'000 : 20'000'000;
+    limits.table.unarchived_keys_max = 1'000'000;
+  }
+  limits.batch_result_bytes_max =
+      std::min<size_t>(limits.batch_result_bytes_max, o.message_bytes_max / 2);
   return limits;
 }
 

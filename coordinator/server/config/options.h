@@ -32,6 +32,7 @@ struct Options : CommonOptions {
   bool join = false;
   std::string restore;  // Path of a backup.
   bool three_phase = false;
+  bool one_phase = true;
   bool audit = false;
   bool locks = false;
   uint32_t record_set = 0;  // 0: automatic.
@@ -44,7 +45,7 @@ struct Options : CommonOptions {
   uint64_t live_transactions_max = 10'000;
   uint64_t queue_max = 20'000;
   uint64_t agents_max = 1'000;
-  uint64_t client_keys_max = 1'000'000;
+  uint64_t client_keys_max = 0;  // 0: automatic.
   uint64_t message_bytes_max = 4 << 20;
 
   std::chrono::milliseconds transaction_timeout{60'000};

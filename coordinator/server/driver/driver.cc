@@ -72,6 +72,7 @@ void Driver::HandleEach(std::vector<DriverEvent>& events) {
   }
   if (dead_) return;
   while (const std::optional<Task> due = node_.timers().PopDue(node_.now())) (*due)();
+  if (handover_.under_way()) one_phase_log_.Flush();
   handover_.GoOn(/*in_time=*/true);
   barrier_.GoOn();
   deadlocks_.GoOn();
@@ -100,9 +101,11 @@ void Driver::PublishGauges() {
 
 void Driver::ShutDown() {
   const Refusal stopping = Stopping();
+  one_phase_log_.Flush();
   barrier_.Stop(stopping);
   live_.Destroy(stopping);
   joins_.LeadLost(stopping);
+  batches_.LeadLost(stopping);
   clients_.Dismiss(stopping);
   locks_.LeadLost(stopping);
   finishing_.AnswerAllWaiters();
@@ -147,25 +150,34 @@ void Driver::On(BeginCall& call) {
 }
 
 void Driver::On(CommitCall& call) {
-  if (!live_.contains(call.gtrid)) {
-    // The reports may include this transaction's branches; it is then answered as applied.
-    NoteReports(call.finished);
-    return recorded_.Commit(call);
-  }
   const std::vector<Gid> finished = std::exchange(call.finished, {});
+  // The reports may include this transaction's branches; it is then answered as applied. Otherwise
+  // they come last, to overlap with the fsync of the decision.
+  const bool undecided = live_.IsUndecided(call.gtrid);
+  if (!undecided) NoteReports(finished);
+  if (!one_phase_.Takes(call))
+    live_.contains(call.gtrid) ? CommitLive(call) : recorded_.Commit(call);
+  if (undecided) NoteReports(finished);
+}
+
+void Driver::CommitLive(CommitCall& call) {
+  if (batches_.Runs(call.gtrid)) return call.reply(CommitAnswer{.outcome = Outcome::kUnknown});
   live_.CommitCame(call.gtrid);
-  if (!joins_.Holds(call) && !barrier_.Holds(call)) {
-    if (call.next) BeginNext(call);
-    live_.Commit(call);
+  if (joins_.Holds(call) || barrier_.Holds(call)) return;
+  if (call.local_commit != LocalCommit::kWanted) {
+    // Only once: a repeated Commit has already begun one.
+    if (live_.IsActive(call.gtrid)) BeginNext(call);
+    return live_.Commit(call);
   }
-  // Done last, to overlap with the fsync of the decision.
-  NoteReports(finished);
+  if (!one_phase_.Grant(call))
+    return call.reply(CommitAnswer{.one_phase = OnePhaseAnswer::kDeclined});
+  BeginNext(call);
+  call.reply(CommitAnswer{.one_phase = OnePhaseAnswer::kGranted});
 }
 
 // The result is part of the Commit reply. If it is missing, the client calls Begin.
 void Driver::BeginNext(CommitCall& call) {
-  // Only once: a repeated Commit has already begun one.
-  if (!live_.IsActive(call.gtrid) || handover_.under_way() || share_.IsRetired()) return;
+  if (!call.next || handover_.under_way() || share_.IsRetired()) return;
   std::optional<BeginAnswer> begun = live_.BeginAhead(*call.next);
   if (!begun) return;
   call.reply = [this, reply = std::move(call.reply),
@@ -183,11 +195,25 @@ void Driver::Decided(const Gtrid& gtrid, bool end_follows) {
 }
 
 void Driver::On(RollbackCall& call) {
-  if (live_.contains(call.gtrid)) {
-    live_.Rollback(call);
-  } else {
-    call.reply(recorded_.OutcomeOf(call.gtrid));
+  const Gtrid gtrid = call.gtrid;
+  if (call.local_commit == LocalCommit::kNever && one_phase_.NeverCommits(gtrid)) {
+    return call.reply(RollbackAnswer{Outcome::kAborted, node_.aborts().Of(gtrid)});
   }
+  one_phase_.Refresh(gtrid, [this, call = std::move(call)]() mutable {
+    if (live_.contains(call.gtrid)) return live_.Rollback(call);
+    call.reply(recorded_.OutcomeOf(call.gtrid));
+  });
+}
+
+void Driver::On(GetCall& call) {
+  const Gtrid gtrid = call.gtrid;
+  one_phase_.Refresh(gtrid, [this, call = std::move(call)]() mutable { views_.Show(call); });
+}
+
+// A later leader would release the lock of a transaction without a record while it still commits.
+void Driver::On(AcquireLockCall& call) {
+  live_.Deliver(call.owner.transaction, OnePhaseRuledOut{});
+  locks_.Acquire(call);
 }
 
 void Driver::On(ReportCall& call) {
@@ -209,6 +235,7 @@ void Driver::NoteReports(const std::vector<Gid>& gids) {
       live_.Deliver(gid.gtrid, VoteReceived{.gid = gid, .vote = Vote::kYes});
     }
     finishing_.Deliver(gid.gtrid, ApplicationReported{gid});
+    one_phase_.Committed(gid);
   }
 }
 
@@ -218,6 +245,8 @@ void Driver::On(NoteHeard& event) {
   if (!node_.Ready()) return;
   switch (event.note.kind) {
     case GroupNote::Kind::kWatch:
+      for (const Gtrid& gtrid : event.note.gtrids) live_.Deliver(gtrid, OnePhaseRuledOut{});
+      [[fallthrough]];
     case GroupNote::Kind::kOver:
       return locks_.Hear(event.note);
     case GroupNote::Kind::kDeadlock:
@@ -279,6 +308,7 @@ void Driver::On(LinkOpened& event) {
 
 void Driver::On(LinkClosed& event) {
   deadlocks_.Close(event.link);
+  batches_.LinkClosed(event.link);
   if (std::optional<AgentHello> hello = node_.agents().Close(event.link)) {
     LogWarning("agent_disconnected", {{"agent", hello->agent_id}, {"peer", hello->peer}});
     catalog_.CountAgents();
@@ -290,6 +320,7 @@ void Driver::On(LinkInput& event) {
   AgentRegistry::Link* link = node_.agents().Find(event.link);
   if (link == nullptr) return;  // Replaced by a newer link, or refused.
   for (const RegisterAsked& asked : event.input.registers) OnRegister(*link, asked);
+  for (link::BatchPartDone& done : event.input.batch_parts) batches_.Take(link->id, done);
   for (const VoteCast& vote : event.input.votes) {
     ASSENT_FAILPOINT("coord.vote.received");
     if (live_.contains(vote.gid.gtrid)) {

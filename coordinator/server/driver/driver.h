@@ -25,6 +25,7 @@
 #include "coordinator/server/joins/joins.h"
 #include "coordinator/server/locks/deadlock_breaker.h"
 #include "coordinator/server/locks/locks.h"
+#include "coordinator/server/one_phase/one_phase_commits.h"
 #include "coordinator/server/queries/queries.h"
 #include "coordinator/server/recovery/in_doubt.h"
 #include "coordinator/server/recovery/inspections.h"
@@ -120,6 +121,7 @@ class Driver final : public txlog::Listener {
   // Clients.
   void On(BeginCall& call);
   void On(CommitCall& call);
+  void CommitLive(CommitCall& call);
   void BeginNext(CommitCall& call);
   void On(ReportCall& call);
   void On(ClientCame& event) { clients_.Take(event); }
@@ -127,7 +129,8 @@ class Driver final : public txlog::Listener {
   void On(RollbackCall& call);
   void On(StartJoinCall& call) { joins_.Start(call); }
   void On(FinishJoinCall& call) { joins_.Finish(call); }
-  void On(GetCall& call) { views_.Show(call); }
+  void On(BatchCall& call) { batches_.Run(call); }
+  void On(GetCall& call);
   void On(ListCall& call) { views_.Show(call); }
   void On(PastCall& call) { views_.Show(call); }
   void On(StatusCall& call) {
@@ -137,7 +140,7 @@ class Driver final : public txlog::Listener {
   void NoteReports(const std::vector<Gid>& gids);
 
   // Named locks.
-  void On(AcquireLockCall& call) { locks_.Acquire(call); }
+  void On(AcquireLockCall& call);
   void On(ReleaseLockCall& call) { locks_.Release(call); }
   void On(RenewLeaseCall& call) { locks_.Renew(call); }
   void On(CheckLockCall& call) { locks_.Check(call); }
@@ -203,8 +206,10 @@ class Driver final : public txlog::Listener {
   Replica replica_;
   Node node_;
   FinishingTransactions finishing_{node_};
+  OnePhaseLog one_phase_log_{node_};
   LiveTransactions live_{node_,
                          finishing_,
+                         one_phase_log_,
                          {.decided = std::bind_front(&Driver::Decided, this),
                           .app_held = std::bind_front(&DeadlockBreaker::NoteAppHeld, &deadlocks_),
                           .begun = std::bind_front(&Owners::Begun, &owners_)}};
@@ -223,12 +228,17 @@ class Driver final : public txlog::Listener {
   Membership membership_{node_, audit_, handover_};
   GroupCount groups_{node_, audit_};
   GroupShare share_{node_, live_};
+  Batches batches_{node_,
+                   live_,
+                   recorded_,
+                   {[this](BeginCall& call) { On(call); }, [this](CommitCall& call) { On(call); }}};
   LogFollower log_{node_,
                    replica_,
                    {live_, finishing_, recorded_, handover_, backups_, audit_, clients_, joins_,
-                    locks_, groups_, share_, absent_, catalog_, maintenance_, policy_}};
+                    locks_, groups_, share_, absent_, catalog_, maintenance_, policy_, batches_}};
   Views views_{node_, live_, finishing_};
   Inspections inspections_{node_};
+  OnePhaseCommits one_phase_{node_, live_, recorded_, one_phase_log_, inspections_};
   Examinations examinations_{node_};
   InDoubt in_doubt_{node_, {live_, finishing_, recorded_, views_, inspections_}};
   Resolutions resolutions_{node_, {finishing_, recorded_, inspections_, audit_, barrier_}};

@@ -9,6 +9,7 @@
 #include "coordinator/server/access/messages.h"
 #include "coordinator/server/audit/messages.h"
 #include "coordinator/server/backup/messages.h"
+#include "coordinator/server/batches/messages.h"
 #include "coordinator/server/cluster/messages.h"
 #include "coordinator/server/joins/messages.h"
 #include "coordinator/server/locks/messages.h"
@@ -47,9 +48,9 @@ struct PostedTask {
 };
 
 using DriverEvent = std::variant<
-    // transactions, joins
+    // transactions, joins, batches
     BeginCall, CommitCall, ReportCall, RollbackCall, GetCall, ListCall, PastCall, ClientCame,
-    ClientWent, StartJoinCall, FinishJoinCall,
+    ClientWent, StartJoinCall, FinishJoinCall, BatchCall,
     // locks
     AcquireLockCall, ReleaseLockCall, RenewLeaseCall, CheckLockCall, WatchLockCall, ListLocksCall,
     LockCallerGone,

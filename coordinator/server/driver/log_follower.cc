@@ -235,6 +235,11 @@ Status LogFollower::AfterApply(const RecordSetRaised& record, ApplyAnswer answer
   return Ok();
 }
 
+Status LogFollower::AfterApply(const OnePhaseEnds& record, ApplyAnswer) {
+  node_.unlogged().Remove(record);
+  return Ok();
+}
+
 Status LogFollower::AfterApply(const access::PolicyRecord&, ApplyAnswer) {
   TellFollowersNow();
   return parts_.policy.Applied();
@@ -285,6 +290,7 @@ void LogFollower::LoseLeadership() {
   parts_.acts.LeadLost(lost);
   parts_.clients.Dismiss(lost);
   parts_.joins.LeadLost(lost);
+  parts_.batches.LeadLost(lost);
   parts_.locks.LeadLost(lost);
 }
 
@@ -363,7 +369,17 @@ Status LogFollower::Take(const LogGroup& event) {
 }
 
 Status LogFollower::Take(const SnapshotWanted&) {
-  node_.log().SaveSnapshot(node_.applied_index(), node_.codec().EncodeState(node_.table().state()));
+  const DecisionTable::State& state = node_.table().state();
+  if (state.archived_keys.size() == 0) {
+    node_.log().SaveSnapshot(node_.applied_index(), node_.codec().EncodeState(state));
+    return Ok();
+  }
+  // The copy shares the archive, whose encoding would stall all commits.
+  node_.log().SaveLargeSnapshot(
+      node_.applied_index(),
+      [&codec = node_.codec(), copy = std::make_shared<DecisionTable::State>(state)] {
+        return codec.EncodeState(*copy);
+      });
   return Ok();
 }
 

@@ -7,6 +7,7 @@
 #include "coordinator/server/access/policy_keeper.h"
 #include "coordinator/server/audit/audit_recorder.h"
 #include "coordinator/server/backup/backups.h"
+#include "coordinator/server/batches/batches.h"
 #include "coordinator/server/cluster/group_count.h"
 #include "coordinator/server/cluster/group_share.h"
 #include "coordinator/server/cluster/handover.h"
@@ -44,6 +45,7 @@ class LogFollower {
     CatalogKeeper& catalog;
     ResourceMaintenance& operators;
     PolicyKeeper& policy;
+    Batches& batches;
   };
 
   LogFollower(Node& node, Replica& replica, Parts parts)
@@ -81,6 +83,8 @@ class LogFollower {
   static Status AfterApply(const BackupTaken&, ApplyAnswer) { return Ok(); }
   Status AfterApply(const GroupNote& record, ApplyAnswer answer);
 
+  static Status AfterApply(const OnePhaseFrom&, ApplyAnswer) { return Ok(); }
+  Status AfterApply(const OnePhaseEnds& record, ApplyAnswer answer);
   Status AfterApply(const access::PolicyRecord& record, ApplyAnswer answer);
   void TellFollowersNow();
 

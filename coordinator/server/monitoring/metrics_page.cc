@@ -12,10 +12,11 @@ namespace {
 
 // The records in the order of the variant Record.
 constexpr const char* kRecordKinds[] = {
-    "group_start",  "decision",     "end",          "heuristic",  "forget",
-    "tick",         "quorum_begin", "quorum_asked", "abort",      "operator_act",
-    "lock_changes", "more_groups",  "open_groups",  "keys_moved", "group_note",
-    "record_set",   "catalog",      "drain",        "backup",     "policy"};
+    "group_start",    "decision",     "end",          "heuristic",  "forget",
+    "tick",           "quorum_begin", "quorum_asked", "abort",      "operator_act",
+    "lock_changes",   "more_groups",  "open_groups",  "keys_moved", "group_note",
+    "record_set",     "catalog",      "drain",        "backup",     "policy",
+    "one_phase_from", "one_phase_end"};
 static_assert(std::size(kRecordKinds) == std::variant_size_v<Record>);
 
 std::string LowerCase(std::string_view text) {
@@ -95,6 +96,11 @@ void ExposeTransactions(const DriverMetrics& metrics, metrics::Page& page) {
     aborted.Series({{"cause", LowerCase(AbortCauseName(cause))}},
                    metrics.aborted_by_cause[static_cast<size_t>(cause)]);
   }
+  page.Counters("assent_one_phase_commits_total", "Transactions that committed in one phase.")
+      .Series({}, metrics.one_phase);
+  page.Counters("assent_one_phase_unprovable_total",
+                "One-phase commits whose outcome the database could not prove.")
+      .Series({}, metrics.unprovable);
   page.Counters("assent_three_phase_ballots_total",
                 "Three-phase commit ballots started by this node, excluding initial ballots.")
       .Series({}, metrics.ballots);

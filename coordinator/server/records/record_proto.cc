@@ -7,6 +7,7 @@
 #include "coordinator/server/audit/records.h"
 #include "coordinator/server/cluster/records.h"
 #include "coordinator/server/locks/records.h"
+#include "coordinator/server/one_phase/records.h"
 #include "coordinator/server/resources/records.h"
 #include "coordinator/server/transactions/records.h"
 #include "link/access_wire.h"
@@ -109,6 +110,10 @@ Result<Record> FromProto(const v1::LogRecord& proto) {
       return Record{BackupTaken{proto.backup_taken().at_ms()}};
     case v1::LogRecord::kPolicyChange:
       return Record{link::ReadPolicy(proto.policy_change())};
+    case v1::LogRecord::kOnePhaseFrom:
+      return Record{OnePhaseFrom{proto.one_phase_from().seq()}};
+    case v1::LogRecord::kOnePhaseEnds:
+      return Record{Read(proto.one_phase_ends())};
     case v1::LogRecord::KIND_NOT_SET:
       break;
   }
@@ -124,6 +129,7 @@ v1::TableSnapshot ToProto(const DecisionTable::State& state) {
   WriteLocks(state, &proto);
   WriteGroups(state, &proto);
   WriteCatalog(state, &proto);
+  WriteOnePhase(state.one_phase, &proto);
   if (state.policy.version != 0) link::FillPolicy(state.policy, proto.mutable_policy());
   return proto;
 }
@@ -141,6 +147,7 @@ Result<DecisionTable::State> FromProto(const v1::TableSnapshot& proto) {
   if (Status read = ReadLocks(proto, &state); !read.ok()) return read;
   if (Status read = ReadGroups(proto, &state); !read.ok()) return read;
   ReadCatalog(proto, &state);
+  state.one_phase = ReadOnePhase(proto);
   state.policy = link::ReadPolicy(proto.policy());
   return state;
 }

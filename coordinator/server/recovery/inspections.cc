@@ -27,6 +27,23 @@ void Inspections::Ask(const std::vector<InspectedBranch>& branches, Done done) {
   Ask(std::move(by_resource), {}, std::move(done));
 }
 
+void Inspections::AskOnePhase(const std::vector<InspectedBranch>& branches, size_t turn,
+                              Done done) {
+  const std::string& resource = branches.front().gid.bqual.resource;
+  std::vector<LinkId> able = node_.agents().ServingLinks(resource);
+  std::erase_if(able,
+                [this](LinkId id) { return !node_.agents().Find(id)->hello.reads_one_phase; });
+  if (able.empty()) return done({});
+  AgentRegistry::Link& link = *node_.agents().Find(able[turn % able.size()]);
+  Asked asked;
+  for (const InspectedBranch& one : branches) asked.emplace(one.gid, false);
+  const uint64_t round = questions_.Begin(std::move(done));
+  const uint64_t request = questions_.Add({round, resource, link.hello.agent_id, std::move(asked)});
+  link.gathered.inspects.push_back(
+      {.request = request, .resource = resource, .branches = branches, .one_phase = true});
+  questions_.Wait(round);
+}
+
 void Inspections::AskAll(const std::vector<InspectedBranch>& branches, Done done) {
   ByResource by_resource;
   for (const InspectedBranch& one : branches) by_resource[one.gid.bqual.resource].push_back(one);

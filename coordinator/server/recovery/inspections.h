@@ -52,6 +52,9 @@ class Inspections {
   // agent of the catalog for its journal.
   void AskAll(const std::vector<link::InspectedBranch>& branches, Done done);
 
+  // Like Ask, for the evidence of one-phase commits on one resource. `turn` selects among its
+  // agents.
+  void AskOnePhase(const std::vector<link::InspectedBranch>& branches, size_t turn, Done done);
   // Queries the log position of every database.
   void AskPositions(Done done);
 

@@ -13,6 +13,7 @@ void DriverMetrics::Settled(const Settle& settle, std::optional<MonotonicTime> c
         return;
       }
       committed.Add();
+      if (settle.one_phase) one_phase.Add();
       if (commit_asked) commit_seconds.Observe(now - *commit_asked);
       return;
     case Outcome::kAborted:
@@ -20,6 +21,7 @@ void DriverMetrics::Settled(const Settle& settle, std::optional<MonotonicTime> c
       aborted_by_cause[static_cast<size_t>(settle.abort.value_or(AbortReason{}).cause)].Add();
       return;
     case Outcome::kUnknown:
+      return unknown.Add();
     case Outcome::kExpired:
       break;  // No transaction settles with this outcome.
   }

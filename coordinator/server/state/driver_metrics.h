@@ -34,6 +34,8 @@ struct DriverMetrics {
   metrics::Counter unknown;  // Live when leadership was lost; the next leader knows more.
   std::array<metrics::Counter, 1 + static_cast<size_t>(AbortCause::kSelfDeadlock)> aborted_by_cause;
   metrics::Counter ballots;  // Of three-phase commits, above the first.
+  metrics::Counter one_phase;
+  metrics::Counter unprovable;
   metrics::Gauge live;
   metrics::Gauge unfinished;
   metrics::Gauge heuristic_unfinished;

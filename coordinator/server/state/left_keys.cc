@@ -21,6 +21,7 @@ LeftKeys::Found LeftKeys::Look(const std::string& client_key, const std::string&
   Found found{.layout = moved_.layout.number,
               .in_use = std::ranges::count(moved_.in_use, BareKey(client_key), BareKey) > 0};
   if (const Gtrid* kept = FindRepeated(committed_, client_key, service)) found.committed = *kept;
+  if (!found.committed) found.committed = archived_.Repeated(client_key, service);
   return found;
 }
 
@@ -38,6 +39,7 @@ void LeftKeys::Rebuild(const DecisionTable& table) {
   const MutexLock lock(mutex_);
   moved_ = table.state().moved;
   committed_.swap(committed);
+  archived_ = table.state().archived_keys;
 }
 
 void LeftKeys::Moved(const DecisionTable& table) {
@@ -59,6 +61,11 @@ void LeftKeys::Committed(const DecisionTable& table, const std::string& client_k
 }
 
 void LeftKeys::DropExpired(const DecisionTable& table) {
+  {
+    // First, because the loop also drops the keys that have moved to the archive.
+    const MutexLock lock(mutex_);
+    archived_ = table.state().archived_keys;
+  }
   for (; !by_age_.empty() && table.FindKey(by_age_.front()) == nullptr; by_age_.pop_front()) {
     const MutexLock lock(mutex_);
     committed_.erase(by_age_.front());

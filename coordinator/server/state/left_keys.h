@@ -37,7 +37,8 @@ class LeftKeys {
   mutable Mutex mutex_;
   KeysMoved moved_ GUARDED_BY(mutex_);
   std::map<std::string, Gtrid> committed_ GUARDED_BY(mutex_);
-  std::deque<std::string> by_age_;  // Those of committed_, oldest first.
+  KeyArchive archived_ GUARDED_BY(mutex_);  // All of the group's, as of the last tick.
+  std::deque<std::string> by_age_;          // Those of committed_, oldest first.
 };
 
 }  // namespace assent::coordinator

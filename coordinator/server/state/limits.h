@@ -32,6 +32,8 @@ struct Limits {
   size_t remembered_aborts_max = 10'000;
   // Gtrids in one END record.
   size_t end_batch_max = 256;
+  // The results of one Batch call. They must fit into a message from an agent.
+  size_t batch_result_bytes_max = 1 << 20;
 
   std::chrono::milliseconds transaction_timeout{60'000};
   std::chrono::milliseconds transaction_timeout_max{3'600'000};
@@ -58,6 +60,7 @@ struct Limits {
 
   // Whether every coordinator of the group can read the records of three-phase commits.
   bool three_phase = false;
+  bool one_phase = true;
   // The same for audit entries.
   bool audit = false;
   // The same for named locks.

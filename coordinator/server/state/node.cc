@@ -20,7 +20,8 @@ NodeView Node::View() const {
   return {.leader = leader(),
           .term = term(),
           .own_entry_applied = replica_.own_entry_applied,
-          .next_seq = next_seq_};
+          .next_seq = next_seq_,
+          .unlogged = &unlogged_};
 }
 
 void Node::Propose(const Record& record, Task refused, bool with_next) {

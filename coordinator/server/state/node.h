@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/clock.h"
@@ -20,8 +21,6 @@
 #include "coordinator/server/state/past_transactions.h"
 #include "coordinator/server/state/timers.h"
 #include "txlog/decision_log.h"
-
-#include <utility>
 
 namespace assent::coordinator {
 
@@ -77,6 +76,8 @@ class Node {
   const AgentRegistry& agents() const { return agents_; }
   AbortMemory& aborts() { return aborts_; }
   const AbortMemory& aborts() const { return aborts_; }
+  // Outcomes of one-phase gtrids that the log does not have yet.
+  OnePhaseEnds& unlogged() { return unlogged_; }
   PastTransactions& past() { return past_; }
   const PastTransactions& past() const { return past_; }
   // Runs `task` as an event of the driver; see Driver::Post. False once the driver is stopping.
@@ -166,6 +167,7 @@ class Node {
   AgentRegistry agents_{limits_};
   AbortMemory aborts_{limits_.remembered_aborts_max};
   PastTransactions past_;
+  OnePhaseEnds unlogged_;
   uint64_t next_seq_ = 0;
 };
 

@@ -72,9 +72,8 @@ std::optional<Refusal> WhyNotKey(const Node& node, const LiveLoad& live, const B
                    Reason::kKeyInUse, kFullRetryMs, ToString(*user)};
   }
   // Live transactions count too, since each may add a retained idempotency key.
-  const size_t keys_max = node.limits().table.keys_max;
-  if (node.table().KeysFull() ||
-      node.table().state().keys.size() + live.client_keys.size() >= keys_max) {
+  const size_t keys_max = node.table().KeysMax();
+  if (node.table().KeyCount() + live.client_keys.size() >= keys_max) {
     return Refusal{ResourceExhausted("client_keys_max (" + std::to_string(keys_max) +
                                      ") idempotency keys are retained: retry when older ones have "
                                      "expired, or begin without a key"),

@@ -96,6 +96,7 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
   to->set_gtrid(ToString(from.gtrid));
   to->set_remaining_ms(Milliseconds(from.remaining));
   to->set_protocol(from.mode == Mode::kQuorum ? v1::PROTOCOL_THREE_PHASE : v1::PROTOCOL_TWO_PHASE);
+  to->set_one_phase(from.one_phase);
   if (from.committed_before) to->set_outcome(v1::OUTCOME_COMMITTED);
 
   for (const BegunBranch& branch : from.branches) {
@@ -118,6 +119,9 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
       if (kind->require_finishable != nullptr && !branch.served.user.empty()) {
         kind->require_finishable(branch.served.user, branch.served.identity, &statements);
       }
+      if (from.one_phase && statements.prepare_tells && kind->commit_in_one_phase != nullptr) {
+        kind->commit_in_one_phase(*branch.gid, &statements);
+      }
       link::Fill(std::move(statements), one->mutable_statements());
     }
   }
@@ -126,6 +130,7 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
 void Fill(const CommitAnswer& from, v1::CommitReply* to) {
   to->set_outcome(static_cast<v1::Outcome>(from.outcome));
   to->set_applied(from.applied);
+  to->set_one_phase(static_cast<v1::OnePhase>(from.one_phase));
   to->set_heuristic(from.heuristic);
   if (from.abort) FillAbort(*from.abort, to->mutable_abort());
   if (from.next) Fill(*from.next, to->mutable_next());
@@ -260,7 +265,8 @@ Result<BeginCall> FromProto(const v1::BeginRequest& request) {
                    .branches = std::move(*branches),
                    .finished = std::move(*finished),
                    .mode = three_phase ? Mode::kQuorum : Mode::kTwoPhase,
-                   .client = request.client()};
+                   .client = request.client(),
+                   .one_phase = request.one_phase()};
 }
 
 Result<CommitCall> FromProto(const v1::CommitRequest& request) {
@@ -271,6 +277,10 @@ Result<CommitCall> FromProto(const v1::CommitRequest& request) {
     return InvalidArgument("acknowledgement " + std::to_string(request.acknowledgement()) +
                            ": must be DECIDED (1) or APPLIED (2)");
   }
+  if (!v1::LocalCommit_IsValid(request.local_commit())) {
+    return InvalidArgument("local_commit " + std::to_string(request.local_commit()) +
+                           ": must be WANTED (1), SENT (2) or NEVER (3)");
+  }
   Result<std::vector<Ticket>> tickets = ReadTickets(request.tickets());
   if (!tickets.ok()) return tickets.status();
   Result<std::vector<Gid>> finished = ReadGids("finished", request.finished());
@@ -278,7 +288,9 @@ Result<CommitCall> FromProto(const v1::CommitRequest& request) {
   CommitCall call{.gtrid = std::move(*gtrid),
                   .wait_for_applied = request.acknowledgement() != v1::ACKNOWLEDGEMENT_DECIDED,
                   .tickets = std::move(*tickets),
-                  .finished = std::move(*finished)};
+                  .finished = std::move(*finished),
+                  .local_commit = static_cast<LocalCommit>(request.local_commit()),
+                  .token = request.token()};
   if (!request.has_next()) return call;
   if (!request.next().client_key().empty()) {
     return InvalidArgument(
@@ -294,7 +306,15 @@ Result<CommitCall> FromProto(const v1::CommitRequest& request) {
 Result<RollbackCall> FromProto(const v1::RollbackRequest& request) {
   Result<Gtrid> gtrid = ParseGtrid(request.gtrid());
   if (!gtrid.ok()) return gtrid.status();
-  return RollbackCall{.gtrid = std::move(*gtrid), .token = request.token()};
+  if (request.local_commit() != v1::LOCAL_COMMIT_UNSPECIFIED &&
+      request.local_commit() != v1::LOCAL_COMMIT_NEVER) {
+    return InvalidArgument(
+        "local_commit " + std::to_string(request.local_commit()) +
+        ": must be NEVER (3) or unspecified; call Commit for the outcome of a local COMMIT");
+  }
+  return RollbackCall{.gtrid = std::move(*gtrid),
+                      .token = request.token(),
+                      .local_commit = static_cast<LocalCommit>(request.local_commit())};
 }
 
 Result<GetCall> FromProto(const v1::GetRequest& request) {

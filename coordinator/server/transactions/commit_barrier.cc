@@ -12,6 +12,11 @@ namespace {
 // Agents give up on a branch by their own clocks.
 constexpr std::chrono::milliseconds kBeforeDeadline{100};
 
+// A one-phase commit changes a single database, so it is never partly applied.
+bool IsBeingDecided(const CommitProtocol& core) {
+  return core.phase() != CommitProtocol::Phase::kActive && core.granted() == nullptr;
+}
+
 }  // namespace
 
 void CommitBarrier::Begin(Work work) {
@@ -57,9 +62,7 @@ bool CommitBarrier::IsQuiet() const {
   const auto& live = live_.all();
   const auto& finishing = finishing_.all();
   return std::all_of(live.begin(), live.end(),
-                     [](const auto& one) {
-                       return one.second.core->phase() == CommitProtocol::Phase::kActive;
-                     }) &&
+                     [](const auto& one) { return !IsBeingDecided(*one.second.core); }) &&
          std::all_of(finishing.begin(), finishing.end(),
                      [](const auto& one) { return one.second.core.Pending().empty(); });
 }
@@ -90,7 +93,7 @@ std::string CommitBarrier::FindStuck() const {
 
 std::string CommitBarrier::UnderWay() const {
   const auto voting = std::count_if(live_.all().begin(), live_.all().end(), [](const auto& one) {
-    return one.second.core->phase() != CommitProtocol::Phase::kActive;
+    return IsBeingDecided(*one.second.core);
   });
   std::map<std::string, size_t> pending;
   for (const auto& [gtrid, finishing] : finishing_.all()) {

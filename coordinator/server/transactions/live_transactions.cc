@@ -6,9 +6,11 @@
 #include "base/failpoint.h"
 #include "base/log/log.h"
 #include "base/mutant.h"
+#include "coordinator/core/one_phase.h"
 #include "coordinator/core/three_phase.h"
 #include "coordinator/core/two_phase.h"
 #include "coordinator/server/transactions/admission.h"
+#include "coordinator/server/transactions/decision_report.h"
 #include "coordinator/server/transactions/log_time.h"
 #include "coordinator/server/transactions/transaction_views.h"
 
@@ -56,12 +58,6 @@ uint32_t RoundOf(const CommitProtocol& core) {
   return proposer != nullptr ? proposer->ballot().round : 0;
 }
 
-// Formats a duration like "12.3".
-std::string Milliseconds(Duration took) {
-  const auto tenths = std::chrono::duration_cast<std::chrono::microseconds>(took).count() / 100;
-  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
-}
-
 // A client treats an unknown abort cause as permanent. All clients understand a database's deadlock
 // refusal.
 std::optional<AbortReason> AsClientKnows(std::optional<AbortReason> reason, bool knows_deadlock) {
@@ -69,32 +65,6 @@ std::optional<AbortReason> AsClientKnows(std::optional<AbortReason> reason, bool
     reason->cause = AbortCause::kBranchVotedNo;
   }
   return reason;
-}
-
-void LogDecision(const LiveTransactions::Transaction& live, const Settle& settle) {
-  if (!LogEnabled(LogLevel::kInfo)) return;
-  const CommitProtocol& core = *live.core;
-  const Phases took = PhasesOf(live.times, live.times.decided);
-  if (settle.outcome == Outcome::kCommitted) {
-    LogInfo("decision", {{"gtrid", ToString(core.gtrid())},
-                         {"trace_id", TraceIdOf(live.trace)},
-                         {"outcome", "committed"},
-                         {"branches", core.branches().size()},
-                         {"read_only", settle.read_only},
-                         {"work_ms", Milliseconds(took.work)},
-                         {"prepare_ms", Milliseconds(took.prepare)},
-                         {"decide_ms", Milliseconds(took.decide)}});
-    return;
-  }
-  const AbortReason reason = settle.abort.value_or(AbortReason{});
-  LogInfo("decision", {{"gtrid", ToString(core.gtrid())},
-                       {"trace_id", TraceIdOf(live.trace)},
-                       {"outcome", "aborted"},
-                       {"cause", AbortCauseName(reason.cause)},
-                       {"branch", reason.gid ? ToString(reason.gid->bqual) : "-"},
-                       {"message", reason.failure.message},
-                       {"work_ms", Milliseconds(took.work)},
-                       {"prepare_ms", Milliseconds(took.prepare)}});
 }
 
 }  // namespace
@@ -132,7 +102,9 @@ std::optional<BeginAnswer> LiveTransactions::BeginAhead(BeginCall& call) {
 
 void LiveTransactions::TakeBack(const Gtrid& gtrid) {
   auto it = all_.find(gtrid);
-  if (it == all_.end() || !it->second.ahead) return;
+  if (it == all_.end()) return;
+  const CommitProtocol& core = *it->second.core;
+  if (!it->second.ahead && (!core.branches().empty() || !core.client_key().empty())) return;
   if (it->second.core->phase() != CommitProtocol::Phase::kActive &&
       !MutantOn(Mutant::kUnusedWhileProposing)) {
     return;
@@ -140,6 +112,7 @@ void LiveTransactions::TakeBack(const Gtrid& gtrid) {
   node_.timers().Cancel(it->second.prepare_timer);
   node_.timers().Cancel(it->second.deadline_timer);
   all_.erase(it);
+  one_phase_.Note(gtrid, /*committed=*/false);
   hooks_.decided(gtrid, /*end_follows=*/false);
   node_.metrics().unused.Add();
 }
@@ -149,17 +122,20 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
                                ? Duration(node_.limits().transaction_timeout)
                                : call.timeout;
   const GroupStart& group = *node_.table().group();
+  const bool one_phase = one_phase_.Admits(call);
   const Gtrid gtrid{.cluster = group.cluster,
                     .incarnation = group.incarnation,
                     .group = group.group,
                     .epoch = node_.term(),
-                    .seq = node_.TakeSequenceNumber()};
+                    .seq = one_phase_.TakeSequenceNumber(one_phase)};
   Transaction live{.label = std::move(call.label),
                    .ahead = ahead,
                    .process = call.client,
                    .knows_deadlock = call.client != 0};
   if (call.mode == Mode::kQuorum) {
     live.core = std::make_unique<ThreePhase>(gtrid, call.client_key);
+  } else if (one_phase) {
+    live.core = std::make_unique<OnePhase>(gtrid);
   } else {
     live.core = std::make_unique<TwoPhase>(gtrid, call.client_key);
   }
@@ -170,7 +146,8 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
   live.deadline = node_.now() + timeout + (ahead ? Duration(kAhead) : Duration::zero());
   live.deadline_timer =
       node_.timers().Add(live.deadline, [this, gtrid] { Deliver(gtrid, DeadlinePassed{}); });
-  BeginAnswer answer{.gtrid = gtrid, .remaining = timeout, .mode = call.mode};
+  BeginAnswer answer{
+      .gtrid = gtrid, .remaining = timeout, .mode = call.mode, .one_phase = one_phase};
   if (live.trace) answer.trace = live.trace->context;
   if (!call.branches.empty()) answer.branches = RegisterAtBegin(live, call);
   live.client = shares_.Take(call.from);
@@ -242,6 +219,11 @@ void LiveTransactions::Commit(CommitCall& call) {
       it->second.prepare_deadline, [this, gtrid = call.gtrid] { PrepareTimedOut(gtrid); });
 }
 
+const Ticket* LiveTransactions::Granted(const Gtrid& gtrid) const {
+  const auto it = all_.find(gtrid);
+  return it == all_.end() ? nullptr : it->second.core->granted();
+}
+
 // Phase two of an app-held branch goes first to the agent that saw it prepared.
 void LiveTransactions::NoteWhoLooked(Transaction& live, const std::vector<Ticket>& tickets) {
   for (const Ticket& ticket : tickets) {
@@ -285,6 +267,7 @@ void LiveTransactions::Deliver(const Gtrid& gtrid, const Event& event, LinkId fr
   if (it == all_.end()) return;  // Already forgotten: a late message.
   bool settled = false;
   const std::vector<Action> actions = it->second.core->Step(event);
+  if (it->second.core->granted() != nullptr) SetOnce(it->second.times.commit_asked, node_.now());
   NoteVotes(it->second);
   for (const Action& action : actions) {
     std::visit([&](const auto& a) { Perform(it->second, a, from); }, action);
@@ -412,7 +395,12 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
       branch.agent = live.holders[branch.bqual.branch].agent_id;
     }
   }
-  NoteEnd(live, action);
+  ReportDecision(node_, live, action);
+  const bool committed = action.outcome == Outcome::kCommitted;
+  if (action.outcome == Outcome::kAborted ||
+      (committed && (action.read_only || action.one_phase))) {
+    one_phase_.Note(live.core->gtrid(), committed);
+  }
   const std::optional<AbortReason> abort = AsClientKnows(action.abort, live.knows_deadlock);
   if (action.outcome == Outcome::kAborted) {
     if (abort) node_.aborts().Remember(live.core->gtrid(), *abort);
@@ -450,38 +438,6 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
   }
 }
 
-// A commit that wrote has yet to be applied: it goes on in phase two.
-void LiveTransactions::NoteEnd(Transaction& live, const Settle& settle) {
-  Timeline& times = live.times;
-  times.decided = node_.now();
-  const bool over = settle.outcome == Outcome::kAborted || settle.read_only;
-  if (over) times.ended = node_.now();
-  LogDecision(live, settle);
-  const bool asked = IsSet(times.commit_asked);
-  node_.metrics().Settled(settle, asked ? std::optional(times.commit_asked) : std::nullopt,
-                          node_.now());
-  const Phases took = PhasesOf(times, node_.now());
-  node_.metrics().phases.work.Observe(took.work);
-  if (IsSet(times.proposed)) node_.metrics().phases.decide.Observe(took.decide);
-  if (!over) return;
-  const bool aborted = settle.outcome == Outcome::kAborted;
-  const bool kept = aborted || node_.past().IsSlow(took, node_.now());
-  // The trace of an aborted three-phase commit is complete only after its branches end.
-  const bool traced = live.trace && live.trace->recorded && !live.to_end;
-  if (!kept && !traced) return;
-  TransactionView view = ViewOf(node_, live);
-  view.state = aborted ? ViewState::kAborted : ViewState::kEnded;
-  view.outcome = settle.outcome;
-  view.abort = settle.abort;
-  if (traced) node_.trace_sink()(view);
-  if (!kept) return;
-  if (aborted) {
-    node_.past().AddAborted(std::move(view));
-  } else {
-    node_.past().AddSlow(std::move(view));
-  }
-}
-
 // Removes a settled transaction and, if it committed, moves it to phase two.
 void LiveTransactions::Bury(Map::iterator it) {
   Transaction live = std::move(it->second);
@@ -495,7 +451,7 @@ void LiveTransactions::Bury(Map::iterator it) {
   hooks_.decided(live.core->gtrid(), live.to_end || (committed && entry != nullptr));
   if (!committed && !live.to_end) return;
   if (entry == nullptr && !live.to_end) {
-    // Not logged: it was read-only (or a seeded bug announced it too early).
+    // Not logged: it was read-only or one-phase (or a seeded bug announced it too early).
     for (const CommitWaiter& waiter : live.committers) {
       waiter.Say({.outcome = Outcome::kCommitted});
     }

@@ -16,6 +16,7 @@
 #include "coordinator/server/transactions/client_shares.h"
 #include "coordinator/server/transactions/commit_waiter.h"
 #include "coordinator/server/transactions/finishing_transactions.h"
+#include "coordinator/server/transactions/one_phase_log.h"
 #include "coordinator/server/transactions/pending_aborts.h"
 
 namespace assent::coordinator {
@@ -55,21 +56,25 @@ class LiveTransactions {
   };
 
   // Committed transactions move on to `finishing`.
-  LiveTransactions(Node& node, FinishingTransactions& finishing, Hooks hooks)
-      : node_(node), finishing_(finishing), hooks_(std::move(hooks)) {}
+  LiveTransactions(Node& node, FinishingTransactions& finishing, OnePhaseLog& one_phase,
+                   Hooks hooks)
+      : node_(node), finishing_(finishing), one_phase_(one_phase), hooks_(std::move(hooks)) {}
 
   bool contains(const Gtrid& gtrid) const { return all_.contains(gtrid); }
   // Whether the transaction is live and accepts work.
   bool IsActive(const Gtrid& gtrid) const;
   // Whether the transaction is live and cannot have been decided elsewhere.
   bool IsUndecided(const Gtrid& gtrid) const;
+  // As CommitProtocol::granted; null if the transaction is not live.
+  const Ticket* Granted(const Gtrid& gtrid) const;
   const std::unordered_map<Gtrid, Transaction>& all() const { return all_; }
 
   // ---- Calls of clients ----
   void Begin(BeginCall& call);
   // Begins the client's next transaction in advance. nullopt if refused or too many are live.
   std::optional<BeginAnswer> BeginAhead(BeginCall& call);
-  // Discards an unused transaction. Ignored if it was not begun ahead, or is committing.
+  // Discards an unused transaction. Ignored if it is committing, or came from Begin and has a
+  // branch or a key.
   void TakeBack(const Gtrid& gtrid);
   // The transaction must be live.
   void Commit(CommitCall& call);
@@ -127,7 +132,6 @@ class LiveTransactions {
   BeginAnswer Make(BeginCall& call, bool ahead);
   // Records which branches voted in the last step.
   void NoteVotes(Transaction& live);
-  void NoteEnd(Transaction& live, const Settle& settle);
   std::vector<BegunBranch> RegisterAtBegin(Transaction& live, const BeginCall& call);
   void NoteWhoLooked(Transaction& live, const std::vector<Ticket>& tickets);
   void TellPrepare(Transaction& live, const CommitProtocol::Branch& branch);
@@ -142,6 +146,7 @@ class LiveTransactions {
 
   Node& node_;
   FinishingTransactions& finishing_;
+  OnePhaseLog& one_phase_;
   const Hooks hooks_;
   ClientShares shares_;  // Of all_.
   Map all_;

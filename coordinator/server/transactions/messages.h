@@ -44,6 +44,7 @@ struct BeginAnswer {
   std::vector<BegunBranch> branches{};
   Mode mode = Mode::kTwoPhase;
   std::optional<TraceContext> trace{};  // Parent of the application's spans.
+  bool one_phase = false;
 };
 struct BeginCall {
   Duration timeout{};  // Zero: the default.
@@ -59,7 +60,12 @@ struct BeginCall {
   uint64_t client = 0;    // See ClientCame. 0 if unknown.
   std::string service{};  // The scope of client_key (scoped_key.h).
   access::Permit permit{};
+  bool one_phase = false;
 };
+
+// The numbers of these two are those of assent.v1.LocalCommit and assent.v1.OnePhase.
+enum class LocalCommit : uint8_t { kUnspecified, kWanted, kSent, kNever };
+enum class OnePhaseAnswer : uint8_t { kNone, kGranted, kDeclined, kUnprovable };
 
 struct PendingBranch {
   Gid gid;
@@ -74,6 +80,7 @@ struct CommitAnswer {
   std::optional<AbortReason> abort;
   bool heuristic = false;
   std::optional<BeginAnswer> next{};  // Of CommitCall::next.
+  OnePhaseAnswer one_phase = OnePhaseAnswer::kNone;
 };
 struct CommitCall {
   Gtrid gtrid;
@@ -83,6 +90,8 @@ struct CommitCall {
   std::optional<BeginCall> next{};  // A transaction to begin in advance, if admitted.
   Reply<CommitAnswer> reply{};
   access::Permit permit{};
+  LocalCommit local_commit = LocalCommit::kUnspecified;
+  std::string token{};
 };
 
 // The application has committed these app-held branches by itself.
@@ -119,6 +128,7 @@ struct RollbackCall {
   std::string message{};  // As in RollbackAsked.
   std::string token{};
   access::Permit permit{};
+  LocalCommit local_commit = LocalCommit::kUnspecified;
 };
 
 struct GetCall {

@@ -19,7 +19,7 @@ constexpr size_t kReportedCommitsMax = 100'000;
 Live RecordedTransactions::LiveOf(const Gid& gid) const {
   if (auto it = live_.all().find(gid.gtrid); it != live_.all().end()) {
     const CommitProtocol& core = *it->second.core;
-    if (core.IsVoid(gid)) return Live::kVoid;
+    if (core.IsVoid(gid) || core.granted() != nullptr) return Live::kVoid;
     return core.phase() == CommitProtocol::Phase::kProposed ? Live::kProposed : Live::kActive;
   }
   const FinishingTransactions::Transaction* finishing = finishing_.Find(gid.gtrid);

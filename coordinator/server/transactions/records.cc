@@ -147,6 +147,41 @@ Status ReadBegun(const v1::TableSnapshot& from, DecisionTable::State* to) {
   return Ok();
 }
 
+void WriteArchivedKeys(const KeyArchive& archive, v1::TableSnapshot* to) {
+  to->set_key_segments_first_tick(archive.first_tick());
+  for (const auto& segment : archive.segments()) {
+    v1::KeySegment* stored = to->add_key_segments();
+    stored->mutable_entries()->assign(reinterpret_cast<const char*>(segment->entries().data()),
+                                      std::span(segment->entries()).size_bytes());
+    for (const KeySegment::Origin& origin : segment->origins()) {
+      v1::KeptKey* one = stored->add_origins();
+      one->set_client_key(origin.scope);
+      one->set_gtrid(ToString(origin.gtrid));
+      one->set_tick(origin.tick);
+    }
+  }
+}
+
+Status ReadArchivedKeys(const v1::TableSnapshot& from, KeyArchive* to) {
+  KeyArchive::Segments segments;
+  for (const v1::KeySegment& stored : from.key_segments()) {
+    std::vector<KeySegment::Origin> origins;
+    for (const v1::KeptKey& one : stored.origins()) {
+      Result<Gtrid> gtrid = ParseGtrid(one.gtrid());
+      if (!gtrid.ok()) return DataLoss(gtrid.status().message());
+      origins.push_back({one.tick(), *std::move(gtrid), one.client_key()});
+    }
+    const std::string& bytes = stored.entries();
+    if (bytes.size() % sizeof(KeySegment::Entry) != 0) return DataLoss("a truncated key segment");
+    std::vector<KeySegment::Entry> entries(bytes.size() / sizeof(KeySegment::Entry));
+    bytes.copy(reinterpret_cast<char*>(entries.data()), bytes.size());
+    segments.push_back(KeySegment::Make(std::move(origins), std::move(entries)));
+    if (segments.back() == nullptr) return DataLoss("an inconsistent key segment");
+  }
+  *to = KeyArchive(std::move(segments), from.key_segments_first_tick());
+  return Ok();
+}
+
 Status ReadKeys(const v1::TableSnapshot& from, DecisionTable::State* to) {
   for (const v1::KeptKey& key : from.keys()) {
     Result<Gtrid> gtrid = ParseGtrid(key.gtrid());
@@ -154,7 +189,7 @@ Status ReadKeys(const v1::TableSnapshot& from, DecisionTable::State* to) {
     to->keys.emplace(key.client_key(),
                      DecisionTable::Key{.gtrid = std::move(*gtrid), .tick = key.tick()});
   }
-  return Ok();
+  return ReadArchivedKeys(from, &to->archived_keys);
 }
 
 }  // namespace
@@ -289,6 +324,7 @@ void WriteTransactions(const DecisionTable::State& state, v1::TableSnapshot* to)
     one->set_incarnation(incarnation);
     FillRecord(ended, one);
   }
+  WriteArchivedKeys(state.archived_keys, to);
   for (const auto& [name, key] : state.keys) {
     v1::KeptKey* one = to->add_keys();
     one->set_client_key(name);

@@ -103,6 +103,9 @@ TransactionView ViewOf(const Node& node, const LiveTransactions::Transaction& li
                        .now = node.now(),
                        .trace = live.trace};
   const quorum::Proposer* proposer = ThreePhase::ProposerOf(*live.core);
+  if (const Ticket* writer = live.core->granted()) {
+    view.progress = "the application commits it in one phase on " + writer->gid.bqual.resource;
+  }
   if (proposer != nullptr) view.progress = quorum::ProgressOf(*proposer);
   if (live.core->phase() == CommitProtocol::Phase::kActive) {
     view.remaining = std::max(live.deadline - node.now(), Duration::zero());

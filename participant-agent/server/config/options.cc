@@ -76,6 +76,15 @@ void AddOptions(OptionSet& set, Options* options) {
           "Unix socket never uses TLS; protect it with directory permissions.")
       .Path();
   AddCommonOptions(set, *options, "127.0.0.1:7413");
+  set.Add("batches", &options->batches,
+          "Whether to run Batch calls, with which a coordinator's callers can read and write the "
+          "databases: on, off or auto. auto is on, unless listen is a Unix socket or a resource "
+          "has queries = false.");
+  set.AddCheck([options]() -> std::vector<std::string> {
+    const std::string& value = options->batches;
+    if (value == "on" || value == "off" || value == "auto") return {};
+    return {"batches is \"" + value + "\": must be on, off or auto"};
+  });
   set.Add("voter_listen", &options->voter_listen,
           "Listen address for other agents, which use it to finish three-phase commits while there "
           "is no leader. HOST:PORT, such as 127.0.0.1:7411. A non-loopback address needs TLS. If "

@@ -1,6 +1,7 @@
 // The options of assent-agent; deploy/assent-agent.toml shows them all.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -44,6 +45,7 @@ struct Options : CommonOptions {
   std::string agent_id;
   std::string data_dir;
   std::vector<std::string> coordinators{"127.0.0.1:7400"};
+  std::string batches = "auto";
   std::string voter_listen;     // Empty: no part in three-phase commits.
   std::string voter_address;    // Empty: voter_listen.
   std::string tls_server_name;  // Empty: the host that is dialled.
@@ -73,5 +75,12 @@ std::vector<std::string> ValidateOptions(const Options& options);
 // terminator; empty if neither is given. Errors of ReadPrivateFile. FAILED_PRECONDITION: the
 // first line alone is empty, or the variable is not set.
 Result<std::string> ReadPassword(const ResourceOptions& resource);
+
+// With "auto", an agent whose configuration keeps a coordinator's callers out continues to do so.
+inline bool RunsBatches(const Options& options) {
+  if (options.batches != "auto") return options.batches == "on";
+  return !options.listen.starts_with("unix:") &&
+         std::ranges::all_of(options.resources, &ResourceOptions::queries);
+}
 
 }  // namespace assent::agent

@@ -40,7 +40,9 @@ void Coordinators::SendHello(std::vector<link::ServedResource> served) {
             .overrules = true,
             .makes_tables = true,
             .reports_journal = true,
-            .enforces_policy = true};
+            .enforces_policy = true,
+            .reads_one_phase = true,
+            .runs_batches = RunsBatches(options_)};
   for (const ResourceOptions& resource : options_.resources) {
     hello_.configured.push_back(resource.name);
   }

@@ -65,7 +65,8 @@ MonotonicTime Driver::Round(std::vector<Event> events) {
   }
   const MonotonicTime now = clock_.Now();
   while (const std::optional<Timer> timer = timers_.PopDue(now)) Fire(*timer);
-  const MonotonicTime asks_again = seats_.Tick(now, coordinators_.Leader() != nullptr);
+  const MonotonicTime asks_again =
+      seats_.Tick(now, [this](uint32_t group) { return coordinators_.Leader(group) != nullptr; });
   journal_.Tend(now);
   health_.Tick(now);
   policy_.Tick(now);
@@ -172,6 +173,13 @@ void Driver::On(LinkSaid& event) {
     operators_.Query(peer, asked, policy_.enforced());
   }
   for (const link::LocksAsked& asked : said.lock_looks) locks_.Ask(asked, peer.group);
+  for (const link::BatchPart& part : said.batch_parts) {
+    if (!run_batch_) break;
+    run_batch_(part, [this, link = peer.link](link::BatchPartDone done) {
+      if (const Peer* to = coordinators_.Accepted(link))
+        coordinators_.To(*to).batch_parts.push_back(std::move(done));
+    });
+  }
   if (said.members.has_value()) coordinators_.SetMembers(peer, *said.members);
 }
 

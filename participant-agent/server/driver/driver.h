@@ -14,7 +14,10 @@ namespace assent::agent {
 
 class Driver final : private VoterSeats::Branches, private BranchTable::Listener {
  public:
-  // All references, including those passed to the next four methods, must outlive the driver.
+  using BatchRunner =
+      std::function<void(const link::BatchPart&, const std::function<void(link::BatchPartDone)>&)>;
+
+  // All references, including those passed to the next methods, must outlive the driver.
   Driver(const Options& options, Journal& journal, const Clock& clock, DatabaseFactory factory,
          EventInbox& inbox);
 
@@ -22,6 +25,7 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   void AskVotersWith(VoterPeers& peers) { seats_.AskWith(peers); }
   void CheckSelfWith(HealthReporter::SelfCheck check) { health_.CheckSelfWith(std::move(check)); }
   void GuardWith(access::Guard& guard) { policy_.Attach(guard); }
+  void RunBatchesWith(BatchRunner runner) { run_batch_ = std::move(runner); }
   void DialWith(Dialler& dialler) { coordinators_.DialWith(dialler); }
 
   // Runs until the inbox is closed. Then interrupts statements, closes all sessions, which rolls
@@ -81,6 +85,7 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   Journal& journal_;
   const Clock& clock_;
   EventInbox& inbox_;
+  BatchRunner run_batch_;
   // Each part depends only on parts above it.
   AgentMetrics metrics_;
   DedupLog log_;

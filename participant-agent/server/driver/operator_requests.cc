@@ -31,7 +31,7 @@ void OperatorRequests::Inspect(const Peer& peer, const link::InspectAsked& asked
     return;
   }
   if (asked.position) return resource->database().TellPosition(peer.link, asked.request);
-  adapters::InspectRequest request{.list_all = asked.list_all};
+  adapters::InspectRequest request{.list_all = asked.list_all, .one_phase = asked.one_phase};
   for (const link::InspectedBranch& one : asked.branches) {
     const LiveBranch* live = branches_.Find(one.gid);
     const std::string& known =

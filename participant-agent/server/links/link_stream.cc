@@ -38,6 +38,7 @@ class Pieces {
     Move(message.mutable_troubles(), &v1::AgentMessage::add_troubles);
     Move(message.mutable_claims(), &v1::AgentMessage::add_claims);
     Move(message.mutable_owner_questions(), &v1::AgentMessage::add_owner_questions);
+    Move(message.mutable_batch_parts(), &v1::AgentMessage::add_batch_parts);
     if (message.has_access())
       pieces_.emplace_back().mutable_access()->Swap(message.mutable_access());
   }

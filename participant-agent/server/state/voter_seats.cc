@@ -13,12 +13,14 @@ VoterSeats::VoterSeats(Journal& journal, Branches& branches)
     : journal_(journal), branches_(branches), random_(journal.agent_incarnation()) {
   for (const auto& [gid, seat] : journal.seats()) {
     for (const quorum::Entry& entry : seat.entries) seats_[gid].Replay(entry);
+    unled_since_.try_emplace(gid.gtrid.group);
   }
 }
 
 // ---- Votes --------------------------------------------------------------------------------------
 
 bool VoterSeats::Bind(const Gid& gid, const std::vector<quorum::VoterPlace>& voters) {
+  unled_since_.try_emplace(gid.gtrid.group);
   quorum::Voter& voter = seats_[gid];
   if (const std::optional<quorum::Entry> entry = voter.Bind()) {
     journal_.Vote({.gid = gid, .entry = *entry, .voters = voters});
@@ -97,13 +99,21 @@ bool VoterSeats::IsReader(const Gid& gid) const {
 // The pause is random, since simultaneous proposers could preempt each other indefinitely.
 Duration VoterSeats::Pause() { return std::chrono::milliseconds(150 + random_() % 300); }
 
-MonotonicTime VoterSeats::Tick(MonotonicTime now, bool led) {
-  if (led || led_) unled_since_ = now;
-  led_ = led;
-  if (led || peers_ == nullptr) return MonotonicTime::max();
-  if (now < unled_since_ + kPatience) return unled_since_ + kPatience;
+MonotonicTime VoterSeats::Tick(MonotonicTime now, const std::function<bool(uint32_t)>& led) {
+  MonotonicTime next = MonotonicTime::max();
+  if (peers_ == nullptr) return next;
+  for (auto& [group, since] : unled_since_) {
+    since = led(group) ? std::nullopt : std::optional(since.value_or(now));
+    if (!since) continue;
+    next = std::min(next, now < *since + kPatience ? *since + kPatience : Terminate(group, now));
+  }
+  return next;
+}
+
+MonotonicTime VoterSeats::Terminate(uint32_t group, MonotonicTime now) {
   MonotonicTime next = MonotonicTime::max();
   for (const auto& [gid, voter] : seats_) {
+    if (gid.gtrid.group != group) continue;
     if (!voter.bound() || voter.outcome() || journal_.IsOfOtherIncarnation(gid.gtrid)) continue;
     const auto known = journal_.seats().find(gid);
     if (known == journal_.seats().end()) continue;
@@ -113,7 +123,8 @@ MonotonicTime VoterSeats::Tick(MonotonicTime now, bool led) {
   }
   std::vector<Gtrid> open;
   for (const auto& [gtrid, termination] : terminations_) {
-    if (!termination.outcome() && !journal_.IsOfOtherIncarnation(gtrid)) open.push_back(gtrid);
+    if (gtrid.group == group && !termination.outcome() && !journal_.IsOfOtherIncarnation(gtrid))
+      open.push_back(gtrid);
   }
   for (const Gtrid& gtrid : open) {
     Termination& termination = terminations_.at(gtrid);

@@ -66,8 +66,8 @@ class VoterSeats {
   };
   const Counts& counts() const { return counts_; }
 
-  // `led`: a leader is reachable. Returns when the next action is due.
-  MonotonicTime Tick(MonotonicTime now, bool led);
+  // `led`: whether the leader of a group is reachable. Returns when the next action is due.
+  MonotonicTime Tick(MonotonicTime now, const std::function<bool(uint32_t group)>& led);
   // Sends the batched requests to other agents.
   void Flush();
 
@@ -75,6 +75,8 @@ class VoterSeats {
   static constexpr Duration kPatience = std::chrono::milliseconds(1'500);
 
  private:
+  // Runs the termination protocol for the transactions of a group.
+  MonotonicTime Terminate(uint32_t group, MonotonicTime now);
   void Send(const Gtrid& gtrid, const std::vector<Termination::Ask>& asks);
   void EndIfDecided(const Gtrid& gtrid, Termination& termination);
   Duration Pause();
@@ -88,8 +90,8 @@ class VoterSeats {
   std::map<std::string, std::vector<link::VoterAsked>> gathered_;  // By address.
   std::mt19937_64 random_;
   Counts counts_;
-  MonotonicTime unled_since_{};
-  bool led_ = true;
+  // By group, for the groups in which this agent has voted. Nothing: it has a leader.
+  std::map<uint32_t, std::optional<MonotonicTime>> unled_since_{{0, std::nullopt}};
 };
 
 }  // namespace assent::agent

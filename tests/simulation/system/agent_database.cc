@@ -265,7 +265,10 @@ void AgentDatabase::Inspect(agent::CoordinatorLink* from, uint64_t id,
         std::vector<branch::Inspection> answer;
         for (const adapters::InspectedBranch& one : request.branches) {
           const std::string vote = one.evidence.substr(0, one.evidence.find(kApps));
-          answer.push_back({.gid = one.gid, .found = database.Inspect(one.gid, vote, one.journal)});
+          answer.push_back({.gid = one.gid,
+                            .found = request.one_phase
+                                         ? database.LocalOutcome(vote)
+                                         : database.Inspect(one.gid, vote, one.journal)});
         }
         if (!request.list_all) return answer;
         for (const agent::ListedBranch& one : *listed) {

@@ -12,6 +12,21 @@ using agent::JournalWord;
 void SimDatabase::Crash() {
   up_ = false;
   sessions_.clear();
+  first_of_run_ = next_;
+}
+
+bool SimDatabase::CommitLocally(Session session) {
+  if (sessions_.erase(session) == 0) return false;
+  committed_locally_.insert(session);
+  return true;
+}
+
+branch::Found SimDatabase::LocalOutcome(const std::string& evidence) const {
+  const Session session = std::stoull(evidence);
+  if (Alive(session)) return branch::Found::kAttached;
+  const bool committed = committed_locally_.contains(session);
+  if (session < first_of_run_ && (committed || session % 2 == 0)) return branch::Found::kUnknown;
+  return committed ? branch::Found::kCommitted : branch::Found::kRolledBack;
 }
 
 std::optional<SimDatabase::Session> SimDatabase::Begin(bool writes, bool apps) {

@@ -47,6 +47,11 @@ class SimDatabase {
   bool Alive(Session session) const { return up_ && sessions_.contains(session); }
   // PREPARE TRANSACTION, or for one that wrote nothing its end.
   agent::PrepareAnswered Prepare(Session session, const Gid& gid);
+  // One-phase commit. After a crash a commit is unprovable, as is any transaction whose id was
+  // reused.
+  static std::string LocalEvidence(Session session) { return std::to_string(session); }
+  bool CommitLocally(Session session);
+  branch::Found LocalOutcome(const std::string& evidence) const;
   // Rolls back what is not prepared.
   void Close(Session session) { sessions_.erase(session); }
 
@@ -89,6 +94,8 @@ class SimDatabase {
     bool apps = false;
   };
   std::map<Session, AtWork> sessions_;
+  std::set<Session> committed_locally_;
+  Session first_of_run_ = 0;
   std::map<Gid, Session> tied_;
   std::map<Gid, std::string> prepared_;  // With the evidence, "xid:<n>".
   std::map<std::string, bool> xids_;     // Ended ones: committed or not.

@@ -1,8 +1,8 @@
 // assent-sim --seeds A..B [--minutes M] [--jobs N] [--trace]: one story for each seed, until M
 // minutes have passed. A failure prints the seed, what went wrong and the last steps, and replays
 // exactly: --seeds N..N --trace prints every step. From seed 1000000000 on there are several
-// groups, from 2000000000 on joins, from 3000000000 on absent branches, from 4000000000 on
-// restores.
+// groups, from 1500000000 on one-phase commits, from 2000000000 on joins, from 3000000000 on absent
+// branches, from 4000000000 on restores.
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -83,12 +83,13 @@ int RunShare(const Arguments& arguments, uint64_t from, uint64_t step) {
       "stories=%llu failed=%d steps=%zu committed=%zu told=%zu terms=%zu node_crashes=%zu "
       "agent_crashes=%zu database_crashes=%zu disk_faults=%zu refused_starts=%zu installed=%zu "
       "changes=%zu cuts=%zu backup_points=%zu lock_grants=%zu layouts=%zu keys_found_moved=%zu "
-      "joins=%zu join_replays=%zu restores=%zu survivor_restores=%zu resolved_commits=%zu "
+      "one_phase=%zu joins=%zu join_replays=%zu restores=%zu survivor_restores=%zu "
+      "resolved_commits=%zu "
       "resolved_rollbacks=%zu refused_resolves=%zu\n",
       static_cast<unsigned long long>(stories), failed, met.steps, met.committed, met.told,
       met.terms, met.node_crashes, met.agent_crashes, met.database_crashes, met.disk_faults,
       met.refused_starts, met.installed, met.changes, met.cuts, met.backup_points, met.lock_grants,
-      met.layouts, met.keys_found_moved, met.joins, met.join_replays, met.restores,
+      met.layouts, met.keys_found_moved, met.one_phase, met.joins, met.join_replays, met.restores,
       met.survivor_restores, met.resolved_commits, met.resolved_rollbacks, met.refused_resolves);
   std::fflush(stdout);
   return failed;

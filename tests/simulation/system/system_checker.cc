@@ -212,6 +212,8 @@ void SystemChecker::Decide(txlog::Index index, const Entry& entry) {
   TakeGroups(*record, entry.term);
   if (std::holds_alternative<coordinator::Tick>(*record)) Tick();
   if (auto* decision = std::get_if<coordinator::Decision>(&*record)) Decide(*decision, entry.term);
+  if (auto* ends = std::get_if<coordinator::OnePhaseEnds>(&*record))
+    newest_ = std::max(newest_, ends->Newest());
   if (auto* end = std::get_if<coordinator::End>(&*record)) {
     for (const Gtrid& gtrid : end->gtrids) first_->Of(gtrid).CheckEnd(gtrid);
     for (const Gtrid& gtrid : end->gtrids) first_->locks_.OnEnd(gtrid);
@@ -299,7 +301,10 @@ void SystemChecker::DecideByVoters(const coordinator::Decision& decision) {
   const Gtrid& gtrid = decision.gtrid;
   if (decisions_.contains(gtrid)) return;
   OnOutcome(gtrid, true, "on record");
-  if (!decision.client_key.empty()) keys_[decision.client_key] = {gtrid, ticks_};
+  if (!decision.client_key.empty()) {
+    keys_[decision.client_key] = {gtrid, ticks_};
+    CheckKeyElsewhere(decision);
+  }
   const coordinator::Position position{gtrid.epoch, gtrid.seq};
   if (!newest_ || *newest_ < position) newest_ = position;
   // Who has only read is told, and has nothing to commit.

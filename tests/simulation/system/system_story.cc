@@ -30,6 +30,7 @@ coordinator::Limits DrawLimits(Timeline& timeline, bool with_absences) {
   limits.table.outcome_retention_ticks = timeline.Chance(300) ? 14 : 10'000;
   if (timeline.Chance(150)) limits.table.outcome_retention_ticks = 1 + timeline.Draw(5);
   limits.table.key_retention_ticks = timeline.Chance(300) ? 10 : 10'000;
+  limits.table.recent_keys_max = 3;
   if (with_absences) {
     limits.table.outcome_retention_ticks = 10'000;
     limits.absence_wait = milliseconds(timeline.Draw(1'000));
@@ -51,7 +52,10 @@ SystemStory::SystemStory(uint64_t seed, Tracing tracing, const coordinator::Code
       loses_evidence_(has_restores_ && seed % 2 == 1),
       makes_points_(!has_restores_ && seed % (seed >= kWithGroups ? 3 : 5) == 0),
       takes_locks_(seed >= kWithGroups ? seed % 3 == 1 && seed < kWithAbsences : seed % 7 == 3),
-      has_groups_(seed >= kWithJoins ? seed % 7 == 0 && !has_restores_ : seed >= kWithGroups),
+      has_one_phase_(seed >= kWithOnePhase && seed < kWithJoins),
+      has_groups_(has_one_phase_       ? seed % 5 == 0
+                  : seed >= kWithJoins ? seed % 7 == 0 && !has_restores_
+                                       : seed >= kWithGroups),
       moves_groups_(has_groups_ && seed % 4 == 2),
       has_joins_(seed >= kWithJoins && seed < kWithAbsences),
       has_absences_(seed >= kWithAbsences && !has_restores_),
@@ -125,7 +129,6 @@ void SystemStory::DrawGroups() {
   if (!moves_groups_)
     std::ranges::replace(faults_, &SystemStory::FlipByte, &SystemStory::CrashNode);
   Habits& habits = world_.habits;
-  habits.three_phase = 0;
   habits.keyed = static_cast<unsigned>(timeline_.Between(200, 900));
   habits.shared_keys = 800;
   habits.shared_for = timeline_.Between(200 * kMilli, 3 * kSecond);
@@ -244,6 +247,7 @@ std::string SystemStory::Run() {
   if (makes_points_) BackupPointLoop();
   if (takes_locks_) lock_user_.Run();
   if (has_joins_) join_user_.Run();
+  if (has_one_phase_) one_phase_user_.Run();
   if (has_groups_) GroupsLoop();
   if (has_restores_) RunDisasters();
   RunFor(has_restores_ ? timeline_.Between(2 * kSecond, 7 * kSecond)
@@ -252,6 +256,7 @@ std::string SystemStory::Run() {
   for (auto& client : clients_) client->Stop();
   lock_user_.Stop();
   join_user_.Stop();
+  one_phase_user_.Stop();
   Mend();
   if (Until([this] { return WhyNotCalm(); }, 60 * kSecond, "calm")) {
     RunFor(3 * kSecond);
@@ -260,6 +265,12 @@ std::string SystemStory::Run() {
     for (auto& client : clients_) client->AskAgainAboutAll();
     RunFor(kSecond);
     join_user_.Check();
+    if (has_one_phase_) {
+      RunFor(3 * kSecond);
+      one_phase_user_.AskAboutAll();
+      RunFor(4 * kSecond);
+      one_phase_user_.Check();
+    }
   }
   return checker_.wrong();
 }
@@ -291,7 +302,6 @@ void SystemStory::Mend() {
   network_.PutTogether();
   world_.answers_lost = world_.statements_fail = world_.takes_more = 0;
   world_.habits = {.app_finishes = world_.habits.app_finishes};
-  if (has_groups_) world_.habits.three_phase = 0;
   world_.slow_work_max = 5 * kMilli;
   world_.state_takes_max = 0;
   operator_.CalmDown();
@@ -365,6 +375,8 @@ SystemStory::Met& SystemStory::Met::operator+=(const Met& other) {
   layouts += other.layouts;
   keys_found_moved += other.keys_found_moved;
   joins += other.joins;
+  one_phase += other.one_phase;
+  one_phase_proved += other.one_phase_proved;
   join_replays += other.join_replays;
   withdrawals += other.withdrawals;
   restores += other.restores;
@@ -386,6 +398,8 @@ SystemStory::Met SystemStory::met() const {
   met.keys_found_moved = checker_.keys_found_moved();
   met.joins = join_user_.committed();
   met.join_replays = join_user_.replayed();
+  met.one_phase = one_phase_user_.committed();
+  met.one_phase_proved = one_phase_user_.proved();
   met.withdrawals = checker_.withdrawals();
   met.resolved_commits = recovery_.counts().committed;
   met.resolved_rollbacks = recovery_.counts().rolled_back;

@@ -12,6 +12,7 @@
 
 #include "tests/simulation/system/join_user.h"
 #include "tests/simulation/system/lock_user.h"
+#include "tests/simulation/system/one_phase_user.h"
 #include "tests/simulation/system/operator.h"
 #include "tests/simulation/system/recovery_operator.h"
 #include "tests/simulation/system/sim_client.h"
@@ -28,6 +29,9 @@ class SystemStory {
  public:
   // From this seed on the cluster has several groups of coordinators, which are added and retired.
   static constexpr uint64_t kWithGroups = 1'000'000'000;
+  // From this seed on, until the next range, applications commit in one phase, idempotency keys are
+  // archived, and only every fifth seed has several groups.
+  static constexpr uint64_t kWithOnePhase = 1'500'000'000;
   // From this seed on services join transactions, and every seventh seed has several groups.
   static constexpr uint64_t kWithJoins = 2'000'000'000;
   // From this seed on, in place of joins, databases can't tell how a branch ended and have two or
@@ -67,6 +71,8 @@ class SystemStory {
     size_t keys_found_moved = 0;
     size_t joins = 0;
     size_t join_replays = 0;
+    size_t one_phase = 0;
+    size_t one_phase_proved = 0;
     size_t withdrawals = 0;
     size_t restores = 0;
     size_t survivor_restores = 0;
@@ -157,6 +163,7 @@ class SystemStory {
   const bool loses_evidence_;
   const bool makes_points_;  // For backups. Not drawn, so that all else is as without it.
   const bool takes_locks_;   // Likewise.
+  const bool has_one_phase_;
   const bool has_groups_;
   const bool moves_groups_;  // Nodes are replaced, and all groups have to follow.
   const bool has_joins_;
@@ -164,6 +171,7 @@ class SystemStory {
   const bool ends_by_hand_;
   LockUser lock_user_;
   JoinUser join_user_{world_, nodes_, agents_};
+  OnePhaseUser one_phase_user_{world_, nodes_, agents_};
   RecoveryOperator recovery_{world_, operator_, agents_};
   std::map<Place, Micros> repin_at_;
   // A power failure may take the only evidence of a commit.

@@ -56,6 +56,18 @@ TEST(SystemStoryTest, LivesOfSeveralGroupsComeRight) {
   EXPECT_GT(met.lock_grants, 0u);
 }
 
+TEST(SystemStoryTest, OnePhaseOutcomesMatchTheDatabase) {
+  constexpr uint64_t kStories = 24 / kDivisor;
+  SystemStory::Met met;
+  for (uint64_t seed = 1; seed <= kStories; ++seed) {
+    SystemStory story(SystemStory::kWithOnePhase + seed);
+    EXPECT_EQ(story.Run(), "") << "seed " << SystemStory::kWithOnePhase + seed;
+    met += story.met();
+  }
+  EXPECT_GT(met.one_phase, 2 * kStories);
+  EXPECT_GT(met.one_phase_proved, 0u);
+}
+
 TEST(SystemStoryTest, JoinsCountWholeAndOnce) {
   constexpr uint64_t kStories = 40 / kDivisor;
   SystemStory::Met met;

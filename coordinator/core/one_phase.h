@@ -1,0 +1,26 @@
+// A two-phase transaction that can hand its decision to the database of its only writer
+// (docs/internals/protocols.md 5.6).
+#pragma once
+
+#include "coordinator/core/two_phase.h"
+
+namespace assent::coordinator {
+
+class OnePhase final : public TwoPhase {
+ public:
+  explicit OnePhase(Gtrid gtrid) : TwoPhase(std::move(gtrid), "") {}
+
+  const Ticket* granted() const override { return granted_ ? &*granted_ : nullptr; }
+
+ private:
+  std::vector<Action> TakeOwn(const Event& event) override;
+  void Grant(const std::vector<Ticket>& tickets);
+  // Null unless the tickets cover all branches, and only one session has worked.
+  const Ticket* SoleWriter(const std::vector<Ticket>& tickets) const;
+  std::vector<Action> Learn(const LocalCommitEnded& event);
+
+  bool ruled_out_ = false;
+  std::optional<Ticket> granted_;
+};
+
+}  // namespace assent::coordinator
