@@ -15,6 +15,7 @@ const READ_WAIT_MS = 100;
 const WRITE_WAIT_MS = 10_000;
 const STREAM_DRAIN_MS = 5000;
 const STOP_WAIT_MS = 1000;
+const CONTROL = new Set(['begin', 'commit', 'rollback', 'set-transaction', 'set-default']);
 const excerpt = (sql) => JSON.stringify(sql.replace(/'.*/s, '...').slice(0, 60));
 class Guard {
     resource;
@@ -163,7 +164,7 @@ class Guard {
             this.#reject(call, new errors_js_1.AssentError('NOT_ACTIVE', 'only a rollback to a savepoint can follow a failed ' +
                 `statement: ${this.failure.message}`, { ...this.#place, cause: this.failure }));
         }
-        else if (await this.#emulate(call)) {
+        else if (CONTROL.has(kind) && await this.#emulate(call)) {
             process.nextTick(() => { operation.succeed(); });
         }
         else {
@@ -172,8 +173,11 @@ class Guard {
             }
             if (kind === 'select' || kind === 'rollback-to')
                 this.#locals.noteSavepoint(borrower, operation.sql);
-            if (!this.failure)
-                await this.#locals.beforeStatement(!this.session.postgres || !kind.startsWith('set'));
+            if (!this.failure) {
+                this.#locals.noteStatement(!this.session.postgres || !kind.startsWith('set'));
+                if (this.#locals.open)
+                    await this.#locals.setSavepoints();
+            }
             await (operation.keepOnError ? this.#sendUnderSavepoint(call) : this.#send(call));
         }
     }

@@ -24,7 +24,9 @@ export declare class LocalTransactions {
     /** Follows a framework's nested transactions, and throws if one would roll back the work of others. */
     noteSavepoint(borrower: Borrower, sql: string): void;
     /** `readsData`: the statement fixes the isolation level. */
-    beforeStatement(readsData: boolean): Promise<void>;
+    noteStatement(readsData: boolean): void;
+    /** Before a statement: begins the local transactions that have had none. */
+    setSavepoints(): Promise<void>;
     /** Returns whether it rolled back to a savepoint. */
     end(borrower: Borrower, how: 'commit' | 'rollback'): Promise<boolean>;
     /** Provides at least these modes, or throws. */

@@ -48,8 +48,9 @@ class LocalTransactions {
             throw undoesOthers();
     }
     /** `readsData`: the statement fixes the isolation level. */
-    async beforeStatement(readsData) {
-        this.#used ||= readsData || this.open;
+    noteStatement(readsData) { this.#used ||= readsData || this.open; }
+    /** Before a statement: begins the local transactions that have had none. */
+    async setSavepoints() {
         for (const local of this.#stack.filter(({ savepoint }) => !savepoint)) {
             local.savepoint = `assent_${++this.#savepoints}`;
             await this.session.run(`SAVEPOINT ${local.savepoint}`);

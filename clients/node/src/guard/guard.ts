@@ -16,6 +16,8 @@ const WRITE_WAIT_MS = 10_000;
 const STREAM_DRAIN_MS = 5000;
 const STOP_WAIT_MS = 1000;
 
+const CONTROL = new Set<StatementKind>(['begin', 'commit', 'rollback', 'set-transaction', 'set-default']);
+
 interface Call {
   readonly operation: Operation;
   readonly borrower: Borrower;
@@ -162,14 +164,17 @@ export class Guard {
       this.#locals.noteWork(borrower);
       this.#reject(call, new AssentError('NOT_ACTIVE', 'only a rollback to a savepoint can follow a failed ' +
         `statement: ${this.failure.message}`, {...this.#place, cause: this.failure}));
-    } else if (await this.#emulate(call)) {
+    } else if (CONTROL.has(kind) && await this.#emulate(call)) {
       process.nextTick(() => { operation.succeed(); });
     } else {
       if (kind === 'write' && borrower.readOnly) {
         throw this.#misuse(`${excerpt(operation.sql)} is refused in a read-only transaction`);
       }
       if (kind === 'select' || kind === 'rollback-to') this.#locals.noteSavepoint(borrower, operation.sql);
-      if (!this.failure) await this.#locals.beforeStatement(!this.session.postgres || !kind.startsWith('set'));
+      if (!this.failure) {
+        this.#locals.noteStatement(!this.session.postgres || !kind.startsWith('set'));
+        if (this.#locals.open) await this.#locals.setSavepoints();
+      }
       await (operation.keepOnError ? this.#sendUnderSavepoint(call) : this.#send(call));
     }
   }

@@ -68,8 +68,10 @@ export class LocalTransactions {
   }
 
   /** `readsData`: the statement fixes the isolation level. */
-  async beforeStatement(readsData: boolean): Promise<void> {
-    this.#used ||= readsData || this.open;
+  noteStatement(readsData: boolean): void { this.#used ||= readsData || this.open; }
+
+  /** Before a statement: begins the local transactions that have had none. */
+  async setSavepoints(): Promise<void> {
     for (const local of this.#stack.filter(({savepoint}) => !savepoint)) {
       local.savepoint = `assent_${++this.#savepoints}`;
       await this.session.run(`SAVEPOINT ${local.savepoint}`);
