@@ -124,6 +124,16 @@ class Ownership(unittest.TestCase):
         bed.node.start()
         bed.wait_until_ready()
         bed.node.call("rival", "ReportFinished", gids=[begun.branches[0].gid])
+        # A service that has the context misleads only itself with the xid of another commit.
+        evidence = databases()["bank_pg"].run(
+            "SELECT format('xid=%s@%s sys=%s db=%s tli=1', pg_current_xact_id(), encode("
+            "timestamptz_send(pg_postmaster_start_time()) || "
+            "timestamptz_send(pg_stat_get_bgwriter_stat_reset_time()), 'hex'), system_identifier,"
+            " oid) FROM pg_control_system(), pg_database WHERE datname = current_database()")[0][0]
+        sent = {"local_commit": "LOCAL_COMMIT_SENT",
+                "tickets": [{"gid": begun.branches[0].gid, "evidence": evidence}]}
+        self.assertEqual(bed.commit("rival", begun, token=begun.token, **sent), "COMMITTED")
+        self.assertEqual(bed.commit("shop", begun), "UNKNOWN")
         never = {"local_commit": "LOCAL_COMMIT_NEVER"}
         self.assertEqual(bed.commit("rival", begun, **never), "UNKNOWN")
         self.assertEqual(bed.commit("shop", begun, token=begun.token, **never), "ABORTED")

@@ -15,7 +15,8 @@ if(ASSENT_GRPC)
     PROGRAMS ${programs} bank_transfer)
 
   assent_test(NAME short_paths_test LABEL db SOURCES batch_test.cc one_phase_test.cc
-    LIBS assent_system_fixture assent::test_support assent::test_scrape assent::client assent::pqxx PROGRAMS ${programs})
+    LIBS assent_system_fixture assent::test_support assent::test_scrape assent::client assent::pqxx assent::proto assent::rpc
+    PROGRAMS ${programs})
 
   assent_test(NAME in_doubt_test LABEL db SOURCES in_doubt_test.cc lost_decision_test.cc
     LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})

@@ -1,9 +1,11 @@
 // One-phase commit on a real PostgreSQL, with each component killed at each step.
 #include <gmock/gmock.h>
+#include <grpcpp/grpcpp.h>
 
 #include <csignal>
 #include <future>
 
+#include "assent/v1/transaction_service.grpc.pb.h"
 #include "client/pqxx.h"
 #include "tests/support/scrape.h"
 #include "tests/support/stop_point.h"
@@ -205,6 +207,39 @@ Outcome OnePhaseTest::CommitAcrossReusedXid() {
 TEST_F(OnePhaseTest, AReusedXidProvesNothing) {
   EXPECT_EQ(CommitAcrossReusedXid(), Outcome::kUnknown);
   EXPECT_TRUE(House().coordinator().Logged("one_phase_unprovable"));
+}
+
+TEST_F(OnePhaseTest, ALaterLeaderTrustsNeitherAnotherTimelineNorAReportAgainstTheOwner) {
+  WarmUp();
+  const client::Transaction transaction = Write();
+  const std::string gid = transaction.app_branches().front().gid();
+  Restart(House().coordinator());
+  const auto leader = v1::TransactionService::NewStub(
+      grpc::CreateChannel(House().coordinator().endpoint(), grpc::InsecureChannelCredentials()));
+  v1::CommitRequest request;
+  v1::CommitReply reply;
+  const auto commit = [&] {
+    grpc::ClientContext context;
+    return leader->Commit(&context, request, &reply).ok();
+  };
+  request.set_gtrid(transaction.gtrid());
+  request.set_local_commit(v1::LOCAL_COMMIT_SENT);
+  request.add_tickets()->set_gid(gid);
+  request.mutable_tickets(0)->set_evidence(
+      House()
+          .postgres()
+          .Query("SELECT format('xid=999999@1 sys=%s db=%s tli=9', system_identifier, oid) FROM "
+                 "pg_control_system(), pg_database WHERE datname = current_database()")
+          ->at(0)
+          .at(0));
+  EXPECT_TRUE(WaitUntil([&] { return commit() && reply.one_phase() == v1::ONE_PHASE_UNPROVABLE; }));
+  EXPECT_TRUE(House().coordinator().Logged("another timeline"));
+
+  request.add_finished(gid);
+  ASSERT_TRUE(WaitUntil([&] { return commit() && reply.outcome() == v1::OUTCOME_COMMITTED; }));
+  request.set_local_commit(v1::LOCAL_COMMIT_NEVER);
+  ASSERT_TRUE(commit());
+  EXPECT_EQ(reply.outcome(), v1::OUTCOME_ABORTED);
 }
 
 TEST_F(OnePhaseTest, TheLeaderLearnsTheOutcomeOfASilentApplicationAndLogsIt) {

@@ -72,9 +72,12 @@ Status Owners::CheckParticipant(const access::Permit& permit, const Gtrid& gtrid
 void Owners::DropForeign(const access::Permit& permit, std::vector<Gid>* gids) {
   if (!permit.has_policy()) return;
   std::erase_if(*gids, [&](const Gid& gid) {
-    // Such a report would decide the outcome, and its sender can't be verified.
-    if (permit.enforced() && node_.table().IsOnePhase(gid.gtrid) && Find(gid.gtrid) == nullptr)
-      return true;
+    // Without a logged decision, the report would decide the outcome.
+    if (permit.enforced() && node_.table().IsOnePhase(gid.gtrid) &&
+        !finishing_.all().contains(gid.gtrid)) {
+      const Entry* entry = Find(gid.gtrid);
+      if (entry == nullptr || !permit.IsSame(*entry->owner)) return true;
+    }
     return !permit.MayWrite(gid.bqual.resource) || !CheckParticipant(permit, gid.gtrid, "").ok();
   });
 }

@@ -51,7 +51,13 @@ bool OnePhaseCommits::Takes(CommitCall& call) {
     if (IsUnaccounted(call.gtrid)) writer = WriterIn(call);
   }
   if (writer == nullptr) return false;
-  Ask(*writer, [this, gtrid = call.gtrid, reply = std::move(call.reply)](bool unprovable) {
+  // A joined service could supply the xid of another commit, so only the caller gets that answer.
+  const bool unverified = call.permit.enforced() && !live_.contains(call.gtrid);
+  Ask(*writer, [this, unverified, gtrid = call.gtrid,
+                reply = std::move(call.reply)](const branch::Inspection* answer) {
+    if (unverified && answer != nullptr && answer->found == branch::Found::kCommitted)
+      return reply(CommitAnswer{.outcome = Outcome::kCommitted, .applied = true});
+    const bool unprovable = Judge(answer);
     if (live_.contains(gtrid)) return reply(CommitAnswer{});
     if (unprovable && IsUnaccounted(gtrid))
       return reply(CommitAnswer{.one_phase = OnePhaseAnswer::kUnprovable});
@@ -103,14 +109,17 @@ void OnePhaseCommits::Learn(const Gtrid& gtrid, const LocalCommitEnded& end) {
 void OnePhaseCommits::Refresh(const Gtrid& gtrid, Task answer) {
   const Ticket* writer = live_.Granted(gtrid);
   if (writer == nullptr) return answer();
-  Ask(*writer, [answer = std::move(answer)](bool) { answer(); });
+  Ask(*writer, [this, answer = std::move(answer)](const branch::Inspection* found) {
+    Judge(found);
+    answer();
+  });
   SendQuestions();
 }
 
-void OnePhaseCommits::Ask(const Ticket& writer, std::function<void(bool)> done) {
-  if (!HasReader(writer.gid.bqual.resource)) return done(false);
+void OnePhaseCommits::Ask(const Ticket& writer, Done done) {
+  if (!HasReader(writer.gid.bqual.resource)) return done(nullptr);
   Queue& queue = queues_[writer.gid.bqual.resource];
-  if (queue.unsent.size() >= node_.limits().queue_max) return done(false);
+  if (queue.unsent.size() >= node_.limits().queue_max) return done(nullptr);
   queue.unsent.push_back({{writer.gid, writer.evidence}, std::move(done)});
 }
 
@@ -132,18 +141,20 @@ void OnePhaseCommits::SendRound(Queue& queue) {
       [this, &queue, round = std::move(round)](const Inspections::Findings& findings) {
         for (const Question& question : round) {
           const auto found = findings.of.find(question.branch.gid);
-          question.done(found != findings.of.end() && Judge(found->second));
+          question.done(found != findings.of.end() ? &found->second : nullptr);
         }
         if (findings.of.empty()) {  // The others would wait in vain too.
           ++queue.failed_rounds;
-          for (const Question& question : std::exchange(queue.unsent, {})) question.done(false);
+          for (const Question& question : std::exchange(queue.unsent, {})) question.done(nullptr);
         }
         queue.asking = false;
         SendRound(queue);
       });
 }
 
-bool OnePhaseCommits::Judge(const branch::Inspection& found) {
+bool OnePhaseCommits::Judge(const branch::Inspection* answer) {
+  if (answer == nullptr) return false;
+  const branch::Inspection& found = *answer;
   const Gtrid& gtrid = found.gid.gtrid;
   if (IsPrepared(found.found) && !MutantOn(Mutant::kOnePhaseOpenIsAborted)) return false;
   if (found.found == branch::Found::kCommitted) {
@@ -186,7 +197,7 @@ void OnePhaseCommits::Sweep() {
     ScheduleSweep();
     if (!behind.contains(writer->gid.bqual.resource) &&
         live.times.commit_asked + node_.limits().finish_grace <= node_.now())
-      Ask(*writer, [](bool) {});
+      Ask(*writer, [this](const branch::Inspection* found) { Judge(found); });
   }
   SendQuestions();
 }

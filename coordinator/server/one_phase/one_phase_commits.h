@@ -31,9 +31,11 @@ class OnePhaseCommits {
   void Refresh(const Gtrid& gtrid, Task answer);
 
  private:
+  // Null: no agent has answered.
+  using Done = std::function<void(const branch::Inspection*)>;
   struct Question {
     link::InspectedBranch branch;
-    std::function<void(bool unprovable)> done;
+    Done done;
   };
 
   // The questions for one resource. One round runs at a time.
@@ -47,11 +49,11 @@ class OnePhaseCommits {
   bool IsUnaccounted(const Gtrid& gtrid) const;
   bool HasReader(const std::string& resource);
   void Learn(const Gtrid& gtrid, const LocalCommitEnded& end);
-  void Ask(const Ticket& writer, std::function<void(bool)> done);
+  void Ask(const Ticket& writer, Done done);
   void SendQuestions();
   void SendRound(Queue& queue);
   // Whether the outcome is unprovable.
-  bool Judge(const branch::Inspection& found);
+  bool Judge(const branch::Inspection* answer);
   void ScheduleSweep();
   void Sweep();
 
