@@ -41,14 +41,10 @@ Result<v1::BatchRequest> BatchRequestOf(const std::vector<BatchStatement>& state
   return request;
 }
 
-bool MayResendWithKey(const internal::Failure& why) {
+bool IsTransientForBatch(const internal::Failure& why) {
   const Code code = why.status.code();
   return code == Code::kUnavailable || code == Code::kResourceExhausted ||
          code == Code::kDeadlineExceeded || code == Code::kAlreadyExists;
-}
-
-bool MayResendWithoutKey(const internal::Failure& why) {
-  return why.answered && MayResendWithKey(why);
 }
 
 BatchResult FailedBatch(const Status& error, bool certain) {
@@ -87,16 +83,19 @@ BatchResult Client::Batch(const std::vector<BatchStatement>& statements,
   if (!request.ok()) return FailedBatch(request.status(), /*certain=*/true);
   const bool keyed = !options.client_key.empty();
   const MonotonicTime give_up_at = impl_->clock().Now() + options.retry_for;
+  bool lost = false;  // A try without an answer may have committed, or may still do so.
+  const auto may_resend = [&](const internal::Failure& why) {
+    lost |= !why.answered;
+    return (keyed || !lost) && IsTransientForBatch(why);
+  };
   for (internal::Backoff backoff;;) {
     v1::BatchReply reply;
     const internal::Failure failure = impl_->Call<v1::BatchRequest, v1::BatchReply>(
-        "Batch", nullptr, *request, &reply,
-        {give_up_at, keyed ? MayResendWithKey : MayResendWithoutKey},
+        "Batch", nullptr, *request, &reply, {give_up_at, may_resend},
         [](const v1::BatchReply&) { return true; });
-    // With a key, an earlier try may have committed.
     if (!failure.status.ok())
-      return FailedBatch(failure.status, keyed ? failure.status.code() == Code::kInvalidArgument
-                                               : failure.answered);
+      return FailedBatch(failure.status, !lost && failure.answered &&
+                                             failure.status.code() != Code::kAlreadyExists);
     BatchResult result = BatchResultOf(reply);
     if (result.unknown())
       static_cast<CommitResult&>(result) = Resolve(result.gtrid, CommitOptions{}.retry_for);
@@ -107,8 +106,13 @@ BatchResult Client::Batch(const std::vector<BatchStatement>& statements,
     }
     const std::chrono::milliseconds pause = backoff.Next({});
     if (!result.aborted() || !result.abort.retryable() ||
-        impl_->clock().Now() + pause >= give_up_at)
-      return result;
+        impl_->clock().Now() + pause >= give_up_at) {
+      if (!lost || !result.aborted()) return result;
+      return FailedBatch(Unavailable("one try of the batch got no answer and may still commit; "
+                                     "repeat the call with the same client_key. The last try was " +
+                                     result.ToString()),
+                         /*certain=*/false);
+    }
     impl_->clock().Sleep(pause);
   }
 }

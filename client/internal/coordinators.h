@@ -109,7 +109,7 @@ class Coordinators {
   // How long, and after which failures, a call is repeated.
   struct Patience {
     MonotonicTime give_up_at;  // On clock().
-    bool (*may_repeat)(const Failure&);
+    std::function<bool(const Failure&)> may_repeat;
     milliseconds answer_takes{0};  // Where the coordinator is asked to wait: beyond try_timeout.
   };
 

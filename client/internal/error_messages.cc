@@ -21,6 +21,8 @@ BranchCause TransientCauseIn(std::string_view message) {
       {"Lock wait timeout exceeded", BranchCause::kLockTimeout},
       {"server closed the connection unexpectedly", BranchCause::kConnectionLost},
       {"terminating connection due to", BranchCause::kConnectionLost},
+      {"client encoding: not connected", BranchCause::kConnectionLost},  // libpqxx 6
+
       {"erver has gone away", BranchCause::kConnectionLost},
       {"server during query", BranchCause::kConnectionLost}};
   for (const auto& [text, cause] : kMessages) {
