@@ -8,6 +8,7 @@
 #include <set>
 
 #include "assent/v1/admin_service.pb.h"
+#include "assent/v1/batch_service.pb.h"
 #include "assent/v1/branch_service.pb.h"
 #include "assent/v1/lock_service.pb.h"
 #include "coordinator/server/api/http_calls.h"
@@ -37,6 +38,7 @@ std::vector<Program> Programs() {
        coordinator::HttpRoutes(),
        {v1::BeginRequest::descriptor()->file()->service(0),
         v1::GetStatusRequest::descriptor()->file()->service(0),
+        v1::BatchRequest::descriptor()->file()->service(0),
         v1::ListLocksRequest::descriptor()->file()->service(0)}},
       {"assent-agent", agent::HttpRoutes(), {v1::OpenRequest::descriptor()->file()->service(0)}}};
 }
