@@ -25,4 +25,6 @@ export declare class BatchCall {
     static create(links: Links, statements: readonly ResourceStatement[], options: BatchOptions): Promise<BatchCall>;
     /** One attempt. Undefined: the key had already been committed. */
     run<Row>(): Promise<Result<Row>[] | undefined>;
+    /** The error for the whole call, given that of its last attempt. */
+    finalError(error: unknown): unknown;
 }

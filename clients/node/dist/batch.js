@@ -50,6 +50,8 @@ class BatchCall {
     links;
     request;
     signal;
+    /** A try got no answer, so it may have committed or may still do so. No later refusal or abort disproves that. */
+    #lost = false;
     constructor(links, request, signal) {
         this.links = links;
         this.request = request;
@@ -80,15 +82,22 @@ class BatchCall {
             return reply.results.map((result) => (0, rows_js_1.readResult)(result, this.links.dates));
         throw abort ? abortOf(reply, abort) : this.#unknown(why ?? outcome, reply.gtrid);
     }
+    /** The error for the whole call, given that of its last attempt. */
+    finalError(error) {
+        if (!this.#lost || error instanceof errors_js_1.UnknownOutcomeError)
+            return error;
+        return this.#unknown(`an unanswered attempt may still commit, and its retry failed: ${(0, fate_js_1.messageOf)(error)}`);
+    }
     async #send() {
         const { links: { coordinators, beginForMs, commitForMs }, request, signal } = this;
         const waitMs = request.timeoutMs || DEFAULT_TIMEOUT_MS;
         const beginBy = new time_js_1.Deadline(beginForMs);
-        // Set by the first try that may have committed. No later refusal disproves that.
         let resolveBy;
         const mayRepeat = (failure) => {
-            if (!hadNoEffect(failure))
+            if (!hadNoEffect(failure)) {
+                this.#lost = true;
                 resolveBy ??= new time_js_1.Deadline(request.clientKey ? commitForMs : 0);
+            }
             const passes = !hadNoEffect(failure) || failure.reason === 'KEY_IN_USE' || (0, failure_js_1.mayBeginAgain)(failure);
             return passes && !isTooLarge(failure) && (resolveBy ?? beginBy).left > 0;
         };

@@ -105,7 +105,8 @@ class Client {
         const call = await batch_js_1.BatchCall.create(this.#links, statements, options);
         const giveUp = (0, retries_js_1.retryDeadline)(options);
         const attempt = () => call.run().then((result) => ({ result }), (error) => ({ error, passes: error instanceof errors_js_1.AssentError && error.retryable }));
-        return (0, retries_js_1.repeat)(attempt, options.signal, ({ passes }) => passes && giveUp.left > 0);
+        return (0, retries_js_1.repeat)(attempt, options.signal, ({ passes }) => passes && giveUp.left > 0)
+            .catch((error) => { throw call.finalError(error); });
     }
     async #run(options, work) {
         let tx;

@@ -169,7 +169,7 @@ class Ending {
     async #prepare() {
         const { fate, own } = this;
         fate.ended = true;
-        const failure = fate.mayCommit() ? await own.prepare() : undefined;
+        const failure = fate.mayCommit() ? await own.prepare(Boolean(fate.obtained?.plan.options.clientKey)) : undefined;
         if (fate.signal.aborted)
             fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
         if (failure)

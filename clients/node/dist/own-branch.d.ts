@@ -1,6 +1,6 @@
 import { type Registered } from './branch-sql.js';
 import { type Held } from './connections.js';
-import type { AssentError } from './errors.js';
+import { type AssentError } from './errors.js';
 import type { Fate } from './fate.js';
 import { Guard } from './guard/guard.js';
 import { type Modes } from './guard/sql.js';
@@ -36,7 +36,7 @@ export declare class OwnBranch {
     open(): Promise<void>;
     /** A failure prevents the commit, and is thrown. */
     begin(): Promise<void>;
-    prepare(): Promise<void>;
+    prepare(evenIfUnused: boolean): Promise<void>;
     abandon(): Promise<void>;
     /** Returns the session's vote for a one-phase commit, if it can cast one. */
     checkAlone(): Promise<Ticket | undefined>;

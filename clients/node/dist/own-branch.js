@@ -8,6 +8,7 @@ const agents_js_1 = require("./agents.js");
 const branch_sql_js_1 = require("./branch-sql.js");
 const connections_js_1 = require("./connections.js");
 const driver_errors_js_1 = require("./driver-errors.js");
+const errors_js_1 = require("./errors.js");
 const guard_js_1 = require("./guard/guard.js");
 const postgres_marks_js_1 = require("./guard/postgres-marks.js");
 const sql_js_1 = require("./guard/sql.js");
@@ -31,6 +32,8 @@ class OwnBranch {
     vote;
     #sql;
     #spoiled = false;
+    /** The driver's `otherStatements` at admission. Set only while BEGIN is deferred. */
+    #statementsAtAdmission;
     #deadlineTimer;
     #stopping;
     /** The steps that begin, prepare and abandon the branch never overlap. */
@@ -57,7 +60,10 @@ class OwnBranch {
     /** The database may hold work of it. */
     get live() { return this.begun && this.state !== 'over'; }
     /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
-    get unused() { return !this.begun && this.held.driver.interceptsAll?.() === true; }
+    get unused() { return !this.begun && !this.#bypassed && this.held.driver.interceptsAll?.() === true; }
+    get #bypassed() {
+        return (this.held.driver.otherStatements?.() ?? 0) > (this.#statementsAtAdmission ?? Infinity);
+    }
     get ticket() {
         if (!this.begun)
             return { gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true };
@@ -74,10 +80,10 @@ class OwnBranch {
     }
     /** For a branch that Begin has registered: begins it now, unless that can wait for its first statement. */
     async open() {
-        if (this.held.canBeginLater)
-            this.#admit();
-        else
-            await this.#beginOnce();
+        if (!this.held.canBeginLater)
+            return this.#beginOnce();
+        this.#statementsAtAdmission = this.held.driver.otherStatements?.();
+        this.#admit();
     }
     /** A failure prevents the commit, and is thrown. */
     async begin() {
@@ -87,12 +93,16 @@ class OwnBranch {
         this.fate.doom('BRANCH_VOTED_NO', this.failure.error);
         throw this.failure.error;
     }
-    prepare() {
-        if (!this.unused)
+    prepare(evenIfUnused) {
+        if (evenIfUnused || !this.unused)
             void this.#beginOnce();
         return this.#step(() => this.#prepare(this.#sql.prepare()));
     }
-    abandon() { return this.#step(() => this.#abandon()); }
+    abandon() {
+        if (!this.fate.commitSent)
+            this.#noteBypass();
+        return this.#step(() => this.#abandon());
+    }
     /** Returns the session's vote for a one-phase commit, if it can cast one. */
     async checkAlone() {
         const { vote } = this;
@@ -149,6 +159,8 @@ class OwnBranch {
                 await this.run(mark);
                 session.noteMarked(mark);
             }
+            this.#noteBypass();
+            this.#statementsAtAdmission = undefined;
             await this.#runAll(this.#beginStatements());
             this.#admit();
         }
@@ -254,6 +266,14 @@ class OwnBranch {
     async #check(sql) {
         if (sql)
             await this.run(sql).catch((error) => { this.#noteEscape(error); });
+    }
+    /** A statement that reaches the server before BEGIN is auto-committed. */
+    #noteBypass() {
+        if (!this.#bypassed)
+            return;
+        this.fate.escapedIn ??= this.resource;
+        this.fate.doom('CLIENT_ROLLBACK', (0, errors_js_1.invalid)(`a statement on ${this.resource} ran before its branch began: ` +
+            'call query on the connection, not a method that was bound earlier'));
     }
     #noteEscape(error) {
         // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.

@@ -15,7 +15,8 @@ export declare class OwnBranches {
     /** Notes the sessions that an agent has verified. */
     verify(pending: readonly PendingBranch[]): void;
     open(): Promise<WorkFailure | undefined>;
-    prepare(): Promise<WorkFailure | undefined>;
+    /** `keyed`: the transaction has a client key, which the coordinator records only if a branch is prepared. */
+    prepare(keyed: boolean): Promise<WorkFailure | undefined>;
     abandon(): Promise<void>;
     /** The gids that were committed here, to be reported; and whether others are left to their agents. */
     finish(outcome: OutcomeWord): Promise<{

@@ -29,8 +29,10 @@ class OwnBranches {
         }
     }
     open() { return this.#each((branch) => branch.open()); }
-    async prepare() {
-        return this.#firstFailure() ?? await this.#each((branch) => branch.prepare());
+    /** `keyed`: the transaction has a client key, which the coordinator records only if a branch is prepared. */
+    async prepare(keyed) {
+        const needed = keyed && this.#all.every(({ unused }) => unused) ? this.#all[0] : undefined;
+        return this.#firstFailure() ?? await this.#each((branch) => branch.prepare(branch === needed));
     }
     async abandon() { await this.#each((branch) => branch.abandon()); }
     /** The gids that were committed here, to be reported; and whether others are left to their agents. */

@@ -66,6 +66,9 @@ function abortOf({gtrid, failedStatement}: BatchReply, abort: Abort): AbortedErr
 }
 
 export class BatchCall {
+  /** A try got no answer, so it may have committed or may still do so. No later refusal or abort disproves that. */
+  #lost = false;
+
   private constructor(readonly links: Links, readonly request: Draft<BatchRequest>, readonly signal?: AbortSignal) {}
 
   static async create(links: Links, statements: readonly ResourceStatement[], options: BatchOptions):
@@ -94,14 +97,22 @@ export class BatchCall {
     throw abort ? abortOf(reply, abort) : this.#unknown(why ?? outcome, reply.gtrid);
   }
 
+  /** The error for the whole call, given that of its last attempt. */
+  finalError(error: unknown): unknown {
+    if (!this.#lost || error instanceof UnknownOutcomeError) return error;
+    return this.#unknown(`an unanswered attempt may still commit, and its retry failed: ${messageOf(error)}`);
+  }
+
   async #send(): Promise<BatchReply> {
     const {links: {coordinators, beginForMs, commitForMs}, request, signal} = this;
     const waitMs = request.timeoutMs || DEFAULT_TIMEOUT_MS;
     const beginBy = new Deadline(beginForMs);
-    // Set by the first try that may have committed. No later refusal disproves that.
     let resolveBy: Deadline | undefined;
     const mayRepeat = (failure: Failure): boolean => {
-      if (!hadNoEffect(failure)) resolveBy ??= new Deadline(request.clientKey ? commitForMs : 0);
+      if (!hadNoEffect(failure)) {
+        this.#lost = true;
+        resolveBy ??= new Deadline(request.clientKey ? commitForMs : 0);
+      }
       const passes = !hadNoEffect(failure) || failure.reason === 'KEY_IN_USE' || mayBeginAgain(failure);
       return passes && !isTooLarge(failure) && (resolveBy ?? beginBy).left > 0;
     };

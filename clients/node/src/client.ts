@@ -178,7 +178,8 @@ export class Client {
     const giveUp = retryDeadline(options);
     const attempt = (): Promise<Run<Result<Row>[]>> => call.run<Row>().then((result) => ({result}),
       (error: unknown) => ({error, passes: error instanceof AssentError && error.retryable}));
-    return repeat(attempt, options.signal, ({passes}) => passes && giveUp.left > 0);
+    return repeat(attempt, options.signal, ({passes}) => passes && giveUp.left > 0)
+      .catch((error: unknown) => { throw call.finalError(error); });
   }
 
   async #run<T, Own extends Connections>(options: TransactionOptions<Own>, work: Work<Own, T>): Promise<Run<T>> {

@@ -101,6 +101,7 @@ export class Held {
    * pg before that was intercepted. A single connection that may be in a transaction is refused at once. */
   get canBeginLater(): boolean {
     const {driver, pool} = this;
+    if (driver.family === 'pg' && (pool?.exposesConnections() || !driver.isIdle?.())) return false;
     return (pool !== undefined || (driver.family === 'mysql' && driver.isIdle?.() === true)) &&
       driver.interceptsAll?.() === true;
   }

@@ -160,7 +160,7 @@ export class Ending {
   async #prepare(): Promise<void> {
     const {fate, own} = this;
     fate.ended = true;
-    const failure = fate.mayCommit() ? await own.prepare() : undefined;
+    const failure = fate.mayCommit() ? await own.prepare(Boolean(fate.obtained?.plan.options.clientKey)) : undefined;
     if (fate.signal.aborted) fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
     if (failure) fate.doom('BRANCH_VOTED_NO', failure.error);
   }

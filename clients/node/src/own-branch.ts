@@ -5,7 +5,7 @@ import {DEADLINE_SLACK_MS} from './agents.js';
 import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
 import {codeOf, driverFailure, isDriverTimeout, isNotPrimary} from './driver-errors.js';
-import type {AssentError} from './errors.js';
+import {invalid, type AssentError} from './errors.js';
 import type {Fate} from './fate.js';
 import {Guard} from './guard/guard.js';
 import {isInTransaction, isMarkFailure} from './guard/postgres-marks.js';
@@ -36,6 +36,8 @@ export class OwnBranch {
   readonly vote: OwnVote | undefined;
   readonly #sql: BranchSql;
   #spoiled = false;
+  /** The driver's `otherStatements` at admission. Set only while BEGIN is deferred. */
+  #statementsAtAdmission: number | undefined;
   #deadlineTimer: NodeJS.Timeout | undefined;
   #stopping: Promise<boolean> | undefined;
   /** The steps that begin, prepare and abandon the branch never overlap. */
@@ -59,7 +61,11 @@ export class OwnBranch {
   get live(): boolean { return this.begun && this.state !== 'over'; }
 
   /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
-  get unused(): boolean { return !this.begun && this.held.driver.interceptsAll?.() === true; }
+  get unused(): boolean { return !this.begun && !this.#bypassed && this.held.driver.interceptsAll?.() === true; }
+
+  get #bypassed(): boolean {
+    return (this.held.driver.otherStatements?.() ?? 0) > (this.#statementsAtAdmission ?? Infinity);
+  }
 
   get ticket(): Ticket | undefined {
     if (!this.begun) return {gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true};
@@ -79,8 +85,9 @@ export class OwnBranch {
 
   /** For a branch that Begin has registered: begins it now, unless that can wait for its first statement. */
   async open(): Promise<void> {
-    if (this.held.canBeginLater) this.#admit();
-    else await this.#beginOnce();
+    if (!this.held.canBeginLater) return this.#beginOnce();
+    this.#statementsAtAdmission = this.held.driver.otherStatements?.();
+    this.#admit();
   }
 
   /** A failure prevents the commit, and is thrown. */
@@ -91,12 +98,15 @@ export class OwnBranch {
     throw this.failure.error;
   }
 
-  prepare(): Promise<void> {
-    if (!this.unused) void this.#beginOnce();
+  prepare(evenIfUnused: boolean): Promise<void> {
+    if (evenIfUnused || !this.unused) void this.#beginOnce();
     return this.#step(() => this.#prepare(this.#sql.prepare()));
   }
 
-  abandon(): Promise<void> { return this.#step(() => this.#abandon()); }
+  abandon(): Promise<void> {
+    if (!this.fate.commitSent) this.#noteBypass();
+    return this.#step(() => this.#abandon());
+  }
 
   /** Returns the session's vote for a one-phase commit, if it can cast one. */
   async checkAlone(): Promise<Ticket | undefined> {
@@ -154,6 +164,8 @@ export class OwnBranch {
         await this.run(mark);
         session.noteMarked(mark);
       }
+      this.#noteBypass();
+      this.#statementsAtAdmission = undefined;
       await this.#runAll(this.#beginStatements());
       this.#admit();
     } catch (error) {
@@ -252,6 +264,14 @@ export class OwnBranch {
 
   async #check(sql: string | undefined): Promise<void> {
     if (sql) await this.run(sql).catch((error: unknown) => { this.#noteEscape(error); });
+  }
+
+  /** A statement that reaches the server before BEGIN is auto-committed. */
+  #noteBypass(): void {
+    if (!this.#bypassed) return;
+    this.fate.escapedIn ??= this.resource;
+    this.fate.doom('CLIENT_ROLLBACK', invalid(`a statement on ${this.resource} ran before its branch began: ` +
+      'call query on the connection, not a method that was bound earlier'));
   }
 
   #noteEscape(error: unknown): void {

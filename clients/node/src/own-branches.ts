@@ -37,8 +37,10 @@ export class OwnBranches {
   }
 
   open(): Promise<WorkFailure | undefined> { return this.#each((branch) => branch.open()); }
-  async prepare(): Promise<WorkFailure | undefined> {
-    return this.#firstFailure() ?? await this.#each((branch) => branch.prepare());
+  /** `keyed`: the transaction has a client key, which the coordinator records only if a branch is prepared. */
+  async prepare(keyed: boolean): Promise<WorkFailure | undefined> {
+    const needed = keyed && this.#all.every(({unused}) => unused) ? this.#all[0] : undefined;
+    return this.#firstFailure() ?? await this.#each((branch) => branch.prepare(branch === needed));
   }
   async abandon(): Promise<void> { await this.#each((branch) => branch.abandon()); }
 

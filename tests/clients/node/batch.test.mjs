@@ -27,6 +27,10 @@ for (const [name, options, answers, error] of [
   ['a lost reply is retried with a key', KEY,
     [LOST, refusal('ALREADY_EXISTS', 'live', {reason: 'REASON_KEY_IN_USE', gtrid: 'g0'}), DONE]],
   ['a refusal after a lost reply proves nothing', KEY, [LOST, refusal('PERMISSION_DENIED', 'no')], UNKNOWN],
+  ['an abort after a lost reply proves nothing', KEY, [LOST, aborted('CLIENT_ROLLBACK')], UNKNOWN],
+  ['a lost reply is remembered across attempts', KEY,
+    [LOST, aborted('DEADLOCK'), refusal('PERMISSION_DENIED', 'no')], UNKNOWN],
+  ['a transient abort after a lost reply is retried', KEY, [LOST, aborted('DEADLOCK'), DONE]],
   ['after a leader change, Commit has the outcome', {}, [{...DONE, outcome: 'OUTCOME_UNKNOWN'}]],
   ['an older coordinator', {}, [refusal('UNIMPLEMENTED', '')], {code: 'UNSUPPORTED', message: /too old/}],
 ]) {

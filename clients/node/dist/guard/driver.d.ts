@@ -12,6 +12,8 @@ export interface Driver {
     isIdle?(): boolean;
     /** Whether every statement that is sent through a method of the connection reaches the guard. */
     interceptsAll?(): boolean;
+    /** A counter that grows with each statement, finished or running, that `run` did not send. */
+    otherStatements?(): number;
     /** Unset where the server itself refuses to begin a branch inside a transaction. */
     inTransaction?(): Promise<boolean>;
 }

@@ -112,10 +112,16 @@ function pgDriver(client) {
     let guardedQuery = client.query;
     // Older versions of pg do not keep the status.
     let lastStatus;
-    client.connection?.prependListener?.('readyForQuery', ({ status }) => { lastStatus = status; });
+    let finished = 0;
+    let ownStatements = 0;
+    client.connection?.prependListener?.('readyForQuery', ({ status }) => {
+        lastStatus = status;
+        ++finished;
+    });
     const statusNow = () => client.readyForQuery ? client.getTransactionStatus?.() ?? lastStatus : undefined;
     const run = async (sql) => {
         const before = intercepted;
+        ++ownStatements;
         const result = await (0, borrower_js_1.callAs)('unguarded', () => client.query(sql));
         // The application has put back a method that it had saved before the connection was first enlisted.
         if (intercepted === before)
@@ -129,6 +135,7 @@ function pgDriver(client) {
         cancel: () => { cancel(client); },
         isIdle: () => statusNow() === 'I',
         interceptsAll: () => client.query === guardedQuery && !hasAddedMethod(client),
+        otherStatements: () => finished + (client.readyForQuery ? 0 : 1) - ownStatements,
         inTransaction: async () => {
             const status = statusNow();
             if (status)

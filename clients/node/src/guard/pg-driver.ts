@@ -137,11 +137,17 @@ export function pgDriver(client: PgClient): Driver {
   let guardedQuery = client.query;
   // Older versions of pg do not keep the status.
   let lastStatus: string | undefined;
-  client.connection?.prependListener?.('readyForQuery', ({status}) => { lastStatus = status; });
+  let finished = 0;
+  let ownStatements = 0;
+  client.connection?.prependListener?.('readyForQuery', ({status}) => {
+    lastStatus = status;
+    ++finished;
+  });
   const statusNow = (): string | undefined =>
     client.readyForQuery ? client.getTransactionStatus?.() ?? lastStatus : undefined;
   const run = async (sql: string): Promise<{busy?: unknown}[] | undefined> => {
     const before = intercepted;
+    ++ownStatements;
     const result = await callAs('unguarded', () => client.query(sql));
     // The application has put back a method that it had saved before the connection was first enlisted.
     if (intercepted === before) intercept();
@@ -154,6 +160,7 @@ export function pgDriver(client: PgClient): Driver {
     cancel: () => { cancel(client); },
     isIdle: () => statusNow() === 'I',
     interceptsAll: () => client.query === guardedQuery && !hasAddedMethod(client),
+    otherStatements: () => finished + (client.readyForQuery ? 0 : 1) - ownStatements,
     inTransaction: async () => {
       const status = statusNow();
       if (status) return status !== 'I';

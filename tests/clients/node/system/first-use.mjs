@@ -1,5 +1,6 @@
 // No statement runs outside a branch that begins at its first use.
 import assert from 'node:assert/strict';
+import {randomUUID} from 'node:crypto';
 import {once} from 'node:events';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
@@ -26,7 +27,41 @@ test('pg: a query method that was bound before the first transaction stays in th
   await assertKept('bank_pg', []);
 });
 
+for (const event of ['connect', 'acquire']) {
+  test(`pg: a query method that a listener for ${event} has bound stays in the branch`, async (t) => {
+    let bound;
+    const bank_pg = poolOf(t, 'bank_pg').on(event, (one) => { bound = one.query.bind(one); });
+    await assert.rejects(client.transaction({connections: {bank_pg}}, () => bound(insert(1)).then(fail)), /mine/);
+    await assertKept('bank_pg', []);
+  });
+}
+
+for (const [name, work] of Object.entries({
+  'a rollback': (bypass) => bypass().then(fail),
+  'a commit': (bypass) => bypass(),
+  'a guarded statement': (bypass, pool) => bypass().then(() => pool.query(insert(2))),
+  'a concurrent statement': (bypass, pool) => Promise.all([pool.query(insert(2)), bypass()]),
+})) {
+  test(`pg: a statement that runs before BEGIN is reported after ${name}`, async (t) => {
+    const bank_pg = poolOf(t, 'bank_pg');
+    const one = await bank_pg.connect();
+    const bypass = one.query.bind(one, insert(1));
+    one.release();
+    await assert.rejects(client.transaction({connections: {bank_pg}}, () => work(bypass, bank_pg)),
+      {name: 'AtomicityViolatedError', resource: 'bank_pg'});
+    await assertKept('bank_pg', [1]);
+  });
+}
+
 for (const resource of RESOURCES) {
+  test(`${resource}: a key is recorded even if no connection is used`, async (t) => {
+    const connections = {[resource]: poolOf(t, resource)};
+    for (const clientKey of [randomUUID(), randomUUID()]) {  // The second time, the session votes for itself.
+      assert.equal(await client.transaction({connections, clientKey}, () => 'ran'), 'ran');
+      assert.equal(await client.transaction({connections, clientKey}, () => 'ran'), undefined);
+    }
+  });
+
   test(`${resource}: a failed begin prevents the commit, even if its error is caught`, async (t) => {
     const relay = await relayTo(t, resource === 'bank_pg' ? POSTGRESQL_URL : MARIADB_URL);
     const pool = poolOf(t, resource, relay.url);
