@@ -15,6 +15,8 @@ class SessionState:
         self.mark = uuid.uuid4().hex  # Empty if the session no longer tries to vote itself.
         self.marked = False
         self.evidence: Dict[Hashable, str] = {}  # By client and resource, once it is verified.
+        self.opened_with_hooks = False  # None of its methods can have been bound without them.
+        self.exposed = False  # The application has obtained its libpq connection.
         self._identified_at = 0.0
         self._losses = 0
 

@@ -118,8 +118,9 @@ class TransactionCore(Unit):
         await self.ensure_gtrid()
         assert self._calls is not None
         used = [own for own in self.own if own.used]
-        if self.own and not used and not self.own[0].driver.managed:
-            # Released programs expect a logged outcome and key, even if they ran no statement.
+        if self.own and not used and (self._options.client_key or not self.own[0].driver.managed):
+            # The outcome and the key are logged only if a branch is prepared. Released programs
+            # expect both, even if they ran no statement.
             await self._begin_branch(self.own[0])
         alone = len(used) == 1 and self.agent_work.empty and not (self.exported or self.locking)
         if self._calls.one_phase and alone and await used[0].check_for_one_phase():

@@ -138,7 +138,8 @@ class Unit(ABC):
         is possible only if agents `may_enlist` them."""
         postponed = False
         for resource, connection in self._options.connections.items():
-            if postpone(self, resource, connection, may_enlist):
+            needed_for_key = bool(self._options.client_key) and not self.own
+            if not needed_for_key and postpone(self, resource, connection, may_enlist):
                 postponed = True
             else:
                 await self._take(resource, connection, lazily=True)

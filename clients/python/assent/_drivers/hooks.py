@@ -31,6 +31,10 @@ class exempt:
         _exempt.reset(self._token)
 
 
+def is_exempt(connection: Any) -> bool:
+    return connection in _exempt.get()
+
+
 def _invoke(guard: Guard, sql: str, rewritable: bool, asynchronous: bool,
             call: Callable[[Optional[str]], Any]) -> Any:
     """Makes one call of the driver. `call` receives the SQL to run instead of `sql`, if any."""

@@ -21,7 +21,7 @@ _IN_TRANSACTION = 1  # SERVER_STATUS_IN_TRANS
 class Mysql(Driver):
     def __init__(self, connection: Any, package: str) -> None:
         super().__init__(connection)
-        _hook(package)
+        hook_mysql(package)
 
     async def take(self, io: Io) -> int:
         # XA START is to refuse such a connection before the body runs.
@@ -142,7 +142,7 @@ def _hook_cursor(cursor: Hooks) -> None:
 
 
 @functools.cache
-def _hook(package: str) -> None:
+def hook_mysql(package: str) -> None:
     if package == "mysql.connector":
         _hook_connector()
         return
@@ -152,7 +152,7 @@ def _hook(package: str) -> None:
                   .forbidden("connect? _connect? change_user?"))
     owner = attrgetter("connection")
     if package == "MySQLdb":
-        connection.results("store_result").pings("ping")
+        connection.results("store_result").pings("ping").first_use("send_query")
         _hook_cursor(Hooks("MySQLdb.cursors.BaseCursor", owner))
         Hooks("MySQLdb.cursors.CursorUseResultMixIn", owner).results(_FETCHES)
     else:

@@ -86,7 +86,7 @@ class _Libpq(Driver):
 class Psycopg2(_Libpq):
     def __init__(self, connection: Any) -> None:
         super().__init__(connection)
-        _hook_psycopg2()
+        hook_psycopg2()
 
     def _configured_modes(self) -> str:
         return begin_modes(_PSYCOPG2_LEVELS.get(self.connection.isolation_level),
@@ -140,7 +140,7 @@ class Psycopg2(_Libpq):
 class Psycopg(_Libpq):
     def __init__(self, connection: Any) -> None:
         super().__init__(connection)
-        _hook_psycopg()
+        hook_psycopg()
 
     def _configured_modes(self) -> str:
         level = self.connection.isolation_level
@@ -228,7 +228,7 @@ class Asyncpg(Driver):
 
 
 @functools.cache
-def _hook_psycopg2() -> None:
+def hook_psycopg2() -> None:
     def enter(guard: Guard, _original: Any, connection: Any, *_: Any) -> Any:
         control(guard, "BEGIN")
         return connection
@@ -242,7 +242,7 @@ def _hook_psycopg2() -> None:
 
 
 @functools.cache
-def _hook_psycopg() -> None:
+def hook_psycopg() -> None:
     for prefix in ("psycopg.", "psycopg.Async"):
         # transaction() sends its savepoints through _exec_command.
         (Hooks(prefix + "Connection").control("commit rollback").forbidden("tpc_begin?")

@@ -14,10 +14,13 @@ from .._drivers import driver_of
 from .._drivers.base import Driver
 from ..errors import Aborted
 from ..outcome import Abort, AbortCause
+from . import django_exposure
 from .django_dormant import Dormant, dormant_of
 
 if TYPE_CHECKING:
     from .._core.unit import Unit
+
+django_exposure.install_hooks()
 
 
 def _wrapper_of(given: Any) -> Any:
@@ -50,7 +53,8 @@ def adopt(unit: "Unit", given: Any, lazily: bool) -> Driver:
     wrapper.ensure_connection()
     driver = driver_of(wrapper.connection)
     if guard_of(driver.connection) is None:  # Otherwise the caller refuses it.
-        driver.managed, driver.lazy = True, lazily and wrapper.autocommit
+        driver.managed = True
+        driver.lazy = lazily and wrapper.autocommit and django_exposure.sees_first_use(driver)
         binding = DjangoBinding(unit, wrapper)
         if driver.lazy:
             binding.begin_at_first_use(driver)

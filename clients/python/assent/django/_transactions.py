@@ -11,6 +11,7 @@ from .._core import scope, threads
 from .._core.guard import guard_of, late_work
 from .._core.patching import wrap_method
 from .._core.screening import may_write
+from .._frameworks import django_exposure
 from .._frameworks.django_dormant import dormant_of
 from ..client import Transaction
 from ..context import Carrier
@@ -37,6 +38,7 @@ def _refuse_escape(original: Any, cursor: Any, sql: Any, *args: Any, **kwargs: A
 
 
 threads.install_hooks()
+django_exposure.install_hooks()
 for _name in ("execute", "executemany", "callproc"):
     wrap_method(CursorWrapper, _name, _refuse_escape)
 

@@ -1,5 +1,6 @@
 """One-phase commit and enlistment at first use: on plain connections, Django and SQLAlchemy."""
 import asyncio
+import inspect
 import os
 import signal
 import threading
@@ -222,6 +223,49 @@ class Django(Shared.OnePhase):
             self.execute(insert("a"))
         self.assertEqual(self.my_tap.take(), "")
         self.assert_kept("a", "")
+
+    def test_key_is_recorded_if_no_database_is_used(self) -> None:
+        for state in ("open", "closed"):
+            with self.subTest(state):
+                work, key = mock.Mock(return_value=None), f"{self.id()}-{state}"
+                for _ in range(2):
+                    with suppress(assent.AlreadyCommitted):
+                        self.run_work(work, client_key=key)
+                work.assert_called_once()
+            connections.close_all()
+
+    def assert_rolled_back(self, first_use: Callable[[bytes], object]) -> None:
+        with self.assertRaises(ZeroDivisionError), assent.django.atomic():
+            first_use(insert("a").encode())
+            raise ZeroDivisionError
+        self.assert_kept("", "")
+
+    def test_first_use_through_a_method_older_than_the_hooks(self) -> None:
+        database = connections["default"]
+        database.close()
+        inspect.unwrap(type(database).connect)(database)
+        cursor = database.connection.cursor()
+        self.assert_rolled_back(inspect.unwrap(type(cursor).execute).__get__(cursor))
+
+    def connect_with_psycopg(self) -> Any:
+        """Also works in versions of Django that support only psycopg2."""
+        psycopg, database = require("psycopg"), connections["default"]
+        database.close()
+        with mock.patch.multiple(database, Database=psycopg, init_connection_state=mock.Mock(),
+                                 get_new_connection=lambda _: psycopg.connect(self.pg_url)):
+            database.connect()
+        return database.connection
+
+    def test_first_use_through_a_stored_pgconn(self) -> None:
+        self.assert_rolled_back(self.connect_with_psycopg().pgconn.exec_)
+
+    def test_first_use_through_the_pgconn_of_a_stored_connection(self) -> None:
+        stored = self.connect_with_psycopg()
+        stored.execute("SELECT 1")
+        self.pg_tap.take()
+        with assent.django.atomic():
+            self.assertEqual(self.pg_tap.take(), "")
+        self.assert_rolled_back(lambda sql: stored.pgconn.exec_(sql))
 
     def test_open_databases(self) -> None:
         def both() -> None:
