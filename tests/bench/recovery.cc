@@ -156,7 +156,7 @@ Status LeftInDoubt::Leave(Postgres& postgres, int number) const {
   auto mariadb = Mariadb::Open(house_.in_mariadb.connect);
   if (!mariadb.ok()) return mariadb.status();
   const auto dies = [](const std::string& sql) {
-    return sql.starts_with("COMMIT PREPARED") || sql.starts_with("XA COMMIT");
+    return sql.starts_with("COMMIT PREPARED") || sql.find("XA COMMIT") != std::string::npos;
   };
   const AppSession in_postgres(postgres.backend_pid(),
                                [&](const std::string& sql) -> Result<std::string> {
