@@ -32,7 +32,7 @@ test_support::Argv ScriptCommand(const std::string& mode, uint16_t port, const H
     endpoints += (endpoints.empty() ? "" : ",") + one;
   test_support::Argv argv = {
       python ? "/usr/bin/python3" : "node",
-      tests::SourceDir() + "/tests/bench/runners/transfer." + (python ? "py" : "mjs"),
+      tests::SourceDir() + "/tests/bench/runners/" + (python ? "bench_runner.py" : "transfer.mjs"),
       std::to_string(port), mode.substr(mode.find('-') + 1), endpoints};
   const auto add = [&argv](const std::string& kind, const Ledger& ledger) {
     argv.push_back(ledger.connect.resource + "=" + ledger.agent.endpoint() + "=" +

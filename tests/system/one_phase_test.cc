@@ -233,7 +233,8 @@ TEST_F(OnePhaseTest, ALaterLeaderTrustsNeitherAnotherTimelineNorAReportAgainstTh
           ->at(0)
           .at(0));
   EXPECT_TRUE(WaitUntil([&] { return commit() && reply.one_phase() == v1::ONE_PHASE_UNPROVABLE; }));
-  EXPECT_TRUE(House().coordinator().Logged("another timeline"));
+  EXPECT_TRUE(WaitUntil(
+      [] { return House().coordinator().Log().find("another timeline") != std::string::npos; }));
 
   request.add_finished(gid);
   ASSERT_TRUE(WaitUntil([&] { return commit() && reply.outcome() == v1::OUTCOME_COMMITTED; }));

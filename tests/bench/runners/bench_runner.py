@@ -1,6 +1,7 @@
 """The transfers of tests/bench in Python, with psycopg2, PyMySQL and one thread for each worker.
 
-    transfer.py PORT MODE COORDINATORS RESOURCE=AGENT=postgresql://... RESOURCE=AGENT=mariadb://...
+    bench_runner.py PORT MODE COORDINATORS \\
+        RESOURCE=AGENT=postgresql://... RESOURCE=AGENT=mariadb://...
 
 It serves the HTTP protocol of tests/bench/bitronix/TransferRunner.java. MODES lists the modes."""
 import sys
