@@ -74,7 +74,7 @@ def measure(beds: List[testbed.Testbed], dumps: Path) -> List[List[Dict[str, Lis
         net = ([(total - rest * seconds / idle_seconds) / COMMITS for total, rest in zip(*pair)]
                for pair in zip(totals, idle))
         counts = [{server.name: next(net) for server in bed.servers} for bed in beds]
-        rounds.append([{**one, "all servers": list(map(sum, zip(*one.values())))}
+        rounds.append([{**one, "all servers": [sum(column) for column in zip(*one.values())]}
                        for one in counts])
     return rounds
 
