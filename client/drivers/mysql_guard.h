@@ -131,8 +131,9 @@ class MysqlGuard final : public SessionGuard {
       attached_ = true;
       failure_count_ = ReadFailureCount();
       branch_ = ++branches_;
-    } else if (text.find("XA COMMIT") != std::string::npos || text.find("XA ROLLBACK") != std::string::npos) {
-// On MariaDB it is part of a compound statement.
+    } else if (text.find("XA COMMIT") != std::string::npos ||
+               text.find("XA ROLLBACK") != std::string::npos) {
+      // On MariaDB it is part of a compound statement.
       attached_ = false;
     } else if (text.starts_with("XA PREPARE")) {
       prepared_ = true;
