@@ -174,6 +174,7 @@ class Client:
             committed within the last hour, beginning raises AlreadyCommitted.
         timeout: seconds until it is rolled back unless commit was called. 0: the default, 60.
         protocol: "3pc" lets a majority of the agents decide, even without a coordinator.
+            "parallel" writes the log while the branches prepare. Both exclude `connections`.
         connections: your own connections to enlist, by resource.
         resources: resources to register at once, saving a round trip each. All must then be used.
         wait_applied: if False, commit returns once the decision is durable.

@@ -16,7 +16,7 @@ from .beginning import already_committed, not_begun
 from .coordinators import is_transient, may_ask_again
 from .ending import outcome_unknown
 from .failure import CallFailed, Failure
-from .options import DEFAULT_TIMEOUT, ISOLATIONS, BeginOptions, SessionOptions
+from .options import DEFAULT_TIMEOUT, ISOLATIONS, PROTOCOLS, BeginOptions, SessionOptions
 from .results import Rows, read_rows
 from .shared import Shared
 
@@ -134,8 +134,7 @@ class BatchCall:
         request = batch_service_pb2.BatchRequest(
             client_key=options.client_key, label=options.label, isolation=self._isolation,
             timeout_ms=round(1000 * options.timeout))
-        if options.protocol == "3pc":
-            request.protocol = api.PROTOCOL_THREE_PHASE
+        request.protocol = PROTOCOLS[options.protocol]
         for resource, sql, *rest in self._entries:
             native = Statement(sql, *rest[:1]).to_wire(self._shared.kinds.is_postgresql(resource))
             request.statements.add(resource=resource, sql=native.sql, parameters=native.parameters,

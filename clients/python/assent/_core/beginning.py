@@ -9,7 +9,7 @@ from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
 from .coordinators import Coordinators, is_transient
 from .failure import CallFailed, Failure
-from .options import BeginOptions
+from .options import PROTOCOLS, BeginOptions
 from .own_branch import OwnBranch
 from .shared import Shared
 
@@ -59,8 +59,7 @@ class Beginning:
         options = self._options
         request.timeout_ms, request.label = round(1000 * options.timeout), options.label
         request.client, request.one_phase = self._shared.attendance.client, self._one_phase
-        if options.protocol == "3pc":
-            request.protocol = api.PROTOCOL_THREE_PHASE
+        request.protocol = PROTOCOLS[options.protocol]
         for resource in options.resources:
             request.branches.add(resource=resource)
         for own in self._own:

@@ -54,16 +54,22 @@ def _install(cls: type, name: str, around: Callable[..., Any]) -> None:
 
     if is_async(original):
         mark_async(method)
+    set_attribute(cls, name, method)
+    _wrapped[cls, name] = method, around
+
+
+def set_attribute(cls: type, name: str, value: Any) -> None:
+    """Installs a method or a descriptor, also on an extension type. Raises if it can't."""
+    what = f"{cls.__module__}.{cls.__name__}.{name}"
     try:
         try:
-            setattr(cls, name, method)
+            setattr(cls, name, value)
         except TypeError:
-            _set_on_extension_type(cls, name, method)
+            _set_on_extension_type(cls, name, value)
     except Exception as error:
         raise unguardable(what, error) from error
-    if getattr(cls, name) is not method:
+    if getattr(cls, name) is not value:
         raise unguardable(what, "the class ignores the replacement")
-    _wrapped[cls, name] = method, around
 
 
 @functools.lru_cache(maxsize=None, typed=True)

@@ -16,7 +16,7 @@ class SessionState:
         self.marked = False
         self.evidence: Dict[Hashable, str] = {}  # By client and resource, once it is verified.
         self.opened_with_hooks = False  # None of its methods can have been bound without them.
-        self.exposed = False  # The application has obtained its libpq connection.
+        self.exposed = False  # The application has obtained the handle of its C library.
         self._identified_at = 0.0
         self._losses = 0
 

@@ -16,7 +16,7 @@ from .ending import Ending, outcome_unknown
 from .failure import CallFailed
 from .io import finish
 from .one_phase import OnePhaseCommit
-from .options import DEFAULT_TIMEOUT, BeginOptions
+from .options import DEFAULT_TIMEOUT, PROTOCOLS, BeginOptions
 from .own_branch import OwnBranch, State, each, log
 from .shared import Shared
 from .unit import Unit
@@ -99,9 +99,10 @@ class TransactionCore(Unit):
             with suppress(CallFailed):
                 await calls.roll_back(coordinators, _LEAVING)
             self.check_open()
-        if self._options.protocol == "3pc" and reply.protocol != api.PROTOCOL_THREE_PHASE:
-            raise InvalidArgument("protocol is '3pc', but the coordinator is too old for it: "
-                                  "upgrade the coordinator, or use '2pc'", gtrid=self.gtrid)
+        protocol = self._options.protocol
+        if protocol != "2pc" and reply.protocol != PROTOCOLS[protocol]:
+            raise InvalidArgument(f"protocol is {protocol!r}, but the coordinator is too old for "
+                                  "it: upgrade the coordinator, or use '2pc'", gtrid=self.gtrid)
 
     def _adopt(self, reply: api.BeginReply, own: List[OwnBranch]) -> None:
         self.gtrid, self.token = reply.gtrid, reply.token

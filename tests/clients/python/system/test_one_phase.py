@@ -1,12 +1,14 @@
 """One-phase commit and enlistment at first use: on plain connections, Django and SQLAlchemy."""
 import asyncio
+import ctypes
 import inspect
 import os
 import signal
 import threading
 from contextlib import closing, suppress
+from operator import attrgetter
 from typing import Any, Callable
-from unittest import mock
+from unittest import mock, skipUnless
 
 import assent
 import assent.django
@@ -19,11 +21,23 @@ import sqlalchemy as sa
 import test_django
 from cluster import HANG_TIMEOUT
 from django.db import connections, transaction
-from entries import execute, insert, require
+from entries import HAS_MYSQLCLIENT, execute, insert, require
 from metered import ONE_PHASE, TWO_PHASES, VIOLATION, WRITE, MeteredTest
 from solo import AGENT, COORDINATOR
 from sqlalchemy.ext.asyncio import create_async_engine
 from wiretap import cut
+
+
+def libpq_exec(address: int) -> Callable[[bytes], object]:
+    libpq = ctypes.CDLL(psycopg2._psycopg.__file__)  # Finds the libpq that the driver uses.
+    libpq.PQexec.restype = ctypes.c_void_p
+    return lambda sql: libpq.PQclear(ctypes.c_void_p(libpq.PQexec(ctypes.c_void_p(address), sql)))
+
+
+def address_in(capsule: object) -> int:
+    get_pointer = ctypes.PYFUNCTYPE(ctypes.c_void_p, ctypes.py_object, ctypes.c_char_p)(
+        ("PyCapsule_GetPointer", ctypes.pythonapi))
+    return int(get_pointer(capsule, repr(capsule).split('"')[1].encode()))
 
 
 class Shared:
@@ -247,25 +261,86 @@ class Django(Shared.OnePhase):
         cursor = database.connection.cursor()
         self.assert_rolled_back(inspect.unwrap(type(cursor).execute).__get__(cursor))
 
-    def connect_with_psycopg(self) -> Any:
-        """Also works in versions of Django that support only psycopg2."""
-        psycopg, database = require("psycopg"), connections["default"]
+    def connect_with(self, driver: str, pooled: Any = None) -> Any:
+        """Works whichever driver this version of Django would choose."""
+        module, database = require(driver), connections["default"]
         database.close()
-        with mock.patch.multiple(database, Database=psycopg, init_connection_state=mock.Mock(),
-                                 get_new_connection=lambda _: psycopg.connect(self.pg_url)):
+        with mock.patch.multiple(
+                database, Database=module, init_connection_state=mock.Mock(),
+                get_new_connection=lambda _: pooled or module.connect(self.pg_url)):
             database.connect()
         return database.connection
 
-    def test_first_use_through_a_stored_pgconn(self) -> None:
-        self.assert_rolled_back(self.connect_with_psycopg().pgconn.exec_)
-
-    def test_first_use_through_the_pgconn_of_a_stored_connection(self) -> None:
-        stored = self.connect_with_psycopg()
-        stored.execute("SELECT 1")
+    def check_handle(self, driver: str, take: Callable[[Any], Callable[[bytes], object]],
+                     holder_of: Callable[[Any], Any] = lambda connection: connection) -> None:
+        self.assert_rolled_back(take(holder_of(self.connect_with(driver))))
+        holder = holder_of(self.connect_with(driver))
+        execute(connections["default"].connection, "SELECT 1")
         self.pg_tap.take()
         with assent.django.atomic():
             self.assertEqual(self.pg_tap.take(), "")
-        self.assert_rolled_back(lambda sql: stored.pgconn.exec_(sql))
+        self.assert_rolled_back(lambda sql: take(holder)(sql))
+        stored = take(holder)
+        with assent.django.atomic():
+            stored(insert("a").encode())
+        self.assert_kept("a", "")
+
+    def test_first_use_through_pgconn(self) -> None:
+        self.check_handle("psycopg", attrgetter("pgconn.exec_"))
+
+    def test_first_use_through_the_pgconn_of_info(self) -> None:
+        self.check_handle("psycopg", attrgetter("pgconn.exec_"), attrgetter("info"))
+
+    def test_first_use_through_the_pgconn_of_a_transaction(self) -> None:
+        self.check_handle("psycopg", attrgetter("pgconn.exec_"), require("psycopg").Transaction)
+
+    def test_first_use_through_the_pgconn_of_a_pipeline(self) -> None:
+        self.check_handle("psycopg", attrgetter("pgconn.exec_"), require("psycopg").Pipeline)
+
+    def test_first_use_through_the_pgconn_of_a_cursor(self) -> None:
+        self.check_handle("psycopg", attrgetter("_pgconn.exec_"),
+                          lambda raw: connections["default"].make_cursor(raw.cursor()))
+
+    def test_first_use_through_pgconn_ptr(self) -> None:
+        self.check_handle("psycopg2", lambda connection: libpq_exec(connection.pgconn_ptr))
+
+    def test_first_use_through_a_capsule(self) -> None:
+        self.check_handle("psycopg2", lambda get: libpq_exec(address_in(get())),
+                          attrgetter("get_native_connection"))
+
+    def test_first_use_through_a_pooled_pgconn_older_than_the_hooks(self) -> None:
+        psycopg = require("psycopg")
+        with mock.patch.object(psycopg.Connection, "pgconn", None, create=True):
+            pooled = psycopg.connect(self.pg_url)
+            stored = pooled.pgconn.exec_
+        self.connect_with("psycopg", pooled)
+        self.assert_rolled_back(stored)
+
+    def test_first_use_through_a_block_of_psycopg(self) -> None:
+        def write(sql: bytes) -> None:
+            with block():
+                stored.execute(sql)
+
+        stored = self.connect_with("psycopg")
+        for block in (stored.transaction, stored.pipeline):
+            self.assert_rolled_back(write)
+
+    def test_first_use_that_fails_yields_no_handle(self) -> None:
+        info = self.connect_with("psycopg").info
+        failing = mock.patch("assent._drivers.base.Driver.run_paused", side_effect=RuntimeError)
+        with failing, self.assertRaises(assent.Aborted), assent.django.atomic():
+            for _ in range(2):
+                self.assertRaises(assent.Error, lambda: info.pgconn)
+
+    @skipUnless(HAS_MYSQLCLIENT, "mysqlclient is not installed")
+    def test_mysqlclient_first_use_beneath_the_driver(self) -> None:
+        database = connections["stock"]
+        database.ensure_connection()
+        stored, native = database.connection, require("MySQLdb")._mysql
+        self.assert_rolled_back(lambda sql: native.connection.query(stored, sql))
+        address = ctypes.c_void_p(address_in(stored._get_native_connection()))
+        self.assert_rolled_back(lambda sql: self.assertEqual(
+            ctypes.CDLL(native.__file__).mysql_query(address, sql), 0))
 
     def test_open_databases(self) -> None:
         def both() -> None:
@@ -327,6 +402,14 @@ class Sqlalchemy(Shared.OnePhase):
     def execute(self, sql: str, resource: str = "bank_pg") -> None:
         with self.engines[resource].begin() as connection:
             connection.execute(sa.text(sql))
+
+    def test_first_use_through_a_libpq_handle(self) -> None:
+        for path in ("pgconn_ptr", "driver_connection.pgconn_ptr", "dbapi_connection.pgconn_ptr"):
+            with self.assertRaises(ZeroDivisionError), self.client.transaction():
+                with self.engines["bank_pg"].begin() as connection:
+                    libpq_exec(attrgetter(path)(connection.connection))(insert("a").encode())
+                raise ZeroDivisionError
+            self.assert_kept("", "")
 
     def test_gtrid_before_the_first_use(self) -> None:
         with self.costs("Begin Enlist Commit", f"{self.work} prepare commit", decisions=1,
