@@ -13,6 +13,7 @@ const fate_js_1 = require("./fate.js");
 const options_js_1 = require("./options.js");
 const outcome_js_1 = require("./outcome.js");
 const parameters_js_1 = require("./parameters.js");
+const protocols_js_1 = require("./protocols.js");
 const rows_js_1 = require("./rows.js");
 const time_js_1 = require("./time.js");
 const messages_js_1 = require("./wire/messages.js");
@@ -68,7 +69,7 @@ class BatchCall {
         return new BatchCall(links, {
             statements: await Promise.all(statements.map((statement) => toMessage(links, statement))),
             clientKey, label, isolation, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
-            protocol: protocol === '3pc' ? 'THREE_PHASE' : 'UNSPECIFIED',
+            protocol: (0, protocols_js_1.toProtocol)(protocol),
         }, signal);
     }
     /** One attempt. Undefined: the key had already been committed. */

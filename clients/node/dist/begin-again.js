@@ -24,7 +24,7 @@ async function beginAgain(fate, resource, held) {
     if (!first || !isUntouched(fate))
         return undefined;
     const { links, options } = first.plan;
-    if (options.clientKey || options.protocol === '3pc')
+    if (options.clientKey || (options.protocol ?? '2pc') !== '2pc')
         return undefined;
     if (!first.plan.isIntegrated(held) && !first.plan.allowsOnePhase(held))
         return undefined;

@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.BeginPlan = void 0;
 const connections_js_1 = require("./connections.js");
+const protocols_js_1 = require("./protocols.js");
 class BeginPlan {
     links;
     options;
@@ -31,7 +32,7 @@ class BeginPlan {
         const { label, clientKey, timeoutMs, protocol } = this.options;
         return {
             client: this.links.attendance.client, label, clientKey, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
-            protocol: protocol === '3pc' ? 'THREE_PHASE' : 'UNSPECIFIED', onePhase: this.#onePhase,
+            protocol: (0, protocols_js_1.toProtocol)(protocol), onePhase: this.#onePhase,
             branches: [...this.held].map(([resource, { session }]) => ({ resource, appHeld: session.describeVoter() })),
         };
     }

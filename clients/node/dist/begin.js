@@ -11,6 +11,7 @@ const errors_js_1 = require("./errors.js");
 const fate_js_1 = require("./fate.js");
 const own_branch_js_1 = require("./own-branch.js");
 const own_branches_js_1 = require("./own-branches.js");
+const protocols_js_1 = require("./protocols.js");
 const scope_js_1 = require("./scope.js");
 const time_js_1 = require("./time.js");
 const transaction_js_1 = require("./transaction.js");
@@ -32,11 +33,11 @@ function checkBegin(options) {
     if (!(timeoutMs >= 0 && timeoutMs <= TIMEOUT_MAX_MS)) {
         throw (0, errors_js_1.invalid)(`timeoutMs is ${timeoutMs}: pass milliseconds, at most 3600000 (1 h), or omit it for 60 s`);
     }
-    if (!['2pc', '3pc'].includes(protocol)) {
-        throw (0, errors_js_1.invalid)(`protocol is ${JSON.stringify(protocol)}: pass '2pc' or '3pc'`);
+    if (!(0, protocols_js_1.isProtocol)(protocol)) {
+        throw (0, errors_js_1.invalid)(`protocol is ${JSON.stringify(protocol)}: pass '2pc', '3pc' or 'parallel'`);
     }
-    if (protocol === '3pc' && Object.keys(connections).length > 0) {
-        throw (0, errors_js_1.invalid)("protocol '3pc' does not support the option connections: use tx.execute, or '2pc'");
+    if (protocol !== '2pc' && Object.keys(connections).length > 0) {
+        throw (0, errors_js_1.invalid)(`protocol '${protocol}' does not support the option connections: use tx.execute, or '2pc'`);
     }
     const request = (0, scope_js_1.findScope)(({ fate, servesRequest }) => servesRequest && !fate.ended);
     if (request)
@@ -60,7 +61,7 @@ async function takeAll(connections, signal) {
 }
 async function begin(links, options) {
     checkBegin(options);
-    const { connections = {}, signal, protocol } = options;
+    const { connections = {}, signal, protocol = '2pc' } = options;
     signal?.throwIfAborted();
     const held = await takeAll(connections, signal);
     let obtained;
@@ -88,8 +89,9 @@ async function begin(links, options) {
         own.add(branch);
     const problem = registered.some(({ branch }) => !branch.statements) ?
         'the coordinator has not registered the connections with Begin: it is older than this client; use tx.enlist' :
-        protocol === '3pc' && reply.protocol !== 'THREE_PHASE' ?
-            "protocol is '3pc', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'" : undefined;
+        protocol !== '2pc' && reply.protocol !== (0, protocols_js_1.toProtocol)(protocol) ?
+            `protocol is '${protocol}', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'` :
+            undefined;
     const failure = problem ? { error: (0, errors_js_1.invalid)(problem) } : await own.open();
     for (const branch of registered)
         transaction.enlistments.add(branch);

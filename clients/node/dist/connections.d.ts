@@ -41,8 +41,8 @@ export declare class Held {
     /** Set by `take`. */
     session: Session;
     private constructor();
-    /** Whether the branch can begin at its first statement. The application may have bound `query` of its own client of
-     * pg before that was intercepted. A single connection that may be in a transaction is refused at once. */
+    /** Whether the branch can begin at its first statement. A single connection that may be in a transaction is refused
+     * at once. */
     get canBeginLater(): boolean;
     static take(resource: string, source: Connectable, waitMs: number, signal?: AbortSignal): Promise<Held>;
     /** Returns what the application works with. */

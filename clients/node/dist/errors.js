@@ -60,8 +60,7 @@ class AtomicityViolatedError extends AssentError {
     name = 'AtomicityViolatedError';
     constructor(gtrid, resource, cause) {
         super('ATOMICITY_VIOLATED', `transaction ${gtrid} was not committed, but data may have been kept in ${resource}: ` +
-            'a local COMMIT or ROLLBACK ended its branch, or a statement ran before the branch began. ' +
-            'Check that database before you retry', { gtrid, resource, cause });
+            'a local COMMIT or ROLLBACK ended its branch. Check that database before you retry', { gtrid, resource, cause });
     }
 }
 exports.AtomicityViolatedError = AtomicityViolatedError;

@@ -31,7 +31,7 @@ export declare class Fate {
     hasOtherWork: boolean;
     /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
     enforcesDeadline: boolean;
-    /** The resource whose branch was ended by a local COMMIT or ROLLBACK, or was bypassed before it began. */
+    /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn: string | undefined;
     /** Once it is known. */
     final: Outcome | undefined;

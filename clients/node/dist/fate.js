@@ -39,7 +39,7 @@ class Fate {
     hasOtherWork = false;
     /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
     enforcesDeadline = false;
-    /** The resource whose branch was ended by a local COMMIT or ROLLBACK, or was bypassed before it began. */
+    /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn;
     /** Once it is known. */
     final;

@@ -1,6 +1,6 @@
 import { type Registered } from './branch-sql.js';
 import { type Held } from './connections.js';
-import { type AssentError } from './errors.js';
+import type { AssentError } from './errors.js';
 import type { Fate } from './fate.js';
 import { Guard } from './guard/guard.js';
 import { type Modes } from './guard/sql.js';

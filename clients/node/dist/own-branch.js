@@ -8,7 +8,6 @@ const agents_js_1 = require("./agents.js");
 const branch_sql_js_1 = require("./branch-sql.js");
 const connections_js_1 = require("./connections.js");
 const driver_errors_js_1 = require("./driver-errors.js");
-const errors_js_1 = require("./errors.js");
 const guard_js_1 = require("./guard/guard.js");
 const postgres_marks_js_1 = require("./guard/postgres-marks.js");
 const sql_js_1 = require("./guard/sql.js");
@@ -32,8 +31,6 @@ class OwnBranch {
     vote;
     #sql;
     #spoiled = false;
-    /** The driver's `otherStatements` at admission. Set only while BEGIN is deferred. */
-    #statementsAtAdmission;
     #deadlineTimer;
     #stopping;
     /** The steps that begin, prepare and abandon the branch never overlap. */
@@ -60,10 +57,7 @@ class OwnBranch {
     /** The database may hold work of it. */
     get live() { return this.begun && this.state !== 'over'; }
     /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
-    get unused() { return !this.begun && !this.#bypassed && this.held.driver.interceptsAll?.() === true; }
-    get #bypassed() {
-        return (this.held.driver.otherStatements?.() ?? 0) > (this.#statementsAtAdmission ?? Infinity);
-    }
+    get unused() { return !this.begun && this.held.driver.interceptsAll?.() === true; }
     get ticket() {
         if (!this.begun)
             return { gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true };
@@ -82,7 +76,7 @@ class OwnBranch {
     async open() {
         if (!this.held.canBeginLater)
             return this.#beginOnce();
-        this.#statementsAtAdmission = this.held.driver.otherStatements?.();
+        this.held.driver.gate?.close(() => this.guard.begin());
         this.#admit();
     }
     /** A failure prevents the commit, and is thrown. */
@@ -99,8 +93,6 @@ class OwnBranch {
         return this.#step(() => this.#prepare(this.#sql.prepare()));
     }
     abandon() {
-        if (!this.fate.commitSent)
-            this.#noteBypass();
         return this.#step(() => this.#abandon());
     }
     /** Returns the session's vote for a one-phase commit, if it can cast one. */
@@ -159,10 +151,9 @@ class OwnBranch {
                 await this.run(mark);
                 session.noteMarked(mark);
             }
-            this.#noteBypass();
-            this.#statementsAtAdmission = undefined;
             await this.#runAll(this.#beginStatements());
             this.#admit();
+            driver.gate?.open();
         }
         catch (error) {
             this.state = 'over';
@@ -267,14 +258,6 @@ class OwnBranch {
         if (sql)
             await this.run(sql).catch((error) => { this.#noteEscape(error); });
     }
-    /** A statement that reaches the server before BEGIN is auto-committed. */
-    #noteBypass() {
-        if (!this.#bypassed)
-            return;
-        this.fate.escapedIn ??= this.resource;
-        this.fate.doom('CLIENT_ROLLBACK', (0, errors_js_1.invalid)(`a statement on ${this.resource} ran before its branch began: ` +
-            'call query on the connection, not a method that was bound earlier'));
-    }
     #noteEscape(error) {
         // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
         const xaLost = this.held.driver.family === 'custom' && /XAER_RMFAIL.*NON-EXISTING/.test(String(error));
@@ -322,6 +305,8 @@ class OwnBranch {
         const demoted = [this.failure?.error, this.guard.lastFailure].some((error) => error?.branchCause === 'NOT_PRIMARY');
         if (tied || demoted || this.#stuck)
             this.held.close();
+        this.held.driver.gate?.refuseWaiting(() => this.guard.refusal());
+        this.held.driver.gate?.open();
         this.held.release();
     }
     // Its work could not be given up.

@@ -11,6 +11,7 @@ import type {Links} from './links.js';
 import {checkOptions, type OptionTypes} from './options.js';
 import {isSettled, readReply, unknownBecause, type Abort, type Outcome} from './outcome.js';
 import {needKind, toValues} from './parameters.js';
+import {toProtocol} from './protocols.js';
 import {readResult, type Result} from './rows.js';
 import {Deadline} from './time.js';
 import type {BatchStatement} from './transaction.js';
@@ -83,7 +84,7 @@ export class BatchCall {
     return new BatchCall(links, {
       statements: await Promise.all(statements.map((statement) => toMessage(links, statement))),
       clientKey, label, isolation, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
-      protocol: protocol === '3pc' ? 'THREE_PHASE' : 'UNSPECIFIED',
+      protocol: toProtocol(protocol),
     }, signal);
   }
 

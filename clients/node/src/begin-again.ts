@@ -25,7 +25,7 @@ export async function beginAgain(fate: Fate, resource: string, held: Held): Prom
   const {obtained: first, deadline: {left}} = fate;
   if (!first || !isUntouched(fate)) return undefined;
   const {links, options} = first.plan;
-  if (options.clientKey || options.protocol === '3pc') return undefined;
+  if (options.clientKey || (options.protocol ?? '2pc') !== '2pc') return undefined;
   if (!first.plan.isIntegrated(held) && !first.plan.allowsOnePhase(held)) return undefined;
   const timeoutMs = first.remainingMs - left > LATE_MAX_MS ? left : options.timeoutMs;
   const plan = new BeginPlan(links, {...options, timeoutMs}, new Map([[resource, held]]));

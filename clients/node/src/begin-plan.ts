@@ -2,6 +2,7 @@
 import type {BeginOptions} from './begin.js';
 import {isFramework, type Held} from './connections.js';
 import type {Links} from './links.js';
+import {toProtocol} from './protocols.js';
 import type {Draft} from './wire/codec.js';
 import type {BeginRequest} from './wire/messages.js';
 
@@ -28,7 +29,7 @@ export class BeginPlan {
     const {label, clientKey, timeoutMs, protocol} = this.options;
     return {
       client: this.links.attendance.client, label, clientKey, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
-      protocol: protocol === '3pc' ? 'THREE_PHASE' : 'UNSPECIFIED', onePhase: this.#onePhase,
+      protocol: toProtocol(protocol), onePhase: this.#onePhase,
       branches: [...this.held].map(([resource, {session}]) => ({resource, appHeld: session.describeVoter()})),
     };
   }

@@ -8,6 +8,7 @@ import type {Links} from './links.js';
 import type {OptionTypes} from './options.js';
 import {OwnBranch} from './own-branch.js';
 import {OwnBranches} from './own-branches.js';
+import {isProtocol, toProtocol} from './protocols.js';
 import {findScope, nestedTransaction} from './scope.js';
 import {Deadline, Interrupted} from './time.js';
 import {Transaction, type Connections} from './transaction.js';
@@ -23,8 +24,9 @@ export interface BeginOptions<Own extends Connections = Connections> {
   /** Cancels the work and rolls back. After Commit was sent it only cancels the wait, with UnknownOutcomeError; the
    * commit continues in the background. */
   signal?: AbortSignal;
-  /** `3pc`: a majority of the agents decides, even without coordinators. Excludes `connections`. Default: 2pc. */
-  protocol?: '2pc' | '3pc';
+  /** `3pc`: a majority of the agents decides, even without coordinators. `parallel`: the log is written while the
+   * branches prepare. Both exclude `connections`. Default: 2pc. */
+  protocol?: '2pc' | '3pc' | 'parallel';
   /** Connections or pools to enlist, by resource; see `tx.connections`. */
   connections?: Own;
   /** The W3C Trace Context header of the parent span. */
@@ -53,11 +55,11 @@ export function checkBegin(options: BeginOptions): void {
   if (!(timeoutMs >= 0 && timeoutMs <= TIMEOUT_MAX_MS)) {
     throw invalid(`timeoutMs is ${timeoutMs}: pass milliseconds, at most 3600000 (1 h), or omit it for 60 s`);
   }
-  if (!['2pc', '3pc'].includes(protocol)) {
-    throw invalid(`protocol is ${JSON.stringify(protocol)}: pass '2pc' or '3pc'`);
+  if (!isProtocol(protocol)) {
+    throw invalid(`protocol is ${JSON.stringify(protocol)}: pass '2pc', '3pc' or 'parallel'`);
   }
-  if (protocol === '3pc' && Object.keys(connections).length > 0) {
-    throw invalid("protocol '3pc' does not support the option connections: use tx.execute, or '2pc'");
+  if (protocol !== '2pc' && Object.keys(connections).length > 0) {
+    throw invalid(`protocol '${protocol}' does not support the option connections: use tx.execute, or '2pc'`);
   }
   const request = findScope(({fate, servesRequest}) => servesRequest && !fate.ended);
   if (request) throw nestedTransaction(request);
@@ -81,7 +83,7 @@ async function takeAll(connections: Connections, signal: AbortSignal | undefined
 export async function begin<Own extends Connections>(links: Links, options: BeginOptions<Own>):
   Promise<Transaction<Own>> {
   checkBegin(options);
-  const {connections = {}, signal, protocol} = options;
+  const {connections = {}, signal, protocol = '2pc'} = options;
   signal?.throwIfAborted();
   const held = await takeAll(connections, signal);
   let obtained: Obtained;
@@ -108,8 +110,9 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
   for (const branch of registered) own.add(branch);
   const problem = registered.some(({branch}) => !branch.statements) ?
     'the coordinator has not registered the connections with Begin: it is older than this client; use tx.enlist' :
-    protocol === '3pc' && reply.protocol !== 'THREE_PHASE' ?
-      "protocol is '3pc', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'" : undefined;
+    protocol !== '2pc' && reply.protocol !== toProtocol(protocol) ?
+      `protocol is '${protocol}', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'` :
+      undefined;
   const failure = problem ? {error: invalid(problem)} : await own.open();
   for (const branch of registered) transaction.enlistments.add(branch);
   if (!failure) return transaction;

@@ -97,11 +97,11 @@ export class Held {
     if (!pool) this.#deferRelease();
   }
 
-  /** Whether the branch can begin at its first statement. The application may have bound `query` of its own client of
-   * pg before that was intercepted. A single connection that may be in a transaction is refused at once. */
+  /** Whether the branch can begin at its first statement. A single connection that may be in a transaction is refused
+   * at once. */
   get canBeginLater(): boolean {
     const {driver, pool} = this;
-    if (driver.family === 'pg' && (pool?.exposesConnections() || !driver.isIdle?.())) return false;
+    if (driver.family === 'pg' && !driver.isIdle?.()) return false;
     return (pool !== undefined || (driver.family === 'mysql' && driver.isIdle?.() === true)) &&
       driver.interceptsAll?.() === true;
   }

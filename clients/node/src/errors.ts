@@ -122,8 +122,7 @@ export class AtomicityViolatedError extends AssentError {
   override readonly name: string = 'AtomicityViolatedError';
   constructor(gtrid: string, resource: string, cause?: unknown) {
     super('ATOMICITY_VIOLATED', `transaction ${gtrid} was not committed, but data may have been kept in ${resource}: ` +
-      'a local COMMIT or ROLLBACK ended its branch, or a statement ran before the branch began. ' +
-      'Check that database before you retry', {gtrid, resource, cause});
+      'a local COMMIT or ROLLBACK ended its branch. Check that database before you retry', {gtrid, resource, cause});
   }
 }
 

@@ -50,7 +50,7 @@ export class Fate {
   hasOtherWork = false;
   /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
   enforcesDeadline = false;
-  /** The resource whose branch was ended by a local COMMIT or ROLLBACK, or was bypassed before it began. */
+  /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
   escapedIn: string | undefined;
   /** Once it is known. */
   final: Outcome | undefined;

@@ -5,7 +5,7 @@ import {DEADLINE_SLACK_MS} from './agents.js';
 import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
 import {codeOf, driverFailure, isDriverTimeout, isNotPrimary} from './driver-errors.js';
-import {invalid, type AssentError} from './errors.js';
+import type {AssentError} from './errors.js';
 import type {Fate} from './fate.js';
 import {Guard} from './guard/guard.js';
 import {isInTransaction, isMarkFailure} from './guard/postgres-marks.js';
@@ -36,8 +36,6 @@ export class OwnBranch {
   readonly vote: OwnVote | undefined;
   readonly #sql: BranchSql;
   #spoiled = false;
-  /** The driver's `otherStatements` at admission. Set only while BEGIN is deferred. */
-  #statementsAtAdmission: number | undefined;
   #deadlineTimer: NodeJS.Timeout | undefined;
   #stopping: Promise<boolean> | undefined;
   /** The steps that begin, prepare and abandon the branch never overlap. */
@@ -61,11 +59,7 @@ export class OwnBranch {
   get live(): boolean { return this.begun && this.state !== 'over'; }
 
   /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
-  get unused(): boolean { return !this.begun && !this.#bypassed && this.held.driver.interceptsAll?.() === true; }
-
-  get #bypassed(): boolean {
-    return (this.held.driver.otherStatements?.() ?? 0) > (this.#statementsAtAdmission ?? Infinity);
-  }
+  get unused(): boolean { return !this.begun && this.held.driver.interceptsAll?.() === true; }
 
   get ticket(): Ticket | undefined {
     if (!this.begun) return {gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true};
@@ -86,7 +80,7 @@ export class OwnBranch {
   /** For a branch that Begin has registered: begins it now, unless that can wait for its first statement. */
   async open(): Promise<void> {
     if (!this.held.canBeginLater) return this.#beginOnce();
-    this.#statementsAtAdmission = this.held.driver.otherStatements?.();
+    this.held.driver.gate?.close(() => this.guard.begin());
     this.#admit();
   }
 
@@ -104,7 +98,6 @@ export class OwnBranch {
   }
 
   abandon(): Promise<void> {
-    if (!this.fate.commitSent) this.#noteBypass();
     return this.#step(() => this.#abandon());
   }
 
@@ -164,10 +157,9 @@ export class OwnBranch {
         await this.run(mark);
         session.noteMarked(mark);
       }
-      this.#noteBypass();
-      this.#statementsAtAdmission = undefined;
       await this.#runAll(this.#beginStatements());
       this.#admit();
+      driver.gate?.open();
     } catch (error) {
       this.state = 'over';
       this.#stuck = this.held.pool !== undefined;
@@ -266,14 +258,6 @@ export class OwnBranch {
     if (sql) await this.run(sql).catch((error: unknown) => { this.#noteEscape(error); });
   }
 
-  /** A statement that reaches the server before BEGIN is auto-committed. */
-  #noteBypass(): void {
-    if (!this.#bypassed) return;
-    this.fate.escapedIn ??= this.resource;
-    this.fate.doom('CLIENT_ROLLBACK', invalid(`a statement on ${this.resource} ran before its branch began: ` +
-      'call query on the connection, not a method that was bound earlier'));
-  }
-
   #noteEscape(error: unknown): void {
     // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
     const xaLost = this.held.driver.family === 'custom' && /XAER_RMFAIL.*NON-EXISTING/.test(String(error));
@@ -316,6 +300,8 @@ export class OwnBranch {
     const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.live);
     const demoted = [this.failure?.error, this.guard.lastFailure].some((error) => error?.branchCause === 'NOT_PRIMARY');
     if (tied || demoted || this.#stuck) this.held.close();
+    this.held.driver.gate?.refuseWaiting(() => this.guard.refusal());
+    this.held.driver.gate?.open();
     this.held.release();
   }
 

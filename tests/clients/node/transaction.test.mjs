@@ -35,6 +35,23 @@ test('commits what the function did, and answers what it answered', async () => 
   assert.equal(worker.calls[1][1].seq, '2');
 });
 
+test('parallel commit excludes one-phase commit and connections', async () => {
+  const {client, leader} = await house({nodes: [{Begin: ({protocol}) => ({gtrid: 'g1', remainingMs: 1e5, protocol})}]});
+  await assert.rejects(client.begin({protocol: 'parallel', connections: {pg: {}}}), /'parallel' does not support/);
+  await client.transaction({protocol: 'parallel', onePhase: true}, (tx) => tx.execute('pg', 'UPDATE a SET c = 1'));
+  assert.deepEqual(leader.names(), ['Begin', 'Commit']);
+  assert.equal(leader.calls[0][1].protocol, 'PROTOCOL_PARALLEL');
+  assert(!leader.calls[0][1].onePhase);
+});
+
+for (const protocol of ['3pc', 'parallel']) {
+  test(`a coordinator that ignores the protocol ${protocol} is too old`, async () => {
+    const {client, leader} = await house();
+    await assert.rejects(client.begin({protocol}), new RegExp(`'${protocol}', but the coordinator is too old`));
+    assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
+  });
+}
+
 test('takes the trace of its caller, and hands on its own', async () => {
   const [caller, ours] = [1, 2].map((span) => `00-4bf92f3577b34da6a3ce929d0e0e4736-000000000000000${span}-01`);
   const came = [];

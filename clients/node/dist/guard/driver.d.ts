@@ -1,3 +1,10 @@
+/** Holds back the statements that bypass the guard, which would be auto-committed before BEGIN. */
+export interface Gate {
+    /** Each such statement now calls `begin`, and waits for `open`. It fails if `begin` does. */
+    close(begin: () => Promise<void>): void;
+    open(): void;
+    refuseWaiting(error: () => unknown): void;
+}
 /** One connection. Creating its Driver intercepts the connection's methods for the rest of its life. */
 export interface Driver {
     readonly connection: object;
@@ -10,10 +17,9 @@ export interface Driver {
     cancel?(): void;
     /** Whether the connection is known to be outside a transaction, without asking the server. */
     isIdle?(): boolean;
-    /** Whether every statement that is sent through a method of the connection reaches the guard. */
+    /** Whether every statement that is sent through a method of the connection reaches the guard or the gate. */
     interceptsAll?(): boolean;
-    /** A counter that grows with each statement, finished or running, that `run` did not send. */
-    otherStatements?(): number;
+    readonly gate?: Gate;
     /** Unset where the server itself refuses to begin a branch inside a transaction. */
     inTransaction?(): Promise<boolean>;
 }

@@ -18,6 +18,8 @@ export declare class Guard {
     lost: AssentError | undefined;
     constructor(resource: string, fate: Fate, session: BranchSession);
     borrow(localCalls: readonly LocalCall[]): Borrower;
+    /** Begins the branch for its first statement, and throws if that may not run. */
+    begin(): Promise<void>;
     /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
     drainStream(): Promise<void>;
     /** Called before the commit: prevents it unless all work has succeeded. */
@@ -26,4 +28,6 @@ export declare class Guard {
     stop(): Promise<boolean>;
     connectionLost(error: unknown): void;
     get waitsForStream(): boolean;
+    /** The error for a statement that comes too late. */
+    refusal(): unknown;
 }

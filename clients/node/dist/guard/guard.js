@@ -36,6 +36,7 @@ class Guard {
     #interrupt = patch_js_1.ignore;
     #timer;
     #stopped = false;
+    #beginning = false;
     constructor(resource, fate, session) {
         this.resource = resource;
         this.fate = fate;
@@ -64,6 +65,19 @@ class Guard {
             innermost.owner ??= borrower;
         return borrower;
     }
+    /** Begins the branch for its first statement, and throws if that may not run. */
+    async begin() {
+        this.#beginning = true;
+        try {
+            if (this.#active)
+                await this.session.begin();
+        }
+        finally {
+            this.#beginning = false;
+        }
+        if (!this.#active)
+            throw this.refusal();
+    }
     /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
     async drainStream() {
         if (this.#running?.call.operation.streams)
@@ -88,7 +102,7 @@ class Guard {
         this.#advance();
         if (!this.#running || await (0, time_js_1.finishesWithin)(this.#running.finished, STOP_WAIT_MS))
             return true;
-        this.#interrupt(this.#refusal());
+        this.#interrupt(this.refusal());
         return false;
     }
     connectionLost(error) {
@@ -102,7 +116,7 @@ class Guard {
             return;
         if (!this.#active) {
             for (const call of this.#queue.splice(0))
-                this.#reject(call, this.#refusal());
+                this.#reject(call, this.refusal());
             return;
         }
         if (this.#running)
@@ -151,12 +165,8 @@ class Guard {
             throw this.#misuse(`${excerpt(operation.sql)} is refused on an enlisted connection because it controls the ` +
                 'transaction: send a plain BEGIN, COMMIT or ROLLBACK as a statement of its own');
         }
-        if (!this.session.begun) {
-            if (this.#active)
-                await this.session.begin();
-            if (!this.#active)
-                throw this.#refusal();
-        }
+        if (!this.session.begun || this.#beginning)
+            await this.begin();
         if (kind === 'write' || kind === 'select')
             this.#locals.noteWork(borrower);
         if (this.failure && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {
@@ -244,7 +254,8 @@ class Guard {
             operation.fail(error); });
     }
     get #active() { return !this.#stopped && !this.fate.ended && !this.fate.doomed; }
-    #refusal() {
+    /** The error for a statement that comes too late. */
+    refusal() {
         const { doomed, ended, gtrid, signal } = this.fate;
         if (signal.aborted && !ended)
             return signal.reason;

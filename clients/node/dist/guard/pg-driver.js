@@ -7,6 +7,7 @@ const node_net_1 = require("node:net");
 const driver_errors_js_1 = require("../driver-errors.js");
 const borrower_js_1 = require("./borrower.js");
 const patch_js_1 = require("./patch.js");
+const pg_gate_js_1 = require("./pg-gate.js");
 const CANCEL_REQUEST = 80877102;
 const CANCEL_TIMEOUT_MS = 5000;
 function submittable(client, query, sql, send) {
@@ -97,8 +98,7 @@ function cancel({ host, port, processID, secretKey, connection }) {
         (0, node_net_1.connect)(port, connection?.stream?.remoteAddress ?? host);
     socket.on('error', patch_js_1.ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
 }
-/** A method that the application has added may hold the original `query`. */
-const hasAddedMethod = (client) => Object.keys(client).some((name) => (0, patch_js_1.can)(client, name) && !['query', 'release', 'password', '_Promise', '_connectionCallback'].includes(name));
+const firstRows = (result) => (Array.isArray(result) ? result[0] : result)?.rows;
 function pgDriver(client) {
     let intercepted = 0;
     const intercept = () => {
@@ -110,32 +110,28 @@ function pgDriver(client) {
     };
     intercept();
     let guardedQuery = client.query;
+    const gate = new pg_gate_js_1.PgGate(client);
     // Older versions of pg do not keep the status.
     let lastStatus;
-    let finished = 0;
-    let ownStatements = 0;
-    client.connection?.prependListener?.('readyForQuery', ({ status }) => {
-        lastStatus = status;
-        ++finished;
-    });
+    client.connection?.prependListener?.('readyForQuery', ({ status }) => { lastStatus = status; });
     const statusNow = () => client.readyForQuery ? client.getTransactionStatus?.() ?? lastStatus : undefined;
     const run = async (sql) => {
+        if (gate.closed)
+            return firstRows(await gate.pass(sql));
         const before = intercepted;
-        ++ownStatements;
         const result = await (0, borrower_js_1.callAs)('unguarded', () => client.query(sql));
         // The application has put back a method that it had saved before the connection was first enlisted.
         if (intercepted === before)
             intercept();
         guardedQuery = client.query;
-        return (Array.isArray(result) ? result[0] : result)?.rows;
+        return firstRows(result);
     };
     return {
-        connection: client, family: 'pg', run,
+        connection: client, family: 'pg', run, gate,
         close: () => client.end?.(),
         cancel: () => { cancel(client); },
         isIdle: () => statusNow() === 'I',
-        interceptsAll: () => client.query === guardedQuery && !hasAddedMethod(client),
-        otherStatements: () => finished + (client.readyForQuery ? 0 : 1) - ownStatements,
+        interceptsAll: () => client.query === guardedQuery && gate.works,
         inTransaction: async () => {
             const status = statusNow();
             if (status)

@@ -47,14 +47,10 @@ function routeRelease(pool, method, action = 'release') {
     });
 }
 function sharePgPool(pool) {
-    const shared = route(pool, 'connect', new shared_pool_js_1.SharedPool(async () => {
+    return route(pool, 'connect', new shared_pool_js_1.SharedPool(async () => {
         const connection = await pool.connect();
         return { connection, release: (closed) => connection.release(closed) };
     }));
-    const listeners = (event) => pool.listenerCount?.(event) ?? 0;
-    // `route` has added one listener.
-    shared.exposesConnections = () => listeners('connect') > 0 || listeners('acquire') > 1;
-    return shared;
 }
 /** `callbacks`: getConnection takes a callback instead of returning a promise. */
 function shareMysqlPool(pool, callbacks) {

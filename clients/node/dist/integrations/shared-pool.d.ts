@@ -17,8 +17,6 @@ export declare class SharedPool {
         readonly resource: string;
         readonly options: EnlistOptions;
     }>;
-    /** Whether the application receives the real connections, and so may hold methods that bypass the guard. */
-    exposesConnections: () => boolean;
     /** `lease` checks out a real connection. `isolation` is the default that the framework is configured with. */
     constructor(lease: () => Promise<Lease>, isolation?: string | undefined);
     /** Returns a handle inside a transaction, and undefined outside. */

@@ -15,8 +15,6 @@ class SharedPool {
     isolation;
     /** Set by `client.attach`, for each client: its transactions enlist the pool at first use. */
     attachments = new Map();
-    /** Whether the application receives the real connections, and so may hold methods that bypass the guard. */
-    exposesConnections = () => false;
     /** `lease` checks out a real connection. `isolation` is the default that the framework is configured with. */
     constructor(lease, isolation) {
         this.lease = lease;

@@ -40,7 +40,7 @@ export interface BranchRequest {
     appHeld?: AppHeld;
 }
 export declare const BranchRequest: Message<BranchRequest>;
-export declare const ProtocolNames: readonly ["UNSPECIFIED", "TWO_PHASE", "THREE_PHASE"];
+export declare const ProtocolNames: readonly ["UNSPECIFIED", "TWO_PHASE", "THREE_PHASE", "PARALLEL"];
 export type Protocol = (typeof ProtocolNames)[number];
 export interface BeginRequest {
     timeoutMs: number;

@@ -58,6 +58,7 @@ exports.ProtocolNames = [
     'UNSPECIFIED',
     'TWO_PHASE',
     'THREE_PHASE',
+    'PARALLEL',
 ];
 exports.BeginRequest = new codec_js_1.Message('BeginRequest', [
     [1, 'timeoutMs', 'uint32', 'single'],

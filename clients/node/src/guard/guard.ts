@@ -43,6 +43,7 @@ export class Guard {
   #interrupt: (error: unknown) => void = ignore;
   #timer: NodeJS.Timeout | undefined;
   #stopped = false;
+  #beginning = false;
 
   constructor(readonly resource: string, readonly fate: Fate, readonly session: BranchSession) {
     this.#locals = new LocalTransactions(session);
@@ -69,6 +70,17 @@ export class Guard {
     return borrower;
   }
 
+  /** Begins the branch for its first statement, and throws if that may not run. */
+  async begin(): Promise<void> {
+    this.#beginning = true;
+    try {
+      if (this.#active) await this.session.begin();
+    } finally {
+      this.#beginning = false;
+    }
+    if (!this.#active) throw this.refusal();
+  }
+
   /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
   async drainStream(): Promise<void> {
     if (this.#running?.call.operation.streams) await finishesWithin(this.#running.finished, STREAM_DRAIN_MS);
@@ -91,7 +103,7 @@ export class Guard {
     this.#stopped = true;
     this.#advance();
     if (!this.#running || await finishesWithin(this.#running.finished, STOP_WAIT_MS)) return true;
-    this.#interrupt(this.#refusal());
+    this.#interrupt(this.refusal());
     return false;
   }
 
@@ -106,7 +118,7 @@ export class Guard {
     clearTimeout(this.#timer);
     if (this.#queue.length === 0) return;
     if (!this.#active) {
-      for (const call of this.#queue.splice(0)) this.#reject(call, this.#refusal());
+      for (const call of this.#queue.splice(0)) this.#reject(call, this.refusal());
       return;
     }
     if (this.#running) return;
@@ -155,10 +167,7 @@ export class Guard {
       throw this.#misuse(`${excerpt(operation.sql)} is refused on an enlisted connection because it controls the ` +
         'transaction: send a plain BEGIN, COMMIT or ROLLBACK as a statement of its own');
     }
-    if (!this.session.begun) {
-      if (this.#active) await this.session.begin();
-      if (!this.#active) throw this.#refusal();
-    }
+    if (!this.session.begun || this.#beginning) await this.begin();
     if (kind === 'write' || kind === 'select') this.#locals.noteWork(borrower);
     if (this.failure && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {
       this.#locals.noteWork(borrower);
@@ -238,7 +247,8 @@ export class Guard {
 
   get #active(): boolean { return !this.#stopped && !this.fate.ended && !this.fate.doomed; }
 
-  #refusal(): unknown {
+  /** The error for a statement that comes too late. */
+  refusal(): unknown {
     const {doomed, ended, gtrid, signal} = this.fate;
     if (signal.aborted && !ended) return signal.reason;
     return new AssentError('NOT_ACTIVE', doomed ?

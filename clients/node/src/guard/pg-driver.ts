@@ -5,6 +5,7 @@ import {codeOf} from '../driver-errors.js';
 import {callAs, recipientFor, type Operation, type Recipient} from './borrower.js';
 import type {Driver} from './driver.js';
 import {can, deferred, ignore, patch, type Callback, type Method} from './patch.js';
+import {PgGate} from './pg-gate.js';
 
 interface PgResult { readonly rows?: {busy?: unknown}[] }
 
@@ -120,9 +121,8 @@ function cancel({host, port, processID, secretKey, connection}: PgClient): void 
   socket.on('error', ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
 }
 
-/** A method that the application has added may hold the original `query`. */
-const hasAddedMethod = (client: object): boolean => Object.keys(client).some((name) =>
-  can(client, name) && !['query', 'release', 'password', '_Promise', '_connectionCallback'].includes(name));
+const firstRows = (result: PgResult | PgResult[]): PgResult['rows'] =>
+  (Array.isArray(result) ? result[0] : result)?.rows;
 
 export function pgDriver(client: PgClient): Driver {
   let intercepted = 0;
@@ -135,32 +135,27 @@ export function pgDriver(client: PgClient): Driver {
   };
   intercept();
   let guardedQuery = client.query;
+  const gate = new PgGate(client);
   // Older versions of pg do not keep the status.
   let lastStatus: string | undefined;
-  let finished = 0;
-  let ownStatements = 0;
-  client.connection?.prependListener?.('readyForQuery', ({status}) => {
-    lastStatus = status;
-    ++finished;
-  });
+  client.connection?.prependListener?.('readyForQuery', ({status}) => { lastStatus = status; });
   const statusNow = (): string | undefined =>
     client.readyForQuery ? client.getTransactionStatus?.() ?? lastStatus : undefined;
   const run = async (sql: string): Promise<{busy?: unknown}[] | undefined> => {
+    if (gate.closed) return firstRows(await gate.pass(sql) as PgResult | PgResult[]);
     const before = intercepted;
-    ++ownStatements;
     const result = await callAs('unguarded', () => client.query(sql));
     // The application has put back a method that it had saved before the connection was first enlisted.
     if (intercepted === before) intercept();
     guardedQuery = client.query;
-    return (Array.isArray(result) ? result[0] : result)?.rows;
+    return firstRows(result);
   };
   return {
-    connection: client, family: 'pg', run,
+    connection: client, family: 'pg', run, gate,
     close: () => client.end?.(),
     cancel: () => { cancel(client); },
     isIdle: () => statusNow() === 'I',
-    interceptsAll: () => client.query === guardedQuery && !hasAddedMethod(client),
-    otherStatements: () => finished + (client.readyForQuery ? 0 : 1) - ownStatements,
+    interceptsAll: () => client.query === guardedQuery && gate.works,
     inTransaction: async () => {
       const status = statusNow();
       if (status) return status !== 'I';

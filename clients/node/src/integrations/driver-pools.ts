@@ -43,14 +43,10 @@ export function routeRelease(pool: object, method: string, action: 'release' | '
 }
 
 export function sharePgPool(pool: {connect(): Promise<Pooled>}): SharedPool {
-  const shared = route(pool, 'connect', new SharedPool(async () => {
+  return route(pool, 'connect', new SharedPool(async () => {
     const connection = await pool.connect();
     return {connection, release: (closed) => connection.release(closed)};
   }));
-  const listeners = (event: string): number => (pool as Partial<EventEmitter>).listenerCount?.(event) ?? 0;
-  // `route` has added one listener.
-  shared.exposesConnections = () => listeners('connect') > 0 || listeners('acquire') > 1;
-  return shared;
 }
 
 /** `callbacks`: getConnection takes a callback instead of returning a promise. */

@@ -24,9 +24,6 @@ export class SharedPool {
   /** Set by `client.attach`, for each client: its transactions enlist the pool at first use. */
   readonly attachments = new Map<Links, {readonly resource: string; readonly options: EnlistOptions}>();
 
-  /** Whether the application receives the real connections, and so may hold methods that bypass the guard. */
-  exposesConnections = (): boolean => false;
-
   /** `lease` checks out a real connection. `isolation` is the default that the framework is configured with. */
   constructor(readonly lease: () => Promise<Lease>, readonly isolation?: string) {}
 

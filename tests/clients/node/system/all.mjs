@@ -6,4 +6,5 @@ import './first-use.mjs';
 import './costs.mjs';
 import './one-phase.mjs';
 import './batch.mjs';
+import './parallel.mjs';
 import './tls.mjs';

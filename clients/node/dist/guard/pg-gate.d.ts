@@ -1,0 +1,13 @@
+import type { Gate } from './driver.js';
+export declare class PgGate implements Gate {
+    #private;
+    constructor(client: object);
+    /** False if this version of pg has other internals, or if it refuses statements before they reach the queue. */
+    get works(): boolean;
+    get closed(): boolean;
+    close(begin: () => Promise<void>): void;
+    open(): void;
+    refuseWaiting(error: () => unknown): void;
+    /** Runs a statement ahead of those that wait. It avoids `query`, whose wrappers may be waiting for them. */
+    pass(sql: string): Promise<unknown>;
+}
