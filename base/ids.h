@@ -32,9 +32,9 @@ inline constexpr int32_t kXidFormatId = 0x41534E54;
 // depends on it.
 enum class Mode : char {
   kTwoPhase = 'A',  // Two-phase commit, presumed abort.
-  kParallel = 'P',  // Reserved.
-  kQuorum = 'Q',    // Three-phase commit.
-  kSingle = 'S',    // Reserved: begun as single-branch.
+  kParallel = 'P',
+  kQuorum = 'Q',  // Three-phase commit.
+  kSingle = 'S',  // Reserved: begun as single-branch.
 };
 
 struct Gtrid {

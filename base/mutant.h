@@ -167,6 +167,12 @@ namespace assent {
   ASSENT_RAFT_MUTANTS(X)                                                                           \
   ASSENT_ETCD_MUTANTS(X)                                                                           \
   ASSENT_QUORUM_MUTANTS(X)                                                                         \
+  /* Parallel commit: 5.7. */                                                                      \
+  X(kParallelUnstaged, "parallel_unstaged")                                                        \
+  X(kParallelAbortUnlogged, "parallel_abort_unlogged")                                             \
+  X(kParallelEarlyWithReader, "parallel_early_with_reader")                                        \
+  X(kParallelForgetsVote, "parallel_forgets_vote")                                                 \
+  X(kParallelUnfenced, "parallel_unfenced")                                                        \
   /* One-phase commit: 5.6. */                                                                     \
   X(kOnePhasePresumesAbort, "one_phase_presumes_abort")                                            \
   X(kOnePhaseUnannounced, "one_phase_unannounced")                                                 \

@@ -63,6 +63,7 @@ struct AgentHello {
   bool enforces_policy = false;
   bool reads_one_phase = false;  // It answers InspectAsked::one_phase.
   bool runs_batches = false;
+  bool recalls_votes = false;  // It supports PrepareOrder::recall_from.
 };
 
 struct GroupIdentity {
@@ -243,6 +244,8 @@ struct PrepareOrder {
   std::optional<AppHeldNews> app_held{};
   // Of a three-phase commit: all voters, this branch among them.
   std::vector<quorum::VoterPlace> voters{};
+  // Of a parallel commit that a later leader resumes: the incarnation that held the branch.
+  uint64_t recall_from = 0;
 };
 struct FinishOrder {
   Gid gid;

@@ -133,6 +133,7 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
   made.enforces_policy = hello.enforces_policy();
   made.reads_one_phase = hello.reads_one_phase();
   made.runs_batches = hello.runs_batches();
+  made.recalls_votes = hello.recalls_votes();
   return made;
 }
 
@@ -351,6 +352,7 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
       to->set_gid(ToString(one.gid));
       to->set_remaining_ms(Milliseconds(one.remaining));
       if (one.app_held) Fill(*one.app_held, to->mutable_app_held());
+      to->set_recall_from(one.recall_from);
       for (const quorum::VoterPlace& voter : one.voters) {
         v1::VoterPlace* place = to->add_voters();
         place->set_bqual(ToString(voter.bqual));
@@ -415,6 +417,7 @@ v1::Hello ToProto(const AgentHello& hello) {
   made.set_enforces_policy(hello.enforces_policy);
   made.set_reads_one_phase(hello.reads_one_phase);
   made.set_runs_batches(hello.runs_batches);
+  made.set_recalls_votes(hello.recalls_votes);
   made.set_cluster_uuid(hello.cluster_uuid);
   made.set_group_incarnation(hello.group_incarnation);
   for (const ServedResource& resource : hello.resources) {
@@ -606,6 +609,7 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
     if (!gid.ok()) continue;
     PrepareOrder order{.gid = *std::move(gid),
                        .remaining = std::chrono::milliseconds(one.remaining_ms())};
+    order.recall_from = one.recall_from();
     if (!ReadVoters(one, &order.voters)) {
       read.problems.push_back("invalid voters for " + one.gid());
       continue;

@@ -332,10 +332,22 @@ std::optional<SqlError> Send(Connection& connection, FinishMemory& memory,
   return error;
 }
 
+// A vote that was recalled from a listing names no session. If that session is just closing,
+// XA COMMIT reports success and commits nothing.
+FinishAnswer ConfirmDone(const FinishTools& tools, const FinishRequest& request) {
+  const FinishAnswer done{.finish = Finish::kDone};
+  if (request.gid.bqual.mode != Mode::kParallel || request.decision != Decision::kCommit ||
+      tools.connection.facts().detaches_on_prepare || ParseEvidence(request.evidence).preparer) {
+    return {.finish = Finish::kDone};
+  }
+  const auto row = AskWitness(tools.connection, tools.options, request.gid, true);
+  return JudgeByWitness(row, request.decision).value_or(done);
+}
+
 // `error`: what the server said to the verb; nothing: that it is done.
 FinishAnswer AnswerTo(const FinishTools& tools, const FinishRequest& request,
                       const std::optional<SqlError>& error) {
-  if (!error) return {.finish = Finish::kDone};
+  if (!error) return ConfirmDone(tools, request);
   auto classified = ClassifyFinish(tools.connection.facts().flavour, request.decision, *error);
   if (classified) return *std::move(classified);
   FinishAnswer answer = JudgeByListing(tools, request, *error);

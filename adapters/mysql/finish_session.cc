@@ -10,6 +10,7 @@
 #include "adapters/mysql/gtid.h"
 #include "adapters/mysql/lock_waits.h"
 #include "adapters/mysql/look_up.h"
+#include "adapters/mysql/witness.h"
 
 namespace assent::adapters::mysql {
 
@@ -114,7 +115,11 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
   // was measured to be faster in the order in which they began than in that of its listing.
   std::ranges::sort(listing.gids);
   std::vector<PreparedBranch> branches;
-  for (Gid& gid : listing.gids) branches.push_back({.gid = std::move(gid), .evidence = *evidence});
+  for (Gid& gid : listing.gids) {
+    const bool witnessed = gid.bqual.mode == Mode::kParallel;
+    branches.push_back(
+        {.gid = std::move(gid), .evidence = witnessed ? WithWitness(*evidence) : *evidence});
+  }
   return branches;
 }
 

@@ -200,6 +200,11 @@ std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOpti
     return Misuse("XA START of " + ToString(gid) + " while the session still has branch " +
                   ToString(gid_) + (state_ == State::kPrepared ? ", prepared" : ", active"));
   }
+  // A crash loses a prepared branch without writes, and recovery would then abort the transaction.
+  if (gid.bqual.mode == Mode::kParallel && !options.read_only && !options_.witness) {
+    return Misuse("parallel commit needs witness = true for resource " + options_.resource +
+                  ": set it in the agent's configuration, or begin with two-phase commit");
+  }
   gid_ = gid;
   read_only_ = options.read_only;
   must_not_write_ = options.must_not_write;

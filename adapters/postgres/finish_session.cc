@@ -412,6 +412,12 @@ Result<std::vector<PreparedBranch>> PostgresFinishSession::Recover() {
                                           .timeline = server_.timeline}),
          .age = std::chrono::seconds(listed.Number(row, 3))});
   }
+  // A listing may stand in for the vote of a parallel commit.
+  if (std::ranges::any_of(branches, [](const PreparedBranch& branch) {
+        return branch.gid.bqual.mode == assent::Mode::kParallel;
+      })) {
+    if (Status confirmed = ConfirmReplicated(); !confirmed.ok()) return confirmed;
+  }
   EndTrials(trials);
   SortForEnding(&branches);
   return branches;

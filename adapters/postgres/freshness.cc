@@ -137,7 +137,7 @@ std::optional<std::string> Freshness::WhyOutdated(Connection& connection,
 }
 
 bool Freshness::MayHaveUsedOldTypes(Connection& connection) {
-  return began_with_functions_ && columns_ != "" && shared_->columns.Read(connection) != columns_;
+  return ChecksTypesAfterPrepare() && shared_->columns.Read(connection) != columns_;
 }
 
 }  // namespace assent::adapters::postgres

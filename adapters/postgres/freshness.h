@@ -42,6 +42,7 @@ class Freshness {
   static constexpr char kDefaultsChanged[] = "22P02";
   // After PREPARE: a column has changed during the branch, whose functions were compiled before.
   bool MayHaveUsedOldTypes(Connection& connection);
+  bool ChecksTypesAfterPrepare() const { return began_with_functions_ && columns_ != ""; }
 
   // The default at login; zero if there is none.
   std::chrono::milliseconds lock_timeout() const { return lock_timeout_; }

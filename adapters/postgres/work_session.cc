@@ -118,6 +118,10 @@ std::optional<WorkError> PostgresWorkSession::Start(const Gid& gid, const StartO
                   " ms: must be at least 1 ms, or unset");
   }
   if (auto why = freshness_.WhyOutdated(*connection_, announced_)) return Retire(Outdated(*why));
+  // Recovery may count a prepared branch of a parallel commit without its vote.
+  if (gid.bqual.mode == assent::Mode::kParallel && freshness_.ChecksTypesAfterPrepare()) {
+    return Retire(Outdated("its compiled functions depend on column types"));
+  }
   std::optional<Failure> failure;
   bool ahead = MayGoAhead(options);
   if (ahead) failure = StartAhead(gid, options);

@@ -22,6 +22,7 @@ v1::BeginRequest ToProto(const BeginOptions& options) {
   request.set_label(options.label);
   request.set_one_phase(options.one_phase && options.branches.size() == 1);
   if (options.protocol == Protocol::kThreePhase) request.set_protocol(v1::PROTOCOL_THREE_PHASE);
+  if (options.protocol == Protocol::kParallel) request.set_protocol(v1::PROTOCOL_PARALLEL);
   for (const PlannedBranch& planned : options.branches) {
     v1::BranchRequest* branch = request.add_branches();
     branch->set_resource(planned.resource);

@@ -63,6 +63,9 @@ std::string BlindSpot(const Evidence& evidence) {
     return "a resource or an agent that may have committed a branch was removed from the catalog";
   }
   for (const KnownBranch& known : evidence.branches) {
+    if (known.gid.bqual.mode == Mode::kParallel && ObstacleToCommit(evidence).empty()) {
+      return "it is a parallel commit, which may have been acknowledged without a decision record";
+    }
     if (known.replaced || known.Prepared() || known.RolledBack()) continue;
     return BranchName(known.gid) + " is no longer prepared, and nothing shows how it ended";
   }

@@ -56,7 +56,7 @@ std::vector<Action> CommitProtocol::On(const Register& event) {
   if (phase_ != Phase::kActive) {
     return {RefuseRegistration{event.id, RegistrationRefusal::kNotActive}};
   }
-  if (event.branch.app_held && mode_ == Mode::kQuorum) {
+  if (event.branch.app_held && mode_ != Mode::kTwoPhase) {
     return {RefuseRegistration{event.id, RegistrationRefusal::kAppHeld}};
   }
   if (event.again) return RegisterAgain(event);
@@ -198,7 +198,8 @@ std::vector<Action> CommitProtocol::On(const PrepareTimedOut& event) {
 // Model: CountVote.
 std::vector<Action> CommitProtocol::On(const VoteReceived& event) {
   Branch* branch = Find(event.gid);
-  if (branch == nullptr || !MayStillAbort()) return {};
+  if (branch == nullptr) return {};
+  if (!MayStillAbort()) return TakeOwn(event);
   if (!MayVote(*branch, event.agent_incarnation)) return {};
   if (event.vote == Vote::kNo) {
     branch->phase = BranchPhase::kFailed;
@@ -268,11 +269,12 @@ std::vector<Action> CommitProtocol::DecideIfAllVoted() {
       decision.voided_readers.push_back(branch.gid.bqual.branch);
     }
   }
-  if (decision.branches.empty()) {
-    phase_ = Phase::kCommitted;
-    return {Settle{.outcome = Outcome::kCommitted, .read_only = true, .to_end = ToEnd()}};
-  }
-  return Decide(std::move(decision));
+  return decision.branches.empty() ? DecideReadOnly() : Decide(std::move(decision));
+}
+
+std::vector<Action> CommitProtocol::DecideReadOnly() {
+  phase_ = Phase::kCommitted;
+  return {Settle{.outcome = Outcome::kCommitted, .read_only = true, .to_end = ToEnd()}};
 }
 
 bool CommitProtocol::MayStillAbort() const {

@@ -1,7 +1,7 @@
 // What every commit protocol has in common, from Begin to the last vote: the life of one global
 // transaction at the leader that issued it (docs/internals/protocols.md 1.2 and 4.1). Branches are
 // registered until Commit arrives; then each is prepared and votes. What follows is the protocol's
-// own: two_phase.h, three_phase.h.
+// own: two_phase.h, three_phase.h, parallel_commit.h.
 //
 // Pure: told what happened, it answers what must happen next. It cannot wait, fail to send, or look
 // at the time.
@@ -109,8 +109,8 @@ struct ProposalInDoubt {};
 // An entry or snapshot of a later term was applied here, and our record was not among those before.
 struct LaterTermApplied {};
 
-// Three-phase commit alone: the decision table has seen the record of its voters; one of them has
-// answered; some have not for a while.
+// Three-phase and parallel commit: the decision table has seen the record of its voters; one of
+// them has answered; some have not for a while.
 struct BeginApplied {
   bool accepted = false;
   AbortCause why_not = AbortCause::kPresumed;
@@ -150,7 +150,7 @@ enum class RegistrationRefusal {
   kTooManyBranches,  // kBranchesMax.
   kTooManyAttempts,  // kAttemptsMax.
   kUnknownBranch,    // `again` names no branch of this transaction and resource.
-  kAppHeld,          // In a three-phase commit.
+  kAppHeld,          // In a three-phase or parallel commit.
 };
 struct RefuseRegistration {
   RegistrationId id;
@@ -167,10 +167,12 @@ struct SendAbort {
   Gid gid;
   std::optional<AppHeld> app_held;
 };
-// Three-phase commit alone: put its voters on record; or, of one that an earlier leader began, the
-// abort that they have decided.
+// Three-phase and parallel commit: log the voters, or the abort of a transaction with such a
+// record.
 struct ProposeBegin {};
 struct ProposeAbort {};
+// Parallel commit: tell the clients that wait only for the decision. Branches must not commit yet.
+struct AnnounceCommit {};
 // The answer is VoterAnswered. Voters are numbered as the branches are; behind them, where their
 // number is even, stands the group.
 struct AskVoter {
@@ -190,8 +192,9 @@ struct Settle {
   bool one_phase = false;  // The database decided, so no phase two follows.
 };
 
-using Action = std::variant<AcknowledgeRegistration, RefuseRegistration, SendPrepare, ProposeCommit,
-                            SendAbort, ProposeBegin, ProposeAbort, AskVoter, Settle>;
+using Action =
+    std::variant<AcknowledgeRegistration, RefuseRegistration, SendPrepare, ProposeCommit, SendAbort,
+                 ProposeBegin, ProposeAbort, AnnounceCommit, AskVoter, Settle>;
 
 // ---- The core ---------------------------------------------------------------------------------
 
@@ -244,6 +247,8 @@ class CommitProtocol {
   virtual bool TakesTickets() const { return true; }
   // Every branch that wrote has voted yes: `decision` lists them, and at least one.
   virtual std::vector<Action> Decide(Decision decision) = 0;
+  // Every branch has voted read-only.
+  virtual std::vector<Action> DecideReadOnly();
   // As Settle::to_end.
   virtual std::optional<Decision> ToEnd() const { return std::nullopt; }
   // What happens to this protocol alone, such as the fate of what Decide has proposed.
@@ -252,7 +257,7 @@ class CommitProtocol {
   static bool MayVote(const Branch& branch, uint64_t agent_incarnation);
   void set_phase(Phase phase) { phase_ = phase; }
   void set_branches(std::vector<Branch> branches) { branches_ = std::move(branches); }
-  std::vector<Action> Abort(AbortReason reason);
+  virtual std::vector<Action> Abort(AbortReason reason);
 
  private:
   std::vector<Action> On(const RegisterAtBegin& event);

@@ -70,9 +70,8 @@ void DecisionTable::Keep(const std::string& client_key, const Gtrid& gtrid) {
 }
 
 ApplyAnswer DecisionTable::On(Term term, const Decision& record) {
-  if (!record.branches.empty() && record.branches.front().bqual.mode == Mode::kQuorum) {
-    return Learn(record);
-  }
+  const Mode mode = record.branches.empty() ? Mode::kTwoPhase : record.branches.front().bqual.mode;
+  if (mode == Mode::kQuorum || mode == Mode::kParallel) return Learn(record);
   const ApplyAnswer answer = WhyNot(term, record.gtrid, record.client_key);
   if (answer != ApplyAnswer::kAccepted) return answer;
   Keep(record.client_key, record.gtrid);
@@ -139,6 +138,7 @@ ApplyAnswer DecisionTable::On(Term, const AbortDecision& record) {
   if (it == state_.begun.end()) return ApplyAnswer::kNotFound;
   if (std::exchange(it->second.aborted, true)) return ApplyAnswer::kAlreadyDecided;
   begun_keys_.erase(it->second.begin.client_key);
+  if (it->second.begin.IsStage()) state_.begun.erase(it);  // Presumed abort applies again.
   return ApplyAnswer::kAccepted;
 }
 

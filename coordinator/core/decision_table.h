@@ -74,7 +74,8 @@ struct QuorumVoter {
 
   bool operator==(const QuorumVoter&) const = default;
 };
-// QBEGIN: from here on the voters may be asked to accept a commit.
+// QBEGIN: from here on the voters may be asked to accept a commit. With branches of mode P it is
+// the STAGE record of a parallel commit.
 struct QuorumBegin {
   Gtrid gtrid;
   std::vector<QuorumVoter> voters;
@@ -82,6 +83,7 @@ struct QuorumBegin {
   std::string label{};     // As of Decision.
   uint64_t at_ms = 0;      // As of Decision.
 
+  bool IsStage() const { return !voters.empty() && voters.front().bqual.mode == Mode::kParallel; }
   bool operator==(const QuorumBegin&) const = default;
 };
 // QPROM and QACC: the group, one more voter where their number is even, is asked to promise or to
@@ -139,7 +141,7 @@ class DecisionTable {
 
     bool operator==(const Unfinished&) const = default;
   };
-  // A three-phase commit that is on record, and not yet as committed.
+  // A three-phase or parallel commit that is on record, and not yet as committed.
   struct Begun {
     QuorumBegin begin;
     quorum::Ballot promised{};                   // By the group,
@@ -184,7 +186,7 @@ class DecisionTable {
   // What is on record about a gtrid of this group.
   enum class Word {
     kNoRecord,    // Or aborted.
-    kBegun,       // A three-phase commit, whose outcome is its voters' to tell.
+    kBegun,       // A three-phase or parallel commit, whose outcome depends on its voters.
     kUnfinished,  // Committed; Find() has the decision.
     kEnded,       // Committed, every branch done; only a bit is left.
     // Not unfinished, and at or below the watermark, or of another incarnation that it is not on

@@ -7,7 +7,7 @@
 namespace assent::coordinator {
 
 // The newest record set that this version reads. Each set includes the earlier ones.
-inline constexpr uint32_t kRecordSet = 4;
+inline constexpr uint32_t kRecordSet = 5;
 // A new group of several nodes starts with this set, until its members have been asked.
 inline constexpr uint32_t kInitialRecordSet = 1;
 
@@ -18,7 +18,8 @@ enum class LogFeature : uint8_t {
   kMaintenance,
   kPolicy,
   kOnePhase,
-  kKeyArchive
+  kKeyArchive,
+  kParallel
 };
 
 // Stored groups depend on these numbers.
@@ -34,9 +35,11 @@ constexpr uint32_t MinimumRecordSet(LogFeature feature) {
       return 3;
     case LogFeature::kOnePhase:
     case LogFeature::kKeyArchive:
+      return 4;
+    case LogFeature::kParallel:
       break;
   }
-  return 4;
+  return 5;
 }
 
 // The record that every member reads this set.

@@ -36,7 +36,8 @@ std::vector<OpenTransaction> OpenTransactionsOf(const ProvenState& proven) {
     add(decision.gtrid, "UNKNOWN", "commit proposed", decision.branches);
   }
   for (const auto& [gtrid, entry] : proven.state.begun) {
-    add(gtrid, entry.aborted ? "ABORTED" : "UNKNOWN", "three-phase", entry.begin.voters);
+    add(gtrid, entry.aborted ? "ABORTED" : "UNKNOWN",
+        entry.begin.IsStage() ? "parallel" : "three-phase", entry.begin.voters);
   }
   for (const auto& [gtrid, heuristics] : proven.state.strays) {
     if (proven.state.unfinished.contains(gtrid)) continue;

@@ -1,5 +1,6 @@
 #include "participant-agent/core/branch_rules.h"
 
+#include "base/mutant.h"
 #include "link/absence_words.h"
 
 namespace assent::agent {
@@ -47,6 +48,30 @@ void RepeatVote(const Gid& gid, const quorum::Voter& voter, const Branch* branch
                              .state = commit ? BranchState::kCommitted : BranchState::kRolledBack,
                              .detail = std::string(will_alone ? link::kCommitUnconfirmed : "")});
   }
+}
+
+// Model: Recall.
+std::optional<link::VoteCast> RecalledVote(const Gid& gid, const Branch* branch, bool restarted,
+                                           const RecoveryScan& scan) {
+  if (restarted && !MutantOn(Mutant::kParallelForgetsVote)) {
+    // Every listing of this process began after the last vote of its predecessor.
+    if (!scan.has_listed()) return std::nullopt;
+    if (scan.Lists(gid)) return link::VoteCast{gid, Vote::kYes, scan.EvidenceOf(gid), {}};
+  } else if (branch != nullptr) {
+    // Also if it has vanished since: the client may know the outcome, so the loss must be reported.
+    if (branch->phase() == BranchPhase::kPrepared) {
+      return link::VoteCast{gid, Vote::kYes, branch->evidence(), {}};
+    }
+    const bool may_vote =
+        branch->phase() == BranchPhase::kOpen || branch->phase() == BranchPhase::kPreparing;
+    if (may_vote && !MutantOn(Mutant::kParallelUnfenced)) return std::nullopt;
+  }
+  return link::VoteCast{gid,
+                        Vote::kNo,
+                        "",
+                        {.cause = Cause::kUnknownBranch,
+                         .code = "",
+                         .message = "the branch was not prepared when the leader changed"}};
 }
 
 link::BranchFact FactOfVoter(const Gid& gid, const quorum::Voter& voter) {

@@ -9,8 +9,17 @@
 namespace assent::agent {
 
 // A three-phase branch is never prepared early: only PREPARE carries the list of voters, which the
-// agents need to finish without a coordinator.
-inline bool IsPreparedLater(const Gid& gid) { return gid.bqual.mode == Mode::kQuorum; }
+// agents need to finish without a coordinator. Nor is a branch of a parallel commit: an early
+// PREPARE can follow a failed statement, and RecalledVote would count it.
+inline bool IsPreparedLater(const Gid& gid) {
+  return gid.bqual.mode == Mode::kQuorum || gid.bqual.mode == Mode::kParallel;
+}
+
+// The vote of a parallel commit, for a later leader (protocols.md 5.7). NO only if the first leader
+// has received no YES, and never will. nullopt: not known yet. `branch` is null if it is not in
+// memory.
+std::optional<link::VoteCast> RecalledVote(const Gid& gid, const Branch* branch, bool restarted,
+                                           const RecoveryScan& scan);
 
 // Whether a branch without a voter record may refuse to vote. One that is being finished has voted,
 // possibly before the agent restarted.

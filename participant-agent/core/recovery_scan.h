@@ -88,6 +88,7 @@ class RecoveryScan {
     ++over_;
   }
 
+  bool has_listed() const { return has_listed_; }
   // Whether the last listing had it.
   bool Lists(const Gid& gid) const { return seen_.contains(gid); }
 

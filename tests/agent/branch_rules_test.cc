@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/mutant.h"
 #include "link/absence_words.h"
 #include "participant-agent/core/rollback_proof.h"
 #include "participant-agent/core/witness_rows.h"
@@ -20,6 +21,16 @@ Branch CommittingBranch() {
   Branch made = Branch::Adopted("evidence", JournalWord::kNothing);
   made.Step(CommitTold{.evidence = "evidence"});
   return made;
+}
+
+TEST(RecalledVoteTest, WaitsForAPrepareThatIsUnderWay) {
+  const RecoveryScan scan({});
+  Branch branch;
+  branch.Step(PrepareAsked{.room = true});
+  EXPECT_FALSE(RecalledVote(RuleGid(), &branch, /*restarted=*/false, scan));
+  EXPECT_FALSE(RecalledVote(RuleGid(), nullptr, /*restarted=*/true, scan));
+  const ScopedMutant bug(Mutant::kParallelUnfenced);
+  EXPECT_TRUE(RecalledVote(RuleGid(), &branch, /*restarted=*/false, scan));
 }
 
 TEST(RollbackProofTest, WithholdsTheReportUntilTheLatestLeaderAnswers) {

@@ -1,6 +1,5 @@
 // A transfer through libassent: the agents hold the sessions. Begin registers both branches. In
-// two-phase commit each is prepared with its last statement; in three-phase commit when Commit asks
-// for it, since PREPARE names the voters.
+// mode agent-held each is prepared with its last statement; in the others, at Commit.
 #include <memory>
 #include <utility>
 #include <vector>
@@ -12,8 +11,13 @@ namespace {
 
 class AgentHeldWorker final : public Worker {
  public:
-  AgentHeldWorker(const House& house, int64_t account, client::Protocol protocol)
-      : house_(house), client_(house.client), account_(account), protocol_(protocol) {
+  AgentHeldWorker(const House& house, int64_t account, client::Protocol protocol,
+                  bool early = false)
+      : house_(house),
+        client_(house.client),
+        account_(account),
+        protocol_(protocol),
+        early_(early) {
     for (const Ledger& ledger : house.in_postgres) branches_.push_back({ledger.connect.resource});
     branches_.push_back({house.in_mariadb.connect.resource});
   }
@@ -28,7 +32,7 @@ class AgentHeldWorker final : public Worker {
     client::OpenOptions in_postgres;
     in_postgres.statements = {{kPostgresSql.update, {change, account_}},
                               {kPostgresSql.insert, {id, account_, change}}};
-    in_postgres.prepare = protocol_ == client::Protocol::kTwoPhase;
+    in_postgres.prepare = early_;
     client::OpenOptions in_mariadb;
     const int64_t mariadb_change = MariadbChange(house_, id);
     in_mariadb.statements = {{kMariadbSql.update, {mariadb_change, account_}},
@@ -54,14 +58,25 @@ class AgentHeldWorker final : public Worker {
   client::Client client_;  // A handle; its calls are not const.
   const int64_t account_;
   const client::Protocol protocol_;
+  const bool early_;
   std::vector<client::PlannedBranch> branches_;
 };
 
 }  // namespace
 
 Result<std::unique_ptr<Worker>> MakeAgentHeld(const House& house, int64_t account) {
+  return std::unique_ptr<Worker>(std::make_unique<AgentHeldWorker>(
+      house, account, client::Protocol::kTwoPhase, /*early=*/true));
+}
+
+Result<std::unique_ptr<Worker>> MakeAgentLate(const House& house, int64_t account) {
   return std::unique_ptr<Worker>(
       std::make_unique<AgentHeldWorker>(house, account, client::Protocol::kTwoPhase));
+}
+
+Result<std::unique_ptr<Worker>> MakeParallel(const House& house, int64_t account) {
+  return std::unique_ptr<Worker>(
+      std::make_unique<AgentHeldWorker>(house, account, client::Protocol::kParallel));
 }
 
 Result<std::unique_ptr<Worker>> MakeThreePhase(const House& house, int64_t account) {

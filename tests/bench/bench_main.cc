@@ -33,6 +33,7 @@ struct Arguments {
   int rounds = 3;
   int coordinators = 1;
   int branches = 2;
+  bool witness = false;
   std::string delay_ms = "0";
   std::string ack = "applied";
   std::string against;
@@ -77,6 +78,7 @@ std::optional<std::chrono::microseconds> ParseDelay(const std::string& ms) {
 int Transfer(const Arguments& arguments) {
   TransferOptions options;
   for (const Mode& mode : Modes()) {
+    if (mode.name == "parallel" && !arguments.witness) continue;
     // What is fetched from elsewhere is measured only for those who ask for it.
     if (arguments.modes.empty() && !mode.external) options.modes.push_back(mode);
   }
@@ -102,6 +104,7 @@ int Transfer(const Arguments& arguments) {
   options.against = arguments.against;
   options.rounds = arguments.rounds;
   options.house.coordinators = arguments.coordinators;
+  options.house.witness = arguments.witness;
   options.house.branches = arguments.branches;
   if (arguments.ack == "decided") options.house.ack = client::Acknowledgement::kDecided;
 
@@ -212,6 +215,7 @@ int main(int argc, char** argv) {
       .Between(1, 60);
   transfer.Add("seconds", &arguments.seconds, "Duration of one measurement").Between(1, 3600);
   transfer.Add("rounds", &arguments.rounds, "Rounds; the median is reported").Between(1, 100);
+  transfer.Add("witness", &arguments.witness, "Use a witness table, which mode parallel needs");
   transfer.Add("coordinators", &arguments.coordinators, "Number of coordinator nodes")
       .Between(1, 5);
   transfer

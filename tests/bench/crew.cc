@@ -119,6 +119,8 @@ const std::vector<Mode>& Modes() {
       External(kBitronixOverlapped),
       Compared("raw-guarded", MakeRawGuarded, {"raw-checked", kBitronix, kBitronixOverlapped}),
       {"raw-parallel", ThreadsOf(MakeRawParallel)},
+      {"agent-late", ThreadsOf(MakeAgentLate)},
+      Compared("parallel", MakeParallel, {"agent-held", "agent-late"}),
       OneWriter("raw-local", MakeRawLocal, {}),
       OneWriter("raw-one-phase", MakeRawOnePhase, {"raw-local", "one-writer"}),
       OneWriter("one-writer", MakeOneWriter, {"raw-local"}),

@@ -49,6 +49,7 @@ Result<House> StartHouse(const HouseOptions& options) {
   with.bin_dir = options.bin_dir;
   with.three_phase = true;
   with.http_calls = true;
+  if (options.witness) with.mariadb_settings["witness"] = "true";
   with.postgres.max_prepared_transactions =
       std::max(with.postgres.max_prepared_transactions, options.in_doubt_max);
   if (options.finish_sessions > 0) {

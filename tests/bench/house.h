@@ -26,6 +26,7 @@ struct HouseOptions {
   int finish_sessions = 0;  // Of each agent; 0: its default.
   std::chrono::milliseconds finish_grace{0};  // Of the coordinators; 0: their default.
   std::string bin_dir;                        // Of assentd and assent-agent; empty: this build's.
+  bool witness = false;                       // On MariaDB.
 };
 
 // A database that every transfer changes, in a branch of its own.

@@ -12,6 +12,7 @@ namespace {
 TEST(Transfer, EveryModeCommitsAndForcesWhatItSays) {
   TransferOptions options{
       .concurrencies = {1}, .length = std::chrono::milliseconds(1500), .rounds = 1};
+  options.house.witness = true;
   for (const Mode& mode : Modes()) {
     if (!mode.external) options.modes.push_back(mode);
   }

@@ -67,6 +67,8 @@ Result<std::unique_ptr<Worker>> MakeOneWriter(const House& house, int64_t accoun
 Result<std::unique_ptr<Worker>> MakeOnePhase(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAppHeld(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAgentHeld(const House& house, int64_t account);
+Result<std::unique_ptr<Worker>> MakeParallel(const House& house, int64_t account);
+Result<std::unique_ptr<Worker>> MakeAgentLate(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeThreePhase(const House& house, int64_t account);
 
 }  // namespace assent::bench

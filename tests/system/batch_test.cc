@@ -64,6 +64,13 @@ TEST_F(BatchTest, ReturnsResultsInTheOrderOfTheStatements) {
   }
 }
 
+TEST_F(BatchTest, ParallelCommitIsRefusedWithoutAWitnessTable) {
+  const BatchResult result =
+      InsertAnd("unwitnessed", {}, {.protocol = client::Protocol::kParallel});
+  EXPECT_THAT(result.ToString(), HasSubstr("needs witness = true"));
+  EXPECT_EQ(Copies("unwitnessed"), 0);
+}
+
 TEST_F(BatchTest, AFailureNamesItsStatementAndKeepsNothing) {
   const std::pair<client::BatchStatement, std::string> cases[] = {
       {{kPg, {"DELETE FROM kept WHERE id = 'none'", {}, false, 1}}, "expected 1 row(s), got 0"},

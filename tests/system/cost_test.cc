@@ -425,6 +425,16 @@ TEST_F(CostTest, EndIsLazy) {
   EXPECT_LE(cost["log forced write"], kTransactions + cost["record end"]);
 }
 
+// STAGE is the only addition.
+TEST_F(CostTest, AParallelCommit) {
+  const Cost stage = {{"record quorum_begin", 1}, {"log forced write", 1}};
+  ExpectEachCosts(Registration(1) + Committed(1, 0) + stage, [&] {
+    client::Transaction transaction = Begin({.protocol = client::Protocol::kParallel});
+    ASSERT_TRUE(InsertInPostgres(transaction, NextId()).ok());
+    Commit(transaction);
+  });
+}
+
 class ThreePhaseCostTest : public CostTest {
  protected:
   static void SetUpTestSuite() { StartQuietHouse({.three_phase = true}); }

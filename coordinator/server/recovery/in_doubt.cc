@@ -87,7 +87,7 @@ std::vector<Gtrid> InDoubt::Find(const InDoubtCall& call, const Inspections::Fin
     });
     if (wanted && parts_.finishing.Find(gtrid) == nullptr) add(gtrid, "");
   }
-  // Three-phase commits whose voters may have decided, and do not answer.
+  // Three-phase and parallel commits whose voters may have decided, and do not answer.
   for (const auto& [gtrid, live] : parts_.live.all()) {
     if (node_.table().FindBegun(gtrid) == nullptr) continue;
     const auto& branches = live.core->branches();

@@ -71,6 +71,7 @@ struct ResolveAnswer {
   std::string asked_by{};
   Duration approve_within{};
   Advice advice{};
+  bool staged = false;  // The plan aborts a parallel commit through the log.
 };
 struct ResolveCall {
   Gtrid gtrid;

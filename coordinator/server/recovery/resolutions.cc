@@ -74,6 +74,29 @@ Status CheckAgentsCanAbort(const Node& node, const Evidence& evidence,
   return Ok();
 }
 
+// The STAGE record of an earlier leader, if the transaction still waits for a recalled vote.
+const QuorumBegin* FindStaged(const Node& node, const Gtrid& gtrid) {
+  const DecisionTable::Begun* begun = node.table().FindBegun(gtrid);
+  const bool waits = begun != nullptr && begun->begin.IsStage() && gtrid.epoch < node.term();
+  return waits ? &begun->begin : nullptr;
+}
+
+Result<ResolutionPlan> PlanStaged(const QuorumBegin& staged, const ResolveCall& call) {
+  if (call.wish.commit || !call.wish.known_outcome || call.only) {
+    return FailedPrecondition(
+        "it is a parallel commit that waits for a vote, and its service may have received "
+        "COMMITTED. Start the missing agent. If that is impossible, roll back the whole "
+        "transaction with --rollback --known-outcome --reason TEXT");
+  }
+  ResolutionPlan plan;
+  for (const QuorumVoter& voter : staged.voters) {
+    plan.branches.push_back({.gid = {staged.gtrid, voter.bqual},
+                             .act = Act::kRollBack,
+                             .why = "the operator gives up a missing vote"});
+  }
+  return plan;
+}
+
 }  // namespace
 
 // ---- Deciding -----------------------------------------------------------------------------------
@@ -106,7 +129,10 @@ void Resolutions::Decide(ResolveCall& call, const Inspections::Findings& finding
   call.wish.committed_before = OrderedBefore(call.gtrid, ~uint64_t{0}, call.wish.commit);
   const Evidence evidence = CollectEvidence({node_, finishing_, recorded_}, call.gtrid, findings);
   const Advice advice = Advise(evidence);
-  Result<ResolutionPlan> plan = PlanResolution(evidence.branches, call.wish, advice);
+  const QuorumBegin* staged = FindStaged(node_, call.gtrid);
+  Result<ResolutionPlan> plan = staged != nullptr
+                                    ? PlanStaged(*staged, call)
+                                    : PlanResolution(evidence.branches, call.wish, advice);
   // A database that has not answered may be the one that lists it.
   if (plan.status().code() == Code::kNotFound && !findings.unasked.empty()) plan = ResolutionPlan{};
   if (plan.ok() && !call.wish.commit) {
@@ -116,8 +142,10 @@ void Resolutions::Decide(ResolveCall& call, const Inspections::Findings& finding
     call.reply(Refusal{Status(plan.status().code(), who + plan.status().message())});
     return;
   }
-  ResolveAnswer answer{
-      .unasked = findings.unasked, .breaks = std::move(plan->breaks), .advice = advice};
+  ResolveAnswer answer{.unasked = findings.unasked,
+                       .breaks = std::move(plan->breaks),
+                       .advice = advice,
+                       .staged = staged != nullptr};
   for (BranchPlan& branch : plan->branches) {
     if (call.only && branch.gid.bqual != *call.only && branch.act != Act::kNothing) {
       branch.act = Act::kNothing;
@@ -203,6 +231,12 @@ void Resolutions::CarryOut(ResolveCall& call, ResolveAnswer answer, const std::s
 
 void Resolutions::TellAgents(uint64_t act, ResolveAnswer answer, Reply<ResolveAnswer> reply) {
   if (!node_.Ready()) return reply(node_.NotLeading());
+  if (answer.staged) {
+    // The vote may still arrive, so the log decides which outcome came first.
+    node_.Propose(AbortDecision{answer.branches.front().plan.gid.gtrid});
+    for (ResolvedBranch& one : answer.branches) one.detail = "the abort is proposed: check again";
+    return Finish({.answer = std::move(answer), .reply = std::move(reply), .act = act});
+  }
   const bool commits =
       std::any_of(answer.branches.begin(), answer.branches.end(),
                   [](const ResolvedBranch& one) { return one.plan.act == Act::kCommit; });

@@ -13,6 +13,16 @@
 namespace assent::coordinator {
 namespace {
 
+v1::Protocol ProtocolOf(Mode mode) {
+  if (mode == Mode::kParallel) return v1::PROTOCOL_PARALLEL;
+  return mode == Mode::kQuorum ? v1::PROTOCOL_THREE_PHASE : v1::PROTOCOL_TWO_PHASE;
+}
+
+Mode ModeOf(v1::Protocol protocol) {
+  if (protocol == v1::PROTOCOL_PARALLEL) return Mode::kParallel;
+  return protocol == v1::PROTOCOL_THREE_PHASE ? Mode::kQuorum : Mode::kTwoPhase;
+}
+
 using link::Milliseconds;
 
 uint64_t Microseconds(Duration duration) {
@@ -77,10 +87,7 @@ void FillView(const TransactionView& from, v1::Transaction* to) {
   to->set_remaining_ms(Milliseconds(from.remaining));
   to->set_age_ms(static_cast<uint64_t>(
       std::chrono::duration_cast<std::chrono::milliseconds>(from.age).count()));
-  if (from.mode) {
-    to->set_protocol(*from.mode == Mode::kQuorum ? v1::PROTOCOL_THREE_PHASE
-                                                 : v1::PROTOCOL_TWO_PHASE);
-  }
+  if (from.mode) to->set_protocol(ProtocolOf(*from.mode));
   to->set_progress(from.progress);
   if (IsSet(from.times.begun)) FillTiming(from, to->mutable_timing());
 }
@@ -95,7 +102,7 @@ void FillWhole(const TransactionView& from, v1::Transaction* to) {
 void Fill(const BeginAnswer& from, v1::BeginReply* to) {
   to->set_gtrid(ToString(from.gtrid));
   to->set_remaining_ms(Milliseconds(from.remaining));
-  to->set_protocol(from.mode == Mode::kQuorum ? v1::PROTOCOL_THREE_PHASE : v1::PROTOCOL_TWO_PHASE);
+  to->set_protocol(ProtocolOf(from.mode));
   to->set_one_phase(from.one_phase);
   if (from.committed_before) to->set_outcome(v1::OUTCOME_COMMITTED);
 
@@ -252,19 +259,18 @@ Result<BeginCall> FromProto(const v1::BeginRequest& request) {
   if (!label.ok()) return label;
   if (!v1::Protocol_IsValid(request.protocol())) {
     return InvalidArgument("protocol " + std::to_string(request.protocol()) +
-                           ": must be TWO_PHASE (1) or THREE_PHASE (2)");
+                           ": must be TWO_PHASE (1), THREE_PHASE (2) or PARALLEL (3)");
   }
   Result<std::vector<BranchAsked>> branches = ReadBranches(request.branches());
   if (!branches.ok()) return branches.status();
   Result<std::vector<Gid>> finished = ReadGids("finished", request.finished());
   if (!finished.ok()) return finished.status();
-  const bool three_phase = request.protocol() == v1::PROTOCOL_THREE_PHASE;
   return BeginCall{.timeout = std::chrono::milliseconds(request.timeout_ms()),
                    .client_key = request.client_key(),
                    .label = request.label(),
                    .branches = std::move(*branches),
                    .finished = std::move(*finished),
-                   .mode = three_phase ? Mode::kQuorum : Mode::kTwoPhase,
+                   .mode = ModeOf(request.protocol()),
                    .client = request.client(),
                    .one_phase = request.one_phase()};
 }

@@ -7,6 +7,7 @@
 #include "base/log/log.h"
 #include "base/mutant.h"
 #include "coordinator/core/one_phase.h"
+#include "coordinator/core/parallel_commit.h"
 #include "coordinator/core/three_phase.h"
 #include "coordinator/core/two_phase.h"
 #include "coordinator/server/transactions/admission.h"
@@ -41,7 +42,8 @@ std::string WhyRefused(RegistrationRefusal why, const Gtrid& gtrid) {
              "attempt";
     case RegistrationRefusal::kAppHeld:
       return "transaction " + ToString(gtrid) +
-             " is a three-phase commit, which does not support app-held branches: open the branch "
+             " is a three-phase or parallel commit, which does not support app-held branches: open "
+             "the branch "
              "at its agent, or begin with two-phase commit";
   }
   return "";
@@ -134,6 +136,8 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
                    .knows_deadlock = call.client != 0};
   if (call.mode == Mode::kQuorum) {
     live.core = std::make_unique<ThreePhase>(gtrid, call.client_key);
+  } else if (call.mode == Mode::kParallel) {
+    live.core = std::make_unique<ParallelCommit>(gtrid, call.client_key);
   } else if (one_phase) {
     live.core = std::make_unique<OnePhase>(gtrid);
   } else {
@@ -275,7 +279,7 @@ void LiveTransactions::Deliver(const Gtrid& gtrid, const Event& event, LinkId fr
   }
   if (settled) {
     Bury(it);
-  } else if (it->second.core->mode() == Mode::kQuorum &&
+  } else if (it->second.core->mode() != Mode::kTwoPhase &&
              it->second.core->phase() == CommitProtocol::Phase::kProposed &&
              !it->second.ask_timer) {
     it->second.ask_again = kAskAgain;
@@ -333,9 +337,15 @@ void LiveTransactions::Perform(Transaction& live, const SendPrepare& action, Lin
 
 // A disconnected agent gets the request if it reconnects in time.
 void LiveTransactions::TellPrepare(Transaction& live, const CommitProtocol::Branch& branch) {
+  BranchHolder& holder = live.holders[branch.gid.bqual.branch];
+  if (live.core->mode() == Mode::kParallel && branch.gid.gtrid.epoch < node_.term()) {
+    AgentRegistry::Link* agent = node_.agents().FindAgent(holder.agent_id);
+    if (agent == nullptr || !agent->hello.recalls_votes) return;
+    return agent->gathered.prepares.push_back(
+        {.gid = branch.gid, .recall_from = holder.incarnation});
+  }
   AgentRegistry::Link* link = LinkFor(live, branch);
   if (link == nullptr) return;
-  BranchHolder& holder = live.holders[branch.gid.bqual.branch];
   if (branch.app_held) HeldBy(*link, holder);
   SetOnce(holder.times.asked, node_.now());
   link->gathered.prepares.push_back(
@@ -344,9 +354,10 @@ void LiveTransactions::TellPrepare(Transaction& live, const CommitProtocol::Bran
 }
 
 void LiveTransactions::Perform(Transaction& live, const ProposeCommit& action, LinkId) {
-  // Meant for the term that issued the gtrid, and for no other.
-  const Term term =
-      MutantOn(Mutant::kLiveKeptAcrossTerms) ? node_.term() : live.core->gtrid().epoch;
+  // Without a STAGE record, only the term that issued the gtrid may decide it.
+  const Term term = live.core->mode() == Mode::kParallel || MutantOn(Mutant::kLiveKeptAcrossTerms)
+                        ? node_.term()
+                        : live.core->gtrid().epoch;
   node_.timers().Cancel(std::exchange(live.prepare_timer, std::nullopt));
   SetOnce(live.times.proposed, node_.now());
   ASSENT_FAILPOINT("coord.propose.before");
@@ -386,6 +397,17 @@ void LiveTransactions::Perform(Transaction& live, const SendAbort& action, LinkI
                                        .app_held = node_.NewsOf(action.app_held),
                                        .deadlock = deadlock});
   }
+}
+
+void LiveTransactions::Perform(Transaction& live, const AnnounceCommit&, LinkId) {
+  CommitAnswer answer{.outcome = Outcome::kCommitted};
+  for (const CommitProtocol::Branch& branch : live.core->branches()) {
+    answer.pending.push_back({branch.gid, "the decision is being logged"});
+  }
+  std::erase_if(live.committers, [&](const CommitWaiter& waiter) {
+    if (!waiter.for_applied) waiter.Say(answer);
+    return !waiter.for_applied;
+  });
 }
 
 void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) {
@@ -506,8 +528,8 @@ std::optional<Refusal> LiveTransactions::WhyNotHeldBy(const AgentRegistry::Link&
     if (auto refusal = WhyNotNewBranch(node_, asked.resource, &link)) return refusal;
   }
   auto it = all_.find(asked.gtrid);
-  if (it == all_.end() || it->second.core->mode() != Mode::kQuorum) return std::nullopt;
-  return WhyNotVoter(link, asked.resource);
+  if (it == all_.end() || it->second.core->mode() == Mode::kTwoPhase) return std::nullopt;
+  return WhyNotVoter(link, asked.resource, it->second.core->mode());
 }
 
 void LiveTransactions::ResumeWith(AgentRegistry::Link& link) {
@@ -596,7 +618,10 @@ void LiveTransactions::Perform(Transaction& live, const ProposeBegin&, LinkId) {
 
 void LiveTransactions::Perform(Transaction& live, const ProposeAbort&, LinkId) {
   const Gtrid& gtrid = live.core->gtrid();
-  node_.Propose(AbortDecision{gtrid}, [this, gtrid] { finishing_.RecordIn(gtrid, kRefusedRetry); });
+  node_.Propose(AbortDecision{gtrid}, [this, gtrid] {
+    finishing_.RecordIn(gtrid, kRefusedRetry);
+    Deliver(gtrid, ProposalRefused{});
+  });
 }
 
 void LiveTransactions::Perform(Transaction& live, const AskVoter& action, LinkId) {
@@ -672,8 +697,12 @@ void LiveTransactions::Resume(const DecisionTable::Begun& begun) {
     finishing_.BeginDecided(voters, /*commit=*/false, /*on_record=*/true, std::nullopt);
     return;
   }
-  Transaction live{.core = std::make_unique<ThreePhase>(begun.begin, node_.term()),
-                   .times = {.begun = node_.now() - AgeOfLogTime(node_, begun.begin.at_ms)}};
+  Transaction live{.times = {.begun = node_.now() - AgeOfLogTime(node_, begun.begin.at_ms)}};
+  if (begun.begin.IsStage()) {
+    live.core = std::make_unique<ParallelCommit>(begun.begin);
+  } else {
+    live.core = std::make_unique<ThreePhase>(begun.begin, node_.term());
+  }
   for (const QuorumVoter& voter : begun.begin.voters) {
     live.holders.push_back({.agent_id = voter.agent, .incarnation = voter.incarnation});
   }

@@ -41,7 +41,7 @@ class LiveTransactions {
     ClientShares::Place client{};       // Null if begun under an earlier leader.
     uint64_t process = 0;               // The client id of ClientCame; 0 if unknown.
     bool knows_deadlock = false;        // The client supports AbortCause::kDeadlock.
-    // ---- Of a three-phase commit ----
+    // ---- Of a three-phase or parallel commit ----
     std::optional<TimerQueue::Id> ask_timer;
     Duration ask_again{};
     std::optional<quorum::Request> group_asked{};  // Proposed, but not yet applied.
@@ -105,7 +105,7 @@ class LiveTransactions {
   // be.
   void SettleOlderThan(Term term);
 
-  // ---- Three-phase commits ----
+  // ---- Three-phase and parallel commits ----
   // Resumes one begun by an earlier leader: queries its voters, or sends them the abort.
   void Resume(const DecisionTable::Begun& begun);
   void VoterReplied(const link::VoterReplied& reply);
@@ -126,6 +126,7 @@ class LiveTransactions {
   void Perform(Transaction& live, const SendAbort& action, LinkId from);
   void Perform(Transaction& live, const ProposeBegin& action, LinkId from);
   void Perform(Transaction& live, const ProposeAbort& action, LinkId from);
+  static void Perform(Transaction& live, const AnnounceCommit& action, LinkId from);
   void Perform(Transaction& live, const AskVoter& action, LinkId from);
   void Perform(Transaction& live, const Settle& action, LinkId from);
 

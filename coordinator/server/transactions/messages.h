@@ -52,7 +52,7 @@ struct BeginCall {
   std::string label;
   std::vector<BranchAsked> branches{};
   std::vector<Gid> finished{};  // As in ReportCall.
-  Mode mode = Mode::kTwoPhase;  // Or kQuorum.
+  Mode mode = Mode::kTwoPhase;  // Or kQuorum or kParallel.
   Reply<BeginAnswer> reply{};
   std::optional<TraceContext> caller{};
   MonotonicTime came{};   // When the call reached this process.

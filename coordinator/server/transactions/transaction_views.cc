@@ -106,6 +106,10 @@ TransactionView ViewOf(const Node& node, const LiveTransactions::Transaction& li
   if (const Ticket* writer = live.core->granted()) {
     view.progress = "the application commits it in one phase on " + writer->gid.bqual.resource;
   }
+  if (live.core->mode() == Mode::kParallel && live.core->gtrid().epoch < node.term()) {
+    view.progress =
+        "an earlier leader staged it; the agent of each PREPARING branch must repeat its vote";
+  }
   if (proposer != nullptr) view.progress = quorum::ProgressOf(*proposer);
   if (live.core->phase() == CommitProtocol::Phase::kActive) {
     view.remaining = std::max(live.deadline - node.now(), Duration::zero());

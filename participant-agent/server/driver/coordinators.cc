@@ -42,7 +42,8 @@ void Coordinators::SendHello(std::vector<link::ServedResource> served) {
             .reports_journal = true,
             .enforces_policy = true,
             .reads_one_phase = true,
-            .runs_batches = RunsBatches(options_)};
+            .runs_batches = RunsBatches(options_),
+            .recalls_votes = true};
   for (const ResourceOptions& resource : options_.resources) {
     hello_.configured.push_back(resource.name);
   }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "participant-agent/core/branch_rules.h"
+
 namespace assent::agent {
 namespace {
 
@@ -10,7 +12,24 @@ constexpr auto kDeadlineNear = std::chrono::milliseconds(100);
 
 }  // namespace
 
+void Orders::Recall(const Peer& peer, const link::PrepareOrder& order) {
+  const Gid& gid = order.gid;
+  Resource* resource = resources_.Of(gid);
+  // The fence: once its epoch is over here, an unknown branch can no longer be opened.
+  if (resource == nullptr || !coordinators_.IsLatestLeader(peer)) return;
+  const LiveBranch* live = branches_.Find(gid);
+  const bool restarted = order.recall_from != journal_.agent_incarnation();
+  auto vote =
+      RecalledVote(gid, live != nullptr ? &live->core : nullptr, restarted, resource->scan());
+  if (!vote) return;
+  if (restarted && vote->vote == Vote::kNo) {
+    LogWarning("staged_branch_absent", {{"gtrid", ToString(gid.gtrid)}, {"gid", ToString(gid)}});
+  }
+  coordinators_.To(peer).votes.push_back(*std::move(vote));
+}
+
 void Orders::Prepare(const Peer& peer, const link::PrepareOrder& order) {
+  if (order.recall_from != 0) return Recall(peer, order);
   const Gid& gid = order.gid;
   const LiveBranch* live = branches_.Find(gid);
   if (order.app_held.has_value()) {

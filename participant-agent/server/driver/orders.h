@@ -28,6 +28,7 @@ class Orders {
   void AskVoters(const Peer& peer, const std::vector<link::VoterAsked>& asks);
 
  private:
+  void Recall(const Peer& peer, const link::PrepareOrder& order);
   // Finishes a read-only voter, which leaves no trace in the database. False for other branches.
   bool FinishReader(const link::FinishOrder& order);
   void FinishWithOwnEvidence(link::FinishOrder order);

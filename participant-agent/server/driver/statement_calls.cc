@@ -83,7 +83,8 @@ void StatementCalls::On(WorkDone& event) {
   std::vector<Reply<ExecuteAnswer>> waiting = std::exchange(calls.waiting, {});
   if (event.starting && event.start_refusal.has_value()) {
     // The coordinator counts this branch already, so the transaction can't do without it.
-    const CallError error{.code = Code::kAborted,
+    const bool permanent = event.start_refusal->cause == Cause::kMisuse;
+    const CallError error{.code = permanent ? Code::kInvalidArgument : Code::kAborted,
                           .reason = Reason::kDatabase,
                           .message = "the database of resource " + live->resource->name() +
                                      " did not begin a branch: " + event.start_refusal->message +

@@ -63,6 +63,12 @@ SystemStory::SystemStory(uint64_t seed, Tracing tracing, const coordinator::Code
       lock_user_(world_, operator_, nodes_, seed) {
   SetLogLevel(LogLevel::kError);
   Draw();
+  if (has_one_phase_ && seed >= kWithParallel) {
+    world_.habits.three_phase = 800;
+    world_.habits.voter_mode = Mode::kParallel;
+    faults_.insert(faults_.end(), {Fault{&SystemStory::CrashNode}, &SystemStory::CrashAgent,
+                                   &SystemStory::CutLeaderOff});
+  }
   Build();
 }
 

@@ -32,6 +32,8 @@ class SystemStory {
   // From this seed on, until the next range, applications commit in one phase, idempotency keys are
   // archived, and only every fifth seed has several groups.
   static constexpr uint64_t kWithOnePhase = 1'500'000'000;
+  // Within that range, from this seed on, parallel commit takes the place of three-phase commit.
+  static constexpr uint64_t kWithParallel = 1'750'000'000;
   // From this seed on services join transactions, and every seventh seed has several groups.
   static constexpr uint64_t kWithJoins = 2'000'000'000;
   // From this seed on, in place of joins, databases can't tell how a branch ended and have two or
