@@ -123,6 +123,10 @@ struct StartOptions {
   bool lock_timeout_is_cap = false;
   // With read_only: the branch keeps no change even if its SQL has made it writable.
   bool must_not_write = false;
+  // With kSerializable: the branch registers with the OrderGuard, and never votes read-only.
+  bool ordered = false;
+  // With kRepeatableRead and must_not_write: Start takes the snapshot, on the primary.
+  bool snapshot = false;
 };
 
 // Evidence that travels vote -> DECIDE-C -> COMMIT (docs/internals/protocols.md, "Heuristic
@@ -458,6 +462,19 @@ class Snapshot {
   virtual void Cancel() = 0;
 };
 
+// Makes conflicting branches with StartOptions::ordered commit in the order of their conflicts
+// (docs/internals/isolation.md). They cannot prepare while their database has no guard. Not
+// thread-safe. Errors are UNAVAILABLE, or FAILED_PRECONDITION with a remedy; close it after one.
+class OrderGuard {
+ public:
+  virtual ~OrderGuard() = default;
+  // Whether its table exists. Changes nothing.
+  virtual Result<bool> IsInstalled() = 0;
+  virtual Status Install() = 0;
+  // Establishes or continues the guard. Call it several times a second.
+  virtual Status Renew() = 0;
+};
+
 // Thread-safe: sessions may be opened from any thread. Opening blocks on the network.
 class ResourceManager {
  public:
@@ -499,6 +516,10 @@ class ResourceManager {
   // Makes the tables that agents keep in the database, which Probe does as well, and says for an
   // operator what came of it. Errors as of Examine. Unless overridden there are none.
   virtual Result<checkup::Check> MakeTables();
+
+  virtual Result<std::unique_ptr<OrderGuard>> OpenOrderGuard() {
+    return Status(Code::kUnimplemented, "this kind of database cannot order commits");
+  }
 };
 
 // Each adapter's maker. Neither connects: the first session or Probe does.

@@ -167,6 +167,13 @@ namespace assent {
   ASSENT_RAFT_MUTANTS(X)                                                                           \
   ASSENT_ETCD_MUTANTS(X)                                                                           \
   ASSENT_QUORUM_MUTANTS(X)                                                                         \
+  /* Isolation: docs/internals/isolation.md. */                                                    \
+  X(kGuardReadsNothing, "guard_reads_nothing")                                                     \
+  X(kGuardDroppedEarly, "guard_dropped_early")                                                     \
+  X(kGuardIgnoresRestart, "guard_ignores_restart")                                                 \
+  X(kOrderedReaderEndsEarly, "ordered_reader_ends_early")                                          \
+  X(kOrderedReadsUnlocked, "ordered_reads_unlocked")                                               \
+  X(kBarrierSkipsDrain, "barrier_skips_drain")                                                     \
   /* Parallel commit: 5.7. */                                                                      \
   X(kParallelUnstaged, "parallel_unstaged")                                                        \
   X(kParallelAbortUnlogged, "parallel_abort_unlogged")                                             \

@@ -144,6 +144,13 @@ Result<Transaction> Client::Begin(BeginOptions options) {
   return BeginWithCause(std::move(options), &unused);
 }
 
+Result<Transaction> Client::Snapshot(const std::vector<std::string>& resources,
+                                     milliseconds timeout) {
+  BeginOptions options{.timeout = timeout, .isolation = TransactionIsolation::kSnapshot};
+  for (const std::string& resource : resources) options.branches.push_back({.resource = resource});
+  return Begin(std::move(options));
+}
+
 Result<Transaction> Client::BeginWithCause(BeginOptions options, BranchCause* session_cause) {
   if (internal::Forked()) return internal::ForkError();
   if (Status status = CheckBegin(options); !status.ok()) return status;
@@ -173,6 +180,10 @@ Result<Transaction> Client::BeginWithCause(BeginOptions options, BranchCause* se
     return FailedPrecondition(
         "protocol is kThreePhase, but the coordinator is too old for it: upgrade the coordinator, "
         "or use kTwoPhase");
+  }
+  if (!committed && static_cast<TransactionIsolation>(reply.isolation()) != options.isolation) {
+    return FailedPrecondition(
+        "isolation is set, but the coordinator is too old for it: upgrade the coordinator");
   }
   if (committed || options.branches.empty()) return transaction;
   if (Status begun = TakeRegistered(options, std::move(reply), impl.get()); !begun.ok()) {

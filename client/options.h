@@ -74,6 +74,13 @@ enum class Protocol : uint8_t {
   kParallel,
 };
 
+// Isolation across databases (docs/guides/isolation.md).
+enum class TransactionIsolation : uint8_t {
+  kNone,          // Each branch has the level of its own database.
+  kSerializable,  // A conflict is a retryable abort.
+  kSnapshot,      // As Client::Snapshot, on the resources of `branches`.
+};
+
 struct BeginOptions {
   // Within which Commit must arrive; after it the transaction is rolled back. 0: the coordinator's
   // default (60 s). Its maximum is 1 h.
@@ -98,6 +105,8 @@ struct BeginOptions {
   // no other branch, key, lock or join. Some crashes then leave the outcome kUnknown permanently,
   // as in a local transaction.
   bool one_phase = false;
+  // Applies to every branch and join.
+  TransactionIsolation isolation = TransactionIsolation::kNone;
 };
 
 struct JoinOptions {

@@ -196,6 +196,12 @@ class Client {
   //                                   back.
   Result<Transaction> Begin(BeginOptions options = {});
 
+  // Begins a read-only transaction that sees each transaction in all of these resources or in none,
+  // and every one that was acknowledged before. Open each resource at most once, and end with
+  // Commit. FAILED_PRECONDITION names a branch that is stuck.
+  Result<Transaction> Snapshot(const std::vector<std::string>& resources,
+                               std::chrono::milliseconds timeout = {});
+
   // Takes a named lock for this process. Errors as of Transaction::Lock.
   Result<NamedLock> Lock(const std::string& name, const LockOptions& options = {});
 

@@ -189,6 +189,7 @@ void Fill(const ExamineAsked& from, v1::ExamineResource* to) {
   to->set_request_id(from.request);
   to->set_resource(from.resource);
   to->set_make_tables(from.make_tables);
+  to->set_guard(from.guard);
 }
 
 void Fill(const Examined& from, v1::ResourceExamined* to) {
@@ -199,8 +200,10 @@ void Fill(const Examined& from, v1::ResourceExamined* to) {
 }
 
 ExamineAsked FromProto(const v1::ExamineResource& from) {
-  return {
-      .request = from.request_id(), .resource = from.resource(), .make_tables = from.make_tables()};
+  return {.request = from.request_id(),
+          .resource = from.resource(),
+          .make_tables = from.make_tables(),
+          .guard = from.guard()};
 }
 
 Examined FromProto(const v1::ResourceExamined& from) {

@@ -64,6 +64,7 @@ struct AgentHello {
   bool reads_one_phase = false;  // It answers InspectAsked::one_phase.
   bool runs_batches = false;
   bool recalls_votes = false;  // It supports PrepareOrder::recall_from.
+  bool isolates = false;       // It supports GlobalIsolation.
 };
 
 struct GroupIdentity {
@@ -237,6 +238,7 @@ struct RegisterAnswer {
   std::optional<Gid> gid;  // Nothing: refused.
   Duration remaining{};
   Refusal refusal;
+  bool serializable = false;
 };
 struct PrepareOrder {
   Gid gid;
@@ -288,6 +290,7 @@ struct ExamineAsked {
   std::string resource{};  // Empty: the agent looks at itself.
   // Tries nothing: makes the tables that the agent keeps there.
   bool make_tables = false;
+  bool guard = false;  // As in assent.v1.ExamineResource.
 };
 // "What does your database answer to this query?"
 struct QueryAsked {

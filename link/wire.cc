@@ -133,6 +133,7 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
   made.enforces_policy = hello.enforces_policy();
   made.reads_one_phase = hello.reads_one_phase();
   made.runs_batches = hello.runs_batches();
+  made.isolates = hello.isolates();
   made.recalls_votes = hello.recalls_votes();
   return made;
 }
@@ -329,6 +330,7 @@ void Pack(const RegisterAnswer& from, v1::BranchRegistered* to) {
   to->set_request_id(from.request);
   if (from.gid) {
     to->set_gid(ToString(*from.gid));
+    to->set_serializable(from.serializable);
     to->set_remaining_ms(Milliseconds(from.remaining));
     return;
   }
@@ -417,6 +419,7 @@ v1::Hello ToProto(const AgentHello& hello) {
   made.set_enforces_policy(hello.enforces_policy);
   made.set_reads_one_phase(hello.reads_one_phase);
   made.set_runs_batches(hello.runs_batches);
+  made.set_isolates(hello.isolates);
   made.set_recalls_votes(hello.recalls_votes);
   made.set_cluster_uuid(hello.cluster_uuid);
   made.set_group_incarnation(hello.group_incarnation);
@@ -469,7 +472,7 @@ void FillFailure(const BranchFailure& from, Proto* to) {
 }
 
 RegisterAnswer Read(const v1::BranchRegistered& from) {
-  RegisterAnswer answer{.request = from.request_id()};
+  RegisterAnswer answer{.request = from.request_id(), .serializable = from.serializable()};
   if (from.code() != 0) {
     answer.refusal = {.status = {static_cast<Code>(from.code()), from.message()},
                       .reason = static_cast<Reason>(from.reason())};

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "adapters/common/commit_order.h"
 #include "adapters/common/finishable.h"
 #include "adapters/common/xid.h"
 #include "base/concat.h"
@@ -62,7 +63,7 @@ std::string OtherSession(const SessionMark& mark) {
 void PostgresVotesItself(const Gid& gid, const SessionMark& mark, BranchStatements* to) {
   const std::string id = PostgresLiteral(gid);
   to->mark = Concat({"SELECT set_config('assent.mark', '", mark.text, "', false)"});
-  to->begin.front() = Concat({"BEGIN; SET LOCAL assent.gid = ", id});
+  to->begin.front() += Concat({"; SET LOCAL assent.gid = ", id});
   constexpr std::string_view kTell =
       "SELECT CASE WHEN current_setting('synchronous_standby_names') = ''"
       " AND current_user = session_user"
@@ -121,8 +122,9 @@ void MariadbVotesItself(const Gid& /*gid*/, const SessionMark& mark, BranchState
                                 "' AND CONNECTION_ID() = ", mark.connection_id,
                                 " AND CONCAT(@@global.read_only) IN ('0', 'OFF')) THEN ",
                                 "SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = '", OtherSession(mark),
-                                ", or its server is read-only now'; END IF; ", to->prepare.at(0),
-                                "; ", to->prepare.at(1), "; END"});
+                                ", or its server is read-only now'; END IF; "});
+  for (const std::string& statement : to->prepare) checked.append(statement).append("; ");
+  checked += "END";
   to->prepare.resize(1);
   to->prepare.front() = std::move(checked);
 }
@@ -139,6 +141,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .remembers_ended = true,
      .session_id_sql = "SELECT pg_backend_pid()",
      .statements = PostgresStatements,
+     .order_commit = OrderOnPostgres,
      .require_finishable = RequireFinishableOnPostgres,
      .vote_itself = PostgresVotesItself,
      .vote_needs_answer = true,
@@ -158,6 +161,7 @@ constexpr std::array<Kind, 3> kKinds{{
      // A bare CONNECTION_ID() is answered by ProxySQL itself.
      .session_id_sql = "SELECT CONNECTION_ID() + 0",
      .statements = XaStatements,
+     .order_commit = OrderOnInnodb,
      .vote_itself = MariadbVotesItself,
      .later_evidence = LaterMariadbEvidence,
      // Shows gids as COMMIT and ROLLBACK want them.
@@ -166,6 +170,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .product = "MySQL",
      .session_id_sql = "SELECT CONNECTION_ID() + 0",
      .statements = XaStatements,
+     .order_commit = OrderOnInnodb,
      .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER CONVERT XID;", gid); }},
 }};
 

@@ -57,6 +57,8 @@ struct Kind {
   std::string_view session_id_sql;  // How a session learns what the server calls it.
 
   BranchStatements (*statements)(const Gid& gid) = nullptr;
+  // Changes them for a serializable transaction, before any of the functions below.
+  void (*order_commit)(const Gid& gid, BranchStatements* to) = nullptr;
   // Makes `prepare` fail before it prepares a branch that an agent with this user and this
   // ProbeReport.identity could not finish. Null: neither decides who can finish a branch.
   // Call it after vote_itself.

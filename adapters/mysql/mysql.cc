@@ -10,6 +10,7 @@
 #include "adapters/mysql/finish_session.h"
 #include "adapters/mysql/identity.h"
 #include "adapters/mysql/inspect.h"
+#include "adapters/mysql/order_guard.h"
 #include "adapters/mysql/position.h"
 #include "adapters/mysql/probe.h"
 #include "adapters/mysql/setup.h"
@@ -136,6 +137,15 @@ class MysqlResourceManager final : public ResourceManager {
     auto opened = Connection::Open(OfOneStep(), Purpose::kFinish);
     if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
     return mysql::InitWitnesses(*std::get<std::unique_ptr<Connection>>(opened), options_);
+  }
+
+  Result<std::unique_ptr<OrderGuard>> OpenOrderGuard() override {
+    ConnectOptions limited = options_;
+    limited.finish_timeout = limited.connect_timeout;
+    auto opened = Connection::Open(limited, Purpose::kFinish);
+    if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
+    return std::unique_ptr<OrderGuard>(std::make_unique<mysql::InnodbOrderGuard>(
+        std::get<std::unique_ptr<Connection>>(std::move(opened))));
   }
 
  private:

@@ -141,4 +141,16 @@ std::optional<Refusal> ScreenReader(std::string_view sql) {
           "not a query: only SELECT, WITH, VALUES, TABLE, SHOW, EXPLAIN and DESCRIBE are allowed"};
 }
 
+std::optional<Refusal> ScreenSnapshot(std::string_view sql) {
+  Lexer lexer(sql);
+  for (Token before, token = lexer.Next(); token.kind != Token::Kind::kEnd;
+       before = token, token = lexer.Next()) {
+    if ((before.IsWord("FOR") && (token.IsWord("SHARE") || token.IsWord("UPDATE"))) ||
+        (before.IsWord("LOCK") && token.IsWord("IN"))) {
+      return Refusal{.why = "a locking read would bypass the snapshot: remove the locking clause"};
+    }
+  }
+  return ScreenReader(sql);
+}
+
 }  // namespace assent::adapters::mysql

@@ -23,6 +23,8 @@ std::optional<Refusal> Screen(std::string_view sql);
 // For a caller that must not write. A procedure or a compound statement could end the read-only
 // transaction and then write, so only queries and savepoints pass.
 std::optional<Refusal> ScreenReader(std::string_view sql);
+// Also refuses locking reads, which see the latest commits instead of the snapshot.
+std::optional<Refusal> ScreenSnapshot(std::string_view sql);
 
 // The first word in upper case, behind comments; empty if there is none.
 std::string FirstWord(std::string_view sql);

@@ -17,12 +17,12 @@ namespace {
 
 class MysqlSnapshot final : public Snapshot {
  public:
-  explicit MysqlSnapshot(std::unique_ptr<Connection> connection)
-      : connection_(std::move(connection)) {}
+  MysqlSnapshot(std::unique_ptr<Connection> connection, bool consistent)
+      : connection_(std::move(connection)), consistent_(consistent) {}
 
   void Cancel() override { connection_->KillQuery(); }
   std::variant<ResultSet, WorkError> Read(const std::string& sql) override {
-    if (auto refused = ScreenReader(sql)) {
+    if (auto refused = consistent_ ? ScreenSnapshot(sql) : ScreenReader(sql)) {
       return WorkError{.cause = refused->cause, .detail = std::move(refused->why)};
     }
     LimitedRows rows;
@@ -49,6 +49,7 @@ class MysqlSnapshot final : public Snapshot {
 
  private:
   const std::unique_ptr<Connection> connection_;
+  const bool consistent_;
 };
 
 // The server goes on with a statement whose client is gone; so it is told when to stop.
@@ -88,7 +89,7 @@ std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOpt
                        .session_lost = true};
     }
   }
-  return std::make_unique<MysqlSnapshot>(std::move(connection));
+  return std::make_unique<MysqlSnapshot>(std::move(connection), of_primary);
 }
 
 }  // namespace assent::adapters::mysql

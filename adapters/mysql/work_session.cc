@@ -3,6 +3,7 @@
 #include <thread>
 #include <utility>
 
+#include "adapters/common/commit_order.h"
 #include "adapters/common/current_server.h"
 #include "adapters/common/xid.h"
 #include "adapters/mysql/finish.h"
@@ -11,6 +12,7 @@
 #include "adapters/mysql/screening.h"
 #include "adapters/mysql/statement.h"
 #include "adapters/mysql/witness.h"
+#include "base/mutant.h"
 
 namespace assent::adapters::mysql {
 namespace {
@@ -128,6 +130,7 @@ std::optional<WorkError> MysqlWorkSession::RetireIfDemoted() {
 
 WorkError MysqlWorkSession::ErrorOf(const SqlError& error, const std::string& what) {
   WorkError work = ToWorkError(error, what);
+  if (error.message.find(kGuardMissing) != std::string::npos) work.cause = Cause::kSerialization;
   if (read_only_ || !MeansReadOnlyServer(error)) return work;
   // A prepared branch is not rolled back here, which would write to the old primary's binary log.
   // The recovery scan ends it on the new primary.
@@ -188,9 +191,24 @@ std::optional<WorkError> MysqlWorkSession::ReadySession(const StartOptions& opti
 // For the next transaction alone.
 std::optional<SqlError> MysqlWorkSession::SetCharacteristics(const StartOptions& options) {
   std::string text = IsolationName(options.isolation);
-  if (options.read_only) text += text.empty() ? "READ ONLY" : ", READ ONLY";
+  if (ordered_ && MutantOn(Mutant::kOrderedReadsUnlocked)) text.clear();
+  if (options.read_only && !ordered_) text += text.empty() ? "READ ONLY" : ", READ ONLY";
   if (text.empty()) return std::nullopt;
   return connection_->Run("SET TRANSACTION " + text);
+}
+
+std::optional<WorkError> MysqlWorkSession::Begin(const StartOptions& options) {
+  std::optional<SqlError> failed = SetCharacteristics(options);
+  // XA START would take its snapshot only at the first read.
+  if (!failed)
+    failed = connection_->Run(snapshot_ ? "START TRANSACTION WITH CONSISTENT SNAPSHOT"
+                                        : "XA START " + LiteralOf());
+  if (!failed && ordered_) failed = connection_->Run(kJoinInnodbSql);
+  // The branch must write its row, so a savepoint takes the place of READ ONLY.
+  if (!failed && ordered_ && read_only_) failed = connection_->Run("SAVEPOINT assent_reader");
+  if (failed) return StartFailed(*failed);
+  if (!snapshot_) return std::nullopt;
+  return AsWorkError(WhyNotPrimaryForWork(*connection_), Cause::kNotPrimary);
 }
 
 std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOptions& options) {
@@ -201,10 +219,17 @@ std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOpti
                   ToString(gid_) + (state_ == State::kPrepared ? ", prepared" : ", active"));
   }
   // A crash loses a prepared branch without writes, and recovery would then abort the transaction.
-  if (gid.bqual.mode == Mode::kParallel && !options.read_only && !options_.witness) {
+  if (gid.bqual.mode == Mode::kParallel && (!options.read_only || options.ordered) &&
+      !options_.witness) {
     return Misuse("parallel commit needs witness = true for resource " + options_.resource +
                   ": set it in the agent's configuration, or begin with two-phase commit");
   }
+  if (options.ordered && options.must_not_write) {
+    return Misuse("a serializable branch needs a write grant for resource " + options_.resource +
+                  ": read from a snapshot instead");
+  }
+  ordered_ = options.ordered;
+  snapshot_ = options.snapshot;
   gid_ = gid;
   read_only_ = options.read_only;
   must_not_write_ = options.must_not_write;
@@ -215,9 +240,7 @@ std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOpti
   std::optional<WorkError> error = ReadySession(options);
   if (!error && MayGoAhead(announced, options)) error = StartAhead(announced, options);
   if (!error && !ahead_) {
-    std::optional<SqlError> failed = SetCharacteristics(options);
-    if (!failed) failed = connection_->Run("XA START " + LiteralOf());
-    if (failed) error = StartFailed(*failed);
+    error = Begin(options);
     connection_->tracked() = {};  // That was us.
   }
   if (!error) {
@@ -255,8 +278,9 @@ std::optional<WorkError> MysqlWorkSession::Refuse(const std::string& sql, bool k
     return Misuse("this statement is not the next announced statement");
   }
   if (auto demoted = RetireIfDemoted()) return StatementFailed(sql, *std::move(demoted), true);
-  if (auto refusal = must_not_write_ ? ScreenReader(sql) : Screen(sql)) {
-    if (must_not_write_ && !Screen(sql))
+  const bool reader = must_not_write_ || (ordered_ && read_only_);
+  if (auto refusal = snapshot_ ? ScreenSnapshot(sql) : reader ? ScreenReader(sql) : Screen(sql)) {
+    if (must_not_write_ && !snapshot_ && !Screen(sql))
       *refusal = {Cause::kPermission, refusal->why + " (the caller has no write grant)"};
     return StatementFailed(sql, {.cause = refusal->cause, .detail = refusal->why}, !keep_on_error);
   }
@@ -440,6 +464,8 @@ PrepareAnswer MysqlWorkSession::VoteNo(WorkError error) {
 
 std::vector<std::string> MysqlWorkSession::StepsToPrepare() const {
   std::vector<std::string> statements;
+  if (ordered_ && read_only_) statements.emplace_back("ROLLBACK TO assent_reader");
+  if (ordered_) statements.push_back(InnodbOrderSql(gid_));
   if (options_.witness) statements.push_back(WriteWitness(options_.database, gid_));
   statements.push_back("XA END " + LiteralOf());
   statements.push_back("XA PREPARE " + LiteralOf());
@@ -483,7 +509,8 @@ PrepareAnswer MysqlWorkSession::Prepare() {
   if (auto demoted = RetireIfDemoted()) return VoteNo(*std::move(demoted));
   if (auto error = timeouts_.LiftForPrepare(*connection_))
     return VoteNo(ToWorkError(*error, "SET SESSION max_statement_time"));
-  if (read_only_) {
+  if (snapshot_) return Rollback() ? PrepareAnswer{.vote = Vote::kReadOnly} : VoteNo(SessionLost());
+  if (read_only_ && !ordered_) {
     // Only branches that the server itself kept from writing may vote so
     // (docs/internals/protocols.md 14.11). It is not prepared: a read-only branch would vanish with
     // its session or at a crash.
@@ -516,8 +543,9 @@ bool MysqlWorkSession::Rollback() {
   if (state_ != State::kActive) return true;
   // XA END fails where it stands ended or prepared already, or where the server has rolled the
   // branch back (MariaDB 1399, MySQL 1614 but ended all the same); XA ROLLBACK then tells.
-  (void)connection_->Run("XA END " + LiteralOf());
-  if (connection_->Run("XA ROLLBACK " + LiteralOf())) {
+  if (!snapshot_) (void)connection_->Run("XA END " + LiteralOf());
+  if (connection_->Run(snapshot_ ? "ROLLBACK AND NO CHAIN NO RELEASE"
+                                 : "XA ROLLBACK " + LiteralOf())) {
     // What state the session is in can't be told; closing it rolls back.
     connection_->MarkLost();
     return false;

@@ -148,6 +148,7 @@ class MysqlWorkSession final : public WorkSession {
   WorkError StatementFailed(const std::string& sql, WorkError error, bool dooms);
   // The branch is over, and the session free for another.
   void BranchOver();
+  std::optional<WorkError> Begin(const StartOptions& options);
   std::vector<std::string> StepsToPrepare() const;
   std::optional<WorkError> EndAndPrepare();
   PrepareAnswer VoteNo(WorkError error);
@@ -167,6 +168,8 @@ class MysqlWorkSession final : public WorkSession {
   Gid gid_;
   bool read_only_ = false;
   bool must_not_write_ = false;
+  bool ordered_ = false;
+  bool snapshot_ = false;
   std::optional<Doom> doom_;
   SessionTimeouts timeouts_;
   LoginDefaults defaults_;

@@ -1,5 +1,6 @@
 #include "adapters/postgres/branch_steps.h"
 
+#include "adapters/common/commit_order.h"
 #include "adapters/postgres/connection.h"
 
 namespace assent::adapters::postgres {
@@ -19,12 +20,25 @@ std::vector<std::string> BeginSteps(const StartOptions& options) {
       begin += " ISOLATION LEVEL SERIALIZABLE";
       break;
   }
-  if (options.read_only) begin += " READ ONLY";
+  if (options.read_only && !options.ordered) begin += " READ ONLY";
   std::vector<std::string> steps = {std::move(begin)};
   if (options.lock_timeout) {
     steps.push_back("SET LOCAL lock_timeout = " + std::to_string(options.lock_timeout->count()));
   }
+  if (options.snapshot) steps.emplace_back("SELECT");
+  if (options.read_only && options.ordered) {
+    // Only the end of a subtransaction can make the branch writable again. With a later snapshot
+    // the
+    // server would apply its weaker conflict rules for read-only transactions.
+    steps.insert(steps.end(), {"SELECT", "SAVEPOINT assent_reader", "SET TRANSACTION READ ONLY"});
+  }
   return steps;
+}
+
+std::vector<std::string> StepsToOrder(const StartOptions& options) {
+  if (!options.ordered) return {};
+  if (!options.read_only) return {PostgresOrderSql()};
+  return {"ROLLBACK TO assent_reader", PostgresOrderSql()};  // Predicate locks remain.
 }
 
 const std::vector<std::string>& StepsToPrepare(bool with_position) {

@@ -9,6 +9,8 @@
 namespace assent::adapters::postgres {
 
 std::vector<std::string> BeginSteps(const StartOptions& options);
+// These precede StepsToPrepare.
+std::vector<std::string> StepsToOrder(const StartOptions& options);
 
 // What comes before PREPARE TRANSACTION. The last one selects the transaction's id.
 const std::vector<std::string>& StepsToPrepare(bool with_position);

@@ -4,11 +4,13 @@
 #include <iterator>
 #include <utility>
 
+#include "adapters/common/commit_order.h"
 #include "adapters/common/xid.h"
 #include "adapters/postgres/classify.h"
 #include "adapters/postgres/evidence.h"
 #include "adapters/postgres/lock_waits.h"
 #include "adapters/postgres/look_up.h"
+#include "adapters/postgres/order_guard.h"
 #include "adapters/postgres/owner.h"
 #include "adapters/postgres/wal_access.h"
 
@@ -391,12 +393,17 @@ Result<std::vector<PreparedBranch>> PostgresFinishSession::Recover() {
       " greatest(0, floor(extract(epoch FROM clock_timestamp() - prepared)))::bigint::text"
       " FROM pg_prepared_xacts"
       " WHERE database = current_database() AND (starts_with(gid, 'assent:" +
-      cluster_ + ".') OR starts_with(gid, '" + std::string(kTrialPrefix) + "'))");
+      cluster_ + ".') OR starts_with(gid, '" + std::string(kTrialPrefix) +
+      "') OR starts_with(gid, '" + std::string(kGuardPrefix) + "'))");
   if (auto* failure = std::get_if<Failure>(&answer)) return ToStatus(what, *failure);
   std::vector<std::string> trials;
   std::vector<PreparedBranch> branches;
   const PgResult& listed = std::get<PgResult>(answer);
   for (int row = 0; row < listed.rows(); ++row) {
+    if (listed.Text(row, 0).starts_with(kGuardPrefix)) {
+      DropGuardIfUnused(*connection_, std::string(listed.Text(row, 0)));
+      continue;
+    }
     if (IsTrialOf(listed.Text(row, 0), cluster_, resource_)) {
       trials.emplace_back(listed.Text(row, 0));
       continue;

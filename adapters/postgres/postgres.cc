@@ -5,6 +5,7 @@
 #include "adapters/postgres/finish_session.h"
 #include "adapters/postgres/inspect.h"
 #include "adapters/postgres/one_phase.h"
+#include "adapters/postgres/order_guard.h"
 #include "adapters/postgres/probe.h"
 #include "adapters/postgres/setup.h"
 #include "adapters/postgres/snapshot.h"
@@ -125,6 +126,15 @@ class PostgresResource final : public ResourceManager {
       return ToStatus(*error);
     }
     return postgres::Examine(std::get<std::unique_ptr<Connection>>(std::move(opened)), limited);
+  }
+
+  Result<std::unique_ptr<OrderGuard>> OpenOrderGuard() override {
+    ConnectOptions limited = options_;
+    limited.finish_timeout = limited.connect_timeout;
+    auto opened = Connection::Open(limited, Purpose::kFinish);
+    if (auto* error = std::get_if<WorkError>(&opened)) return ToStatus(*error);
+    return std::unique_ptr<OrderGuard>(std::make_unique<PostgresOrderGuard>(
+        std::get<std::unique_ptr<Connection>>(std::move(opened)), options_.user));
   }
 
  private:

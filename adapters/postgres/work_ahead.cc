@@ -47,6 +47,7 @@ std::optional<Failure> PostgresWorkSession::StartAhead(const Gid& gid,
     pipeline_.Add(statement.sql, Parameters(statement.parameters));
   }
   if (prepare_announced_) {
+    for (const std::string& step : order_steps_) pipeline_.AddStep(step);
     for (const std::string& step : StepsToPrepare(server_.has_position())) pipeline_.AddStep(step);
     pipeline_.Add("PREPARE TRANSACTION " + PostgresLiteral(gid), Parameters({}));
     for (const std::string& step : forget_steps_) pipeline_.AddStep(step);
@@ -83,7 +84,8 @@ std::variant<ResultSet, WorkError> PostgresWorkSession::ExecuteAhead(const std::
 PrepareAnswer PostgresWorkSession::PrepareAhead() {
   const std::string what = "PREPARE of " + ToString(*gid_);
   GivenVote vote;
-  for (size_t left = StepsToPrepare(server_.has_position()).size() + 1; left > 0; --left) {
+  for (size_t left = order_steps_.size() + StepsToPrepare(server_.has_position()).size() + 1;
+       left > 0; --left) {
     auto answer = pipeline_.Next();
     if (auto* failure = std::get_if<Failure>(&answer)) {
       const Failure why = std::move(*failure);
@@ -133,8 +135,9 @@ void PostgresWorkSession::DropAhead() {
   if (!ahead_) return;
   const Ahead ahead = *std::exchange(ahead_, std::nullopt);
   bool prepared = false;
-  for (size_t left =
-           ahead.prepare ? ahead.statements + StepsToPrepare(server_.has_position()).size() + 1 : 0;
+  for (size_t left = ahead.prepare ? ahead.statements + order_steps_.size() +
+                                         StepsToPrepare(server_.has_position()).size() + 1
+                                   : 0;
        left > 0; --left) {
     auto answer = pipeline_.Next();
     const auto* result = std::get_if<PgResult>(&answer);

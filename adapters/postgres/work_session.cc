@@ -3,11 +3,14 @@
 #include <string_view>
 #include <utility>
 
+#include "adapters/common/commit_order.h"
+#include "adapters/common/text.h"
 #include "adapters/common/xid.h"
 #include "adapters/postgres/branch_steps.h"
 #include "adapters/postgres/classify.h"
 #include "adapters/postgres/read_only.h"
 #include "adapters/postgres/statement.h"
+#include "base/mutant.h"
 
 namespace assent::adapters::postgres {
 namespace {
@@ -76,6 +79,7 @@ WorkError PostgresWorkSession::Misuse(const std::string& detail) const {
 
 WorkError PostgresWorkSession::Error(Cause cause, const Failure& failure,
                                      const std::string& what) const {
+  if (failure.message.find(kGuardMissing) != std::string::npos) cause = Cause::kSerialization;
   return {.cause = failure.lost ? Cause::kConnectionLost : cause,
           .code = failure.code,
           .detail = what + " on " + resource_ + ": " + failure.Text(),
@@ -122,6 +126,8 @@ std::optional<WorkError> PostgresWorkSession::Start(const Gid& gid, const StartO
   if (gid.bqual.mode == assent::Mode::kParallel && freshness_.ChecksTypesAfterPrepare()) {
     return Retire(Outdated("its compiled functions depend on column types"));
   }
+  snapshot_ = options.snapshot;
+  order_steps_ = StepsToOrder(options);
   std::optional<Failure> failure;
   bool ahead = MayGoAhead(options);
   if (ahead) failure = StartAhead(gid, options);
@@ -174,6 +180,11 @@ std::optional<WorkError> PostgresWorkSession::Refuse(const std::string& sql,
   if (connection_->superseded()) return FailStatement(NotPrimary(*what, kOtherServer), false);
   if (std::string why = WhyRefused(sql); !why.empty()) {
     return FailStatement(Misuse(*what + " refused: " + why), keep_on_error);
+  }
+  // Before PostgreSQL 16, RESET changes the level of a running transaction.
+  if (snapshot_ && AsciiLowercase(sql).find("transaction_isolation") != std::string::npos) {
+    return FailStatement(Misuse(*what + " refused: a snapshot must not name transaction_isolation"),
+                         keep_on_error);
   }
   if (parameters.number_with_nul() != 0 || sql.find('\0') != std::string::npos) {
     std::string where = parameters.number_with_nul() != 0
@@ -307,12 +318,12 @@ PrepareAnswer PostgresWorkSession::Prepare() {
                .detail = "PREPARE of " + ToString(*gid_) + " on " + resource_ +
                          ": an earlier statement failed: " + failed_->detail});
   }
-  if (server_.in_recovery) return EndOnStandby();
+  if (server_.in_recovery || snapshot_) return EndOnStandby();
   if (auto answer = RefuseIfWritable()) return *std::move(answer);
   if (ahead_) return PrepareAhead();
   if (connection_->superseded())
     return No(NotPrimary("PREPARE of " + ToString(*gid_), kOtherServer));
-  if (!wrote_) {
+  if (!wrote_ && (order_steps_.empty() || MutantOn(Mutant::kOrderedReaderEndsEarly))) {
     if (auto answer = TryReadOnly()) return *std::move(answer);
   }
   return PrepareWriter();
@@ -375,7 +386,8 @@ PrepareAnswer PostgresWorkSession::PrepareWriter() {
   const std::string what = "PREPARE of " + ToString(*gid_);
   pipeline_.Forget();
   const Answers answers =
-      connection_->RunPrepare(Joined(StepsToPrepare(server_.has_position())) +
+      connection_->RunPrepare((order_steps_.empty() ? "" : Joined(order_steps_) + "; ") +
+                              Joined(StepsToPrepare(server_.has_position())) +
                               "; PREPARE TRANSACTION " + PostgresLiteral(*gid_) + "; " + forget_);
   std::optional<GivenVote> vote;
   bool prepared = false;

@@ -133,6 +133,8 @@ class PostgresWorkSession final : public WorkSession {
   std::optional<Gid> gid_;  // The open branch.
   bool read_only_ = false;  // It was opened so.
   bool must_not_write_ = false;
+  bool snapshot_ = false;
+  std::vector<std::string> order_steps_;  // StepsToOrder.
   // The first failed statement of the open branch: it can only roll back.
   std::optional<WorkError> failed_;
   bool wrote_ = false;      // A statement has changed rows.

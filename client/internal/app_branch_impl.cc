@@ -47,7 +47,9 @@ WorkFailure AppBranchImpl::Failed(const char* verb, const WorkError& error) cons
                                Aborted(std::string(verb) + " of app-held branch " + gid() +
                                        " on its own session: " + error.status.message()));
   failure.error.resource = resource();
-  failure.error.cause = error.cause;
+  // Drivers report a missing commit order guard as a constraint violation.
+  const bool unguarded = Mentions(error.status.message(), "assent_guard_missing");
+  failure.error.cause = unguarded ? BranchCause::kSerialization : error.cause;
   failure.error.database_code = error.database_code;
   return failure;
 }

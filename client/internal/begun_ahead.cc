@@ -20,6 +20,7 @@ v1::BeginRequest ToProto(const BeginOptions& options) {
   request.set_timeout_ms(static_cast<uint32_t>(options.timeout.count()));
   request.set_client_key(options.client_key);
   request.set_label(options.label);
+  request.set_isolation(static_cast<v1::TransactionIsolation>(options.isolation));
   request.set_one_phase(options.one_phase && options.branches.size() == 1);
   if (options.protocol == Protocol::kThreePhase) request.set_protocol(v1::PROTOCOL_THREE_PHASE);
   if (options.protocol == Protocol::kParallel) request.set_protocol(v1::PROTOCOL_PARALLEL);
@@ -35,7 +36,8 @@ v1::BeginRequest ToProto(const BeginOptions& options) {
 
 // All that ToProto sends, but for the age of sessions.
 std::string BegunAhead::KindOf(const BeginOptions& options) {
-  if (!options.client_key.empty()) return "";
+  if (!options.client_key.empty() || options.isolation == TransactionIsolation::kSnapshot)
+    return "";
   std::string kind;
   kind.reserve(kKindBytes);
   const auto add_number = [&kind](auto number) {
@@ -48,6 +50,7 @@ std::string BegunAhead::KindOf(const BeginOptions& options) {
   };
   add_number(options.timeout.count());
   add_number(options.protocol);
+  add_number(options.isolation);
   add_number(options.one_phase);
   add_text(options.label);
   for (const PlannedBranch& planned : options.branches) {

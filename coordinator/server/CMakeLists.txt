@@ -8,6 +8,7 @@ add_library(assent_coordinator_driver STATIC
   cluster/group_count.cc cluster/group_share.cc cluster/group_upkeep.cc cluster/handover.cc cluster/member_guard.cc
   cluster/membership.cc
   driver/driver.cc driver/drivers.cc driver/group_keeper.cc driver/log_follower.cc
+  isolation/order_guards.cc isolation/snapshots.cc
   joins/joins.cc
   locks/deadlock_breaker.cc locks/locks.cc locks/transaction_ages.cc locks/watched_owners.cc
   monitoring/group_metrics.cc
@@ -20,7 +21,7 @@ add_library(assent_coordinator_driver STATIC
   transactions/absent_branches.cc transactions/admission.cc transactions/attending_clients.cc
   transactions/commit_barrier.cc transactions/end_batch.cc transactions/finishing_transactions.cc
   transactions/live_transactions.cc transactions/recorded_transactions.cc transactions/transaction_views.cc
-  transactions/decision_report.cc transactions/one_phase_log.cc transactions/views.cc)
+  transactions/decision_report.cc transactions/one_phase_log.cc transactions/part_caller.cc transactions/read_barriers.cc transactions/views.cc)
 add_library(assent::coordinator_driver ALIAS assent_coordinator_driver)
 target_link_libraries(assent_coordinator_driver
   PUBLIC assent::access assent::base assent::coordinator_core assent::metrics

@@ -35,6 +35,7 @@ struct Options {
   int coordinators = 0;  // 0: three, or two with etcd.
   int concurrency = 8;
   std::string protocol = "2pc";
+  std::string isolation = "none";
   bool keep = false;
   bool no_faults = false;
   bool observe = false;
@@ -286,6 +287,8 @@ int RunQuickstart(const Options& options) {
 
   BankOptions bank_options;
   bank_options.concurrency = options.concurrency;
+  if (options.isolation == "serializable")
+    bank_options.isolation = client::TransactionIsolation::kSerializable;
   if (cluster_options.three_phase) bank_options.protocol = client::Protocol::kThreePhase;
   // Three-phase commit does not support app-held connections.
   const bool own_connections = !cluster_options.three_phase;
@@ -358,6 +361,8 @@ int main(int argc, char** argv) {
           "Commit protocol: the coordinators decide (2pc), or a majority of the agents decides, "
           "even without a coordinator (3pc)")
       .OneOf({"2pc", "3pc"});
+  set.Add("isolation", &options.isolation, "Isolation across the databases")
+      .OneOf({"none", "serializable"});
   set.Add("keep", &options.keep, "Leave the cluster running, and print how to connect");
   set.Add("no_faults", &options.no_faults, "Do not kill any process");
   set.Add("observe", &options.observe,

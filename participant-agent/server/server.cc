@@ -53,8 +53,11 @@ Server::Server(const Options& options, std::unique_ptr<Journal> journal, Manager
   };
   driver_ = std::make_unique<Driver>(options_, *journal_, clock_, std::move(reach), inbox_);
   driver_->GuardWith(guard_);
-  if (RunsBatches(options))
-    driver_->RunBatchesWith(std::bind_front(&RunBatchPart, Gate{inbox_, guard_}));
+  driver_->RunBatchesWith(
+      [this, on = RunsBatches(options)](const link::BatchPart& part, const auto& done) {
+        // A part without statements only opens a snapshot.
+        if (on || part.statements.empty()) RunBatchPart({inbox_, guard_}, part, done);
+      });
 }
 
 Result<std::unique_ptr<Server>> Server::Start(const Options& options, ManagerFactory factory,

@@ -9,7 +9,7 @@ target_include_directories(assent_bench_histogram PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_bench_histogram PRIVATE assent::warnings)
 
 add_library(assent_bench_lib STATIC
-  agent_held_worker.cc app_held_worker.cc one_writer.cc runner.cc counts.cc crew.cc distance.cc house.cc onlookers.cc plot.cc processor_time.cc
+  agent_held_worker.cc isolation_workers.cc app_held_worker.cc one_writer.cc runner.cc counts.cc crew.cc distance.cc house.cc onlookers.cc plot.cc processor_time.cc
   bare_log.cc bare_loop.cc bare_wire.cc checked_worker.cc raw_worker.cc recovery.cc relay.cc relayed_worker.cc report.cc sessions.cc transfer.cc worker.cc)
 target_include_directories(assent_bench_lib PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_bench_lib

@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "tests/bench/isolation_workers.h"
 #include "tests/bench/runner.h"
 
 namespace assent::bench {
@@ -125,6 +126,11 @@ const std::vector<Mode>& Modes() {
       OneWriter("raw-one-phase", MakeRawOnePhase, {"raw-local", "one-writer"}),
       OneWriter("one-writer", MakeOneWriter, {"raw-local"}),
       OneWriter("one-phase", MakeOnePhase, {"raw-local", "raw-one-phase", "one-writer"}),
+      {"local-serializable", ThreadsOf(MakeLocallySerializable)},
+      Compared("serializable", MakeSerializable, {"local-serializable"}),
+      {"hot-for-update", ThreadsOf(MakeHotForUpdate)},
+      Compared("hot-serializable", MakeHotSerializable, {"hot-for-update"}),
+      Compared("snapshots", MakeBesideSnapshots, {"agent-held"}),
       External("python-xa"),
       External("python-bare", {"python-xa"}),
       External("python-own", {"python-xa", "python-bare"}),

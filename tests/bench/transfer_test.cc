@@ -14,7 +14,8 @@ TEST(Transfer, EveryModeCommitsAndForcesWhatItSays) {
       .concurrencies = {1}, .length = std::chrono::milliseconds(1500), .rounds = 1};
   options.house.witness = true;
   for (const Mode& mode : Modes()) {
-    if (!mode.external) options.modes.push_back(mode);
+    // The snapshot readers require a rate, which a test must not.
+    if (!mode.external && mode.name != "snapshots") options.modes.push_back(mode);
   }
   const auto measured = RunTransfer(options, [](const Measurement&) {});
   ASSERT_TRUE(measured.ok()) << measured.status().ToString();

@@ -121,6 +121,7 @@ void Bank::Work(int index, Worker* worker) {
     begin.timeout = options_.transaction_timeout;
     begin.label = transfer.told.id;
     begin.protocol = options_.protocol;
+    begin.isolation = options_.isolation;
     const uint64_t every = options_.own_connections_every;
     const bool own = every != 0 && number % every == 0 && PlanOwn(&connections, &begin);
     auto transaction = client_->Begin(begin);

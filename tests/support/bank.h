@@ -55,6 +55,7 @@ struct BankOptions {
   // Within which Commit must arrive; after it a vanished client's transaction is rolled back.
   std::chrono::milliseconds transaction_timeout{10'000};
   client::Protocol protocol = client::Protocol::kTwoPhase;
+  client::TransactionIsolation isolation = client::TransactionIsolation::kNone;
   std::chrono::milliseconds lock_timeout{2'000};
   // How long one Commit or Rollback retries before it returns UNKNOWN and the worker asks again.
   std::chrono::milliseconds ask_for{3'000};

@@ -44,7 +44,10 @@ Result<Driver*> EntryPoint::Route(const Caller& caller, BeginCall& call) const {
   call.came = SystemClock().Now();
   call.from = caller.Client();
   call.caller = ParseTraceparent(caller.Traceparent());
-  Driver& driver = drivers_.ForBegin(call.client_key);
+  // Group 0 raises the commit barrier.
+  Driver& driver = call.isolation == GlobalIsolation::kSnapshot
+                       ? drivers_.first()
+                       : drivers_.ForBegin(call.client_key);
   drivers_.PassOn(call.finished, driver, call.permit);
   return &driver;
 }

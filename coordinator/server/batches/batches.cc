@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "coordinator/server/transactions/part_caller.h"
+
 namespace assent::coordinator {
 
 namespace {
@@ -83,14 +85,8 @@ void Batches::SendPart(const Gtrid& gtrid) {
                        .remaining = batch.deadline.first - node_.now(),
                        .statements = std::move(batch.call.parts[batch.part].statements),
                        .read_only = !permit.MayWrite(branch.resource),
-                       .result_bytes_max = batch.result_bytes_left,
-                       .client = batch.call.begin.from};
-  if (permit.identity() != nullptr) {
-    part.identities = permit.identity()->names;
-    part.serial = permit.identity()->serial;
-  }
-  if (const auto policy = permit.has_policy() ? node_.limits().guard->active() : nullptr)
-    part.token = policy->tokens.Of(gtrid);
+                       .result_bytes_max = batch.result_bytes_left};
+  SetCaller(node_, batch.call.begin, &part);
   AgentRegistry::Link& link = *std::get<AgentRegistry::Link*>(agent);
   batch.link = link.id;
   link.gathered.batch_parts.push_back(std::move(part));

@@ -43,6 +43,8 @@ Result<BatchCall> FromProto(const v1::BatchRequest& request) {
   begin.set_label(request.label());
   begin.set_timeout_ms(request.timeout_ms());
   begin.set_protocol(request.protocol());
+  if (request.isolation() == v1::ISOLATION_LEVEL_SERIALIZABLE)
+    begin.set_isolation(v1::TRANSACTION_ISOLATION_SERIALIZABLE);
   Result<BeginCall> begun = FromProto(begin);
   if (!begun.ok()) return begun.status();
 

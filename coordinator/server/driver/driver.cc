@@ -75,6 +75,7 @@ void Driver::HandleEach(std::vector<DriverEvent>& events) {
   if (handover_.under_way()) one_phase_log_.Flush();
   handover_.GoOn(/*in_time=*/true);
   barrier_.GoOn();
+  read_barriers_.GoOn();
   deadlocks_.GoOn();
   locks_.GoOn();
   share_.GoOn();
@@ -103,6 +104,8 @@ void Driver::ShutDown() {
   const Refusal stopping = Stopping();
   one_phase_log_.Flush();
   barrier_.Stop(stopping);
+  read_barriers_.Stop(stopping);
+  guards_.GiveUpAll();
   live_.Destroy(stopping);
   joins_.LeadLost(stopping);
   batches_.LeadLost(stopping);
@@ -134,6 +137,20 @@ void Driver::Die(Status why) {
 
 // ---- Clients ------------------------------------------------------------------------------------
 
+template <typename Call>
+bool Driver::AwaitsGuard(const BeginCall& begin, Call& call) {
+  const std::optional<std::string> resource = guards_.Missing(begin);
+  if (!resource) return false;
+  guards_.Await(*resource, [this, call = std::move(call)](std::optional<Refusal> no) mutable {
+    no ? call.reply(*std::move(no)) : this->On(call);
+  });
+  return true;
+}
+
+void Driver::On(BatchCall& call) {
+  if (!AwaitsGuard(call.begin, call)) batches_.Run(call);
+}
+
 void Driver::On(BeginCall& call) {
   NoteReports(call.finished);
   if (!node_.Ready()) {
@@ -146,7 +163,8 @@ void Driver::On(BeginCall& call) {
         Unavailable("this coordinator is transferring leadership: retry at the new leader")));
     return;
   }
-  live_.Begin(call);
+  if (call.isolation == GlobalIsolation::kSnapshot) return snapshots_.Begin(call);
+  if (!AwaitsGuard(call, call)) live_.Begin(call);
 }
 
 void Driver::On(CommitCall& call) {
@@ -178,6 +196,7 @@ void Driver::CommitLive(CommitCall& call) {
 // The result is part of the Commit reply. If it is missing, the client calls Begin.
 void Driver::BeginNext(CommitCall& call) {
   if (!call.next || handover_.under_way() || share_.IsRetired()) return;
+  if (call.next->isolation == GlobalIsolation::kSnapshot || guards_.Missing(*call.next)) return;
   std::optional<BeginAnswer> begun = live_.BeginAhead(*call.next);
   if (!begun) return;
   call.reply = [this, reply = std::move(call.reply),
@@ -320,7 +339,10 @@ void Driver::On(LinkInput& event) {
   AgentRegistry::Link* link = node_.agents().Find(event.link);
   if (link == nullptr) return;  // Replaced by a newer link, or refused.
   for (const RegisterAsked& asked : event.input.registers) OnRegister(*link, asked);
-  for (link::BatchPartDone& done : event.input.batch_parts) batches_.Take(link->id, done);
+  for (link::BatchPartDone& done : event.input.batch_parts) {
+    snapshots_.Take(link->id, done);
+    batches_.Take(link->id, done);
+  }
   for (const VoteCast& vote : event.input.votes) {
     ASSENT_FAILPOINT("coord.vote.received");
     if (live_.contains(vote.gid.gtrid)) {
@@ -346,7 +368,9 @@ void Driver::On(LinkInput& event) {
   for (const Inquiry& inquiry : event.input.inquiries) recorded_.Inquire(*link, inquiry);
   for (const VoterReplied& reply : event.input.voter_replies) live_.VoterReplied(reply);
   for (const link::Inspected& told : event.input.inspected) inspections_.Take(told);
-  for (const link::Examined& told : event.input.examined) examinations_.Take(told);
+  for (const link::Examined& told : event.input.examined) {
+    (told.request & OrderGuards::kRequestBit) != 0 ? guards_.Take(told) : examinations_.Take(told);
+  }
   for (link::QueryTold& told : event.input.queried) queries_.Take(told);
   for (const link::LockWaits& seen : event.input.lock_waits) deadlocks_.Hear(*link, seen);
   for (const link::ResourceTrouble& told : event.input.troubles) link->Hear(told);
@@ -365,6 +389,14 @@ void Driver::OnRegister(AgentRegistry::Link& link, const RegisterAsked& asked) {
     link.gathered.registered.push_back(std::move(refused));
   } else if (auto refusal = live_.WhyNotHeldBy(link, asked)) {
     link.gathered.registered.push_back({.request = asked.request, .refusal = *std::move(refusal)});
+  } else if (live_.IsolationOf(asked.gtrid) == GlobalIsolation::kSerializable &&
+             !guards_.IsReady(asked.resource)) {
+    guards_.Await(asked.resource, [this, id = link.id, asked](std::optional<Refusal> no) {
+      AgentRegistry::Link* again = node_.agents().Find(id);
+      if (again == nullptr) return;
+      if (!no) return OnRegister(*again, asked);
+      again->gathered.registered.push_back({.request = asked.request, .refusal = *std::move(no)});
+    });
   } else if (live_.contains(asked.gtrid)) {
     live_.Deliver(
         asked.gtrid,

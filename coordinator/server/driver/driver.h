@@ -22,6 +22,8 @@
 #include "coordinator/server/cluster/membership.h"
 #include "coordinator/server/driver/events.h"
 #include "coordinator/server/driver/log_follower.h"
+#include "coordinator/server/isolation/order_guards.h"
+#include "coordinator/server/isolation/snapshots.h"
 #include "coordinator/server/joins/joins.h"
 #include "coordinator/server/locks/deadlock_breaker.h"
 #include "coordinator/server/locks/locks.h"
@@ -129,7 +131,10 @@ class Driver final : public txlog::Listener {
   void On(RollbackCall& call);
   void On(StartJoinCall& call) { joins_.Start(call); }
   void On(FinishJoinCall& call) { joins_.Finish(call); }
-  void On(BatchCall& call) { batches_.Run(call); }
+  void On(BatchCall& call);
+  // Takes the call if a resource has no commit order guard yet.
+  template <typename Call>
+  bool AwaitsGuard(const BeginCall& begin, Call& call);
   void On(GetCall& call);
   void On(ListCall& call) { views_.Show(call); }
   void On(PastCall& call) { views_.Show(call); }
@@ -250,7 +255,10 @@ class Driver final : public txlog::Listener {
       {live_, finishing_, std::bind_front(&Resolutions::Committing, &resolutions_)},
       [this](CommitCall& call) { On(call); }};
   BackupPoints backup_points_{node_, barrier_, inspections_, audit_};
-  Queries queries_{node_, barrier_, audit_};
+  ReadBarriers read_barriers_{node_, barrier_};
+  Queries queries_{node_, read_barriers_, audit_};
+  Snapshots snapshots_{node_, live_, read_barriers_};
+  OrderGuards guards_{node_, live_};
 };
 
 }  // namespace assent::coordinator

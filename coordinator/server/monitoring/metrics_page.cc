@@ -79,6 +79,15 @@ void ExposeAgents(const DriverMetrics& metrics, metrics::Page& page) {
   }
 }
 
+void ExposeIsolation(const DriverMetrics& metrics, metrics::Page& page) {
+  page.Counters("assent_serializable_transactions_total", "Serializable transactions by outcome.")
+      .Series({{"outcome", "committed"}}, metrics.serializable_committed)
+      .Series({{"outcome", "conflict"}}, metrics.serializable_conflicts)
+      .Series({{"outcome", "aborted"}}, metrics.serializable_aborted);
+  page.Histograms("assent_barrier_seconds", "Time for which a commit barrier delayed decisions.")
+      .Series({}, metrics.barrier_seconds);
+}
+
 void ExposeTransactions(const DriverMetrics& metrics, metrics::Page& page) {
   page.Counters("assent_transactions_begun_total", "Transactions begun.").Series({}, metrics.begun);
   page.Counters("assent_transactions_unused_total",
@@ -126,6 +135,7 @@ void ExposeTransactions(const DriverMetrics& metrics, metrics::Page& page) {
                   "Time from the decision until every database has confirmed its branch.")
       .Series({}, metrics.apply_seconds);
   ExposePhases(metrics.phases, page);
+  ExposeIsolation(metrics, page);
 }
 
 }  // namespace

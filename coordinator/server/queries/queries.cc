@@ -95,19 +95,20 @@ void Queries::Run(const AskCall& call, const std::vector<std::string>& resources
   const auto answer = [call, known] {
     if (known->findings && known->held) Answer(call, *std::move(known->findings), *known->held);
   };
-  barrier_.Begin({.at_rest =
-                      [this, call, resources, known, answer](const std::function<void()>& done) {
-                        AskAll(call, resources, done, [known, answer](Findings findings) {
-                          known->findings = std::move(findings);
-                          answer();
-                        });
-                      },
-                  .over =
-                      [call, known, answer](CommitBarrier::Over over) {
-                        if (over.refusal) return call.reply(*std::move(over.refusal));
-                        known->held = over.held;
+  barrier_.Add({.at_rest =
+                    [this, call, resources, known, answer](const std::function<void()>& done) {
+                      AskAll(call, resources, done, [known, answer](Findings findings) {
+                        known->findings = std::move(findings);
                         answer();
-                      }});
+                      });
+                    },
+                .over =
+                    [call, known, answer](CommitBarrier::Over over) {
+                      if (over.refusal) return call.reply(*std::move(over.refusal));
+                      known->held = over.held;
+                      answer();
+                    },
+                .resources = {resources.begin(), resources.end()}});
 }
 
 void Queries::AskAll(const AskCall& call, const std::vector<std::string>& resources,

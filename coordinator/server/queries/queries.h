@@ -15,7 +15,7 @@
 #include "coordinator/server/queries/messages.h"
 #include "coordinator/server/state/agent_questions.h"
 #include "coordinator/server/state/node.h"
-#include "coordinator/server/transactions/commit_barrier.h"
+#include "coordinator/server/transactions/read_barriers.h"
 
 namespace assent::coordinator {
 
@@ -26,7 +26,7 @@ class Queries {
   static constexpr size_t kRowsMax = 50'000;
   static constexpr size_t kBytesMax = 32 << 20;
 
-  Queries(Node& node, CommitBarrier& barrier, AuditRecorder& audit)
+  Queries(Node& node, ReadBarriers& barrier, AuditRecorder& audit)
       : node_(node), barrier_(barrier), audit_(audit) {}
 
   void Ask(AskCall& call);
@@ -66,7 +66,7 @@ class Queries {
   static void Answer(const AskCall& call, Findings findings, Duration held);
 
   Node& node_;
-  CommitBarrier& barrier_;
+  ReadBarriers& barrier_;
   AuditRecorder& audit_;
   AgentQuestions<Findings, Progress> questions_{node_, std::chrono::seconds(10)};
 };

@@ -48,6 +48,12 @@ struct DriverMetrics {
   PhaseMetrics phases;
   std::array<metrics::Counter, 1 + static_cast<size_t>(BranchEnd::kHazard)> heuristics;
 
+  // ---- Isolation
+  metrics::Counter serializable_committed;
+  metrics::Counter serializable_conflicts;
+  metrics::Counter serializable_aborted;  // For another or an unknown cause.
+  metrics::Histogram barrier_seconds;
+
   // ---- Named locks
   metrics::Gauge locks_held;
   metrics::Gauge lock_waiters;

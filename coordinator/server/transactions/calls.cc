@@ -104,6 +104,7 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
   to->set_remaining_ms(Milliseconds(from.remaining));
   to->set_protocol(ProtocolOf(from.mode));
   to->set_one_phase(from.one_phase);
+  to->set_isolation(static_cast<v1::TransactionIsolation>(from.isolation));
   if (from.committed_before) to->set_outcome(v1::OUTCOME_COMMITTED);
 
   for (const BegunBranch& branch : from.branches) {
@@ -118,6 +119,8 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
     }
     if (const adapters::Kind* kind = adapters::FindKind(branch.kind)) {
       adapters::BranchStatements statements = kind->statements(*branch.gid);
+      if (from.isolation == GlobalIsolation::kSerializable)
+        kind->order_commit(*branch.gid, &statements);
       const SessionMark& mark = branch.mark;
       if (!mark.text.empty() && !mark.connection_id.empty() && kind->vote_itself != nullptr &&
           (mark.tells || !kind->vote_needs_answer)) {
@@ -261,6 +264,10 @@ Result<BeginCall> FromProto(const v1::BeginRequest& request) {
     return InvalidArgument("protocol " + std::to_string(request.protocol()) +
                            ": must be TWO_PHASE (1), THREE_PHASE (2) or PARALLEL (3)");
   }
+  if (!v1::TransactionIsolation_IsValid(request.isolation())) {
+    return InvalidArgument("isolation " + std::to_string(request.isolation()) +
+                           ": must be SERIALIZABLE (1), SNAPSHOT (2) or unspecified");
+  }
   Result<std::vector<BranchAsked>> branches = ReadBranches(request.branches());
   if (!branches.ok()) return branches.status();
   Result<std::vector<Gid>> finished = ReadGids("finished", request.finished());
@@ -272,7 +279,8 @@ Result<BeginCall> FromProto(const v1::BeginRequest& request) {
                    .finished = std::move(*finished),
                    .mode = ModeOf(request.protocol()),
                    .client = request.client(),
-                   .one_phase = request.one_phase()};
+                   .one_phase = request.one_phase(),
+                   .isolation = static_cast<GlobalIsolation>(request.isolation())};
 }
 
 Result<CommitCall> FromProto(const v1::CommitRequest& request) {

@@ -1,7 +1,9 @@
 #include "coordinator/server/transactions/commit_barrier.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
+#include <sstream>
 #include <utility>
 
 #include "base/mutant.h"
@@ -12,15 +14,74 @@ namespace {
 // Agents give up on a branch by their own clocks.
 constexpr std::chrono::milliseconds kBeforeDeadline{100};
 
+// A longer list is not sent to the other groups, which then delay all commits.
+constexpr size_t kNotedResourcesMax = 64;
+
+bool IsAmong(const CommitBarrier::Resources& resources, const Gid& gid) {
+  return resources.empty() || resources.contains(gid.bqual.resource);
+}
+
+bool MayWriteTo(const CommitBarrier::Resources& resources,
+                const LiveTransactions::Transaction& live) {
+  if (live.isolation == GlobalIsolation::kSnapshot) return false;
+  return resources.empty() || std::ranges::any_of(live.core->branches(), [&](const auto& branch) {
+           return IsAmong(resources, branch.gid);
+         });
+}
+
 // A one-phase commit changes a single database, so it is never partly applied.
-bool IsBeingDecided(const CommitProtocol& core) {
-  return core.phase() != CommitProtocol::Phase::kActive && core.granted() == nullptr;
+bool IsBeingDecided(const CommitBarrier::Resources& resources,
+                    const LiveTransactions::Transaction& live) {
+  return live.core->phase() != CommitProtocol::Phase::kActive && live.core->granted() == nullptr &&
+         MayWriteTo(resources, live);
+}
+
+constexpr char kSnapshotMark[] = "!";
+
+// The message of a HOLD note, which older versions ignore.
+std::string NoteOf(const CommitBarrier::Work& work) {
+  std::string words = work.snapshot ? kSnapshotMark : "";
+  if (work.resources.size() > kNotedResourcesMax) return words;
+  for (const std::string& name : work.resources) words += " " + name;
+  return words;
+}
+
+std::optional<Refusal> WhyTorn(const DecisionTable::State& state,
+                               const CommitBarrier::Resources& resources) {
+  std::optional<Refusal> refusal;
+  const auto check = [&](const std::vector<Heuristic>& heuristics) {
+    for (const Heuristic& one : heuristics) {
+      if (refusal || !IsAmong(resources, one.gid)) continue;
+      refusal = Refusal{FailedPrecondition(
+          "branch " + ToString(one.gid) +
+          " has a heuristic or unknown outcome, so a snapshot "
+          "could be inconsistent: see assentctl in-doubt list, then resolve and forget it")};
+    }
+  };
+  for (const auto& [gtrid, strays] : state.strays) check(strays);
+  for (const auto& [gtrid, entry] : state.unfinished) check(entry.heuristics);
+  return refusal;
+}
+
+std::string Unserved(const Gid& gid) {
+  return "resource " + gid.bqual.resource +
+         " has branches to commit, and none of its agents is connected (" + ToString(gid) +
+         "): start its agent, then retry";
+}
+
+std::string Overdue(const Gid& gid) {
+  return "resource " + gid.bqual.resource + " has had branches to commit for some time (" +
+         ToString(gid) + "): see assentctl in-doubt list, then retry";
 }
 
 }  // namespace
 
 void CommitBarrier::Begin(Work work) {
   if (!node_.Ready()) return work.over({.refusal = node_.NotLeading()});
+  if (moment_ && !moment_->work.resources.empty() && !next_) {
+    next_ = std::move(work);
+    return;
+  }
   if (moment_) {
     return work.over({.refusal = Refusal{FailedPrecondition(
                           "a backup point or a consistent query is already in progress: retry")}});
@@ -33,13 +94,16 @@ void CommitBarrier::Begin(Work work) {
              .timer = node_.timers().Add(node_.now() + kHeldMax, [this] { TimeIsUp(); }),
              .groups = node_.table().groups()});
   if (moment_->groups > 1) {
-    node_.Note({.kind = GroupNote::Kind::kHold, .hold = {node_.term(), moment_->number}});
+    node_.Note({.kind = GroupNote::Kind::kHold,
+                .hold = {node_.term(), moment_->number},
+                .message = NoteOf(moment_->work)});
   }
   // GoOn runs at the end of this batch.
 }
 
 bool CommitBarrier::Holds(CommitCall& call) {
   if (!moment_ || !live_.IsActive(call.gtrid) || MutantOn(Mutant::kBackupPointUnheld)) return false;
+  if (!MayWriteTo(moment_->work.resources, live_.all().at(call.gtrid))) return false;
   EndBefore(live_.all().at(call.gtrid).deadline);
   moment_->held.push_back(std::move(call));
   return true;
@@ -58,42 +122,45 @@ void CommitBarrier::EndBefore(MonotonicTime deadline) {
 }
 
 bool CommitBarrier::IsQuiet() const {
-  if (!operator_commits_().empty()) return false;
-  const auto& live = live_.all();
-  const auto& finishing = finishing_.all();
-  return std::all_of(live.begin(), live.end(),
-                     [](const auto& one) { return !IsBeingDecided(*one.second.core); }) &&
-         std::all_of(finishing.begin(), finishing.end(),
-                     [](const auto& one) { return one.second.core.Pending().empty(); });
+  if (MutantOn(Mutant::kBarrierSkipsDrain)) return true;
+  const Resources& resources = moment_->work.resources;
+  const auto among = [&](const Gid& gid) { return IsAmong(resources, gid); };
+  return std::ranges::none_of(operator_commits_(),
+                              [&](const auto& one) { return among(one.first); }) &&
+         std::ranges::none_of(
+             live_.all(), [&](const auto& one) { return IsBeingDecided(resources, one.second); }) &&
+         std::ranges::none_of(finishing_.all(), [&](const auto& one) {
+           return std::ranges::any_of(one.second.core.Pending(), among);
+         });
 }
 
-std::string CommitBarrier::FindUnreachable() const {
+std::string CommitBarrier::FindObstacle(const Resources& resources, MonotonicTime since) const {
+  const auto unserved = [&](const Gid& gid) {
+    return node_.agents().AgentsOf(gid.bqual.resource) == 0;
+  };
   for (const auto& [gtrid, finishing] : finishing_.all()) {
     for (const Gid& gid : finishing.core.Pending()) {
-      const std::string& resource = gid.bqual.resource;
-      if (!finishing.core.IsLeftToApp(gid) && node_.agents().AgentsOf(resource) == 0)
-        return resource;
+      if (!IsAmong(resources, gid)) continue;
+      if (!finishing.core.IsLeftToApp(gid) && unserved(gid)) return Unserved(gid);
+      if (finishing.told_since <= since) return Overdue(gid);
     }
   }
   for (const auto& [gid, agent] : operator_commits_()) {
-    if (node_.agents().AgentsOf(gid.bqual.resource) == 0) return gid.bqual.resource;
+    if (IsAmong(resources, gid) && unserved(gid)) return Unserved(gid);
   }
-  return "";
-}
-
-std::string CommitBarrier::FindStuck() const {
-  for (const auto& [gtrid, finishing] : finishing_.all()) {
-    if (finishing.told_since + kHeldMax > moment_->since) continue;
-    for (const Gid& gid : finishing.core.Pending()) {
-      if (!finishing.core.IsLeftToApp(gid)) return gid.bqual.resource;
-    }
+  for (const auto& [gtrid, live] : live_.all()) {
+    if (!IsBeingDecided(resources, live) ||
+        std::max(live.times.commit_asked, node_.ready_at()) > since)
+      continue;
+    const std::vector<Gid> awaited = live.core->Awaited();
+    return Overdue(awaited.empty() ? live.core->branches().front().gid : awaited.front());
   }
   return "";
 }
 
 std::string CommitBarrier::UnderWay() const {
-  const auto voting = std::count_if(live_.all().begin(), live_.all().end(), [](const auto& one) {
-    return IsBeingDecided(*one.second.core);
+  const auto voting = std::ranges::count_if(live_.all(), [&](const auto& one) {
+    return IsBeingDecided(moment_->work.resources, one.second);
   });
   std::map<std::string, size_t> pending;
   for (const auto& [gtrid, finishing] : finishing_.all()) {
@@ -114,25 +181,22 @@ std::string CommitBarrier::UnderWay() const {
 }
 
 void CommitBarrier::GoOn() {
+  if (!moment_ && next_) Begin(*std::exchange(next_, std::nullopt));
   if (!moment_) return;
   if (!node_.Ready() || node_.term() != moment_->term) return End(node_.NotLeading());
   if (moment_->step != Step::kDraining) return;
   const bool all_hold = moment_->holding.size() + 1 == moment_->groups;
   if ((all_hold || MutantOn(Mutant::kGroupNotAwaited)) && IsQuiet()) return Ask();
-  if (const std::string away = FindUnreachable(); !away.empty()) {
-    return End(Refusal{FailedPrecondition("resource " + away +
-                                          " has branches to commit, and none of its agents is "
-                                          "connected: start its agent, then retry")});
-  }
-  if (const std::string stuck = FindStuck(); !stuck.empty()) {
-    // The barrier cannot succeed, so do not delay any Commit for it.
-    return End(Refusal{FailedPrecondition(
-        "resource " + stuck +
-        " has had branches to commit for some time: see assentctl in-doubt list, then retry")});
-  }
+  // If the barrier cannot succeed, do not delay any Commit for it.
+  const std::string obstacle = FindObstacle(moment_->work.resources, moment_->since - kHeldMax);
+  if (!obstacle.empty()) End(Refusal{FailedPrecondition(obstacle)});
 }
 
 void CommitBarrier::Ask() {
+  if (moment_->work.snapshot) {
+    if (auto torn = WhyTorn(node_.table().state(), moment_->work.resources))
+      return End(std::move(torn));
+  }
   moment_->step = Step::kAsking;
   moment_->work.at_rest([this, number = moment_->number] {
     if (moment_ && moment_->number == number && moment_->step == Step::kAsking) Confirm();
@@ -148,7 +212,7 @@ void CommitBarrier::Confirm() {
 
 void CommitBarrier::Hear(const NoteHeard& heard) {
   const GroupNote& note = heard.note;
-  if (note.kind == GroupNote::Kind::kHold) return Hold(note.hold);
+  if (note.kind == GroupNote::Kind::kHold) return Hold(note);
   if (note.kind == GroupNote::Kind::kRelease) return Release(note.hold);
   if (!moment_ || note.hold != HoldId{moment_->term, moment_->number}) return;
   if (heard.group >= moment_->groups) return;  // Proved notices it.
@@ -164,10 +228,15 @@ void CommitBarrier::Hear(const NoteHeard& heard) {
   if (moment_->confirmed.size() + 1 == moment_->groups) Prove();
 }
 
-void CommitBarrier::Hold(const HoldId& hold) {
+void CommitBarrier::Hold(const GroupNote& note) {
+  const HoldId hold = note.hold;
   if (hold <= newest_hold_) return;
   newest_hold_ = hold;
   if (moment_) End(std::nullopt);  // Group 0 has abandoned the previous barrier.
+  std::istringstream names(note.message);
+  Resources resources(std::istream_iterator<std::string>{names},
+                      std::istream_iterator<std::string>{});
+  const bool snapshot = resources.erase(kSnapshotMark) > 0;
   Begin({.at_rest =
              [this, hold](const std::function<void()>&) {
                node_.Note({.kind = GroupNote::Kind::kHeld, .hold = hold});
@@ -178,7 +247,9 @@ void CommitBarrier::Hold(const HoldId& hold) {
                node_.Note({.kind = GroupNote::Kind::kNotHeld,
                            .hold = hold,
                            .message = over.refusal->status.message()});
-             }});
+             },
+         .resources = std::move(resources),
+         .snapshot = snapshot});
 }
 
 void CommitBarrier::Release(const HoldId& hold) {
@@ -221,12 +292,15 @@ void CommitBarrier::TimeIsUp() {
 
 void CommitBarrier::Stop(const Refusal& why) {
   if (moment_) End(why);
+  if (auto next = std::exchange(next_, std::nullopt)) next->over({.refusal = why});
 }
 
 void CommitBarrier::End(std::optional<Refusal> refusal) {
   Moment over = *std::move(moment_);
   moment_.reset();
   node_.timers().Cancel(over.timer);
+  node_.metrics().barrier_seconds.Observe(node_.now() - over.since);
+  if (next_) node_.timers().Add(node_.now(), [] {});  // For GoOn.
   if (over.groups > 1 && over.step < Step::kConfirming && node_.Ready()) {
     node_.Note({.kind = GroupNote::Kind::kRelease, .hold = {over.term, over.number}});
   }

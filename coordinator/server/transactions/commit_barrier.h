@@ -25,6 +25,8 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class CommitBarrier {
  public:
+  using Resources = std::set<std::string>;  // Empty: all.
+
   // The longest that a Commit is delayed.
   static constexpr std::chrono::seconds kHeldMax{2};
 
@@ -37,6 +39,8 @@ class CommitBarrier {
     // Runs under the barrier. Must call `done` on the driver thread when all databases answered.
     std::function<void(std::function<void()> done)> at_rest;
     std::function<void(Over)> over;  // Runs once.
+    Resources resources{};           // Transactions without a branch on these are not affected.
+    bool snapshot = false;           // Fails if a transaction may have been applied only in part.
   };
 
   // The branches that agents may be committing for an operator, with each agent's incarnation.
@@ -54,8 +58,12 @@ class CommitBarrier {
         operator_commits_(parts.operator_commits),
         commit_(std::move(commit)) {}
 
-  // Refuses the work if a barrier is already active.
+  // One work may wait for a barrier on some resources. Otherwise an active barrier refuses it.
   void Begin(Work work);
+  bool active() const { return moment_.has_value(); }
+  // Why a barrier would wait in vain: an agent is missing, or a branch has been under way since
+  // `since`. Empty if neither.
+  std::string FindObstacle(const Resources& resources, MonotonicTime since) const;
   // Takes the call if it has to wait.
   bool Holds(CommitCall& call);
   // The same for an operator's commit. It may run after leadership is lost.
@@ -87,10 +95,6 @@ class CommitBarrier {
   // Shortens the barrier so that no delayed Commit reaches its transaction's deadline.
   void EndBefore(MonotonicTime deadline);
   bool IsQuiet() const;
-  // Names a database with a decided branch that no agent can end now; empty: there is none.
-  std::string FindUnreachable() const;
-  // Names a database whose agent has been retrying for longer than a barrier lasts, if any.
-  std::string FindStuck() const;
   // Describes what the barrier is waiting for.
   std::string UnderWay() const;
   void Ask();
@@ -98,7 +102,7 @@ class CommitBarrier {
   void Prove();
   void Proved(uint64_t number, const Status& status);
   // ---- In the other groups
-  void Hold(const HoldId& hold);
+  void Hold(const GroupNote& note);
   void Release(const HoldId& hold);
   void End(std::optional<Refusal> refusal);
 
@@ -108,6 +112,7 @@ class CommitBarrier {
   const OperatorCommits operator_commits_;
   const std::function<void(CommitCall&)> commit_;
   std::optional<Moment> moment_;
+  std::optional<Work> next_;
   uint64_t moments_ = 0;
   HoldId newest_hold_;  // The latest seen while leading a group other than 0.
 };

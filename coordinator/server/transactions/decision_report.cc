@@ -38,6 +38,14 @@ void LogDecision(const LiveTransactions::Transaction& live, const Settle& settle
                        {"prepare_ms", Milliseconds(took.prepare)}});
 }
 
+void CountSerializable(DriverMetrics& metrics, const Settle& settle) {
+  if (!settle.abort) return metrics.serializable_committed.Add();
+  const branch::Cause cause = settle.abort->failure.cause;
+  const bool conflict = cause == branch::Cause::kSerialization ||
+                        cause == branch::Cause::kDeadlock || cause == branch::Cause::kLockTimeout;
+  (conflict ? metrics.serializable_conflicts : metrics.serializable_aborted).Add();
+}
+
 }  // namespace
 
 // A commit that wrote has yet to be applied: it goes on in phase two.
@@ -49,6 +57,7 @@ void ReportDecision(Node& node, LiveTransactions::Transaction& live, const Settl
   const bool over = settle.outcome == Outcome::kAborted || settle.read_only || settle.one_phase;
   if (over) times.ended = now;
   LogDecision(live, settle);
+  if (live.isolation == GlobalIsolation::kSerializable) CountSerializable(node.metrics(), settle);
   const bool asked = IsSet(times.commit_asked) && !settle.one_phase;
   node.metrics().Settled(settle, asked ? std::optional(times.commit_asked) : std::nullopt, now);
   const Phases took = PhasesOf(times, now);

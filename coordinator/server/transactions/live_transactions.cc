@@ -133,7 +133,8 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
   Transaction live{.label = std::move(call.label),
                    .ahead = ahead,
                    .process = call.client,
-                   .knows_deadlock = call.client != 0};
+                   .knows_deadlock = call.client != 0,
+                   .isolation = call.isolation};
   if (call.mode == Mode::kQuorum) {
     live.core = std::make_unique<ThreePhase>(gtrid, call.client_key);
   } else if (call.mode == Mode::kParallel) {
@@ -150,8 +151,11 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
   live.deadline = node_.now() + timeout + (ahead ? Duration(kAhead) : Duration::zero());
   live.deadline_timer =
       node_.timers().Add(live.deadline, [this, gtrid] { Deliver(gtrid, DeadlinePassed{}); });
-  BeginAnswer answer{
-      .gtrid = gtrid, .remaining = timeout, .mode = call.mode, .one_phase = one_phase};
+  BeginAnswer answer{.gtrid = gtrid,
+                     .remaining = timeout,
+                     .mode = call.mode,
+                     .one_phase = one_phase,
+                     .isolation = call.isolation};
   if (live.trace) answer.trace = live.trace->context;
   if (!call.branches.empty()) answer.branches = RegisterAtBegin(live, call);
   live.client = shares_.Take(call.from);
@@ -184,7 +188,7 @@ std::vector<BegunBranch> LiveTransactions::RegisterAtBegin(Transaction& live,
       if (link == nullptr) continue;
       HeldBy(*link, holder);
       branch.holder = link->hello.incarnation;
-      begun.back().holder = branch.holder;
+      begun.back().holder = link::HolderToken(branch.holder, call.isolation);
     } else if (const ServedResource* served = node_.agents().AsServed(asked.resource)) {
       begun.back().served = *served;
     }
@@ -312,10 +316,12 @@ void LiveTransactions::Perform(Transaction& live, const AcknowledgeRegistration&
   // Skipped for a repeated request whose attempt has since been replaced.
   if (live.core->branches()[branch].gid == action.gid) HeldBy(*link, live.holders[branch]);
   ASSENT_FAILPOINT("coord.register.before_reply");
-  link->gathered.registered.push_back({.request = action.id.request,
-                                       .gid = action.gid,
-                                       .remaining = live.deadline - node_.now(),
-                                       .refusal = {}});
+  link->gathered.registered.push_back(
+      {.request = action.id.request,
+       .gid = action.gid,
+       .remaining = live.deadline - node_.now(),
+       .refusal = {},
+       .serializable = live.isolation == GlobalIsolation::kSerializable});
 }
 
 void LiveTransactions::Perform(Transaction& live, const RefuseRegistration& action, LinkId from) {
@@ -526,6 +532,20 @@ std::optional<Refusal> LiveTransactions::WhyNotHeldBy(const AgentRegistry::Link&
                                                       const RegisterAsked& asked) const {
   if (!asked.again) {
     if (auto refusal = WhyNotNewBranch(node_, asked.resource, &link)) return refusal;
+  }
+  if (IsolationOf(asked.gtrid) == GlobalIsolation::kSnapshot) {
+    const auto on_resource = [&](const auto& one) {
+      return one.gid.bqual.resource == asked.resource;
+    };
+    if (!asked.app_held &&
+        std::ranges::any_of(all_.at(asked.gtrid).core->branches(), on_resource)) {
+      return Refusal{
+          NotFound("agent " + link.hello.agent_id + " does not have this snapshot: take another"),
+          Reason::kBranchLost};
+    }
+    return Refusal{
+        InvalidArgument("the snapshot has no such branch on resource " + asked.resource +
+                        ": name every resource when you take it, and read through the agents")};
   }
   auto it = all_.find(asked.gtrid);
   if (it == all_.end() || it->second.core->mode() == Mode::kTwoPhase) return std::nullopt;

@@ -41,6 +41,7 @@ class LiveTransactions {
     ClientShares::Place client{};       // Null if begun under an earlier leader.
     uint64_t process = 0;               // The client id of ClientCame; 0 if unknown.
     bool knows_deadlock = false;        // The client supports AbortCause::kDeadlock.
+    GlobalIsolation isolation{};
     // ---- Of a three-phase or parallel commit ----
     std::optional<TimerQueue::Id> ask_timer;
     Duration ask_again{};
@@ -65,6 +66,11 @@ class LiveTransactions {
   bool IsActive(const Gtrid& gtrid) const;
   // Whether the transaction is live and cannot have been decided elsewhere.
   bool IsUndecided(const Gtrid& gtrid) const;
+  // kNone if the transaction is not live.
+  GlobalIsolation IsolationOf(const Gtrid& gtrid) const {
+    const auto it = all_.find(gtrid);
+    return it == all_.end() ? GlobalIsolation::kNone : it->second.isolation;
+  }
   // As CommitProtocol::granted; null if the transaction is not live.
   const Ticket* Granted(const Gtrid& gtrid) const;
   const std::unordered_map<Gtrid, Transaction>& all() const { return all_; }

@@ -11,8 +11,11 @@
 #include "coordinator/server/state/link_events.h"
 #include "coordinator/server/state/past_transactions.h"
 #include "coordinator/server/state/replies.h"
+#include "link/isolation.h"
 
 namespace assent::coordinator {
+
+using link::GlobalIsolation;
 
 // Identifies a session that votes for itself (assent.v1.AppHeld).
 struct SessionMark {
@@ -45,6 +48,7 @@ struct BeginAnswer {
   Mode mode = Mode::kTwoPhase;
   std::optional<TraceContext> trace{};  // Parent of the application's spans.
   bool one_phase = false;
+  GlobalIsolation isolation{};
 };
 struct BeginCall {
   Duration timeout{};  // Zero: the default.
@@ -61,6 +65,7 @@ struct BeginCall {
   std::string service{};  // The scope of client_key (scoped_key.h).
   access::Permit permit{};
   bool one_phase = false;
+  GlobalIsolation isolation{};
 };
 
 // The numbers of these two are those of assent.v1.LocalCommit and assent.v1.OnePhase.

@@ -18,6 +18,7 @@ constexpr size_t kUnloggedWordsMax = 4'096;
 bool OnePhaseLog::IsBackedUp() const { return node_.unlogged().words.size() >= kUnloggedWordsMax; }
 
 bool OnePhaseLog::Admits(const BeginCall& call) {
+  if (call.isolation != GlobalIsolation::kNone) return false;
   if (!call.one_phase || call.mode != Mode::kTwoPhase || !call.client_key.empty()) return false;
   if (!node_.limits().one_phase || !node_.Has(LogFeature::kOnePhase) || IsBackedUp()) return false;
   const bool has_evidence = std::ranges::any_of(call.branches, [this](const BranchAsked& branch) {

@@ -17,7 +17,7 @@ v1::OpenRequest OpenOf(const link::BatchPart& part, v1::BatchRequest& batch,
                        ExpectedRows* expected) {
   v1::OpenRequest open;
   open.set_gtrid(ToString(part.gtrid));
-  open.set_resource(batch.statements(0).resource());
+  open.set_resource(part.gid ? part.gid->bqual.resource : batch.statements(0).resource());
   open.set_open_id("batch." + open.resource());
   if (part.gid) open.set_gid(ToString(*part.gid));
   open.set_agent_incarnation(part.holder);
@@ -25,7 +25,7 @@ v1::OpenRequest OpenOf(const link::BatchPart& part, v1::BatchRequest& batch,
       std::clamp<uint32_t>(link::Milliseconds(part.remaining), 1, kRemainingMsMax));
   open.set_isolation(batch.isolation());
   open.set_read_only(part.read_only);
-  open.set_prepare(true);
+  open.set_prepare(!batch.statements().empty());
   open.set_token(part.token);
   for (v1::BatchStatement& from : *batch.mutable_statements()) {
     v1::Statement* statement = open.add_statements();
@@ -87,7 +87,7 @@ void RunBatchPart(Gate gate, const link::BatchPart& part,
     done({.gtrid = gtrid, .refusal = {{why.code, why.message}, why.reason, why.retry_delay_ms}});
   };
   v1::BatchRequest batch;
-  if (!batch.ParseFromString(part.statements) || batch.statements().empty()) {
+  if (!batch.ParseFromString(part.statements) || (batch.statements().empty() && !part.gid)) {
     return refuse(0, InvalidCall("cannot decode the statements of the batch"));
   }
   ExpectedRows expected;

@@ -14,6 +14,7 @@ DatabaseThreads::DatabaseThreads(const Options& options, const std::string& reso
       locks_(resource, *manager_, driver),
       inspector_(*manager_, driver),
       desk_(*manager_, driver),
+      guard_(*manager_, driver),
       losses_(resource, *manager_, driver),
       address_(*manager_, Duration(options.address_check_interval)),
       watcher_(resource, *manager_, driver, losses_, finishers_,
@@ -28,6 +29,7 @@ void DatabaseThreads::Stop() {
   locks_.Stop();
   inspector_.Stop();
   desk_.Stop();
+  guard_.Stop();
   sessions_.Stop();
 }
 

@@ -11,6 +11,7 @@
 #include "participant-agent/server/config/options.h"
 #include "participant-agent/server/database/address_watcher.h"
 #include "participant-agent/server/database/finish_pool.h"
+#include "participant-agent/server/database/guard_keeper.h"
 #include "participant-agent/server/database/inspector.h"
 #include "participant-agent/server/database/lock_reader.h"
 #include "participant-agent/server/database/looker.h"
@@ -64,6 +65,7 @@ class DatabaseThreads final : public Database {
     inspector_.Post({.from = from, .id = id, .position = true});
   }
   void Examine(CoordinatorLink* from, const link::ExamineAsked& asked) override {
+    if (asked.guard) return guard_.Post({from, asked.request});
     inspector_.Post({.from = from,
                      .id = asked.request,
                      .make_tables = asked.make_tables,
@@ -91,6 +93,7 @@ class DatabaseThreads final : public Database {
   LockReader locks_;
   Inspector inspector_;
   QueryDesk desk_;
+  GuardKeeper guard_;
   LossReview losses_;
   AddressWatcher address_;
   ResourceWatcher watcher_;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "adapters/common/diagnosis.h"
+#include "participant-agent/server/database/guard_keeper.h"
 
 namespace assent::agent {
 
@@ -56,15 +57,17 @@ void Inspector::TellPosition(const Task& task) {
 
 void Inspector::Examine(const Task& task) {
   const Result<adapters::Examination> examined = manager_.Examine();
+  std::vector<checkup::Check> checks = adapters::Diagnose(examined);
   std::vector<std::string> identities;
   if (examined.ok() && adapters::IsFit(examined->report)) {
+    if (auto check = CheckOrderGuard(manager_, /*install=*/false)) checks.push_back(*check);
     identities = examined->report.predecessors;
     identities.push_back(examined->report.identity);
   }
   driver_.Post(ExaminationDone{.from = task.from,
                                .answer = {.request = task.id,
                                           .server = examined.ok() ? examined->report.server : "",
-                                          .checks = adapters::Diagnose(examined)},
+                                          .checks = std::move(checks)},
                                .tried = task.resource,
                                .identities = std::move(identities)});
 }
@@ -74,6 +77,8 @@ void Inspector::MakeTables(const Task& task) {
   ExaminationDone done{.from = task.from, .answer = {.request = task.id}};
   if (made.ok()) {
     done.answer.checks.push_back(*std::move(made));
+    if (auto check = CheckOrderGuard(manager_, /*install=*/true))
+      done.answer.checks.push_back(*check);
   } else {
     done.answer.checks = adapters::Diagnose(made.status());
   }

@@ -50,6 +50,9 @@ class GatedManager final : public ResourceManager {
   // Not gated: an operator needs the database's current response.
   Result<adapters::Examination> Examine() override { return manager_->Examine(); }
   Result<checkup::Check> MakeTables() override { return manager_->MakeTables(); }
+  Result<std::unique_ptr<adapters::OrderGuard>> OpenOrderGuard() override {
+    return manager_->OpenOrderGuard();
+  }
 
  private:
   std::optional<WorkError> Closed() EXCLUDES(mutex_) {

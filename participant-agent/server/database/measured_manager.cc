@@ -232,6 +232,9 @@ class MeasuredManager final : public adapters::ResourceManager {
   }
   Result<adapters::Examination> Examine() override { return manager_->Examine(); }
   Result<checkup::Check> MakeTables() override { return manager_->MakeTables(); }
+  Result<std::unique_ptr<adapters::OrderGuard>> OpenOrderGuard() override {
+    return manager_->OpenOrderGuard();
+  }
 
  private:
   template <typename MeasuredSession, typename Session>

@@ -19,7 +19,8 @@ using adapters::WorkSession;
 // writer. A PostgreSQL standby rejects the serializable level ("Hot Standby" in its manual, under
 // "Caveats").
 bool FitsReplica(const adapters::StartOptions& options) {
-  return options.read_only && options.isolation != adapters::Isolation::kSerializable;
+  return options.read_only && !options.snapshot &&
+         options.isolation != adapters::Isolation::kSerializable;
 }
 
 class RoutedWorkSession final : public WorkSession {
@@ -180,6 +181,9 @@ class RoutingManager final : public adapters::ResourceManager {
     return primary_->Position(limit);
   }
   Result<checkup::Check> MakeTables() override { return primary_->MakeTables(); }
+  Result<std::unique_ptr<adapters::OrderGuard>> OpenOrderGuard() override {
+    return primary_->OpenOrderGuard();
+  }
 
  private:
   const std::unique_ptr<ResourceManager> primary_;

@@ -43,7 +43,8 @@ void Coordinators::SendHello(std::vector<link::ServedResource> served) {
             .enforces_policy = true,
             .reads_one_phase = true,
             .runs_batches = RunsBatches(options_),
-            .recalls_votes = true};
+            .recalls_votes = true,
+            .isolates = true};
   for (const ResourceOptions& resource : options_.resources) {
     hello_.configured.push_back(resource.name);
   }

@@ -76,6 +76,7 @@ class Coordinators {
   void Flush();
 
   // Whether the agent is pinned to a cluster that it may not leave.
+  uint64_t incarnation() const { return journal_.agent_incarnation(); }
   bool bound() const { return journal_.pin().has_value() && !binding_.repin(); }
   // Refuses a transaction whose leader has lost leadership.
   std::optional<CallError> WhyNotBegun(const Gtrid& gtrid) const;

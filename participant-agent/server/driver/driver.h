@@ -7,6 +7,7 @@
 #include "participant-agent/server/driver/owner_checks.h"
 #include "participant-agent/server/driver/policy_sync.h"
 #include "participant-agent/server/driver/recovery.h"
+#include "participant-agent/server/driver/snapshot_opens.h"
 #include "participant-agent/server/driver/statement_calls.h"
 #include "participant-agent/server/driver/vote_calls.h"
 
@@ -47,7 +48,7 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   void SendHello() { coordinators_.SendHello(resources_.Served()); }
   void SetLeadership(const Peer& peer, const link::LeadershipNews& leadership);
 
-  void On(OpenAsked& event) { owners_.Pass(event.gtrid, event, openings_); }
+  void On(OpenAsked& event) { owners_.Pass(event.gtrid, event, snapshots_); }
   void On(EnlistAsked& event) { owners_.Pass(event.gtrid, event, openings_); }
   void On(RoleChecked& event) { openings_.On(event); }
   void On(ExecuteAsked& event) { statements_.On(event); }
@@ -98,6 +99,7 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   BranchTable branches_;
   Openings openings_;
   StatementCalls statements_;
+  SnapshotOpens snapshots_{clock_, branches_, openings_, statements_};
   VoteCalls votes_;
   LockMonitor locks_;
   Orders orders_;

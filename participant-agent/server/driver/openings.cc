@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "link/isolation.h"
 #include "participant-agent/server/state/refusals.h"
 
 namespace assent::agent {
@@ -15,11 +16,43 @@ std::string KeyOf(const OpenAsked& asked) {
   return asked.gid.has_value() ? ToString(*asked.gid) : ToString(asked.gtrid) + '/' + asked.open_id;
 }
 
+std::string SnapshotKey(const Gtrid& gtrid, const std::string& resource) {
+  return ToString(gtrid) + '#' + resource;
+}
+
+void Impose(link::GlobalIsolation level, adapters::StartOptions* start) {
+  if (level == link::GlobalIsolation::kSerializable) {
+    start->isolation = adapters::Isolation::kSerializable;
+    start->ordered = true;
+  } else if (level == link::GlobalIsolation::kSnapshot) {
+    start->isolation = adapters::Isolation::kRepeatableRead;
+    start->snapshot = start->read_only = start->must_not_write = true;
+  }
+}
+
 }  // namespace
+
+std::optional<Answer<Gid>> Openings::ClaimSnapshot(const OpenAsked& asked) {
+  if (asked.gid.has_value()) return std::nullopt;
+  const auto it = openings_.find(SnapshotKey(asked.gtrid, asked.resource));
+  if (it == openings_.end()) return std::nullopt;
+  Opening& opening = it->second;
+  if (!opening.answer.has_value()) return std::nullopt;
+  if (auto error = WhyNotOpener(asked.by.permit, opening.opener)) return *error;
+  if (opening.claimed_by.empty()) opening.claimed_by = asked.open_id;
+  if (opening.claimed_by == asked.open_id) return opening.answer->gid;
+  return InvalidCall("a snapshot has one branch on resource " + asked.resource +
+                     ", which is already open: use that branch");
+}
 
 void Openings::On(OpenAsked& event) {
   auto refuse = [&](const CallError& error) { event.reply(error); };
-  const std::string key = KeyOf(event);
+  const auto level = event.gid ? link::LevelInToken(event.holder, coordinators_.incarnation())
+                               : link::GlobalIsolation::kNone;
+  Impose(level, &event.start);
+  const std::string key = event.gid && event.start.snapshot
+                              ? SnapshotKey(event.gtrid, event.gid->bqual.resource)
+                              : KeyOf(event);
   if (auto it = openings_.find(key); it != openings_.end()) {
     Opening& known = it->second;
     if (auto error = WhyNotOpener(event.by.permit, known.opener)) return refuse(*error);
@@ -51,7 +84,7 @@ void Openings::On(OpenAsked& event) {
     return refuse(*error);
   Session* session = resource.database().Acquire();
   if (event.gid.has_value()) {
-    if (auto error = coordinators_.OpenOnce(*event.gid, event.holder)) {
+    if (auto error = coordinators_.OpenOnce(*event.gid, link::HolderToken(event.holder, level))) {
       resources_.ReturnSession(resource, event.gtrid, session);
       return refuse(*error);
     }
@@ -169,6 +202,7 @@ void Openings::Registered(const link::RegisterAnswer& registered) {
     return;
   }
   StopRegistering(opening);
+  if (registered.serializable) Impose(link::GlobalIsolation::kSerializable, &opening.start);
   if (opening.enlisting.has_value()) {
     Enlisted(gid, opening, registered.remaining);
   } else {
@@ -311,6 +345,7 @@ void Openings::Enlisted(const Gid& gid, Opening& opening, Duration remaining) {
                                   .remaining = remaining,
                                   .kind = std::string(kind.name),
                                   .statements = kind.statements(gid)};
+  if (opening.start.ordered) kind.order_commit(gid, &enlisting.answer->statements);
   const Resource& resource = *opening.resource;
   if (kind.require_finishable != nullptr && resource.report().has_value()) {
     kind.require_finishable(resource.options().user, resource.report()->identity,

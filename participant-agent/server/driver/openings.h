@@ -25,6 +25,9 @@ class Openings {
   void Registered(const link::RegisterAnswer& registered);
   void RegistrationTimedOut(uint64_t request_id);
   void ResendRegistrations();
+  // Gives an Open the branch that the coordinator has opened for its snapshot. nullopt: there is
+  // none.
+  std::optional<Answer<Gid>> ClaimSnapshot(const OpenAsked& asked);
 
   // Answers the Open whose first statements have run, and stores the reply for retries.
   void Complete(const LiveBranch& live, WorkDone& done);
@@ -50,6 +53,7 @@ class Openings {
     std::vector<Reply<OpenAnswer>> waiting;
     std::optional<OpenAnswer> answer;
     bool results_dropped = false;  // From `answer`, because they were large.
+    std::string claimed_by;        // Of a snapshot: the open_id of its reader.
     struct Enlisting {
       AppHeldNews app_held;
       std::optional<Gid> again;

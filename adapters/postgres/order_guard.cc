@@ -1,0 +1,135 @@
+#include "adapters/postgres/order_guard.h"
+
+#include <algorithm>
+
+#include "adapters/common/commit_order.h"
+#include "adapters/postgres/setup.h"
+#include "base/concat.h"
+#include "base/mutant.h"
+#include "base/random.h"
+
+namespace assent::adapters::postgres {
+
+namespace {
+
+std::string GuardLock(std::string_view function, std::string_view lock_class,
+                      const std::string& gid) {
+  return Concat({function, "(", lock_class, ", ", gid.substr(gid.rfind(':') + 1), ")"});
+}
+
+}  // namespace
+
+void DropGuardIfUnused(Connection& connection, const std::string& gid) {
+  if (gid.find_first_not_of("0123456789abcdef:", kGuardPrefix.size()) != std::string::npos) return;
+  const auto answer = connection.Run(
+      Concat({"SELECT CASE WHEN ",
+              GuardLock("pg_try_advisory_xact_lock_shared", kGuardOpenClass, gid), " THEN ",
+              MutantOn(Mutant::kGuardDroppedEarly)
+                  ? "true"
+                  : GuardLock("pg_try_advisory_xact_lock", kGuardUsedClass, gid),
+              " END"}));
+  const auto* unused = std::get_if<PgResult>(&answer);
+  // After a failure, the next recovery scan tries again.
+  if (unused != nullptr && unused->IsTrue(0, 0)) connection.Run("ROLLBACK PREPARED '" + gid + "'");
+}
+
+PostgresOrderGuard::~PostgresOrderGuard() {
+  if (!open_.empty()) CloseAllBut(0);
+}
+
+Result<PgResult> PostgresOrderGuard::Run(const std::string& sql) {
+  auto answer = connection_->Run(sql);
+  const auto* failure = std::get_if<Failure>(&answer);
+  if (failure == nullptr) return std::get<PgResult>(std::move(answer));
+  return failure->code == "42501" ? FailedPrecondition(failure->Text())
+                                  : Unavailable(failure->Text());
+}
+
+Result<bool> PostgresOrderGuard::IsInstalled() {
+  if (connection_->behind_pooler()) {
+    return FailedPrecondition(
+        "its guard needs a session of its own: connect the agent without a pooler");
+  }
+  const auto found = Run(Concat({"SELECT to_regclass('", kPostgresOrderTable, "') IS NOT NULL"}));
+  if (!found.ok()) return found.status();
+  return found->IsTrue(0, 0);
+}
+
+Status PostgresOrderGuard::Install() {
+  const std::string sql =
+      Concat({"CREATE SCHEMA IF NOT EXISTS assent_guard; CREATE UNLOGGED TABLE IF NOT EXISTS ",
+              kPostgresOrderTable, " (assent_needs_serializable bool NOT NULL, ", kGuardMissing,
+              " bool NOT NULL); GRANT USAGE ON SCHEMA assent_guard TO PUBLIC; GRANT INSERT ON ",
+              kPostgresOrderTable, " TO PUBLIC"});
+  Status status = Run(sql).status();
+  if (status.code() != Code::kFailedPrecondition) return status;
+  return FailedPrecondition(
+      Concat({status.message(), "; as an administrator, run: ", sql, "; GRANT SELECT, DELETE ON ",
+              kPostgresOrderTable, " TO ", QuoteIdentifier(user_)}));
+}
+
+// A restart or a failover keeps prepared branches, but loses their conflicts with the guard.
+Status PostgresOrderGuard::AwaitRecovered() {
+  const auto found = Run(Concat(
+      {"SELECT run, (SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid IS NULL"
+       " AND database = (SELECT oid FROM pg_database WHERE datname = current_database()) AND "
+       "classid = ",
+       kGuardUsedClass, " AND concat('", kGuardPrefix,
+       "', run, ':', objid) NOT IN (SELECT gid FROM pg_prepared_xacts)) FROM ", kPostgresRunSql,
+       " run"}));
+  if (!found.ok()) return found.status();
+  if (found->Number(0, 1) > 0 && !MutantOn(Mutant::kGuardIgnoresRestart)) {
+    return Unavailable(
+        "serializable branches from before its restart are still prepared; see assentctl in-doubt "
+        "list");
+  }
+  run_ = found->Text(0, 0);
+  return Ok();
+}
+
+// Guards are replaced, because an old one would hold back vacuum and the release of predicate
+// locks.
+Status PostgresOrderGuard::Renew() {
+  if (run_.empty()) {
+    if (Status recovered = AwaitRecovered(); !recovered.ok()) return recovered;
+  }
+  const std::string gid = Concat({kGuardPrefix, run_, ":", std::to_string(SystemRandom64() >> 33)});
+  const auto locked = Run("SELECT " + GuardLock("pg_advisory_lock", kGuardOpenClass, gid));
+  if (!locked.ok()) return locked.status();
+  open_.push_back(gid);
+  // A sequential scan locks the whole table, however few rows it reads.
+  const auto prepared = Run(
+      Concat({"BEGIN ISOLATION LEVEL READ COMMITTED; DELETE FROM ", kPostgresOrderTable,
+              "; COMMIT; BEGIN ISOLATION LEVEL SERIALIZABLE READ WRITE; SELECT FROM ",
+              kPostgresOrderTable, MutantOn(Mutant::kGuardReadsNothing) ? " LIMIT 0" : " LIMIT 1",
+              "; PREPARE TRANSACTION '", gid, "'"}));
+  if (!prepared.ok()) {
+    connection_->Run("ROLLBACK");
+    // Reading a branch's row can be a conflict. The previous guard then stays open.
+    const bool conflict = prepared.status().message().find("40001") != std::string::npos;
+    if (!conflict || open_.size() == 1) return prepared.status();
+    open_.pop_back();
+    return Run("SELECT " + GuardLock("pg_advisory_unlock", kGuardOpenClass, gid)).status();
+  }
+  CloseAllBut(2);  // A branch may have listed the guards just before this one was prepared.
+  return Ok();
+}
+
+void PostgresOrderGuard::CloseAllBut(size_t newest) {
+  std::string sql;
+  for (; open_.size() > newest; open_.pop_front()) {
+    sql += "SELECT " + GuardLock("pg_advisory_unlock", kGuardOpenClass, open_.front()) + "; ";
+  }
+  const auto listed =
+      Run(Concat({sql,
+                  "SELECT gid FROM pg_prepared_xacts WHERE database = current_database()"
+                  " AND starts_with(gid, '",
+                  kGuardPrefix, "')"}));
+  if (!listed.ok()) return connection_->Drop();
+  for (int row = 0; row < listed->rows(); ++row) {
+    const std::string gid(listed->Text(row, 0));
+    if (std::ranges::count(open_, gid) == 0) DropGuardIfUnused(*connection_, gid);
+  }
+}
+
+}  // namespace assent::adapters::postgres

@@ -1,0 +1,38 @@
+// PostgreSQL aborts a transaction only after two read-write conflicts in a row. The guard supplies
+// the first: it is a prepared transaction that has read the table into which each branch inserts.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "adapters/postgres/connection.h"
+
+namespace assent::adapters::postgres {
+
+// Rolls the guard back if no other session keeps it open, and no branch uses it.
+void DropGuardIfUnused(Connection& connection, const std::string& gid);
+
+class PostgresOrderGuard final : public OrderGuard {
+ public:
+  PostgresOrderGuard(std::unique_ptr<Connection> connection, std::string user)
+      : connection_(std::move(connection)), user_(std::move(user)) {}
+  ~PostgresOrderGuard() override;
+
+  Result<bool> IsInstalled() override;
+  Status Install() override;
+  Status Renew() override;
+
+ private:
+  Result<PgResult> Run(const std::string& sql);
+  Status AwaitRecovered();
+  void CloseAllBut(size_t newest);
+
+  const std::unique_ptr<Connection> connection_;
+  const std::string user_;
+  std::string run_;               // Of the server. Empty until recovered branches have ended.
+  std::deque<std::string> open_;  // Gids, oldest first.
+};
+
+}  // namespace assent::adapters::postgres
