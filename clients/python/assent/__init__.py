@@ -13,8 +13,8 @@ from ._core.shared import Patience
 from ._core.parameters import Json
 from ._core.results import Row, Rows
 from ._drivers.session import Session
-from .aio import AsyncClient, AsyncTransaction
-from .client import Client, Transaction
+from .aio import AsyncClient, AsyncSnapshot, AsyncTransaction
+from .client import Client, Snapshot, Transaction
 from .context import HEADER
 from .errors import (Aborted, AccessDenied, AlreadyCommitted, AlreadyJoined, AtomicityViolated,
                      Error, IncompleteAnswer, InvalidArgument, JoinTooLate, KeyInUse, KeyMismatch,
@@ -24,11 +24,12 @@ from .outcome import Abort, AbortCause, BranchCause, Outcome, Pending, Result
 
 __all__ = [
     "HEADER", "Abort", "AbortCause", "Aborted", "AccessDenied", "AlreadyCommitted", "AlreadyJoined",
-    "AsyncClient", "AsyncLock", "AsyncTransaction", "AtomicityViolated", "BatchResult",
-    "BranchCause", "Client", "Error", "IncompleteAnswer", "InvalidArgument", "JoinTooLate", "Json",
-    "KeyInUse", "KeyMismatch", "Lock", "LockLost", "LockNotAvailable", "Outcome", "OutcomeUnknown",
-    "Patience", "Pending", "Result", "Row", "Rows", "Session", "StatementError", "Tls",
-    "Transaction", "Unavailable", "current", "detached", "headers",
+    "AsyncClient", "AsyncLock", "AsyncSnapshot", "AsyncTransaction", "AtomicityViolated",
+    "BatchResult", "BranchCause", "Client", "Error", "IncompleteAnswer", "InvalidArgument",
+    "JoinTooLate", "Json", "KeyInUse", "KeyMismatch", "Lock", "LockLost", "LockNotAvailable",
+    "Outcome", "OutcomeUnknown", "Patience", "Pending", "Result", "Row", "Rows", "Session",
+    "Snapshot", "StatementError", "Tls", "Transaction", "Unavailable", "current", "detached",
+    "headers",
 ]
 
 # Tracebacks show the public names, such as assent.Aborted.

@@ -19,6 +19,7 @@ from ._core.options import BeginOptions, SessionOptions
 from ._core.placeholders import collect
 from ._core.repeat import repeat
 from ._core.results import Row, Rows
+from ._core.snapshot import SnapshotCore
 from ._core.transaction import TransactionCore
 from .locks import AsyncLock
 from .outcome import Result
@@ -102,6 +103,35 @@ class AsyncTransaction(Handle):
         await self._core.rollback()
 
 
+class AsyncSnapshot:
+    """The asyncio version of Snapshot."""
+
+    def __init__(self, core: SnapshotCore) -> None:
+        self._tx = AsyncTransaction(core)
+
+    async def __aenter__(self) -> "AsyncSnapshot":
+        await self._tx.__aenter__()
+        return self
+
+    async def __aexit__(self, *error: Any) -> None:
+        await self._tx.__aexit__(*error)
+
+    @property
+    def gtrid(self) -> str:
+        return self._tx.gtrid
+
+    async def execute(self, resource: str, sql: str, *parameters: Any,
+                      expect: Optional[int] = None) -> Rows:
+        return await self._tx.execute(resource, sql, *parameters, expect=expect)
+
+    async def execute_batch(self, resource: str, statements: Batch) -> List[Rows]:
+        return await self._tx.execute_batch(resource, statements)
+
+    def stream(self, resource: str, sql: str, *parameters: Any,
+               more_results: Optional[List[Rows]] = None) -> AsyncIterator[Row]:
+        return self._tx.stream(resource, sql, *parameters, more_results=more_results)
+
+
 class AsyncClient:
     """The asyncio version of Client."""
 
@@ -123,10 +153,15 @@ class AsyncClient:
     def transaction(self, *, label: str = "", client_key: str = "", timeout: float = 0,
                     protocol: str = "2pc", connections: Optional[Mapping[str, Any]] = None,
                     resources: Sequence[str] = (), wait_applied: bool = True,
-                    traceparent: str = "", one_phase: Optional[bool] = None) -> AsyncTransaction:
+                    traceparent: str = "", one_phase: Optional[bool] = None,
+                    isolation: Optional[str] = None) -> AsyncTransaction:
         options = BeginOptions(label, client_key, timeout, protocol, resources, connections or {},
-                               wait_applied, traceparent, one_phase)
+                               wait_applied, traceparent, one_phase, isolation)
         return AsyncTransaction(TransactionCore(self._shared, options))
+
+    def snapshot(self, resources: Sequence[str], *, label: str = "", timeout: float = 0,
+                 traceparent: str = "") -> AsyncSnapshot:
+        return AsyncSnapshot(SnapshotCore(self._shared, resources, label, timeout, traceparent))
 
     def join(self, carrier: context.Carrier, *, connections: Optional[Mapping[str, Any]] = None,
              key: Optional[str] = None, fingerprint: str = "", label: str = "") -> AsyncTransaction:

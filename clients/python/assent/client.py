@@ -19,6 +19,7 @@ from ._core.options import BeginOptions, SessionOptions
 from ._core.placeholders import collect
 from ._core.repeat import repeat
 from ._core.results import Row, Rows
+from ._core.snapshot import SnapshotCore
 from ._core.transaction import TransactionCore
 from .locks import Lock
 from .outcome import Result
@@ -136,6 +137,35 @@ class Transaction(Handle):
         finish(self._core.rollback())
 
 
+class Snapshot:
+    """Use it in a with statement. Its methods are those of Transaction."""
+
+    def __init__(self, core: SnapshotCore) -> None:
+        self._tx = Transaction(core)
+
+    def __enter__(self) -> "Snapshot":
+        self._tx.__enter__()
+        return self
+
+    def __exit__(self, *error: Any) -> None:
+        self._tx.__exit__(*error)
+
+    @property
+    def gtrid(self) -> str:
+        return self._tx.gtrid
+
+    def execute(self, resource: str, sql: str, *parameters: Any,
+                expect: Optional[int] = None) -> Rows:
+        return self._tx.execute(resource, sql, *parameters, expect=expect)
+
+    def execute_batch(self, resource: str, statements: Batch) -> List[Rows]:
+        return self._tx.execute_batch(resource, statements)
+
+    def stream(self, resource: str, sql: str, *parameters: Any,
+               more_results: Optional[List[Rows]] = None) -> Iterator[Row]:
+        return self._tx.stream(resource, sql, *parameters, more_results=more_results)
+
+
 class Client:
     """A client of the coordinators and agents. It connects at the first call.
 
@@ -166,7 +196,8 @@ class Client:
     def transaction(self, *, label: str = "", client_key: str = "", timeout: float = 0,
                     protocol: str = "2pc", connections: Optional[Mapping[str, Any]] = None,
                     resources: Sequence[str] = (), wait_applied: bool = True,
-                    traceparent: str = "", one_phase: Optional[bool] = None) -> Transaction:
+                    traceparent: str = "", one_phase: Optional[bool] = None,
+                    isolation: Optional[str] = None) -> Transaction:
         """Creates a transaction, which begins when its with statement is entered.
 
         label: shown by assentctl.
@@ -181,10 +212,20 @@ class Client:
         traceparent: the W3C Trace Context header of the parent span.
         one_phase: commits without PREPARE if one PostgreSQL connection did all the work. Some
             crashes then leave the outcome unknown permanently. By default it is on for Django's
-            databases and registered SQLAlchemy engines, and off for other connections."""
+            databases and registered SQLAlchemy engines, and off for other connections.
+        isolation: "serializable" makes committed transactions of this level equivalent to a serial
+            order over all databases. It applies to every branch and join. A conflict aborts the
+            transaction, so use `run`."""
         options = BeginOptions(label, client_key, timeout, protocol, resources, connections or {},
-                               wait_applied, traceparent, one_phase)
+                               wait_applied, traceparent, one_phase, isolation)
         return Transaction(TransactionCore(self._shared, options))
+
+    def snapshot(self, resources: Sequence[str], *, label: str = "", timeout: float = 0,
+                 traceparent: str = "") -> Snapshot:
+        """Creates a read-only view of these resources, which is taken when its with statement is
+        entered. It sees each transaction in all of them or in none, and every one that was
+        acknowledged before. It takes no row locks. The options are those of `transaction`."""
+        return Snapshot(SnapshotCore(self._shared, resources, label, timeout, traceparent))
 
     def join(self, carrier: context.Carrier, *, connections: Optional[Mapping[str, Any]] = None,
              key: Optional[str] = None, fingerprint: str = "", label: str = "") -> Transaction:

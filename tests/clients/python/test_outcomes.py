@@ -376,6 +376,33 @@ class Beginning(WithServers):
             self.client.transaction(protocol="parallel").begin()
         self.assertEqual(self.asked(), ["Rollback"])
 
+    def test_older_coordinator_and_isolation(self) -> None:
+        for enter in (self.client.transaction(isolation="serializable").__enter__,
+                      self.client.snapshot(["pg"]).__enter__):
+            self.assertRaisesRegex(assent.InvalidArgument, "too old for isolation", enter)
+        self.assertEqual(self.asked(), ["Rollback"] * 2)
+
+    def test_resource_without_the_feature_is_not_retried(self) -> None:
+        self.agent.then("Open", fake.refuse(grpc.StatusCode.FAILED_PRECONDITION, "too old"))
+        with self.assertRaisesRegex(assent.Aborted, "too old"):
+            self.client.run(lambda tx: tx.execute("pg", "SELECT 1"))
+
+    def test_wrong_isolation_arguments(self) -> None:
+        for level in ("snapshot", "repeatable read", ""):
+            self.assertRaises(assent.InvalidArgument, self.client.transaction, isolation=level)
+        for resources in ([], "pg"):
+            self.assertRaises(assent.InvalidArgument, self.client.snapshot, resources)
+
+    def test_snapshot_ignores_its_outcome_and_is_not_begun_ahead(self) -> None:
+        for _ in range(3):
+            self.coordinator.then("Begin", lambda request, _: api.BeginReply(
+                gtrid=fake.GTRID, remaining_ms=60_000, isolation=request.isolation))
+            self.coordinator.then("Commit", lambda *_: api.CommitReply(outcome="OUTCOME_ABORTED"))
+            with self.client.snapshot(["pg"]) as view:
+                view.execute("pg", "SELECT 1")
+            self.assertTrue(self.agent.requests("Open")[-1].read_only)
+            self.assertFalse(self.coordinator.requests("Commit")[-1].HasField("next"))
+
     def test_parallel_commit_excludes_one_phase_and_connections(self) -> None:
         with self.assertRaisesRegex(assent.InvalidArgument, "does not support `connections`"):
             self.client.transaction(protocol="parallel", connections={"pg": object()}).begin()

@@ -17,3 +17,8 @@ async def outcome(client: assent.AsyncClient, gtrid: str) -> assent.Outcome:
 
 def name(error: assent.Aborted) -> str:
     return error.cause.name + error.sqlstate
+
+
+def count(client: assent.Client) -> int:
+    with client.snapshot(["bank_pg"]) as view:
+        return view.execute("bank_pg", "SELECT 1").rowcount

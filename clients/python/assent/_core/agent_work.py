@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 class AgentWork:
     def __init__(self, unit: "Unit") -> None:
         self.registered: Dict[str, api.RegisteredBranch] = {}  # By Begin.
+        self.default_options = SessionOptions()
         # A reference cycle would keep the unit's connections open until garbage collection.
         self._unit: "Unit" = weakref.proxy(unit)
         self._branches: Dict[str, AgentBranch] = {}
@@ -59,7 +60,7 @@ class AgentWork:
         for branch in list(self._branches.values()):
             await branch.settle()
 
-    def branch(self, resource: str, options: SessionOptions = SessionOptions()) -> AgentBranch:
+    def branch(self, resource: str, options: Optional[SessionOptions] = None) -> AgentBranch:
         known = self._branches.get(resource)
         if known is not None:
             return known
@@ -68,6 +69,6 @@ class AgentWork:
             raise InvalidArgument(f"{resource} uses an enlisted connection in this "
                                   "transaction: execute the statement there", gtrid=unit.gtrid)
         place = Place(unit.gtrid, unit.token, unit.deadline, resource, shared.agents, shared.kinds)
-        branch = AgentBranch(shared.io, place, uuid.uuid4().hex, options,
+        branch = AgentBranch(shared.io, place, uuid.uuid4().hex, options or self.default_options,
                              self.registered.get(resource))
         return self._branches.setdefault(resource, branch)  # Another thread may have been faster.

@@ -156,8 +156,8 @@ def explain(failed: AgentFailed, gtrid: str, resource: str) -> Error:
         cause, refusal = AbortCause.BRANCH_VOTED_NO, BranchCause.UNSPECIFIED
     else:
         cause, refusal = AbortCause.BRANCH_LOST, BranchCause.UNSPECIFIED
-    # A database that refuses its agent does not change its mind by itself.
-    misconfigured = (failure.code is StatusCode.FAILED_PRECONDITION and
-                     failure.reason == common_pb2.REASON_DATABASE)
+    # A database refuses its agent, or the resource can't provide the protocol or the isolation.
+    misconfigured = failure.code is StatusCode.FAILED_PRECONDITION and failure.reason in (
+        common_pb2.REASON_DATABASE, common_pb2.REASON_UNSPECIFIED)
     return Aborted(message, gtrid=gtrid, retryable=not misconfigured,
                    abort=Abort(cause, resource, refusal, message=failure.message))

@@ -11,6 +11,7 @@ from .coordinators import Coordinators, is_transient
 from .failure import CallFailed, Failure
 from .options import PROTOCOLS, BeginOptions
 from .own_branch import OwnBranch
+from .routes import FIRST_GROUP
 from .shared import Shared
 
 # The header of W3C Trace Context.
@@ -27,9 +28,9 @@ class Beginning:
         self._one_phase = one_phase
         self._recurs = False
         self._kind: Optional[Hashable] = None  # None: it can't be begun ahead.
-        if not (options.client_key or options.traceparent):
+        if not (options.client_key or options.traceparent or options.snapshot):
             self._kind = (options.timeout, options.label, options.protocol, one_phase,
-                          *options.resources,
+                          options.isolation, *options.resources,
                           *[(one.resource, one.held.connection_id, one.held.mark) for one in own])
 
     async def obtain(self, coordinators: Coordinators) -> api.BeginReply:
@@ -59,7 +60,7 @@ class Beginning:
         options = self._options
         request.timeout_ms, request.label = round(1000 * options.timeout), options.label
         request.client, request.one_phase = self._shared.attendance.client, self._one_phase
-        request.protocol = PROTOCOLS[options.protocol]
+        request.protocol, request.isolation = PROTOCOLS[options.protocol], options.level
         for resource in options.resources:
             request.branches.add(resource=resource)
         for own in self._own:
@@ -75,8 +76,10 @@ class Beginning:
         try:
             reply: api.BeginReply = await coordinators.call(
                 "Begin", request, time.monotonic() + self._shared.patience.begin, is_transient,
-                headers=trace)
+                headers=trace, group=FIRST_GROUP if options.snapshot else None)
         except CallFailed as failed:
+            if options.snapshot and failed.failure.code is StatusCode.FAILED_PRECONDITION:
+                raise Unavailable(failed.failure.message, retryable=True) from failed
             raise not_begun(failed.failure) from failed
         if reply.outcome == common_pb2.OUTCOME_COMMITTED:
             raise already_committed(options.client_key, reply.gtrid)

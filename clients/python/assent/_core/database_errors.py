@@ -16,6 +16,8 @@ _BY_NUMBER = {1020: BranchCause.SERIALIZATION, 1205: BranchCause.LOCK_TIMEOUT,
 CONFLICTS = frozenset({BranchCause.SERIALIZATION, BranchCause.DEADLOCK, BranchCause.LOCK_TIMEOUT})
 # In the error of BranchStatements.check_primary and check_writable.
 _NOT_PRIMARY = "assent: the server is not the primary"
+# In the constraint violation of a serializable branch whose database has no commit order guard.
+_GUARD_MISSING = "assent_guard_missing"
 LIBRARIES = ("django.db.", "sqlalchemy.", "psycopg", "asyncpg", "pymysql", "MySQLdb", "mysql.")
 
 
@@ -39,6 +41,8 @@ def classify(error: BaseException) -> Tuple[BranchCause, str]:
     for one in reversed(list(unwrapped(error))):
         if _NOT_PRIMARY in str(one):
             return BranchCause.NOT_PRIMARY, ""
+        if _GUARD_MISSING in str(one):
+            return BranchCause.SERIALIZATION, ""
         if type(one).__module__ == "builtins":
             continue
         state = getattr(one, "sqlstate", None) or getattr(one, "pgcode", None)

@@ -8,7 +8,7 @@ from ..errors import Aborted, Error, InvalidArgument
 from ..outcome import BranchCause
 from . import scope, threads
 from .database_errors import branch_failure, from_driver
-from .screening import Command, Verb, commands, is_plain
+from .screening import Command, Verb, commands, is_plain, without_isolation
 
 if TYPE_CHECKING:
     from .._drivers.base import Driver
@@ -58,6 +58,7 @@ class Guard:
         self.resource = resource
         self.driver = driver
         self.started = False
+        self.serializable = False  # Across databases. This satisfies a request for any level.
         # Begins the branch. Set while that waits for the first use of the connection.
         self.wake: Optional[Callable[[], Coroutine[Any, Any, None]]] = None
         self.sealed = False
@@ -168,6 +169,8 @@ class Guard:
             if len(found) > 1 or not rewritable or verb is not Verb.BEGIN and not self._depth:
                 raise self.refuse(verb.name)
             if verb is Verb.BEGIN:
+                if self.serializable and argument != self.driver.modes:
+                    argument = without_isolation(argument)
                 if argument not in ("", "READ WRITE", self.driver.modes):
                     raise self.refuse(f"BEGIN {argument}", "set the mode on the connection before "
                                       "it is enlisted")

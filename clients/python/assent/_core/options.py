@@ -64,6 +64,15 @@ class BeginOptions:
     wait_applied: bool = True
     traceparent: str = ""
     one_phase: Optional[bool] = None
+    isolation: Optional[str] = None
+    snapshot: bool = False
+
+    @property
+    def level(self) -> api.TransactionIsolation:
+        if self.snapshot:
+            return api.TRANSACTION_ISOLATION_SNAPSHOT
+        return (api.TRANSACTION_ISOLATION_SERIALIZABLE if self.isolation else
+                api.TRANSACTION_ISOLATION_UNSPECIFIED)
 
     def check(self) -> None:
         if not 0 <= self.timeout <= 3600:
@@ -72,6 +81,13 @@ class BeginOptions:
         check_text("label", self.label, 128)
         check_text("client_key", self.client_key, 128)
         check_names("resources", self.resources)
+        if self.snapshot and not 0 < len(self.resources) <= 64:
+            raise InvalidArgument(f"resources has {len(self.resources)} entries: a snapshot needs "
+                                  "1 to 64")
+        if self.isolation not in (None, "serializable"):
+            raise InvalidArgument(f"isolation is {self.isolation!r}: pass 'serializable' or None. "
+                                  "Transaction.open sets the level of one branch, and "
+                                  "Client.snapshot reads consistently")
         if not hasattr(self.connections, "items"):
             raise InvalidArgument(f"connections is a {type(self.connections).__name__}: pass a "
                                   "dict from resource names to connections")

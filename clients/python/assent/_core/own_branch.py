@@ -16,15 +16,19 @@ from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import common_pb2
 from . import postgresql_marker, threads
 from .backoff import left
-from .database_errors import classify, from_driver
+from .database_errors import CONFLICTS, classify, from_driver
 from .guard import Guard
 from .io import Io
 from .own_vote import OwnVote
+from .screening import without_isolation
 
 T = TypeVar("T")
 
 log = logging.getLogger("assent")
 
+_SERIALIZABLE = "ISOLATION LEVEL SERIALIZABLE"
+# The error numbers and states of XA START and SET TRANSACTION inside a transaction.
+_IN_TRANSACTION_CODES = ("1400", "XAE09", "1568", "25001")
 # Seconds that a rollback waits for a running statement before it gives the connection up.
 _STATEMENT_WAIT = 1.0
 # Seconds for which a connection that has passed check_primary begins branches without it.
@@ -96,11 +100,7 @@ class OwnBranch:
 
     async def begin(self, gtrid: str) -> None:
         self.used = True
-        statements = self._statements.begin[:]
-        self._marked = statements == ["BEGIN"] or self._statements.prepare_tells
-        if self._marked:
-            statements[:1] = postgresql_marker.begin(statements[0], self.driver.modes,
-                                                     self.driver.commit_guard)
+        statements = self._begin_statements()
         try:
             await self._io.shielded(self._start(statements))
         except InvalidArgument:
@@ -112,13 +112,33 @@ class OwnBranch:
                 message = "its connection is to a standby or a read-only server"
                 raise Aborted(f"{self.resource}: {message}", gtrid=gtrid, abort=Abort(
                     AbortCause.BRANCH_LOST, self.resource, cause, message=message)) from error
+            if cause in CONFLICTS:
+                conflict = from_driver(self.resource, "its connection could not begin a branch",
+                                       error, lost=False)
+                conflict.gtrid = gtrid
+                raise conflict from error
             lost = cause is BranchCause.CONNECTION_LOST or self.driver.closed()
             if lost:
                 await self._close()
-            why = f"{IN_TRANSACTION} ({error})" if code in ("1400", "XAE09") else error
+            why = f"{IN_TRANSACTION} ({error})" if code in _IN_TRANSACTION_CODES else error
             raise Aborted(f"{self.resource}: its connection could not begin a branch: {why}",
                           gtrid=gtrid, abort=Abort(AbortCause.BRANCH_LOST, self.resource),
                           retryable=lost) from error
+
+    def _begin_statements(self) -> List[str]:
+        statements, modes = list(self._statements.begin), self.driver.modes
+        self.guard.serializable = any(_SERIALIZABLE in sql for sql in statements)
+        if self.guard.serializable:
+            modes = without_isolation(modes)
+            if "READ ONLY" in modes:
+                raise InvalidArgument(f"{self.resource}: a serializable branch writes a row, but "
+                                      "the connection is read-only: use a writable one, or "
+                                      "Client.snapshot")
+        self._marked = self._statements.prepare_tells or statements in (
+            ["BEGIN"], [f"BEGIN {_SERIALIZABLE}"])
+        if self._marked:
+            statements[:1] = postgresql_marker.begin(statements[0], modes, self.driver.commit_guard)
+        return statements
 
     async def _start(self, statements: List[str]) -> None:
         async with self._starting:
@@ -286,7 +306,9 @@ class OwnBranch:
     async def roll_back(self) -> None:
         """After ABORTED."""
         if self.state is State.PREPARED:
-            await self._give_back(await self._finish(self._statements.rollback))
+            error = await self._finish(self._statements.rollback)
+            # MySQL detaches a prepared branch, so the agent may be first. The session is clean.
+            await self._give_back(None if "XAER_NOTA" in str(error) else error)
 
     async def _finish(self, sql: str) -> Optional[Exception]:
         if self._xa_checks and self._statements.mark:  # MariaDB, which has compound statements.

@@ -70,6 +70,10 @@ class Reports:
         """For a caller that depends on the end of this transaction."""
         await self._send(self._coordinators, group_of(gtrid), [], _RETRIED_FOR)
 
+    async def send_all(self) -> None:
+        for group in list(self._finished):
+            await self._send(self._coordinators, group, [], _RETRIED_FOR)
+
     def close(self) -> None:
         self._coordinators.ahead.expire()
         self._send_due(waited=0, retry_for=0)

@@ -6,7 +6,7 @@ from .channels import is_address
 from .failure import Failure
 
 NODES_MAX = 16
-FIRST_GROUP = "0000"  # Also manages named locks.
+FIRST_GROUP = "0000"  # Also manages named locks and snapshots.
 # With several groups, transactions begin at each node in turn, for this many seconds. Transactions
 # of one group share log writes.
 _TURN = 0.25

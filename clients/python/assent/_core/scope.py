@@ -39,7 +39,8 @@ def enter(unit: "Unit") -> None:
 
 
 def leave(unit: "Unit") -> None:
-    _units.set(tuple(one for one in units() if one is not unit))
+    if unit.scoped or unit in _units.get():  # Otherwise the caller would count as detached.
+        _units.set(tuple(one for one in units() if one is not unit))
 
 
 def tasks_beside(owner: object) -> "weakref.WeakSet[object]":

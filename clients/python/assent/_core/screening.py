@@ -35,6 +35,7 @@ Dialect = re.Pattern[str]
 
 _COMMENT_EDGE = re.compile(r"/\*|\*/")
 _PLAIN = re.compile(r"\s*(?:SELECT|INSERT|UPDATE|DELETE|WITH)\b", re.I)
+_LEVEL = re.compile(r"(?:ISOLATION LEVEL )?(?:SERIALIZABLE|REPEATABLE READ|READ \w*COMMITTED) ?")
 _READS = frozenset({"SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "(", "SET",
                     "PRAGMA", "BEGIN", "SAVEPOINT", "RELEASE", "ROLLBACK"})
 _WRITES = frozenset({"INTO", "UPDATE", "DELETE"})
@@ -101,6 +102,11 @@ def commands(sql: str, dialect: Dialect) -> List[Command]:
     if is_plain(sql):
         return [Command(Verb.OTHER)]
     return [_classify(words, dialect) for words in _statements(sql, dialect)]
+
+
+def without_isolation(modes: str) -> str:
+    """`modes`: the arguments of BEGIN."""
+    return _LEVEL.sub("", modes).strip()
 
 
 def may_write(sql: str, postgresql: bool) -> bool:

@@ -74,6 +74,8 @@ class TransactionCore(Unit):
     def _may_commit_in_one_phase(self, own: List[OwnBranch]) -> bool:
         """A one-phase gtrid loses presumed abort, so it is requested only where it can be used."""
         options = self._options
+        if options.isolation:  # Only the statements of PREPARE order the commit.
+            return False
         allowed = self.shared.one_phase if options.one_phase is None else options.one_phase
         if allowed is None:
             allowed = all(one.driver.managed for one in own)
@@ -103,6 +105,9 @@ class TransactionCore(Unit):
         if protocol != "2pc" and reply.protocol != PROTOCOLS[protocol]:
             raise InvalidArgument(f"protocol is {protocol!r}, but the coordinator is too old for "
                                   "it: upgrade the coordinator, or use '2pc'", gtrid=self.gtrid)
+        if reply.isolation != self._options.level:
+            raise InvalidArgument("the coordinator is too old for isolation across databases: "
+                                  "upgrade it", gtrid=self.gtrid)
 
     def _adopt(self, reply: api.BeginReply, own: List[OwnBranch]) -> None:
         self.gtrid, self.token = reply.gtrid, reply.token

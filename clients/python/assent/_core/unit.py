@@ -84,6 +84,11 @@ class Unit(ABC):
         return left(self.deadline)
 
     @property
+    def isolation(self) -> Optional[str]:
+        """None in a join, which is not told the level."""
+        return self._options.isolation
+
+    @property
     def abandoned(self) -> bool:
         return not self._in_block and self.remaining == 0
 

@@ -1,7 +1,7 @@
 """Joins the caller's transaction, and extends ATOMIC_REQUESTS over all databases."""
 import functools
 from contextlib import ExitStack
-from typing import Any, Callable
+from typing import Any, Callable, Optional
 
 from asgiref import sync
 from django.core.exceptions import BadRequest, RequestDataTooBig
@@ -48,7 +48,10 @@ class _View:
 
 class Middleware:
     """Django runs it in the request's thread, under ASGI too. In a subclass, `fails` decides which
-    responses to a joined request abort the transaction."""
+    responses to a joined request abort the transaction, and `isolation` is the level of the
+    transactions that ATOMIC_REQUESTS begins."""
+
+    isolation: Optional[str] = None
 
     def __init__(self, get_response: Callable[[Any], Any]) -> None:
         self._get_response = get_response
@@ -84,7 +87,8 @@ class Middleware:
                             if one.settings_dict["ATOMIC_REQUESTS"] and one.alias not in exempt]
         if atomic_databases and view.unit is None:
             label = truncated(f"{request.method} {request.path}", 128)
-            view.unit = view.stack.enter_context(atomic(label=label))._core
+            block = atomic(label=label, isolation=self.isolation)
+            view.unit = view.stack.enter_context(block)._core
         for database in atomic_databases:
             view.watch(database)
 

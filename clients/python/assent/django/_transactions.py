@@ -63,7 +63,8 @@ def _block(using: Aliases, options: Dict[str, Any]) -> Iterator[Transaction]:
         return
     # A savepoint can't undo the work of other services, so a failure here aborts everything.
     with unit.working():
-        for name in options.keys() - {"label"}:
+        satisfied = {"isolation"} if options.get("isolation") in (None, unit.isolation) else set()
+        for name in options.keys() - {"label"} - satisfied:
             raise InvalidArgument(f"{name} can't be applied inside another Assent transaction: "
                                   "pass it to the outermost one")
         if not isinstance(unit.public, Transaction):

@@ -51,6 +51,9 @@ STATE_HEURISTIC: State
 STATE_PREPARING: State
 STATE_PROPOSED: State
 STATE_UNSPECIFIED: State
+TRANSACTION_ISOLATION_SERIALIZABLE: TransactionIsolation
+TRANSACTION_ISOLATION_SNAPSHOT: TransactionIsolation
+TRANSACTION_ISOLATION_UNSPECIFIED: TransactionIsolation
 
 class AttendReply(_message.Message):
     __slots__ = []
@@ -63,10 +66,11 @@ class AttendRequest(_message.Message):
     def __init__(self, client: _Optional[int] = ...) -> None: ...
 
 class BeginReply(_message.Message):
-    __slots__ = ["branches", "groups", "gtrid", "one_phase", "outcome", "protocol", "remaining_ms", "token"]
+    __slots__ = ["branches", "groups", "gtrid", "isolation", "one_phase", "outcome", "protocol", "remaining_ms", "token"]
     BRANCHES_FIELD_NUMBER: _ClassVar[int]
     GROUPS_FIELD_NUMBER: _ClassVar[int]
     GTRID_FIELD_NUMBER: _ClassVar[int]
+    ISOLATION_FIELD_NUMBER: _ClassVar[int]
     ONE_PHASE_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     PROTOCOL_FIELD_NUMBER: _ClassVar[int]
@@ -75,19 +79,21 @@ class BeginReply(_message.Message):
     branches: _containers.RepeatedCompositeFieldContainer[RegisteredBranch]
     groups: int
     gtrid: str
+    isolation: TransactionIsolation
     one_phase: bool
     outcome: _common_pb2.Outcome
     protocol: Protocol
     remaining_ms: int
     token: str
-    def __init__(self, gtrid: _Optional[str] = ..., remaining_ms: _Optional[int] = ..., outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., branches: _Optional[_Iterable[_Union[RegisteredBranch, _Mapping]]] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., groups: _Optional[int] = ..., token: _Optional[str] = ..., one_phase: bool = ...) -> None: ...
+    def __init__(self, gtrid: _Optional[str] = ..., remaining_ms: _Optional[int] = ..., outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., branches: _Optional[_Iterable[_Union[RegisteredBranch, _Mapping]]] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., groups: _Optional[int] = ..., token: _Optional[str] = ..., one_phase: bool = ..., isolation: _Optional[_Union[TransactionIsolation, str]] = ...) -> None: ...
 
 class BeginRequest(_message.Message):
-    __slots__ = ["branches", "client", "client_key", "finished", "label", "one_phase", "protocol", "timeout_ms"]
+    __slots__ = ["branches", "client", "client_key", "finished", "isolation", "label", "one_phase", "protocol", "timeout_ms"]
     BRANCHES_FIELD_NUMBER: _ClassVar[int]
     CLIENT_FIELD_NUMBER: _ClassVar[int]
     CLIENT_KEY_FIELD_NUMBER: _ClassVar[int]
     FINISHED_FIELD_NUMBER: _ClassVar[int]
+    ISOLATION_FIELD_NUMBER: _ClassVar[int]
     LABEL_FIELD_NUMBER: _ClassVar[int]
     ONE_PHASE_FIELD_NUMBER: _ClassVar[int]
     PROTOCOL_FIELD_NUMBER: _ClassVar[int]
@@ -96,11 +102,12 @@ class BeginRequest(_message.Message):
     client: int
     client_key: str
     finished: _containers.RepeatedScalarFieldContainer[str]
+    isolation: TransactionIsolation
     label: str
     one_phase: bool
     protocol: Protocol
     timeout_ms: int
-    def __init__(self, timeout_ms: _Optional[int] = ..., client_key: _Optional[str] = ..., label: _Optional[str] = ..., branches: _Optional[_Iterable[_Union[BranchRequest, _Mapping]]] = ..., finished: _Optional[_Iterable[str]] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., client: _Optional[int] = ..., one_phase: bool = ...) -> None: ...
+    def __init__(self, timeout_ms: _Optional[int] = ..., client_key: _Optional[str] = ..., label: _Optional[str] = ..., branches: _Optional[_Iterable[_Union[BranchRequest, _Mapping]]] = ..., finished: _Optional[_Iterable[str]] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., client: _Optional[int] = ..., one_phase: bool = ..., isolation: _Optional[_Union[TransactionIsolation, str]] = ...) -> None: ...
 
 class Branch(_message.Message):
     __slots__ = ["agent", "detail", "evidence", "gid", "kind", "resource", "state"]
@@ -473,6 +480,9 @@ class Transaction(_message.Message):
     state: State
     timing: Timing
     def __init__(self, gtrid: _Optional[str] = ..., state: _Optional[_Union[State, str]] = ..., outcome: _Optional[_Union[_common_pb2.Outcome, str]] = ..., branches: _Optional[_Iterable[_Union[Branch, _Mapping]]] = ..., abort: _Optional[_Union[_common_pb2.Abort, _Mapping]] = ..., label: _Optional[str] = ..., client_key: _Optional[str] = ..., remaining_ms: _Optional[int] = ..., age_ms: _Optional[int] = ..., protocol: _Optional[_Union[Protocol, str]] = ..., progress: _Optional[str] = ..., timing: _Optional[_Union[Timing, _Mapping]] = ..., begun_by: _Optional[str] = ...) -> None: ...
+
+class TransactionIsolation(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
 
 class Protocol(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -21,6 +21,7 @@ T = TypeVar("T")
 
 _START_MAX = 120.0
 HANG_TIMEOUT = 60.0  # Seconds. Detects a hang; asserts no latency.
+PREPARED_BRANCHES = "SELECT 1 FROM pg_prepared_xacts WHERE gid NOT LIKE 'assent-guard:%'"
 
 # Keeps a stalled process from causing an election or an abort. A failover has to wait for the
 # election timeout, and a lost report for finish_grace_ms, so these two are shorter.
@@ -125,7 +126,7 @@ class Cluster:
 
     def nothing_is_prepared(self) -> bool:
         left = 0
-        for connection, sql in ((self.connect_postgresql(), "SELECT 1 FROM pg_prepared_xacts"),
+        for connection, sql in ((self.connect_postgresql(), PREPARED_BRANCHES),
                                 (self.connect_mariadb(), "XA RECOVER")):
             with connection.cursor() as cursor:
                 cursor.execute(sql)

@@ -1,6 +1,8 @@
 """Clients of the test cluster whose timeouts only detect hangs."""
+from contextlib import suppress
+
 import assent
-from cluster import HANG_TIMEOUT, Cluster
+from cluster import HANG_TIMEOUT, Cluster, wait_until
 
 PATIENCE = assent.Patience(begin=HANG_TIMEOUT, work=HANG_TIMEOUT, commit=HANG_TIMEOUT,
                            rollback=HANG_TIMEOUT)
@@ -12,3 +14,14 @@ def blocking_client(cluster: Cluster) -> assent.Client:
 
 def async_client(cluster: Cluster) -> assent.AsyncClient:
     return assent.AsyncClient(cluster.coordinators, agents=cluster.agents, patience=PATIENCE)
+
+
+def await_snapshots(cluster: Cluster) -> None:
+    """An earlier test may have left a branch that prevents snapshots."""
+    def opens() -> bool:
+        with suppress(assent.Unavailable), client.snapshot(["bank_pg", "bank_my"]):
+            return True
+        return False
+
+    with blocking_client(cluster) as client:
+        wait_until("a snapshot opens", opens)

@@ -8,7 +8,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, List
 
-from cluster import Cluster, shared, wait_until
+from cluster import PREPARED_BRANCHES, Cluster, shared, wait_until
 from connect import blocking_client
 
 
@@ -58,7 +58,7 @@ class EntriesTest(unittest.TestCase):
     def assert_kept(self, postgresql: str, mariadb: str) -> None:
         """The values in order, separated by spaces."""
         wait_until("no prepared branch is left", lambda: not (
-            execute(self.pg, "SELECT 1 FROM pg_prepared_xacts") or execute(self.my, "XA RECOVER")))
+            execute(self.pg, PREPARED_BRANCHES) or execute(self.my, "XA RECOVER")))
         self.assertEqual([" ".join(execute(connection, "SELECT v FROM entries ORDER BY v"))
                           for connection in (self.pg, self.my)], [postgresql, mariadb])
 

@@ -34,7 +34,7 @@ def _http(address: str, path: str, body: Optional[str] = None) -> Tuple[int, str
 
 
 class Solo:
-    def __init__(self) -> None:
+    def __init__(self, witness: bool = False) -> None:
         url, identity = urlsplit(shared().postgresql), str(uuid.uuid4())
         self._cleanup = ExitStack()
         atexit.register(self._cleanup.close)
@@ -52,7 +52,8 @@ class Solo:
                   coordinators=[self.coordinator]),
             _toml(name="bank_pg", kind="postgresql", host=url.hostname, port=url.port,
                   user=url.username, database=url.path[1:]),
-            _toml(name="bank_my", kind="mysql", identity="solo", **shared().mariadb))))
+            _toml(name="bank_my", kind="mysql", identity="solo", witness=witness,
+                  **shared().mariadb))))
         self._spawn(COORDINATOR, "--bootstrap").wait()
 
     def _reserve(self) -> str:
@@ -82,6 +83,9 @@ class Solo:
                 self._running[program] = self._spawn(program)
         wait_until("the leader knows both resources", lambda: self.metric("assent_leader") and
                    self.metric("assent_resource_agents") == 2)
+
+    def close(self) -> None:
+        self._cleanup.close()
 
     def kill(self, program: str) -> None:
         process = self._running.pop(program)

@@ -21,6 +21,7 @@ from django.http import HttpResponse, StreamingHttpResponse
 from django.test import AsyncClient, Client
 from django.urls import path
 from entries import HAS_MYSQLCLIENT, EntriesTest, execute, require, sample
+from skew import READ, RESOURCES, SERIALIZABLE, Claim, count_claims
 
 ALIASES = ("default", "stock")
 Entry: Any = None
@@ -66,6 +67,8 @@ def add(value: str, aliases: Any = ALIASES) -> None:
 def view(request: Any, value: str) -> Any:
     if value == "broken-stream":
         return StreamingHttpResponse(map(str, map(add, [value, "too long" * 9])))
+    if value == "level":
+        return HttpResponse(execute(connections["default"], "SHOW transaction_isolation"))
     if value == "stream":
         return StreamingHttpResponse(map(str, map(add, [value])))
     add(value, ["default"] if value == "one" else ALIASES)
@@ -89,6 +92,29 @@ async def async_view(request: Any, how: str) -> Any:
 
 
 urlpatterns = [path("<value>", view), path("async/<how>", async_view)]
+
+
+class Isolation(EntriesTest):
+    def test_no_write_skew(self) -> None:
+        @assent.django.atomic(isolation="serializable")
+        def query(resource: str, sql: str) -> Any:
+            entries = Entry.objects.using(ALIASES[RESOURCES.index(resource)])
+            return list(entries.all()) if sql == READ else entries.create(v="claim")
+
+        def run(claim: Claim) -> None:
+            assent.django.run(lambda _: claim(query), **SERIALIZABLE)
+            connections.close_all()
+
+        self.assertEqual(count_claims(self, run), 1)
+
+    def test_inner_block_cannot_raise_the_level(self) -> None:
+        with self.assertRaisesRegex(assent.InvalidArgument, "isolation"), assent.django.atomic():
+            assent.django.run(lambda _: None, **SERIALIZABLE)
+
+    def test_atomic_requests(self) -> None:
+        with mock.patch.dict(connections["default"].settings_dict, ATOMIC_REQUESTS=True):
+            with mock.patch.object(assent.django.Middleware, "isolation", "serializable"):
+                self.assertEqual(Client().get("/level").content, b"serializable")
 
 
 class Transactions(EntriesTest):

@@ -10,6 +10,7 @@ from typing import List
 from urllib.parse import urlparse
 
 from cluster import Cluster, shared, wait_until
+from connect import await_snapshots
 
 ROOT = Path(__file__).parents[4]
 
@@ -25,6 +26,7 @@ class Manual(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.cluster = shared()
+        await_snapshots(cls.cluster)
 
     def test_manual(self) -> None:
         before = self.cluster.balances()

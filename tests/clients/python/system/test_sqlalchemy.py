@@ -12,6 +12,7 @@ import sqlalchemy as sa
 from cluster import HANG_TIMEOUT
 from connect import async_client
 from entries import HAS_MYSQLCLIENT, EntriesTest, execute, insert, require, sample
+from skew import READ, RESOURCES, SERIALIZABLE, count_claims
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session, declarative_base, sessionmaker
 
@@ -46,6 +47,24 @@ class WithEngines(EntriesTest):
     def tearDownClass(cls) -> None:
         # Registration lasts for the process, and would refuse the engines of other tests.
         assent.sqlalchemy._resources.clear()
+
+
+class Isolation(WithEngines):
+    def test_no_write_skew(self) -> None:
+        engines = {resource: self.engine(driver, isolation_level="READ COMMITTED")
+                   for resource, driver in zip(RESOURCES, ("psycopg2", "pymysql"))}
+        for resource, engine in engines.items():
+            assent.sqlalchemy.register(engine, resource)
+
+        def query(resource: str, sql: str) -> Any:
+            with Session(engines[resource]) as session:  # Its end rolls back to a savepoint.
+                if sql == READ:
+                    return session.query(Order).all()
+                session.add(Order(v="claim"))
+                session.commit()
+
+        self.assertEqual(1, count_claims(
+            self, lambda claim: self.client.run(lambda _: claim(query), **SERIALIZABLE)))
 
 
 class Passed(WithEngines):
