@@ -169,7 +169,7 @@ class AgentBranch {
         return { sql, parameters: (0, parameters_js_1.toValues)(parameters, { postgres, dates }), keepOnError };
     }
     async #open(statements, prepare) {
-        const { isolation, readOnly, lockTimeoutMs } = this.options;
+        const { isolation, readOnly = this.fate.obtained?.plan.isolation === 'SNAPSHOT', lockTimeoutMs } = this.options;
         const reply = await this.#call(messages_js_1.Open, {
             gtrid: this.fate.gtrid, resource: this.resource, openId: this.nextOpenId(), token: this.fate.token,
             isolation, readOnly, lockTimeoutMs, statements, prepare,

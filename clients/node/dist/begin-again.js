@@ -35,7 +35,7 @@ async function beginAgain(fate, resource, held) {
     if (!second)
         return undefined;
     const [branch] = second.begun.reply.branches;
-    if (!branch?.statements || !isUntouched(fate)) {
+    if (!branch?.statements || second.begun.reply.isolation !== plan.isolation || !isUntouched(fate)) {
         putBack(second);
         return undefined;
     }

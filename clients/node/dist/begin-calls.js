@@ -37,13 +37,16 @@ async function callBegin(plan, giveUp, signal, headers) {
         // With several groups it is not known which of them receives the call.
         const finished = coordinators.severalGroups ? [] : reports.take();
         const since = performance.now();
-        const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Begin, { ...plan.request(), finished }, { giveUp, mayRepeat: failure_js_1.mayBeginAgain, signal, headers, group: coordinators_js_1.ANY_GROUP });
+        const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Begin, { ...plan.request(), finished }, { giveUp, mayRepeat: failure_js_1.mayBeginAgain, signal, headers, group: plan.snapshotOf ? coordinators_js_1.FIRST_GROUP : coordinators_js_1.ANY_GROUP });
         if (reply) {
             coordinators.noteBegun(reply, endpoint);
             attendance.attend(endpoint);
             return { reply, since, disruptions: coordinators.disruptions, chain: 0 };
         }
         reports.add(finished);
+        if (plan.snapshotOf && failure.code === grpc_js_1.status.FAILED_PRECONDITION) {
+            throw new errors_js_1.AssentError('UNAVAILABLE', failure.message, { retryable: true });
+        }
         const { gtrid, reason } = failure;
         if (reason !== 'KEY_IN_USE' || !gtrid || giveUp.left === 0)
             throw beginError(failure, clientKey);

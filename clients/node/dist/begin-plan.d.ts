@@ -2,14 +2,16 @@ import type { BeginOptions } from './begin.js';
 import { type Held } from './connections.js';
 import type { Links } from './links.js';
 import type { Draft } from './wire/codec.js';
-import type { BeginRequest } from './wire/messages.js';
+import type { BeginRequest, TransactionIsolation } from './wire/messages.js';
 export declare class BeginPlan {
     #private;
     readonly links: Links;
     readonly options: BeginOptions;
     readonly held: ReadonlyMap<string, Held>;
-    /** `held`: the connections to register, by resource. */
-    constructor(links: Links, options: BeginOptions, held: ReadonlyMap<string, Held>);
+    readonly snapshotOf?: readonly string[] | undefined;
+    /** `held`: the connections to register, by resource. `snapshotOf`: the resources, if it is a snapshot. */
+    constructor(links: Links, options: BeginOptions, held: ReadonlyMap<string, Held>, snapshotOf?: readonly string[] | undefined);
+    get isolation(): TransactionIsolation;
     /** gRPC refuses to send what can't be one; the coordinator ignores what is none. */
     get traceparent(): string | undefined;
     /** Equal for plans whose transactions are interchangeable. Undefined: it needs a Begin of its own. */

@@ -7,11 +7,16 @@ class BeginPlan {
     links;
     options;
     held;
-    /** `held`: the connections to register, by resource. */
-    constructor(links, options, held) {
+    snapshotOf;
+    /** `held`: the connections to register, by resource. `snapshotOf`: the resources, if it is a snapshot. */
+    constructor(links, options, held, snapshotOf) {
         this.links = links;
         this.options = options;
         this.held = held;
+        this.snapshotOf = snapshotOf;
+    }
+    get isolation() {
+        return this.snapshotOf ? 'SNAPSHOT' : this.options.isolation ? 'SERIALIZABLE' : 'UNSPECIFIED';
     }
     /** gRPC refuses to send what can't be one; the coordinator ignores what is none. */
     get traceparent() {
@@ -21,9 +26,9 @@ class BeginPlan {
     /** Equal for plans whose transactions are interchangeable. Undefined: it needs a Begin of its own. */
     get kind() {
         const { clientKey, label, timeoutMs, protocol } = this.options;
-        if (clientKey || this.traceparent)
+        if (clientKey || this.traceparent || this.snapshotOf)
             return undefined;
-        const parts = [label, timeoutMs && Math.ceil(timeoutMs), protocol, this.#onePhase];
+        const parts = [label, timeoutMs && Math.ceil(timeoutMs), protocol, this.#onePhase, this.isolation];
         for (const [resource, { session }] of this.held)
             parts.push(resource, session.id, session.mark || session.since);
         return JSON.stringify(parts);
@@ -32,8 +37,9 @@ class BeginPlan {
         const { label, clientKey, timeoutMs, protocol } = this.options;
         return {
             client: this.links.attendance.client, label, clientKey, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
-            protocol: (0, protocols_js_1.toProtocol)(protocol), onePhase: this.#onePhase,
-            branches: [...this.held].map(([resource, { session }]) => ({ resource, appHeld: session.describeVoter() })),
+            protocol: (0, protocols_js_1.toProtocol)(protocol), onePhase: this.#onePhase, isolation: this.isolation,
+            branches: this.snapshotOf?.map((resource) => ({ resource })) ??
+                [...this.held].map(([resource, { session }]) => ({ resource, appHeld: session.describeVoter() })),
         };
     }
     /** Whether the connection comes from an attached source or a framework instance. */
@@ -41,7 +47,9 @@ class BeginPlan {
         return pool !== undefined && (pool.attachments.has(this.links) || (0, connections_js_1.isFramework)(source));
     }
     allowsOnePhase(held) {
-        const { clientKey, onePhase } = this.options;
+        const { clientKey, onePhase, isolation } = this.options;
+        if (isolation)
+            return false; // Only the statements of PREPARE order the commit.
         return !clientKey && held.driver.family === 'pg' && (onePhase ?? this.links.onePhase ?? this.isIntegrated(held));
     }
     get #onePhase() { return [...this.held.values()].some((held) => this.allowsOnePhase(held)); }

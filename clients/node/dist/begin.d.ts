@@ -21,6 +21,11 @@ export interface BeginOptions<Own extends Connections = Connections> {
     /** Commits without PREPARE if one connection of pg does all the work. Some crashes then leave the outcome unknown
      * permanently. Default: the Client's option; without that, true only for attached sources and framework instances. */
     onePhase?: boolean;
+    /** Committed transactions of this level are equivalent to a serial order over all databases. It applies to every
+     * branch and join. A conflict aborts the transaction, so use `client.run`. */
+    isolation?: 'serializable' | 'SERIALIZABLE';
 }
-export declare function checkBegin(options: BeginOptions): void;
+export declare const NO_ISOLATION = "the coordinator is too old for isolation across databases: upgrade it";
+export declare function checkBeginValues(options: Omit<BeginOptions, 'isolation'>): void;
+export declare function checkBegin(options: Omit<BeginOptions, 'isolation'>): void;
 export declare function begin<Own extends Connections>(links: Links, options: BeginOptions<Own>): Promise<Transaction<Own>>;

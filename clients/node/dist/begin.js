@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.BEGIN_OPTIONS = void 0;
+exports.NO_ISOLATION = exports.BEGIN_OPTIONS = void 0;
+exports.checkBeginValues = checkBeginValues;
 exports.checkBegin = checkBegin;
 exports.begin = begin;
 // How a transaction begins, and the connections of one's own with it.
@@ -18,11 +19,12 @@ const transaction_js_1 = require("./transaction.js");
 /** @internal */
 exports.BEGIN_OPTIONS = {
     label: 'string', clientKey: 'string', timeoutMs: 'any', signal: 'object', protocol: 'string', connections: 'object',
-    traceparent: 'any', onePhase: 'boolean',
+    traceparent: 'any', onePhase: 'boolean', isolation: 'string',
 };
+exports.NO_ISOLATION = 'the coordinator is too old for isolation across databases: upgrade it';
 const NAME_BYTES_MAX = 128;
 const TIMEOUT_MAX_MS = 3_600_000;
-function checkBegin(options) {
+function checkBeginValues(options) {
     const { label, clientKey, timeoutMs = 0, protocol = '2pc', connections = {} } = options;
     (0, connections_js_1.checkConnections)(connections);
     for (const [name, text = ''] of Object.entries({ label, clientKey })) {
@@ -39,6 +41,9 @@ function checkBegin(options) {
     if (protocol !== '2pc' && Object.keys(connections).length > 0) {
         throw (0, errors_js_1.invalid)(`protocol '${protocol}' does not support the option connections: use tx.execute, or '2pc'`);
     }
+}
+function checkBegin(options) {
+    checkBeginValues(options);
     const request = (0, scope_js_1.findScope)(({ fate, servesRequest }) => servesRequest && !fate.ended);
     if (request)
         throw (0, scope_js_1.nestedTransaction)(request);
@@ -61,7 +66,11 @@ async function takeAll(connections, signal) {
 }
 async function begin(links, options) {
     checkBegin(options);
-    const { connections = {}, signal, protocol = '2pc' } = options;
+    const { connections = {}, signal, protocol = '2pc', isolation } = options;
+    if (!['serializable', 'SERIALIZABLE'].includes(isolation ?? 'serializable')) {
+        throw (0, errors_js_1.invalid)(`isolation is ${JSON.stringify(isolation)}: pass 'serializable', or omit it. tx.open sets the ` +
+            'level of one branch, and client.snapshot reads consistently');
+    }
     signal?.throwIfAborted();
     const held = await takeAll(connections, signal);
     let obtained;
@@ -91,7 +100,7 @@ async function begin(links, options) {
         'the coordinator has not registered the connections with Begin: it is older than this client; use tx.enlist' :
         protocol !== '2pc' && reply.protocol !== (0, protocols_js_1.toProtocol)(protocol) ?
             `protocol is '${protocol}', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'` :
-            undefined;
+            reply.isolation !== obtained.plan.isolation ? exports.NO_ISOLATION : undefined;
     const failure = problem ? { error: (0, errors_js_1.invalid)(problem) } : await own.open();
     for (const branch of registered)
         transaction.enlistments.add(branch);

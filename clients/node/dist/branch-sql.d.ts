@@ -15,6 +15,8 @@ export declare class BranchSql {
     readonly marks: PostgresMarks | undefined;
     /** MariaDB: one statement checks the session and the server, and ends and prepares the branch. */
     readonly compound: boolean;
+    /** Across databases: the server's statements set the level, and order the commit. */
+    readonly serializable: boolean;
     constructor({ gid, kind, statements }: Registered, family: Driver['family']);
     begin({ isolation, readOnly }: Modes): readonly string[];
     /** The last text is the one that prepares. */

@@ -10,6 +10,7 @@ import { type JoinOptions } from './join.js';
 import { NamedLock, type LockOptions } from './locks.js';
 import { type Outcome } from './outcome.js';
 import type { AnyRow, Result } from './rows.js';
+import { type Snapshot, type SnapshotOptions } from './snapshot.js';
 import { type TlsOptions } from './tls.js';
 import type { Connections, NoConnections, Transaction } from './transaction.js';
 export interface ClientOptions {
@@ -71,6 +72,9 @@ export declare class Client {
     batch<Row = AnyRow>(statements: readonly ResourceStatement[], options: BatchOptions): Promise<Result<Row>[] | undefined>;
     /** Begins a transaction for manual control: call `commit` or `rollback`, and finally `close`. */
     begin<Own extends Connections = NoConnections>(options?: BeginOptions<Own>, ...extra: never[]): Promise<Transaction<Own>>;
+    /** Runs `work` on a read-only view of these resources, and returns its result. The view sees each transaction in all
+     * of them or in none, and every one that was acknowledged before. It takes no row locks. */
+    snapshot<T>(resources: readonly string[], work: (view: Snapshot) => T | PromiseLike<T>, options?: SnapshotOptions, ...extra: never[]): Promise<T>;
     /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
      * this has resolved, so that the caller can commit. If `work` throws, the whole transaction is rolled back. */
     join<T, Own extends Connections = NoConnections>(context: string | undefined, work: Work<Own, T>, options?: JoinOptions<Own>, ...extra: never[]): Promise<T>;

@@ -26,6 +26,7 @@ const options_js_1 = require("./options.js");
 const outcome_js_1 = require("./outcome.js");
 const reports_js_1 = require("./reports.js");
 const retries_js_1 = require("./retries.js");
+const snapshot_js_1 = require("./snapshot.js");
 const time_js_1 = require("./time.js");
 const tls_js_1 = require("./tls.js");
 const messages_js_1 = require("./wire/messages.js");
@@ -145,6 +146,12 @@ class Client {
                 throw (0, connections_js_1.needsScope)(resource);
         }
         return (0, begin_js_1.begin)(this.#links, options);
+    }
+    /** Runs `work` on a read-only view of these resources, and returns its result. The view sees each transaction in all
+     * of them or in none, and every one that was acknowledged before. It takes no row locks. */
+    async snapshot(resources, work, options = {}, ...extra) {
+        (0, options_js_1.checkNoMore)('client.snapshot([resources], work, options)', extra);
+        return (0, snapshot_js_1.snapshot)(this.#links, resources, work, options);
     }
     /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
      * this has resolved, so that the caller can commit. If `work` throws, the whole transaction is rolled back. */

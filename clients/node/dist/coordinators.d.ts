@@ -3,6 +3,8 @@ import { type Failure } from './failure.js';
 import { Deadline } from './time.js';
 import type { TlsOptions } from './tls.js';
 import type { Draft, Method } from './wire/codec.js';
+/** Keeps the named locks, opens snapshots, and is the only group of most clusters. */
+export declare const FIRST_GROUP = "0000";
 /** For Begin, which the leader of any group can serve. */
 export declare const ANY_GROUP = "any";
 /** The group of a gtrid or a gid. */

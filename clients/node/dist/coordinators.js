@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.isServiceError = exports.Coordinators = exports.groupOf = exports.ANY_GROUP = void 0;
+exports.isServiceError = exports.Coordinators = exports.groupOf = exports.ANY_GROUP = exports.FIRST_GROUP = void 0;
 // The nodes of a group of coordinators: finds the one that leads, and repeats calls that may be
 // repeated.
 const grpc_js_1 = require("@grpc/grpc-js");
@@ -21,12 +21,12 @@ const PAUSE_MAX_MS = 100;
 const AVOID_MS = 10_000;
 // Gtrids come in request headers, so the number of their groups must be bounded.
 const GROUPS_MAX = 1024;
-/** Keeps the named locks, and is the only group of most clusters. */
-const FIRST_GROUP = '0000';
+/** Keeps the named locks, opens snapshots, and is the only group of most clusters. */
+exports.FIRST_GROUP = '0000';
 /** For Begin, which the leader of any group can serve. */
 exports.ANY_GROUP = 'any';
 /** The group of a gtrid or a gid. */
-const groupOf = (id) => id.split('.')[2] ?? FIRST_GROUP;
+const groupOf = (id) => id.split('.')[2] ?? exports.FIRST_GROUP;
 exports.groupOf = groupOf;
 class Coordinators {
     tls;
@@ -114,14 +114,14 @@ class Coordinators {
             return;
         if (this.#leaders.size > GROUPS_MAX)
             this.#leaders.clear();
-        this.#leaders.set(group === exports.ANY_GROUP ? FIRST_GROUP : group, node);
+        this.#leaders.set(group === exports.ANY_GROUP ? exports.FIRST_GROUP : group, node);
     }
     /** With several groups, transactions begin at all nodes in turn, so that every leader has work. */
     #first(group) {
         const spread = group === exports.ANY_GROUP && this.severalGroups ? this.#nodes.filter((one) => this.#reachable(one)) : [];
         if (spread.length > 0)
             return spread[this.#turn++ % spread.length];
-        return this.#leaders.get(group) ?? this.#leaders.get(FIRST_GROUP) ?? this.#nodes[0];
+        return this.#leaders.get(group) ?? this.#leaders.get(exports.FIRST_GROUP) ?? this.#nodes[0];
     }
     /** Prefers the leader that the node named, but tries every node once per round: behind NAT, the leader is
      * reachable only at its configured address. */

@@ -34,8 +34,11 @@ function causesOf(error) {
 /** The server is a standby or read-only. */
 const isNotPrimary = (error) => causesOf(error).some((cause) => cause instanceof Error && NOT_PRIMARY.test(codeOf(cause) + cause.message));
 exports.isNotPrimary = isNotPrimary;
+/** The constraint violation of a serializable branch whose database has no commit order guard. */
+const isGuardMissing = (error) => error instanceof Error && error.message.includes('assent_guard_missing');
 /** The same work, begun anew, may well succeed. */
-const driverErrorPasses = (error) => PASSING.test(codeOf(error)) || LOST.has(String(error?.code)) ||
+const driverErrorPasses = (error) => isGuardMissing(error) ||
+    PASSING.test(codeOf(error)) || LOST.has(String(error?.code)) ||
     (error instanceof Error && (BROKEN.test(error.message) || NOT_PRIMARY.test(codeOf(error) + error.message)));
 exports.driverErrorPasses = driverErrorPasses;
 /** The driver has stopped waiting, but the statement may still be running. */
@@ -47,6 +50,8 @@ function branchCauseOf(error) {
         return 'STATEMENT_FAILED';
     if ((0, exports.isNotPrimary)(error))
         return 'NOT_PRIMARY';
+    if (isGuardMissing(error))
+        return 'SERIALIZATION';
     if (/^40P01|^1213\//.test(code))
         return 'DEADLOCK';
     if (/^55P03|^(1205|3572)\//.test(code))

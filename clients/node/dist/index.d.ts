@@ -12,6 +12,7 @@ export type { LockOptions, NamedLock } from './locks.js';
 export type { AgentAddresses } from './agents.js';
 export type { BranchOptions, Isolation } from './agent-branch.js';
 export type { BeginOptions } from './begin.js';
+export type { Snapshot, SnapshotOptions } from './snapshot.js';
 export type { TlsOptions } from './tls.js';
 export type { Connectable, Lent, OwnConnection } from './connections.js';
 export type { DateForm } from './dates.js';

@@ -1,6 +1,6 @@
 import { type Registered } from './branch-sql.js';
 import { type Held } from './connections.js';
-import type { AssentError } from './errors.js';
+import { type AssentError } from './errors.js';
 import type { Fate } from './fate.js';
 import { Guard } from './guard/guard.js';
 import { type Modes } from './guard/sql.js';
@@ -24,6 +24,7 @@ export declare class OwnBranch {
     readonly guard: Guard;
     readonly vote: OwnVote | undefined;
     constructor(fate: Fate, resource: string, branch: Registered, held: Held, finisher: Finisher, modes?: Modes);
+    get serializable(): boolean;
     get begun(): boolean;
     /** The database may hold work of it. */
     get live(): boolean;

@@ -8,6 +8,7 @@ const agents_js_1 = require("./agents.js");
 const branch_sql_js_1 = require("./branch-sql.js");
 const connections_js_1 = require("./connections.js");
 const driver_errors_js_1 = require("./driver-errors.js");
+const errors_js_1 = require("./errors.js");
 const guard_js_1 = require("./guard/guard.js");
 const postgres_marks_js_1 = require("./guard/postgres-marks.js");
 const sql_js_1 = require("./guard/sql.js");
@@ -49,10 +50,11 @@ class OwnBranch {
         const { mark, prepareTells } = this.#sql.given;
         if (mark)
             this.vote = new own_vote_js_1.OwnVote(held.session, branch.gid, resource, prepareTells);
-        this.isolation = (0, sql_js_1.isolationIn)(modes.isolation ?? held.pool?.isolation ?? '');
+        this.isolation = this.serializable ? 'SERIALIZABLE' : (0, sql_js_1.isolationIn)(modes.isolation ?? held.pool?.isolation ?? '');
         this.guard = new guard_js_1.Guard(resource, fate, this);
         fate.signal.addEventListener('abort', this.#onSignal);
     }
+    get serializable() { return this.#sql.serializable; }
     get begun() { return this.state !== 'registered'; }
     /** The database may hold work of it. */
     get live() { return this.begun && this.state !== 'over'; }
@@ -139,6 +141,12 @@ class OwnBranch {
     }
     async #begin() {
         const { driver, session } = this.held;
+        if (this.serializable && this.modes.readOnly) {
+            this.state = 'over';
+            this.failure = { error: (0, errors_js_1.invalid)(`${this.resource}: a serializable branch writes a row, so it ` +
+                    'cannot be readOnly: omit that option, or use client.snapshot') };
+            return;
+        }
         let busy = false;
         try {
             if (this.#sql.marks && driver.family === 'custom')
@@ -293,7 +301,8 @@ class OwnBranch {
         if (state === 'unclear' && this.#sql.compound)
             await this.#runRegardless(this.#sql.given.abandon.slice(0, -1));
         const texts = outcome === 'COMMITTED' ? this.#sql.commit() : this.#sql.rollback();
-        const done = await this.#runAll(texts).then(() => true, () => false);
+        // MySQL detaches a prepared branch, so the agent may roll it back first (XAER_NOTA). The session is clean.
+        const done = await this.#runAll(texts).then(() => true, (error) => outcome === 'ABORTED' && (0, driver_errors_js_1.codeOf)(error).startsWith('1397/'));
         this.#spoiled ||= !done;
         return done && outcome === 'COMMITTED';
     }

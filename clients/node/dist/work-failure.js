@@ -33,6 +33,11 @@ function readFailure(failure, unclear, retriedMs, place) {
             if (failure.reason === 'UNKNOWN_RESOURCE')
                 return harmless('UNKNOWN_RESOURCE');
             return doomed('BRANCH_LOST', 'NOT_ACTIVE');
+        case grpc_js_1.status.FAILED_PRECONDITION:
+            // Without a reason, the resource cannot provide the protocol or the isolation.
+            if (failure.reason !== 'UNSPECIFIED')
+                return doomed('BRANCH_LOST', 'NOT_ACTIVE');
+            return { ...harmless('NOT_ACTIVE'), dooms: 'BRANCH_LOST' };
         case grpc_js_1.status.ABORTED:
             return doomed('BRANCH_VOTED_NO', 'UNAVAILABLE');
         default:

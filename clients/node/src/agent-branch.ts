@@ -172,7 +172,7 @@ export class AgentBranch {
   }
 
   async #open(statements: Draft<Statement>[], prepare: boolean): Promise<Answered> {
-    const {isolation, readOnly, lockTimeoutMs} = this.options;
+    const {isolation, readOnly = this.fate.obtained?.plan.isolation === 'SNAPSHOT', lockTimeoutMs} = this.options;
     const reply = await this.#call(Open, {
       gtrid: this.fate.gtrid, resource: this.resource, openId: this.nextOpenId(), token: this.fate.token,
       isolation, readOnly, lockTimeoutMs, statements, prepare,

@@ -33,7 +33,7 @@ export async function beginAgain(fate: Fate, resource: string, held: Held): Prom
   const second = await obtain(plan, Math.min(links.beginForMs, left), fate.signal).catch(ignore);
   if (!second) return undefined;
   const [branch] = second.begun.reply.branches;
-  if (!branch?.statements || !isUntouched(fate)) {
+  if (!branch?.statements || second.begun.reply.isolation !== plan.isolation || !isUntouched(fate)) {
     putBack(second);
     return undefined;
   }

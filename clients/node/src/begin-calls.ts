@@ -2,7 +2,7 @@
 import {status} from '@grpc/grpc-js';
 import type {BeginPlan} from './begin-plan.js';
 import type {Begun} from './begun-ahead.js';
-import {ANY_GROUP, type Coordinators} from './coordinators.js';
+import {ANY_GROUP, FIRST_GROUP, type Coordinators} from './coordinators.js';
 import {AssentError, type ErrorCode} from './errors.js';
 import {isDenied, mayBeginAgain, type Failure} from './failure.js';
 import {wordOf} from './outcome.js';
@@ -49,13 +49,16 @@ async function callBegin(plan: BeginPlan, giveUp: Deadline, signal: AbortSignal 
     const finished = coordinators.severalGroups ? [] : reports.take();
     const since = performance.now();
     const {reply, endpoint, failure} = await coordinators.call(Begin, {...plan.request(), finished},
-      {giveUp, mayRepeat: mayBeginAgain, signal, headers, group: ANY_GROUP});
+      {giveUp, mayRepeat: mayBeginAgain, signal, headers, group: plan.snapshotOf ? FIRST_GROUP : ANY_GROUP});
     if (reply) {
       coordinators.noteBegun(reply, endpoint);
       attendance.attend(endpoint);
       return {reply, since, disruptions: coordinators.disruptions, chain: 0};
     }
     reports.add(finished);
+    if (plan.snapshotOf && failure.code === status.FAILED_PRECONDITION) {
+      throw new AssentError('UNAVAILABLE', failure.message, {retryable: true});
+    }
     const {gtrid, reason} = failure;
     if (reason !== 'KEY_IN_USE' || !gtrid || giveUp.left === 0) throw beginError(failure, clientKey);
     const waited = await coordinators.call(Get, {gtrid}, {

@@ -4,11 +4,16 @@ import {isFramework, type Held} from './connections.js';
 import type {Links} from './links.js';
 import {toProtocol} from './protocols.js';
 import type {Draft} from './wire/codec.js';
-import type {BeginRequest} from './wire/messages.js';
+import type {BeginRequest, TransactionIsolation} from './wire/messages.js';
 
 export class BeginPlan {
-  /** `held`: the connections to register, by resource. */
-  constructor(readonly links: Links, readonly options: BeginOptions, readonly held: ReadonlyMap<string, Held>) {}
+  /** `held`: the connections to register, by resource. `snapshotOf`: the resources, if it is a snapshot. */
+  constructor(readonly links: Links, readonly options: BeginOptions, readonly held: ReadonlyMap<string, Held>,
+    readonly snapshotOf?: readonly string[]) {}
+
+  get isolation(): TransactionIsolation {
+    return this.snapshotOf ? 'SNAPSHOT' : this.options.isolation ? 'SERIALIZABLE' : 'UNSPECIFIED';
+  }
 
   /** gRPC refuses to send what can't be one; the coordinator ignores what is none. */
   get traceparent(): string | undefined {
@@ -19,8 +24,8 @@ export class BeginPlan {
   /** Equal for plans whose transactions are interchangeable. Undefined: it needs a Begin of its own. */
   get kind(): string | undefined {
     const {clientKey, label, timeoutMs, protocol} = this.options;
-    if (clientKey || this.traceparent) return undefined;
-    const parts: unknown[] = [label, timeoutMs && Math.ceil(timeoutMs), protocol, this.#onePhase];
+    if (clientKey || this.traceparent || this.snapshotOf) return undefined;
+    const parts: unknown[] = [label, timeoutMs && Math.ceil(timeoutMs), protocol, this.#onePhase, this.isolation];
     for (const [resource, {session}] of this.held) parts.push(resource, session.id, session.mark || session.since);
     return JSON.stringify(parts);
   }
@@ -29,8 +34,9 @@ export class BeginPlan {
     const {label, clientKey, timeoutMs, protocol} = this.options;
     return {
       client: this.links.attendance.client, label, clientKey, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
-      protocol: toProtocol(protocol), onePhase: this.#onePhase,
-      branches: [...this.held].map(([resource, {session}]) => ({resource, appHeld: session.describeVoter()})),
+      protocol: toProtocol(protocol), onePhase: this.#onePhase, isolation: this.isolation,
+      branches: this.snapshotOf?.map((resource) => ({resource})) ??
+        [...this.held].map(([resource, {session}]) => ({resource, appHeld: session.describeVoter()})),
     };
   }
 
@@ -40,7 +46,8 @@ export class BeginPlan {
   }
 
   allowsOnePhase(held: Held): boolean {
-    const {clientKey, onePhase} = this.options;
+    const {clientKey, onePhase, isolation} = this.options;
+    if (isolation) return false;  // Only the statements of PREPARE order the commit.
     return !clientKey && held.driver.family === 'pg' && (onePhase ?? this.links.onePhase ?? this.isIntegrated(held));
   }
 

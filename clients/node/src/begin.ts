@@ -34,18 +34,23 @@ export interface BeginOptions<Own extends Connections = Connections> {
   /** Commits without PREPARE if one connection of pg does all the work. Some crashes then leave the outcome unknown
    * permanently. Default: the Client's option; without that, true only for attached sources and framework instances. */
   onePhase?: boolean;
+  /** Committed transactions of this level are equivalent to a serial order over all databases. It applies to every
+   * branch and join. A conflict aborts the transaction, so use `client.run`. */
+  isolation?: 'serializable' | 'SERIALIZABLE';
 }
 
 /** @internal */
 export const BEGIN_OPTIONS: OptionTypes<BeginOptions> = {
   label: 'string', clientKey: 'string', timeoutMs: 'any', signal: 'object', protocol: 'string', connections: 'object',
-  traceparent: 'any', onePhase: 'boolean',
+  traceparent: 'any', onePhase: 'boolean', isolation: 'string',
 };
+
+export const NO_ISOLATION = 'the coordinator is too old for isolation across databases: upgrade it';
 
 const NAME_BYTES_MAX = 128;
 const TIMEOUT_MAX_MS = 3_600_000;
 
-export function checkBegin(options: BeginOptions): void {
+export function checkBeginValues(options: Omit<BeginOptions, 'isolation'>): void {
   const {label, clientKey, timeoutMs = 0, protocol = '2pc', connections = {}} = options;
   checkConnections(connections);
   for (const [name, text = ''] of Object.entries({label, clientKey})) {
@@ -61,6 +66,10 @@ export function checkBegin(options: BeginOptions): void {
   if (protocol !== '2pc' && Object.keys(connections).length > 0) {
     throw invalid(`protocol '${protocol}' does not support the option connections: use tx.execute, or '2pc'`);
   }
+}
+
+export function checkBegin(options: Omit<BeginOptions, 'isolation'>): void {
+  checkBeginValues(options);
   const request = findScope(({fate, servesRequest}) => servesRequest && !fate.ended);
   if (request) throw nestedTransaction(request);
 }
@@ -83,7 +92,11 @@ async function takeAll(connections: Connections, signal: AbortSignal | undefined
 export async function begin<Own extends Connections>(links: Links, options: BeginOptions<Own>):
   Promise<Transaction<Own>> {
   checkBegin(options);
-  const {connections = {}, signal, protocol = '2pc'} = options;
+  const {connections = {}, signal, protocol = '2pc', isolation} = options;
+  if (!['serializable', 'SERIALIZABLE'].includes(isolation ?? 'serializable')) {
+    throw invalid(`isolation is ${JSON.stringify(isolation)}: pass 'serializable', or omit it. tx.open sets the ` +
+      'level of one branch, and client.snapshot reads consistently');
+  }
   signal?.throwIfAborted();
   const held = await takeAll(connections, signal);
   let obtained: Obtained;
@@ -112,7 +125,7 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
     'the coordinator has not registered the connections with Begin: it is older than this client; use tx.enlist' :
     protocol !== '2pc' && reply.protocol !== toProtocol(protocol) ?
       `protocol is '${protocol}', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'` :
-      undefined;
+      reply.isolation !== obtained.plan.isolation ? NO_ISOLATION : undefined;
   const failure = problem ? {error: invalid(problem)} : await own.open();
   for (const branch of registered) transaction.enlistments.add(branch);
   if (!failure) return transaction;

@@ -16,18 +16,21 @@ export class BranchSql {
   readonly marks: PostgresMarks | undefined;
   /** MariaDB: one statement checks the session and the server, and ends and prepares the branch. */
   readonly compound: boolean;
+  /** Across databases: the server's statements set the level, and order the commit. */
+  readonly serializable: boolean;
 
   constructor({gid, kind, statements}: Registered, readonly family: Driver['family']) {
     const {mark, prepare, prepareTells} = this.given = statements ?? BranchStatements.decode(Buffer.alloc(0));
     this.postgres = kind === 'postgresql';
     this.compound = kind === 'mariadb' && mark !== '';
+    this.serializable = this.given.begin.some((sql) => sql.includes('ISOLATION LEVEL SERIALIZABLE'));
     // Unlike XA PREPARE, this statement does not check which transaction it prepares.
     if (prepare.at(-1)?.startsWith('PREPARE TRANSACTION')) this.marks = new PostgresMarks(gid, prepareTells);
   }
 
   begin({isolation, readOnly}: Modes): readonly string[] {
     const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly && 'READ ONLY'].filter(Boolean).join(', ');
-    const set = modes ? [`SET TRANSACTION ${modes}`] : [];
+    const set = modes && !this.serializable ? [`SET TRANSACTION ${modes}`] : [];
     const {begin} = this.given;
     return this.#combine(this.postgres ? [...begin, ...set, ...this.marks?.set ?? []] : [...set, ...begin]);
   }

@@ -25,6 +25,7 @@ import {readTransaction, UNKNOWN, unknownBecause, wordOf, type Outcome} from './
 import {REPORT_FOR_MS, Reports} from './reports.js';
 import {repeat, retryDeadline, type Run} from './retries.js';
 import type {AnyRow, Result} from './rows.js';
+import {snapshot, type Snapshot, type SnapshotOptions} from './snapshot.js';
 import {Deadline, finishesWithin, Interrupted} from './time.js';
 import {checkTls, type TlsOptions} from './tls.js';
 import type {Connections, NoConnections, Transaction} from './transaction.js';
@@ -215,6 +216,14 @@ export class Client {
       if (isFramework(source)) throw needsScope(resource);
     }
     return begin(this.#links, options);
+  }
+
+  /** Runs `work` on a read-only view of these resources, and returns its result. The view sees each transaction in all
+   * of them or in none, and every one that was acknowledged before. It takes no row locks. */
+  async snapshot<T>(resources: readonly string[], work: (view: Snapshot) => T | PromiseLike<T>,
+    options: SnapshotOptions = {}, ...extra: never[]): Promise<T> {
+    checkNoMore('client.snapshot([resources], work, options)', extra);
+    return snapshot(this.#links, resources, work, options);
   }
 
   /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after

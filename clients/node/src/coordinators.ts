@@ -22,8 +22,8 @@ const AVOID_MS = 10_000;
 // Gtrids come in request headers, so the number of their groups must be bounded.
 const GROUPS_MAX = 1024;
 
-/** Keeps the named locks, and is the only group of most clusters. */
-const FIRST_GROUP = '0000';
+/** Keeps the named locks, opens snapshots, and is the only group of most clusters. */
+export const FIRST_GROUP = '0000';
 /** For Begin, which the leader of any group can serve. */
 export const ANY_GROUP = 'any';
 

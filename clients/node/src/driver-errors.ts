@@ -35,8 +35,12 @@ export function causesOf(error: unknown): unknown[] {
 export const isNotPrimary = (error: unknown): boolean =>
   causesOf(error).some((cause) => cause instanceof Error && NOT_PRIMARY.test(codeOf(cause) + cause.message));
 
+/** The constraint violation of a serializable branch whose database has no commit order guard. */
+const isGuardMissing = (error: unknown): boolean =>
+  error instanceof Error && error.message.includes('assent_guard_missing');
+
 /** The same work, begun anew, may well succeed. */
-export const driverErrorPasses = (error: unknown): boolean =>
+export const driverErrorPasses = (error: unknown): boolean => isGuardMissing(error) ||
   PASSING.test(codeOf(error)) || LOST.has(String((error as {code?: unknown} | undefined)?.code)) ||
   (error instanceof Error && (BROKEN.test(error.message) || NOT_PRIMARY.test(codeOf(error) + error.message)));
 
@@ -47,6 +51,7 @@ function branchCauseOf(error: unknown): BranchCause {
   const code = codeOf(error);
   if (!driverErrorPasses(error)) return 'STATEMENT_FAILED';
   if (isNotPrimary(error)) return 'NOT_PRIMARY';
+  if (isGuardMissing(error)) return 'SERIALIZATION';
   if (/^40P01|^1213\//.test(code)) return 'DEADLOCK';
   if (/^55P03|^(1205|3572)\//.test(code)) return 'LOCK_TIMEOUT';
   return /^(\d+\/)?40...$|^1020\//.test(code) ? 'SERIALIZATION' : 'CONNECTION_LOST';

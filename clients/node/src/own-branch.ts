@@ -5,7 +5,7 @@ import {DEADLINE_SLACK_MS} from './agents.js';
 import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
 import {codeOf, driverFailure, isDriverTimeout, isNotPrimary} from './driver-errors.js';
-import type {AssentError} from './errors.js';
+import {invalid, type AssentError} from './errors.js';
 import type {Fate} from './fate.js';
 import {Guard} from './guard/guard.js';
 import {isInTransaction, isMarkFailure} from './guard/postgres-marks.js';
@@ -48,10 +48,12 @@ export class OwnBranch {
     this.postgres = this.#sql.postgres;
     const {mark, prepareTells} = this.#sql.given;
     if (mark) this.vote = new OwnVote(held.session, branch.gid, resource, prepareTells);
-    this.isolation = isolationIn(modes.isolation ?? held.pool?.isolation ?? '');
+    this.isolation = this.serializable ? 'SERIALIZABLE' : isolationIn(modes.isolation ?? held.pool?.isolation ?? '');
     this.guard = new Guard(resource, fate, this);
     fate.signal.addEventListener('abort', this.#onSignal);
   }
+
+  get serializable(): boolean { return this.#sql.serializable; }
 
   get begun(): boolean { return this.state !== 'registered'; }
 
@@ -147,6 +149,12 @@ export class OwnBranch {
 
   async #begin(): Promise<void> {
     const {driver, session} = this.held;
+    if (this.serializable && this.modes.readOnly) {
+      this.state = 'over';
+      this.failure = {error: invalid(`${this.resource}: a serializable branch writes a row, so it ` +
+        'cannot be readOnly: omit that option, or use client.snapshot')};
+      return;
+    }
     let busy = false;
     try {
       if (this.#sql.marks && driver.family === 'custom') busy = await isInTransaction((sql) => this.run(sql));
@@ -288,7 +296,9 @@ export class OwnBranch {
     // The compound statement may have failed before its XA END.
     if (state === 'unclear' && this.#sql.compound) await this.#runRegardless(this.#sql.given.abandon.slice(0, -1));
     const texts = outcome === 'COMMITTED' ? this.#sql.commit() : this.#sql.rollback();
-    const done = await this.#runAll(texts).then(() => true, () => false);
+    // MySQL detaches a prepared branch, so the agent may roll it back first (XAER_NOTA). The session is clean.
+    const done = await this.#runAll(texts).then(() => true,
+      (error: unknown) => outcome === 'ABORTED' && codeOf(error).startsWith('1397/'));
     this.#spoiled ||= !done;
     return done && outcome === 'COMMITTED';
   }

@@ -43,6 +43,10 @@ export function readFailure(failure: Failure, unclear: boolean, retriedMs: numbe
     case status.NOT_FOUND:
       if (failure.reason === 'UNKNOWN_RESOURCE') return harmless('UNKNOWN_RESOURCE');
       return doomed('BRANCH_LOST', 'NOT_ACTIVE');
+    case status.FAILED_PRECONDITION:
+      // Without a reason, the resource cannot provide the protocol or the isolation.
+      if (failure.reason !== 'UNSPECIFIED') return doomed('BRANCH_LOST', 'NOT_ACTIVE');
+      return {...harmless('NOT_ACTIVE'), dooms: 'BRANCH_LOST'};
     case status.ABORTED:
       return doomed('BRANCH_VOTED_NO', 'UNAVAILABLE');
     default:

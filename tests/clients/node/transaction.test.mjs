@@ -52,6 +52,41 @@ for (const protocol of ['3pc', 'parallel']) {
   });
 }
 
+test('a coordinator that ignores the isolation is too old', async () => {
+  const {client, leader} = await house();
+  await assert.rejects(client.run({isolation: 'serializable'}, assert.fail), /too old for isolation/);
+  await assert.rejects(client.snapshot(['pg'], assert.fail), /too old for isolation/);
+  assert.deepEqual(leader.names(), ['Begin', 'Rollback', 'Begin', 'Rollback']);
+});
+
+test('a resource without the feature is not retried', async () => {
+  const {client, worker} = await house({agents: {Open: () => { throw refusal('FAILED_PRECONDITION', 'too old'); }}});
+  await assert.rejects(client.run((tx) => tx.execute('pg', 'SELECT 1')), {message: /too old/, retryable: false});
+  assert.deepEqual(worker.names(), ['Open']);
+});
+
+test('refuses wrong isolation arguments', async () => {
+  const {client, leader} = await house();
+  const invalid = {code: 'INVALID_ARGUMENT'};
+  for (const isolation of ['snapshot', 'REPEATABLE_READ', '']) await assert.rejects(client.begin({isolation}), invalid);
+  for (const call of [[[], assert.fail], ['pg', assert.fail], [['pg']], [['pg'], assert.fail, {clientKey: 'k'}]]) {
+    await assert.rejects(client.snapshot(...call), invalid);
+  }
+  assert.deepEqual(leader.names(), []);
+});
+
+test('a snapshot ignores its outcome, and is not begun ahead', async () => {
+  const {client, leader, worker} = await house({nodes: [{
+    Begin: ({isolation}) => ({gtrid: 'g1', remainingMs: HANG_TIMEOUT_MS, isolation}),
+    Commit: () => ({outcome: 'OUTCOME_ABORTED'}),
+  }]});
+  for (const id of [1, 2, 3]) {
+    assert.equal(await client.snapshot(['pg'], (view) => view.execute('pg', 'SELECT 1').then(() => id)), id);
+    assert(worker.calls.at(-1)[1].readOnly);
+    assert(!leader.calls.at(-1)[1].next);
+  }
+});
+
 test('takes the trace of its caller, and hands on its own', async () => {
   const [caller, ours] = [1, 2].map((span) => `00-4bf92f3577b34da6a3ce929d0e0e4736-000000000000000${span}-01`);
   const came = [];

@@ -201,13 +201,13 @@ class Guard {
     }
     /** Handles transaction control. False: the statement goes to the database. */
     async #emulate({ operation: { sql }, borrower, kind }) {
-        const { postgres } = this.session;
+        const { postgres, serializable } = this.session;
         if (kind === 'commit' || kind === 'rollback') {
             if (await this.#locals.end(borrower, kind))
                 this.failure = undefined;
             return true;
         }
-        const local = kind === 'begin' || (kind === 'set-transaction' && (!postgres || this.#locals.open));
+        const local = kind === 'begin' || (kind === 'set-transaction' && (!postgres || serializable || this.#locals.open));
         // A framework's connection set-up runs after the branch has begun, too late for a session default to apply.
         if (local || (kind === 'set-default' && borrower !== this.main)) {
             await this.#locals.require(borrower, (0, sql_js_1.modesIn)(sql, postgres));

@@ -4,6 +4,8 @@ export interface BranchSession {
     readonly postgres: boolean;
     /** The isolation level that this client has set, if any. */
     readonly isolation: string | undefined;
+    /** Across databases. Its level must not change. */
+    readonly serializable: boolean;
     readonly begun: boolean;
     begin(): Promise<void>;
     run(sql: string): Promise<unknown>;

@@ -79,7 +79,7 @@ class LocalTransactions {
     /** Provides at least these modes, or throws. */
     async require(borrower, { isolation, readOnly = false }) {
         borrower.readOnly ||= readOnly;
-        if (!isolation)
+        if (!isolation || this.session.serializable)
             return;
         const current = await this.#isolation();
         if (sql_js_1.ISOLATION_LEVELS.indexOf(current ?? '') >= sql_js_1.ISOLATION_LEVELS.indexOf(isolation))

@@ -42,6 +42,8 @@ export interface BranchRequest {
 export declare const BranchRequest: Message<BranchRequest>;
 export declare const ProtocolNames: readonly ["UNSPECIFIED", "TWO_PHASE", "THREE_PHASE", "PARALLEL"];
 export type Protocol = (typeof ProtocolNames)[number];
+export declare const TransactionIsolationNames: readonly ["UNSPECIFIED", "SERIALIZABLE", "SNAPSHOT"];
+export type TransactionIsolation = (typeof TransactionIsolationNames)[number];
 export interface BeginRequest {
     timeoutMs: number;
     clientKey: string;
@@ -51,6 +53,7 @@ export interface BeginRequest {
     protocol: Protocol;
     client: Integer64;
     onePhase: boolean;
+    isolation: TransactionIsolation;
 }
 export declare const BeginRequest: Message<BeginRequest>;
 export declare const AcknowledgementNames: readonly ["UNSPECIFIED", "DECIDED", "APPLIED"];
@@ -189,6 +192,7 @@ export interface BeginReply {
     groups: number;
     token: string;
     onePhase: boolean;
+    isolation: TransactionIsolation;
 }
 export declare const BeginReply: Message<BeginReply>;
 export interface PendingBranch {

@@ -1,8 +1,8 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.RenewLeaseReply = exports.ReleaseLockReply = exports.AcquireLockReply = exports.LockHolder = exports.CallError = exports.ReportFinishedReply = exports.GetReply = exports.Transaction = exports.Timing = exports.Moment = exports.MomentKindNames = exports.Branch = exports.BranchStateNames = exports.StateNames = exports.RollbackReply = exports.CommitReply = exports.OnePhaseNames = exports.Abort = exports.AbortCauseNames = exports.PendingBranch = exports.BeginReply = exports.RegisteredBranch = exports.BranchStatements = exports.OutcomeNames = exports.ClientCall = exports.FinishJoinRequest = exports.JoinFailure = exports.BranchCauseNames = exports.StartJoinRequest = exports.RenewLeaseRequest = exports.ReleaseLockRequest = exports.AcquireLockRequest = exports.LockOwner = exports.ReportFinishedRequest = exports.GetRequest = exports.RollbackRequest = exports.CommitRequest = exports.LocalCommitNames = exports.Ticket = exports.AcknowledgementNames = exports.BeginRequest = exports.ProtocolNames = exports.BranchRequest = exports.AppHeld = exports.FinisherNames = exports.DirectError = exports.ErrorDetail = exports.ReasonNames = exports.StatusDetails = exports.StatusDetailsAny = void 0;
-exports.ReleaseLock = exports.AcquireLock = exports.Ask = exports.AskReply = exports.UnaskedResource = exports.AskRequest = exports.GetStatus = exports.GetStatusReply = exports.Check = exports.CheckLevelNames = exports.LogStatus = exports.LogServer = exports.ResourceStatus = exports.AgentTrouble = exports.AgentStatus = exports.GetStatusRequest = exports.Enlist = exports.EnlistReply = exports.EnlistRequest = exports.ExecuteStream = exports.ExecutePart = exports.Execute = exports.ExecuteReply = exports.ExecuteRequest = exports.Open = exports.OpenReply = exports.BranchVerdict = exports.BranchRefusal = exports.StatementResult = exports.ResultSet = exports.StatementError = exports.Row = exports.Column = exports.OpenRequest = exports.Statement = exports.Value = exports.IsolationLevelNames = exports.FinishJoin = exports.StartJoin = exports.Attend = exports.AttendReply = exports.AttendRequest = exports.ReportFinished = exports.Get = exports.Rollback = exports.Commit = exports.Begin = exports.ClientAnswer = exports.FinishJoinReply = exports.StartJoinReply = void 0;
-exports.Offer = exports.DirectOffer = exports.DirectRequest = exports.DirectPurposeNames = exports.Batch = exports.BatchReply = exports.BatchRequest = exports.BatchStatement = exports.RenewLease = void 0;
+exports.ReleaseLockReply = exports.AcquireLockReply = exports.LockHolder = exports.CallError = exports.ReportFinishedReply = exports.GetReply = exports.Transaction = exports.Timing = exports.Moment = exports.MomentKindNames = exports.Branch = exports.BranchStateNames = exports.StateNames = exports.RollbackReply = exports.CommitReply = exports.OnePhaseNames = exports.Abort = exports.AbortCauseNames = exports.PendingBranch = exports.BeginReply = exports.RegisteredBranch = exports.BranchStatements = exports.OutcomeNames = exports.ClientCall = exports.FinishJoinRequest = exports.JoinFailure = exports.BranchCauseNames = exports.StartJoinRequest = exports.RenewLeaseRequest = exports.ReleaseLockRequest = exports.AcquireLockRequest = exports.LockOwner = exports.ReportFinishedRequest = exports.GetRequest = exports.RollbackRequest = exports.CommitRequest = exports.LocalCommitNames = exports.Ticket = exports.AcknowledgementNames = exports.BeginRequest = exports.TransactionIsolationNames = exports.ProtocolNames = exports.BranchRequest = exports.AppHeld = exports.FinisherNames = exports.DirectError = exports.ErrorDetail = exports.ReasonNames = exports.StatusDetails = exports.StatusDetailsAny = void 0;
+exports.AcquireLock = exports.Ask = exports.AskReply = exports.UnaskedResource = exports.AskRequest = exports.GetStatus = exports.GetStatusReply = exports.Check = exports.CheckLevelNames = exports.LogStatus = exports.LogServer = exports.ResourceStatus = exports.AgentTrouble = exports.AgentStatus = exports.GetStatusRequest = exports.Enlist = exports.EnlistReply = exports.EnlistRequest = exports.ExecuteStream = exports.ExecutePart = exports.Execute = exports.ExecuteReply = exports.ExecuteRequest = exports.Open = exports.OpenReply = exports.BranchVerdict = exports.BranchRefusal = exports.StatementResult = exports.ResultSet = exports.StatementError = exports.Row = exports.Column = exports.OpenRequest = exports.Statement = exports.Value = exports.IsolationLevelNames = exports.FinishJoin = exports.StartJoin = exports.Attend = exports.AttendReply = exports.AttendRequest = exports.ReportFinished = exports.Get = exports.Rollback = exports.Commit = exports.Begin = exports.ClientAnswer = exports.FinishJoinReply = exports.StartJoinReply = exports.RenewLeaseReply = void 0;
+exports.Offer = exports.DirectOffer = exports.DirectRequest = exports.DirectPurposeNames = exports.Batch = exports.BatchReply = exports.BatchRequest = exports.BatchStatement = exports.RenewLease = exports.ReleaseLock = void 0;
 // Made from proto/assent/v1 by tools/make-wire.mjs: change that instead.
 const codec_js_1 = require("./codec.js");
 exports.StatusDetailsAny = new codec_js_1.Message('StatusDetailsAny', [
@@ -60,6 +60,11 @@ exports.ProtocolNames = [
     'THREE_PHASE',
     'PARALLEL',
 ];
+exports.TransactionIsolationNames = [
+    'UNSPECIFIED',
+    'SERIALIZABLE',
+    'SNAPSHOT',
+];
 exports.BeginRequest = new codec_js_1.Message('BeginRequest', [
     [1, 'timeoutMs', 'uint32', 'single'],
     [2, 'clientKey', 'string', 'single'],
@@ -69,6 +74,7 @@ exports.BeginRequest = new codec_js_1.Message('BeginRequest', [
     [6, 'protocol', exports.ProtocolNames, 'single'],
     [7, 'client', 'uint64', 'single'],
     [8, 'onePhase', 'bool', 'single'],
+    [9, 'isolation', exports.TransactionIsolationNames, 'single'],
 ]);
 exports.AcknowledgementNames = [
     'UNSPECIFIED',
@@ -223,6 +229,7 @@ exports.BeginReply = new codec_js_1.Message('BeginReply', [
     [20, 'groups', 'uint32', 'single'],
     [6, 'token', 'string', 'single'],
     [7, 'onePhase', 'bool', 'single'],
+    [8, 'isolation', exports.TransactionIsolationNames, 'single'],
 ]);
 exports.PendingBranch = new codec_js_1.Message('PendingBranch', [
     [1, 'gid', 'string', 'single'],

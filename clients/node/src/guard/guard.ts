@@ -198,12 +198,12 @@ export class Guard {
 
   /** Handles transaction control. False: the statement goes to the database. */
   async #emulate({operation: {sql}, borrower, kind}: Call): Promise<boolean> {
-    const {postgres} = this.session;
+    const {postgres, serializable} = this.session;
     if (kind === 'commit' || kind === 'rollback') {
       if (await this.#locals.end(borrower, kind)) this.failure = undefined;
       return true;
     }
-    const local = kind === 'begin' || (kind === 'set-transaction' && (!postgres || this.#locals.open));
+    const local = kind === 'begin' || (kind === 'set-transaction' && (!postgres || serializable || this.#locals.open));
     // A framework's connection set-up runs after the branch has begun, too late for a session default to apply.
     if (local || (kind === 'set-default' && borrower !== this.main)) {
       await this.#locals.require(borrower, modesIn(sql, postgres));

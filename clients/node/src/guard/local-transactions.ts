@@ -8,6 +8,8 @@ export interface BranchSession {
   readonly postgres: boolean;
   /** The isolation level that this client has set, if any. */
   readonly isolation: string | undefined;
+  /** Across databases. Its level must not change. */
+  readonly serializable: boolean;
   readonly begun: boolean;
   begin(): Promise<void>;
   run(sql: string): Promise<unknown>;
@@ -99,7 +101,7 @@ export class LocalTransactions {
   /** Provides at least these modes, or throws. */
   async require(borrower: Borrower, {isolation, readOnly = false}: Modes): Promise<void> {
     borrower.readOnly ||= readOnly;
-    if (!isolation) return;
+    if (!isolation || this.session.serializable) return;
     const current = await this.#isolation();
     if (ISOLATION_LEVELS.indexOf(current ?? '') >= ISOLATION_LEVELS.indexOf(isolation)) return;
     if (this.#used) {

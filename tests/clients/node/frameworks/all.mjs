@@ -5,6 +5,7 @@ import './orms.mjs';
 import './applications.mjs';
 import './first-use.mjs';
 import './one-phase.mjs';
+import './isolation.mjs';
 import './express.mjs';
 import './manual.mjs';
 import '../system/frozen-leader.mjs';

@@ -8,7 +8,7 @@ import {createServer} from 'node:net';
 import {tmpdir} from 'node:os';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
-import {assertKept, observe, test} from '../system/fixture.mjs';
+import {assertKept, awaitSnapshots, observe, test} from '../system/fixture.mjs';
 
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
 const EXAMPLES = readFileSync(here('../../../../docs/guides/node.md'), 'utf8').match(/(?<=```js\n).*?(?=```)/gs);
@@ -39,8 +39,9 @@ async function assertCredits(run) {
   assert.equal(await balance(), before + 50);
 }
 
-for (const text of ['new Sequelize', 'new Kysely', 'client.lock', 'client.batch']) {
-  test(`the manual's example with ${text}`, (t) => {
+for (const text of ['new Sequelize', 'new Kysely', 'client.lock', 'client.batch', 'client.snapshot']) {
+  test(`the manual's example with ${text}`, async (t) => {
+    await awaitSnapshots();
     const {example, node} = project(t);
     return assertCredits(() => node(example(text)));
   });

@@ -1,5 +1,7 @@
 // The tests that run under tests/clients/with-mysql.
 import '../system/guards.mjs';
 import '../system/joins.mjs';
+import '../system/isolation.mjs';
+import './isolation.mjs';
 import './orms.mjs';
 import './applications.mjs';

@@ -5,4 +5,4 @@ globalThis.client = client;
 await import(process.argv[2]);
 // One that serves goes on; it has been told to listen by now.
 if (process.env.PORT) setImmediate(() => { console.log('serving'); });
-else process.exit();
+else await client.close().then(() => process.exit());

@@ -7,4 +7,5 @@ import './costs.mjs';
 import './one-phase.mjs';
 import './batch.mjs';
 import './parallel.mjs';
+import './isolation.mjs';
 import './tls.mjs';

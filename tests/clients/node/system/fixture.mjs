@@ -37,7 +37,8 @@ export async function waitUntil(condition) {
 
 /** Asserts the ids in `items`, once nothing is prepared. @type {(resource: string, ids: number[]) => Promise<void>} */
 export async function assertKept(resource, ids) {
-  const prepared = resource === 'bank_pg' ? 'SELECT 1 FROM pg_prepared_xacts' : 'XA RECOVER';
+  const prepared = resource === 'bank_pg' ? "SELECT 1 FROM pg_prepared_xacts WHERE gid NOT LIKE 'assent-guard:%'" :
+    'XA RECOVER';
   await waitUntil(async () => (await observe(resource, prepared)).length === 0);
   assert.deepEqual((await observe(resource, 'SELECT id FROM items ORDER BY id')).map(({id}) => id), ids);
 }
@@ -47,6 +48,9 @@ export const insert = (id) => `INSERT INTO items (id, n) VALUES (${id}, 0)`;
 export const ignore = () => undefined;
 export const ABORTED = {name: 'AbortedError'};
 export const fail = () => { throw new Error('mine'); };
+
+/** An earlier test may have left a branch that prevents snapshots. @type {() => Promise<void>} */
+export const awaitSnapshots = () => waitUntil(() => client.snapshot(RESOURCES, () => true).catch(ignore));
 
 /** A promise that `open` resolves. @type {() => Promise<unknown> & {open: (value?: unknown) => void}} */
 export function gate() {
