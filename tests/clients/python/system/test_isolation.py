@@ -19,7 +19,9 @@ class Serializable(EntriesTest):
         """Connections that ask for READ COMMITTED."""
         pg = self.enterContext(closing(require(postgresql).connect(self.cluster.postgresql)))
         pg.isolation_level = 1 if postgresql == "psycopg2" else 2
-        my = self.enterContext(closing(require(mysql).connect(**self.cluster.mariadb)))
+        # The C extension of mysql-connector 9 lacks MariaDB's authentication plugin.
+        options = {"use_pure": True} if mysql == "mysql.connector" else {}
+        my = self.enterContext(closing(require(mysql).connect(**self.cluster.mariadb, **options)))
         execute(my, LOWER)
         return {"bank_pg": pg, "bank_my": my}
 
