@@ -34,8 +34,7 @@ std::string InnodbOrderSql(const Gid& gid) {
 
 void OrderOnInnodb(const Gid& gid, BranchStatements* to) {
   to->begin.insert(to->begin.begin(), "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
-  to->begin.emplace_back(kJoinInnodbSql);
-  to->prepare.insert(to->prepare.begin(), InnodbOrderSql(gid));
+  to->begin.push_back(InnodbOrderSql(gid));
 }
 
 }  // namespace assent::adapters

@@ -25,10 +25,8 @@ void OrderOnPostgres(const Gid& gid, BranchStatements* to);
 // MariaDB and MySQL. The guard is a user-level lock, and the table is in the default database.
 inline constexpr std::string_view kInnodbGuardLock = "CONCAT('assent:', SHA2(DATABASE(), 224))";
 inline constexpr std::string_view kInnodbOrderTable = "assent_commit_order";
-// Follows XA START. ROLLBACK TO a savepoint from before the first use of InnoDB would free all
-// locks.
-inline constexpr char kJoinInnodbSql[] =
-    "INSERT INTO assent_commit_order SELECT '', 0 FROM DUAL WHERE FALSE";
+// Precedes the first read. Otherwise ROLLBACK TO an earlier savepoint would free all locks, and
+// MariaDB's lock tables would show the reader without a transaction id.
 std::string InnodbOrderSql(const Gid& gid);
 void OrderOnInnodb(const Gid& gid, BranchStatements* to);
 

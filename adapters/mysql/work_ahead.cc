@@ -4,6 +4,7 @@
 // Only for statements that change rows and give none back: no result can be too large there.
 #include <utility>
 
+#include "adapters/common/commit_order.h"
 #include "adapters/mysql/routines.h"
 #include "adapters/mysql/statement.h"
 #include "adapters/mysql/values.h"
@@ -60,6 +61,7 @@ std::optional<WorkError> MysqlWorkSession::StartAhead(const Announced& work,
   std::vector<Binding> bindings = BindAll(*work.statements);
   if (bindings.empty()) return std::nullopt;
   std::vector<Value> verbs = {"XA START " + LiteralOf()};
+  if (ordered_) verbs.emplace_back(InnodbOrderSql(gid_));  // A routine has no savepoints.
   for (std::string& verb : StepsToPrepare()) verbs.emplace_back(std::move(verb));
   Ahead ahead{.begun = std::chrono::steady_clock::now(), .statements = bindings.size()};
   Progress& progress = ahead.progress;

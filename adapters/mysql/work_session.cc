@@ -203,7 +203,7 @@ std::optional<WorkError> MysqlWorkSession::Begin(const StartOptions& options) {
   if (!failed)
     failed = connection_->Run(snapshot_ ? "START TRANSACTION WITH CONSISTENT SNAPSHOT"
                                         : "XA START " + LiteralOf());
-  if (!failed && ordered_) failed = connection_->Run(kJoinInnodbSql);
+  if (!failed && ordered_) failed = connection_->Run(InnodbOrderSql(gid_));
   // The branch must write its row, so a savepoint takes the place of READ ONLY.
   if (!failed && ordered_ && read_only_) failed = connection_->Run("SAVEPOINT assent_reader");
   if (failed) return StartFailed(*failed);
@@ -465,7 +465,6 @@ PrepareAnswer MysqlWorkSession::VoteNo(WorkError error) {
 std::vector<std::string> MysqlWorkSession::StepsToPrepare() const {
   std::vector<std::string> statements;
   if (ordered_ && read_only_) statements.emplace_back("ROLLBACK TO assent_reader");
-  if (ordered_) statements.push_back(InnodbOrderSql(gid_));
   if (options_.witness) statements.push_back(WriteWitness(options_.database, gid_));
   statements.push_back("XA END " + LiteralOf());
   statements.push_back("XA PREPARE " + LiteralOf());
