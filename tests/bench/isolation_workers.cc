@@ -8,8 +8,8 @@ namespace assent::bench {
 namespace {
 
 constexpr int64_t kHotAccounts = 8;
-constexpr int64_t kSnapshotReaders = 4;
-constexpr std::chrono::milliseconds kSnapshotPeriod{200};  // For each reader.
+constexpr int64_t kSnapshotReaders = 8;
+constexpr std::chrono::milliseconds kSnapshotPeriod{400};  // For each reader.
 
 Result<int64_t> SnapshotTotal(const House& house) {
   std::vector<Ledger> ledgers = house.in_postgres;
@@ -43,7 +43,7 @@ class BesideSnapshots final : public Worker {
             const Result<int64_t> found = SnapshotTotal(house);
             if (!found.ok()) failure_ = Internal(found.status().message());
             if (found.ok() && *found != total) failure_ = Internal("a snapshot has a wrong total");
-            if (std::chrono::steady_clock::now() > due + 5 * kSnapshotPeriod)
+            if (std::chrono::steady_clock::now() > due + 2 * kSnapshotPeriod)
               failure_ = Internal("fewer than 20 snapshots a second");
           }
           stopped_ = true;
