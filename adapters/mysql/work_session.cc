@@ -206,7 +206,7 @@ std::optional<WorkError> MysqlWorkSession::Begin(const StartOptions& options) {
   if (!failed && ordered_) failed = connection_->Run(InnodbOrderSql(gid_));
   // The branch must write its row, so a savepoint takes the place of READ ONLY.
   if (!failed && ordered_ && read_only_) failed = connection_->Run("SAVEPOINT assent_reader");
-  if (failed) return StartFailed(*failed);
+  if (failed) return ordered_ ? ErrorOf(*failed, "XA START " + LiteralOf()) : StartFailed(*failed);
   if (!snapshot_) return std::nullopt;
   return AsWorkError(WhyNotPrimaryForWork(*connection_), Cause::kNotPrimary);
 }
