@@ -47,8 +47,7 @@ class ListCluster(Testbed):
         for store in stores().values():
             store.reset(rows)
         super().__init__(tls=False, three_phase=True, **options)
-        self.agents[THIRD] = self._new_agent(THIRD)
-        self.servers.append(self.agents[THIRD])
+        self.agents[THIRD] = self.add_agent(THIRD)
         self.history: List[Attempt] = []
         self.unknown: List[Recorded] = []
 
@@ -56,8 +55,13 @@ class ListCluster(Testbed):
         super().__enter__()
         return self
 
-    def _new_agent(self, resource: str) -> Daemon:
-        name, server = resource.replace("bank_", "agent-"), stores()[resource].server
+    def add_agent(self, resource: str, suffix: str = "") -> Daemon:
+        """Call it before the cluster starts. Clients use only those in `agents`."""
+        self.servers.append(self._new_agent(resource, suffix))
+        return self.servers[-1]
+
+    def _new_agent(self, resource: str, suffix: str = "") -> Daemon:
+        name, server = resource.replace("bank_", "agent-") + suffix, stores()[resource].server
         agent = Daemon(self, "assent-agent", name, agent_id=name, coordinators=self.addresses,
                        voter_listen=self.new_address())
         agent.tables = "[[resource]]\n" + toml({

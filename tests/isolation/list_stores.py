@@ -57,11 +57,15 @@ class Store:
         values = ",".join(f"({row}, '')" for row in range(rows) if not starts_absent(row))
         self.server.run("TRUNCATE lists", f"INSERT INTO lists VALUES {values}")
 
-    def crash(self) -> None:
-        """Also restarts it. Call it in the main thread: a server ends with its thread."""
+    def kill(self) -> None:
         process: Any = self.server._process
         process.send_signal(self._crash_signal)
         process.wait(HANG_TIMEOUT)
+
+    def crash(self) -> None:
+        """Also restarts it. Call it in the main thread: a server ends with its thread."""
+        self.kill()
+        process: Any = self.server._process
         self.server.start(*process.args[len(_LAUNCHER):])
 
     def connect(self) -> Any:

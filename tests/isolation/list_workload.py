@@ -19,6 +19,7 @@ from testbed import Daemon
 STYLES = ("2pc", "3pc", "parallel", "own", "snapshot")
 _WEIGHTS = (2, 2, 2, 2, 1)
 _THREADS = 6
+_PROGRESS_EVERY = 10_000
 _TIMEOUT = 10  # Seconds. Ends the transactions whose Begin or Commit was lost.
 # Transactions use a window of rows, which moves on so that the lists stay short.
 _WINDOW = 12
@@ -140,6 +141,7 @@ class Workload:
         self._clients = cluster.client(""), cluster.impatient_client()
         self._lock = threading.Lock()
         self._stop = threading.Event()
+        self._began = time.monotonic()
 
     def _commits(self) -> Counter[str]:
         with self._lock:
@@ -156,6 +158,9 @@ class Workload:
                 with self._lock:
                     if error is None:
                         self.committed[style] += 1
+                        if self.committed.total() % _PROGRESS_EVERY == 0:
+                            print(f"progress: {self.committed.total()} of {goal} committed in "
+                                  f"{time.monotonic() - self._began:.0f} s", flush=True)
                     else:
                         self.failed[_cause(error)] += 1
                         if self.failed[_cause(error)] == 1:

@@ -15,10 +15,11 @@ _KEPT_OUT = re.compile("40001|LOCK_TIMEOUT|serializable branches")
 
 
 class Script:
-    def __init__(self, cluster: ListCluster, isolation: Optional[str] = "serializable") -> None:
+    def __init__(self, cluster: ListCluster, isolation: Optional[str] = "serializable",
+                 reader: Optional[assent.Client] = None) -> None:
         self.cluster = cluster
         self._isolation = isolation
-        self._client, self._impatient = cluster.client(""), cluster.impatient_client()
+        self._client, self._impatient = reader or cluster.client(""), cluster.impatient_client()
         self._row = 0
 
     def _begin(self, client: assent.Client, **options: Any) -> Recorded:
