@@ -165,6 +165,9 @@ class Guard {
             throw this.#misuse(`${excerpt(operation.sql)} is refused on an enlisted connection because it controls the ` +
                 'transaction: send a plain BEGIN, COMMIT or ROLLBACK as a statement of its own');
         }
+        const untracked = this.session.serializable && (0, sql_js_1.whyNotSerializable)(operation.sql, this.session.postgres);
+        if (untracked)
+            throw this.#misuse(untracked);
         if (!this.session.begun || this.#beginning)
             await this.begin();
         if (kind === 'write' || kind === 'select')

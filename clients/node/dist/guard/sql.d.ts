@@ -1,5 +1,7 @@
 export type StatementKind = 'begin' | 'commit' | 'rollback' | 'rollback-to' | 'set-transaction' | 'set-default' | 'forbidden' | 'setting' | 'read' | 'select' | 'write' | 'protocol';
 export declare function classify(sql: string, postgres: boolean): StatementKind;
+/** Finds the reads that the database's SERIALIZABLE does not track, as the agents do. */
+export declare function whyNotSerializable(sql: string, postgres: boolean): string | undefined;
 /** Weakest first. */
 export declare const ISOLATION_LEVELS: string[];
 /** The strongest isolation level that the text names, in any spelling. */

@@ -3,6 +3,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.ISOLATION_LEVELS = void 0;
 exports.classify = classify;
+exports.whyNotSerializable = whyNotSerializable;
 exports.isolationIn = isolationIn;
 exports.modesIn = modesIn;
 const WORD = String.raw `[\w\u0080-\uffff][\w$\u0080-\uffff]*`;
@@ -27,8 +28,11 @@ function endOfComment(sql, from, nests) {
     }
     return at;
 }
-/** Each statement as upper-case tokens separated by spaces, without comments, and with `_` for quoted text. */
-function normalize(sql, postgres) {
+/**
+ * Each statement as upper-case tokens separated by spaces, without comments, and with `_` for quoted text.
+ * `withBlocks`: the dollar-quoted body of a DO counts as SQL.
+ */
+function normalize(sql, postgres, withBlocks = false) {
     const pattern = postgres ? POSTGRES_TOKEN : MYSQL_TOKEN;
     const tokens = [];
     pattern.lastIndex = 0;
@@ -44,8 +48,9 @@ function normalize(sql, postgres) {
         }
         else if (token.length > 1 && token.startsWith('$')) {
             const end = sql.indexOf(match[0], at);
-            pattern.lastIndex = end < 0 ? sql.length : end + match[0].length;
-            tokens.push('_');
+            const block = withBlocks && end >= 0 && tokens.at(tokens.at(-2) === 'LANGUAGE' ? -3 : -1) === 'DO';
+            tokens.push(block ? normalize(sql.slice(at, end), postgres, true).join(' ; ') : '_');
+            pattern.lastIndex = end < 0 ? sql.length : end + match[0].length; // Last, because the recursion resets it.
         }
         else if (!/^(--|#|\/\*|\*\/)/.test(token)) {
             tokens.push(token);
@@ -90,6 +95,22 @@ function classify(sql, postgres) {
     if (kinds.every((kind) => kind === 'setting'))
         return 'setting';
     return kinds[0] === 'rollback-to' ? 'rollback-to' : 'write';
+}
+const POSTGRES_UNTRACKED = [
+    [/ ON CONFLICT [^;]*\bDO NOTHING\b/, 'ON CONFLICT DO NOTHING is not serializable, because it does not lock the ' +
+            'existing row: use ON CONFLICT (key) DO UPDATE SET key = EXCLUDED.key WHERE false'],
+    [/ LO_(GET|OPEN|EXPORT) \(/, 'reading a large object is not serializable: use a bytea column, or a snapshot'],
+];
+const MYSQL_UNTRACKED = [
+    [/ MATCH [^;]* AGAINST \(/,
+        'a full-text search is not isolated: search outside this transaction, then read the rows by key'],
+];
+/** Finds the reads that the database's SERIALIZABLE does not track, as the agents do. */
+function whyNotSerializable(sql, postgres) {
+    if (!/NOTHING|LO_|AGAINST/i.test(sql))
+        return undefined;
+    const words = normalize(sql, postgres, true).join(' ; ');
+    return (postgres ? POSTGRES_UNTRACKED : MYSQL_UNTRACKED).find(([pattern]) => pattern.test(words))?.[1];
 }
 /** Weakest first. */
 exports.ISOLATION_LEVELS = ['READ UNCOMMITTED', 'READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE'];

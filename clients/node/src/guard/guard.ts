@@ -7,7 +7,7 @@ import {finishesWithin} from '../time.js';
 import type {Borrower, Operation} from './borrower.js';
 import {LocalTransactions, type BranchSession} from './local-transactions.js';
 import {ignore} from './patch.js';
-import {classify, modesIn, type StatementKind} from './sql.js';
+import {classify, modesIn, whyNotSerializable, type StatementKind} from './sql.js';
 
 // A local transaction that is idle may be waiting for the very statement that waits for it. After these times a
 // plain read runs anyway, and any other statement fails.
@@ -167,6 +167,8 @@ export class Guard {
       throw this.#misuse(`${excerpt(operation.sql)} is refused on an enlisted connection because it controls the ` +
         'transaction: send a plain BEGIN, COMMIT or ROLLBACK as a statement of its own');
     }
+    const untracked = this.session.serializable && whyNotSerializable(operation.sql, this.session.postgres);
+    if (untracked) throw this.#misuse(untracked);
     if (!this.session.begun || this.#beginning) await this.begin();
     if (kind === 'write' || kind === 'select') this.#locals.noteWork(borrower);
     if (this.failure && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {

@@ -36,8 +36,11 @@ function endOfComment(sql: string, from: number, nests: boolean): number {
   return at;
 }
 
-/** Each statement as upper-case tokens separated by spaces, without comments, and with `_` for quoted text. */
-function normalize(sql: string, postgres: boolean): string[] {
+/**
+ * Each statement as upper-case tokens separated by spaces, without comments, and with `_` for quoted text.
+ * `withBlocks`: the dollar-quoted body of a DO counts as SQL.
+ */
+function normalize(sql: string, postgres: boolean, withBlocks = false): string[] {
   const pattern = postgres ? POSTGRES_TOKEN : MYSQL_TOKEN;
   const tokens: string[] = [];
   pattern.lastIndex = 0;
@@ -51,8 +54,9 @@ function normalize(sql: string, postgres: boolean): string[] {
       tokens.push('_');
     } else if (token.length > 1 && token.startsWith('$')) {
       const end = sql.indexOf(match[0], at);
-      pattern.lastIndex = end < 0 ? sql.length : end + match[0].length;
-      tokens.push('_');
+      const block = withBlocks && end >= 0 && tokens.at(tokens.at(-2) === 'LANGUAGE' ? -3 : -1) === 'DO';
+      tokens.push(block ? normalize(sql.slice(at, end), postgres, true).join(' ; ') : '_');
+      pattern.lastIndex = end < 0 ? sql.length : end + match[0].length;  // Last, because the recursion resets it.
     } else if (!/^(--|#|\/\*|\*\/)/.test(token)) {
       tokens.push(token);
     }
@@ -93,6 +97,23 @@ export function classify(sql: string, postgres: boolean): StatementKind {
   if (kinds.some((kind) => ['begin', 'commit', 'rollback', 'forbidden'].includes(kind))) return 'forbidden';
   if (kinds.every((kind) => kind === 'setting')) return 'setting';
   return kinds[0] === 'rollback-to' ? 'rollback-to' : 'write';
+}
+
+const POSTGRES_UNTRACKED = [
+  [/ ON CONFLICT [^;]*\bDO NOTHING\b/, 'ON CONFLICT DO NOTHING is not serializable, because it does not lock the ' +
+    'existing row: use ON CONFLICT (key) DO UPDATE SET key = EXCLUDED.key WHERE false'],
+  [/ LO_(GET|OPEN|EXPORT) \(/, 'reading a large object is not serializable: use a bytea column, or a snapshot'],
+] as const;
+const MYSQL_UNTRACKED = [
+  [/ MATCH [^;]* AGAINST \(/,
+    'a full-text search is not isolated: search outside this transaction, then read the rows by key'],
+] as const;
+
+/** Finds the reads that the database's SERIALIZABLE does not track, as the agents do. */
+export function whyNotSerializable(sql: string, postgres: boolean): string | undefined {
+  if (!/NOTHING|LO_|AGAINST/i.test(sql)) return undefined;
+  const words = normalize(sql, postgres, true).join(' ; ');
+  return (postgres ? POSTGRES_UNTRACKED : MYSQL_UNTRACKED).find(([pattern]) => pattern.test(words))?.[1];
 }
 
 /** Weakest first. */

@@ -8,7 +8,7 @@ from ..errors import Aborted, Error, InvalidArgument
 from ..outcome import BranchCause
 from . import scope, threads
 from .database_errors import branch_failure, from_driver
-from .screening import Command, Verb, commands, is_plain, without_isolation
+from .screening import Command, Verb, commands, is_plain, why_not_serializable, without_isolation
 
 if TYPE_CHECKING:
     from .._drivers.base import Driver
@@ -109,8 +109,11 @@ class Guard:
 
     def refuse(self, what: str, remedy: str = "remove the call, or use a savepoint") -> Error:
         """Prevents the commit, and returns the error to raise."""
+        return self._misuse(
+            f"{what} is not allowed on a connection in an Assent transaction: {remedy}")
+
+    def _misuse(self, message: str) -> Error:
         self._fatal = True
-        message = f"{what} is not allowed on a connection in an Assent transaction: {remedy}"
         if self.failure is None:
             self.failure = branch_failure(self.resource, message, BranchCause.MISUSE)
         return InvalidArgument(f"{self.resource}: {message}")
@@ -125,6 +128,8 @@ class Guard:
         commands to pass to leave()."""
         self._admit()
         try:
+            if self.serializable and (why := why_not_serializable(sql, self.driver.dialect())):
+                raise self._misuse(why)
             if is_plain(sql):
                 return None, []
             found = commands(sql, self.driver.dialect())

@@ -1,7 +1,7 @@
-"""Finds transaction control statements in SQL text."""
+"""Finds transaction control statements and untracked reads in SQL text."""
 import enum
 import re
-from typing import Iterator, List, NamedTuple
+from typing import Iterator, List, NamedTuple, Optional
 
 
 class Verb(enum.Enum):
@@ -39,6 +39,7 @@ _LEVEL = re.compile(r"(?:ISOLATION LEVEL )?(?:SERIALIZABLE|REPEATABLE READ|READ 
 _READS = frozenset({"SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "(", "SET",
                     "PRAGMA", "BEGIN", "SAVEPOINT", "RELEASE", "ROLLBACK"})
 _WRITES = frozenset({"INTO", "UPDATE", "DELETE"})
+_MAYBE_UNTRACKED = re.compile("NOTHING|LO_|AGAINST", re.I)
 
 
 def _tokens(sql: str, dialect: Dialect) -> Iterator[str]:
@@ -107,6 +108,29 @@ def commands(sql: str, dialect: Dialect) -> List[Command]:
 def without_isolation(modes: str) -> str:
     """`modes`: the arguments of BEGIN."""
     return _LEVEL.sub("", modes).strip()
+
+
+def why_not_serializable(sql: str, dialect: Dialect) -> Optional[str]:
+    """Finds the reads that the database's SERIALIZABLE does not track, as the agents do."""
+    if not _MAYBE_UNTRACKED.search(sql):
+        return None
+    for words in _statements(sql, dialect):
+        pairs = set(zip(words, words[1:]))
+        if dialect is MYSQL:
+            if "MATCH" in words and ("AGAINST", "(") in pairs:
+                return ("a full-text search is not isolated: search outside this transaction, "
+                        "then read the rows by key")
+        elif {("ON", "CONFLICT"), ("DO", "NOTHING")} <= pairs:
+            return ("ON CONFLICT DO NOTHING is not serializable, because it does not lock the "
+                    "existing row: use ON CONFLICT (key) DO UPDATE SET key = EXCLUDED.key "
+                    "WHERE false")
+        elif any((name, "(") in pairs for name in ("LO_GET", "LO_OPEN", "LO_EXPORT")):
+            return "reading a large object is not serializable: use a bytea column, or a snapshot"
+        elif words[0] == "DO":
+            body = next((word for word in words if word.startswith("$")), "")
+            if why := why_not_serializable("$".join(body.split("$")[2:-2]), dialect):
+                return why
+    return None
 
 
 def may_write(sql: str, postgresql: bool) -> bool:

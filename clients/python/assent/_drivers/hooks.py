@@ -134,6 +134,18 @@ class Hooks:
 
         return self.custom(names, handler)
 
+    def functions(self, names: str) -> "Hooks":
+        """Blocking methods whose first argument is the name of an SQL function to call."""
+        def handler(guard: Guard, original: Any, target: Any, args: Arguments,
+                    kwargs: Keywords) -> Any:
+            def call(_: Optional[str]) -> Any:
+                guard.observer("")
+                return original(target, *args, **kwargs)
+
+            return _invoke(guard, f"SELECT {args[0]}()" if args else "", False, False, call)
+
+        return self.custom(names, handler)
+
     def control(self, names: str, sql_of: Optional[Callable[..., str]] = None) -> "Hooks":
         """Methods that stand for BEGIN, COMMIT or ROLLBACK: by default, for their own name."""
         return self.custom(names, lambda guard, original, _target, args, kwargs: control(

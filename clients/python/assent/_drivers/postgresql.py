@@ -238,7 +238,7 @@ def hook_psycopg2() -> None:
      .forbidden("reset tpc_begin"))
     (Hooks("psycopg2.extensions.cursor", attrgetter("connection"))
      .statements("execute", rewritable=True).statements("executemany copy_expert")
-     .operations("callproc copy_from copy_to"))
+     .functions("callproc").operations("copy_from copy_to"))
 
 
 @functools.cache

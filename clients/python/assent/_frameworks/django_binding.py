@@ -1,11 +1,13 @@
 """Makes Django treat an Assent transaction as its outermost atomic block."""
 import functools
+import sys
 import threading
 from typing import TYPE_CHECKING, Any, Callable, Dict
 
 from django.conf import settings
 from django.db import DEFAULT_DB_ALIAS, connection, connections, transaction
 from django.db.backends.base.base import BaseDatabaseWrapper
+from django.db.backends.base.features import BaseDatabaseFeatures
 
 from .._core import scope
 from .._core.guard import guard_of, late_work
@@ -20,6 +22,21 @@ from .django_dormant import Dormant, dormant_of
 if TYPE_CHECKING:
     from .._core.unit import Unit
 
+
+class _SupportsIgnoreConflicts:
+    """Makes a many-to-many add() select the existing rows first in a serializable branch, which
+    refuses ON CONFLICT DO NOTHING. Other callers get that refusal, because it names the remedy."""
+
+    def __get__(self, features: Any, _owner: object = None) -> bool:
+        if sys._getframe(1).f_code.co_name != "_get_add_plan":
+            return True
+        wrapper = features.connection
+        # Reading `connection` begins a dormant branch. Only then does a join know its level.
+        guard = guard_of(wrapper.connection) if wrapper.vendor == "postgresql" else None
+        return guard is None or not guard.serializable
+
+
+BaseDatabaseFeatures.supports_ignore_conflicts = _SupportsIgnoreConflicts()
 django_exposure.install_hooks()
 
 

@@ -57,6 +57,30 @@ test('serializable: local transactions keep the level and the read locks', async
   });
 });
 
+test('serializable: untracked reads are refused, even if the error is caught', async (t) => {
+  const pools = poolsFor(t, {});
+  const ignoring = `${insert(1)} ON CONFLICT DO NOTHING`;
+  const search = "SELECT 1 FROM texts WHERE MATCH (s) AGAINST ('a')";
+  await observe('bank_my', 'CREATE TABLE IF NOT EXISTS texts (s TEXT, FULLTEXT (s))');
+  for (const [read, message] of [
+    [() => pools.bank_pg.query(ignoring), /DO UPDATE/],
+    [() => pools.bank_pg.query({name: 'large', text: 'SELECT lo_get(1)'}), /bytea/],
+    [() => pools.bank_my.query(search), /rows by key/],
+    [() => pools.bank_my.execute(search), /rows by key/],
+  ]) {
+    const work = async () => {
+      for (const resource of RESOURCES) await pools[resource].query(insert(2));
+      await read().catch(ignore);
+    };
+    await assert.rejects(client.run(SERIALIZABLE, work), {message, retryable: false});
+    await assert.rejects(client.run(SERIALIZABLE, ({context}) => outside(() => client.join(context, work))),
+      {message, retryable: false});
+  }
+  await client.run(() => pools.bank_pg.query(ignoring));
+  await assertKept('bank_pg', [1]);
+  await assertKept('bank_my', []);
+});
+
 test('serializable: a read-only connection is refused', async (t) => {
   for (const pool of Object.values(poolsFor(t, {readOnly: true}))) {
     await assert.rejects(client.run(SERIALIZABLE, () => pool.query(READ)), {message: /readOnly/, retryable: false});

@@ -107,6 +107,46 @@ class Isolation(EntriesTest):
 
         self.assertEqual(count_claims(self, run), 1)
 
+    def test_ignore_conflicts_is_refused(self) -> None:
+        def create(_: Any) -> None:
+            Entry.objects.bulk_create([Entry(v="a")], ignore_conflicts=True)
+
+        self.assertRaisesRegex(assent.Error, "DO UPDATE", assent.django.run, create, **SERIALIZABLE)
+        self.assert_kept("", "")
+        assent.django.run(create)
+        self.assert_kept("a", "")
+
+    def test_many_to_many_add_selects_first(self) -> None:
+        person: Any = type("Person", (models.Model,), {
+            "__module__": __name__, "follows": models.ManyToManyField("self", symmetrical=False),
+            "Meta": type("Meta", (), {"app_label": "shop"})})
+        with connections["default"].schema_editor() as editor:
+            editor.create_model(person)
+        one = person.objects.create()
+        statements: List[str] = []
+
+        def race(run: Any, sql: str, *args: Any) -> Any:
+            statements.append(sql.split()[0])
+            if statements == ["SELECT", "INSERT"]:
+                with assent.detached(), ThreadPoolExecutor() as pool:
+                    pool.submit(follow, **SERIALIZABLE).result()
+            return run(sql, *args)
+
+        def add_follower(_: Any) -> None:
+            one.follows.add(one)
+
+        def follow(**options: Any) -> None:
+            assent.django.run(add_follower, **options)
+            connections.close_all()
+
+        with connections["default"].execute_wrapper(race):
+            follow(**SERIALIZABLE)  # It loses the race, and its retry finds the row.
+            self.assertEqual(statements[:3], ["SELECT", "INSERT", "SELECT"])
+            statements.clear()
+            follow()
+            self.assertEqual(statements, ["INSERT"])
+        self.assertEqual(person.follows.through.objects.count(), 1)
+
     def test_inner_block_cannot_raise_the_level(self) -> None:
         with self.assertRaisesRegex(assent.InvalidArgument, "isolation"), assent.django.atomic():
             assent.django.run(lambda _: None, **SERIALIZABLE)

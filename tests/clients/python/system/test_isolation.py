@@ -12,6 +12,9 @@ from entries import EntriesTest, execute, insert, require
 from skew import READ, RESOURCES, SERIALIZABLE, Claim, count_claims, on_connections
 
 LOWER = "SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"
+IGNORE = f"{insert('a')} ON CONFLICT DO NOTHING"
+UNTRACKED = (("bank_pg", IGNORE, "DO UPDATE"), ("bank_pg", "SELECT lo_get(1)", "bytea"),
+             ("bank_my", f"{READ} WHERE MATCH (v) AGAINST ('a')", "rows by key"))
 
 
 class Serializable(EntriesTest):
@@ -47,6 +50,21 @@ class Serializable(EntriesTest):
             self.assertEqual(count_claims(self, run), 1)
         self.assertEqual(execute(idle[0]["bank_pg"], "SHOW transaction_isolation"),
                          ["read committed"])
+        self.setUp()
+        self.check_untracked_reads(idle[0])
+
+    def check_untracked_reads(self, own: Dict[str, Any]) -> None:
+        own["bank_pg"].rollback()
+        for resource, sql, remedy in UNTRACKED:
+            with self.assertRaisesRegex(assent.Aborted, remedy) as caught:
+                with self.client.transaction(connections=own, **SERIALIZABLE):
+                    execute(own[resource], insert("b"))
+                    execute(own[resource], "SAVEPOINT s")
+                    self.assertRaises(assent.InvalidArgument, execute, own[resource], sql)
+                    execute(own[resource], "ROLLBACK TO SAVEPOINT s")
+            self.assertFalse(caught.exception.retryable)
+        self.client.run(lambda _: execute(own["bank_pg"], IGNORE), connections=own)
+        self.assert_kept("a", "")
 
     def test_pymysql_and_psycopg2(self) -> None:
         self.check_drivers("psycopg2", "pymysql")
@@ -110,6 +128,34 @@ class Serializable(EntriesTest):
 
         self.assertEqual(1, count_claims(
             self, lambda claim: self.client.run(partial(call, claim), **SERIALIZABLE)))
+
+    def test_join_refuses_untracked_reads(self) -> None:
+        for resource, sql, remedy in UNTRACKED:
+            own = self.connect()
+            with self.assertRaises(assent.Aborted), self.client.transaction(**SERIALIZABLE) as tx:
+                with self.assertRaisesRegex(assent.Error, remedy):
+                    with self.client.join(tx.headers(), connections=own):
+                        execute(own[resource], sql)
+
+    def test_untracked_read_through_callproc(self) -> None:
+        pg = self.postgresql()
+        with self.assertRaisesRegex(assent.Error, "bytea"):
+            with self.client.transaction(connections={"bank_pg": pg}, **SERIALIZABLE):
+                pg.cursor().callproc("abs", [1])
+                pg.cursor().callproc("lo_get", [1])
+
+    def test_untracked_read_that_was_prepared_earlier(self) -> None:
+        async def main() -> None:
+            pg = await require("asyncpg").connect(self.cluster.postgresql)
+            statement = await pg.prepare(IGNORE)
+            async with async_client(self.cluster) as client:
+                with self.assertRaisesRegex(assent.Error, "DO UPDATE"):
+                    async with client.transaction(connections={"bank_pg": pg}, **SERIALIZABLE):
+                        await statement.fetch()
+            await pg.close()
+
+        asyncio.run(main())
+        self.assert_kept("", "")
 
     def test_read_locks_outlast_a_savepoint_and_a_session_setting(self) -> None:
         execute(self.my, insert("a"))

@@ -66,6 +66,15 @@ class Isolation(WithEngines):
         self.assertEqual(1, count_claims(
             self, lambda claim: self.client.run(lambda _: claim(query), **SERIALIZABLE)))
 
+    def test_untracked_read_is_refused(self) -> None:
+        engine = self.engine("psycopg2")
+        assent.sqlalchemy.register(engine, "bank_pg")
+        with self.assertRaisesRegex(assent.Aborted, "DO UPDATE"):
+            with self.client.transaction(**SERIALIZABLE):
+                with self.assertRaises(assent.InvalidArgument), engine.begin() as connection:
+                    connection.execute(sa.text(f"{insert('a')} ON CONFLICT DO NOTHING"))
+        self.assert_kept("", "")
+
 
 class Passed(WithEngines):
     def test_unflushed_objects_and_commit(self) -> None:
