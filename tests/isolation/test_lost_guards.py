@@ -68,6 +68,20 @@ class TwoAgents(unittest.TestCase):
             Script(self.cluster, reader=reader).overtake(resource, replace_keeper)
         self.assertEqual(self.cluster.anomalies(), [])
 
+    def test_slow_the_guards_of_a_frozen_keeper_are_removed(self) -> None:
+        keeper, survivor = self.first[PG], self.second[PG]
+        if int(stores()[PG].server.value("SHOW server_version_num")) < 140000:
+            self.skipTest("PostgreSQL 13 lacks idle_session_timeout")
+        survivor.stop()  # So that all guards are the keeper's.
+        self.cluster.client("").run(lambda tx: tx.execute(PG, "SELECT 1"), isolation="serializable",
+                                    retry_for=HANG_TIMEOUT)
+        keeper.freeze()
+        self.addCleanup(keeper.stop)
+        self.assertTrue(prepared_guards())
+        survivor.start()
+        survivor.wait_for("agent_linked_to_leader", 1)
+        wait_until("the guards are removed", lambda: not prepared_guards(), 2 * HANG_TIMEOUT)
+
 
 class Promotion(unittest.TestCase):
     def anomalies(self, *, planned: bool, mutant: str = "") -> Set[str]:
