@@ -10,16 +10,17 @@ namespace assent::bench {
 
 // The calls of a transfer, in order. Each mode makes some of them.
 enum class Call : uint8_t {
-  kBegin,    // Begin at the coordinator.
-  kStart,    // BEGIN and XA START.
-  kWork,     // Both statements in both databases; agent-held: Open, which also prepares.
-  kPrepare,  // PREPARE TRANSACTION, XA END and XA PREPARE.
-  kCommit,   // Commit at the coordinator.
-  kFinish,   // COMMIT PREPARED and XA COMMIT, where the worker does it.
+  kBegin,     // Begin at the coordinator.
+  kStart,     // BEGIN and XA START.
+  kWork,      // Both statements in both databases; agent-held: Open, which also prepares.
+  kPrepare,   // PREPARE TRANSACTION, XA END and XA PREPARE.
+  kCommit,    // Commit at the coordinator.
+  kFinish,    // COMMIT PREPARED and XA COMMIT, where the worker does it.
+  kSnapshot,  // A whole snapshot that ran beside the transfers.
 };
-inline constexpr size_t kCalls = 6;
-inline constexpr std::array<const char*, kCalls> kCallNames = {"Begin",   "start",  "work",
-                                                               "prepare", "Commit", "finish"};
+inline constexpr size_t kCalls = 7;
+inline constexpr std::array<const char*, kCalls> kCallNames = {
+    "Begin", "start", "work", "prepare", "Commit", "finish", "snapshot"};
 
 // The calls of one transfer follow each other without a gap. Not thread-safe.
 class CallTimes {
@@ -34,6 +35,7 @@ class CallTimes {
     times_[static_cast<size_t>(call)] += now - last_;
     last_ = now;
   }
+  void Set(Call call, std::chrono::nanoseconds time) { times_[static_cast<size_t>(call)] = time; }
   // Zero: not made.
   const std::array<std::chrono::nanoseconds, kCalls>& times() const { return times_; }
   // What followed a durable decision; zero in a mode that makes none.

@@ -131,6 +131,7 @@ const std::vector<Mode>& Modes() {
       {"hot-for-update", ThreadsOf(MakeHotForUpdate)},
       Compared("hot-serializable", MakeHotSerializable, {"hot-for-update"}),
       Compared("snapshots", MakeBesideSnapshots, {"agent-held"}),
+      Compared("app-snapshots", MakeAppHeldBesideSnapshots, {"app-held"}),
       External("python-xa"),
       External("python-bare", {"python-xa"}),
       External("python-own", {"python-xa", "python-bare"}),

@@ -1,6 +1,8 @@
 #include "tests/bench/isolation_workers.h"
 
-#include <atomic>
+#include <deque>
+#include <future>
+#include <mutex>
 #include <thread>
 
 namespace assent::bench {
@@ -8,8 +10,7 @@ namespace assent::bench {
 namespace {
 
 constexpr int64_t kHotAccounts = 8;
-constexpr int64_t kSnapshotReaders = 8;
-constexpr std::chrono::milliseconds kSnapshotPeriod{400};  // For each reader.
+constexpr std::chrono::milliseconds kSnapshotPeriod{50};
 
 Result<int64_t> SnapshotTotal(const House& house) {
   std::vector<Ledger> ledgers = house.in_postgres;
@@ -31,32 +32,68 @@ Result<int64_t> SnapshotTotal(const House& house) {
   return total;
 }
 
-// Fails the measurement if a total is wrong, or if the reader cannot keep its rate.
+// Starts snapshots at a fixed rate, however long they take. A refusal or a wrong total fails the
+// measurement.
 class BesideSnapshots final : public Worker {
  public:
-  BesideSnapshots(const House& house, int64_t reader, int64_t total, std::unique_ptr<Worker> writer)
-      : writer_(std::move(writer)),
-        reader_([this, &house, reader, total](const std::stop_token& stop) {
-          auto due = std::chrono::steady_clock::now() + kSnapshotPeriod * reader / kSnapshotReaders;
-          for (; !stop.stop_requested() && failure_.ok(); due += kSnapshotPeriod) {
-            std::this_thread::sleep_until(due);
-            const Result<int64_t> found = SnapshotTotal(house);
-            if (!found.ok()) failure_ = Internal(found.status().message());
-            if (found.ok() && *found != total) failure_ = Internal("a snapshot has a wrong total");
-            if (std::chrono::steady_clock::now() > due + 2 * kSnapshotPeriod)
-              failure_ = Internal("fewer than 20 snapshots a second");
-          }
-          stopped_ = true;
-        }) {}
+  BesideSnapshots(const House& house, int64_t total, std::unique_ptr<Worker> writer)
+      : house_(house),
+        total_(total),
+        writer_(std::move(writer)),
+        starter_([this](const std::stop_token& stop) { StartReaders(stop); }) {}
 
-  Status Transfer(int64_t id) override { return stopped_ ? failure_ : writer_->Transfer(id); }
+  Status Transfer(int64_t id) override {
+    {
+      const std::lock_guard lock(mutex_);
+      if (!failure_.ok()) return failure_;
+      calls_.Begin();
+      if (!latencies_.empty()) {
+        calls_.Set(Call::kSnapshot, latencies_.front());
+        latencies_.pop_front();
+      }
+    }
+    return writer_->Transfer(id);
+  }
 
  private:
+  void StartReaders(const std::stop_token& stop) {
+    std::vector<std::future<void>> readers;
+    for (auto due = std::chrono::steady_clock::now(); !stop.stop_requested();
+         due += kSnapshotPeriod) {
+      std::this_thread::sleep_until(due);
+      std::erase_if(readers, [](const auto& one) {
+        return one.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+      });
+      readers.push_back(std::async(std::launch::async, &BesideSnapshots::Read, this, due));
+    }
+  }
+
+  void Read(std::chrono::steady_clock::time_point due) {
+    const Result<int64_t> found = SnapshotTotal(house_);
+    const std::lock_guard lock(mutex_);
+    latencies_.push_back(std::chrono::steady_clock::now() - due);
+    if (!found.ok()) failure_ = Internal(found.status().message());
+    if (found.ok() && *found != total_) failure_ = Internal("a snapshot has a wrong total");
+  }
+
+  const House& house_;
+  const int64_t total_;
   const std::unique_ptr<Worker> writer_;
-  Status failure_;  // The reader's until stopped_.
-  std::atomic<bool> stopped_ = false;
-  std::jthread reader_;
+  std::mutex mutex_;
+  Status failure_;
+  std::deque<std::chrono::nanoseconds> latencies_;
+  std::jthread starter_;
 };
+
+Result<std::unique_ptr<Worker>> WithSnapshots(MakeWorker make, const House& house,
+                                              int64_t account) {
+  auto writer = make(house, account);
+  if (!writer.ok() || account > 0) return writer;
+  const Result<int64_t> total = SnapshotTotal(house);
+  if (!total.ok()) return total.status();
+  return std::unique_ptr<Worker>(
+      std::make_unique<BesideSnapshots>(house, *total, *std::move(writer)));
+}
 
 struct IsolationPlan {
   client::TransactionIsolation global{};
@@ -134,12 +171,11 @@ Result<std::unique_ptr<Worker>> MakeHotForUpdate(const House& house, int64_t acc
 }
 
 Result<std::unique_ptr<Worker>> MakeBesideSnapshots(const House& house, int64_t account) {
-  auto writer = MakeAgentHeld(house, account);
-  if (!writer.ok() || account >= kSnapshotReaders) return writer;
-  const Result<int64_t> total = SnapshotTotal(house);
-  if (!total.ok()) return total.status();
-  return std::unique_ptr<Worker>(
-      std::make_unique<BesideSnapshots>(house, account, *total, *std::move(writer)));
+  return WithSnapshots(MakeAgentHeld, house, account);
+}
+
+Result<std::unique_ptr<Worker>> MakeAppHeldBesideSnapshots(const House& house, int64_t account) {
+  return WithSnapshots(MakeAppHeld, house, account);
 }
 
 }  // namespace assent::bench

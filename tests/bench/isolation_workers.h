@@ -1,4 +1,4 @@
-// Agent-held transfers that show the cost of isolation (docs/reference/benchmarks.md).
+// Transfers that show the cost of isolation (docs/reference/benchmarks.md).
 #pragma once
 
 #include "tests/bench/worker.h"
@@ -10,5 +10,6 @@ Result<std::unique_ptr<Worker>> MakeSerializable(const House& house, int64_t acc
 Result<std::unique_ptr<Worker>> MakeHotSerializable(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeHotForUpdate(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeBesideSnapshots(const House& house, int64_t account);
+Result<std::unique_ptr<Worker>> MakeAppHeldBesideSnapshots(const House& house, int64_t account);
 
 }  // namespace assent::bench

@@ -14,8 +14,8 @@ TEST(Transfer, EveryModeCommitsAndForcesWhatItSays) {
       .concurrencies = {1}, .length = std::chrono::milliseconds(1500), .rounds = 1};
   options.house.witness = true;
   for (const Mode& mode : Modes()) {
-    // The snapshot readers require a rate, which a test must not.
-    if (!mode.external && mode.name != "snapshots") options.modes.push_back(mode);
+    // A snapshot is refused if the machine is slow, and these modes do not retry.
+    if (!mode.external && !mode.name.ends_with("snapshots")) options.modes.push_back(mode);
   }
   const auto measured = RunTransfer(options, [](const Measurement&) {});
   ASSERT_TRUE(measured.ok()) << measured.status().ToString();
