@@ -128,7 +128,7 @@ class MysqlResourceManager final : public ResourceManager {
       return checkup::Check{
           .level = checkup::Level::kProblem,
           .name = "witness",
-          .found = "the resource does not set `witness = true`, so no table was created",
+          .found = "the resource does not set `witness = true`, so no witness table was created",
           .remedy =
               "to record branch outcomes (docs/guides/databases.md), set witness = true for "
               "resource \"" +

@@ -29,7 +29,18 @@ Result<bool> InnodbOrderGuard::IsInstalled() {
   if (row[1].value_or("InnoDB") != "InnoDB") {
     return FailedPrecondition(Concat({"run: ALTER TABLE ", kInnodbOrderTable, " ENGINE=InnoDB"}));
   }
-  return row[1].has_value();
+  if (!row[1]) return false;
+  // EXPLAIN needs the same privileges as the statement.
+  for (const std::string& sql :
+       {Concat({"EXPLAIN DELETE FROM ", kInnodbOrderTable, " WHERE gid = ''"}),
+        Concat({"EXPLAIN INSERT INTO ", kInnodbOrderTable, " VALUES ('', 0)"})}) {
+    const Status status = Query(sql).status();
+    if (status.code() == Code::kFailedPrecondition)
+      return FailedPrecondition(status.message() +
+                                "; grant SELECT, INSERT and DELETE on the table");
+    if (!status.ok()) return status;
+  }
+  return true;
 }
 
 Status InnodbOrderGuard::Install() {
@@ -46,6 +57,9 @@ Status InnodbOrderGuard::Install() {
 }
 
 Status InnodbOrderGuard::Renew() {
+  constexpr std::chrono::milliseconds kPeriod{200};
+  if (SystemClock().Now() < renew_at_) return Ok();
+  renew_at_ = SystemClock().Now() + kPeriod;
   Status status = Proven(WhyNotPrimary(*connection_));
   if (status.ok() && !held_) status = Acquire();
   if (!status.ok() || !held_) return status;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "adapters/mysql/connection.h"
+#include "base/clock.h"
 
 namespace assent::adapters::mysql {
 
@@ -28,6 +29,7 @@ class InnodbOrderGuard final : public OrderGuard {
 
   const std::unique_ptr<Connection> connection_;
   bool held_ = false;
+  MonotonicTime renew_at_{};
 };
 
 }  // namespace assent::adapters::mysql

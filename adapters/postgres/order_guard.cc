@@ -12,6 +12,11 @@ namespace assent::adapters::postgres {
 
 namespace {
 
+// An old guard keeps dead row versions. Once they fill a page, updates need new index entries,
+// which conflict with every reader of that index page. So guards are replaced faster under load.
+constexpr int64_t kBranchesPerGuard = 16;
+constexpr std::chrono::milliseconds kGuardPeriodMax{200};
+
 std::string GuardLock(std::string_view function, std::string_view lock_class,
                       const std::string& gid) {
   return Concat({function, "(", lock_class, ", ", gid.substr(gid.rfind(':') + 1), ")"});
@@ -50,8 +55,16 @@ Result<bool> PostgresOrderGuard::IsInstalled() {
     return FailedPrecondition(
         "its guard needs a session of its own: connect the agent without a pooler");
   }
-  const auto found = Run(Concat({"SELECT to_regclass('", kPostgresOrderTable, "') IS NOT NULL"}));
+  const auto found = Run(Concat(
+      {"SELECT t IS NOT NULL, has_table_privilege(t, 'SELECT') AND "
+       "has_table_privilege(t, 'INSERT') AND has_table_privilege(t, 'DELETE') FROM to_regclass('",
+       kPostgresOrderTable, "') t"}));
   if (!found.ok()) return found.status();
+  if (found->IsTrue(0, 0) && !found->IsTrue(0, 1)) {
+    return FailedPrecondition(Concat(
+        {"the agent lacks a privilege; as an administrator, run: GRANT SELECT, INSERT, DELETE ON ",
+         kPostgresOrderTable, " TO ", QuoteIdentifier(user_)}));
+  }
   return found->IsTrue(0, 0);
 }
 
@@ -87,21 +100,38 @@ Status PostgresOrderGuard::AwaitRecovered() {
   return Ok();
 }
 
-// Guards are replaced, because an old one would hold back vacuum and the release of predicate
-// locks.
 Status PostgresOrderGuard::Renew() {
   if (run_.empty()) {
+    // Otherwise a frozen agent would keep its guards open. PostgreSQL 13 lacks this setting.
+    const auto limited =
+        Run("SELECT set_config(name, '5s', false) FROM pg_settings WHERE name = "
+            "'idle_session_timeout'");
+    if (!limited.ok()) return limited.status();
     if (Status recovered = AwaitRecovered(); !recovered.ok()) return recovered;
   }
+  const MonotonicTime now = SystemClock().Now();
+  const Duration age = std::min<Duration>(now - replaced_at_, kGuardPeriodMax);
+  if (age < period_) return Ok();
+  const auto deleted = Run(Concat(
+      {"SET TRANSACTION ISOLATION LEVEL READ COMMITTED; DELETE FROM ", kPostgresOrderTable}));
+  if (!deleted.ok()) return deleted.status();
+  const auto branches = std::max<int64_t>(static_cast<int64_t>(deleted->affected_rows()), 1);
+  // The period grows slowly, because aborted branches are not counted.
+  period_ =
+      std::min<Duration>({age * kBranchesPerGuard / branches, period_ + age / 4, kGuardPeriodMax});
+  replaced_at_ = now;
+  return Replace();
+}
+
+Status PostgresOrderGuard::Replace() {
   const std::string gid = Concat({kGuardPrefix, run_, ":", std::to_string(SystemRandom64() >> 33)});
   const auto locked = Run("SELECT " + GuardLock("pg_advisory_lock", kGuardOpenClass, gid));
   if (!locked.ok()) return locked.status();
   open_.push_back(gid);
   // A sequential scan locks the whole table, however few rows it reads.
   const auto prepared = Run(
-      Concat({"BEGIN ISOLATION LEVEL READ COMMITTED; DELETE FROM ", kPostgresOrderTable,
-              "; COMMIT; BEGIN ISOLATION LEVEL SERIALIZABLE READ WRITE; SELECT FROM ",
-              kPostgresOrderTable, MutantOn(Mutant::kGuardReadsNothing) ? " LIMIT 0" : " LIMIT 1",
+      Concat({"BEGIN ISOLATION LEVEL SERIALIZABLE READ WRITE; SELECT FROM ", kPostgresOrderTable,
+              MutantOn(Mutant::kGuardReadsNothing) ? " LIMIT 0" : " LIMIT 1",
               "; PREPARE TRANSACTION '", gid, "'"}));
   if (!prepared.ok()) {
     connection_->Run("ROLLBACK");

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "adapters/postgres/connection.h"
+#include "base/clock.h"
 
 namespace assent::adapters::postgres {
 
@@ -27,12 +28,15 @@ class PostgresOrderGuard final : public OrderGuard {
  private:
   Result<PgResult> Run(const std::string& sql);
   Status AwaitRecovered();
+  Status Replace();
   void CloseAllBut(size_t newest);
 
   const std::unique_ptr<Connection> connection_;
   const std::string user_;
   std::string run_;               // Of the server. Empty until recovered branches have ended.
   std::deque<std::string> open_;  // Gids, oldest first.
+  MonotonicTime replaced_at_{};
+  Duration period_{};
 };
 
 }  // namespace assent::adapters::postgres

@@ -8,7 +8,9 @@ namespace assent::agent {
 
 namespace {
 
-constexpr std::chrono::milliseconds kGuardRenewal{200};
+// Each guard skips the renewals that its database does not need.
+constexpr std::chrono::milliseconds kGuardRenewal{20};
+constexpr std::chrono::milliseconds kGuardRetry{200};
 // Coordinators repeat their request every second while they have serializable transactions.
 constexpr std::chrono::seconds kGuardKeptFor{4};
 
@@ -32,7 +34,7 @@ std::optional<checkup::Check> CheckOrderGuard(adapters::ResourceManager& manager
   return checkup::Check{
       .name = "serializable",
       .found = *installed
-                   ? "the commit order table exists"
+                   ? "the commit order table exists, and the agent can use it"
                    : "not set up; the first use or `assentctl resource init` creates its table"};
 }
 
@@ -62,7 +64,7 @@ void GuardKeeper::Run() {
       guard_.reset();
     } else if (now >= renew_at) {
       status = Renew();
-      renew_at = SystemClock().Now() + kGuardRenewal;
+      renew_at = SystemClock().Now() + (status.ok() ? kGuardRenewal : kGuardRetry);
     }
     for (const Request& request : requests) {
       ExaminationDone done{.from = request.from, .answer = {.request = request.id}};
