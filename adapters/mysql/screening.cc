@@ -153,4 +153,18 @@ std::optional<Refusal> ScreenSnapshot(std::string_view sql) {
   return ScreenReader(sql);
 }
 
+std::optional<Refusal> ScreenFullText(std::string_view sql) {
+  Lexer lexer(sql);
+  bool match = false;
+  for (Token token = lexer.Next(); token.kind != Token::Kind::kEnd; token = lexer.Next()) {
+    match = match || token.IsWord("MATCH");
+    if (match && token.IsWord("AGAINST")) {
+      return Refusal{.why =
+                         "a full-text search is not isolated: search outside this transaction, "
+                         "then read the rows by key"};
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace assent::adapters::mysql

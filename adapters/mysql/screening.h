@@ -25,6 +25,8 @@ std::optional<Refusal> Screen(std::string_view sql);
 std::optional<Refusal> ScreenReader(std::string_view sql);
 // Also refuses locking reads, which see the latest commits instead of the snapshot.
 std::optional<Refusal> ScreenSnapshot(std::string_view sql);
+// Full-text indexes have neither gap locks nor old versions, so no isolation level covers them.
+std::optional<Refusal> ScreenFullText(std::string_view sql);
 
 // The first word in upper case, behind comments; empty if there is none.
 std::string FirstWord(std::string_view sql);

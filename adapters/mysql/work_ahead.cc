@@ -2,10 +2,12 @@
 // it in one exchange (routine.h). Each verb then takes its own answer, as it would step by step.
 //
 // Only for statements that change rows and give none back: no result can be too large there.
+#include <algorithm>
 #include <utility>
 
 #include "adapters/common/commit_order.h"
 #include "adapters/mysql/routines.h"
+#include "adapters/mysql/screening.h"
 #include "adapters/mysql/statement.h"
 #include "adapters/mysql/values.h"
 #include "adapters/mysql/work_session.h"
@@ -51,6 +53,8 @@ void MysqlWorkSession::Announce(const std::vector<Statement>& statements, bool p
 }
 
 bool MysqlWorkSession::MayGoAhead(const Announced& work, const StartOptions& options) const {
+  const auto searches = [](const Statement& one) { return ScreenFullText(one.sql).has_value(); };
+  if (ordered_ && work.prepare && std::ranges::any_of(*work.statements, searches)) return false;
   // Only whole branches: a later statement would see the routine's ROW_COUNT() and warnings.
   return work.prepare && facts().flavour == Flavour::kMariadb && !options.read_only &&
          connection_->keeps_statements();

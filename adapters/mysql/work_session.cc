@@ -284,6 +284,8 @@ std::optional<WorkError> MysqlWorkSession::Refuse(const std::string& sql, bool k
       *refusal = {Cause::kPermission, refusal->why + " (the caller has no write grant)"};
     return StatementFailed(sql, {.cause = refusal->cause, .detail = refusal->why}, !keep_on_error);
   }
+  if (auto refusal = ordered_ || snapshot_ ? ScreenFullText(sql) : std::nullopt)
+    return StatementFailed(sql, Misuse(refusal->why), !keep_on_error);
   leftovers_.NoteStatement(sql);
   if (auto error = defaults_.BeforeStatement(*connection_, sql))
     return StatementFailed(sql, ToWorkError(*error, "before the statement"), true);

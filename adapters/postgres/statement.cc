@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <utility>
 
 #include "adapters/common/text.h"
 
@@ -49,6 +50,29 @@ bool HasWord(std::string_view text, std::string_view word) {
   return false;
 }
 
+// The position after the string or identifier whose opening quote is at `at`.
+size_t SkipQuoted(std::string_view sql, size_t at, bool backslashes) {
+  const char quote = sql[at];
+  while (++at < sql.size()) {
+    if (backslashes && sql[at] == '\\') {
+      ++at;
+    } else if (sql[at] == quote && (++at == sql.size() || sql[at] != quote)) {
+      return at;
+    }
+  }
+  return sql.size();
+}
+
+// The same for a '$', which may also begin a parameter or continue an identifier.
+size_t SkipDollarQuoted(std::string_view sql, size_t at) {
+  size_t end = at + 1;
+  while (end < sql.size() && IsWordByte(sql[end])) ++end;
+  if (end == sql.size() || sql[end] != '$' || (at > 0 && IsWordByte(sql[at - 1]))) return end;
+  const std::string_view tag = sql.substr(at, end + 1 - at);
+  const size_t close = sql.find(tag, end + 1);
+  return close == sql.npos ? sql.size() : close + tag.size();
+}
+
 }  // namespace
 
 std::string FirstWord(std::string_view sql) {
@@ -86,6 +110,34 @@ std::string WhyRefused(std::string_view sql) {
            " is not allowed in a branch: end the global transaction with Commit or Rollback";
   }
   if (first == "COPY") return "COPY is not supported: use INSERT";
+  return "";
+}
+
+std::string WhyNotSerializable(std::string_view sql) {
+  const bool block = FirstWord(sql) == "DO";  // Its dollar-quoted text is code.
+  bool on_conflict = false;
+  std::string before;
+  for (size_t at = SkipToWord(sql, 0); at < sql.size(); at = SkipToWord(sql, at)) {
+    const size_t begin = at;
+    while (at < sql.size() && IsWordByte(sql[at])) ++at;
+    std::string word = AsciiLowercase(sql.substr(begin, at - begin));
+    if (word.empty() && sql[at] == '$' && !block) {
+      at = SkipDollarQuoted(sql, at);
+    } else if (word.empty()) {
+      const bool quoted = sql[at] == '\'' || sql[at] == '"';
+      at = quoted ? SkipQuoted(sql, at, before == "e" && sql[at] == '\'') : at + 1;
+    }
+    on_conflict = on_conflict || (before == "on" && word == "conflict");
+    if (on_conflict && before == "do" && word == "nothing") {
+      return "ON CONFLICT DO NOTHING is not serializable, because it does not lock the existing "
+             "row: "
+             "use ON CONFLICT (key) DO UPDATE SET key = EXCLUDED.key WHERE false";
+    }
+    const bool called = sql.substr(at, SkipToWord(sql, at) - at).find('(') != sql.npos;
+    if (called && (word == "lo_get" || word == "lo_open" || word == "lo_export"))
+      return "reading a large object is not serializable: use a bytea column, or a snapshot";
+    before = std::move(word);
+  }
   return "";
 }
 

@@ -18,6 +18,10 @@ std::string FirstWord(std::string_view sql);
 // adapter uses for all of them, takes a single one. Savepoints are allowed.
 std::string WhyRefused(std::string_view sql);
 
+// Why a serializable branch must not run it: PostgreSQL takes no predicate lock for what it reads.
+// Empty if its words show no such read.
+std::string WhyNotSerializable(std::string_view sql);
+
 // Whether the number in the statement's tag is one of rows shown, not changed.
 bool IsRead(std::string_view sql);
 

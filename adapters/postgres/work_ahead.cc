@@ -30,7 +30,8 @@ bool PostgresWorkSession::MayGoAhead(const StartOptions& options) const {
   if (std::chrono::steady_clock::now() - rests_since_ > kSurelyThere || connection_->has_news()) {
     return false;
   }
-  return std::all_of(announced_->begin(), announced_->end(), [](const Statement& statement) {
+  return std::all_of(announced_->begin(), announced_->end(), [&](const Statement& statement) {
+    if (options.ordered && !WhyNotSerializable(statement.sql).empty()) return false;
     return !statement.keep_on_error && OnlyChanges(statement.sql) &&
            statement.sql.find('\0') == std::string::npos &&
            Parameters(statement.parameters).number_with_nul() == 0;

@@ -178,7 +178,9 @@ std::optional<WorkError> PostgresWorkSession::Refuse(const std::string& sql,
                                failed_->detail};
   }
   if (connection_->superseded()) return FailStatement(NotPrimary(*what, kOtherServer), false);
-  if (std::string why = WhyRefused(sql); !why.empty()) {
+  std::string why = WhyRefused(sql);
+  if (why.empty() && !order_steps_.empty()) why = WhyNotSerializable(sql);
+  if (!why.empty()) {
     return FailStatement(Misuse(*what + " refused: " + why), keep_on_error);
   }
   // Before PostgreSQL 16, RESET changes the level of a running transaction.

@@ -121,6 +121,37 @@ TEST_F(IsolationTest, ReadLocksSurviveARollbackToTheFirstSavepoint) {
   EXPECT_FALSE(House().mariadb().Query(std::string(kRead) + " FOR UPDATE NOWAIT").ok());
 }
 
+TEST_F(IsolationTest, ReadsThatTheDatabaseDoesNotTrackAreRefused) {
+  const std::tuple<const char*, const char*, const char*> cases[] = {
+      {kPg, "INSERT INTO skew VALUES (1, 0) on conflict (id) do /* x */ nothing",
+       "not serializable"},
+      {kPg, R"(SELECT E'\'', '\', pg_catalog.lo_get(1))", "not serializable"},
+      {kMy, "DELETE FROM skew WHERE MATCH (id) AGAINST ('a')", "not isolated"},
+      {kPg, R"(SELECT E'''\' on conflict do nothing' AS "lo_get" -- lo_get)", ""},
+      {kPg, "SELECT $a$'$a$, lo_get (1)", "not serializable"},
+      {kPg, "DO $$ BEGIN PERFORM lo_get(1); END $$", "not serializable"},
+      {kPg, "SELECT $$lo_get(1)$$ AS lo_open", ""},
+      {kMy, "SELECT 'match against'", ""}};
+  for (const auto& [resource, sql, error] : cases) {
+    Transaction transaction =
+        client_.Begin({.isolation = TransactionIsolation::kSerializable}).value();
+    const auto branch = transaction.Open(std::string(resource) == kPg ? pg_ : my_, resource,
+                                         {.statements = {{sql, {}}}, .prepare = true});
+    EXPECT_THAT(branch.status().message(), HasSubstr(error));
+    EXPECT_EQ(transaction.Commit().committed(), *error == 0) << sql;
+  }
+}
+
+TEST_F(IsolationTest, TheReplacementForDoNothingLocksTheExistingRow) {
+  Transaction transaction =
+      client_.Begin({.isolation = TransactionIsolation::kSerializable}).value();
+  ASSERT_TRUE(Open(transaction, kPg,
+                   "INSERT INTO skew VALUES (1, 0) ON CONFLICT (id) DO UPDATE SET id = EXCLUDED.id "
+                   "WHERE false")
+                  .ok());
+  EXPECT_FALSE(House().postgres().Query(std::string(kRead) + " FOR UPDATE NOWAIT").ok());
+}
+
 TEST_F(IsolationTest, WithoutItsAgentABranchCannotPrepareAndNoGuardRemains) {
   pqxx::connection connection(House().postgres().Url());
   client::PqxxSession session(connection);
@@ -154,6 +185,7 @@ TEST_F(IsolationTest, ASnapshotRefusesWhatItCannotCover) {
       {kPg, kWithdraw, "read-only"},
       {kPg, "RESET transaction_isolation", "must not name"},
       {kMy, kWithdraw, "not a query"},
+      {kMy, "SELECT 1 FROM skew WHERE MATCH (id) AGAINST ('a')", "not isolated"},
       {kMy, "SELECT * FROM skew LOCK IN SHARE MODE", "bypass the snapshot"}};
   for (const auto& [resource, sql, error] : cases) {
     Transaction snapshot = client_.Snapshot({resource}).value();
