@@ -15,6 +15,7 @@ add_library(assent_coordinator_driver STATIC
   one_phase/one_phase_commits.cc
   queries/queries.cc
   recovery/evidence.cc recovery/in_doubt.cc recovery/inspections.cc recovery/interventions.cc recovery/resolutions.cc
+  recovery/unreported_commits.cc
   resources/catalog_keeper.cc resources/examinations.cc resources/resource_maintenance.cc
   state/agent_registry.cc state/driver_metrics.cc state/left_keys.cc state/node.cc state/past_transactions.cc
   status/group_status.cc

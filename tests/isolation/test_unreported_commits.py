@@ -55,10 +55,11 @@ class Application:
 
 class WithoutWitness(unittest.TestCase):
     witness = False
+    groups = 1
 
     def setUp(self) -> None:
         stores()  # Lets the agents create their tables.
-        self.bed = Testbed(tls=False, finish_grace_ms=_GRACE_MS)
+        self.bed = Testbed(tls=False, finish_grace_ms=_GRACE_MS, groups=self.groups)
         if self.witness:
             self.bed.my.tables += "witness = true\n"
         self.client = self.enterContext(self.bed).client("")
@@ -102,6 +103,13 @@ class WithoutWitness(unittest.TestCase):
             self.application.commit(insert(prefix + unique()))
             self.assertEqual(self.count(prefix), [number, number])
         self.expect_all_forgotten()
+
+    def test_slow_older_than_any_barrier(self) -> None:
+        prefix = unique()
+        for _ in range(8):
+            Application(self.bed).commit(insert(prefix + unique()))
+        time.sleep(2.1)  # A barrier does not wait for a branch that is older than 2 s.
+        self.assertEqual(self.count(prefix), [8, 8])
 
     def test_slow_sessions_in_their_next_transaction(self) -> None:
         prefix = unique()
@@ -162,5 +170,6 @@ class WithoutWitness(unittest.TestCase):
         self.expect_all_forgotten()
 
 
-class WithWitness(WithoutWitness):
+class WithWitnessAndGroups(WithoutWitness):
     witness = True
+    groups = 2

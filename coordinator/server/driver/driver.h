@@ -33,6 +33,7 @@
 #include "coordinator/server/recovery/inspections.h"
 #include "coordinator/server/recovery/interventions.h"
 #include "coordinator/server/recovery/resolutions.h"
+#include "coordinator/server/recovery/unreported_commits.h"
 #include "coordinator/server/resources/catalog_keeper.h"
 #include "coordinator/server/resources/examinations.h"
 #include "coordinator/server/resources/resource_maintenance.h"
@@ -250,9 +251,11 @@ class Driver final : public txlog::Listener {
   Interventions interventions_{audit_, views_, resolutions_,
                                [this](RollbackCall& call) { On(call); }};
   ResourceMaintenance maintenance_{node_, live_, finishing_, audit_, examinations_};
+  UnreportedCommits unreported_{node_, finishing_, inspections_};
   CommitBarrier barrier_{
       node_,
-      {live_, finishing_, std::bind_front(&Resolutions::Committing, &resolutions_)},
+      {live_, finishing_, std::bind_front(&Resolutions::Committing, &resolutions_),
+       std::bind_front(&UnreportedCommits::Check, &unreported_)},
       [this](CommitCall& call) { On(call); }};
   BackupPoints backup_points_{node_, barrier_, inspections_, audit_};
   ReadBarriers read_barriers_{node_, barrier_};

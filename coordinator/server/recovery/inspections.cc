@@ -48,7 +48,7 @@ void Inspections::AskAll(const std::vector<InspectedBranch>& branches, Done done
   ByResource by_resource;
   for (const InspectedBranch& one : branches) by_resource[one.gid.bqual.resource].push_back(one);
   for (const auto& [name, known] : node_.Resources()) by_resource[name];
-  Ask(std::move(by_resource), {.list_all = true},
+  Ask(std::move(by_resource), {.list_all = true, .journal = true},
       [this, done = std::move(done)](Findings findings) {
         auto of_journal = [](const UnaskedResource& one) { return one.resource.empty(); };
         std::ranges::copy_if(findings.unasked, std::back_inserter(findings.unread), of_journal);
@@ -83,6 +83,12 @@ void Inspections::AskJournals(uint64_t round, const ByResource& by_resource) {
   }
 }
 
+void Inspections::AskListed(const std::set<std::string>& resources, Done done) {
+  ByResource by_resource;
+  for (const std::string& name : resources) by_resource[name];
+  Ask(std::move(by_resource), {.list_all = true}, std::move(done));
+}
+
 void Inspections::AskPositions(Done done) {
   ByResource by_resource;
   for (const auto& [name, known] : node_.Resources()) by_resource[name];
@@ -91,7 +97,7 @@ void Inspections::AskPositions(Done done) {
 
 void Inspections::Ask(ByResource by_resource, const link::InspectAsked& form, Done done) {
   const uint64_t round = questions_.Begin(std::move(done));
-  if (form.list_all) {
+  if (form.journal) {
     node_.NoteCatalogGap(&questions_.FindingsOf(round).unasked);
     AskJournals(round, by_resource);
   }
@@ -109,6 +115,7 @@ void Inspections::Ask(ByResource by_resource, const link::InspectAsked& form, Do
                                        .resource = resource,
                                        .agent = link->hello.agent_id,
                                        .note = std::move(asked)});
+    question.journal = false;
     question.resource = resource;
     question.branches = std::move(branches);
     link->gathered.inspects.push_back(std::move(question));

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -55,6 +56,8 @@ class Inspections {
   // Like Ask, for the evidence of one-phase commits on one resource. `turn` selects among its
   // agents.
   void AskOnePhase(const std::vector<link::InspectedBranch>& branches, size_t turn, Done done);
+  // Fills only Findings::listed, which costs the databases least.
+  void AskListed(const std::set<std::string>& resources, Done done);
   // Queries the log position of every database.
   void AskPositions(Done done);
 
@@ -68,7 +71,8 @@ class Inspections {
 
   using ByResource = std::map<std::string, std::vector<link::InspectedBranch>>;
 
-  // `form` is the template for each request.
+  // `form` is the template for each request. With `form.journal`, agents also report their
+  // journals.
   void Ask(ByResource by_resource, const link::InspectAsked& form, Done done);
   void AskJournals(uint64_t round, const ByResource& by_resource);
 

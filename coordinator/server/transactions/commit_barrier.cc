@@ -46,21 +46,21 @@ std::string NoteOf(const CommitBarrier::Work& work) {
   return words;
 }
 
-std::optional<Refusal> WhyTorn(const DecisionTable::State& state,
+// `torn` starts with the heuristic outcomes that are not in the table yet.
+std::optional<Refusal> WhyTorn(const DecisionTable::State& state, std::set<Gid> torn,
                                const CommitBarrier::Resources& resources) {
-  std::optional<Refusal> refusal;
-  const auto check = [&](const std::vector<Heuristic>& heuristics) {
-    for (const Heuristic& one : heuristics) {
-      if (refusal || !IsAmong(resources, one.gid)) continue;
-      refusal = Refusal{FailedPrecondition(
-          "branch " + ToString(one.gid) +
-          " has a heuristic or unknown outcome, so a snapshot "
-          "could be inconsistent: see assentctl in-doubt list, then resolve and forget it")};
-    }
+  const auto add = [&](const std::vector<Heuristic>& heuristics) {
+    for (const Heuristic& one : heuristics) torn.insert(one.gid);
   };
-  for (const auto& [gtrid, strays] : state.strays) check(strays);
-  for (const auto& [gtrid, entry] : state.unfinished) check(entry.heuristics);
-  return refusal;
+  for (const auto& [gtrid, strays] : state.strays) add(strays);
+  for (const auto& [gtrid, entry] : state.unfinished) add(entry.heuristics);
+  const auto found =
+      std::ranges::find_if(torn, [&](const Gid& gid) { return IsAmong(resources, gid); });
+  if (found == torn.end()) return std::nullopt;
+  return Refusal{FailedPrecondition(
+      "branch " + ToString(*found) +
+      " has a heuristic or unknown outcome, so a snapshot "
+      "could be inconsistent: see assentctl in-doubt list, then resolve and forget it")};
 }
 
 std::string Unserved(const Gid& gid) {
@@ -187,6 +187,7 @@ void CommitBarrier::GoOn() {
   if (moment_->step != Step::kDraining) return;
   const bool all_hold = moment_->holding.size() + 1 == moment_->groups;
   if ((all_hold || MutantOn(Mutant::kGroupNotAwaited)) && IsQuiet()) return Ask();
+  CheckUnreported(moment_->work.resources);
   // If the barrier cannot succeed, do not delay any Commit for it.
   const std::string obstacle = FindObstacle(moment_->work.resources, moment_->since - kHeldMax);
   if (!obstacle.empty()) End(Refusal{FailedPrecondition(obstacle)});
@@ -194,7 +195,8 @@ void CommitBarrier::GoOn() {
 
 void CommitBarrier::Ask() {
   if (moment_->work.snapshot) {
-    if (auto torn = WhyTorn(node_.table().state(), moment_->work.resources))
+    if (auto torn = WhyTorn(node_.table().state(), finishing_.unapplied_heuristics(),
+                            moment_->work.resources))
       return End(std::move(torn));
   }
   moment_->step = Step::kAsking;

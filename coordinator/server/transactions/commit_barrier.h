@@ -49,6 +49,7 @@ class CommitBarrier {
     const LiveTransactions& live;
     const FinishingTransactions& finishing;
     OperatorCommits operator_commits;
+    std::function<void(const Resources&)> check_unreported;
   };
   // `commit` receives each delayed call when the barrier is released.
   CommitBarrier(Node& node, const Parts& parts, std::function<void(CommitCall&)> commit)
@@ -56,6 +57,7 @@ class CommitBarrier {
         live_(parts.live),
         finishing_(parts.finishing),
         operator_commits_(parts.operator_commits),
+        check_unreported_(parts.check_unreported),
         commit_(std::move(commit)) {}
 
   // One work may wait for a barrier on some resources. Otherwise an active barrier refuses it.
@@ -64,6 +66,8 @@ class CommitBarrier {
   // Why a barrier would wait in vain: an agent is missing, or a branch has been under way since
   // `since`. Empty if neither.
   std::string FindObstacle(const Resources& resources, MonotonicTime since) const;
+  // Looks for commits that applications have not reported yet.
+  void CheckUnreported(const Resources& resources) const { check_unreported_(resources); }
   // Takes the call if it has to wait.
   bool Holds(CommitCall& call);
   // The same for an operator's commit. It may run after leadership is lost.
@@ -110,6 +114,7 @@ class CommitBarrier {
   const LiveTransactions& live_;
   const FinishingTransactions& finishing_;
   const OperatorCommits operator_commits_;
+  const std::function<void(const Resources&)> check_unreported_;
   const std::function<void(CommitCall&)> commit_;
   std::optional<Moment> moment_;
   std::optional<Work> next_;

@@ -168,7 +168,7 @@ AgentRegistry::Link* FinishingTransactions::LinkFor(const Transaction& transacti
 void FinishingTransactions::Perform(Transaction& transaction, const AwaitApplication&) {
   transaction.grace_timer =
       node_.timers().Add(node_.now() + node_.limits().finish_grace,
-                         [this, gtrid = transaction.core.decision().gtrid] { GracePassed(gtrid); });
+                         [this, gtrid = transaction.core.decision().gtrid] { EndGrace(gtrid); });
   AnswerWaiters(transaction);
 }
 
@@ -354,14 +354,13 @@ void FinishingTransactions::ApplyWaited(const Gtrid& gtrid) {
   if (Transaction* transaction = Mine(gtrid)) AnswerWaiters(*transaction);
 }
 
-// The application did not report within finish_grace, so agents take over its branches.
-void FinishingTransactions::GracePassed(const Gtrid& gtrid) {
+void FinishingTransactions::EndGrace(const Gtrid& gtrid) {
   Transaction* transaction = Mine(gtrid);
-  if (transaction == nullptr) return;
-  transaction->grace_timer.reset();
+  if (transaction == nullptr || !transaction->grace_timer) return;
+  node_.timers().Cancel(std::exchange(transaction->grace_timer, std::nullopt));
   LogDebug("application_silent",
            {{"gtrid", ToString(gtrid)}, {"trace_id", TraceIdOf(transaction->trace)}});
-  Deliver(gtrid, coordinator::GracePassed{});
+  Deliver(gtrid, GracePassed{});
   // Restart the timer, so that the messages just sent are not resent immediately.
   node_.timers().Cancel(std::exchange(transaction->resend_timer, std::nullopt));
   if (!transaction->core.AwaitsAgents()) return;

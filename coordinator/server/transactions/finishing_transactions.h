@@ -2,8 +2,10 @@
 // commits, until their END is applied.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -13,9 +15,6 @@
 #include "coordinator/server/state/node.h"
 #include "coordinator/server/transactions/commit_waiter.h"
 #include "coordinator/server/transactions/end_batch.h"
-
-#include <algorithm>
-#include <set>
 
 namespace assent::coordinator {
 
@@ -68,6 +67,8 @@ class FinishingTransactions {
   // Proposes the outcome after `delay`, unless it is logged by then.
   void RecordIn(const Gtrid& gtrid, Duration delay);
   void Deliver(const Gtrid& gtrid, const PhaseTwoEvent& event);
+  // Lets agents take over the branches that were left to the application.
+  void EndGrace(const Gtrid& gtrid);
   // Handles an agent's report on a branch of a finishing transaction.
   void Report(const std::string& agent_id, const FinishReported& report);
   // Resends the messages that the agent may have missed.
@@ -89,6 +90,7 @@ class FinishingTransactions {
   bool HasUnappliedHeuristic(const Gtrid& gtrid) const {
     return std::ranges::count(unapplied_heuristics_, gtrid, &Gid::gtrid) > 0;
   }
+  const std::set<Gid>& unapplied_heuristics() const { return unapplied_heuristics_; }
   EndBatch& ends() { return ends_; }
   void AnswerAllWaiters();
   // Called when leadership is lost.
@@ -97,7 +99,6 @@ class FinishingTransactions {
  private:
   // ---- Timers ----
   void ApplyWaited(const Gtrid& gtrid);
-  void GracePassed(const Gtrid& gtrid);
   void ResendDue(const Gtrid& gtrid);
   void RetryHeuristics(const Gtrid& gtrid);
   void RetryOutcome(const Gtrid& gtrid);

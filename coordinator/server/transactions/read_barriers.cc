@@ -7,7 +7,7 @@ namespace assent::coordinator {
 
 namespace {
 
-// No commit is delayed for a branch that takes longer. An idle client reports within 250 ms.
+// No commit is delayed for a branch that takes longer.
 constexpr std::chrono::milliseconds kSlowBranch{400};
 constexpr std::chrono::milliseconds kObstacleRecheck{20};
 // Barriers take at most a fifth of the time, unless a single one is very long.
@@ -24,7 +24,7 @@ void ReadBarriers::Add(CommitBarrier::Work work) {
                                               " readers are waiting for a commit barrier: retry"),
                             Reason::kLimit, 100}});
   }
-  waiting_.push_back({std::move(work), node_.now() + CommitBarrier::kHeldMax});
+  waiting_.push_back({std::move(work), node_.now()});
 }
 
 void ReadBarriers::GoOn() {
@@ -36,8 +36,13 @@ void ReadBarriers::GoOn() {
     const std::string slow = barrier_.FindObstacle(resources, node_.now() - kSlowBranch);
     if (slow.empty()) {
       (MayJoin(reader) ? served_ : waiting_).push_back(std::move(reader));
-    } else if (node_.now() < reader.give_up_at &&
-               barrier_.FindObstacle(resources, node_.now() - CommitBarrier::kHeldMax).empty()) {
+      continue;
+    }
+    barrier_.CheckUnreported(resources);
+    // Even an old obstacle gets one step, because it may only be unreported.
+    const bool old =
+        !barrier_.FindObstacle(resources, node_.now() - CommitBarrier::kHeldMax).empty();
+    if (node_.now() - reader.since < (old ? kSlowBranch : CommitBarrier::kHeldMax)) {
       waiting_.push_back(std::move(reader));
     } else {
       reader.work.over({.refusal = Refusal{FailedPrecondition(slow)}});
@@ -88,7 +93,7 @@ void ReadBarriers::Over(const CommitBarrier::Over& over) {
   const Duration pause = std::min<Duration>(over.held * kPauseFactor, kBarrierPauseMax);
   PauseFor(over.refusal ? std::max<Duration>(pause, kObstacleRecheck) : pause);
   for (Reader& reader : std::exchange(served_, {})) {
-    if (!at_rest_ && (!reader.failed || node_.now() < reader.give_up_at)) {
+    if (!at_rest_ && (!reader.failed || node_.now() < reader.since + CommitBarrier::kHeldMax)) {
       reader.failed = true;
       waiting_.push_back(std::move(reader));
     } else {

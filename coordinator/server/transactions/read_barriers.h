@@ -23,7 +23,7 @@ class ReadBarriers {
  private:
   struct Reader {
     CommitBarrier::Work work;
-    MonotonicTime give_up_at;
+    MonotonicTime since;
     bool failed = false;  // It then shares a barrier only with equal readers.
   };
 

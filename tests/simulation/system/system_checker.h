@@ -125,6 +125,7 @@ class SystemChecker {
   // ---- Databases ----
   void OnPrepared(const Gid& gid);
   void OnEnded(const Gid& gid, bool committed);
+  bool HasEnded(const Gid& gid) const { return ended_.contains(gid); }
   AbsenceChecker& absences() { return first_->absences_; }
   size_t withdrawals() const { return withdrawals_; }
 
