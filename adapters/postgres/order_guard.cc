@@ -14,7 +14,7 @@ namespace {
 
 // An old guard keeps dead row versions. Once they fill a page, updates need new index entries,
 // which conflict with every reader of that index page. So guards are replaced faster under load.
-constexpr int64_t kBranchesPerGuard = 16;
+constexpr int64_t kBranchesPerGuard = 24;
 constexpr std::chrono::milliseconds kGuardPeriodMax{200};
 
 std::string GuardLock(std::string_view function, std::string_view lock_class,
@@ -88,8 +88,9 @@ Status PostgresOrderGuard::AwaitRecovered() {
        " AND database = (SELECT oid FROM pg_database WHERE datname = current_database()) AND "
        "classid = ",
        kGuardUsedClass, " AND concat('", kGuardPrefix,
-       "', run, ':', objid) NOT IN (SELECT gid FROM pg_prepared_xacts)) FROM ", kPostgresRunSql,
-       " run"}));
+       "', run, ':', objid) NOT IN (SELECT gid FROM pg_prepared_xacts)), (SELECT oid FROM "
+       "pg_database WHERE datname = current_database()) FROM ",
+       kPostgresRunSql, " run"}));
   if (!found.ok()) return found.status();
   if (found->Number(0, 1) > 0 && !MutantOn(Mutant::kGuardIgnoresRestart)) {
     return Unavailable(
@@ -97,14 +98,16 @@ Status PostgresOrderGuard::AwaitRecovered() {
         "list");
   }
   run_ = found->Text(0, 0);
+  database_ = found->Text(0, 2);
   return Ok();
 }
 
 Status PostgresOrderGuard::Renew() {
   if (run_.empty()) {
-    // Otherwise a frozen agent would keep its guards open. PostgreSQL 13 lacks this setting.
+    // With enable_seqscan off, each scan of the table would be compiled. Without the timeout, which
+    // PostgreSQL 13 lacks, a frozen agent keeps its guards open.
     const auto limited =
-        Run("SELECT set_config(name, '5s', false) FROM pg_settings WHERE name = "
+        Run("SET jit = off; SELECT set_config(name, '5s', false) FROM pg_settings WHERE name = "
             "'idle_session_timeout'");
     if (!limited.ok()) return limited.status();
     if (Status recovered = AwaitRecovered(); !recovered.ok()) return recovered;
@@ -125,13 +128,12 @@ Status PostgresOrderGuard::Renew() {
 
 Status PostgresOrderGuard::Replace() {
   const std::string gid = Concat({kGuardPrefix, run_, ":", std::to_string(SystemRandom64() >> 33)});
-  const auto locked = Run("SELECT " + GuardLock("pg_advisory_lock", kGuardOpenClass, gid));
-  if (!locked.ok()) return locked.status();
   open_.push_back(gid);
   // A sequential scan locks the whole table, however few rows it reads.
   const auto prepared = Run(
-      Concat({"BEGIN ISOLATION LEVEL SERIALIZABLE READ WRITE; SELECT FROM ", kPostgresOrderTable,
-              MutantOn(Mutant::kGuardReadsNothing) ? " LIMIT 0" : " LIMIT 1",
+      Concat({"BEGIN ISOLATION LEVEL SERIALIZABLE READ WRITE; SELECT ",
+              GuardLock("pg_advisory_lock", kGuardOpenClass, gid), "; SELECT FROM ",
+              kPostgresOrderTable, MutantOn(Mutant::kGuardReadsNothing) ? " LIMIT 0" : " LIMIT 1",
               "; PREPARE TRANSACTION '", gid, "'"}));
   if (!prepared.ok()) {
     connection_->Run("ROLLBACK");
@@ -151,10 +153,8 @@ void PostgresOrderGuard::CloseAllBut(size_t newest) {
     sql += "SELECT " + GuardLock("pg_advisory_unlock", kGuardOpenClass, open_.front()) + "; ";
   }
   const auto listed =
-      Run(Concat({sql,
-                  "SELECT gid FROM pg_prepared_xacts WHERE database = current_database()"
-                  " AND starts_with(gid, '",
-                  kGuardPrefix, "')"}));
+      Run(Concat({sql, "SELECT gid FROM pg_prepared_xact() WHERE dbid = ", database_,
+                  " AND starts_with(gid, '", kGuardPrefix, "')"}));
   if (!listed.ok()) return connection_->Drop();
   for (int row = 0; row < listed->rows(); ++row) {
     const std::string gid(listed->Text(row, 0));
