@@ -117,6 +117,12 @@ Status CreateTables(const House& house) {
                           "amount bigint NOT NULL)"}) {
     if (Status done = InAll(house, sql); !done.ok()) return done;
   }
+  // Statistics would switch this tiny table from index scans to table scans in the middle of a run.
+  for (const Ledger& ledger : house.in_postgres) {
+    Status done = house.deployment->postgres().Execute(
+        "ALTER TABLE accounts SET (autovacuum_enabled = false)", ledger.connect.database);
+    if (!done.ok()) return done;
+  }
   return Ok();
 }
 
