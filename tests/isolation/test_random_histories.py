@@ -7,8 +7,8 @@ from list_cluster import ListCluster
 from list_stores import stores
 from list_workload import Workload, kills, rows_for
 
-_SEED = int(os.getenv("ASSENT_ISOLATION_SEED", "1"))
-_TRANSACTIONS = int(os.getenv("ASSENT_ISOLATION_TRANSACTIONS", "100000"))
+_SEED = int(os.getenv("ISOLATION_SEED", "1"))
+_TRANSACTIONS = int(os.getenv("ISOLATION_TRANSACTIONS", "100000"))
 
 
 class RandomHistories(unittest.TestCase):
