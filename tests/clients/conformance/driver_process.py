@@ -41,7 +41,17 @@ CLIENTS = [
            {"bank_pg methods": "pg's client has no commit() or rollback()",
             "fork": "Node.js can't fork without exec"},
            missing="ASSENT_NODE is not set; its packages need the npm registry"),
+    Client("go", [os.getenv("ASSENT_GO_DRIVER", "")], {"fork": "Go can't fork without exec"},
+           missing="ASSENT_GO_DRIVER is not set"),
+    *(Client(name, [os.getenv("ASSENT_JAVA_DRIVER", ""), api],
+             {"fork": "Java can't fork without exec"}, missing="ASSENT_JAVA_DRIVER is not set")
+      for name, api in (("java", "plain"), ("java_jta", "jta"))),
 ]
+if _CHOSEN := os.getenv("ASSENT_CONFORMANCE_CLIENTS"):
+    _BY_NAME = {client.name: client for client in CLIENTS}
+    if _UNKNOWN := set(_CHOSEN.split(",")) - _BY_NAME.keys():
+        raise ValueError(f"ASSENT_CONFORMANCE_CLIENTS has {_UNKNOWN}: use {', '.join(_BY_NAME)}")
+    CLIENTS = [_BY_NAME[name] for name in _CHOSEN.split(",")]
 
 
 class Driver:
