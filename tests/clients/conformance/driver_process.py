@@ -41,7 +41,10 @@ CLIENTS = [
            {"bank_pg methods": "pg's client has no commit() or rollback()",
             "fork": "Node.js can't fork without exec"},
            missing="ASSENT_NODE is not set; its packages need the npm registry"),
-    Client("go", [os.getenv("ASSENT_GO_DRIVER", "")], {"fork": "Go can't fork without exec"},
+    Client("go", [os.getenv("ASSENT_GO_DRIVER", "")],
+           {"fork": "Go can't fork without exec",
+            **dict.fromkeys(("bank_pg methods", "bank_my methods"),
+                            "neither the handle nor sql.Conn has Commit or Rollback")},
            missing="ASSENT_GO_DRIVER is not set"),
     *(Client(name, [os.getenv("ASSENT_JAVA_DRIVER", ""), api],
              {"fork": "Java can't fork without exec"}, missing="ASSENT_JAVA_DRIVER is not set")
