@@ -91,7 +91,7 @@
               <target>
                 <property name="proto" location="${project.basedir}/../../proto"/>
                 <mkdir dir="${generated}"/>
-                <apply executable="${protoc}" parallel="true" failonerror="true">
+                <apply executable="${protoc}" parallel="true" skipemptyfilesets="true" failonerror="true">
                   <arg value="--proto_path=${proto}"/>
                   <arg value="--java_out=${generated}"/>
                   <fileset dir="${proto}" includes="assent/v1/*.proto"

@@ -1,0 +1,157 @@
+package assent;
+
+import assent.internal.tx.Bodies;
+import assent.internal.tx.Cluster;
+import assent.internal.tx.JoinUnit;
+import assent.internal.tx.LeasedLock;
+import assent.internal.tx.Queries;
+import assent.internal.tx.RootUnit;
+import assent.internal.tx.Scope;
+import assent.internal.tx.SnapshotUnit;
+import assent.internal.tx.Unit;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A connection to one Assent cluster. Share one among all threads, and close it at shutdown. It
+ * stores nothing on disk, and connects at first use.
+ */
+public final class AssentClient implements AutoCloseable {
+  private final Cluster cluster;
+
+  /** Takes the addresses from ASSENT_COORDINATORS and ASSENT_AGENTS. */
+  public AssentClient() {
+    this(new ClientOptions());
+  }
+
+  /** Each argument is a list of HOST:PORT, separated by commas. */
+  public AssentClient(String coordinators, String agents) {
+    this(new ClientOptions().coordinators(coordinators).agents(agents));
+  }
+
+  public AssentClient(ClientOptions options) {
+    cluster = new Cluster(options);
+  }
+
+  /** Like {@link #run(TransactionOptions, Action)}, with the default options. */
+  public <E extends Exception> Result run(Action<E> action) throws E {
+    return run(TransactionOptions.DEFAULT, action);
+  }
+
+  /**
+   * Runs the action in a new transaction, and commits it. An exception rolls it back, and is
+   * rethrown. After a transient error the action runs again, so it must have no other effects.
+   * Meanwhile the thread's JDBC and JTA calls belong to the transaction.
+   *
+   * @throws AbortedException if nothing was committed
+   * @throws OutcomeUnknownException if the transaction may have committed
+   * @throws AlreadyCommittedException if a transaction with the same key has committed
+   * @throws HeuristicException if a branch was ended outside Assent
+   */
+  public <E extends Exception> Result run(TransactionOptions options, Action<E> action) throws E {
+    return Bodies.retry(() -> newUnit(options), withoutValue(action), options.retryFor()).result();
+  }
+
+  /** Like {@link #call(TransactionOptions, Work)}, with the default options. */
+  public <T, E extends Exception> T call(Work<T, E> work) throws E {
+    return call(TransactionOptions.DEFAULT, work);
+  }
+
+  /** Like {@link #run(TransactionOptions, Action)}, and returns the work's value. */
+  public <T, E extends Exception> T call(TransactionOptions options, Work<T, E> work) throws E {
+    return Bodies.retry(() -> newUnit(options), work, options.retryFor()).value();
+  }
+
+  /** Like {@link #snapshot(TransactionOptions, Work)}, with the default options. */
+  public <T, E extends Exception> T snapshot(List<String> resources, Work<T, E> work) throws E {
+    return snapshot(TransactionOptions.DEFAULT.resources(resources.toArray(String[]::new)), work);
+  }
+
+  /**
+   * Runs reads that see each transaction in all of the options' resources or in none. They must
+   * use {@link Transaction#execute}.
+   */
+  public <T, E extends Exception> T snapshot(TransactionOptions options, Work<T, E> work) throws E {
+    return Bodies.retry(() -> new SnapshotUnit(cluster, options), work, options.retryFor()).value();
+  }
+
+  /**
+   * Runs the action in a caller's transaction, where it counts whole or not at all. An exception
+   * aborts that transaction. Reply to the caller only after this method has returned.
+   *
+   * @param context the caller's {@link Transaction#context}
+   */
+  public <E extends Exception> void join(String context, Action<E> action) throws E {
+    join(context, JoinOptions.DEFAULT, tx -> {
+      action.run(tx);
+      return "";
+    });
+  }
+
+  /**
+   * Like {@link #join(String, Action)}, and returns the work's value. If a join with the same key
+   * has finished in this transaction, returns that join's value and does not run the work.
+   *
+   * @throws KeyInUseException if a join with the same key is still running
+   */
+  public <E extends Exception> String join(String context, JoinOptions options,
+      Work<String, E> work) throws E {
+    return Bodies.join(new JoinUnit(cluster, context, options), work);
+  }
+
+  /** The calling thread's transaction, whether JTA, {@link #run} or {@link #join} began it. */
+  public Optional<Transaction> current() {
+    return Optional.ofNullable(Scope.current()).map(Unit::transaction);
+  }
+
+  /** Waits for the outcome of any transaction. It is UNKNOWN if none arrives within the timeout. */
+  public Result resolve(String gtrid, Duration timeout) {
+    return Queries.resolve(cluster, gtrid, timeout);
+  }
+
+  /**
+   * Acquires a named lock outside a transaction.
+   *
+   * @throws LockNotAvailableException if the wait timed out
+   */
+  public NamedLock lock(LockRequest request) {
+    return LeasedLock.acquire(cluster, request);
+  }
+
+  /**
+   * Runs one read-only query on several databases, as {@code assentctl ask} does. Fails unless all
+   * of them answer.
+   *
+   * @param resources names or patterns; empty for all
+   * @param reduce "union", "sum", "min", "max", "count" or "top:N"
+   * @param consistent whether each transaction must be visible in all databases or in none
+   */
+  public Rows ask(String sql, List<String> resources, String reduce, boolean consistent,
+      Duration timeout) {
+    return Queries.ask(cluster, sql, resources, reduce, consistent, timeout);
+  }
+
+  /** Sends pending reports, and closes the connections. Open transactions will be aborted. */
+  @Override
+  public void close() {
+    cluster.close();
+  }
+
+  /** For the JTA packages of this library. Not a stable API. */
+  public RootUnit newUnit(TransactionOptions options) {
+    return new RootUnit(cluster, options,
+        options.dataSources().stream().map(source -> source.sourceFor(cluster)).toList());
+  }
+
+  Cluster cluster() {
+    return cluster;
+  }
+
+  private static <E extends Exception> Work<Void, E> withoutValue(Action<E> action) {
+    return tx -> {
+      action.run(tx);
+      return null;
+    };
+  }
+}

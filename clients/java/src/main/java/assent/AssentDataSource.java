@@ -1,0 +1,123 @@
+package assent;
+
+import assent.internal.Checks;
+import assent.internal.branch.ConnectionSource;
+import assent.internal.jdbc.ConnectionHandle;
+import assent.internal.tx.Cluster;
+import assent.internal.tx.Scope;
+import java.io.PrintWriter;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+
+/**
+ * Wraps a connection pool. In a transaction, a connection is enlisted at its first use, and all
+ * {@link #getConnection()} calls share it. Outside one, connections behave as the pool's do.
+ */
+public final class AssentDataSource implements DataSource {
+  private static final StackWalker STACK = StackWalker.getInstance();
+  private static final Pattern POOL_PACKAGES = Pattern.compile(
+      "com\\.zaxxer\\.hikari\\.|org\\.apache\\.(commons\\.dbcp|tomcat\\.(dbcp|jdbc))"
+      + "|com\\.mchange\\.|io\\.agroal\\.");
+
+  private final Cluster cluster;
+  private final DataSource pool;
+  private final ConnectionSource source;
+
+  /**
+   * Creates a wrapper. Closing the pool remains the application's task.
+   *
+   * @param resource the database's name in its agent's configuration
+   * @param pool plain (not XA) connections to that database
+   */
+  public AssentDataSource(AssentClient client, String resource, DataSource pool) {
+    if (pool instanceof AssentDataSource) {
+      throw new InvalidRequestException(resource + ": the pool is already an AssentDataSource: "
+          + "wrap it only once");
+    }
+    this.cluster = Checks.present("client", client).cluster();
+    this.pool = Checks.present("pool", pool);
+    this.source = new ConnectionSource(Checks.text("resource", resource, 1, 64), pool);
+  }
+
+  /**
+   * Whether a transaction that is expected to use this pool may borrow a spare connection before
+   * it asks for one, which shortens its commit. True by default only for a HikariDataSource. Leave
+   * it off for a data source that routes by the calling thread's state.
+   */
+  public void setBorrowAhead(boolean allowed) {
+    source.allowBorrowAhead(allowed);
+  }
+
+  @Override
+  public Connection getConnection() throws SQLException {
+    return open(null);
+  }
+
+  @Override
+  public Connection getConnection(String user, String password) throws SQLException {
+    return open(new ConnectionSource.Login(user, password));
+  }
+
+  private Connection open(ConnectionSource.Login login) throws SQLException {
+    if (Scope.current() == null) {
+      refuseOuterPool();
+    }
+    return ConnectionHandle.open(cluster, source, login);
+  }
+
+  /** An outer pool would lend a connection to other threads while it is still enlisted. */
+  private void refuseOuterPool() throws SQLException {
+    String caller = STACK.walk(frames -> frames.skip(3).findFirst())
+        .map(StackWalker.StackFrame::getClassName).orElse("");
+    if (POOL_PACKAGES.matcher(caller).lookingAt()) {
+      throw new SQLException(source.resource() + ": " + caller + " pools the connections of an "
+          + "AssentDataSource: put the pool inside, as in new AssentDataSource(client, name, pool)");
+    }
+  }
+
+  ConnectionSource sourceFor(Cluster user) {
+    if (user != cluster) {
+      throw new InvalidRequestException(source.resource() + ": the data source belongs to another "
+          + "AssentClient: create both from one client");
+    }
+    return source;
+  }
+
+  @Override
+  public <T> T unwrap(Class<T> type) throws SQLException {
+    return type.isInstance(this) ? type.cast(this) : pool.unwrap(type);
+  }
+
+  @Override
+  public boolean isWrapperFor(Class<?> type) throws SQLException {
+    return type.isInstance(this) || pool.isWrapperFor(type);
+  }
+
+  @Override
+  public PrintWriter getLogWriter() throws SQLException {
+    return pool.getLogWriter();
+  }
+
+  @Override
+  public void setLogWriter(PrintWriter out) throws SQLException {
+    pool.setLogWriter(out);
+  }
+
+  @Override
+  public int getLoginTimeout() throws SQLException {
+    return pool.getLoginTimeout();
+  }
+
+  @Override
+  public void setLoginTimeout(int seconds) throws SQLException {
+    pool.setLoginTimeout(seconds);
+  }
+
+  @Override
+  public java.util.logging.Logger getParentLogger() throws SQLFeatureNotSupportedException {
+    return pool.getParentLogger();
+  }
+}

@@ -1,0 +1,8 @@
+package assent;
+
+/** Only two-phase commit supports the application's own connections. */
+public enum CommitProtocol {
+  TWO_PHASE,
+  THREE_PHASE,
+  PARALLEL
+}

@@ -1,0 +1,58 @@
+package assent;
+
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * A transaction, as its work sees it. It has no commit method: the code that began it ends it.
+ * After a failure of any call except {@link #tryExecute} it can only roll back, even if the
+ * exception is caught. Several threads may use it at once.
+ */
+public interface Transaction {
+  /** The HTTP header and gRPC metadata key that carries {@link #context}. */
+  String HEADER = "assent-transaction";
+
+  /** The transaction's id. */
+  String gtrid();
+
+  /** The text with which a called service joins. It may contain a secret token: do not log it. */
+  String context();
+
+  /** Runs a statement through the resource's agent. */
+  Rows execute(String resource, Sql statement);
+
+  /** Like {@link #execute(String, Sql)}. */
+  default Rows execute(String resource, String sql, Object... parameters) {
+    return execute(resource, Sql.of(sql, parameters));
+  }
+
+  /**
+   * Like {@link #execute(String, Sql)}, but a failure undoes only this statement.
+   *
+   * @throws StatementException if the statement failed
+   */
+  Rows tryExecute(String resource, String sql, Object... parameters);
+
+  /** Runs the statements in order, in one round trip for every 100. */
+  List<Rows> executeBatch(String resource, List<Sql> statements);
+
+  /** Like {@link #executeBatch}, and then prepares the branch, which saves a round trip. */
+  List<Rows> executeLast(String resource, List<Sql> statements);
+
+  /** Passes a result of any size to the consumer. The returned value has all but those rows. */
+  Rows stream(String resource, Sql statement, Consumer<Row> consumer);
+
+  /** Opens an agent's branch with options. Call it before the first statement on the resource. */
+  void open(String resource, BranchOptions options);
+
+  /**
+   * Acquires a named lock, which is held until every database has ended the transaction.
+   *
+   * @return the fencing token
+   * @throws LockNotAvailableException if the wait timed out
+   */
+  long lock(LockRequest request);
+
+  /** Makes the commit fail. Work is still accepted. */
+  void setRollbackOnly();
+}

@@ -1,0 +1,102 @@
+package assent.internal.branch;
+
+import assent.BranchCause;
+import assent.internal.Causes;
+import assent.v1.Common.BranchStatements;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Objects;
+
+/** The SQL steps of a branch in one kind of database. One thread calls it at a time. */
+abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
+  static final String IN_TRANSACTION =
+      "the connection is already in a transaction: commit it or roll it back first";
+
+  final Lease lease;
+  final Session session;
+  BranchStatements statements = BranchStatements.getDefaultInstance();
+  /** From the moment that it is set, the branch may be prepared. */
+  volatile boolean prepareSent;
+  /** Set once the session has shown its mark: its part of the evidence. */
+  String voteToken;
+  /** The application has ended the transaction on the connection, unseen by the guard. */
+  volatile boolean escaped;
+
+  BranchSql(Lease lease) {
+    this.lease = lease;
+    this.session = lease.session();
+  }
+
+  /** Readies the connection for a branch. */
+  abstract void take() throws SQLException;
+
+  abstract String queryConnectionId() throws SQLException;
+
+  /** Whether only this session can end the branch while it is connected. */
+  abstract boolean tiesPrepared();
+
+  abstract void begin(boolean serializable) throws SQLException;
+
+  /** Before a call with which the transaction could end unseen. */
+  void mark() throws SQLException {}
+
+  /** After each call of the application. False if the transaction has ended. */
+  boolean isStillOpen() {
+    return true;
+  }
+
+  abstract void prepare() throws SQLException;
+
+  /** Cleans up after a failed {@link #prepare}, and returns its cause. */
+  abstract BranchCause prepareFailed(Exception error);
+
+  /** Rolls back a branch that is not prepared. Returns whether the connection is clean. */
+  abstract boolean abandon();
+
+  /** Runs the statement that commits or rolls back the prepared branch. */
+  abstract void finish(String sql) throws SQLException;
+
+  /** Reverses {@link #take}. Fails if the connection is not clean. */
+  void giveBack() throws SQLException {}
+
+  /** Runs statements in one round trip, if the driver can. */
+  abstract void runAll(List<String> sql) throws SQLException;
+
+  /** Returns the first value of the first result set; empty for NULL or no row. */
+  final String run(String sql) throws SQLException {
+    try (Statement statement = lease.connection().createStatement()) {
+      statement.setEscapeProcessing(false);
+      for (boolean rows = statement.execute(sql); rows || statement.getUpdateCount() >= 0;
+          rows = statement.getMoreResults()) {
+        if (rows) {
+          ResultSet result = statement.getResultSet();
+          return result.next() ? Objects.toString(result.getString(1), "") : "";
+        }
+      }
+      return "";
+    }
+  }
+
+  /** Returns the error, or null. */
+  final Exception attempt(String sql) {
+    try {
+      run(sql);
+      return null;
+    } catch (SQLException | RuntimeException e) {
+      return e;
+    }
+  }
+
+  /** Whether the error says that this is not the session or transaction that was begun. */
+  final boolean markCheckFailed(Exception error) {
+    // A driver may quote the statement, and so this text, in any error.
+    return Causes.mention(error, "session " + session.mark() + " was reset")
+        && (DatabaseErrors.hasState(error, "45000") || DatabaseErrors.hasState(error, "22P02"));
+  }
+
+  final BranchCause causeOf(Throwable error) {
+    return lease.driver().isClosed() ? BranchCause.CONNECTION_LOST : DatabaseErrors.classify(error);
+  }
+}

@@ -1,0 +1,131 @@
+package assent.internal.branch;
+
+import assent.AbortedException;
+import assent.BranchCause;
+import assent.internal.Background;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransientException;
+import java.util.Collections;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
+
+/** The application's connection pool for one resource. */
+public final class ConnectionSource {
+  private static final int CLOSED_SKIPPED_MAX = 3;
+
+  /** The arguments of DataSource.getConnection. */
+  public record Login(String user, String password) {
+    @Override
+    public String toString() {
+      return user;
+    }
+  }
+
+  private final String resource;
+  private final DataSource pool;
+  private final Map<Connection, Session> sessions =
+      Collections.synchronizedMap(new WeakHashMap<>());
+  private final AtomicInteger demand = new AtomicInteger(); // Borrowed or waited for.
+  private final AtomicInteger borrowed = new AtomicInteger();
+  private final AtomicInteger peak = new AtomicInteger(); // Of borrowed, since the last failure.
+  private final AtomicInteger generation = new AtomicInteger();
+  private volatile DriverConnection.Api api;
+  private volatile boolean borrowAhead;
+
+  public ConnectionSource(String resource, DataSource pool) {
+    this.resource = resource;
+    this.pool = pool;
+    borrowAhead = pool.getClass().getName().equals("com.zaxxer.hikari.HikariDataSource");
+  }
+
+  public String resource() {
+    return resource;
+  }
+
+  public void allowBorrowAhead(boolean allowed) {
+    borrowAhead = allowed;
+  }
+
+  /** The login is null for the pool's default. */
+  public Lease borrow(Login login) throws SQLException {
+    demand.incrementAndGet();
+    return obtain(login);
+  }
+
+  /** Null unless the pool has lent more connections at once before, and so should not block. */
+  public Lease borrowSpare() {
+    if (!borrowAhead) {
+      return null;
+    }
+    if (demand.incrementAndGet() > peak.get()) {
+      demand.decrementAndGet();
+      return null;
+    }
+    try {
+      return obtain(null);
+    } catch (SQLException | RuntimeException e) {
+      Background.LOG.log(System.Logger.Level.DEBUG, resource + ": no spare connection", e);
+      return null;
+    }
+  }
+
+  private Lease obtain(Login login) throws SQLException {
+    try {
+      Lease lease = connect(login);
+      // A pool may take a while to notice a connection that a branch has had to close.
+      for (int i = 0; i < CLOSED_SKIPPED_MAX && lease.driver().isClosed(); i++) {
+        lease.discard();
+        lease = connect(login);
+      }
+      peak.accumulateAndGet(borrowed.incrementAndGet(), Math::max);
+      return lease;
+    } catch (SQLException | RuntimeException e) {
+      peak.set(0);
+      demand.decrementAndGet();
+      throw e;
+    }
+  }
+
+  private Lease connect(Login login) throws SQLException {
+    Connection pooled =
+        login == null ? pool.getConnection() : pool.getConnection(login.user(), login.password());
+    try {
+      DriverConnection.Api known = api;
+      if (known == null || !pooled.isWrapperFor(known.type())) {
+        known = DriverConnection.detect(resource, pooled);
+        api = known;
+      }
+      DriverConnection driver = new DriverConnection(known, pooled);
+      return new Lease(this, login, pooled, driver,
+          sessions.computeIfAbsent(driver.connection(), key -> new Session()));
+    } catch (SQLException | RuntimeException e) {
+      pooled.close();
+      throw e;
+    }
+  }
+
+  void noteReturned() {
+    borrowed.decrementAndGet();
+    demand.decrementAndGet();
+  }
+
+  /** Changes when a connection is discarded: its server may be demoted, so all check again. */
+  int generation() {
+    return generation.get();
+  }
+
+  void noteDiscarded() {
+    generation.incrementAndGet();
+  }
+
+  /** The error for a connection that could not be borrowed in a transaction. */
+  public AbortedException unavailable(SQLException error) {
+    BranchCause cause = DatabaseErrors.classify(error);
+    boolean passing = error instanceof SQLTransientException || cause == BranchCause.CONNECTION_LOST;
+    return DatabaseErrors.failure(resource, "no connection",
+        passing ? BranchCause.UNAVAILABLE : cause, error);
+  }
+}

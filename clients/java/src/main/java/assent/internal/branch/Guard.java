@@ -1,0 +1,191 @@
+package assent.internal.branch;
+
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import assent.AbortedException;
+import assent.BranchCause;
+import assent.internal.rpc.Deadlines;
+import assent.internal.sql.Dialect;
+import assent.internal.sql.Screening;
+import io.grpc.Deadline;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** Decides which statements may run in a branch, and records what prevents its commit. */
+public final class Guard {
+  /** A call that has been admitted: the SQL to send, and its transaction control statements. */
+  public record Admitted(String sql, List<Screening.Command> commands) {
+    /** Whether an error in screening, or a savepoint, could hide the end of the transaction. */
+    boolean needsMarker() {
+      return sql.indexOf(';') >= 0
+          || commands.stream().anyMatch(command -> command.kind() != Screening.Kind.OTHER);
+    }
+  }
+
+  private final String resource;
+  private final Supplier<Dialect> dialect;
+  private final Set<String> savepoints = new HashSet<>(); // Those set before the failure.
+  private final List<Statement> running = new ArrayList<>(); // Null for other calls.
+  private boolean serializable;
+  private boolean sealed;
+  private boolean fatal;
+  private int depth; // Of nested BEGINs.
+  private AbortedException failure; // The first one that has not been undone.
+  private AbortedException lastFailure; // Even if it has been undone.
+
+  Guard(String resource, Supplier<Dialect> dialect) {
+    this.resource = resource;
+    this.dialect = dialect;
+  }
+
+  synchronized void requireSerializable() {
+    serializable = true;
+  }
+
+  public synchronized boolean isSerializable() {
+    return serializable;
+  }
+
+  /** Null if there is none. With {@code undone}, even one that a savepoint has undone. */
+  public synchronized AbortedException failure(boolean undone) {
+    return failure == null && undone ? lastFailure : failure;
+  }
+
+  synchronized void record(AbortedException error) {
+    if (failure == null) {
+      failure = error;
+      lastFailure = error;
+    }
+    fatal |= error.abort().branchCause() == BranchCause.CONNECTION_LOST;
+  }
+
+  /** Replaces the failure by a better explanation. */
+  synchronized void explain(AbortedException error) {
+    failure = error;
+    lastFailure = error;
+    fatal = true;
+  }
+
+  /** Prevents the commit, and returns the error to throw. */
+  public SQLException refuse(String what, String remedy) {
+    return misuse(what + " is not allowed on a connection in an Assent transaction: " + remedy);
+  }
+
+  synchronized SQLException misuse(String message) {
+    record(DatabaseErrors.failure(resource, message, BranchCause.MISUSE, null));
+    fatal = true;
+    return new SQLException(resource + ": " + message, "25000");
+  }
+
+  public static SQLException lateWork(String resource) {
+    return new SQLException(resource + ": this call belongs to a transaction that has ended or "
+        + "timed out: finish all work before the commit, or get a new connection", "25000");
+  }
+
+  /** Starts a call, which must be ended with {@link #leave}. */
+  synchronized void enter(Statement statement) throws SQLException {
+    if (sealed) {
+      throw lateWork(resource);
+    }
+    if (failure != null && failure.abort().branchCause() == BranchCause.CONNECTION_LOST) {
+      // The driver may have reconnected, and would run the statement outside the branch.
+      throw new SQLException(failure.getMessage(), "08003", failure);
+    }
+    running.add(statement);
+  }
+
+  synchronized void leave(Statement statement) {
+    running.remove(statement);
+    notifyAll();
+  }
+
+  /** Refuses the SQL, or turns a nested transaction into a savepoint if it is rewritable. */
+  synchronized Admitted screen(String sql, boolean rewritable) throws SQLException {
+    if (serializable) {
+      Optional<String> why = Screening.whyNotSerializable(sql, dialect.get());
+      if (why.isPresent()) {
+        throw misuse(why.get());
+      }
+    }
+    if (Screening.isPlain(sql)) {
+      return new Admitted(sql, List.of());
+    }
+    List<Screening.Command> commands = Screening.commands(sql, dialect.get());
+    for (Screening.Command command : commands) {
+      switch (command.kind()) {
+        case FORBIDDEN -> throw refuse(command.argument(), "remove the statement");
+        case BEGIN, COMMIT, ROLLBACK -> {
+          return screen(asSavepoint(command, rewritable && commands.size() == 1), false);
+        }
+        default -> { }
+      }
+    }
+    return new Admitted(sql, commands);
+  }
+
+  private String asSavepoint(Screening.Command command, boolean rewritable) throws SQLException {
+    Screening.Kind kind = command.kind();
+    if (!rewritable || kind != Screening.Kind.BEGIN && depth == 0) {
+      throw refuse(kind.name(), "remove the statement, or use a savepoint");
+    }
+    if (kind != Screening.Kind.BEGIN) {
+      return (kind == Screening.Kind.COMMIT ? "RELEASE" : "ROLLBACK TO")
+          + " SAVEPOINT assent_nested_" + depth--;
+    }
+    if (!command.argument().isEmpty() && !command.argument().equals("READ WRITE")) {
+      throw refuse("BEGIN " + command.argument(), "set the mode before the first statement");
+    }
+    return "SAVEPOINT assent_nested_" + ++depth;
+  }
+
+  synchronized void succeeded(Admitted call) {
+    for (Screening.Command command : call.commands()) {
+      if (command.kind() == Screening.Kind.SAVEPOINT && failure == null) {
+        savepoints.add(command.argument());
+      } else if (command.kind() == Screening.Kind.SAVEPOINT) {
+        savepoints.remove(command.argument());
+      } else if (command.kind() == Screening.Kind.ROLLBACK_TO && !fatal
+          && savepoints.contains(command.argument())) {
+        failure = null;
+      }
+    }
+  }
+
+  /** Refuses all further calls. Unfinished work becomes a failure. */
+  public synchronized void seal() {
+    sealed = true;
+    if (!running.isEmpty()) {
+      record(DatabaseErrors.failure(resource, "a call on its connection was still running",
+          BranchCause.STATEMENT_RUNNING, null));
+      fatal = true;
+    } else if (depth > 0) {
+      record(DatabaseErrors.failure(resource,
+          "a nested BEGIN on its connection has no COMMIT or ROLLBACK", BranchCause.MISUSE, null));
+    }
+  }
+
+  synchronized List<Statement> runningStatements() {
+    return running.stream().filter(Objects::nonNull).toList();
+  }
+
+  /** False if a call is still running after the timeout. */
+  synchronized boolean awaitIdle(Duration timeout) {
+    Deadline giveUp = Deadlines.after(timeout);
+    try {
+      while (!running.isEmpty() && !giveUp.isExpired()) {
+        NANOSECONDS.timedWait(this, giveUp.timeRemaining(NANOSECONDS));
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return running.isEmpty();
+  }
+}

@@ -1,0 +1,134 @@
+package assent.internal.branch;
+
+import assent.internal.Background;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** A borrowed connection. It returns to its pool when all its handles and its branch have ended. */
+public final class Lease {
+  private final ConnectionSource source;
+  private final ConnectionSource.Login login;
+  private final Connection pooled;
+  private final DriverConnection driver;
+  private final Session session;
+  private final AtomicInteger references = new AtomicInteger(1);
+  private final AtomicReference<OwnBranch> branch = new AtomicReference<>();
+  private final AtomicBoolean discarded = new AtomicBoolean();
+
+  Lease(ConnectionSource source, ConnectionSource.Login login, Connection pooled,
+      DriverConnection driver, Session session) {
+    this.source = source;
+    this.login = login;
+    this.pooled = pooled;
+    this.driver = driver;
+    this.session = session;
+  }
+
+  public ConnectionSource source() {
+    return source;
+  }
+
+  public boolean isFrom(ConnectionSource other, ConnectionSource.Login otherLogin) {
+    return source == other && Objects.equals(login, otherLogin);
+  }
+
+  public Connection connection() {
+    return pooled;
+  }
+
+  DriverConnection driver() {
+    return driver;
+  }
+
+  Session session() {
+    return session;
+  }
+
+  /** The branch that uses the connection, or null. */
+  public OwnBranch branch() {
+    return branch.get();
+  }
+
+  public boolean isDiscarded() {
+    return discarded.get();
+  }
+
+  /** Whether the application may use the driver's connection without passing a guard. */
+  public boolean isExposed() {
+    return session.isExposed();
+  }
+
+  public void expose() {
+    session.expose();
+  }
+
+  /** False if the connection is already back in its pool. */
+  public boolean retain() {
+    return references.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+  }
+
+  public void release() throws SQLException {
+    if (references.decrementAndGet() == 0) {
+      try {
+        pooled.close();
+      } finally {
+        source.noteReturned();
+      }
+    }
+  }
+
+  /** Like {@link #release}, where an error must not hide an outcome. */
+  public void releaseQuietly() {
+    try {
+      release();
+    } catch (SQLException | RuntimeException e) {
+      Background.LOG.log(System.Logger.Level.INFO,
+          source.resource() + ": a connection could not be returned to its pool", e);
+    }
+  }
+
+  boolean attach(OwnBranch owner) {
+    if (!branch.compareAndSet(null, owner)) {
+      return false;
+    }
+    if (!retain()) {
+      branch.set(null);
+      return false;
+    }
+    return true;
+  }
+
+  void detach() {
+    branch.set(null);
+    releaseQuietly();
+  }
+
+  /** Closes the socket first: a pool's reset would destroy the work of a prepared branch. */
+  void discard() {
+    if (!discarded.compareAndSet(false, true)) {
+      return;
+    }
+    source.noteDiscarded();
+    quietly(() -> driver.connection().abort(Runnable::run));
+    quietly(() -> { // A pool evicts a connection only after it has seen an error.
+      try (Statement probe = pooled.createStatement()) {
+        probe.execute("SELECT 1");
+      }
+    });
+    quietly(pooled::close);
+  }
+
+  private void quietly(AutoCloseable step) {
+    try {
+      step.close();
+    } catch (Exception e) {
+      Background.LOG.log(System.Logger.Level.DEBUG,
+          source.resource() + ": while discarding a connection", e);
+    }
+  }
+}

@@ -1,0 +1,428 @@
+package assent.internal.branch;
+
+import assent.AbortedException;
+import assent.BranchCause;
+import assent.InvalidRequestException;
+import assent.internal.Background;
+import assent.internal.Causes;
+import assent.v1.Common.AppHeld;
+import assent.v1.Common.BranchStatements;
+import assent.v1.Common.Finisher;
+import assent.v1.Common.Ticket;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
+
+/**
+ * The life cycle of an app-held branch (docs/internals/protocols.md 5). A branch that may be
+ * prepared is never ended before the outcome is known. Failures are recorded in its guard.
+ */
+public final class OwnBranch {
+  /** How long a rollback waits for a cancelled statement before it closes the connection. */
+  private static final Duration STATEMENT_WAIT = Duration.ofSeconds(1);
+
+  private enum State {
+    /** The connection is reserved, and no branch is begun on it. */
+    TAKEN,
+    /** The work may be given up at will. */
+    WORKING,
+    /** PREPARE was sent, and may have had its effect. */
+    PREPARED,
+    /** The statement that ends it may have been sent. */
+    ENDING,
+    /** The connection is released. */
+    OVER
+  }
+
+  /** What became of the application's attempt to commit a prepared branch. */
+  public enum Finish { NOT_TRIED, COMMITTED, LEFT_TO_AGENT, BRANCH_MISSING }
+
+  /** A call of the driver; it receives the SQL to send. */
+  public interface Call<T> {
+    T run(String sql) throws SQLException;
+  }
+
+  private final String resource;
+  private final Lease lease;
+  private final Session session;
+  private final Guard guard;
+  private final BranchSql sql;
+  private final ReentrantLock starting = new ReentrantLock(); // A timeout may abandon it meanwhile.
+  private volatile State state = State.TAKEN;
+  private volatile boolean used;
+  private volatile String gid = "";
+  private volatile Finish finish = Finish.NOT_TRIED;
+
+  private OwnBranch(Lease lease) {
+    this.resource = lease.source().resource();
+    this.lease = lease;
+    this.session = lease.session();
+    this.guard = new Guard(resource, lease.driver()::dialect);
+    this.sql = lease.driver().isPostgresql() ? new PostgresqlBranchSql(lease)
+        : new XaBranchSql(lease);
+  }
+
+  /** Reserves a connection for a branch. */
+  public static OwnBranch take(Lease lease) {
+    OwnBranch branch = new OwnBranch(lease);
+    if (lease.isDiscarded() || !lease.attach(branch)) {
+      throw new InvalidRequestException(branch.resource + ": the connection is closed, or another "
+          + "transaction uses it: get a new one from the DataSource");
+    }
+    try {
+      long handshake = lease.driver().handshakeId();
+      if (!branch.session.isIdentified(handshake)) {
+        branch.session.identify(branch.sql.queryConnectionId(), handshake);
+      }
+      branch.sql.take();
+      return branch;
+    } catch (SQLException | RuntimeException e) {
+      BranchCause cause = branch.sql.causeOf(e);
+      branch.end(cause != BranchCause.CONNECTION_LOST);
+      throw DatabaseErrors.failure(branch.resource, "its connection can't be enlisted", cause, e);
+    }
+  }
+
+  public String resource() {
+    return resource;
+  }
+
+  public Lease lease() {
+    return lease;
+  }
+
+  public Guard guard() {
+    return guard;
+  }
+
+  /** Empty until the branch is registered. */
+  public String gid() {
+    return gid;
+  }
+
+  /** Whether the branch was begun, or that was tried. */
+  public boolean isUsed() {
+    return used;
+  }
+
+  public boolean isWaiting() {
+    return state == State.TAKEN && !used;
+  }
+
+  public boolean isWorking() {
+    return state == State.WORKING;
+  }
+
+  public boolean isPrepared() {
+    return state == State.PREPARED;
+  }
+
+  /** Whether the application has ended the transaction on the driver's connection. */
+  public boolean hasEscaped(Throwable applicationError) {
+    return sql.escaped && !Causes.mention(applicationError, PostgresqlBranchSql.REFUSED);
+  }
+
+  public Finish finish() {
+    return finish;
+  }
+
+  /** Only a branch that Begin registers can vote itself. */
+  public AppHeld describe(Finisher finisher, boolean votes) {
+    AppHeld.Builder held = session.describe().setFinisher(finisher);
+    return (votes ? held.setMark(session.mark()).setTells(!sql.tiesPrepared()) : held).build();
+  }
+
+  public boolean mayCommitInOnePhase() {
+    return sql instanceof PostgresqlBranchSql && session.mayVote();
+  }
+
+  /** Takes the coordinator's or the agent's reply. */
+  public void register(String newGid, String kind, BranchStatements statements) {
+    if (kind.equals("postgresql") != lease.driver().isPostgresql()) {
+      throw new InvalidRequestException(resource + " is a " + kind + " resource, but its DataSource "
+          + "connects to another kind of database: check the name given to AssentDataSource");
+    }
+    sql.statements = statements;
+    gid = newGid;
+  }
+
+  /** Begins the registered branch. */
+  public void begin() {
+    starting.lock();
+    try {
+      if (isWaiting()) {
+        used = true;
+        checkAndMark();
+        if (sql.statements.getBeginList().stream().anyMatch(one -> one.contains("SERIALIZABLE"))) {
+          guard.requireSerializable();
+        }
+        sql.begin(guard.isSerializable());
+        state = State.WORKING;
+      }
+    } catch (SQLException | RuntimeException e) {
+      BranchCause cause = lease.isDiscarded() ? DatabaseErrors.classify(e) : sql.causeOf(e);
+      guard.explain(
+          DatabaseErrors.failure(resource, "its connection could not begin a branch", cause, e));
+      guard.seal();
+      giveBack(cause != BranchCause.NOT_PRIMARY && cause != BranchCause.CONNECTION_LOST);
+      throw guard.failure(false);
+    } finally {
+      starting.unlock();
+    }
+  }
+
+  private void checkAndMark() throws SQLException {
+    int generation = lease.source().generation();
+    String check = session.needsCheck(generation) ? sql.statements.getCheckPrimary() : "";
+    String mark = session.isMarked() ? "" : sql.statements.getMark();
+    if (!check.isEmpty() || !mark.isEmpty()) {
+      sql.runAll(Stream.of(check, mark).filter(one -> !one.isEmpty()).toList());
+    }
+    if (!check.isEmpty()) {
+      session.noteChecked(generation);
+    }
+    if (!mark.isEmpty()) {
+      session.noteMarked();
+    }
+  }
+
+  /**
+   * Runs a call of the application in the branch.
+   *
+   * @param statement the statement to cancel if the transaction is rolled back; may be null
+   * @param texts the SQL that the call executes; only a single text can be rewritable
+   */
+  public <T> T run(Statement statement, List<String> texts, boolean rewritable, Call<T> call)
+      throws SQLException {
+    guard.enter(statement);
+    try {
+      if (state != State.WORKING) {
+        throw Guard.lateWork(resource);
+      }
+      List<Guard.Admitted> admitted = new ArrayList<>(texts.size());
+      boolean needsMarker = lease.isExposed();
+      for (String text : texts) {
+        admitted.add(guard.screen(text, rewritable));
+        needsMarker |= admitted.get(admitted.size() - 1).needsMarker();
+      }
+      checkStillOpen();
+      if (needsMarker) {
+        sql.mark();
+      }
+      T result = call.run(rewritable ? admitted.get(0).sql() : null);
+      checkStillOpen();
+      admitted.forEach(guard::succeeded);
+      return result;
+    } catch (SQLException | RuntimeException | Error e) {
+      statementFailed(e);
+      throw e;
+    } finally {
+      guard.leave(statement);
+    }
+  }
+
+  private void checkStillOpen() throws SQLException {
+    if (!sql.isStillOpen()) {
+      throw guard.misuse("COMMIT or ROLLBACK was sent on the driver's connection");
+    }
+  }
+
+  /** Prevents the commit, unless a rollback to a savepoint follows. */
+  public void statementFailed(Throwable error) {
+    guard.record(DatabaseErrors.failure(resource, "a statement on its connection failed",
+        sql.causeOf(error), error));
+  }
+
+  public void prepare() {
+    if (state != State.WORKING) {
+      return;
+    }
+    try {
+      sql.prepare();
+    } catch (SQLException | RuntimeException e) {
+      notPrepared("PREPARE", e);
+    } finally {
+      state = sql.prepareSent ? State.PREPARED : state;
+    }
+  }
+
+  private void notPrepared(String step, Exception error) {
+    guard.explain(DatabaseErrors.failure(resource, step + " failed on its connection",
+        sql.prepareFailed(error), error));
+  }
+
+  /** Null if the agent has to vote. */
+  public Ticket ticket() {
+    Ticket.Builder ticket = Ticket.newBuilder().setGid(gid);
+    if (!used) {
+      return gid.isEmpty() ? null : ticket.setReadOnly(true).build();
+    }
+    return sql.voteToken != null && session.mayVote()
+        ? ticket.setEvidence(session.vote(sql.voteToken)).build() : null;
+  }
+
+  /** The agent has voted for this branch. Its evidence serves the session's later votes. */
+  public void verify(String laterEvidence) {
+    if (state == State.PREPARED && sql.voteToken != null && !laterEvidence.isEmpty()) {
+      session.verify(laterEvidence);
+    }
+  }
+
+  /** Whether {@link #ticket} now allows a one-phase commit. */
+  public boolean checkForOnePhase() {
+    if (!mayCommitInOnePhase() || sql.statements.getOnePhaseCheck().isEmpty()) {
+      return false;
+    }
+    try {
+      ((PostgresqlBranchSql) sql).checkForOnePhase();
+    } catch (SQLException | RuntimeException e) {
+      notPrepared("the check before COMMIT", e);
+      throw guard.failure(false);
+    }
+    return session.mayVote();
+  }
+
+  /**
+   * After GRANTED. Returns null, or an error that does not by itself prove a rollback. Afterwards
+   * the database does not wait for this session to end the transaction.
+   */
+  public AbortedException commitLocally() {
+    state = State.ENDING;
+    boolean clean = false;
+    try {
+      Exception error = sql.attempt(sql.statements.getOnePhaseCommit());
+      if (error == null) {
+        clean = true;
+        return null;
+      }
+      BranchCause cause = sql.causeOf(error);
+      clean = sql.attempt(String.join("; ", sql.statements.getAbandonList())) == null;
+      return DatabaseErrors.failure(resource, "COMMIT failed on its connection", cause, error);
+    } finally {
+      giveBack(clean);
+    }
+  }
+
+  /** Gives the work up, unless it may be prepared. */
+  public void abandon() {
+    starting.lock();
+    try {
+      guard.seal();
+      if (state == State.TAKEN) {
+        giveBack(true);
+      } else if (state == State.WORKING) {
+        giveBack(stopStatements() && sql.abandon() && !wasDemoted());
+      }
+    } finally {
+      starting.unlock();
+    }
+  }
+
+  /** False if a call keeps running. Closing the connection then rolls the work back. */
+  private boolean stopStatements() {
+    for (Statement statement : guard.runningStatements()) {
+      try {
+        statement.cancel();
+      } catch (SQLException | RuntimeException e) {
+        Background.LOG.log(System.Logger.Level.DEBUG, resource + ": cancel failed", e);
+      }
+    }
+    return guard.awaitIdle(STATEMENT_WAIT);
+  }
+
+  /** Whether the work failed because the server is read-only. If so, the failure then says so. */
+  private boolean wasDemoted() {
+    AbortedException failure = guard.failure(true);
+    BranchCause cause = failure == null ? null : failure.abort().branchCause();
+    if (cause == BranchCause.READ_ONLY_VIOLATION && !sql.statements.getCheckWritable().isEmpty()) {
+      Exception error = sql.attempt(sql.statements.getCheckWritable());
+      if (error != null && DatabaseErrors.classify(error) == BranchCause.NOT_PRIMARY) {
+        guard.explain(DatabaseErrors.failure(resource, "its server is read-only",
+            BranchCause.NOT_PRIMARY, failure.getCause()));
+        return true;
+      }
+      return !sql.abandon(); // The driver has begun a transaction for the check.
+    }
+    return cause == BranchCause.NOT_PRIMARY;
+  }
+
+  /** After COMMITTED. */
+  public void commit() {
+    if (state != State.PREPARED) {
+      return;
+    }
+    Exception error = tryFinish(sql.statements.getCommit());
+    if (error == null) {
+      finish = Finish.COMMITTED;
+    } else {
+      finish = isMissing(error) ? Finish.BRANCH_MISSING : Finish.LEFT_TO_AGENT;
+      Background.LOG.log(System.Logger.Level.INFO, resource + ": branch " + gid
+          + " is left to its agent, because the connection could not commit it: " + error);
+    }
+  }
+
+  /** After ABORTED. */
+  public void rollBack() {
+    if (state == State.PREPARED) {
+      tryFinish(sql.statements.getRollback());
+    }
+  }
+
+  private Exception tryFinish(String statement) {
+    boolean clean = false;
+    try {
+      sql.finish(statement);
+      clean = true;
+      return null;
+    } catch (SQLException | RuntimeException e) {
+      clean = !sql.tiesPrepared() && isMissing(e);
+      return e;
+    } finally {
+      state = State.ENDING;
+      if (!clean) {
+        lease.discard();
+      }
+    }
+  }
+
+  private static boolean isMissing(Exception error) {
+    return DatabaseErrors.hasState(error, "42704") || DatabaseErrors.hasState(error, "XAE04");
+  }
+
+  /**
+   * Releases the connection in any state. A prepared branch is left to its agent; if it is tied to
+   * its session, nobody else may use that.
+   */
+  public void release() {
+    if (state == State.PREPARED || state == State.ENDING) {
+      giveBack(state == State.ENDING || !sql.tiesPrepared());
+    } else {
+      abandon();
+    }
+  }
+
+  private void giveBack(boolean clean) {
+    boolean reusable = clean && !lease.isDiscarded();
+    try {
+      if (reusable) {
+        sql.giveBack();
+      }
+    } catch (SQLException | RuntimeException e) {
+      Background.LOG.log(System.Logger.Level.INFO, resource + ": closing a connection: " + e);
+      reusable = false;
+    }
+    end(reusable);
+  }
+
+  private void end(boolean reusable) {
+    state = State.OVER;
+    if (!reusable) {
+      lease.discard();
+    }
+    lease.detach();
+  }
+}

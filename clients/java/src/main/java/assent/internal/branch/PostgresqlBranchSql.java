@@ -1,0 +1,210 @@
+package assent.internal.branch;
+
+import assent.BranchCause;
+import assent.internal.Causes;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * PostgreSQL. The driver sends BEGIN with the first statement, which saves a round trip.
+ *
+ * <p>PostgreSQL would prepare a new, empty transaction if the branch's own had ended. A marker that
+ * ends with the transaction detects that. It is set before the first call that could end the
+ * transaction unseen. If there is no such call, it is sent together with PREPARE.
+ */
+final class PostgresqlBranchSql extends BranchSql {
+  private static final Pattern BEGIN =
+      Pattern.compile("BEGIN( ISOLATION LEVEL \\w+)?(?:; (.*))?", Pattern.DOTALL);
+  private static final String ENDED = "the Assent transaction was ended on this connection";
+  static final String REFUSED = "COMMIT is not allowed in an Assent transaction";
+  /** SET LOCAL takes no snapshot, so the application can still send SET TRANSACTION. */
+  private static final String MARKER = "SET LOCAL assent.enlisted = 'on'";
+  private static final String CHECK = "SELECT (CASE WHEN current_setting('assent.enlisted', true) "
+      + "= 'on' THEN '0' ELSE '" + ENDED + "' END)::int";
+  /** COMMIT evaluates a cursor WITH HOLD, and rolls back if that fails. */
+  private static final String COMMIT_TRAP = "DECLARE assent_guard CURSOR WITH HOLD FOR "
+      + "SELECT (CASE WHEN random() < 2 THEN '" + REFUSED + "' END)::int";
+
+  private final List<String> unsent = new ArrayList<>(); // The rest of BranchStatements.begin.
+  private boolean poolAutoCommit;
+  private boolean marked;
+  private boolean trapped;
+  private boolean seenOpen;
+
+  PostgresqlBranchSql(Lease lease) {
+    super(lease);
+  }
+
+  @Override
+  void take() throws SQLException {
+    if (!lease.driver().isIdle()) {
+      throw new SQLException(IN_TRANSACTION, "25001");
+    }
+    poolAutoCommit = lease.connection().getAutoCommit();
+    setAutoCommit(true);
+  }
+
+  @Override
+  String queryConnectionId() {
+    return Long.toString(lease.driver().handshakeId());
+  }
+
+  @Override
+  boolean tiesPrepared() {
+    return false;
+  }
+
+  @Override
+  void begin(boolean serializable) throws SQLException {
+    Matcher begin = BEGIN.matcher(String.join("; ", statements.getBeginList()));
+    if (!begin.matches()) {
+      throw new SQLException("unknown statement " + statements.getBeginList()
+          + ": upgrade this library");
+    }
+    if (serializable && lease.connection().isReadOnly()) {
+      throw new SQLException("a serializable branch writes a row, but the connection is read-only: "
+          + "use a writable one, or AssentClient.snapshot");
+    }
+    setAutoCommit(false);
+    if (begin.group(1) != null) {
+      unsent.add("SET TRANSACTION" + begin.group(1));
+    }
+    if (begin.group(2) != null) {
+      unsent.add(begin.group(2));
+    }
+    if (begin.group(1) != null || lease.isExposed()) {
+      try {
+        mark();
+      } catch (SQLException e) {
+        lease.discard(); // Its transaction has begun.
+        throw e;
+      }
+    }
+  }
+
+  @Override
+  void mark() throws SQLException {
+    boolean trap = lease.isExposed() && !trapped;
+    if (!marked) {
+      unsent.add(MARKER);
+    }
+    if (trap) {
+      unsent.add(COMMIT_TRAP);
+    }
+    if (!unsent.isEmpty()) {
+      runAll(takeUnsent());
+      marked = true;
+      trapped |= trap;
+      seenOpen = true;
+    }
+  }
+
+  private List<String> takeUnsent() {
+    List<String> taken = new ArrayList<>(unsent);
+    unsent.clear();
+    return taken;
+  }
+
+  @Override
+  boolean isStillOpen() {
+    boolean open = !lease.driver().isIdle();
+    escaped |= seenOpen && !open && !lease.driver().isClosed();
+    seenOpen |= open;
+    return !escaped;
+  }
+
+  @Override
+  void prepare() throws SQLException {
+    List<String> sql = beforeEnd();
+    if (marked && !statements.getPrepareTells()) {
+      sql.add(CHECK);
+    }
+    sql.addAll(statements.getPrepareList());
+    prepareSent = true;
+    String value = run(String.join("; ", sql));
+    if (statements.getPrepareTells()) {
+      told(value);
+    }
+  }
+
+  /** Runs BranchStatements.one_phase_check. */
+  void checkForOnePhase() throws SQLException {
+    List<String> sql = beforeEnd();
+    sql.add(statements.getOnePhaseCheck());
+    told(run(String.join("; ", sql)));
+  }
+
+  /** The statements that go before the final check. None returns rows. */
+  private List<String> beforeEnd() throws SQLException {
+    if (!isStillOpen()) {
+      throw new SQLException(ENDED, "25000");
+    }
+    List<String> sql = takeUnsent();
+    if (trapped) {
+      sql.add("CLOSE ALL"); // A rollback to a savepoint may have closed the trap.
+      trapped = false;
+    }
+    return sql;
+  }
+
+  private void told(String value) {
+    String prefix = session.mark() + " ";
+    voteToken = prefix.length() > 1 && value.startsWith(prefix) ? value.substring(prefix.length())
+        : null;
+    if (voteToken == null && session.isMarked()) {
+      session.loseMark(false);
+    }
+  }
+
+  @Override
+  BranchCause prepareFailed(Exception error) {
+    escaped |= wasEnded(error) || markCheckFailed(error);
+    seenOpen = false; // A failed PREPARE ends the transaction.
+    marked = false;
+    BranchCause cause = causeOf(error);
+    if (prepareSent) {
+      abandon(); // Frees the session of a failed transaction; it leaves alone what is prepared.
+    }
+    return cause;
+  }
+
+  private static boolean wasEnded(Exception error) {
+    return Causes.mention(error, ENDED) && DatabaseErrors.hasState(error, "22P02");
+  }
+
+  @Override
+  boolean abandon() {
+    if (isStillOpen() && marked) {
+      escaped = wasEnded(attempt(CHECK));
+    }
+    seenOpen = false;
+    return lease.driver().isIdle() || attempt(String.join("; ", statements.getAbandonList())) == null;
+  }
+
+  @Override
+  void finish(String sql) throws SQLException {
+    setAutoCommit(true);
+    run(sql);
+  }
+
+  @Override
+  void giveBack() throws SQLException {
+    setAutoCommit(poolAutoCommit);
+  }
+
+  /** The driver would commit an open transaction. */
+  void setAutoCommit(boolean value) throws SQLException {
+    if (!lease.driver().isIdle()) {
+      throw new SQLException(IN_TRANSACTION, "25001");
+    }
+    lease.connection().setAutoCommit(value);
+  }
+
+  @Override
+  void runAll(List<String> sql) throws SQLException {
+    run(String.join("; ", sql));
+  }
+}

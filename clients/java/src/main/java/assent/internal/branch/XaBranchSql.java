@@ -1,0 +1,109 @@
+package assent.internal.branch;
+
+import assent.BranchCause;
+import assent.internal.Causes;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * MariaDB and MySQL. The server applies the session's isolation level to an XA branch, and refuses
+ * COMMIT, ROLLBACK and DDL inside it. A demoted server still executes XA statements, which the new
+ * primary never sees, so each is preceded by check_primary.
+ */
+final class XaBranchSql extends BranchSql {
+  XaBranchSql(Lease lease) {
+    super(lease);
+  }
+
+  @Override
+  void take() {}
+
+  @Override
+  String queryConnectionId() throws SQLException {
+    return run("SELECT CONNECTION_ID() + 0"); // The driver's own id may be that of a proxy.
+  }
+
+  @Override
+  boolean tiesPrepared() {
+    return true;
+  }
+
+  @Override
+  void begin(boolean serializable) throws SQLException {
+    List<String> begin = statements.getBeginList();
+    for (int i = 0; i < begin.size(); i++) {
+      try {
+        run(begin.get(i));
+      } catch (SQLException e) {
+        if (i > 0) { // An earlier statement has started the branch, or has set its level.
+          lease.discard();
+        }
+        if (DatabaseErrors.hasState(e, "XAE09") || DatabaseErrors.hasState(e, "25001")) {
+          throw new SQLException(IN_TRANSACTION, "25001", e);
+        }
+        throw e;
+      }
+    }
+  }
+
+  @Override
+  void prepare() throws SQLException {
+    List<String> prepare = statements.getPrepareList();
+    if (!statements.getMark().isEmpty()) { // One statement, which contains all checks.
+      prepareSent = true;
+      runAll(prepare);
+      voteToken = "";
+      return;
+    }
+    runAll(prepare.subList(0, prepare.size() - 1));
+    checkPrimary();
+    prepareSent = true;
+    run(prepare.get(prepare.size() - 1));
+  }
+
+  @Override
+  BranchCause prepareFailed(Exception error) {
+    if (!markCheckFailed(error)) {
+      return causeOf(error);
+    }
+    prepareSent = false; // It failed before XA END: a demotion, or another session.
+    escaped = Causes.mention(attempt(statements.getAbandon(0)), "NON-EXISTING");
+    Exception demotion = attempt(statements.getCheckPrimary());
+    // Whatever has removed the mark unseen would abort every transaction.
+    session.loseMark(demotion == null);
+    session.reset();
+    return demotion == null ? BranchCause.CONNECTION_LOST : causeOf(demotion);
+  }
+
+  @Override
+  boolean abandon() {
+    Exception last = null; // XA END fails in a deadlock victim, and XA ROLLBACK then succeeds.
+    for (String sql : statements.getAbandonList()) {
+      last = attempt(sql);
+    }
+    return last == null;
+  }
+
+  @Override
+  void finish(String sql) throws SQLException {
+    if (statements.getMark().isEmpty() || statements.getCheckPrimary().isEmpty()) {
+      checkPrimary();
+      run(sql);
+    } else { // Only MariaDB has marks, and it has compound statements.
+      run("BEGIN NOT ATOMIC " + statements.getCheckPrimary() + "; " + sql + "; END");
+    }
+  }
+
+  private void checkPrimary() throws SQLException {
+    if (!statements.getCheckPrimary().isEmpty()) {
+      run(statements.getCheckPrimary());
+    }
+  }
+
+  @Override
+  void runAll(List<String> sql) throws SQLException {
+    for (String one : sql) {
+      run(one);
+    }
+  }
+}

@@ -1,0 +1,2 @@
+/** SQL text and values. Nothing here does I/O. */
+package assent.internal.sql;

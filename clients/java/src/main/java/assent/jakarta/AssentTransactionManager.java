@@ -1,0 +1,189 @@
+package assent.jakarta;
+
+import assent.AssentClient;
+import assent.AssentDataSource;
+import assent.AssentException;
+import assent.InvalidRequestException;
+import assent.TransactionOptions;
+import assent.internal.Checks;
+import assent.internal.tx.Scope;
+import assent.internal.tx.Unit;
+import jakarta.transaction.HeuristicMixedException;
+import jakarta.transaction.HeuristicRollbackException;
+import jakarta.transaction.InvalidTransactionException;
+import jakarta.transaction.NotSupportedException;
+import jakarta.transaction.RollbackException;
+import jakarta.transaction.Status;
+import jakarta.transaction.Synchronization;
+import jakarta.transaction.SystemException;
+import jakarta.transaction.Transaction;
+import jakarta.transaction.TransactionManager;
+import jakarta.transaction.TransactionSynchronizationRegistry;
+import jakarta.transaction.UserTransaction;
+import java.time.Duration;
+import java.util.Objects;
+
+/**
+ * A JTA transaction manager that keeps no log: the coordinators store its decisions, and agents
+ * recover its branches. One object serves as all three JTA interfaces. Its resources are the
+ * connections of each {@link AssentDataSource} of the same client.
+ */
+public final class AssentTransactionManager
+    implements TransactionManager, UserTransaction, TransactionSynchronizationRegistry {
+
+  private final AssentClient client;
+  private final TransactionOptions defaults;
+  private final ThreadLocal<Duration> timeout = new ThreadLocal<>();
+
+  /** A transaction that uses only one PostgreSQL connection commits in one phase. */
+  public AssentTransactionManager(AssentClient client) {
+    this(client, TransactionOptions.DEFAULT.onePhase(true));
+  }
+
+  /** The options apply to every transaction. JTA does not retry, so retryFor has no effect. */
+  public AssentTransactionManager(AssentClient client, TransactionOptions options) {
+    if (!options.key().isEmpty()) {
+      throw new InvalidRequestException("the options have a key, with which only one transaction "
+          + "could commit: pass it to AssentClient.run instead");
+    }
+    this.client = Checks.present("client", client);
+    this.defaults = options;
+  }
+
+  @Override
+  public void begin() throws NotSupportedException, SystemException {
+    Unit current = Scope.current();
+    if (current != null && !current.hasEnded()) {
+      throw new NotSupportedException("this thread is already in " + current + ", and nested "
+          + "transactions are not supported: suspend it first, or use a savepoint");
+    }
+    try {
+      client.newUnit(timeout.get() == null ? defaults : defaults.timeout(timeout.get()))
+          .beginForJta();
+    } catch (AssentException e) {
+      throw JtaTransaction.because(new SystemException(e.getMessage()), e);
+    }
+  }
+
+  /**
+   * Commits the thread's transaction.
+   *
+   * @throws SystemException if the outcome is unknown; its cause has the gtrid
+   */
+  @Override
+  public void commit() throws RollbackException, HeuristicMixedException,
+      HeuristicRollbackException, SystemException {
+    JtaTransaction transaction = required();
+    try {
+      transaction.commit();
+    } finally {
+      leave(transaction.unit());
+    }
+  }
+
+  @Override
+  public void rollback() throws SystemException {
+    JtaTransaction transaction = required();
+    try {
+      transaction.rollback();
+    } finally {
+      leave(transaction.unit());
+    }
+  }
+
+  /** Another thread may have ended it. */
+  private static void leave(Unit unit) {
+    if (Scope.current() == unit && unit.hasEnded()) {
+      Scope.swap(null);
+    }
+  }
+
+  @Override
+  public Transaction suspend() {
+    Unit suspended = Scope.swap(null);
+    return suspended == null ? null : new JtaTransaction(suspended);
+  }
+
+  @Override
+  public void resume(Transaction transaction) throws InvalidTransactionException {
+    if (Scope.current() != null) {
+      throw new IllegalStateException(
+          "this thread is already in " + Scope.current() + ": suspend it first");
+    }
+    if (transaction == null) { // As returned by suspend() outside a transaction.
+      return;
+    }
+    if (!(transaction instanceof JtaTransaction ours) || ours.unit().hasEnded()) {
+      throw new InvalidTransactionException(
+          transaction + " has ended, or does not belong to this transaction manager");
+    }
+    Scope.swap(ours.unit());
+  }
+
+  /** Applies to the transactions that this thread begins. Zero restores the default. */
+  @Override
+  public void setTransactionTimeout(int seconds) throws SystemException {
+    if (seconds < 0 || seconds > Duration.ofDays(1).toSeconds()) {
+      throw new SystemException("the timeout is " + seconds + " s: pass 1 to 86400, or 0 for the "
+          + "default");
+    }
+    timeout.set(seconds == 0 ? null : Duration.ofSeconds(seconds));
+  }
+
+  @Override
+  public Transaction getTransaction() {
+    Unit current = Scope.current();
+    return current == null ? null : new JtaTransaction(current);
+  }
+
+  @Override
+  public int getStatus() {
+    Unit current = Scope.current();
+    return current == null ? Status.STATUS_NO_TRANSACTION : JtaTransaction.status(current.phase());
+  }
+
+  @Override
+  public int getTransactionStatus() {
+    return getStatus();
+  }
+
+  @Override
+  public void setRollbackOnly() {
+    required().setRollbackOnly();
+  }
+
+  @Override
+  public boolean getRollbackOnly() {
+    Unit.Phase phase = required().unit().phase();
+    return phase == Unit.Phase.ROLLBACK_ONLY || phase == Unit.Phase.ROLLING_BACK
+        || phase == Unit.Phase.ABORTED;
+  }
+
+  @Override
+  public Object getTransactionKey() {
+    return getTransaction();
+  }
+
+  @Override
+  public void putResource(Object key, Object value) {
+    required().unit().callbacks().resources().put(Objects.requireNonNull(key, "key"), value);
+  }
+
+  @Override
+  public Object getResource(Object key) {
+    return required().unit().callbacks().resources().get(Objects.requireNonNull(key, "key"));
+  }
+
+  @Override
+  public void registerInterposedSynchronization(Synchronization synchronization) {
+    required().register(synchronization, true);
+  }
+
+  private static JtaTransaction required() {
+    Unit current = Scope.current();
+    if (current == null) {
+      throw new IllegalStateException("this thread has no transaction: call begin() first");
+    }
+    return new JtaTransaction(current);
+  }
+}

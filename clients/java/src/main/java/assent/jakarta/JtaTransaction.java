@@ -1,0 +1,126 @@
+package assent.jakarta;
+
+import assent.AbortedException;
+import assent.AssentException;
+import assent.HeuristicException;
+import assent.internal.tx.Callbacks;
+import assent.internal.tx.Unit;
+import jakarta.transaction.HeuristicMixedException;
+import jakarta.transaction.HeuristicRollbackException;
+import jakarta.transaction.RollbackException;
+import jakarta.transaction.Status;
+import jakarta.transaction.Synchronization;
+import jakarta.transaction.SystemException;
+import jakarta.transaction.Transaction;
+import javax.transaction.xa.XAResource;
+
+/** The JTA view of a unit. Two views of one unit are equal. */
+record JtaTransaction(Unit unit) implements Transaction {
+  static int status(Unit.Phase phase) {
+    return switch (phase) {
+      case ACTIVE -> Status.STATUS_ACTIVE;
+      case ROLLBACK_ONLY -> Status.STATUS_MARKED_ROLLBACK;
+      case PREPARING -> Status.STATUS_PREPARING;
+      case ROLLING_BACK -> Status.STATUS_ROLLING_BACK;
+      case COMMITTED -> Status.STATUS_COMMITTED;
+      case ABORTED -> Status.STATUS_ROLLEDBACK;
+      case UNKNOWN -> Status.STATUS_UNKNOWN;
+    };
+  }
+
+  static <T extends Exception> T because(T error, Throwable cause) {
+    error.initCause(cause);
+    return error;
+  }
+
+  @Override
+  public void commit() throws RollbackException, HeuristicMixedException,
+      HeuristicRollbackException, SystemException {
+    if (unit.phase() == Unit.Phase.ABORTED) {
+      throw new RollbackException(unit + " has been rolled back");
+    }
+    checkDemarcation();
+    try {
+      unit.finish();
+    } catch (AbortedException e) {
+      throw because(new RollbackException(e.getMessage()), e);
+    } catch (HeuristicException e) {
+      if (e.rolledBack()) {
+        throw because(new HeuristicRollbackException(e.getMessage()), e);
+      }
+      throw because(new HeuristicMixedException(e.getMessage()), e);
+    } catch (AssentException e) {
+      throw because(new SystemException(e.getMessage()), e);
+    }
+  }
+
+  @Override
+  public void rollback() throws SystemException {
+    if (unit.phase() == Unit.Phase.ABORTED) {
+      return;
+    }
+    checkDemarcation();
+    try {
+      unit.rollBack(null);
+    } catch (AssentException e) {
+      throw because(new SystemException(e.getMessage()), e);
+    }
+    if (unit.phase() != Unit.Phase.ABORTED) {
+      throw new SystemException(unit + " could not be rolled back: another process committed it");
+    }
+  }
+
+  private void checkDemarcation() {
+    if (!unit.isDemarcatedByJta()) {
+      throw new SecurityException(unit + " belongs to AssentClient.run or join, which ends it: "
+          + "return from the work, or call setRollbackOnly()");
+    }
+  }
+
+  @Override
+  public int getStatus() {
+    return status(unit.phase());
+  }
+
+  @Override
+  public void setRollbackOnly() {
+    unit.setRollbackOnly();
+  }
+
+  @Override
+  public void registerSynchronization(Synchronization synchronization) throws RollbackException {
+    if (unit.phase() == Unit.Phase.ROLLBACK_ONLY) {
+      throw new RollbackException(unit + " is marked for rollback");
+    }
+    register(synchronization, false);
+  }
+
+  void register(Synchronization synchronization, boolean interposed) {
+    unit.callbacks().add(new Callbacks.Callback(synchronization::beforeCompletion,
+        phase -> synchronization.afterCompletion(status(phase))), interposed);
+  }
+
+  /** Always refuses, and prevents the commit: after a crash nothing would recover that resource. */
+  @Override
+  public boolean enlistResource(XAResource resource) throws SystemException {
+    if (unit.hasEnded()) {
+      throw new IllegalStateException(unit + " has ended");
+    }
+    SystemException refusal = new SystemException(resource.getClass().getName() + " can't be "
+        + "enlisted, because no Assent agent can recover it. For PostgreSQL, MariaDB and MySQL, "
+        + "wrap a plain DataSource in AssentDataSource; for other systems, use an outbox table");
+    unit.fail(refusal);
+    throw refusal;
+  }
+
+  /** Always false, because no XAResource is ever enlisted. */
+  @Override
+  public boolean delistResource(XAResource resource, int flag) {
+    return false;
+  }
+
+  @Override
+  public String toString() {
+    return unit.toString();
+  }
+}

@@ -1,0 +1,2 @@
+/** The Assent client. Start at {@link assent.AssentClient} and {@link assent.AssentDataSource}. */
+package assent;
