@@ -89,7 +89,7 @@ void SpanExporter::Take(TransactionView ended) {
     metrics_.dropped.Add(spans);
     return;
   }
-  if (waiting_.empty()) first_came_ = ended.now;
+  if (waiting_.empty()) first_came_ = steady_clock::now();
   waiting_.push_back(std::move(ended));
   // The thread looks by itself when the first has waited long enough.
   const bool enough =

@@ -117,6 +117,15 @@ TEST_F(SpanExporterTest, EveryTransactionArrives) {
   EXPECT_EQ(metrics_.dropped.value(), 0u);
 }
 
+TEST_F(SpanExporterTest, TheBatchDelayIgnoresTheClockOfTheTransaction) {
+  const SpanCollector collector;
+  auto exporter = To(collector.url());
+  TransactionView ended = CommittedOfThree();
+  ended.now = steady_clock::now() + 24h;
+  exporter->Take(std::move(ended));
+  EXPECT_TRUE(Sent(kSpans));
+}
+
 TEST_F(SpanExporterTest, ABusyCollectorIsAskedAgain) {
   SpanCollector collector;
   collector.Answer(503);
