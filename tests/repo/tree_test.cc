@@ -30,7 +30,8 @@ std::vector<File> AllFiles() {
   for (auto it = fs::recursive_directory_iterator(root); it != fs::end(it); ++it) {
     std::string name = it->path().lexically_relative(root);
     bool hidden = it->path().filename().string().starts_with('.') && name != ".ci";
-    const bool not_ours = name == "build" || it->path().filename() == "node_modules";
+    const bool not_ours =
+        name == "build" || name == "clients/java/target" || it->path().filename() == "node_modules";
     if (it->is_directory() && (hidden || not_ours)) it.disable_recursion_pending();
     if (!it->is_regular_file() || name == ".git") continue;
     std::ifstream file(it->path(), std::ios::binary);
