@@ -1,0 +1,79 @@
+import assent.AssentClient;
+import assent.AssentDataSource;
+import com.zaxxer.hikari.HikariDataSource;
+import java.net.URI;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** One connection to each database, borrowed outside a transaction and kept until the close. */
+final class Databases {
+  private final Map<String, AssentDataSource> sources = new HashMap<>();
+  private final Map<String, Connection> connections = new HashMap<>();
+  private final List<HikariDataSource> pools = new ArrayList<>();
+
+  Databases(AssentClient client, Command c) {
+    URI pg = URI.create(c.postgresql);
+    open(client, "bank_pg", "jdbc:postgresql://" + pg.getHost() + ":" + pg.getPort() + pg.getPath(),
+        pg.getUserInfo());
+    open(client, "bank_my", "jdbc:mariadb://" + c.mariadb.get("host") + ":" + c.mariadb.get("port")
+        + "/" + c.mariadb.get("database"), c.mariadb.get("user"));
+  }
+
+  private void open(AssentClient client, String resource, String url, String user) {
+    HikariDataSource pool = new HikariDataSource();
+    pool.setJdbcUrl(url);
+    pool.setUsername(user);
+    pool.setMaximumPoolSize(1);
+    pools.add(pool);
+    sources.put(resource, new AssentDataSource(client, resource, pool));
+    try {
+      connections.put(resource, anotherHandle(resource));
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  Connection connection(String resource) {
+    return connections.get(resource);
+  }
+
+  Connection anotherHandle(String resource) throws SQLException {
+    return sources.get(resource).getConnection();
+  }
+
+  /** Touches all connections, so that Begin registers them, and then begins their branches. */
+  void enlist(List<String> resources) throws SQLException {
+    for (String resource : resources) {
+      connection(resource).getAutoCommit();
+    }
+    for (String resource : resources) {
+      connection(resource).prepareStatement("SELECT 1").close();
+    }
+  }
+
+  void endLocally(String resource, boolean commit) throws SQLException {
+    if (commit) {
+      connection(resource).commit();
+    } else {
+      connection(resource).rollback();
+    }
+  }
+
+  /** The first field as text, or null. */
+  static String query(Connection connection, String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      ResultSet rows = statement.execute(sql) ? statement.getResultSet() : null;
+      return rows != null && rows.next() ? rows.getString(1) : null;
+    }
+  }
+
+  void close() {
+    pools.forEach(HikariDataSource::close);
+  }
+}
