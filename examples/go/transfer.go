@@ -1,197 +1,51 @@
-// Transfers money from PostgreSQL to MariaDB or MySQL in one transaction. The agents run the SQL,
-// so no database driver is needed. Both databases have accounts(id BIGINT PRIMARY KEY, balance
-// BIGINT). See docs/guides/client-grpc.md for stubs in a Go module. To build with Debian's packages
-// ([clients-go] in tests/packages.txt):
+// Transfers money from PostgreSQL to MariaDB or MySQL in one transaction. The agents run the SQL, so no
+// database driver is needed. Both databases have accounts(id BIGINT PRIMARY KEY, balance BIGINT).
 //
-//	examples/go/stubs build/go
-//	GO111MODULE=off GOPATH=$PWD/build/go:/usr/share/gocode go build -o build/transfer examples/go/transfer.go
-//	build/transfer 127.0.0.1:7400 127.0.0.1:7410 127.0.0.1:7420 1 2 50
+//	ASSENT_COORDINATORS=127.0.0.1:7400 ASSENT_AGENTS=127.0.0.1:7410 transfer -from 1 -to 2 -amount 50
 //
-// The arguments are the coordinators (comma-separated), the PostgreSQL and MariaDB agents, the
-// source and target accounts, and the amount. Exit codes: 0 committed, 1 aborted, 3 outcome
-// unknown.
+// Exit codes: 0 committed, 1 not committed, 2 usage, 3 outcome unknown. docs/guides/go.md shows how to
+// install the module.
 package main
 
 import (
 	"context"
+	"errors"
+	"flag"
 	"fmt"
-	"log"
-	"math/rand"
 	"os"
-	"strconv"
-	"strings"
-	"time"
 
-	assent "assent/v1" // In your module, use the path of the generated stubs.
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
+	"assent.example/assent.git/clients/go/assent"
 )
 
-const (
-	tryTimeout = 20 * time.Second // Commit may take prepare_timeout and apply_wait: 10 s and 5 s.
-	retryFor   = 30 * time.Second
-)
-
-func dial(address string) *grpc.ClientConn {
-	// By default gRPC's reconnect backoff grows to two minutes.
-	patience := backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
-	conn, err := grpc.Dial(address, grpc.WithInsecure(),
-		grpc.WithConnectParams(grpc.ConnectParams{Backoff: patience, MinConnectTimeout: 5 * time.Second}))
+func transfer(ctx context.Context, from, to, amount uint64) error {
+	client, err := assent.NewClient(assent.Config{})
 	if err != nil {
-		log.Fatal(err) // The address is invalid. Connection errors appear at the first call.
+		return err
 	}
-	return conn
-}
-
-// detail returns the ErrorDetail of an Assent error. For other errors it returns nil, whose getters are safe.
-func detail(err error) *assent.ErrorDetail {
-	for _, one := range status.Convert(err).Details() {
-		if found, ok := one.(*assent.ErrorDetail); ok {
-			return found
+	defer client.Close()
+	return client.Run(ctx, func(tx *assent.Tx) error {
+		if _, err := tx.Exec(ctx, "bank_pg", "UPDATE accounts SET balance = balance - $1 WHERE id = $2 AND balance >= $1",
+			amount, from, assent.Expect(1)); err != nil {
+			return err
 		}
-	}
-	return nil
-}
-
-// group holds the coordinators, one of which is the leader.
-type group []assent.TransactionServiceClient
-
-func dialGroup(addresses string) (all group) {
-	for _, address := range strings.Split(addresses, ",") {
-		all = append(all, assent.NewTransactionServiceClient(dial(address)))
-	}
-	return all
-}
-
-// ask retries a call on each coordinator in turn, until one responds and `done` is true.
-func (all group) ask(call func(context.Context, assent.TransactionServiceClient) (done bool, err error)) error {
-	giveUp, delay := time.Now().Add(retryFor), 10*time.Millisecond
-	for try := 0; ; try++ {
-		ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
-		done, err := call(ctx, all[try%len(all)])
-		cancel()
-		if done && err == nil {
-			return nil
-		}
-		switch status.Code(err) {
-		case codes.InvalidArgument, codes.NotFound, codes.AlreadyExists, codes.FailedPrecondition,
-			codes.Unauthenticated, codes.PermissionDenied, codes.Unimplemented:
-			return err // A retry would not help, but an earlier attempt may have taken effect.
-		}
-		if time.Now().After(giveUp) {
-			return fmt.Errorf("timed out after %v; last error: %v", retryFor, err)
-		}
-		wait := delay/2 + time.Duration(rand.Int63n(int64(delay/2)))
-		if advice := time.Duration(detail(err).GetRetryDelayMs()) * time.Millisecond; wait < advice {
-			wait = advice
-		}
-		time.Sleep(wait)
-		if delay *= 2; delay > 500*time.Millisecond {
-			delay = 500 * time.Millisecond
-		}
-	}
-}
-
-// work holds the statements of a transaction for one database.
-type work struct {
-	agent      assent.BranchServiceClient
-	resource   string
-	statements []*assent.Statement
-}
-
-func statement(sql string, numbers ...int64) *assent.Statement {
-	made := &assent.Statement{Sql: sql}
-	for _, number := range numbers {
-		made.Parameters = append(made.Parameters, &assent.Value{Kind: &assent.Value_Integer{Integer: number}})
-	}
-	return made
-}
-
-func (w work) do(gtrid string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
-	defer cancel()
-	reply, err := w.agent.Open(ctx, &assent.OpenRequest{
-		Gtrid: gtrid, Resource: w.resource, OpenId: w.resource, Statements: w.statements})
-	if err != nil {
-		return err // The call may have taken effect. An identical retry is safe; this example rolls back.
-	}
-	for _, result := range reply.Results {
-		if result.Error != nil {
-			return fmt.Errorf("%s: %s (%s)", w.resource, result.Error.Message, result.Error.DatabaseCode)
-		}
-		if result.RowsAffected != 1 { // An UPDATE that matches no row is not a database error.
-			return fmt.Errorf("%s: no such account, or not enough money", w.resource)
-		}
-	}
-	return nil
-}
-
-// transact commits all of the work or none, and returns the gtrid and the outcome. UNKNOWN is
-// neither success nor failure.
-func (all group) transact(parts ...work) (gtrid string, outcome assent.Outcome, err error) {
-	err = all.ask(func(ctx context.Context, one assent.TransactionServiceClient) (bool, error) {
-		reply, err := one.Begin(ctx, &assent.BeginRequest{Label: "transfer.go"})
-		gtrid = reply.GetGtrid()
-		return true, err
-	})
-	if err != nil {
-		return "", assent.Outcome_OUTCOME_ABORTED, err
-	}
-	for _, part := range parts {
-		if err = part.do(gtrid); err != nil {
-			// Without Commit it can only roll back: now, or at its deadline if this call is lost.
-			all.ask(func(ctx context.Context, one assent.TransactionServiceClient) (bool, error) {
-				_, err := one.Rollback(ctx, &assent.RollbackRequest{Gtrid: gtrid})
-				return true, err
-			})
-			return gtrid, assent.Outcome_OUTCOME_ABORTED, err
-		}
-	}
-	var reply *assent.CommitReply
-	err = all.ask(func(ctx context.Context, one assent.TransactionServiceClient) (_ bool, err error) {
-		reply, err = one.Commit(ctx, &assent.CommitRequest{Gtrid: gtrid})
-		outcome = reply.GetOutcome()
-		return outcome == assent.Outcome_OUTCOME_COMMITTED || outcome == assent.Outcome_OUTCOME_ABORTED, err
-	})
-	if err != nil {
-		return gtrid, assent.Outcome_OUTCOME_UNKNOWN, err
-	}
-	if reply.Abort != nil {
-		err = fmt.Errorf("%v: %s", reply.Abort.Cause, reply.Abort.Message)
-	}
-	return gtrid, outcome, err
+		_, err := tx.Exec(ctx, "bank_my", "UPDATE accounts SET balance = balance + ? WHERE id = ?", amount, to, assent.Expect(1))
+		return err
+	}, assent.Label("transfer"))
 }
 
 func main() {
-	log.SetFlags(0)
-	if len(os.Args) != 7 {
-		log.Fatal("usage: transfer COORDINATORS POSTGRESQL_AGENT MARIADB_AGENT FROM TO AMOUNT")
+	from, to := flag.Uint64("from", 1, "the account in PostgreSQL"), flag.Uint64("to", 2, "the account in MariaDB or MySQL")
+	amount := flag.Uint64("amount", 50, "the amount")
+	if flag.Parse(); flag.NArg() > 0 {
+		flag.Usage()
+		os.Exit(2)
 	}
-	var numbers [3]int64
-	for i, word := range os.Args[4:] {
-		number, err := strconv.ParseInt(word, 10, 64)
-		if err != nil {
-			log.Fatal(err)
+	if err := transfer(context.Background(), *from, *to, *amount); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		if errors.Is(err, assent.ErrOutcomeUnknown) {
+			os.Exit(3)
 		}
-		numbers[i] = number
-	}
-	from, to, amount := numbers[0], numbers[1], numbers[2]
-	gtrid, outcome, err := dialGroup(os.Args[1]).transact(
-		work{assent.NewBranchServiceClient(dial(os.Args[2])), "bank_pg", []*assent.Statement{
-			statement("UPDATE accounts SET balance = balance - $1 WHERE id = $2 AND balance >= $1", amount, from)}},
-		work{assent.NewBranchServiceClient(dial(os.Args[3])), "bank_my", []*assent.Statement{
-			statement("UPDATE accounts SET balance = balance + ? WHERE id = ?", amount, to)}})
-	if err != nil {
-		log.Print(err)
-	}
-	fmt.Println(outcome, gtrid)
-	switch outcome {
-	case assent.Outcome_OUTCOME_COMMITTED:
-	case assent.Outcome_OUTCOME_ABORTED:
 		os.Exit(1)
-	default:
-		os.Exit(3)
 	}
+	fmt.Println("COMMITTED")
 }

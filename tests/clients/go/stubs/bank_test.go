@@ -1,4 +1,4 @@
-package main
+package stubs
 
 import (
 	"context"
@@ -10,10 +10,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	assent "assent/v1"
+	assent "assent.example/assent.git/clients/go/assentv1"
 )
 
-// The cluster that test_go.py has started: its coordinators, and the agents of PostgreSQL and MariaDB.
+// The cluster that test_bank.py has started: its coordinators, and the agents of PostgreSQL and MariaDB.
 func cluster() (group, [2]string) {
 	agents := strings.Split(os.Getenv("ASSENT_AGENTS"), ",")
 	return dialGroup(os.Getenv("ASSENT_COORDINATORS")), [2]string{agents[0], agents[1]}

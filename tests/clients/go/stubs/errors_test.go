@@ -1,11 +1,11 @@
-package main
+package stubs
 
 import (
 	"context"
 	"strings"
 	"testing"
 
-	assent "assent/v1"
+	assent "assent.example/assent.git/clients/go/assentv1"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )

@@ -1,0 +1,120 @@
+package assent
+
+import (
+	"context"
+	"fmt"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/rpc"
+	"assent.example/assent.git/clients/go/internal/timing"
+	"assent.example/assent.git/clients/go/internal/work"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+)
+
+const traceParentKey = "traceparent"
+
+// begin sets t.gtrid if there is a transaction to roll back, even if it fails.
+func (t *transaction) begin() error {
+	if err := t.caller.Err(); err != nil {
+		return &AbortError{Cause: CauseClientRollback, Message: err.Error(), Err: err}
+	}
+	// Transactions that wait for each other's pools must not wait forever.
+	ctx, cancel := context.WithTimeout(t.caller, t.options.timeoutOrDefault())
+	defer cancel()
+	if err := t.connectDeclared(ctx); err != nil {
+		return err
+	}
+	t.plan()
+	var reply *pb.BeginReply
+	if t.shape != "" {
+		reply, t.recurs = t.client.ahead.take(t.shape)
+	}
+	if reply == nil {
+		var err error
+		if reply, err = t.sendBegin(); err != nil {
+			return err
+		}
+	}
+	t.client.liveness.attend(t.client.coordinators.LeaderOf(reply.Gtrid))
+	if err := t.adopt(reply); err != nil {
+		return err
+	}
+	return t.beginUnpooled()
+}
+
+// plan builds the Begin request.
+func (t *transaction) plan() {
+	o := t.options
+	t.request = &pb.BeginRequest{TimeoutMs: timing.ToMs(o.timeout), ClientKey: o.key, Label: o.label,
+		Protocol: o.protocol, Client: t.client.id, Isolation: o.isolation}
+	for _, resource := range o.resources {
+		t.request.Branches = append(t.request.Branches, &pb.BranchRequest{Resource: resource})
+	}
+	var sessions []string
+	for _, branch := range t.own {
+		branch.OfferVote()
+		t.request.Branches = append(t.request.Branches,
+			&pb.BranchRequest{Resource: branch.Source.Resource, AppHeld: branch.Held})
+		sessions = append(sessions, branch.Source.Resource, branch.Held.ConnectionId, branch.Held.Mark)
+	}
+	t.request.OnePhase = t.mayCommitInOnePhase()
+	if o.key == "" && o.traceParent == "" && !t.isSnapshot() {
+		t.shape = fmt.Sprintf("%d %q %d %d %t %q %q", o.timeout, o.label, o.protocol, o.isolation,
+			t.request.OnePhase, o.resources, sessions)
+	}
+}
+
+func (t *transaction) sendBegin() (*pb.BeginReply, error) {
+	ctx, reply := t.caller, &pb.BeginReply{}
+	call := rpc.Call{Method: "TransactionService/Begin", Request: t.request, Reply: reply, Group: rpc.AnyGroup,
+		RetryFor: t.client.config.Timeouts.Begin, RetryIf: rpc.Transient}
+	if t.isSnapshot() {
+		call.Group = rpc.FirstGroup
+	}
+	var header metadata.MD
+	if t.options.traceParent != "" {
+		ctx = metadata.NewOutgoingContext(ctx, metadata.Pairs(traceParentKey, t.options.traceParent))
+		call.Options = []grpc.CallOption{grpc.Header(&header)}
+	}
+	if failure := t.client.coordinators.Do(ctx, call); failure != nil {
+		if t.isSnapshot() && failure.Code == codes.FailedPrecondition { // A stuck branch prevents it.
+			return nil, unavailable("", failure, true)
+		}
+		return nil, notBegun(failure)
+	}
+	if reply.Outcome == pb.Outcome_OUTCOME_COMMITTED {
+		return nil, alreadyCommitted(t.options.key, reply.Gtrid)
+	}
+	if values := header.Get(traceParentKey); len(values) > 0 {
+		t.traceParent = values[0]
+	}
+	return reply, nil
+}
+
+func (t *transaction) adopt(reply *pb.BeginReply) error {
+	o := t.options
+	t.gtrid, t.token = reply.Gtrid, reply.Token
+	t.activate(reply.RemainingMs)
+	if reply.OnePhase {
+		t.localCommit = pb.LocalCommit_LOCAL_COMMIT_NEVER
+	}
+	// An older coordinator ignores the fields that it does not know.
+	if o.protocol != pb.Protocol_PROTOCOL_UNSPECIFIED && reply.Protocol != o.protocol ||
+		reply.Isolation != o.isolation || len(reply.Branches) != len(t.request.Branches) {
+		return work.Invalid("the coordinator is too old for this protocol or isolation level: upgrade it")
+	}
+	t.registered = map[string]*pb.RegisteredBranch{}
+	for _, branch := range reply.Branches[:len(o.resources)] {
+		if branch.Gid != "" { // Otherwise several agents serve it, and Open registers it.
+			t.registered[branch.Resource] = branch
+		}
+	}
+	for i, branch := range reply.Branches[len(o.resources):] {
+		if err := t.own[i].Register(branch.Gid, branch.Kind, branch.Statements); err != nil {
+			return err
+		}
+	}
+	return nil
+}

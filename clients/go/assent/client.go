@@ -1,0 +1,91 @@
+package assent
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"sync"
+	"time"
+
+	"assent.example/assent.git/clients/go/internal/rpc"
+	"assent.example/assent.git/clients/go/internal/timing"
+	"assent.example/assent.git/clients/go/internal/work"
+)
+
+// Client begins and joins transactions. Create one for the process; it is safe for concurrent use.
+type Client struct {
+	id           uint64
+	config       Config
+	intervals    timing.Intervals
+	coordinators *rpc.Coordinators
+	agents       *rpc.Agents
+	ahead        begunAhead
+	reports      reports
+	liveness     liveness
+
+	background context.Context // Ends at Close.
+	stop       context.CancelFunc
+	closing    sync.Once
+	mu         sync.Mutex
+	closed     bool
+	active     sync.WaitGroup // Transactions, joins and batches.
+}
+
+// NewClient validates the configuration. The client connects at its first call.
+func NewClient(config Config) (*Client, error) {
+	if err := config.complete(); err != nil {
+		return nil, err
+	}
+	c := &Client{id: randomID(), config: config, intervals: timing.Default}
+	c.ahead.keptFor, c.reports.client, c.liveness.client = c.intervals.Ahead, c, c
+	c.background, c.stop = context.WithCancel(context.Background())
+	c.coordinators = rpc.NewCoordinators(&rpc.Dialer{TLS: config.TLS, Options: config.DialOptions},
+		config.Coordinators, config.Timeouts.Attempt, c.ahead.expireAll)
+	c.agents = rpc.NewAgents(&rpc.Dialer{TLS: config.AgentTLS, Options: config.DialOptions},
+		config.ResourceAgents, config.Agents, config.Timeouts.Work)
+	return c, nil
+}
+
+// Close waits for running transactions, reports the finished ones, and closes the connections to the
+// servers. Do not call it inside a transaction.
+func (c *Client) Close() {
+	c.closing.Do(func() {
+		c.mu.Lock()
+		c.closed = true
+		c.mu.Unlock()
+		c.active.Wait()
+		c.reports.close()
+		c.liveness.leave()
+		c.stop()
+		c.coordinators.Close()
+		c.agents.Close()
+	})
+}
+
+// admit must be followed by c.active.Done if it succeeds.
+func (c *Client) admit() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.closed {
+		return work.Invalid("the client is closed")
+	}
+	c.active.Add(1)
+	return nil
+}
+
+func (c *Client) logf(format string, arguments ...any) {
+	c.config.Logger.Printf("assent: "+format, arguments...)
+}
+
+func randomID() uint64 {
+	var id uint64
+	if err := binary.Read(rand.Reader, binary.LittleEndian, &id); err != nil {
+		panic("assent: no random numbers: " + err.Error())
+	}
+	return id>>1 + 1
+}
+
+// cleanupContext is for statements that must run although the caller's context may have ended.
+func cleanupContext(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(work.Detach(ctx), timeout)
+}

@@ -1,0 +1,114 @@
+package assent
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"log"
+	"os"
+	"strings"
+	"time"
+
+	"assent.example/assent.git/clients/go/internal/rpc"
+	"assent.example/assent.git/clients/go/internal/work"
+	"google.golang.org/grpc"
+)
+
+// Config configures a Client. The zero value reads the addresses from the environment.
+type Config struct {
+	// Coordinators are nodes of one cluster, as HOST:PORT or unix:PATH. The default is the comma-separated
+	// variable ASSENT_COORDINATORS, or 127.0.0.1:7400.
+	Coordinators []string
+	// Agents are searched for each resource that is not in ResourceAgents. Without either, the default is
+	// the variable ASSENT_AGENTS, or 127.0.0.1:7410.
+	Agents []string
+	// ResourceAgents maps resources to the addresses of their agents.
+	ResourceAgents map[string]string
+	// TLS is for coordinators, and AgentTLS for agents. Nil means plain text, as on all Unix sockets.
+	TLS, AgentTLS *tls.Config
+	// OnePhase is the default of the option OnePhase.
+	OnePhase bool
+	Timeouts Timeouts
+	// Logger receives problems that no call can return. The default is log.Default().
+	Logger interface{ Printf(string, ...any) }
+	// DialOptions are added to all gRPC connections, for example for metrics. They must not retry calls.
+	DialOptions []grpc.DialOption
+}
+
+// Timeouts limit the calls to servers. A zero field selects its default.
+type Timeouts struct {
+	// Attempt limits one attempt at a coordinator (20 s). Commit may take 10 s to prepare and 5 s to apply.
+	Attempt time.Duration
+	// These say how long each kind of call is retried while its server is unreachable or at a limit
+	// (10 s, 5 s, 30 s and 5 s).
+	Begin, Work, Commit, Rollback time.Duration
+}
+
+// LoadTLS reads PEM files, such as those of `assentctl certs`. certFile and keyFile may both be empty.
+func LoadTLS(caFile, certFile, keyFile string) (*tls.Config, error) {
+	pem, err := os.ReadFile(caFile)
+	if err != nil {
+		return nil, work.Invalid("the CA file cannot be read: %v", err)
+	}
+	config := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
+	if !config.RootCAs.AppendCertsFromPEM(pem) {
+		return nil, work.Invalid("the CA file %q contains no PEM certificate", caFile)
+	}
+	if certFile != "" || keyFile != "" {
+		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+		if err != nil {
+			return nil, work.Invalid("the certificate %q and key %q cannot be loaded: %v", certFile, keyFile, err)
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	return config, nil
+}
+
+// complete fills in the defaults, copies what the caller could change, and validates the result.
+func (c *Config) complete() error {
+	c.Coordinators = addressesOr(c.Coordinators, "ASSENT_COORDINATORS", "127.0.0.1:7400")
+	if len(c.Agents) > 0 || len(c.ResourceAgents) == 0 {
+		c.Agents = addressesOr(c.Agents, "ASSENT_AGENTS", "127.0.0.1:7410")
+	}
+	if len(c.Coordinators) > rpc.NodesMax {
+		return work.Invalid("there are %d coordinators: list at most %d", len(c.Coordinators), rpc.NodesMax)
+	}
+	agents, fixed := append([]string{}, c.Agents...), map[string]string{}
+	for resource, address := range c.ResourceAgents {
+		agents, fixed[resource] = append(agents, address), address
+	}
+	c.ResourceAgents = fixed
+	for role, addresses := range map[string][]string{"coordinator": c.Coordinators, "agent": agents} {
+		for _, address := range addresses {
+			if err := rpc.CheckAddress(address); err != nil {
+				return work.Invalid("%s %v", role, err)
+			}
+		}
+	}
+	if c.Logger == nil {
+		c.Logger = log.Default()
+	}
+	t := &c.Timeouts
+	for field, seconds := range map[*time.Duration]time.Duration{
+		&t.Attempt: 20, &t.Begin: 10, &t.Work: 5, &t.Commit: 30, &t.Rollback: 5} {
+		if err := checkDuration("a field of Timeouts", *field, 24*time.Hour); err != nil {
+			return err
+		}
+		if *field == 0 {
+			*field = seconds * time.Second
+		}
+	}
+	return nil
+}
+
+func addressesOr(given []string, variable, fallback string) (addresses []string) {
+	if len(given) == 0 {
+		if value, set := os.LookupEnv(variable); set {
+			fallback = value
+		}
+		given = strings.Split(fallback, ",")
+	}
+	for _, address := range given {
+		addresses = append(addresses, strings.TrimSpace(address))
+	}
+	return addresses
+}

@@ -1,0 +1,73 @@
+package assent
+
+import (
+	"context"
+	"time"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/rpc"
+	"assent.example/assent.git/clients/go/internal/timing"
+)
+
+// abortWaitMax limits the retries of Rollback once the caller's context has ended.
+const abortWaitMax = time.Second
+
+func settled(reply *pb.CommitReply) bool { return outcomeOf(reply.Outcome) != Unknown }
+
+// sendCommit also carries the waiting reports, and may begin the next transaction.
+func (t *transaction) sendCommit(ctx context.Context, tickets []*pb.Ticket, done func(*pb.CommitReply) bool) (
+	*pb.CommitReply, *rpc.Failure) {
+	c, group := t.client, rpc.GroupOf(t.gtrid)
+	finished := c.reports.take(group)
+	request := &pb.CommitRequest{Gtrid: t.gtrid, Acknowledgement: t.options.acknowledgement, Tickets: tickets,
+		Finished: gidsOf(finished), LocalCommit: t.localCommit}
+	if t.localCommit != pb.LocalCommit_LOCAL_COMMIT_UNSPECIFIED {
+		request.Token = t.token
+	}
+	if t.recurs && t.localCommit != pb.LocalCommit_LOCAL_COMMIT_SENT && c.coordinators.HasTurn(t.gtrid) {
+		request.Next = t.request
+	}
+	retryFor := c.config.Timeouts.Commit
+	if t.isSnapshot() {
+		retryFor = c.config.Timeouts.Rollback
+	}
+	reply, sent := &pb.CommitReply{}, time.Now()
+	failure := c.coordinators.Do(ctx, rpc.Call{Method: "TransactionService/Commit", Request: request, Reply: reply,
+		Group: group, RetryFor: retryFor, RetryIf: rpc.Inconclusive, Settled: func() bool {
+			request.Next = nil // Each retry would begin another.
+			if t.shape != "" {
+				c.ahead.noteCommit(t.shape, sent, reply.Next)
+			}
+			if reply.Next != nil {
+				t.recurs = false
+				c.reports.schedule()
+			}
+			return done(reply)
+		}})
+	if failure != nil {
+		c.reports.putBack(group, finished)
+	}
+	return reply, failure
+}
+
+// sendRollback outlasts the caller's context, but then only briefly.
+func (tx *Tx) sendRollback(local pb.LocalCommit, retryFor time.Duration) (*pb.RollbackReply, *rpc.Failure) {
+	if tx.caller.Err() != nil {
+		retryFor = timing.Min(retryFor, abortWaitMax)
+	}
+	reply := &pb.RollbackReply{}
+	return reply, tx.client.coordinators.Do(tx.client.background, rpc.Call{Method: "TransactionService/Rollback",
+		Request: &pb.RollbackRequest{Gtrid: tx.gtrid, Token: tx.token, LocalCommit: local}, Reply: reply,
+		Group: rpc.GroupOf(tx.gtrid), RetryFor: retryFor, RetryIf: rpc.Inconclusive,
+		Settled: func() bool { return outcomeOf(reply.Outcome) != Unknown }})
+}
+
+// notRolledBack explains a final outcome of Rollback other than ABORTED.
+func (tx *Tx) notRolledBack(outcome pb.Outcome) error {
+	tx.setStatus(Status{GTRID: tx.gtrid, Outcome: outcomeOf(outcome)})
+	if outcome != pb.Outcome_OUTCOME_COMMITTED {
+		return outcomeExpired(tx.gtrid)
+	}
+	return &Error{Kind: ErrAtomicityViolated, GTRID: tx.gtrid, Message: "transaction " + tx.gtrid +
+		" has failed here, but another process has committed it: check the data before you retry"}
+}

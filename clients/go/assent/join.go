@@ -1,0 +1,205 @@
+package assent
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/own"
+	"assent.example/assent.git/clients/go/internal/rpc"
+	"assent.example/assent.git/clients/go/internal/timing"
+	"google.golang.org/grpc/codes"
+)
+
+const joinResultBytesMax = 1 << 20
+
+// Join calls f in a transaction that another process began; header is the result of its Tx.Header. All of
+// the work counts, or none. If Join returns nil, the work commits or rolls back with the caller's. If f
+// fails, the whole transaction is aborted. Join does not retry.
+//
+// With IdempotencyKey, f is not called again after a join with that key has finished in the transaction.
+func (c *Client) Join(ctx context.Context, header string, f func(*Tx) error, options ...Option) error {
+	_, err := c.JoinResult(ctx, header, func(tx *Tx) ([]byte, error) { return nil, f(tx) }, options...)
+	return err
+}
+
+// JoinResult is Join for a function with a result. With IdempotencyKey the coordinator stores the result, up
+// to 1 MiB for each transaction, and returns it to retries.
+func (c *Client) JoinResult(ctx context.Context, header string, f func(*Tx) ([]byte, error), options ...Option) (
+	[]byte, error) {
+	o, err := c.collect("Join", forJoin, options)
+	if err != nil {
+		return nil, err
+	}
+	j := &join{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_AGENT), id: own.NewID()}
+	if j.gtrid, j.token, err = parseHeader(header); err != nil {
+		return nil, err
+	}
+	if err := c.admit(); err != nil {
+		return nil, err
+	}
+	defer c.active.Done()
+	return j.run(f)
+}
+
+// join is a unit of work in another process's transaction (docs/internals/protocols.md 5.5). This process
+// does not receive the outcome, so the agents finish its own branches.
+type join struct {
+	*Tx
+	id string
+}
+
+func (j *join) run(f func(*Tx) ([]byte, error)) (result []byte, err error) {
+	started, err := j.register()
+	switch {
+	case err != nil:
+		return nil, err
+	case started.AlreadyFinished && started.ResultDropped:
+		return nil, &Error{Kind: ErrResultDropped, GTRID: j.gtrid, Message: "the join with the key " +
+			quote(j.options.key) + " has finished in transaction " + j.gtrid}
+	case started.AlreadyFinished:
+		return started.Result, nil
+	}
+	j.activate(started.RemainingMs)
+	defer j.release()
+	if err = j.connectDeclared(j.ctx); err == nil {
+		err = j.beginUnpooled()
+	}
+	if err != nil {
+		return nil, j.abort(&setback{failed: err})
+	}
+	if s := j.runBody(func(tx *Tx) (err error) {
+		result, err = f(tx)
+		return err
+	}, j.abort); s != nil {
+		return nil, j.abort(s)
+	}
+	if err := firstError(j.prepareOwn(), j.caller.Err()); err != nil {
+		return nil, j.abort(&setback{failed: err})
+	}
+	if err := j.finish(result); err != nil {
+		return nil, err
+	}
+	if len(j.callbacks) > 0 {
+		go j.awaitCommit()
+	}
+	return result, nil
+}
+
+func (j *join) call(ctx context.Context, method string, request, reply any, retryFor time.Duration) *rpc.Failure {
+	return j.client.coordinators.Do(ctx, rpc.Call{Method: "TransactionService/" + method, Request: request,
+		Reply: reply, Group: rpc.GroupOf(j.gtrid), RetryFor: retryFor, RetryIf: rpc.Transient})
+}
+
+// register waits while another join with the same key is running.
+func (j *join) register() (*pb.StartJoinReply, error) {
+	o, timeouts := j.options, j.client.config.Timeouts
+	request := &pb.StartJoinRequest{Gtrid: j.gtrid, JoinId: j.id, Key: o.key, Fingerprint: o.fingerprint,
+		Label: o.label, Token: j.token}
+	if request.Label == "" && len(os.Args) > 0 {
+		request.Label = printable(filepath.Base(os.Args[0]), 128)
+	}
+	giveUpAt, pauses := time.Now().Add(timeouts.Work), timing.Backoff{Max: 500 * time.Millisecond}
+	for {
+		reply := &pb.StartJoinReply{}
+		failure := j.call(j.caller, "StartJoin", request, reply, timeouts.Begin)
+		if failure == nil {
+			return reply, nil
+		}
+		if failure.Code != codes.AlreadyExists || timing.Left(giveUpAt) == 0 ||
+			!timing.Sleep(j.caller, pauses.Next(timing.FromMs(failure.Detail.GetRetryDelayMs()))) {
+			return nil, j.notStarted(failure)
+		}
+	}
+}
+
+// notStarted is an abort only if the transaction is: an earlier attempt of this request may still count.
+func (j *join) notStarted(failure *rpc.Failure) error {
+	e := callError(j.gtrid, failure)
+	switch {
+	case failure.Reason() == pb.Reason_REASON_NOT_ACTIVE:
+		if status, _ := j.client.Status(j.caller, j.gtrid); status.Outcome == Aborted {
+			return status.Abort
+		}
+		e.Kind = ErrJoinTooLate
+	case failure.Code == codes.AlreadyExists:
+		e.Kind, e.Err = ErrKeyInUse, j.caller.Err()
+	case e.Kind == ErrInvalid && j.options.key != "" && strings.Contains(failure.Message, "fingerprint"):
+		e.Kind = ErrKeyMismatch
+	}
+	return e
+}
+
+func (j *join) finish(result []byte) error {
+	j.leaveOwnToAgents()
+	request := &pb.FinishJoinRequest{Gtrid: j.gtrid, JoinId: j.id, Token: j.token}
+	if j.options.key != "" {
+		if request.ResultDropped = len(result) > joinResultBytesMax; !request.ResultDropped {
+			request.Result = result
+		}
+	}
+	var reply pb.FinishJoinReply
+	timeouts := j.client.config.Timeouts
+	failure := j.call(j.client.background, "FinishJoin", request, &reply, timeouts.Commit)
+	if failure != nil {
+		// It may have arrived. Only a confirmed rollback makes it safe to report a failure.
+		rolledBack, lost := j.sendRollback(pb.LocalCommit_LOCAL_COMMIT_UNSPECIFIED, timeouts.Rollback)
+		if lost != nil {
+			return outcomeUnknown(j.gtrid, failure.Message, nil)
+		}
+		if reply.Outcome = rolledBack.Outcome; reply.Outcome == pb.Outcome_OUTCOME_ABORTED {
+			cause := unavailable(j.gtrid, failure, rpc.Transient(failure))
+			if failure.Denied() {
+				cause = deniedWork(j.gtrid, "", failure)
+			}
+			return j.explain(&setback{failed: cause}, rolledBack.Abort)
+		}
+	}
+	switch outcomeOf(reply.Outcome) {
+	case Aborted:
+		return j.explain(&setback{failed: newAbort(j.gtrid, reply.Abort)}, nil)
+	case Expired:
+		return outcomeExpired(j.gtrid)
+	}
+	return nil
+}
+
+// abort fails the join. Even without a reply the transaction cannot commit, because the join stays unfinished.
+func (j *join) abort(s *setback) error {
+	j.endOwn(j.own, (*own.Branch).Abandon) // This may correct the cause.
+	defer j.leaveOwnToAgents()
+	cause := j.localCause(s)
+	failure := &pb.JoinFailure{Message: printable(cause.Message, 1024)}
+	if cause.Retryable {
+		failure.BranchCause, failure.DatabaseCode, failure.Resource = cause.BranchCause.toWire(), cause.DatabaseCode, cause.Resource
+		if !cause.BranchCause.transient() {
+			failure.BranchCause = pb.BranchCause_BRANCH_CAUSE_UNAVAILABLE
+		}
+	}
+	var reply pb.FinishJoinReply
+	if lost := j.call(j.client.background, "FinishJoin", &pb.FinishJoinRequest{Gtrid: j.gtrid, JoinId: j.id,
+		Failure: failure, Token: j.token}, &reply, j.client.config.Timeouts.Rollback); lost != nil {
+		j.client.logf("transaction %s: the failure of a join was not confirmed: %s", j.gtrid, lost.Message)
+		return j.explain(s, nil)
+	}
+	switch outcomeOf(reply.Outcome) {
+	case Aborted:
+		j.endOwn(j.own, (*own.Branch).Rollback)
+	case Committed, Expired:
+		return j.notRolledBack(reply.Outcome)
+	}
+	return j.explain(s, reply.Abort)
+}
+
+// awaitCommit runs the callbacks when they can see the transaction's rows.
+func (j *join) awaitCommit() {
+	c := j.client
+	wait := timing.Left(j.deadline) + c.config.Timeouts.Commit
+	status, err := c.await(c.background, j.gtrid, wait, func(s Status) bool {
+		return s.Outcome != Unknown && len(s.Pending) == 0
+	})
+	j.runCallbacks(status.Outcome, err)
+}

@@ -1,0 +1,71 @@
+package assent
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/rpc"
+	"assent.example/assent.git/clients/go/internal/timing"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/connectivity"
+)
+
+const reattendPause = 100 * time.Millisecond
+
+// liveness keeps a stream open at each leader. If this process dies, the leader notices that, and rolls its
+// transactions back before their deadlines.
+type liveness struct {
+	client  *Client
+	streams sync.Map // The *grpc.ClientConn of each address.
+	warning sync.Once
+}
+
+// attend is called with the leader of each new transaction.
+func (l *liveness) attend(address string) {
+	if _, open := l.streams.Load(address); open {
+		return
+	}
+	if conn, failure := l.client.coordinators.Conn(address); failure == nil {
+		if _, open := l.streams.LoadOrStore(address, conn); !open {
+			go l.keepOpen(address, conn)
+		}
+	}
+}
+
+func (l *liveness) keepOpen(address string, conn *grpc.ClientConn) {
+	ctx := l.client.background
+	for {
+		stream, err := pb.NewTransactionServiceClient(conn).Attend(ctx, &pb.AttendRequest{Client: l.client.id},
+			grpc.WaitForReady(true))
+		for err == nil {
+			_, err = stream.Recv()
+		}
+		failure := rpc.FailureOf(err, "Attend at coordinator "+address)
+		if failure.Denied() {
+			l.warning.Do(func() { l.client.logf("%s", failure.Message) })
+		}
+		if failure.Answered { // Not the leader, or denied: the next Begin there tries again.
+			l.streams.Delete(address)
+			return
+		}
+		if failure.Code == codes.Unimplemented || !timing.Sleep(ctx, reattendPause) {
+			return
+		}
+	}
+}
+
+// leave tells the leaders that the end of the streams is no crash.
+func (l *liveness) leave() {
+	ctx, cancel := context.WithTimeout(l.client.background, reportTimeout)
+	defer cancel()
+	l.streams.Range(func(_, value any) bool {
+		if conn := value.(*grpc.ClientConn); conn.GetState() == connectivity.Ready {
+			// A failure is harmless, because no transaction is running.
+			_, _ = pb.NewTransactionServiceClient(conn).ReportFinished(ctx, &pb.ReportFinishedRequest{Leaving: l.client.id})
+		}
+		return true
+	})
+}

@@ -1,0 +1,205 @@
+package assent
+
+import (
+	"time"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/own"
+	"assent.example/assent.git/clients/go/internal/work"
+)
+
+const (
+	defaultTimeout  = time.Minute // The coordinator's, unless it is configured otherwise.
+	defaultRetryFor = 30 * time.Second
+	branchesMax     = 64
+)
+
+// Option configures Run, Join, Batch or Snapshot. A call refuses an option that does not apply to it.
+type Option struct {
+	name  string
+	calls callKind
+	apply func(*options) error
+}
+
+type callKind uint
+
+const (
+	forRun callKind = 1 << iota
+	forJoin
+	forBatch
+	forSnapshot
+)
+
+type options struct {
+	label, key, fingerprint, traceParent string
+	timeout, retryFor                    time.Duration
+	protocol                             pb.Protocol
+	isolation                            pb.TransactionIsolation
+	acknowledgement                      pb.Acknowledgement
+	onePhase                             bool
+	resources                            []string
+	sources                              []own.Source
+}
+
+func (c *Client) collect(call string, kind callKind, given []Option) (*options, error) {
+	o := &options{retryFor: defaultRetryFor, onePhase: c.config.OnePhase,
+		acknowledgement: pb.Acknowledgement_ACKNOWLEDGEMENT_APPLIED}
+	for _, option := range given {
+		if option.calls&kind == 0 {
+			return nil, work.Invalid("the option %q does not apply to %s", option.name, call)
+		}
+		if err := option.apply(o); err != nil {
+			return nil, err
+		}
+	}
+	if o.protocol != pb.Protocol_PROTOCOL_UNSPECIFIED && len(o.sources) > 0 {
+		return nil, work.Invalid("ThreePhase and ParallelCommit do not support Using: run the statements with Tx.Exec")
+	}
+	if count := len(o.resources) + len(o.sources); count > branchesMax {
+		return nil, work.Invalid("Resources and Using name %d branches: at most %d are allowed", count, branchesMax)
+	}
+	return o, nil
+}
+
+// Database is a pool or connection of the application for one resource. The packages assentsql, assentpgx
+// and assentpgx4 implement it.
+type Database interface {
+	// Source is internal to this module.
+	Source() own.Source
+}
+
+// Using takes a connection from each database at the start, in this order, and registers it with Begin.
+// Only such a connection can use the short commit path; any other is enlisted through its agent at its
+// first statement. It applies to Run and Join.
+func Using(databases ...Database) Option {
+	return Option{"Using", forRun | forJoin, func(o *options) error {
+		for _, database := range databases {
+			if database == nil {
+				return work.Invalid("a database of Using is nil")
+			}
+			o.sources = append(o.sources, database.Source())
+		}
+		return nil
+	}}
+}
+
+// Label names the transaction or join for operators, in at most 128 bytes.
+func Label(label string) Option {
+	return Option{"Label", forRun | forJoin | forBatch | forSnapshot, func(o *options) error {
+		o.label = label
+		return checkText("the label", label, 128)
+	}}
+}
+
+// IdempotencyKey makes the work count at most once. For Run and Batch it has at most 128 bytes, and is
+// retained for an hour after the commit. For a join it has at most 256 bytes, and lasts for the transaction.
+func IdempotencyKey(key string) Option {
+	return Option{"IdempotencyKey", forRun | forJoin | forBatch, func(o *options) error {
+		if o.key = key; key == "" {
+			return work.Invalid("the idempotency key is empty: pass one, or omit the option")
+		}
+		return checkText("the idempotency key", key, 256) // The coordinator checks the lower limit.
+	}}
+}
+
+// Fingerprint is a digest of a join's request, in at most 128 bytes. It detects the reuse of an idempotency
+// key for another request.
+func Fingerprint(fingerprint string) Option {
+	return Option{"Fingerprint", forJoin, func(o *options) error {
+		o.fingerprint = fingerprint
+		return checkText("the fingerprint", fingerprint, 128)
+	}}
+}
+
+// Timeout rolls the transaction back unless its commit starts in time. The default is 60 s.
+func Timeout(timeout time.Duration) Option {
+	return Option{"Timeout", forRun | forBatch | forSnapshot, func(o *options) error {
+		o.timeout = timeout
+		return checkDuration("Timeout", timeout, time.Hour)
+	}}
+}
+
+// RetryFor says how long Run and Batch retry after transient errors. The default is 30 s; 0 makes one attempt.
+func RetryFor(period time.Duration) Option {
+	return Option{"RetryFor", forRun | forBatch, func(o *options) error {
+		o.retryFor = period
+		return checkDuration("RetryFor", period, 24*time.Hour)
+	}}
+}
+
+// Serializable isolates the transaction across all its databases and joins (docs/guides/isolation.md).
+func Serializable() Option {
+	return set("Serializable", forRun|forBatch, func(o *options) {
+		o.isolation = pb.TransactionIsolation_TRANSACTION_ISOLATION_SERIALIZABLE
+	})
+}
+
+// OnePhase lets a transaction that has used only one PostgreSQL connection commit without PREPARE. As with
+// a local transaction, some crashes then leave the outcome unknown permanently.
+func OnePhase(allowed bool) Option {
+	return set("OnePhase", forRun, func(o *options) { o.onePhase = allowed })
+}
+
+// ThreePhase lets a majority of the agents decide, even without coordinators.
+func ThreePhase() Option {
+	return set("ThreePhase", forRun|forBatch, func(o *options) { o.protocol = pb.Protocol_PROTOCOL_THREE_PHASE })
+}
+
+// ParallelCommit writes the log while the branches prepare. It shortens only a commit with ReturnWhenDecided.
+func ParallelCommit() Option {
+	return set("ParallelCommit", forRun|forBatch, func(o *options) { o.protocol = pb.Protocol_PROTOCOL_PARALLEL })
+}
+
+// ReturnWhenDecided makes Run return once the decision is durable, before the agents have applied it.
+func ReturnWhenDecided() Option {
+	return set("ReturnWhenDecided", forRun, func(o *options) {
+		o.acknowledgement = pb.Acknowledgement_ACKNOWLEDGEMENT_DECIDED
+	})
+}
+
+// Resources registers agent-held branches with Begin, which saves a round trip for each. The transaction
+// must use all of them.
+func Resources(names ...string) Option {
+	return Option{"Resources", forRun, func(o *options) error {
+		o.resources = append(o.resources, names...)
+		return checkResources(names...)
+	}}
+}
+
+// TraceParent is the W3C Trace Context of the caller's span.
+func TraceParent(header string) Option {
+	return set("TraceParent", forRun|forSnapshot, func(o *options) {
+		for _, c := range header {
+			if c < ' ' || c > '~' {
+				return // Trace Context ignores a malformed header, but gRPC would fail the call.
+			}
+		}
+		o.traceParent = header
+	})
+}
+
+func set(name string, calls callKind, apply func(*options)) Option {
+	return Option{name, calls, func(o *options) error {
+		apply(o)
+		return nil
+	}}
+}
+
+func checkResources(names ...string) error {
+	for _, name := range names {
+		if name == "" {
+			return work.Invalid("a resource name is empty: pass the database's name in its agent's configuration")
+		}
+		if err := checkText("the resource name", name, 256); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (o *options) timeoutOrDefault() time.Duration {
+	if o.timeout == 0 {
+		return defaultTimeout
+	}
+	return o.timeout
+}

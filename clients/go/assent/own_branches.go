@@ -1,0 +1,167 @@
+package assent
+
+import (
+	"context"
+	"sync"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/own"
+	"assent.example/assent.git/clients/go/internal/rpc"
+	"assent.example/assent.git/clients/go/internal/work"
+)
+
+// host gives the driver adapters access to a transaction.
+type host struct{ tx *Tx }
+
+func (h host) Enter(ctx context.Context, source own.Source, sql string) (*own.Call, error) {
+	op, err := h.tx.start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	branch, err := h.tx.ownBranch(source)
+	if err == nil {
+		err = op.Take(&branch.Turn, source.Resource)
+	}
+	if err == nil && !branch.Begun() {
+		err = h.tx.beginOwn(op.Context(), branch)
+	}
+	if err != nil {
+		return nil, op.End(err)
+	}
+	call, err := branch.Admit(op, sql)
+	if err != nil {
+		op.End(err)
+	}
+	return call, err
+}
+
+// ownBranch finds or adds the source's branch.
+func (tx *Tx) ownBranch(source own.Source) (*own.Branch, error) {
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	if tx.stuck {
+		return nil, ErrTxDone
+	}
+	for _, branch := range tx.own {
+		if branch.Source.Resource == source.Resource && branch.Source.Origin == source.Origin {
+			return branch, nil
+		}
+	}
+	if err := checkResources(source.Resource); err != nil {
+		return nil, err
+	}
+	if source.Acquire == nil {
+		return nil, work.Invalid("%s: the pool or connection is nil", source.Resource)
+	}
+	if tx.isSnapshot() {
+		return nil, work.Invalid("%s: a snapshot reads only through the agents: use Tx.Query", source.Resource)
+	}
+	branch := own.NewBranch(source, own.Settings{Client: tx.client.id, Finisher: tx.finisher,
+		PrimaryCheck: tx.client.intervals.PrimaryCheck})
+	tx.own = append(tx.own, branch)
+	return branch, nil
+}
+
+// connectDeclared takes the connections of Using.
+func (tx *Tx) connectDeclared(ctx context.Context) error {
+	for _, source := range tx.options.sources {
+		branch, err := tx.ownBranch(source)
+		if err == nil && !branch.Connected() {
+			err = branch.Connect(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// beginUnpooled begins the branches on connections that the application could use without a handle. Before
+// BEGIN, such a statement would commit independently. The other branches wait for their first statement.
+func (tx *Tx) beginUnpooled() error {
+	for _, branch := range tx.own {
+		if !branch.Source.Pooled {
+			if err := tx.beginOwn(tx.ctx, branch); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// beginOwn performs the steps that the branch still lacks.
+func (tx *Tx) beginOwn(ctx context.Context, branch *own.Branch) error {
+	ctx, cancel := context.WithDeadline(ctx, tx.deadline.Add(rpc.DeadlineSlack)) // A pool may be exhausted.
+	defer cancel()
+	if !branch.Connected() {
+		if err := branch.Connect(ctx); err != nil {
+			return err
+		}
+	}
+	if resource := branch.Source.Resource; branch.GID == "" {
+		var reply pb.EnlistReply
+		if _, failure := tx.client.agents.First(ctx, resource, rpc.AgentCall{
+			Method: "Enlist", Reply: &reply, Deadline: tx.deadline, Request: &pb.EnlistRequest{
+				Gtrid: tx.gtrid, Resource: resource, OpenId: own.NewID(), AppHeld: branch.Held, Token: tx.token},
+		}); failure != nil {
+			return agentError(tx.gtrid, resource, failure)
+		}
+		if err := branch.Register(reply.Gid, reply.Kind, reply.Statements); err != nil {
+			return err
+		}
+	}
+	return branch.Begin(ctx)
+}
+
+func (tx *Tx) usedOwn() (used []*own.Branch) {
+	for _, branch := range tx.own {
+		if branch.Used() {
+			used = append(used, branch)
+		}
+	}
+	return used
+}
+
+// prepareOwn returns the first failure.
+func (tx *Tx) prepareOwn() error {
+	for _, failure := range concurrently(tx.usedOwn(), func(b *own.Branch) *own.Failure { return b.Prepare(tx.preparing) }) {
+		if failure != nil {
+			return failure
+		}
+	}
+	return nil
+}
+
+// endOwn runs a step that ends branches, even if the caller's context has ended.
+func (tx *Tx) endOwn(branches []*own.Branch, step func(*own.Branch, context.Context)) {
+	ctx, cancel := cleanupContext(tx.caller, tx.client.config.Timeouts.Rollback)
+	defer cancel()
+	concurrently(branches, func(b *own.Branch) bool {
+		step(b, ctx)
+		return true
+	})
+}
+
+// leaveOwnToAgents also releases the connections that were never used.
+func (tx *Tx) leaveOwnToAgents() {
+	for _, branch := range tx.own {
+		branch.LeaveToAgent()
+	}
+}
+
+func concurrently[R any](branches []*own.Branch, step func(*own.Branch) R) []R {
+	results := make([]R, len(branches))
+	var others sync.WaitGroup
+	for i := len(branches) - 1; i > 0; i-- {
+		others.Add(1)
+		go func(i int) {
+			defer others.Done()
+			results[i] = step(branches[i])
+		}(i)
+	}
+	if len(branches) > 0 {
+		results[0] = step(branches[0])
+	}
+	others.Wait()
+	return results
+}

@@ -1,0 +1,105 @@
+package assent
+
+import (
+	"context"
+	"time"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/timing"
+	"assent.example/assent.git/clients/go/internal/work"
+)
+
+// Run calls f in a new transaction, and commits it if f returns nil. After a transient error, such as a
+// deadlock, it calls f again in another transaction; f must therefore have no effects outside of it.
+//
+// Run returns nil only if the transaction has committed. After ErrAborted no database keeps any change, and
+// the error wraps the one that f returned. After ErrOutcomeUnknown the transaction may have committed.
+//
+// If ctx ends before the commit has started, running statements are interrupted and the transaction is
+// rolled back. If it ends later, Run returns ErrOutcomeUnknown, and the commit continues in the background.
+func (c *Client) Run(ctx context.Context, f func(*Tx) error, options ...Option) error {
+	o, err := c.collect("Run", forRun, options)
+	if err != nil {
+		return err
+	}
+	if err := c.admit(); err != nil {
+		return err
+	}
+	defer c.active.Done()
+	return retry(ctx, o.retryFor, func() (bool, error) {
+		t := &transaction{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
+		err := t.run(f)
+		return err != nil && worthRetrying(err) && t.canReconnect(), err
+	})
+}
+
+// Snapshot calls f in a read-only transaction that sees each other transaction in all of the resources or
+// in none. It reads through the agents, is not retried, and returns the error of f unchanged.
+func (c *Client) Snapshot(ctx context.Context, resources []string, f func(*Tx) error, options ...Option) error {
+	o, err := c.collect("Snapshot", forSnapshot, options)
+	if err != nil {
+		return err
+	}
+	if len(resources) == 0 || len(resources) > branchesMax {
+		return work.Invalid("a snapshot has %d resources: name 1 to %d", len(resources), branchesMax)
+	}
+	if err := checkResources(resources...); err != nil {
+		return err
+	}
+	if err := c.admit(); err != nil {
+		return err
+	}
+	defer c.active.Done()
+	o.resources, o.isolation = resources, pb.TransactionIsolation_TRANSACTION_ISOLATION_SNAPSHOT
+	c.reports.sendAll(ctx) // The commit barrier waits for unreported branches.
+	var read bool
+	var returned error
+	t := &transaction{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
+	err = t.run(func(tx *Tx) error {
+		read, returned = true, f(tx)
+		return returned
+	})
+	if read { // The end only frees the sessions: what was read is valid whatever the outcome.
+		return returned
+	}
+	return err
+}
+
+// retry returns the error of the last attempt.
+func retry(ctx context.Context, period time.Duration, attempt func() (again bool, err error)) error {
+	giveUpAt, pauses := time.Now().Add(period), timing.Backoff{Max: time.Second}
+	for {
+		again, err := attempt()
+		if !again {
+			return err
+		}
+		pause := pauses.Next(0)
+		if pause >= time.Until(giveUpAt) {
+			return err
+		}
+		if ctx.Err() != nil || !timing.Sleep(ctx, pause) {
+			return withContextError(err, ctx.Err())
+		}
+	}
+}
+
+// worthRetrying looks only at the outermost error: those inside may belong to other transactions.
+func worthRetrying(err error) bool {
+	switch e := err.(type) {
+	case *AbortError:
+		return e.Retryable || e.Cause == CauseKeyConflict // The next Begin names the transaction with the key.
+	case *Error:
+		return e.Kind == ErrKeyInUse
+	}
+	return false
+}
+
+func withContextError(err, ended error) error {
+	switch e := err.(type) {
+	case *AbortError:
+		e.first = ended
+	case *Error:
+		e.Err = ended
+	}
+	return err
+}

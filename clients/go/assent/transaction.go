@@ -1,0 +1,195 @@
+package assent
+
+import (
+	"context"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/own"
+	"assent.example/assent.git/clients/go/internal/rpc"
+)
+
+// transaction is one attempt of the process that begins and ends it.
+type transaction struct {
+	*Tx
+	request *pb.BeginRequest
+	shape   string // Equal for interchangeable requests. Empty if it cannot be begun ahead.
+	recurs  bool   // Commit should begin the next one.
+	// localCommit is UNSPECIFIED unless Begin has allowed one phase. It goes with every Commit and Rollback.
+	localCommit pb.LocalCommit
+}
+
+func (t *transaction) run(f func(*Tx) error) error {
+	defer func() { t.release() }()
+	if err := t.begin(); err != nil {
+		if t.gtrid != "" {
+			return t.abort(&setback{failed: err})
+		}
+		t.leaveOwnToAgents()
+		if _, inDatabase := err.(*own.Failure); inDatabase {
+			return t.localCause(&setback{failed: err})
+		}
+		return err
+	}
+	if s := t.runBody(f, t.abort); s != nil {
+		return t.abort(s)
+	}
+	return t.commit()
+}
+
+// canReconnect is false if a connection is closed that no pool replaces.
+func (t *transaction) canReconnect() bool {
+	for _, branch := range t.own {
+		if !branch.Source.Pooled && branch.Discarded() {
+			return false
+		}
+	}
+	return !t.stuck
+}
+
+// abort rolls back a transaction for which Commit was not sent.
+func (t *transaction) abort(s *setback) error {
+	t.endOwn(t.own, (*own.Branch).Abandon)
+	defer t.leaveOwnToAgents()
+	// Without a reply it aborts at its deadline. Only prepared branches would keep their locks until then.
+	retryFor := t.client.config.Timeouts.Rollback
+	for _, branch := range t.own {
+		if branch.Prepared() {
+			retryFor = t.client.config.Timeouts.Commit
+		}
+	}
+	reply, failure := t.sendRollback(t.localCommit, retryFor)
+	if failure != nil {
+		return t.explain(s, nil)
+	}
+	if reply.Outcome != pb.Outcome_OUTCOME_ABORTED {
+		return t.notRolledBack(reply.Outcome)
+	}
+	t.endOwn(t.own, (*own.Branch).Rollback)
+	return t.explain(s, reply.Abort)
+}
+
+func (t *transaction) commit() error {
+	if t.options.key != "" && len(t.own) > 0 && len(t.usedOwn()) == 0 {
+		// The key is logged only if a branch is prepared.
+		if err := t.beginOwn(t.preparing, t.own[0]); err != nil {
+			return t.abort(&setback{failed: err})
+		}
+	}
+	if ended, err := t.tryOnePhase(); ended {
+		return err
+	}
+	if err := firstError(t.prepareOwn(), t.caller.Err()); err != nil {
+		return t.abort(&setback{failed: err})
+	}
+	return t.decide(t.tickets())
+}
+
+func (t *transaction) tickets() (tickets []*pb.Ticket) {
+	for _, branch := range t.held {
+		if branch.ticket != nil {
+			tickets = append(tickets, branch.ticket)
+		}
+	}
+	for _, branch := range t.own {
+		if ticket := branch.Ticket(); ticket != nil {
+			tickets = append(tickets, ticket)
+		}
+	}
+	return tickets
+}
+
+// decide sends Commit. That outlasts the caller's context: otherwise the request might never arrive, and
+// the prepared branches would keep their locks until the deadline.
+func (t *transaction) decide(tickets []*pb.Ticket) error {
+	var reply *pb.CommitReply
+	var failure *rpc.Failure
+	answered := make(chan struct{})
+	send := func() {
+		defer close(answered)
+		reply, failure = t.sendCommit(t.client.background, tickets, settled)
+	}
+	if t.caller.Done() == nil {
+		send()
+	} else {
+		go send()
+	}
+	select {
+	case <-answered:
+		return t.conclude(tickets, reply, failure)
+	case <-t.caller.Done():
+	}
+	for _, branch := range t.own {
+		if !branch.Source.Pooled { // The application may use it as soon as Run returns.
+			branch.LeaveToAgent()
+		}
+	}
+	t.client.active.Add(1)
+	go func() {
+		defer t.client.active.Done()
+		<-answered
+		t.conclude(tickets, reply, failure)
+	}()
+	return outcomeUnknown(t.gtrid, "the context ended during the commit, which continues", t.caller.Err())
+}
+
+// conclude ends the own branches as the reply to Commit says.
+func (t *transaction) conclude(tickets []*pb.Ticket, reply *pb.CommitReply, failure *rpc.Failure) error {
+	if failure != nil {
+		t.leaveOwnToAgents()
+		return t.report(Status{GTRID: t.gtrid}, outcomeUnknown(t.gtrid, failure.Message, nil))
+	}
+	for _, pending := range reply.Pending {
+		for _, branch := range t.own {
+			if branch.GID == pending.Gid {
+				branch.Verify(pending.LaterEvidence)
+			}
+		}
+	}
+	status := statusOfCommit(t.gtrid, reply)
+	switch status.Outcome {
+	case Committed:
+		status = t.commitOwn(status, tickets)
+	case Aborted:
+		t.endOwn(t.own, (*own.Branch).Rollback)
+	}
+	t.leaveOwnToAgents()
+	return t.report(status, status.err())
+}
+
+func (t *transaction) commitOwn(status Status, tickets []*pb.Ticket) Status {
+	used := t.usedOwn()
+	ctx, cancel := cleanupContext(t.caller, t.client.config.Timeouts.Commit)
+	defer cancel()
+	var gids []string
+	for i, committed := range concurrently(used, func(b *own.Branch) bool { return b.Commit(ctx) }) {
+		if committed {
+			gids = append(gids, used[i].GID)
+		}
+	}
+	if len(gids) == 0 {
+		return status
+	}
+	t.leaveOwnToAgents()
+	t.client.reports.add(t.gtrid, gids)
+	if t.locking { // Its locks are held until the report arrives.
+		t.client.reports.sendNow(context.Background(), t.gtrid)
+	}
+	status = status.without(gids)
+	if len(status.Pending) == 0 || len(gids) < len(used) ||
+		t.options.acknowledgement != pb.Acknowledgement_ACKNOWLEDGEMENT_APPLIED {
+		return status
+	}
+	// The coordinator did not wait for the agents' branches while it waited for these.
+	if reply, failure := t.sendCommit(t.caller, tickets, settled); failure == nil && reply.Outcome == pb.Outcome_OUTCOME_COMMITTED {
+		return statusOfCommit(t.gtrid, reply).without(gids)
+	}
+	return status
+}
+
+// report publishes the result of a commit, and returns err.
+func (t *transaction) report(status Status, err error) error {
+	t.setStatus(status)
+	t.client.warnIfHeuristic(status)
+	t.runCallbacks(status.Outcome, err)
+	return err
+}

@@ -1,0 +1,160 @@
+package assent
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/own"
+	"assent.example/assent.git/clients/go/internal/timing"
+	"assent.example/assent.git/clients/go/internal/work"
+)
+
+// prepareGrace is how long PREPARE may continue after the caller's context has ended. Interrupting it
+// closes the connection, and its locks then stay until the agent finds the branch.
+const prepareGrace = time.Second
+
+// Tx is a transaction or a join, valid until its function returns. It has no Commit or Rollback: the
+// function's result decides. Several goroutines may use it, and the function must wait for them.
+//
+// A failed call prevents the commit, even if the function ignores the error. So does a call that is still
+// running, or whose rows are still open, when the function returns.
+type Tx struct {
+	client   *Client
+	options  *options
+	finisher pb.Finisher
+	calls    work.Set
+
+	gtrid, token, traceParent string
+	deadline                  time.Time
+	registered                map[string]*pb.RegisteredBranch // Agent-held branches of Begin.
+
+	caller    context.Context // As passed to Run or Join.
+	ctx       context.Context // For the application.
+	preparing context.Context // Ends a little after the other two.
+	release   func()
+
+	mu        sync.Mutex
+	own       []*own.Branch
+	held      map[string]*agentBranch
+	exported  bool // Its header may have reached another service.
+	locking   bool // It has requested a named lock.
+	stuck     bool // Calls have ignored their cancellation, and own is no longer theirs to change.
+	callbacks []func()
+	status    Status
+}
+
+func (c *Client) newTx(ctx context.Context, o *options, finisher pb.Finisher) *Tx {
+	return &Tx{client: c, options: o, finisher: finisher, caller: ctx, release: func() {}}
+}
+
+// activate is called when the coordinator has accepted the transaction or join.
+func (tx *Tx) activate(remainingMs uint32) {
+	tx.deadline = time.Now().Add(timing.FromMs(remainingMs))
+	tx.status = Status{GTRID: tx.gtrid}
+	var cancel, cancelPreparing context.CancelFunc
+	tx.ctx, cancel = context.WithDeadline(context.WithValue(tx.caller, own.HostKey{}, host{tx}), tx.deadline)
+	tx.preparing, cancelPreparing = context.WithDeadline(work.Detach(tx.caller), tx.deadline.Add(prepareGrace))
+	tx.release = func() {
+		cancel()
+		cancelPreparing()
+	}
+	if tx.caller.Done() == nil {
+		return
+	}
+	go func() {
+		select {
+		case <-tx.caller.Done():
+			tx.calls.Fail(tx.caller.Err())
+			tx.calls.Interrupt()
+			timing.Sleep(tx.preparing, prepareGrace)
+			cancelPreparing()
+		case <-tx.preparing.Done():
+		}
+	}()
+}
+
+// FromContext returns the transaction of a context that is derived from Tx.Context, or nil.
+func FromContext(ctx context.Context) *Tx {
+	h, _ := ctx.Value(own.HostKey{}).(host)
+	return h.tx
+}
+
+// Context carries the transaction to FromContext, and so to the HTTP transport and the gRPC interceptors.
+// It ends at the transaction's deadline, and when Run or Join returns.
+func (tx *Tx) Context() context.Context {
+	if tx == nil {
+		return context.Background() // A handle then reports the missing transaction.
+	}
+	return tx.ctx
+}
+
+// GTRID returns the transaction's global id. Each attempt of Run has a new one.
+func (tx *Tx) GTRID() string { return tx.gtrid }
+
+// TraceParent returns the parent for the spans of the transaction's work, or "" if it is not traced.
+func (tx *Tx) TraceParent() string { return tx.traceParent }
+
+// Header returns the value of HeaderName with which another service can join the transaction. Under an
+// access policy it contains a secret: keep it out of logs.
+func (tx *Tx) Header() (string, error) {
+	op, err := tx.start(context.Background())
+	if err != nil {
+		return "", err
+	}
+	defer op.End(nil)
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	tx.exported = true
+	return formatHeader(tx.gtrid, tx.token, timing.Left(tx.deadline)), nil
+}
+
+// OnCommit registers a function to run after the commit, normally before Run returns. In a join it runs in
+// another goroutine, when the caller has committed. It is lost if the process ends first.
+func (tx *Tx) OnCommit(callback func()) error {
+	op, err := tx.start(context.Background())
+	if err != nil {
+		return err
+	}
+	defer op.End(nil)
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	tx.callbacks = append(tx.callbacks, callback)
+	return nil
+}
+
+// Status returns what this process knows about the outcome, after Run has returned.
+func (tx *Tx) Status() Status {
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	return tx.status
+}
+
+func (tx *Tx) setStatus(status Status) {
+	tx.mu.Lock()
+	defer tx.mu.Unlock()
+	tx.status = status
+}
+
+func (tx *Tx) start(ctx context.Context) (*work.Operation, error) {
+	if tx == nil {
+		return nil, work.Invalid("the transaction is nil: use the one of Run or Join")
+	}
+	return tx.calls.Start(ctx)
+}
+
+func (tx *Tx) isSnapshot() bool {
+	return tx.options.isolation == pb.TransactionIsolation_TRANSACTION_ISOLATION_SNAPSHOT
+}
+
+// runCallbacks takes the final status. err explains an unknown one.
+func (tx *Tx) runCallbacks(outcome Outcome, err error) {
+	if outcome == Committed {
+		for _, callback := range tx.callbacks {
+			callback()
+		}
+	} else if outcome != Aborted && len(tx.callbacks) > 0 {
+		tx.client.logf("%d OnCommit callbacks were not run: %v", len(tx.callbacks), err)
+	}
+}

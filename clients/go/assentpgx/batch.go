@@ -1,0 +1,68 @@
+package assentpgx
+
+import (
+	"context"
+	"strings"
+
+	"assent.example/assent.git/clients/go/internal/own"
+	"assent.example/assent.git/clients/go/internal/pgxconn"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// SendBatch is as in pgx.Tx. Close the results before the next statement.
+func (h *Handle) SendBatch(ctx context.Context, batch *pgx.Batch) pgx.BatchResults {
+	var texts []string
+	for _, query := range batch.QueuedQueries {
+		texts = append(texts, query.SQL)
+	}
+	call, err := h.branch.Enter(ctx, strings.Join(texts, "\n;"))
+	if err != nil {
+		return batchResults{guard: own.FailedRows(err)}
+	}
+	defer call.EndIfPanicked()
+	results := native(call).SendBatch(call.Context(), batch)
+	return batchResults{call.Rows(results.Close), results}
+}
+
+type batchResults struct {
+	guard  *own.Rows
+	native pgx.BatchResults
+}
+
+func (b batchResults) Exec() (tag pgconn.CommandTag, err error) {
+	if !b.guard.Use(func() { tag, err = b.native.Exec() }) {
+		err = pgxconn.ClosedError(b.guard)
+	}
+	return tag, err
+}
+
+func (b batchResults) Query() (pgx.Rows, error) {
+	r, err := b.query()
+	return r, err
+}
+
+func (b batchResults) QueryRow() pgx.Row {
+	r, _ := b.query()
+	return row{r}
+}
+
+func (b batchResults) query() (r *rows, err error) {
+	r = &rows{}
+	var result pgx.Rows
+	if !b.guard.Use(func() {
+		if result, err = b.native.Query(); err == nil {
+			r.fields = append(r.fields, result.FieldDescriptions()...)
+		}
+	}) {
+		err = pgxconn.ClosedError(b.guard)
+	}
+	if err != nil {
+		r.Rows = pgxconn.FailedRows(err)
+	} else {
+		r.Rows = pgxconn.PartOf(b.guard, result, func() { r.tag = result.CommandTag() })
+	}
+	return r, err
+}
+
+func (b batchResults) Close() error { return b.guard.Close() }
