@@ -1,0 +1,55 @@
+"""Hibernate with two session factories: under Spring, directly on JTA, and in a called service."""
+import unittest
+
+import transcript
+from jvm import ASSENT, BITRONIX
+
+CASES = ("bank.hibernate.SpringHibernate", "bank.hibernate.PlainHibernate")
+WAYS = ("spring", "plain", "joined")
+
+
+class Hibernate(transcript.TranscriptTest):
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.transcript = transcript.run(ASSENT, *CASES, "bank.hibernate.JoinedHibernate")
+
+    def test_nothing_differs_from_bitronix(self) -> None:
+        self.assertEqual({name: result for name, result in self.transcript.items()
+                          if not name.startswith("joined ")}, transcript.run(BITRONIX, *CASES))
+
+    def test_the_commit_flushes(self) -> None:
+        for way in WAYS:
+            self.expect(f"{way} flush at commit", "", "first")
+            self.expect(f"{way} dirty checking", "", "changed")
+
+    def test_a_query_flushes(self) -> None:
+        for way in WAYS:
+            self.assertEqual(self.expect(f"{way} query", "", "first").events, "counts 1, counts 1")
+
+    def test_a_rollback_undoes_a_flush(self) -> None:
+        for way in WAYS:
+            self.expect(f"{way} rollback after flush", "IllegalArgumentException", "")
+
+    def test_an_inner_transaction_has_its_own_sessions(self) -> None:
+        for way in WAYS:
+            self.expect(f"{way} inner commits", "IllegalArgumentException", "inner")
+            self.expect(f"{way} inner rolls back", "", "after before")
+
+    def test_a_failed_flush_rolls_back_both_databases(self) -> None:
+        for way, thrown in zip(WAYS, ("DataIntegrityViolationException", "RollbackException",
+                                      "AbortedException")):
+            for database in ("postgresql", "mariadb"):
+                result = self.expect(f"{way} flush fails in {database}", thrown, "first")
+                self.assertIn("ConstraintViolationException", result.causes)
+
+    def test_a_stale_version_rolls_back_both_databases(self) -> None:
+        for way, thrown in zip(WAYS, ("HibernateOptimisticLockingFailureException",
+                                      "RollbackException", "AbortedException")):
+            for result in (
+                    self.expect(f"{way} stale version in postgresql", thrown, "winner", "first"),
+                    self.expect(f"{way} stale version in mariadb", thrown, "first", "winner")):
+                self.assertIn("StaleObjectStateException", result.causes)
+
+
+if __name__ == "__main__":
+    unittest.main()
