@@ -1,3 +1,4 @@
+// There is no go.sum: the tests build against packaged sources (tests/clients/go/with-go).
 module assent.example/assent.git/clients/go
 
 go 1.19

@@ -23,7 +23,7 @@ type BatchResult struct {
 // resource run together, and the resources follow the order of their first statements. It retries as Run
 // does, but after a lost reply only with an IdempotencyKey.
 func (c *Client) Batch(ctx context.Context, statements []Statement, options ...Option) (*BatchResult, error) {
-	o, err := c.collect("Batch", forBatch, options)
+	o, err := c.collect(ctx, "Batch", forBatch, options)
 	if err != nil {
 		return nil, err
 	}

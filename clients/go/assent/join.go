@@ -14,7 +14,10 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-const joinResultBytesMax = 1 << 20
+const (
+	joinResultBytesMax  = 1 << 20
+	joinMessageBytesMax = 1024
+)
 
 // Join calls f in a transaction that another process began; header is the result of its Tx.Header. All of
 // the work counts, or none. If Join returns nil, the work commits or rolls back with the caller's. If f
@@ -30,7 +33,7 @@ func (c *Client) Join(ctx context.Context, header string, f func(*Tx) error, opt
 // to 1 MiB for each transaction, and returns it to retries.
 func (c *Client) JoinResult(ctx context.Context, header string, f func(*Tx) ([]byte, error), options ...Option) (
 	[]byte, error) {
-	o, err := c.collect("Join", forJoin, options)
+	o, err := c.collect(ctx, "Join", forJoin, options)
 	if err != nil {
 		return nil, err
 	}
@@ -171,14 +174,7 @@ func (j *join) finish(result []byte) error {
 func (j *join) abort(s *setback) error {
 	j.endOwn(j.own, (*own.Branch).Abandon) // This may correct the cause.
 	defer j.leaveOwnToAgents()
-	cause := j.localCause(s)
-	failure := &pb.JoinFailure{Message: printable(cause.Message, 1024)}
-	if cause.Retryable {
-		failure.BranchCause, failure.DatabaseCode, failure.Resource = cause.BranchCause.toWire(), cause.DatabaseCode, cause.Resource
-		if !cause.BranchCause.transient() {
-			failure.BranchCause = pb.BranchCause_BRANCH_CAUSE_UNAVAILABLE
-		}
-	}
+	failure := j.describe(j.explain(s, nil))
 	var reply pb.FinishJoinReply
 	if lost := j.call(j.client.background, "FinishJoin", &pb.FinishJoinRequest{Gtrid: j.gtrid, JoinId: j.id,
 		Failure: failure, Token: j.token}, &reply, j.client.config.Timeouts.Rollback); lost != nil {
@@ -192,6 +188,23 @@ func (j *join) abort(s *setback) error {
 		return j.notRolledBack(reply.Outcome)
 	}
 	return j.explain(s, reply.Abort)
+}
+
+// describe gives the failure a branch cause only if the caller may retry.
+func (j *join) describe(err error) *pb.JoinFailure {
+	abort, clean := err.(*AbortError)
+	if !clean {
+		j.client.logf("a join in transaction %s failed: %q", j.gtrid, err) // Middleware may not pass this on.
+		return &pb.JoinFailure{Message: printable(err.Error(), joinMessageBytesMax)}
+	}
+	failure := &pb.JoinFailure{Message: printable(abort.Message, joinMessageBytesMax)}
+	if abort.Retryable {
+		failure.BranchCause, failure.DatabaseCode, failure.Resource = abort.BranchCause.toWire(), abort.DatabaseCode, abort.Resource
+		if !abort.BranchCause.transient() {
+			failure.BranchCause = pb.BranchCause_BRANCH_CAUSE_UNAVAILABLE
+		}
+	}
+	return failure
 }
 
 // awaitCommit runs the callbacks when they can see the transaction's rows.

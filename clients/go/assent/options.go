@@ -1,6 +1,7 @@
 package assent
 
 import (
+	"context"
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
@@ -36,12 +37,12 @@ type options struct {
 	protocol                             pb.Protocol
 	isolation                            pb.TransactionIsolation
 	acknowledgement                      pb.Acknowledgement
-	onePhase                             bool
+	onePhase, independent                bool
 	resources                            []string
 	sources                              []own.Source
 }
 
-func (c *Client) collect(call string, kind callKind, given []Option) (*options, error) {
+func (c *Client) collect(ctx context.Context, call string, kind callKind, given []Option) (*options, error) {
 	o := &options{retryFor: defaultRetryFor, onePhase: c.config.OnePhase,
 		acknowledgement: pb.Acknowledgement_ACKNOWLEDGEMENT_APPLIED}
 	for _, option := range given {
@@ -51,6 +52,10 @@ func (c *Client) collect(call string, kind callKind, given []Option) (*options, 
 		if err := option.apply(o); err != nil {
 			return nil, err
 		}
+	}
+	if outer := FromContext(ctx); outer != nil && kind&(forRun|forBatch) != 0 && !o.independent && !outer.calls.Sealed() {
+		return nil, work.Invalid("%s would commit independently of transaction %s, which its context carries: work in "+
+			"FromContext(ctx), or pass the option Independent", call, outer.gtrid)
 	}
 	if o.protocol != pb.Protocol_PROTOCOL_UNSPECIFIED && len(o.sources) > 0 {
 		return nil, work.Invalid("ThreePhase and ParallelCommit do not support Using: run the statements with Tx.Exec")
@@ -132,6 +137,12 @@ func Serializable() Option {
 	return set("Serializable", forRun|forBatch, func(o *options) {
 		o.isolation = pb.TransactionIsolation_TRANSACTION_ISOLATION_SERIALIZABLE
 	})
+}
+
+// Independent allows Run or Batch with a context that carries another transaction, such as that of a joined
+// request. The two commit separately.
+func Independent() Option {
+	return set("Independent", forRun|forBatch, func(o *options) { o.independent = true })
 }
 
 // OnePhase lets a transaction that has used only one PostgreSQL connection commit without PREPARE. As with

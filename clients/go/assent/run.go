@@ -18,7 +18,7 @@ import (
 // If ctx ends before the commit has started, running statements are interrupted and the transaction is
 // rolled back. If it ends later, Run returns ErrOutcomeUnknown, and the commit continues in the background.
 func (c *Client) Run(ctx context.Context, f func(*Tx) error, options ...Option) error {
-	o, err := c.collect("Run", forRun, options)
+	o, err := c.collect(ctx, "Run", forRun, options)
 	if err != nil {
 		return err
 	}
@@ -36,7 +36,7 @@ func (c *Client) Run(ctx context.Context, f func(*Tx) error, options ...Option) 
 // Snapshot calls f in a read-only transaction that sees each other transaction in all of the resources or
 // in none. It reads through the agents, is not retried, and returns the error of f unchanged.
 func (c *Client) Snapshot(ctx context.Context, resources []string, f func(*Tx) error, options ...Option) error {
-	o, err := c.collect("Snapshot", forSnapshot, options)
+	o, err := c.collect(ctx, "Snapshot", forSnapshot, options)
 	if err != nil {
 		return err
 	}

@@ -115,8 +115,12 @@ func (t *transaction) decide(tickets []*pb.Ticket) error {
 	}
 	select {
 	case <-answered:
-		return t.conclude(tickets, reply, failure)
 	case <-t.caller.Done():
+	}
+	select {
+	case <-answered: // A known outcome takes precedence over the cancellation.
+		return t.conclude(tickets, reply, failure)
+	default:
 	}
 	for _, branch := range t.own {
 		if !branch.Source.Pooled { // The application may use it as soon as Run returns.

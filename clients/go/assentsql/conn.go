@@ -6,10 +6,13 @@ import (
 	"database/sql/driver"
 	"reflect"
 	"strings"
+	"time"
 
 	"assent.example/assent.git/clients/go/internal/own"
 	"assent.example/assent.git/clients/go/internal/pgxconn"
 )
+
+const discardTimeout = 5 * time.Second
 
 // conn implements own.Conn. A sql.Conn never reconnects, and never repeats a statement.
 type conn struct {
@@ -130,12 +133,26 @@ func (c *conn) Release() {
 	}
 }
 
-// Discard relies on database/sql to close a connection that reports ErrBadConn.
+// Discard relies on database/sql to close a connection that reports ErrBadConn. That waits forever after
+// a panic in a query, or for rows that the application has opened directly.
 func (c *conn) Discard() {
-	_ = c.conn.Raw(func(any) error {
-		if c.pgx != nil {
-			c.pgx.Discard()
+	closed := make(chan struct{})
+	go func() {
+		defer close(closed)
+		_ = c.conn.Raw(func(any) error {
+			if c.pgx != nil {
+				c.pgx.Discard()
+			}
+			return driver.ErrBadConn
+		})
+	}()
+	timer := time.NewTimer(discardTimeout)
+	defer timer.Stop()
+	select {
+	case <-closed:
+	case <-timer.C:
+		if driverConn, ok := c.key.(driver.Conn); ok {
+			driverConn.Close() // This frees the branch's locks.
 		}
-		return driver.ErrBadConn
-	})
+	}
 }

@@ -17,7 +17,7 @@ type Turn struct {
 func (t *Turn) take(ctx context.Context, resource string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for t.taken {
+	for t.taken && ctx.Err() == nil {
 		if t.hasRows {
 			return Invalid("%s: the rows of an earlier query are still open; close them before the next statement", resource)
 		}
@@ -31,9 +31,9 @@ func (t *Turn) take(ctx context.Context, resource string) error {
 		case <-ctx.Done():
 		}
 		t.mu.Lock()
-		if err := ctx.Err(); err != nil {
-			return err
-		}
+	}
+	if err := ctx.Err(); err != nil { // lib/pq would still send the statement.
+		return err
 	}
 	t.taken = true
 	return nil

@@ -85,6 +85,13 @@ func (s *Set) Seal() (running bool, failure error) {
 	return len(s.running) > 0, s.failure
 }
 
+// Sealed reports whether Seal was called.
+func (s *Set) Sealed() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.sealed
+}
+
 // Idle returns a channel that is closed when nothing runs. Call it after Seal.
 func (s *Set) Idle() <-chan struct{} { return s.idle }
 

@@ -13,7 +13,7 @@ import (
 	assent "assent.example/assent.git/clients/go/assentv1"
 )
 
-// The cluster that test_bank.py has started: its coordinators, and the agents of PostgreSQL and MariaDB.
+// The cluster that test_go_bank.py has started: its coordinators, and the agents of PostgreSQL and MariaDB.
 func cluster() (group, [2]string) {
 	agents := strings.Split(os.Getenv("ASSENT_AGENTS"), ",")
 	return dialGroup(os.Getenv("ASSENT_COORDINATORS")), [2]string{agents[0], agents[1]}

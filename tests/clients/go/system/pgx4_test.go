@@ -1,0 +1,5 @@
+//go:build !pgx5
+
+package system
+
+import _ "github.com/jackc/pgx/v4/stdlib"

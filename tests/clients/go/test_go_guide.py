@@ -1,0 +1,55 @@
+"""The programs of docs/guides/go.md and examples/go, in a project outside the checkout that
+installs the module from a git URL."""
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Tuple
+
+from cluster import HANG_TIMEOUT, shared
+from go_programs import HERE, ROOT, database_environment, with_go
+
+
+class Guide(unittest.TestCase):
+    project: Path
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.project = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        page = (ROOT / "docs/guides/go.md").read_text("utf-8")
+        first, *functions = re.findall(r"^```go\n(.*?)^```", page, re.M | re.S)
+        others = (HERE / "guide.go.in").read_text("utf-8") + "\n".join(["", *functions])
+        for name, source in (("first", first), ("others", others)):
+            (cls.project / name).mkdir()
+            (cls.project / name / "main.go").write_text(source, "utf-8")
+        shutil.copytree(ROOT / "examples/go", cls.project / "transfer",
+                        ignore=shutil.ignore_patterns("go.mod"))
+        shutil.copytree(HERE / "service", cls.project / "service")
+        subprocess.run(with_go(HERE / "install-project", cls.project), check=True)
+
+    def execute(self, program: str, *arguments: str, moves: int) -> Tuple[int, str]:
+        """`moves`: the amount that must go from PostgreSQL to MariaDB."""
+        before = shared().balances()
+        ran = subprocess.run([str(self.project / "bin" / program), *arguments], text=True,
+                             env={**shared().environment(), **database_environment(shared())},
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=HANG_TIMEOUT)
+        after = shared().balances()
+        self.assertEqual([before[0] - after[0], after[1] - before[1]], [moves, moves], ran.stdout)
+        return ran.returncode, ran.stdout
+
+    def test_first_program(self) -> None:
+        self.assertEqual(self.execute("first", moves=50), (0, ""))
+
+    def test_other_samples(self) -> None:
+        self.assertEqual(self.execute("others", moves=100), (0, "done\n" * 4 + "true\n"))
+
+    def test_example(self) -> None:
+        self.assertEqual(self.execute("transfer", "-amount", "30", moves=30), (0, "COMMITTED\n"))
+        status, output = self.execute("transfer", "-amount", "100000000", moves=0)
+        self.assertEqual(status, 1)
+        self.assertIn("0 rows, not 1", output)
+
+    def test_samples_are_formatted(self) -> None:
+        self.assertEqual(subprocess.check_output(["gofmt", "-l", self.project], text=True), "")

@@ -1,0 +1,24 @@
+"""The Go tests of the module: without servers, and on one coordinator and one agent.
+GO_TEST_RUN selects among the latter."""
+import os
+import unittest
+
+from cluster import shared
+from go_programs import ROOT, database_environment, run_tests
+from solo import solo
+
+
+class Module(unittest.TestCase):
+    def test_units(self) -> None:
+        packages = {file.parent for file in ROOT.glob("clients/go/**/*_test.go")}
+        self.assertTrue(packages)
+        for package in sorted(packages):
+            run_tests(str(package.relative_to(ROOT)), {})
+
+    def test_system(self) -> None:
+        servers = solo()
+        servers.start()
+        run_tests("tests/clients/go/system",
+                  {"ASSENT_COORDINATORS": servers.coordinator, "ASSENT_AGENTS": servers.agent,
+                   "GO_TEST_METRICS": servers._metrics, **database_environment(shared())},
+                  "-test.run", os.getenv("GO_TEST_RUN", "."))
