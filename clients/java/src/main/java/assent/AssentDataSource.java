@@ -4,7 +4,6 @@ import assent.internal.Checks;
 import assent.internal.branch.ConnectionSource;
 import assent.internal.jdbc.ConnectionHandle;
 import assent.internal.tx.Cluster;
-import assent.internal.tx.Scope;
 import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -62,9 +61,7 @@ public final class AssentDataSource implements DataSource {
   }
 
   private Connection open(ConnectionSource.Login login) throws SQLException {
-    if (Scope.current() == null) {
-      refuseOuterPool();
-    }
+    refuseOuterPool();
     return ConnectionHandle.open(cluster, source, login);
   }
 

@@ -29,8 +29,8 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
     this.session = lease.session();
   }
 
-  /** Readies the connection for a branch. */
-  abstract void take() throws SQLException;
+  /** Readies the connection for a branch. {@code fresh}: the application has not received it. */
+  abstract void take(boolean fresh) throws SQLException;
 
   abstract String queryConnectionId() throws SQLException;
 
@@ -42,10 +42,8 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
   /** Before a call with which the transaction could end unseen. */
   void mark() throws SQLException {}
 
-  /** After each call of the application. False if the transaction has ended. */
-  boolean isStillOpen() {
-    return true;
-  }
+  /** Before and after each call of the application. Fails if the transaction has ended. */
+  abstract void checkStillOpen() throws SQLException;
 
   abstract void prepare() throws SQLException;
 
@@ -97,6 +95,7 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
   }
 
   final BranchCause causeOf(Throwable error) {
-    return lease.driver().isClosed() ? BranchCause.CONNECTION_LOST : DatabaseErrors.classify(error);
+    return lease.driver().isClosed() && !lease.isDiscarded() ? BranchCause.CONNECTION_LOST
+        : DatabaseErrors.classify(error);
   }
 }

@@ -2,19 +2,24 @@ package assent.internal.branch;
 
 import assent.AbortedException;
 import assent.BranchCause;
+import assent.InvalidRequestException;
 import assent.internal.Background;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 
 /** The application's connection pool for one resource. */
 public final class ConnectionSource {
   private static final int CLOSED_SKIPPED_MAX = 3;
+  private static final Pattern DRIVER_POOL_URL =
+      Pattern.compile("(?i)^jdbc:mariadb:.*[?&]pool(=true|=1|=)?(&|$)");
 
   /** The arguments of DataSource.getConnection. */
   public record Login(String user, String password) {
@@ -95,6 +100,7 @@ public final class ConnectionSource {
     try {
       DriverConnection.Api known = api;
       if (known == null || !pooled.isWrapperFor(known.type())) {
+        refuseDriverPool(pooled);
         known = DriverConnection.detect(resource, pooled);
         api = known;
       }
@@ -104,6 +110,15 @@ public final class ConnectionSource {
     } catch (SQLException | RuntimeException e) {
       pooled.close();
       throw e;
+    }
+  }
+
+  /** Versions of that pool reset an aborted connection, which loses a prepared branch's work. */
+  private void refuseDriverPool(Connection pooled) throws SQLException {
+    if (pool.getClass().getName().equals("org.mariadb.jdbc.MariaDbPoolDataSource")
+        || DRIVER_POOL_URL.matcher(Objects.toString(pooled.getMetaData().getURL())).find()) {
+      throw new InvalidRequestException(resource + ": the pool of MariaDB Connector/J "
+          + "(MariaDbPoolDataSource, pool=true) is not supported: use another, such as HikariCP");
     }
   }
 

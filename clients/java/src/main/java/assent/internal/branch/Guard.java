@@ -40,6 +40,7 @@ public final class Guard {
   private int depth; // Of nested BEGINs.
   private AbortedException failure; // The first one that has not been undone.
   private AbortedException lastFailure; // Even if it has been undone.
+  private AbortedException lost; // The loss of the connection, even after another failure.
 
   Guard(String resource, Supplier<Dialect> dialect) {
     this.resource = resource;
@@ -64,7 +65,9 @@ public final class Guard {
       failure = error;
       lastFailure = error;
     }
-    fatal |= error.abort().branchCause() == BranchCause.CONNECTION_LOST;
+    if (lost == null && error.abort().branchCause() == BranchCause.CONNECTION_LOST) {
+      lost = error;
+    }
   }
 
   /** Replaces the failure by a better explanation. */
@@ -95,9 +98,8 @@ public final class Guard {
     if (sealed) {
       throw lateWork(resource);
     }
-    if (failure != null && failure.abort().branchCause() == BranchCause.CONNECTION_LOST) {
-      // The driver may have reconnected, and would run the statement outside the branch.
-      throw new SQLException(failure.getMessage(), "08003", failure);
+    if (lost != null) { // The driver may reconnect, and run the statement outside the branch.
+      throw new SQLException(lost.getMessage(), "08003", lost);
     }
     running.add(statement);
   }

@@ -19,6 +19,7 @@ public final class Lease {
   private final AtomicInteger references = new AtomicInteger(1);
   private final AtomicReference<OwnBranch> branch = new AtomicReference<>();
   private final AtomicBoolean discarded = new AtomicBoolean();
+  private volatile boolean exposed;
 
   Lease(ConnectionSource source, ConnectionSource.Login login, Connection pooled,
       DriverConnection driver, Session session) {
@@ -58,12 +59,13 @@ public final class Lease {
     return discarded.get();
   }
 
-  /** Whether the application may use the driver's connection without passing a guard. */
+  /** Whether the application has the driver's connection, whose calls pass no guard. */
   public boolean isExposed() {
-    return session.isExposed();
+    return exposed;
   }
 
   public void expose() {
+    exposed = true;
     session.expose();
   }
 

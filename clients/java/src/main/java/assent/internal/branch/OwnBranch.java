@@ -66,8 +66,8 @@ public final class OwnBranch {
         : new XaBranchSql(lease);
   }
 
-  /** Reserves a connection for a branch. */
-  public static OwnBranch take(Lease lease) {
+  /** Reserves a connection for a branch. {@code fresh}: the application has not received it. */
+  public static OwnBranch take(Lease lease, boolean fresh) {
     OwnBranch branch = new OwnBranch(lease);
     if (lease.isDiscarded() || !lease.attach(branch)) {
       throw new InvalidRequestException(branch.resource + ": the connection is closed, or another "
@@ -78,7 +78,7 @@ public final class OwnBranch {
       if (!branch.session.isIdentified(handshake)) {
         branch.session.identify(branch.sql.queryConnectionId(), handshake);
       }
-      branch.sql.take();
+      branch.sql.take(fresh);
       return branch;
     } catch (SQLException | RuntimeException e) {
       BranchCause cause = branch.sql.causeOf(e);
@@ -164,7 +164,7 @@ public final class OwnBranch {
         state = State.WORKING;
       }
     } catch (SQLException | RuntimeException e) {
-      BranchCause cause = lease.isDiscarded() ? DatabaseErrors.classify(e) : sql.causeOf(e);
+      BranchCause cause = sql.causeOf(e);
       guard.explain(
           DatabaseErrors.failure(resource, "its connection could not begin a branch", cause, e));
       guard.seal();
@@ -204,17 +204,17 @@ public final class OwnBranch {
         throw Guard.lateWork(resource);
       }
       List<Guard.Admitted> admitted = new ArrayList<>(texts.size());
-      boolean needsMarker = lease.isExposed();
+      boolean needsMarker = session.isExposed();
       for (String text : texts) {
         admitted.add(guard.screen(text, rewritable));
         needsMarker |= admitted.get(admitted.size() - 1).needsMarker();
       }
-      checkStillOpen();
+      sql.checkStillOpen();
       if (needsMarker) {
         sql.mark();
       }
       T result = call.run(rewritable ? admitted.get(0).sql() : null);
-      checkStillOpen();
+      sql.checkStillOpen();
       admitted.forEach(guard::succeeded);
       return result;
     } catch (SQLException | RuntimeException | Error e) {
@@ -222,12 +222,6 @@ public final class OwnBranch {
       throw e;
     } finally {
       guard.leave(statement);
-    }
-  }
-
-  private void checkStillOpen() throws SQLException {
-    if (!sql.isStillOpen()) {
-      throw guard.misuse("COMMIT or ROLLBACK was sent on the driver's connection");
     }
   }
 
@@ -315,10 +309,20 @@ public final class OwnBranch {
       if (state == State.TAKEN) {
         giveBack(true);
       } else if (state == State.WORKING) {
-        giveBack(stopStatements() && sql.abandon() && !wasDemoted());
+        giveBack(!lease.isDiscarded() && stopStatements() && sql.abandon() && !wasDemoted());
       }
     } finally {
       starting.unlock();
+    }
+  }
+
+  /**
+   * Before a rollback of which the working thread is unaware. Its further calls on the driver's
+   * connection would run outside the branch.
+   */
+  public void closeIfExposed() {
+    if (lease.isExposed() && (state == State.TAKEN || state == State.WORKING)) {
+      lease.discard();
     }
   }
 

@@ -39,9 +39,16 @@ final class PostgresqlBranchSql extends BranchSql {
   }
 
   @Override
-  void take() throws SQLException {
-    if (!lease.driver().isIdle()) {
-      throw new SQLException(IN_TRANSACTION, "25001");
+  void take(boolean fresh) throws SQLException {
+    // A pool without autocommit leaves the transaction of its own SQL open. A rollback would undo
+    // its settings, and a commit is harmless unless an earlier borrower has left changes.
+    if (fresh && !lease.driver().isIdle()) {
+      if (!run("SELECT txid_current_if_assigned()").isEmpty()) {
+        lease.discard();
+        throw new SQLException("the pool has lent it with uncommitted changes: let the pool roll "
+            + "back returned connections, and commit its own SQL", "25001");
+      }
+      lease.connection().commit();
     }
     poolAutoCommit = lease.connection().getAutoCommit();
     setAutoCommit(true);
@@ -75,7 +82,7 @@ final class PostgresqlBranchSql extends BranchSql {
     if (begin.group(2) != null) {
       unsent.add(begin.group(2));
     }
-    if (begin.group(1) != null || lease.isExposed()) {
+    if (begin.group(1) != null || session.isExposed()) {
       try {
         mark();
       } catch (SQLException e) {
@@ -109,7 +116,13 @@ final class PostgresqlBranchSql extends BranchSql {
   }
 
   @Override
-  boolean isStillOpen() {
+  void checkStillOpen() throws SQLException {
+    if (!isStillOpen()) {
+      throw new SQLException(ENDED, "25000");
+    }
+  }
+
+  private boolean isStillOpen() {
     boolean open = !lease.driver().isIdle();
     escaped |= seenOpen && !open && !lease.driver().isClosed();
     seenOpen |= open;
@@ -139,9 +152,7 @@ final class PostgresqlBranchSql extends BranchSql {
 
   /** The statements that go before the final check. None returns rows. */
   private List<String> beforeEnd() throws SQLException {
-    if (!isStillOpen()) {
-      throw new SQLException(ENDED, "25000");
-    }
+    checkStillOpen();
     List<String> sql = takeUnsent();
     if (trapped) {
       sql.add("CLOSE ALL"); // A rollback to a savepoint may have closed the trap.
@@ -196,7 +207,7 @@ final class PostgresqlBranchSql extends BranchSql {
   }
 
   /** The driver would commit an open transaction. */
-  void setAutoCommit(boolean value) throws SQLException {
+  private void setAutoCommit(boolean value) throws SQLException {
     if (!lease.driver().isIdle()) {
       throw new SQLException(IN_TRANSACTION, "25001");
     }

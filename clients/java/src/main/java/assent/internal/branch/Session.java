@@ -102,7 +102,7 @@ final class Session {
     checkedAt = System.nanoTime();
   }
 
-  /** Whether the application has ever obtained the driver's connection. */
+  /** Whether the application has ever obtained the driver's connection, and may still use it. */
   boolean isExposed() {
     return exposed;
   }

@@ -16,7 +16,7 @@ final class XaBranchSql extends BranchSql {
   }
 
   @Override
-  void take() {}
+  void take(boolean fresh) {}
 
   @Override
   String queryConnectionId() throws SQLException {
@@ -46,8 +46,17 @@ final class XaBranchSql extends BranchSql {
     }
   }
 
+  /** A driver with failover reconnects, even in calls that report no error. */
+  @Override
+  void checkStillOpen() throws SQLException {
+    if (!session.isIdentified(lease.driver().handshakeId())) {
+      throw new SQLException("the driver has reconnected, which has ended the branch", "08003");
+    }
+  }
+
   @Override
   void prepare() throws SQLException {
+    checkStillOpen();
     List<String> prepare = statements.getPrepareList();
     if (!statements.getMark().isEmpty()) { // One statement, which contains all checks.
       prepareSent = true;

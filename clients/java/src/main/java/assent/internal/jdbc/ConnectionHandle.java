@@ -1,7 +1,10 @@
 package assent.internal.jdbc;
 
+import assent.AbortCause;
+import assent.AbortedException;
 import assent.AssentException;
 import assent.internal.branch.ConnectionSource;
+import assent.internal.branch.DatabaseErrors;
 import assent.internal.branch.Guard;
 import assent.internal.branch.Lease;
 import assent.internal.branch.OwnBranch;
@@ -12,6 +15,7 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
+import java.sql.SQLTransientConnectionException;
 import java.sql.Savepoint;
 import java.sql.Statement;
 import java.util.List;
@@ -30,9 +34,10 @@ public final class ConnectionHandle extends Handle<Connection> {
   private final Set<Statement> statements = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile Unit unit; // The last one in which it was obtained or used.
+  private volatile boolean hasStatements;
 
   private ConnectionHandle(Cluster cluster, Lease lease, Unit unit) {
-    super(lease.connection(), Connection.class);
+    super(null, lease.connection(), Connection.class);
     this.cluster = cluster;
     this.lease = lease;
     this.resource = lease.source().resource();
@@ -77,13 +82,16 @@ public final class ConnectionHandle extends Handle<Connection> {
   }
 
   private static SQLException asSqlException(AssentException error) {
-    return error.retryable() ? new SQLTransactionRollbackException(error.getMessage(), "40000", error)
-        : new SQLException(error.getMessage(), "25000", error);
-  }
-
-  @Override
-  ConnectionHandle connection() {
-    return this;
+    String message = error.getMessage();
+    if (!(error instanceof AbortedException aborted && aborted.retryable())) {
+      return new SQLException(message, "25000", error);
+    }
+    if (aborted.abort().cause() == AbortCause.DEADLINE_PASSED) {
+      return new java.sql.SQLTimeoutException(message, "25000", error);
+    }
+    return DatabaseErrors.isConflict(aborted.abort().branchCause())
+        ? new SQLTransactionRollbackException(message, "40001", error)
+        : new SQLTransientConnectionException(message, "08001", error);
   }
 
   /** The unit to which a call of this thread belongs; null for none. */
@@ -178,13 +186,12 @@ public final class ConnectionHandle extends Handle<Connection> {
       case "getWarnings", "clearWarnings" -> closed.get() ? null : forward(method, arguments);
       case "createStatement" -> statement(method, arguments, null);
       case "prepareStatement", "prepareCall" -> prepare(method, arguments, (String) arguments[0]);
-      case "getMetaData" -> {
-        branch();
-        yield new MetaDataHandle(this, target.getMetaData()).proxy;
-      }
+      // Frameworks read it to translate an error, so it must work in a failed transaction.
+      case "getMetaData" -> new MetaDataHandle(this, target.getMetaData()).proxy;
       default -> {
         OwnBranch branch = branch();
-        yield branch == null ? forward(method, arguments) : inBranch(branch, method, arguments);
+        yield branch == null ? wrapped(forward(method, arguments), null)
+            : inBranch(branch, method, arguments);
       }
     };
   }
@@ -200,6 +207,7 @@ public final class ConnectionHandle extends Handle<Connection> {
     unitOfCall();
     Statement statement = (Statement) forward(method, arguments);
     statements.add(statement);
+    hasStatements = true;
     return new StatementHandle(this, statement, method.getReturnType().asSubclass(Statement.class),
         sql).proxy;
   }
@@ -211,7 +219,8 @@ public final class ConnectionHandle extends Handle<Connection> {
       case "getAutoCommit":
         return false;
       case "setAutoCommit":
-        if ((boolean) value) {
+        // Before a statement it only restores a default, as Spring's lazy proxy does.
+        if ((boolean) value && hasStatements) {
           throw guard.refuse("setAutoCommit(true)", END_REMEDY);
         }
         return null;
@@ -249,7 +258,7 @@ public final class ConnectionHandle extends Handle<Connection> {
     if (!branch.isWaiting() && !branch.isWorking()) {
       throw Guard.lateWork(resource);
     }
-    return forward(method, arguments);
+    return wrapped(forward(method, arguments), null);
   }
 
   /** The driver's own savepoints would bypass the guard. */

@@ -10,17 +10,18 @@ import java.sql.Statement;
 import java.sql.Wrapper;
 
 /** A proxy for one of the driver's objects. */
-abstract class Handle<T extends Wrapper> implements InvocationHandler {
+abstract class Handle<T> implements InvocationHandler {
+  final ConnectionHandle connection;
   final T target;
   final T proxy;
 
-  Handle(T target, Class<? extends T> type) {
+  /** The connection is null for a ConnectionHandle itself. */
+  Handle(ConnectionHandle connection, T target, Class<? extends T> type) {
+    this.connection = connection == null ? (ConnectionHandle) this : connection;
     this.target = target;
-    this.proxy =
-        type.cast(Proxy.newProxyInstance(Handle.class.getClassLoader(), new Class<?>[] {type}, this));
+    this.proxy = type.cast(
+        Proxy.newProxyInstance(Handle.class.getClassLoader(), new Class<?>[] {type}, this));
   }
-
-  abstract ConnectionHandle connection();
 
   /** Handles all methods but those of Object and Wrapper. */
   abstract Object handle(Method method, Object[] arguments) throws SQLException;
@@ -31,7 +32,7 @@ abstract class Handle<T extends Wrapper> implements InvocationHandler {
       return switch (method.getName()) {
         case "equals" -> self == arguments[0];
         case "hashCode" -> System.identityHashCode(self);
-        default -> "Assent proxy for " + target;
+        default -> target.toString();
       };
     }
     if (method.getDeclaringClass() != Wrapper.class) {
@@ -43,7 +44,7 @@ abstract class Handle<T extends Wrapper> implements InvocationHandler {
     }
     Object result = forward(method, arguments);
     if (unwrap) {
-      connection().expose();
+      connection.expose();
     }
     return result;
   }
@@ -64,9 +65,12 @@ abstract class Handle<T extends Wrapper> implements InvocationHandler {
     }
   }
 
-  /** Wraps a result set, from which the driver's connection could otherwise be reached. */
+  /** Wraps the results from which the driver's connection could otherwise be reached. */
   final Object wrapped(Object result, Statement parent) {
-    return result instanceof ResultSet rows ? new ResultSetHandle(connection(), parent, rows).proxy
+    if (result instanceof ResultSet rows) {
+      return new ResultSetHandle(connection, parent, rows).proxy;
+    }
+    return result instanceof java.sql.Array array ? new ArrayHandle(connection, array).proxy
         : result;
   }
 }

@@ -6,16 +6,8 @@ import java.sql.SQLException;
 
 /** A DatabaseMetaData. */
 final class MetaDataHandle extends Handle<DatabaseMetaData> {
-  private final ConnectionHandle connection;
-
   MetaDataHandle(ConnectionHandle connection, DatabaseMetaData target) {
-    super(target, DatabaseMetaData.class);
-    this.connection = connection;
-  }
-
-  @Override
-  ConnectionHandle connection() {
-    return connection;
+    super(connection, target, DatabaseMetaData.class);
   }
 
   @Override

@@ -8,18 +8,11 @@ import java.util.List;
 
 /** A ResultSet. */
 final class ResultSetHandle extends Handle<ResultSet> {
-  private final ConnectionHandle connection;
   private final Statement parent;
 
   ResultSetHandle(ConnectionHandle connection, Statement parent, ResultSet target) {
-    super(target, ResultSet.class);
-    this.connection = connection;
+    super(connection, target, ResultSet.class);
     this.parent = parent;
-  }
-
-  @Override
-  ConnectionHandle connection() {
-    return connection;
   }
 
   @Override

@@ -8,20 +8,13 @@ import java.util.List;
 
 /** A Statement, PreparedStatement or CallableStatement. */
 final class StatementHandle extends Handle<Statement> {
-  private final ConnectionHandle connection;
   private final List<String> prepared; // Its SQL, or nothing for a plain Statement.
   private final List<String> batch = new ArrayList<>();
 
   StatementHandle(ConnectionHandle connection, Statement target, Class<? extends Statement> type,
       String sql) {
-    super(target, type);
-    this.connection = connection;
+    super(connection, target, type);
     this.prepared = sql == null ? List.of() : List.of(sql);
-  }
-
-  @Override
-  ConnectionHandle connection() {
-    return connection;
   }
 
   @Override
@@ -52,6 +45,9 @@ final class StatementHandle extends Handle<Statement> {
         return connection.results(() -> forward(method, arguments));
       case "getMoreResults":
         return connection.results(() -> forward(method, arguments));
+      case "setArray", "setObject":
+        arguments[1] = ArrayHandle.unwrapped(arguments[1]);
+        return forward(method, arguments);
       default:
         return wrapped(forward(method, arguments), proxy);
     }

@@ -100,6 +100,12 @@ public final class Coordinators implements AutoCloseable {
       return this;
     }
 
+    /** Does not retry these failures. */
+    public Call<Q, R> unless(Predicate<CallFailure> isFinal) {
+      mayRetry = mayRetry.and(isFinal.negate());
+      return this;
+    }
+
     /** The request lets the server wait for this long. */
     public Call<Q, R> waitingUpTo(Duration wait) {
       serverWait = wait;

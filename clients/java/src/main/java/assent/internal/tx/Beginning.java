@@ -14,6 +14,7 @@ import assent.internal.rpc.Verb;
 import assent.v1.Common;
 import assent.v1.Common.AppHeld;
 import assent.v1.Common.Finisher;
+import assent.v1.Common.Reason;
 import assent.v1.TransactionServiceOuterClass.BeginReply;
 import assent.v1.TransactionServiceOuterClass.BeginRequest;
 import assent.v1.TransactionServiceOuterClass.CommitReply;
@@ -23,6 +24,7 @@ import assent.v1.TransactionServiceOuterClass.TransactionIsolation;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Obtains a transaction: from Begin, or from an earlier Commit that has begun it ahead. */
 final class Beginning {
@@ -59,12 +61,16 @@ final class Beginning {
     return request.getIsolation() == TransactionIsolation.TRANSACTION_ISOLATION_SNAPSHOT;
   }
 
-  BeginReply obtain() {
+  /** If {@code tentative}, returns null as soon as the leader refuses the request. */
+  BeginReply obtain(boolean tentative) {
     BegunAhead ahead = cluster.coordinators.ahead();
     BeginReply reply = kind == null ? null : ahead.take(kind);
     wantsNext = reply != null || kind != null && ahead.recurs(kind);
     if (reply == null) {
-      reply = call();
+      reply = call(tentative);
+      if (reply == null) {
+        return null;
+      }
       reply.getBranchesList().stream().filter(branch -> !branch.getKind().isEmpty())
           .forEach(branch -> cluster.kinds.put(branch.getResource(), branch.getKind()));
     }
@@ -72,12 +78,17 @@ final class Beginning {
     return reply;
   }
 
-  private BeginReply call() {
+  private BeginReply call(boolean tentative) {
+    Predicate<CallFailure> refused = failure -> tentative && failure.answered()
+        && failure.detail().getReason() != Reason.REASON_NOT_LEADER;
     BeginReply reply;
     try {
       reply = cluster.coordinators.call(Verb.BEGIN, isSnapshot() ? Routes.FIRST_GROUP : null)
-          .send(request, cluster.timeouts.begin());
+          .unless(refused).send(request, cluster.timeouts.begin());
     } catch (CallFailure failure) {
+      if (refused.test(failure)) {
+        return null;
+      }
       if (isSnapshot() && failure.code() == Status.Code.FAILED_PRECONDITION) {
         throw new UnavailableException(failure.getMessage(), "", true);
       }

@@ -17,7 +17,9 @@ import assent.v1.Common.Ticket;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -26,10 +28,11 @@ import java.util.function.Supplier;
 public final class Enlistments {
   private final Unit unit;
   private final List<OwnBranch> branches = new CopyOnWriteArrayList<>();
+  /** Those that were borrowed ahead, and that the application has not asked for. */
+  private final Set<OwnBranch> spares = ConcurrentHashMap.newKeySet();
   /** Held while a connection is taken or registered, which includes the deferred Begin. */
   final ReentrantLock lock = new ReentrantLock();
   private UsageHistory.Start start;
-  private volatile boolean suspended;
   private boolean sealed;
 
   Enlistments(Unit unit) {
@@ -39,10 +42,15 @@ public final class Enlistments {
   /** The unit's connection from this source, which is borrowed if necessary. */
   public OwnBranch connection(ConnectionSource source, ConnectionSource.Login login) {
     OwnBranch known = find(source, login);
-    return known != null && known.isWorking() ? known : locked(() -> {
+    return known != null && !spares.contains(known) ? known : locked(() -> {
       OwnBranch found = find(source, login);
+      if (found != null) {
+        spares.remove(found);
+        return found;
+      }
+      releaseSpares(); // Waiting for a pool while holding them could deadlock.
       try {
-        return found != null ? found : adopt(source.borrow(login));
+        return adopt(source.borrow(login), false);
       } catch (SQLException e) {
         throw source.unavailable(e);
       }
@@ -56,7 +64,7 @@ public final class Enlistments {
       return known;
     }
     return locked(() -> branches.stream().filter(branch -> branch.lease() == lease).findFirst()
-        .orElseGet(() -> add(lease)));
+        .orElseGet(() -> add(OwnBranch.take(lease, false))));
   }
 
   /** Begins the branch if it has not begun. The SQL is that of its first statement, or empty. */
@@ -92,36 +100,61 @@ public final class Enlistments {
     });
   }
 
+  /** A spare is the last choice: it would not see what another connection has written. */
   private OwnBranch find(ConnectionSource source, ConnectionSource.Login login) {
+    OwnBranch spare = null;
     for (OwnBranch branch : branches) {
       if (branch.lease().isFrom(source, login)) {
-        return branch;
+        if (!spares.contains(branch)) {
+          return branch;
+        }
+        spare = branch.isWaiting() ? branch : spare;
       }
     }
-    return null;
+    return spare;
   }
 
   private void borrowAhead(ConnectionSource source) {
     Lease spare = find(source, null) == null ? source.borrowSpare() : null;
     try {
       if (spare != null) {
-        adopt(spare);
+        adopt(spare, true);
       }
     } catch (AssentException e) { // The transaction may not need it.
       Background.LOG.log(System.Logger.Level.DEBUG, "a spare connection is unusable", e);
     }
   }
 
-  private OwnBranch adopt(Lease borrowed) {
+  boolean isSpare(OwnBranch branch) {
+    return spares.contains(branch);
+  }
+
+  /** Returns them to their pools. Those that Begin has registered will vote read-only. */
+  void releaseSpares() {
+    if (spares.isEmpty()) {
+      return;
+    }
+    lock.lock();
     try {
-      return add(borrowed);
+      spares.forEach(OwnBranch::abandon);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private OwnBranch adopt(Lease borrowed, boolean spare) {
+    try {
+      OwnBranch branch = OwnBranch.take(borrowed, true);
+      if (spare) {
+        spares.add(branch);
+      }
+      return add(branch);
     } finally {
       borrowed.releaseQuietly();
     }
   }
 
-  private OwnBranch add(Lease lease) {
-    OwnBranch branch = OwnBranch.take(lease);
+  private OwnBranch add(OwnBranch branch) {
     synchronized (this) {
       if (!sealed) {
         branches.add(branch);
@@ -180,11 +213,6 @@ public final class Enlistments {
         .filter(Objects::nonNull).findFirst().orElse(null);
   }
 
-  /** An inner transaction may need the connections that this one would borrow ahead. */
-  void noteSuspension() {
-    suspended = true;
-  }
-
   void seal() {
     synchronized (this) {
       sealed = true;
@@ -199,15 +227,15 @@ public final class Enlistments {
   /** After the work has succeeded. */
   void learnUsage() {
     if (start != null) {
-      unit.cluster.usage.learn(start, suspended ? List.of()
-          : branches.stream().filter(OwnBranch::isUsed).map(branch -> branch.lease().source())
-              .toList());
+      unit.cluster.usage.learn(start,
+          used().stream().map(branch -> branch.lease().source()).toList());
     }
   }
 
   void abandon() {
     seal();
-    branches.forEach(OwnBranch::abandon);
+    // At once, so that an unreachable database does not hold up the release of the others' locks.
+    unit.cluster.background.together(branches, OwnBranch::abandon);
   }
 
   /** Ends the prepared branches as the coordinator has decided. */

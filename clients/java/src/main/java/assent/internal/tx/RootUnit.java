@@ -83,20 +83,26 @@ public class RootUnit extends Unit {
     own.lock.lock();
     try {
       if (calls == null) {
-        sendBegin(List.copyOf(own.all()));
+        sendBegin();
       }
     } finally {
       own.lock.unlock();
     }
   }
 
-  private void sendBegin(List<OwnBranch> taken) {
+  private void sendBegin() {
+    List<OwnBranch> taken = own.all().stream().filter(OwnBranch::isWaiting).toList();
     // A one-phase gtrid loses presumed abort, so it is requested only where it can be used.
     boolean mayUseOnePhase = options.onePhase() && !options.serializable()
         && options.key().isEmpty() && options.resources().isEmpty() && !exported && !locking
         && taken.size() == 1 && taken.get(0).mayCommitInOnePhase();
     Beginning beginning = new Beginning(cluster, options, isolation(), taken, mayUseOnePhase);
-    BeginReply reply = beginning.obtain();
+    BeginReply reply = beginning.obtain(taken.stream().anyMatch(own::isSpare));
+    if (reply == null) { // A paused resource that the work may never use must not delay it.
+      own.releaseSpares();
+      sendBegin();
+      return;
+    }
     token = reply.getToken();
     gtrid = reply.getGtrid();
     deadline = deadline.minimum(Deadline.after(reply.getRemainingMs(), MILLISECONDS));

@@ -17,7 +17,7 @@ public final class Scope {
     if (previous != unit) {
       if (previous != null) {
         previous.threads.decrementAndGet();
-        previous.own.noteSuspension();
+        previous.own.releaseSpares(); // An inner transaction may need them.
       }
       if (unit != null) {
         unit.threads.incrementAndGet();

@@ -11,6 +11,7 @@ import assent.StatementException;
 import assent.Transaction;
 import assent.internal.Causes;
 import assent.internal.branch.DatabaseErrors;
+import assent.internal.branch.OwnBranch;
 import assent.internal.rpc.Deadlines;
 import assent.v1.Common.Finisher;
 import assent.v1.TransactionServiceOuterClass.RollbackRequest;
@@ -323,6 +324,9 @@ public abstract class Unit {
     sealed = true;
     if (!abortDone) {
       abortDone = true;
+      if (Scope.current() != this || threads.get() > 1) {
+        own.all().forEach(OwnBranch::closeIfExposed);
+      }
       own.abandon(); // This may reveal the cause, so it comes first.
       abort();
     }
