@@ -58,6 +58,17 @@
       <artifactId>junit-jupiter</artifactId>
       <version>debian</version>
     </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <version>debian</version>
+    </dependency>
+    <dependency>
+      <!-- Debian's Netty has TLS with ALPN only through OpenSSL. -->
+      <groupId>io.netty</groupId>
+      <artifactId>netty-tcnative</artifactId>
+      <version>debian</version>
+    </dependency>
   </dependencies>
 
   <build>

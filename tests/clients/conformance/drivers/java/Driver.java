@@ -153,7 +153,8 @@ public final class Driver {
     }
     client = new AssentClient(new ClientOptions().coordinators(String.join(",", c.coordinators))
         .agents(c.agents.entrySet().stream().map(Object::toString).collect(Collectors.joining(",")))
-        .timeouts(new Timeouts(PATIENCE, PATIENCE, Duration.ofMillis(c.workMs), PATIENCE, PATIENCE)));
+        .timeouts(
+        new Timeouts(PATIENCE, PATIENCE, Duration.ofMillis(c.workMs), PATIENCE, PATIENCE)));
     databases = new Databases(client, c);
   }
 

@@ -71,7 +71,7 @@ public final class AssentDataSource implements DataSource {
         .map(StackWalker.StackFrame::getClassName).orElse("");
     if (POOL_PACKAGES.matcher(caller).lookingAt()) {
       throw new SQLException(source.resource() + ": " + caller + " pools the connections of an "
-          + "AssentDataSource: put the pool inside, as in new AssentDataSource(client, name, pool)");
+          + "AssentDataSource: put the pool inside, as its constructor's last argument");
     }
   }
 

@@ -1,6 +1,8 @@
 package assent;
 
-/** A named lock outside a transaction. Its lease is renewed in the background until it is closed. */
+/**
+ * A named lock outside a transaction. Its lease is renewed in the background until it is closed.
+ */
 public interface NamedLock extends AutoCloseable {
   /** The fencing token, which is higher than that of every earlier grant. */
   long token();

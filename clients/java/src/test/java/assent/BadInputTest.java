@@ -41,7 +41,8 @@ final class BadInputTest {
   void optionsNameTheirLimits() {
     TransactionOptions options = TransactionOptions.DEFAULT;
     assertEquals("key has 0 bytes: pass 1 to 128", refusal(() -> options.key("")));
-    assertEquals("label has 130 bytes: pass 0 to 128", refusal(() -> options.label("é".repeat(65))));
+    assertEquals(
+        "label has 130 bytes: pass 0 to 128", refusal(() -> options.label("é".repeat(65))));
     assertTrue(refusal(() -> options.timeout(Duration.ofSeconds(-1))).contains("PT-1S"));
     assertEquals("", options.label());
   }

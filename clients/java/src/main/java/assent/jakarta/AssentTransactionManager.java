@@ -1,7 +1,6 @@
 package assent.jakarta;
 
 import assent.AssentClient;
-import assent.AssentDataSource;
 import assent.AssentException;
 import assent.InvalidRequestException;
 import assent.TransactionOptions;
@@ -26,7 +25,7 @@ import java.util.Objects;
 /**
  * A JTA transaction manager that keeps no log: the coordinators store its decisions, and agents
  * recover its branches. One object serves as all three JTA interfaces. Its resources are the
- * connections of each {@link AssentDataSource} of the same client.
+ * connections of each {@link assent.AssentDataSource} of the same client.
  */
 public final class AssentTransactionManager
     implements TransactionManager, UserTransaction, TransactionSynchronizationRegistry {

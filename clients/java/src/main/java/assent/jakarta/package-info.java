@@ -1,2 +1,4 @@
-/** JTA for the jakarta.transaction API. The build derives the other API's package from these files. */
+/**
+ * JTA for the jakarta.transaction API. The build generates both JTA packages from one source.
+ */
 package assent.jakarta;

@@ -94,7 +94,8 @@ final class TransactionManagerTest {
       throw failure;
     });
     register("second", () -> {});
-    assertSame(failure, assertThrows(RollbackException.class, manager::commit).getCause().getCause());
+    assertSame(
+        failure, assertThrows(RollbackException.class, manager::commit).getCause().getCause());
     assertEquals(List.of("first before 0", "first after 4", "second after 4"), events);
   }
 
@@ -122,7 +123,8 @@ final class TransactionManagerTest {
       @Override
       public void afterCompletion(int status) {}
     });
-    assertTrue(assertThrows(RollbackException.class, manager::commit).getMessage().contains("limit"));
+    assertTrue(
+        assertThrows(RollbackException.class, manager::commit).getMessage().contains("limit"));
   }
 
   @Test

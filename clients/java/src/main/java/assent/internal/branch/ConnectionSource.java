@@ -139,7 +139,8 @@ public final class ConnectionSource {
   /** The error for a connection that could not be borrowed in a transaction. */
   public AbortedException unavailable(SQLException error) {
     BranchCause cause = DatabaseErrors.classify(error);
-    boolean passing = error instanceof SQLTransientException || cause == BranchCause.CONNECTION_LOST;
+    boolean passing =
+        error instanceof SQLTransientException || cause == BranchCause.CONNECTION_LOST;
     return DatabaseErrors.failure(resource, "no connection",
         passing ? BranchCause.UNAVAILABLE : cause, error);
   }

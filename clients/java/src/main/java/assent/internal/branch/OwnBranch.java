@@ -143,8 +143,9 @@ public final class OwnBranch {
   /** Takes the coordinator's or the agent's reply. */
   public void register(String newGid, String kind, BranchStatements statements) {
     if (kind.equals("postgresql") != lease.driver().isPostgresql()) {
-      throw new InvalidRequestException(resource + " is a " + kind + " resource, but its DataSource "
-          + "connects to another kind of database: check the name given to AssentDataSource");
+      throw new InvalidRequestException(
+          resource + " is a " + kind + " resource, but its DataSource connects to another kind "
+          + "of database: check the name given to AssentDataSource");
     }
     sql.statements = statements;
     gid = newGid;

@@ -192,7 +192,8 @@ final class PostgresqlBranchSql extends BranchSql {
       escaped = wasEnded(attempt(CHECK));
     }
     seenOpen = false;
-    return lease.driver().isIdle() || attempt(String.join("; ", statements.getAbandonList())) == null;
+    return lease.driver().isIdle()
+        || attempt(String.join("; ", statements.getAbandonList())) == null;
   }
 
   @Override

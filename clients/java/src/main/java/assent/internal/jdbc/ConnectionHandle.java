@@ -24,7 +24,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** One result of DataSource.getConnection. It may be obtained before a transaction, or outlive it. */
+/**
+ * One result of DataSource.getConnection. It may be obtained before a transaction, or outlive it.
+ */
 public final class ConnectionHandle extends Handle<Connection> {
   private static final String END_REMEDY = "let the transaction manager end it, or use a savepoint";
 
@@ -241,7 +243,8 @@ public final class ConnectionHandle extends Handle<Connection> {
         }
         // MariaDB and MySQL would accept it, and apply it only to the next transaction.
         if (!guard.isSerializable() && (int) value != target.getTransactionIsolation()) {
-          throw guard.refuse("a change of the isolation level", "set it before the first statement");
+          throw guard.refuse(
+              "a change of the isolation level", "set it before the first statement");
         }
         return null;
       case "setReadOnly":
@@ -249,7 +252,8 @@ public final class ConnectionHandle extends Handle<Connection> {
           break;
         }
         if ((boolean) value != target.isReadOnly()) {
-          throw new SQLException(resource + ": call setReadOnly before the first statement", "25001");
+          throw new SQLException(
+              resource + ": call setReadOnly before the first statement", "25001");
         }
         return null;
       default:

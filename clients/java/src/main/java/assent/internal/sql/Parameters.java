@@ -85,7 +85,8 @@ public final class Parameters {
     } else if (value instanceof LocalDateTime time) {
       return DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(time).replace('T', ' ');
     } else if (!(value instanceof OffsetDateTime || value instanceof Instant)) {
-      throw new InvalidRequestException(name + " is a " + value.getClass().getName() + ", for which "
+      throw new InvalidRequestException(
+          name + " is a " + value.getClass().getName() + ", for which "
           + "no database type is known: pass a String, a number, byte[] or a java.time value");
     } else if (!postgresql) {
       throw new InvalidRequestException(name + " is " + value + ", but MariaDB and MySQL store no "

@@ -110,7 +110,8 @@ public final class Screening {
         reasons.add("ON CONFLICT DO NOTHING is not serializable, because it does not lock the "
             + "existing row: use ON CONFLICT (key) DO UPDATE SET key = EXCLUDED.key WHERE false");
       } else if (Stream.of("LO_GET", "LO_OPEN", "LO_EXPORT").anyMatch(f -> has(words, f, "("))) {
-        reasons.add("reading a large object is not serializable: use a bytea column, or a snapshot");
+        reasons.add(
+            "reading a large object is not serializable: use a bytea column, or a snapshot");
       } else if (words.get(0).equals("DO") && depth < NESTING_MAX) {
         words.stream().filter(word -> word.startsWith("$")).forEach(body -> findUntracked(
             body.substring(Math.max(1, body.indexOf('$', 1) + 1)), dialect, depth + 1, reasons));

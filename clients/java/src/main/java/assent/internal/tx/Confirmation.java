@@ -73,7 +73,8 @@ final class Confirmation {
           }));
       return withoutCommitted(verdict);
     } catch (CallFailure failure) {
-      return new Result(known.gtrid(), known.outcome(), false, known.pending(), known.abort(), true);
+      return new Result(
+          known.gtrid(), known.outcome(), false, known.pending(), known.abort(), true);
     }
   }
 

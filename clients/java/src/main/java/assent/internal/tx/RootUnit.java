@@ -200,6 +200,7 @@ public class RootUnit extends Unit {
       }
     }
     // Without a Commit, an expired outcome can only have been an abort.
-    noteRollback(reply.outcome() == Outcome.EXPIRED ? Replies.aborted(gtrid, reply.abort()) : reply);
+    noteRollback(
+        reply.outcome() == Outcome.EXPIRED ? Replies.aborted(gtrid, reply.abort()) : reply);
   }
 }

@@ -49,8 +49,9 @@ record TransactionContext(String gtrid, long remainingMs, String token) {
   private static InvalidRequestException invalid(String text, String why) {
     // In a malformed context, separators do not show where the token ends.
     return new InvalidRequestException("'"
-        + Checks.shown(text, CHARS_MAX).replaceFirst("(?is)(token).+", "$1...") + "' is not a valid "
-        + "transaction context: " + why + "; pass the result of Transaction.context() unchanged");
+        + Checks.shown(text, CHARS_MAX).replaceFirst("(?is)(token).+", "$1...")
+        + "' is not a valid transaction context: " + why
+        + "; pass the result of Transaction.context() unchanged");
   }
 
   String text() {

@@ -181,7 +181,8 @@ public abstract class Unit {
       throw doomed();
     }
     if (sealed) {
-      throw new InvalidRequestException(this + " has ended and accepts no more work: begin another");
+      throw new InvalidRequestException(
+          this + " has ended and accepts no more work: begin another");
     }
   }
 

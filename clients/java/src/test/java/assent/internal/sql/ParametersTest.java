@@ -22,7 +22,8 @@ final class ParametersTest {
   void onlyPlaceholdersAreNumbered() {
     assertEquals("SELECT '?', \"?\", $$?$$,  $1  ?  $2  -- ?", Parameters
         .encode(Sql.of("SELECT '?', \"?\", $$?$$, ? ?? ? -- ?", 1, 2), true, false).getSql());
-    assertEquals("SELECT a ? 'b'", Parameters.encode(Sql.of("SELECT a ? 'b'"), true, false).getSql());
+    assertEquals(
+        "SELECT a ? 'b'", Parameters.encode(Sql.of("SELECT a ? 'b'"), true, false).getSql());
   }
 
   @Test

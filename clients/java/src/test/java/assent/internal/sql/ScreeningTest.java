@@ -29,7 +29,7 @@ final class ScreeningTest {
       POSTGRESQL             | create function f() begin atomic x; end; begin | OTHER BEGIN
       POSTGRESQL             | commit and chain                               | FORBIDDEN
       POSTGRESQL             | prepare transaction 'a'                        | FORBIDDEN
-      POSTGRESQL             | savepoint a; rollback work to a                | SAVEPOINT ROLLBACK_TO
+      POSTGRESQL             | savepoint a; rollback work to a               | SAVEPOINT ROLLBACK_TO
       MYSQL                  | /*!50000 commit */                             | COMMIT
       MYSQL                  | select 1 # ; commit                            | OTHER
       MYSQL                  | select 1--1; commit                            | OTHER COMMIT
@@ -56,7 +56,8 @@ final class ScreeningTest {
   @Test
   void quotedTextNeverHidesOrInventsACommit() {
     Random random = new Random(1);
-    List<String> pieces = List.of("'", "\"", "`", "\\", ";", "COMMIT", "--", "/*", "*/", "$$", "\n");
+    List<String> pieces =
+        List.of("'", "\"", "`", "\\", ";", "COMMIT", "--", "/*", "*/", "$$", "\n");
     for (int i = 0; i < 5000; i++) {
       String text = random.ints(random.nextInt(8), 0, pieces.size()).mapToObj(pieces::get)
           .collect(Collectors.joining());
@@ -71,7 +72,8 @@ final class ScreeningTest {
 
   @Test
   void largeTextsNeedNoDeepStack() {
-    String sql = "SELECT '" + "\\'".repeat(2_000_000) + "' " + "/* */".repeat(1_000_000) + ";COMMIT";
+    String sql =
+        "SELECT '" + "\\'".repeat(2_000_000) + "' " + "/* */".repeat(1_000_000) + ";COMMIT";
     assertEquals(Kind.COMMIT, Screening.commands(sql, Dialect.MYSQL).get(1).kind());
   }
 }

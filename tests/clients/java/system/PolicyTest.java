@@ -1,0 +1,78 @@
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import assent.AbortedException;
+import assent.AccessDeniedException;
+import assent.AssentClient;
+import assent.BranchCause;
+import assent.ClientOptions;
+import assent.LockRequest;
+import assent.Timeouts;
+import assent.Tls;
+import assent.Transaction;
+import assent.TransactionOptions;
+import assent.UnavailableException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Mutual TLS, and a policy under which shop may write PostgreSQL and billing MariaDB. */
+final class PolicyTest {
+  private static Tls certificate(String name) {
+    String[] files = System.getenv("TLS_" + name).split(",");
+    return new Tls(Path.of(files[0]), Path.of(files[1]), Path.of(files[2]));
+  }
+
+  private static ClientOptions options(Tls tls) {
+    return new ClientOptions().tls(tls).agentTls(tls);
+  }
+
+  @Test
+  void tokenLetsAServiceJoin() {
+    try (AssentClient shop = new AssentClient(options(certificate("shop")));
+        AssentClient billing = new AssentClient(options(certificate("billing")))) {
+      assertTrue(shop.run(tx -> {
+        String context = tx.context();
+        assertTrue(context.contains(";token="));
+        tx.lock(LockRequest.exclusive("shop/java", Duration.ofMinutes(1)));
+        tx.execute("bank_pg", "INSERT INTO entries VALUES (?)", "java");
+        CompletableFuture.runAsync(() -> {
+          assertThrows(AccessDeniedException.class,
+              () -> billing.join(context.split(";token=")[0], joined -> {}));
+          billing.join(context,
+              joined -> joined.execute("bank_my", "INSERT INTO entries VALUES (?)", "java"));
+        }).join();
+      }).committed());
+    }
+  }
+
+  @Test
+  void deniedWorkIsNotRetried() {
+    try (AssentClient shop = new AssentClient(options(certificate("shop")))) {
+      AbortedException error = assertThrows(AbortedException.class,
+          () -> shop.run(tx -> tx.execute("bank_my", "INSERT INTO entries VALUES ('denied')")));
+      assertEquals(BranchCause.PERMISSION, error.abort().branchCause());
+      assertFalse(error.retryable());
+    }
+  }
+
+  @Test
+  void wrongTlsSettingsAreExplained() {
+    Tls shop = certificate("shop");
+    Duration brief = Duration.ofMillis(1);
+    Duration hang = Duration.ofMinutes(1);
+    for (Tls tls : Arrays.asList(null, new Tls(shop.caFile(), null, null),
+        new Tls(shop.caFile(), shop.certFile(), shop.keyFile(), "another.example"))) {
+      try (AssentClient client = new AssentClient(
+          options(tls).timeouts(new Timeouts(hang, Duration.ofSeconds(3), brief, brief, brief)))) {
+        String message = assertThrows(UnavailableException.class, () -> client.run(
+            TransactionOptions.DEFAULT.retryFor(Duration.ZERO), Transaction::gtrid)).getMessage();
+        assertTrue(message.contains("TLS"), message);
+      }
+    }
+  }
+}

@@ -1,0 +1,38 @@
+"""Starts the servers for the JUnit tests in system/, which report their own results."""
+import os
+import subprocess
+import unittest
+from pathlib import Path
+from typing import Dict
+
+from cluster import shared
+from deployments import deployment
+from policies import policy, tls_options
+from testbed import Testbed, stored_in
+
+JUNIT = Path(__file__).with_name("junit")
+
+
+class System(unittest.TestCase):
+    def junit(self, classes: str, environment: Dict[str, str]) -> None:
+        chosen = os.environ.get("ASSENT_JAVA_CLASSES", ".*")
+        ran = subprocess.run([JUNIT, "tests", f"(?={chosen}){classes}"],
+                             env={**os.environ, **environment})
+        self.assertEqual(ran.returncode, 0)
+
+    def test_on_databases(self) -> None:
+        servers = deployment(finish_grace_ms=2000)
+        self.junit("(?!Policy).*Test", {
+            "COORDINATOR": servers.coordinators[0], "AGENT": servers.agent,
+            "POSTGRESQL_URL": shared().postgresql,
+            "MARIADB_URL": "mariadb://{user}@{host}:{port}/{database}".format(**shared().mariadb)})
+
+    def test_under_a_policy(self) -> None:
+        with Testbed(policy()) as bed:
+            self.junit("PolicyTest", {
+                "ASSENT_COORDINATORS": ",".join(bed.addresses),
+                "ASSENT_AGENTS": ",".join(f"{resource}={agent.options['listen']}"
+                                          for resource, agent in bed.agents.items()),
+                **{f"TLS_{name}": ",".join(tls_options(name).values())
+                   for name in ("shop", "billing")}})
+        self.assertEqual((stored_in("java"), stored_in("denied")), (["bank_pg", "bank_my"], []))
