@@ -21,7 +21,6 @@
 #include "tests/bench/plot.h"
 #include "tests/bench/recovery.h"
 #include "tests/bench/report.h"
-#include "tests/bench/runner.h"
 
 namespace assent::bench {
 namespace {
@@ -87,14 +86,6 @@ int Transfer(const Arguments& arguments) {
     if (!mode.ok()) {
       Fail(mode.status().message());
       return 2;
-    }
-    if (IsBitronix(name)) {
-      auto class_path = FindBitronix();
-      if (!class_path.ok()) {
-        Fail("mode " + name + " is skipped: " + class_path.status().message());
-        continue;
-      }
-      options.bitronix_class_path = *std::move(class_path);
     }
     options.modes.push_back(*std::move(mode));
   }

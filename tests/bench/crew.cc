@@ -103,6 +103,12 @@ Mode External(const std::string& name, std::vector<std::string> baselines = {}) 
       .name = name, .make = RunnerCrews(name), .baselines = std::move(baselines), .external = true};
 }
 
+Mode ExternalOneWriter(const std::string& name, std::vector<std::string> baselines = {}) {
+  Mode mode = External(name, std::move(baselines));
+  mode.one_writer = true;
+  return mode;
+}
+
 }  // namespace
 
 const std::vector<Mode>& Modes() {
@@ -132,6 +138,9 @@ const std::vector<Mode>& Modes() {
       Compared("hot-serializable", MakeHotSerializable, {"hot-for-update"}),
       Compared("snapshots", MakeBesideSnapshots, {"agent-held"}),
       Compared("app-snapshots", MakeAppHeldBesideSnapshots, {"app-held"}),
+      External("java-jta", {kBitronix, kBitronixOverlapped}),
+      ExternalOneWriter("bitronix-one"),
+      ExternalOneWriter("java-one", {"bitronix-one"}),
       External("python-xa"),
       External("python-bare", {"python-xa"}),
       External("python-own", {"python-xa", "python-bare"}),

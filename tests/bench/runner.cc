@@ -2,8 +2,6 @@
 
 #include <httplib.h>
 
-#include <array>
-#include <cstdio>
 #include <sstream>
 #include <utility>
 
@@ -18,22 +16,25 @@ using std::chrono::seconds;
 
 constexpr seconds kRunnerPatience{60};
 
-std::string Folder() { return tests::SourceDir() + "/tests/bench/bitronix"; }
-
 std::string UrlOf(const std::string& kind, const adapters::ConnectOptions& to) {
   return kind + "://" + to.user + "@" + to.host + ":" + std::to_string(to.port) + "/" + to.database;
 }
 
-// For the modes "python-NAME" and "node-NAME".
-test_support::Argv ScriptCommand(const std::string& mode, uint16_t port, const House& house) {
+// The program and its first arguments. A script receives its mode without the language.
+test_support::Argv Program(const std::string& mode, uint16_t port, const std::string& directory) {
+  const std::string runners = tests::SourceDir() + "/tests/bench/runners/";
+  if (IsJava(mode)) return {runners + "java", directory, std::to_string(port), mode};
   const bool python = mode.starts_with("python-");
+  return {python ? "/usr/bin/python3" : "node",
+          runners + (python ? "bench_runner.py" : "transfer.mjs"), std::to_string(port),
+          mode.substr(mode.find('-') + 1)};
+}
+
+test_support::Argv WithAddresses(test_support::Argv argv, const House& house) {
   std::string endpoints;
   for (const std::string& one : house.deployment->endpoints())
     endpoints += (endpoints.empty() ? "" : ",") + one;
-  test_support::Argv argv = {
-      python ? "/usr/bin/python3" : "node",
-      tests::SourceDir() + "/tests/bench/runners/" + (python ? "bench_runner.py" : "transfer.mjs"),
-      std::to_string(port), mode.substr(mode.find('-') + 1), endpoints};
+  argv.push_back(endpoints);
   const auto add = [&argv](const std::string& kind, const Ledger& ledger) {
     argv.push_back(ledger.connect.resource + "=" + ledger.agent.endpoint() + "=" +
                    UrlOf(kind, ledger.connect));
@@ -81,45 +82,13 @@ class RunnerCrew final : public Crew {
 
 }  // namespace
 
-Result<std::string> FindBitronix() {
-  // Not by tests/support: before Distance::Put no program may be started so.
-  std::string script = Folder() + "/class-path";
-  for (size_t at = 0; (at = script.find('\'', at)) != std::string::npos; at += 4) {
-    script.replace(at, 1, "'\\''");
-  }
-  FILE* pipe = popen(("'" + script + "' 2>&1").c_str(), "r");
-  if (pipe == nullptr) return Internal("cannot start a shell");
-  std::string output;
-  std::array<char, 4096> part;
-  while (const size_t got = fread(part.data(), 1, part.size(), pipe))
-    output.append(part.data(), got);
-  const bool found = pclose(pipe) == 0;
-  output.erase(output.find_last_not_of('\n') + 1);
-  output.erase(0, output.rfind('\n') + 1);
-  if (!found) return NotFound(output);
-  return output;
-}
-
-Result<std::unique_ptr<Runner>> Runner::Start(const std::string& mode,
-                                              const std::string& class_path, const House& house) {
+Result<std::unique_ptr<Runner>> Runner::Start(const std::string& mode, const House& house) {
   std::unique_ptr<Runner> made(new Runner);
   const std::string log = made->dir_.File("log");
   test_support::SpawnOptions options;
   options.stdout_file = options.stderr_file = log;
-  test_support::Argv argv = {"java",
-                             "-Xms256m",
-                             "-Xmx512m",
-                             "-cp",
-                             class_path,
-                             Folder() + "/TransferRunner.java",
-                             std::to_string(made->port_),
-                             made->dir_.path(),
-                             mode == kBitronixOverlapped ? "overlapped" : "in-turn"};
-  for (const Ledger& ledger : house.in_postgres) {
-    argv.push_back(UrlOf("postgresql", ledger.connect));
-  }
-  argv.push_back(UrlOf("mariadb", house.in_mariadb.connect));
-  if (!IsBitronix(mode)) argv = ScriptCommand(mode, made->port_, house);
+  const test_support::Argv argv =
+      WithAddresses(Program(mode, made->port_, made->dir_.path()), house);
   auto process = test_support::Process::Spawn(argv, {}, options);
   if (!process.ok()) return process.status();
   made->process_ = *std::move(process);

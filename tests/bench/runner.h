@@ -1,4 +1,4 @@
-// Modes that run in another program: Bitronix in Java, and the Python and Node.js clients.
+// Modes that run in another program: Bitronix, and the Java, Python and Node.js clients.
 #pragma once
 
 #include <memory>
@@ -15,18 +15,15 @@ namespace assent::bench {
 // overlap that, for which it has threads.
 inline constexpr char kBitronix[] = "bitronix";
 inline constexpr char kBitronixOverlapped[] = "bitronix-overlapped";
-inline bool IsBitronix(const std::string& mode) { return mode.starts_with(kBitronix); }
+inline bool IsJava(const std::string& mode) {
+  return mode.starts_with(kBitronix) || mode.starts_with("java-");
+}
 
-// The class path of its libraries, which are fetched where they are missing. NOT_FOUND: they or a
-// JDK can't be had here; the message says why.
-Result<std::string> FindBitronix();
-
-// The program of a mode (tests/bench/bitronix, tests/bench/runners). It runs as long as this
+// The program of a mode (tests/bench/runners). It runs as long as this
 // object, so that its JIT-compiled code serves all measurements. Not thread-safe.
 class Runner {
  public:
-  static Result<std::unique_ptr<Runner>> Start(const std::string& mode,
-                                               const std::string& class_path, const House& house);
+  static Result<std::unique_ptr<Runner>> Start(const std::string& mode, const House& house);
 
   // The body of the answer to POST `what`; UNAVAILABLE with what went wrong there.
   Result<std::string> Ask(const std::string& what, std::chrono::milliseconds timeout) const;

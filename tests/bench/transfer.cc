@@ -25,8 +25,9 @@ using test_support::Rows;
 constexpr int64_t kInitialBalance = 1'000'000'000;
 constexpr milliseconds kSettle{20'000};
 // Java compiles what has run often. Until then it is several times slower.
-constexpr milliseconds kJavaWarmup{10'000};
-constexpr int kJavaWorkers = 8;
+constexpr milliseconds kJavaWarmup{50'000};
+constexpr milliseconds kScriptWarmup{2'500};
+constexpr int kWarmupWorkers = 8;
 
 // What one measurement brought, with the processors' time while it was measured.
 struct Worked {
@@ -224,12 +225,12 @@ Result<std::vector<Measurement>> RunTransfer(const TransferOptions& options,
   std::vector<std::unique_ptr<Runner>> runners;
   for (const Mode& mode : options.modes) {
     if (!mode.external) continue;
-    auto started = Runner::Start(mode.name, options.bitronix_class_path, *house);
+    auto started = Runner::Start(mode.name, *house);
     if (!started.ok()) return started.status();
     runners.push_back(*std::move(started));
     house->runners[mode.name] = runners.back().get();
     auto warmed =
-        bench.Measure(mode, kJavaWorkers, IsBitronix(mode.name) ? kJavaWarmup : kJavaWarmup / 4);
+        bench.Measure(mode, kWarmupWorkers, IsJava(mode.name) ? kJavaWarmup : kScriptWarmup);
     if (!warmed.ok()) return warmed.status();
   }
 

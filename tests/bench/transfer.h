@@ -22,7 +22,6 @@ struct TransferOptions {
   HouseOptions house;
   // Between every two programs. Distance (tests/bench/distance.h) has put it there already.
   std::chrono::microseconds delay{0};
-  std::string bitronix_class_path;  // By FindBitronix; where one of its modes is among `modes`.
   // The folder of another build's servers. They get databases of their own, on which each mode is
   // also measured, with kOtherBuild behind its name.
   std::string against;

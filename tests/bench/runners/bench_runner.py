@@ -3,7 +3,7 @@
     bench_runner.py PORT MODE COORDINATORS \\
         RESOURCE=AGENT=postgresql://... RESOURCE=AGENT=mariadb://...
 
-It serves the HTTP protocol of tests/bench/bitronix/TransferRunner.java. MODES lists the modes."""
+It serves the HTTP protocol of TransferRunner.java. MODES lists the modes."""
 import sys
 import time
 import traceback

@@ -1,4 +1,4 @@
-// The transfers of tests/bench in Node.js, with the work and the HTTP protocol of ../bitronix/TransferRunner.java.
+// The transfers of tests/bench in Node.js, with the work and the HTTP protocol of TransferRunner.java.
 // Run install-node first.
 //
 //   node transfer.mjs PORT xa|bare|own|execute|batch COORDINATOR,...
