@@ -68,9 +68,11 @@ class Setups(transcript.TranscriptTest):
             self.expect_failure(name, "put the pool inside")
 
     def test_an_unreachable_server_is_named(self) -> None:
-        self.expect_failure("coordinator down", f"coordinator {self.closed}")
-        self.expect_failure("agent down", f"agent {self.closed}")
-        self.expect_failure("database down", "bank_pg", self.closed)
+        for server in ("coordinator", "agent"):
+            self.expect_failure(f"{server} down", "TransientDataAccessResourceException",
+                                f"{server} {self.closed}")
+        self.expect_failure("database down", "SQLTransientConnectionException", "bank_pg",
+                            self.closed)
 
     def test_a_lost_connection_rolls_back_both_databases(self) -> None:
         self.expect_failure("postgresql connection lost", ROLLED_BACK, "bank_pg")

@@ -1,10 +1,12 @@
 package bank.parity;
 
 import bank.beans.Propagations;
+import bank.beans.Work;
 import bank.transcript.Case;
 import bank.transcript.Cases;
 import bank.transcript.Transcript;
 import java.sql.Connection;
+import java.util.concurrent.locks.ReentrantLock;
 import javax.sql.DataSource;
 import javax.transaction.Status;
 import javax.transaction.SystemException;
@@ -14,7 +16,9 @@ import org.springframework.dao.DataAccessException;
 /** The attributes readOnly, isolation and timeout. */
 class AttributeCases implements Cases {
   private static final long POLL_MILLIS = 20;
+  private static final long DEADLINE_GAP_MILLIS = 2;
 
+  private final ReentrantLock beginning = new ReentrantLock();
   private final Propagations methods;
   private final Attributes attributes;
   private final TransactionManager jta;
@@ -40,24 +44,24 @@ class AttributeCases implements Cases {
     transcript.add("readOnly writes", c -> attributes.readOnly(() -> c.write("inner")));
     transcript.add("isolation", c -> attributes.serializable(() -> c.write("inner")));
     transcript.add("timeout not reached", c -> attributes.withinOneHour(() -> c.write("inner")));
-    transcript.add("timeout", c -> attributes.withinOneSecond(() -> writeAndExpire(c)));
-    transcript.add("timeout then write", c -> attributes.withinOneSecond(() -> {
+    transcript.add("timeout", c -> withinOneSecond(() -> writeAndExpire(c)));
+    transcript.add("timeout then write", c -> withinOneSecond(() -> {
       writeAndExpire(c);
       writeUnlessExpired(c, "late");
     }));
-    transcript.add("timeout then first write", c -> attributes.withinOneSecond(() -> {
+    transcript.add("timeout then first write", c -> withinOneSecond(() -> {
       awaitExpiry();
       c.write("late");
     }));
     transcript.add("timeout of inner", c -> methods.required(() -> {
       c.write("before");
-      c.catching(() -> attributes.withinOneSecond(() -> writeAndExpire(c)));
+      c.catching(() -> withinOneSecond(() -> writeAndExpire(c)));
       c.write("after");
     }));
     // JdbcTemplate reads this at its first error, and loses its error codes if that fails.
     transcript.add("timeout then metadata", c -> {
       try (Connection connection = postgresql.getConnection()) {
-        attributes.withinOneSecond(() -> {
+        withinOneSecond(() -> {
           awaitExpiry();
           c.note(connection.getMetaData().getDatabaseProductName());
         });
@@ -65,12 +69,28 @@ class AttributeCases implements Cases {
     });
     // The second transaction outlives the third, so it would expire if it inherited the timeout.
     transcript.add("timeout is not inherited", c -> {
-      c.catching(() -> attributes.withinOneSecond(this::awaitExpiry));
+      c.catching(() -> withinOneSecond(this::awaitExpiry));
       methods.required(() -> {
-        c.catching(() -> attributes.withinOneSecond(this::awaitExpiry));
+        c.catching(() -> withinOneSecond(this::awaitExpiry));
         c.write("after");
       });
     });
+  }
+
+  /** Begins one at a time: Bitronix drops a timeout due in the same millisecond as another. */
+  private void withinOneSecond(Work work) throws Exception {
+    beginning.lock();
+    try {
+      attributes.withinOneSecond(() -> {
+        Thread.sleep(DEADLINE_GAP_MILLIS);
+        beginning.unlock();
+        work.run();
+      });
+    } finally {
+      if (beginning.isHeldByCurrentThread()) {
+        beginning.unlock();
+      }
+    }
   }
 
   private void writeAndExpire(Case c) throws Exception {
