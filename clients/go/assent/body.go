@@ -48,7 +48,11 @@ func (tx *Tx) seal(returned error) *setback {
 		tx.interruptCalls()
 	}
 	if returned == nil && failed == nil && tx.ownFailure(nil) == nil {
-		return nil
+		if time.Now().Before(tx.deadline) {
+			return nil
+		}
+		failed = newAbort(tx.gtrid, &pb.Abort{Cause: pb.AbortCause_ABORT_CAUSE_DEADLINE_PASSED,
+			Message: "its function returned after the deadline: do less work, or raise Timeout"})
 	}
 	return &setback{returned, failed}
 }
@@ -112,11 +116,12 @@ func (tx *Tx) localCause(s *setback) *AbortError {
 	if s.returned == nil || s.returned == first || failure != nil && errors.Is(failure.Err, s.returned) {
 		return &e
 	}
-	if first == nil || errors.Is(s.returned, first) || failure != nil && errors.Is(s.returned, failure.Err) {
-		e.Message = s.returned.Error()
-	} else {
-		e.Message = fmt.Sprintf("%v; the first failure was: %s", s.returned, e.Message)
+	prefix := (&AbortError{GTRID: tx.gtrid}).Error() // e has it too.
+	message := strings.Replace(s.returned.Error(), prefix, "", 1)
+	if first != nil && !errors.Is(s.returned, first) && (failure == nil || !errors.Is(s.returned, failure.Err)) {
+		message += "; the first failure was: " + e.Message
 	}
+	e.Message = message
 	// Another transaction's commit must not be taken for this one's.
 	if !errors.Is(s.returned, ErrAlreadyCommitted) {
 		e.Err, e.first = s.returned, firstError(e.first, first)

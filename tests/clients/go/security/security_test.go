@@ -99,12 +99,17 @@ func TestDeniedCallsAreNotRetried(t *testing.T) {
 
 func TestMissingTLSIsExplained(t *testing.T) {
 	for _, change := range []func(*assent.Config){
-		func(c *assent.Config) { c.TLS, c.Timeouts.Begin = nil, 2*time.Second },
+		func(c *assent.Config) { c.TLS, c.Timeouts.Begin = nil, time.Millisecond },
 		func(c *assent.Config) { c.AgentTLS, c.Timeouts.Work = nil, time.Millisecond },
 	} {
-		err := connect(t, "shop", change).Run(ctx, insert("bank_pg", "go-denied"), assent.RetryFor(0))
-		if expect(t, err, assent.ErrAborted); !strings.Contains(err.Error(), "Config.AgentTLS") {
-			t.Errorf("no remedy in %v", err)
+		// The first attempts may time out before the server closes the connection.
+		for client, start := connect(t, "shop", change), time.Now(); ; {
+			err := client.Run(ctx, insert("bank_pg", "go-denied"), assent.RetryFor(0))
+			if expect(t, err, assent.ErrAborted); strings.Contains(err.Error(), "Config.AgentTLS") {
+				break
+			} else if time.Since(start) > time.Minute {
+				t.Fatalf("no remedy in %v", err)
+			}
 		}
 	}
 }

@@ -166,6 +166,26 @@ func TestOutcomesOfOtherTransactionsAreNotConfused(t *testing.T) {
 	unknown(t, client.Run(ctx, func(*assent.Tx) error { return &assent.OutcomeUnknownError{GTRID: "other"} }))
 }
 
+func TestDeadline(t *testing.T) {
+	k, db := newTable(t), libPQ.open(t, addresses[pg])
+	abort := aborted(t, newClient(t, assent.Config{}).Run(ctx, func(tx *assent.Tx) error {
+		<-tx.Context().Done()
+		return nil
+	}, assent.Using(db), assent.Timeout(time.Millisecond), once))
+	equal(t, abort.Cause, assent.CauseDeadlinePassed)
+	says(t, abort, "raise Timeout")
+	must(t, db.outside(k.insert("a")))
+}
+
+func TestAbortWrapsTheErrorOfTheFunction(t *testing.T) {
+	err := newClient(t, assent.Config{}).Run(ctx, func(tx *assent.Tx) error {
+		return fmt.Errorf("debit: %w", errorOf(tx.Exec(ctx, my, "SELECT nonsense")))
+	})
+	abort := aborted(t, err)
+	says(t, err, "assent: transaction "+abort.GTRID+" is aborted: debit: bank_my: ")
+	equal(t, abort.Resource+" "+abort.SQLState(), "bank_my 42S22")
+}
+
 func TestRunInsideAnotherTransaction(t *testing.T) {
 	k, client := newTable(t), newClient(t, assent.Config{})
 	write := func(tx *assent.Tx) error { return k.write(tx, "a") }

@@ -1,6 +1,7 @@
 package system
 
 import (
+	"context"
 	"database/sql"
 	"encoding/json"
 	"errors"
@@ -145,6 +146,14 @@ func TestStreams(t *testing.T) {
 		must(t, errorOf(tx.Exec(ctx, pg, k.insert("a"))))
 	}))
 	equal(t, aborted(t, stream("3 / (n - 99999)", readAll)).SQLState(), "22012")
+	is(t, client.Run(ctx, func(tx *assent.Tx) error {
+		cancellable, cancel := context.WithCancel(ctx)
+		rows, err := tx.Query(cancellable, pg, "SELECT generate_series(1, 100000000)")
+		cancel()
+		must(t, err)
+		readAll(tx, rows)
+		return nil
+	}, once), assent.ErrAborted, context.Canceled)
 	var open *sql.Rows
 	aborted(t, stream("4", func(_ *assent.Tx, rows *sql.Rows) { open = rows }))
 	equal(t, open.Next(), false)
