@@ -21,9 +21,13 @@ class System(unittest.TestCase):
         self.assertEqual(ran.returncode, 0)
 
     def test_on_databases(self) -> None:
-        servers = deployment(finish_grace_ms=2000)
-        self.junit("(?!Policy).*Test", {
-            "COORDINATOR": servers.coordinators[0], "AGENT": servers.agent,
+        if "ASSENT_TEST_MYSQL" in os.environ:  # ShortPathTest counts on MariaDB's own votes.
+            skipped, coordinator, agent = "ShortPath|Policy", shared().coordinators, shared().agents
+        else:
+            servers = deployment(finish_grace_ms=2000)
+            skipped, coordinator, agent = "Policy", servers.coordinators[0], servers.agent
+        self.junit(f"(?!{skipped}).*Test", {
+            "COORDINATOR": coordinator, "AGENT": agent,
             "POSTGRESQL_URL": shared().postgresql,
             "MARIADB_URL": "mariadb://{user}@{host}:{port}/{database}".format(**shared().mariadb)})
 

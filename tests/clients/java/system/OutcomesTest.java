@@ -53,7 +53,11 @@ final class OutcomesTest extends Bank {
     begin();
     write("a");
     coordinator.loseReplies(true);
-    String gtrid = commitWithUnknownOutcome();
+    String gtrid;
+    try (Connection tied = my.getConnection()) {
+      gtrid = commitWithUnknownOutcome();
+      assertTrue(tied.isClosed());
+    }
     assertKept("a", "a");
     coordinator.loseReplies(false);
     assertEquals(Outcome.COMMITTED, client.resolve(gtrid, HANG).outcome());
