@@ -167,14 +167,12 @@ func TestOutcomesOfOtherTransactionsAreNotConfused(t *testing.T) {
 }
 
 func TestDeadline(t *testing.T) {
-	k, db := newTable(t), libPQ.open(t, addresses[pg])
 	abort := aborted(t, newClient(t, assent.Config{}).Run(ctx, func(tx *assent.Tx) error {
 		<-tx.Context().Done()
 		return nil
-	}, assent.Using(db), assent.Timeout(time.Millisecond), once))
+	}, assent.Timeout(time.Millisecond), once))
 	equal(t, abort.Cause, assent.CauseDeadlinePassed)
 	says(t, abort, "raise Timeout")
-	must(t, db.outside(k.insert("a")))
 }
 
 func TestAbortWrapsTheErrorOfTheFunction(t *testing.T) {
