@@ -13,6 +13,8 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Counts the round trips of JTA transactions on pooled connections. */
 final class ShortPathTest extends Bank {
@@ -162,6 +164,21 @@ final class ShortPathTest extends Bank {
     write("c");
     manager.commit();
     assertKept("ac", "ac");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void checkSurvivesTheLossOfItsPlan(boolean alone) throws Exception {
+    DataSource[] sources = alone ? new DataSource[] {pg} : new DataSource[] {pg, my};
+    warmUp(sources);
+    assertEquals(List.of("1"),
+        run(pg, "SELECT count(*) FROM pg_prepared_statements WHERE name LIKE 'assent%'"));
+    for (String sql : List.of("DEALLOCATE ALL", "DISCARD ALL", "DEALLOCATE ALL", "DISCARD ALL")) {
+      run(pg, sql);
+      roundTrips(sources);
+      roundTrips(sources);
+    }
+    assertEquals(List.of("8"), observe(PG, "SELECT count(*) FROM kept"));
   }
 
   @Test

@@ -16,6 +16,7 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
 
   final Lease lease;
   final Session session;
+  volatile String gid = "";
   BranchStatements statements = BranchStatements.getDefaultInstance();
   /** From the moment that it is set, the branch may be prepared. */
   volatile boolean prepareSent;

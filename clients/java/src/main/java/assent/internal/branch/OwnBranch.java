@@ -54,7 +54,6 @@ public final class OwnBranch {
   private final ReentrantLock starting = new ReentrantLock(); // A timeout may abandon it meanwhile.
   private volatile State state = State.TAKEN;
   private volatile boolean used;
-  private volatile String gid = "";
   private volatile Finish finish = Finish.NOT_TRIED;
 
   private OwnBranch(Lease lease) {
@@ -101,7 +100,7 @@ public final class OwnBranch {
 
   /** Empty until the branch is registered. */
   public String gid() {
-    return gid;
+    return sql.gid;
   }
 
   /** Whether the branch was begun, or that was tried. */
@@ -148,7 +147,7 @@ public final class OwnBranch {
           + "of database: check the name given to AssentDataSource");
     }
     sql.statements = statements;
-    gid = newGid;
+    sql.gid = newGid;
   }
 
   /** Begins the registered branch. */
@@ -252,9 +251,9 @@ public final class OwnBranch {
 
   /** Null if the agent has to vote. */
   public Ticket ticket() {
-    Ticket.Builder ticket = Ticket.newBuilder().setGid(gid);
+    Ticket.Builder ticket = Ticket.newBuilder().setGid(sql.gid);
     if (!used) {
-      return gid.isEmpty() ? null : ticket.setReadOnly(true).build();
+      return sql.gid.isEmpty() ? null : ticket.setReadOnly(true).build();
     }
     return sql.voteToken != null && session.mayVote()
         ? ticket.setEvidence(session.vote(sql.voteToken)).build() : null;
@@ -365,7 +364,7 @@ public final class OwnBranch {
       finish = Finish.COMMITTED;
     } else {
       finish = isMissing(error) ? Finish.BRANCH_MISSING : Finish.LEFT_TO_AGENT;
-      Background.LOG.log(System.Logger.Level.INFO, resource + ": branch " + gid
+      Background.LOG.log(System.Logger.Level.INFO, resource + ": branch " + sql.gid
           + " is left to its agent, because the connection could not commit it: " + error);
     }
   }

@@ -132,22 +132,35 @@ final class PostgresqlBranchSql extends BranchSql {
   @Override
   void prepare() throws SQLException {
     List<String> sql = beforeEnd();
-    if (marked && !statements.getPrepareTells()) {
+    prepareSent = true;
+    if (statements.getPrepareTells()) {
+      vote(sql, statements.getPrepareList());
+      return;
+    }
+    if (marked) {
       sql.add(CHECK);
     }
     sql.addAll(statements.getPrepareList());
-    prepareSent = true;
-    String value = run(String.join("; ", sql));
-    if (statements.getPrepareTells()) {
-      told(value);
-    }
+    runAll(sql);
   }
 
   /** Runs BranchStatements.one_phase_check. */
   void checkForOnePhase() throws SQLException {
-    List<String> sql = beforeEnd();
-    sql.add(statements.getOnePhaseCheck());
-    told(run(String.join("; ", sql)));
+    vote(beforeEnd(), List.of(statements.getOnePhaseCheck()));
+  }
+
+  /** The first of the steps is the check, which returns the mark and the token. */
+  private void vote(List<String> before, List<String> steps) throws SQLException {
+    before.add(session.mayVote() ? session.plans().sqlFor(steps.get(0), gid) : steps.get(0));
+    before.addAll(steps.subList(1, steps.size()));
+    try {
+      told(run(String.join("; ", before)));
+    } catch (SQLException e) {
+      if (!session.plans().noteMiss(e)) {
+        throw e;
+      }
+      told(run(CheckPlans.UNDO + "; " + String.join("; ", steps)));
+    }
   }
 
   /** The statements that go before the final check. None returns rows. */

@@ -15,6 +15,7 @@ final class Session {
   private static final int LOSSES_MAX = 3;
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
+  private final CheckPlans plans = new CheckPlans();
   private String connectionId = "";
   private long handshakeId;
   private long identifiedAt;
@@ -28,6 +29,10 @@ final class Session {
 
   private static String newMark() {
     return UUID.randomUUID().toString();
+  }
+
+  CheckPlans plans() {
+    return plans;
   }
 
   boolean isIdentified(long handshake) {
