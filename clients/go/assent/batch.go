@@ -120,7 +120,7 @@ func (b *batch) attempt(ctx context.Context) (*BatchResult, error) {
 
 // explain keeps the failure of a later attempt from hiding that an earlier one may commit.
 func (b *batch) explain(ctx context.Context, err error) error {
-	if e, ok := err.(*Error); err == nil || b.lost == "" || ok && e.Kind == ErrAlreadyCommitted {
+	if e, ok := err.(*Error); err == nil || b.lost == "" || ok && (e.Kind == ErrAlreadyCommitted || e.Kind == ErrAtomicityViolated) {
 		return err
 	}
 	remedy := "repeat the call with the same idempotency key"

@@ -51,8 +51,7 @@ func (tx *Tx) seal(returned error) *setback {
 		if time.Now().Before(tx.deadline) {
 			return nil
 		}
-		failed = newAbort(tx.gtrid, &pb.Abort{Cause: pb.AbortCause_ABORT_CAUSE_DEADLINE_PASSED,
-			Message: "its function returned after the deadline: do less work, or raise Timeout"})
+		failed = tx.deadlinePassed()
 	}
 	return &setback{returned, failed}
 }
@@ -65,10 +64,18 @@ func (tx *Tx) interruptCalls() {
 	select {
 	case <-tx.calls.Idle():
 	case <-timer.C:
-		// A driver ignores the cancellation. Nothing is prepared, so the branches can be abandoned later.
+		// A driver ignores the cancellation. Nothing is prepared, so its branch can be abandoned later. No call
+		// can start on the others any more.
+		var free, stuck []*own.Branch
 		tx.mu.Lock()
-		stuck := tx.own
-		tx.own, tx.stuck = nil, true
+		for _, branch := range tx.own {
+			if branch.Turn.Taken() {
+				stuck = append(stuck, branch)
+			} else {
+				free = append(free, branch)
+			}
+		}
+		tx.own, tx.stuck = free, true
 		tx.mu.Unlock()
 		go func() {
 			<-tx.calls.Idle()

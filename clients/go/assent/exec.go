@@ -3,6 +3,7 @@ package assent
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
@@ -44,9 +45,9 @@ func (tx *Tx) Query(ctx context.Context, resource, query string, args ...any) (*
 	if err != nil {
 		return nil, err
 	}
-	statement, err := Statement{resource, query, args}.encode()
+	statement, err := Statement{resource, query, args}.encodeIn(op)
 	if err != nil {
-		return nil, op.End(err)
+		return nil, err
 	}
 	if statement.expect != nil || statement.last {
 		return nil, op.End(work.Invalid("%s: Query accepts neither Expect nor Last: use Exec", resource))
@@ -102,6 +103,19 @@ func (tx *Tx) Open(ctx context.Context, resource string, options BranchOptions) 
 	return op.End(err)
 }
 
+var errValuerPanicked = errors.New("assent: the Value method of an argument panicked")
+
+// encodeIn ends op after an error or a panic.
+func (s Statement) encodeIn(op *work.Operation) (e encoded, err error) {
+	err = errValuerPanicked
+	defer func() {
+		if err != nil {
+			op.End(err)
+		}
+	}()
+	return s.encode()
+}
+
 func only(results []*Result, err error) (*Result, error) {
 	if err != nil {
 		return nil, err
@@ -116,8 +130,8 @@ func (tx *Tx) execute(ctx context.Context, statements []Statement, keepOnError b
 	}
 	all := make([]encoded, len(statements))
 	for i, statement := range statements {
-		if all[i], err = statement.encode(); err != nil {
-			return nil, whole.End(err)
+		if all[i], err = statement.encodeIn(whole); err != nil {
+			return nil, err
 		}
 		all[i].wire.KeepOnError = keepOnError
 	}

@@ -214,5 +214,5 @@ func (j *join) awaitCommit() {
 	status, err := c.await(c.background, j.gtrid, wait, func(s Status) bool {
 		return s.Outcome != Unknown && len(s.Pending) == 0
 	})
-	j.runCallbacks(status.Outcome, err)
+	j.runCallbacks(status, firstError(err, status.err()))
 }

@@ -14,6 +14,7 @@ import (
 //
 // Run returns nil only if the transaction has committed. After ErrAborted no database keeps any change, and
 // the error wraps the one that f returned. After ErrOutcomeUnknown the transaction may have committed.
+// After ErrAtomicityViolated only some databases may have kept their changes.
 //
 // If ctx ends before the commit has started, running statements are interrupted and the transaction is
 // rolled back. If it ends later, Run returns ErrOutcomeUnknown, and the commit continues in the background.

@@ -108,6 +108,11 @@ func (s Status) without(gids []string) Status {
 
 // err is the error of a call that wanted to commit.
 func (s Status) err() error {
+	if s.Heuristic {
+		return &Error{Kind: ErrAtomicityViolated, GTRID: s.GTRID, Message: "transaction " + s.GTRID + " is " +
+			s.Outcome.String() + ", but a database or an operator has ended a branch independently. Do not retry: " +
+			"inspect it with assentctl show"}
+	}
 	switch s.Outcome {
 	case Committed:
 		return nil

@@ -2,6 +2,8 @@ package assent
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
@@ -13,6 +15,23 @@ func TestOnlyAbortedIsAnAbort(t *testing.T) {
 		if !errors.Is(err, ErrOutcomeUnknown) || errors.Is(err, ErrAborted) || worthRetrying(err) {
 			t.Errorf("%v: got %v", outcome, err)
 		}
+	}
+}
+
+func TestHeuristicOutcomeIsNeitherSuccessNorAbort(t *testing.T) {
+	for _, outcome := range []pb.Outcome{pb.Outcome_OUTCOME_COMMITTED, pb.Outcome_OUTCOME_ABORTED} {
+		err := statusOfCommit("a", &pb.CommitReply{Outcome: outcome, Heuristic: true,
+			Abort: &pb.Abort{Cause: pb.AbortCause_ABORT_CAUSE_PRESUMED}}).err()
+		if !errors.Is(err, ErrAtomicityViolated) || errors.Is(err, ErrAborted) || worthRetrying(err) {
+			t.Errorf("%v: got %v", outcome, err)
+		}
+	}
+}
+
+func TestPrintedTransactionOmitsItsToken(t *testing.T) {
+	tx := &Tx{gtrid: "a.b", token: "secret"}
+	if text := fmt.Sprintf("%v %+v %#v", tx, tx, tx); strings.Contains(text, "secret") || strings.Count(text, "a.b") != 3 {
+		t.Errorf("got %s", text)
 	}
 }
 

@@ -119,7 +119,7 @@ func (t *transaction) decide(tickets []*pb.Ticket) error {
 	}
 	select {
 	case <-answered: // A known outcome takes precedence over the cancellation.
-		return t.conclude(tickets, reply, failure)
+		return t.conclude(t.caller, tickets, reply, failure)
 	default:
 	}
 	for _, branch := range t.own {
@@ -131,13 +131,13 @@ func (t *transaction) decide(tickets []*pb.Ticket) error {
 	go func() {
 		defer t.client.active.Done()
 		<-answered
-		t.conclude(tickets, reply, failure)
+		t.conclude(t.client.background, tickets, reply, failure)
 	}()
 	return outcomeUnknown(t.gtrid, "the context ended during the commit, which continues", t.caller.Err())
 }
 
-// conclude ends the own branches as the reply to Commit says.
-func (t *transaction) conclude(tickets []*pb.Ticket, reply *pb.CommitReply, failure *rpc.Failure) error {
+// conclude ends the own branches as the reply to Commit says. ctx limits only the wait for the agents.
+func (t *transaction) conclude(ctx context.Context, tickets []*pb.Ticket, reply *pb.CommitReply, failure *rpc.Failure) error {
 	if failure != nil {
 		t.leaveOwnToAgents()
 		return t.report(Status{GTRID: t.gtrid}, outcomeUnknown(t.gtrid, failure.Message, nil))
@@ -157,7 +157,32 @@ func (t *transaction) conclude(tickets []*pb.Ticket, reply *pb.CommitReply, fail
 		t.endOwn(t.own, (*own.Branch).Rollback)
 	}
 	t.leaveOwnToAgents()
-	return t.report(status, status.err())
+	return t.report(t.awaitVerdict(ctx, status))
+}
+
+// awaitVerdict waits if a prepared branch was gone. Only its agent can tell whether it was committed.
+func (t *transaction) awaitVerdict(ctx context.Context, status Status) (Status, error) {
+	judged := func(s Status) bool {
+		for _, pending := range s.Pending {
+			for _, branch := range t.own {
+				if branch.Missing() && branch.GID == pending.GID {
+					return s.Heuristic
+				}
+			}
+		}
+		return true
+	}
+	if judged(status) {
+		return status, status.err()
+	}
+	status, err := t.client.await(ctx, t.gtrid, t.client.config.Timeouts.Commit, func(s Status) bool {
+		return s.Outcome == Committed && judged(s)
+	})
+	if err != nil {
+		return Status{GTRID: t.gtrid}, outcomeUnknown(t.gtrid, "another session has ended a prepared branch, and "+
+			"its agent has not confirmed the commit", ctx.Err())
+	}
+	return status, status.err()
 }
 
 func (t *transaction) commitOwn(status Status, tickets []*pb.Ticket) Status {
@@ -194,6 +219,6 @@ func (t *transaction) commitOwn(status Status, tickets []*pb.Ticket) Status {
 func (t *transaction) report(status Status, err error) error {
 	t.setStatus(status)
 	t.client.warnIfHeuristic(status)
-	t.runCallbacks(status.Outcome, err)
+	t.runCallbacks(status, err)
 	return err
 }

@@ -15,6 +15,10 @@ import (
 // closes the connection, and its locks then stay until the agent finds the branch.
 const prepareGrace = time.Second
 
+// overdueGrace is how long calls may continue after the deadline, so that an agent can report why it has ended
+// a statement. Nothing else ends one on the application's connection.
+const overdueGrace = time.Second
+
 // Tx is a transaction or a join, valid until its function returns. It has no Commit or Rollback: the
 // function's result decides. Several goroutines may use it, and the function must wait for them.
 //
@@ -56,7 +60,12 @@ func (tx *Tx) activate(remainingMs uint32) {
 	var cancel, cancelPreparing context.CancelFunc
 	tx.ctx, cancel = context.WithDeadline(context.WithValue(tx.caller, own.HostKey{}, host{tx}), tx.deadline)
 	tx.preparing, cancelPreparing = context.WithDeadline(work.Detach(tx.caller), tx.deadline.Add(prepareGrace))
+	overdue := time.AfterFunc(time.Until(tx.deadline)+overdueGrace, func() {
+		tx.calls.Fail(tx.deadlinePassed())
+		tx.calls.Interrupt()
+	})
 	tx.release = func() {
+		overdue.Stop()
 		cancel()
 		cancelPreparing()
 	}
@@ -73,6 +82,11 @@ func (tx *Tx) activate(remainingMs uint32) {
 		case <-tx.preparing.Done():
 		}
 	}()
+}
+
+func (tx *Tx) deadlinePassed() error {
+	return newAbort(tx.gtrid, &pb.Abort{Cause: pb.AbortCause_ABORT_CAUSE_DEADLINE_PASSED,
+		Message: "its function was still running at the deadline: do less work, or raise Timeout"})
 }
 
 // FromContext returns the transaction of a context that is derived from Tx.Context, or nil.
@@ -92,6 +106,12 @@ func (tx *Tx) Context() context.Context {
 
 // GTRID returns the transaction's global id. Each attempt of Run has a new one.
 func (tx *Tx) GTRID() string { return tx.gtrid }
+
+// String keeps the transaction's token out of logs.
+func (tx *Tx) String() string { return "transaction " + tx.gtrid }
+
+// GoString does the same for %#v.
+func (tx *Tx) GoString() string { return tx.String() }
 
 // TraceParent returns the parent for the spans of the transaction's work, or "" if it is not traced.
 func (tx *Tx) TraceParent() string { return tx.traceParent }
@@ -148,13 +168,13 @@ func (tx *Tx) isSnapshot() bool {
 	return tx.options.isolation == pb.TransactionIsolation_TRANSACTION_ISOLATION_SNAPSHOT
 }
 
-// runCallbacks takes the final status. err explains an unknown one.
-func (tx *Tx) runCallbacks(outcome Outcome, err error) {
-	if outcome == Committed {
+// runCallbacks takes the final status. err explains an unknown or heuristic one.
+func (tx *Tx) runCallbacks(status Status, err error) {
+	if status.Outcome == Committed && !status.Heuristic {
 		for _, callback := range tx.callbacks {
 			callback()
 		}
-	} else if outcome != Aborted && len(tx.callbacks) > 0 {
+	} else if status.Outcome != Aborted && len(tx.callbacks) > 0 {
 		tx.client.logf("%d OnCommit callbacks were not run: %v", len(tx.callbacks), err)
 	}
 }

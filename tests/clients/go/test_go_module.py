@@ -20,5 +20,7 @@ class Module(unittest.TestCase):
         servers.start()
         run_tests("tests/clients/go/system",
                   {"ASSENT_COORDINATORS": servers.coordinator, "ASSENT_AGENTS": servers.agent,
-                   "GO_TEST_METRICS": servers._metrics, **database_environment(shared())},
+                   "GO_TEST_METRICS": servers._metrics, "ASSENT_BIN": os.environ["ASSENT_BIN"],
+                   **database_environment(shared())},
+                  "-test.parallel=8",  # The parallel tests only wait for timers.
                   "-test.run", os.getenv("GO_TEST_RUN", "."))

@@ -57,6 +57,7 @@ type Branch struct {
 	used       bool // The branch was begun on the connection, or that was tried.
 	discarded  bool
 	escaped    bool
+	missing    bool
 }
 
 // NewBranch returns a branch without a connection.
@@ -82,6 +83,9 @@ func (b *Branch) Discarded() bool { return b.discarded }
 
 // Escaped reports whether the application has ended the transaction on the connection.
 func (b *Branch) Escaped() bool { return b.escaped }
+
+// Missing reports whether Commit found that another session had ended the prepared branch.
+func (b *Branch) Missing() bool { return b.missing }
 
 // Connect obtains and identifies the connection.
 func (b *Branch) Connect(ctx context.Context) error {

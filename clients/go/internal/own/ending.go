@@ -170,6 +170,10 @@ func (b *Branch) Commit(ctx context.Context) bool {
 		return false
 	}
 	err := b.finish(ctx, b.statements.Commit)
+	if err != nil {
+		_, code := classify(err)
+		b.missing = code == "42704" || says(err, "XAER_NOTA")
+	}
 	b.end(err)
 	return err == nil
 }

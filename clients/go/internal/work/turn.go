@@ -39,6 +39,13 @@ func (t *Turn) take(ctx context.Context, resource string) error {
 	return nil
 }
 
+// Taken reports whether a call or its rows have the turn.
+func (t *Turn) Taken() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.taken
+}
+
 func (t *Turn) holdForRows() { t.set(true) }
 
 func (t *Turn) release() { t.set(false) }

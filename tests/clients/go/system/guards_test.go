@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -166,6 +167,16 @@ func TestPanicRollsBack(t *testing.T) {
 			defer func() { equal(t, fmt.Sprint(recover()), "boom") }()
 			f.run(func(*assent.Tx) error { panic("boom") })
 		}()
+		f.keeps("")
+		exited := make(chan struct{})
+		go func() {
+			defer close(exited)
+			t.Error("Run returned", f.run(func(*assent.Tx) error {
+				runtime.Goexit()
+				return nil
+			}))
+		}()
+		<-exited
 		f.keeps("")
 	})
 }

@@ -175,6 +175,20 @@ func TestDeadline(t *testing.T) {
 	says(t, abort, "raise Timeout")
 }
 
+func TestDeadlineInterruptsAStatement(t *testing.T) {
+	t.Parallel() // The deadline has to pass.
+	k, pgDB, myDB := newTable(t), libPQ.open(t, addresses[pg]), mariaDB.open(t, addresses[my])
+	release := k.block(pg, k.insert("a"))
+	abort := aborted(t, newClient(t, assent.Config{}).Run(ctx, func(tx *assent.Tx) error {
+		myDB.exec(ctx, tx, k.insert("a"))
+		return pgDB.exec(ctx, tx, k.insert("a")) // Its context never ends.
+	}, assent.Using(pgDB, myDB), assent.Timeout(5*time.Second), once))
+	equal(t, abort.Cause, assent.CauseDeadlinePassed)
+	release()
+	must(t, myDB.outside(k.insert("a")))
+	k.holds("", "a")
+}
+
 func TestAbortWrapsTheErrorOfTheFunction(t *testing.T) {
 	err := newClient(t, assent.Config{}).Run(ctx, func(tx *assent.Tx) error {
 		return fmt.Errorf("debit: %w", errorOf(tx.Exec(ctx, my, "SELECT nonsense")))
@@ -205,11 +219,12 @@ func (v valuer) Value() (driver.Value, error) {
 }
 
 func TestCallThatIgnoresItsCancellation(t *testing.T) {
-	k, db := newTable(t), mariaDB.open(t, addresses[my])
+	k, db, other := newTable(t), mariaDB.open(t, addresses[my]), libPQ.open(t, addresses[pg])
 	entered, proceed := make(chan struct{}), make(chan struct{})
 	client := newClient(t, assent.Config{Timeouts: assent.Timeouts{Rollback: time.Second}})
 	aborted(t, client.Run(ctx, func(tx *assent.Tx) error {
 		must(t, db.exec(ctx, tx, k.insert("a")))
+		must(t, other.exec(ctx, tx, k.insert("a")))
 		go db.exec(ctx, tx, "INSERT INTO "+k.name+" VALUES (?)", valuer(func() {
 			close(entered)
 			<-proceed
@@ -217,9 +232,10 @@ func TestCallThatIgnoresItsCancellation(t *testing.T) {
 		<-entered
 		return nil
 	}))
+	must(t, other.outside(k.insert("a"))) // Its connection and locks do not wait for the call.
 	close(proceed)
 	must(t, db.outside(k.insert("c")))
-	k.holds("", "c")
+	k.holds("a", "c")
 }
 
 func TestRecoveredPanicOfADriverPreventsTheCommit(t *testing.T) {
@@ -229,6 +245,22 @@ func TestRecoveredPanicOfADriverPreventsTheCommit(t *testing.T) {
 		defer func() { recover() }()
 		return db.exec(ctx, tx, "INSERT INTO "+k.name+" VALUES (?)", valuer(func() { panic("boom") }))
 	}), "panicked")
+	must(t, db.outside(k.insert("c")))
+	k.holds("", "c")
+}
+
+func TestRecoveredPanicOfAnArgumentForAnAgent(t *testing.T) {
+	k, db, boom := newTable(t), mariaDB.open(t, addresses[my]), valuer(func() { panic("boom") })
+	for _, call := range []func(*assent.Tx) error{
+		func(tx *assent.Tx) error { return errorOf(tx.Exec(ctx, pg, "SELECT $1", boom)) },
+		func(tx *assent.Tx) error { return errorOf(tx.Query(ctx, pg, "SELECT $1", boom)) },
+	} {
+		says(t, newClient(t, assent.Config{}).Run(ctx, func(tx *assent.Tx) error {
+			must(t, db.exec(ctx, tx, k.insert("a")))
+			defer func() { recover() }()
+			return call(tx)
+		}), "panicked")
+	}
 	must(t, db.outside(k.insert("c")))
 	k.holds("", "c")
 }
