@@ -88,9 +88,16 @@ public final class JoinUnit extends Unit {
 
   /** Not an abort unless the coordinator says so: an earlier join with the key may have counted. */
   private AssentException tooLate(String message) {
-    Result known = Queries.resolve(cluster, gtrid, Duration.ZERO);
-    return known.aborted() ? Failures.aborted(known, null)
-        : new AssentException("the join did not run: " + message, gtrid, false, null);
+    try {
+      Result known = Replies.of(gtrid,
+          Queries.get(cluster, Verb.GET, gtrid, cluster.timeouts.rollback(), reply -> true));
+      if (known.aborted()) {
+        return Failures.aborted(known, null);
+      }
+    } catch (CallFailure failure) {
+      Background.LOG.log(System.Logger.Level.DEBUG, "the outcome is not known", failure);
+    }
+    return new AssentException("the join did not run: " + message, gtrid, false, null);
   }
 
   private <Q extends Message, R extends Message> Coordinators.Call<Q, R> call(Verb<Q, R> verb) {
