@@ -34,8 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.function.Executable;
 
 /**
- * The base of the tests on real servers, which test_system.py names in the environment. Each test
- * has a new client, and reaches every server through a relay.
+ * The base of the tests on real servers, which test_java_system.py names in the environment. Each
+ * test has a new client, and reaches every server through a relay.
  */
 abstract class Bank {
   static final String PG = "bank_pg";
