@@ -16,16 +16,14 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
-    <grpc.version>1.41.3</grpc.version>
-    <!-- protobuf-java must not be older than protoc. -->
-    <protobuf.version>3.21.12</protobuf.version>
-    <protoc>protoc</protoc>
-    <surefire.version>2.22.2</surefire.version>
+    <grpc.version>1.85.1</grpc.version>
+    <protobuf.version>4.36.2</protobuf.version>
     <assent.target>${project.basedir}/target</assent.target>
-    <generated>${project.build.directory}/generated-sources/assent</generated>
+    <generated>${project.build.directory}/generated-sources/javax</generated>
   </properties>
 
   <dependencies>
+    <!-- The jar contains relocated copies of these three, so the installed POM omits them. -->
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
@@ -48,39 +46,69 @@
       <artifactId>jakarta.transaction-api</artifactId>
       <version>2.0.1</version>
       <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
-      <groupId>org.apache.geronimo.specs</groupId>
-      <artifactId>geronimo-jta_1.2_spec</artifactId>
-      <version>1.0-alpha-1</version>
+      <groupId>javax.transaction</groupId>
+      <artifactId>javax.transaction-api</artifactId>
+      <version>1.3</version>
       <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>5.9.2</version>
+      <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
 
   <build>
     <directory>${assent.target}</directory>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>../..</directory>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+        <targetPath>META-INF</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
+        <artifactId>maven-clean-plugin</artifactId>
+        <version>3.5.0</version>
+      </plugin>
+      <plugin>
+        <groupId>io.github.ascopes</groupId>
+        <artifactId>protobuf-maven-plugin</artifactId>
+        <version>3.10.3</version>
+        <configuration>
+          <protocVersion>${protobuf.version}</protocVersion>
+          <sourceDirectories>
+            <sourceDirectory>${project.basedir}/../../proto</sourceDirectory>
+          </sourceDirectories>
+          <includes>
+            <include>assent/v1/*.proto</include>
+          </includes>
+          <excludes>
+            <exclude>**/{agent_link,batch_service,lock_service,log_records,voter_service}.proto</exclude>
+          </excludes>
+          <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
+          <ignoreProjectDependencies>true</ignoreProjectDependencies>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>generate</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.1.0</version>
+        <version>3.2.0</version>
         <executions>
           <execution>
             <phase>generate-sources</phase>
@@ -89,15 +117,6 @@
             </goals>
             <configuration>
               <target>
-                <property name="proto" location="${project.basedir}/../../proto"/>
-                <mkdir dir="${generated}"/>
-                <apply executable="${protoc}" parallel="true" skipemptyfilesets="true" failonerror="true">
-                  <arg value="--proto_path=${proto}"/>
-                  <arg value="--java_out=${generated}"/>
-                  <fileset dir="${proto}" includes="assent/v1/*.proto"
-                           excludes="**/agent_link.proto **/batch_service.proto **/lock_service.proto **/log_records.proto **/voter_service.proto"/>
-                  <mapper type="merge" to="${generated}/assent/v1/Common.java"/>
-                </apply>
                 <!-- The two JTA APIs differ only in their package name. -->
                 <copy todir="${generated}/assent/javax" encoding="UTF-8">
                   <fileset dir="${project.build.sourceDirectory}/assent/jakarta"/>
@@ -113,7 +132,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.3.0</version>
+        <version>3.6.2</version>
         <executions>
           <execution>
             <goals>
@@ -129,20 +148,22 @@
       </plugin>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.0</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.10.1</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>${surefire.version}</version>
+        <version>3.6.1</version>
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.3.0</version>
+        <version>3.5.1</version>
         <configuration>
+          <!-- Otherwise a second build would shade the shaded jar. -->
+          <forceCreation>true</forceCreation>
           <archive>
             <manifestEntries>
               <Automatic-Module-Name>assent</Automatic-Module-Name>
@@ -151,24 +172,74 @@
         </configuration>
       </plugin>
       <plugin>
+        <artifactId>maven-shade-plugin</artifactId>
+        <version>3.6.2</version>
+        <configuration>
+          <dependencyReducedPomLocation>${project.build.directory}/reduced-pom.xml</dependencyReducedPomLocation>
+          <relocations>
+            <relocation>
+              <pattern>com.google.</pattern>
+              <shadedPattern>assent.internal.shaded.com.google.</shadedPattern>
+            </relocation>
+            <relocation>
+              <pattern>io.grpc.</pattern>
+              <shadedPattern>assent.internal.shaded.io.grpc.</shadedPattern>
+            </relocation>
+            <relocation>
+              <pattern>io.netty.</pattern>
+              <shadedPattern>assent.internal.shaded.io.netty.</shadedPattern>
+            </relocation>
+            <relocation>
+              <pattern>io.perfmark.</pattern>
+              <shadedPattern>assent.internal.shaded.io.perfmark.</shadedPattern>
+            </relocation>
+            <!-- An application may generate its own classes from Assent's .proto files. -->
+            <relocation>
+              <pattern>assent.v1.</pattern>
+              <shadedPattern>assent.internal.shaded.v1.</shadedPattern>
+            </relocation>
+          </relocations>
+          <filters>
+            <filter>
+              <artifact>*:*</artifact>
+              <excludes>
+                <!-- Annotations for static analysis -->
+                <exclude>android/**</exclude>
+                <exclude>javax/annotation/**</exclude>
+                <exclude>org/**</exclude>
+                <!-- Files that describe the libraries under their original names -->
+                <exclude>google/**</exclude>
+                <exclude>META-INF/INDEX.LIST</exclude>
+                <exclude>META-INF/io.netty.versions.properties</exclude>
+                <exclude>META-INF/native-image/**</exclude>
+                <exclude>META-INF/proguard/**</exclude>
+                <exclude>META-INF/services/reactor.*</exclude>
+                <exclude>META-INF/versions/*/module-info.class</exclude>
+                <exclude>META-INF/versions/*/OSGI-INF/**</exclude>
+              </excludes>
+            </filter>
+          </filters>
+          <transformers>
+            <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
+            <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer"/>
+          </transformers>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>shade</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.0</version>
+        <version>3.2.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.11.0</version>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- For Debian's offline repository: mvn -Ddebian -->
-      <id>debian</id>
-      <activation>
-        <property>
-          <name>debian</name>
-        </property>
-      </activation>
-      <properties>
-        <surefire.version>2.22.3</surefire.version>
-      </properties>
-    </profile>
-  </profiles>
 </project>

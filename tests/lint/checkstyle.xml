@@ -1,6 +1,5 @@
 <?xml version="1.0"?>
 <!DOCTYPE module PUBLIC "-//Checkstyle//DTD Checkstyle Configuration 1.3//EN" "configuration_1_3.dtd">
-<!-- Only checks of the text: Debian 12's Checkstyle can't parse Java 17. javac's warnings cover the code. -->
 <module name="Checker">
   <module name="FileTabCharacter"/>
   <module name="NewlineAtEndOfFile"/>
@@ -15,12 +14,11 @@
     <property name="format" value="\s$"/>
     <property name="message" value="Trailing space."/>
   </module>
-  <module name="RegexpSingleline">
-    <property name="format" value="^import .*\*;"/>
-    <property name="message" value="Import each name."/>
-  </module>
-  <module name="RegexpSingleline">
-    <property name="format" value="^\s*(if|for|while) \(.*\) (return|throw|break|continue)\b"/>
-    <property name="message" value="Use braces."/>
+  <module name="TreeWalker">
+    <module name="AvoidStarImport"/>
+    <module name="EqualsHashCode"/>
+    <module name="NeedBraces"/>
+    <module name="StringLiteralEquality"/>
+    <module name="UnusedImports"/>
   </module>
 </module>

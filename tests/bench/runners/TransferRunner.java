@@ -50,7 +50,7 @@ public final class TransferRunner {
     /** Both drivers prepare statements in the server from their first use, and cache them. */
     String jdbcUrl() {
       return "jdbc:" + url.getScheme() + "://" + url.getHost() + ":" + url.getPort() + url.getPath()
-          + (isMariadb() ? "?useServerPrepStmts=true" : "?prepareThreshold=1");
+          + (isMariadb() ? "?useServerPrepStmts=true&sslMode=disable" : "?prepareThreshold=1");
     }
   }
 

@@ -1,15 +1,22 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The conformance driver, and the tests of clients/java on real databases. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>assent</groupId>
-  <artifactId>assent-client-tests</artifactId>
+  <groupId>assent.tests</groupId>
+  <artifactId>system</artifactId>
   <version>0</version>
+  <description>The conformance driver, the system tests, and the libraries of the benchmark runner</description>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+    <!-- Not "release", which hides the driver's sun.misc.Signal. -->
     <maven.compiler.source>17</maven.compiler.source>
     <maven.compiler.target>17</maven.compiler.target>
+    <assent.target>../../../build/java/newest</assent.target>
+    <postgresql.version>42.7.15</postgresql.version>
+    <mariadb.version>4.0.0</mariadb.version>
+    <mysql.version>26.10.0</mysql.version>
+    <hikaricp.version>7.1.0</hikaricp.version>
+    <junit.version>6.1.3</junit.version>
   </properties>
 
   <dependencies>
@@ -24,72 +31,111 @@
       <version>2.0.1</version>
     </dependency>
     <dependency>
-      <groupId>org.apache.geronimo.specs</groupId>
-      <artifactId>geronimo-jta_1.2_spec</artifactId>
-      <version>debian</version>
+      <groupId>javax.transaction</groupId>
+      <artifactId>javax.transaction-api</artifactId>
+      <version>1.3</version>
     </dependency>
     <dependency>
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
-      <version>debian</version>
+      <version>${postgresql.version}</version>
     </dependency>
     <dependency>
       <groupId>org.mariadb.jdbc</groupId>
       <artifactId>mariadb-java-client</artifactId>
-      <version>debian</version>
+      <version>${mariadb.version}</version>
     </dependency>
     <dependency>
-      <groupId>com.zaxxer</groupId>
-      <artifactId>HikariCP</artifactId>
-      <version>debian</version>
+      <groupId>com.mysql</groupId>
+      <artifactId>mysql-connector-j</artifactId>
+      <version>${mysql.version}</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>
-      <version>debian</version>
+      <version>2.0.20</version>
+    </dependency>
+    <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+      <version>${hikaricp.version}</version>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
-      <version>debian</version>
+      <version>2.15.0</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>debian</version>
+      <version>${junit.version}</version>
     </dependency>
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
-      <version>debian</version>
+      <version>${junit.version}</version>
     </dependency>
     <dependency>
-      <!-- Debian's Netty has TLS with ALPN only through OpenSSL. -->
-      <groupId>io.netty</groupId>
-      <artifactId>netty-tcnative</artifactId>
-      <version>debian</version>
+      <groupId>org.codehaus.btm</groupId>
+      <artifactId>btm</artifactId>
+      <version>2.1.4</version>
+      <exclusions>
+        <exclusion>
+          <groupId>javax.transaction</groupId>
+          <artifactId>jta</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 
   <build>
-    <directory>../../../build/java/tests</directory>
+    <directory>${assent.target}</directory>
     <sourceDirectory>../conformance/drivers/java</sourceDirectory>
     <testSourceDirectory>system</testSourceDirectory>
-    <pluginManagement>
-      <plugins>
-        <plugin>
-          <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.10.1</version>
-        </plugin>
-        <plugin>
-          <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.5.0</version>
-        </plugin>
-        <plugin>
-          <artifactId>maven-surefire-plugin</artifactId>
-          <version>2.22.3</version>
-        </plugin>
-      </plugins>
-    </pluginManagement>
+    <plugins>
+      <plugin>
+        <artifactId>maven-resources-plugin</artifactId>
+        <version>3.5.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.16.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.11.0</version>
+        <executions>
+          <execution>
+            <phase>compile</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>newest</id>
+    </profile>
+    <profile>
+      <!-- The previous major versions, which Spring Boot 3.5 uses -->
+      <id>previous</id>
+      <properties>
+        <mariadb.version>3.5.11</mariadb.version>
+        <mysql.version>9.7.0</mysql.version>
+      </properties>
+    </profile>
+    <profile>
+      <id>oldest</id>
+      <properties>
+        <postgresql.version>42.5.4</postgresql.version>
+        <mariadb.version>2.7.6</mariadb.version>
+        <mysql.version>8.0.33</mysql.version>
+        <hikaricp.version>2.7.9</hikaricp.version>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -13,10 +13,16 @@ from testbed import Testbed, stored_in
 JUNIT = Path(__file__).with_name("junit")
 
 
+def addresses(bed: Testbed) -> Dict[str, str]:
+    return {"ASSENT_COORDINATORS": ",".join(bed.addresses),
+            "ASSENT_AGENTS": ",".join(f"{resource}={agent.options['listen']}"
+                                      for resource, agent in bed.agents.items())}
+
+
 class System(unittest.TestCase):
     def junit(self, classes: str, environment: Dict[str, str]) -> None:
         chosen = os.environ.get("ASSENT_JAVA_CLASSES", ".*")
-        ran = subprocess.run([JUNIT, "tests", f"(?={chosen}){classes}"],
+        ran = subprocess.run([JUNIT, f"(?={chosen}){classes}"],
                              env={**os.environ, **environment})
         self.assertEqual(ran.returncode, 0)
 
@@ -29,14 +35,13 @@ class System(unittest.TestCase):
         self.junit(f"(?!{skipped}).*Test", {
             "COORDINATOR": coordinator, "AGENT": agent,
             "POSTGRESQL_URL": shared().postgresql,
-            "MARIADB_URL": "mariadb://{user}@{host}:{port}/{database}".format(**shared().mariadb)})
+            "MARIADB_URL": "{}://{user}@{host}:{port}/{database}".format(
+                os.environ.get("ASSENT_JAVA_CONNECTOR", "mariadb"), **shared().mariadb)})
 
     def test_under_a_policy(self) -> None:
         with Testbed(policy()) as bed:
             self.junit("PolicyTest", {
-                "ASSENT_COORDINATORS": ",".join(bed.addresses),
-                "ASSENT_AGENTS": ",".join(f"{resource}={agent.options['listen']}"
-                                          for resource, agent in bed.agents.items()),
+                **addresses(bed),
                 **{f"TLS_{name}": ",".join(tls_options(name).values())
                    for name in ("shop", "billing")}})
         self.assertEqual((stored_in("java"), stored_in("denied")), (["bank_pg", "bank_my"], []))

@@ -1,8 +1,9 @@
 """Hibernate with two session factories: under Spring, directly on JTA, and in a called service."""
-import unittest
+from typing import Dict
 
 import transcript
-from jvm import ASSENT, BITRONIX
+from jvm import ASSENT
+from stacks import nearest_with_bitronix, on_each
 
 CASES = ("bank.hibernate.SpringHibernate", "bank.hibernate.PlainHibernate")
 WAYS = ("spring", "plain", "joined")
@@ -11,11 +12,12 @@ WAYS = ("spring", "plain", "joined")
 class Hibernate(transcript.TranscriptTest):
     @classmethod
     def setUpClass(cls) -> None:
-        cls.transcript = transcript.run(ASSENT, *CASES, "bank.hibernate.JoinedHibernate")
+        cls.transcript = transcript.run(cls.stack, ASSENT, *CASES, "bank.hibernate.JoinedHibernate")
 
     def test_nothing_differs_from_bitronix(self) -> None:
         self.assertEqual({name: result for name, result in self.transcript.items()
-                          if not name.startswith("joined ")}, transcript.run(BITRONIX, *CASES))
+                          if not name.startswith("joined ")},
+                         transcript.on_bitronix(nearest_with_bitronix(self.stack), *CASES))
 
     def test_the_commit_flushes(self) -> None:
         for way in WAYS:
@@ -35,21 +37,23 @@ class Hibernate(transcript.TranscriptTest):
             self.expect(f"{way} inner commits", "IllegalArgumentException", "inner")
             self.expect(f"{way} inner rolls back", "", "after before")
 
+    def flush_errors(self, translated: str) -> Dict[str, str]:
+        """Spring flushes a Hibernate 3 session itself. With JPA, the JTA commit does."""
+        return {"spring": translated if self.stack == "spring-4" else "UnexpectedRollbackException",
+                "plain": "RollbackException", "joined": "AbortedException"}
+
     def test_a_failed_flush_rolls_back_both_databases(self) -> None:
-        for way, thrown in zip(WAYS, ("DataIntegrityViolationException", "RollbackException",
-                                      "AbortedException")):
+        for way, thrown in self.flush_errors("DataIntegrityViolationException").items():
             for database in ("postgresql", "mariadb"):
                 result = self.expect(f"{way} flush fails in {database}", thrown, "first")
                 self.assertIn("ConstraintViolationException", result.causes)
 
     def test_a_stale_version_rolls_back_both_databases(self) -> None:
-        for way, thrown in zip(WAYS, ("HibernateOptimisticLockingFailureException",
-                                      "RollbackException", "AbortedException")):
+        for way, thrown in self.flush_errors("HibernateOptimisticLockingFailureException").items():
             for result in (
                     self.expect(f"{way} stale version in postgresql", thrown, "winner", "first"),
                     self.expect(f"{way} stale version in mariadb", thrown, "first", "winner")):
-                self.assertIn("StaleObjectStateException", result.causes)
+                self.assertRegex(result.causes, "Stale(Object)?StateException")
 
 
-if __name__ == "__main__":
-    unittest.main()
+load_tests = on_each(Hibernate)

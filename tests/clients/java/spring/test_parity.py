@@ -1,9 +1,9 @@
-"""One Spring program with JdbcTemplate, on Bitronix, on Assent, and on Assent with Jakarta."""
-import unittest
+"""One Spring program with JdbcTemplate, on Bitronix and on Assent."""
 import zipfile
 
 import transcript
-from jvm import ASSENT, BITRONIX, built
+from jvm import ASSENT, built
+from stacks import jta_api, nearest_with_bitronix, on_each
 
 CASES = "bank.parity.Parity"
 ROLLED_BACK = "UnexpectedRollbackException"
@@ -16,8 +16,8 @@ class Parity(transcript.TranscriptTest):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.bitronix = transcript.run(BITRONIX, CASES)
-        cls.transcript = transcript.run(ASSENT, CASES)
+        cls.bitronix = transcript.on_bitronix(nearest_with_bitronix(cls.stack), CASES)
+        cls.transcript = transcript.run(cls.stack, ASSENT, CASES)
 
     def test_all_differences_from_bitronix_are_known(self) -> None:
         """The tests named unlike_on_bitronix describe them."""
@@ -26,17 +26,13 @@ class Parity(transcript.TranscriptTest):
             *(f"{database} duplicate key {how}"
               for database in DATABASES for how in ("caught", "undone")))
 
-    def test_jakarta_does_not_differ_from_javax(self) -> None:
-        self.expect_same(transcript.run(ASSENT, CASES, api="jakarta"))
-
-    def test_each_class_path_has_one_jta_api(self) -> None:
-        for api in ("javax", "jakarta"):
-            found = set()
-            for jar in (built(api) / "dependency").glob("*.jar"):
-                with zipfile.ZipFile(jar) as archive:
-                    found |= {name for name in archive.namelist()
-                              if name.endswith("/transaction/UserTransaction.class")}
-            self.assertEqual(found, {f"{api}/transaction/UserTransaction.class"})
+    def test_the_class_path_has_one_jta_api(self) -> None:
+        found = set()
+        for jar in (built(self.stack) / "dependency").glob("*.jar"):
+            with zipfile.ZipFile(jar) as archive:
+                found |= {name for name in archive.namelist()
+                          if name.endswith("/transaction/UserTransaction.class")}
+        self.assertEqual(found, {f"{jta_api(self.stack)}/transaction/UserTransaction.class"})
 
     def test_the_matrix_is_complete(self) -> None:
         modes, endings = 7, 5
@@ -156,5 +152,4 @@ class Parity(transcript.TranscriptTest):
                           self.bitronix[f"{database} duplicate key undone"].causes)
 
 
-if __name__ == "__main__":
-    unittest.main()
+load_tests = on_each(Parity)

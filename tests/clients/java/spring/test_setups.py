@@ -1,9 +1,9 @@
 """Spring on Assent with unusual settings, mistakes, servers that are down, and joins."""
 import socket
-import unittest
 
 import transcript
 from jvm import ASSENT
+from stacks import on_each
 
 ROLLED_BACK = "UnexpectedRollbackException"
 
@@ -17,8 +17,8 @@ class Setups(transcript.TranscriptTest):
             reserved.bind(("127.0.0.1", 0))
             cls.closed = f"127.0.0.1:{reserved.getsockname()[1]}"
             cls.transcript = transcript.run(
-                ASSENT, *(f"bank.setups.{name}Cases"
-                          for name in ("Join", "Mistake", "Outage", "Pool")),
+                cls.stack, ASSENT, *(f"bank.setups.{name}Cases"
+                                     for name in ("Join", "Mistake", "Outage", "Pool")),
                 variables={"CLOSED_ADDRESS": cls.closed})
 
     def expect_failure(self, name: str, *texts: str) -> None:
@@ -79,5 +79,4 @@ class Setups(transcript.TranscriptTest):
         self.expect_failure("mariadb connection lost", ROLLED_BACK, "bank_my")
 
 
-if __name__ == "__main__":
-    unittest.main()
+load_tests = on_each(Setups)

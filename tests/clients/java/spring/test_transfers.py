@@ -11,6 +11,7 @@ from books import BooksTest
 from cluster import PREPARED_BRANCHES, wait_until
 from jvm import environment, java
 from line_process import LineProcess
+from stacks import STACKS
 
 ACCOUNT = 7
 
@@ -27,13 +28,14 @@ class Transfers(BooksTest):
         word, address = service.line().split(" ", 1)
         self.assertEqual(word, "listening")
         self.home = cleanup.enter_context(tempfile.TemporaryDirectory())
-        self.spring = LineProcess(cleanup, java("bank.transfer.Commands", self.home), cwd=self.home,
-                                  env={**environment(self.cluster), "CREDIT_SERVICE": address})
+        self.spring = LineProcess(
+            cleanup, java("bank.transfer.Commands", self.home, STACKS[0]), cwd=self.home,
+            env={**environment(self.cluster), "CREDIT_SERVICE": address})
         self.name = self.id().rsplit(".", 1)[1]
 
     def test_transfers_of_which_some_fail(self) -> None:
         answers = {"return": "ok", "throw": "IllegalStateException",
-                   "fail": "HttpClientErrorException",
+                   "fail": "refused",
                    "fail-and-catch": "UnexpectedRollbackException"}
         for number, ending in enumerate(10 * list(answers)):
             transfer = f"{self.name}-{number}"

@@ -1,13 +1,14 @@
 """Runs bank.transcript.Transcript on real databases, and parses its output."""
+import functools
 import subprocess
 import tempfile
-import unittest
 from contextlib import closing
 from dataclasses import dataclass, field
 from typing import Dict, Optional
 
 from cluster import HANG_TIMEOUT, shared, wait_until
-from jvm import environment, java
+from jvm import BITRONIX, environment, java
+from stacks import StackTest
 
 
 @dataclass(frozen=True)
@@ -23,7 +24,7 @@ class Result:
 Transcript = Dict[str, Result]
 
 
-def run(*beans: str, api: str = "javax", variables: Optional[Dict[str, str]] = None) -> Transcript:
+def run(stack: str, *beans: str, variables: Optional[Dict[str, str]] = None) -> Transcript:
     cluster = shared()
     for connection in (cluster.connect_postgresql(), cluster.connect_mariadb()):
         with closing(connection), connection.cursor() as cursor:
@@ -34,7 +35,7 @@ def run(*beans: str, api: str = "javax", variables: Optional[Dict[str, str]] = N
             connection.commit()
     with tempfile.TemporaryDirectory() as home:
         output = subprocess.run(
-            [*java("bank.transcript.Transcript", home, api), *beans], cwd=home,
+            [*java("bank.transcript.Transcript", home, stack), *beans], cwd=home,
             env={**environment(cluster), **(variables or {})}, stdout=subprocess.PIPE, text=True,
             timeout=5 * HANG_TIMEOUT, check=True).stdout
     wait_until("no prepared branch is left", cluster.nothing_is_prepared)
@@ -42,7 +43,12 @@ def run(*beans: str, api: str = "javax", variables: Optional[Dict[str, str]] = N
     return {name: Result(*fields) for name, *fields in lines}
 
 
-class TranscriptTest(unittest.TestCase):
+@functools.lru_cache(maxsize=None)
+def on_bitronix(stack: str, *cases: str) -> Transcript:
+    return run(stack, BITRONIX, *cases)
+
+
+class TranscriptTest(StackTest):
     maxDiff = None
     transcript: Transcript
 

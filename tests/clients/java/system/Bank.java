@@ -111,8 +111,9 @@ abstract class Bank {
     return pool;
   }
 
+  /** Without TLS, so that the relays can read the statements. */
   private static String jdbcUrl(URI url, String address) {
-    return "jdbc:" + url.getScheme() + "://" + address + url.getPath();
+    return "jdbc:" + url.getScheme() + "://" + address + url.getPath() + "?sslMode=DISABLED";
   }
 
   static String insert(String row) {

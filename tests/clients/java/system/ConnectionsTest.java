@@ -24,7 +24,6 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.PGConnection;
 
@@ -274,10 +273,12 @@ final class ConnectionsTest extends Bank {
   }
 
   @ParameterizedTest
-  @CsvSource(
-      {"bank_pg, org.postgresql.PGConnection", "bank_my, org.mariadb.jdbc.MariaDbConnection"})
-  void driversConnectionIsClosedByAnotherThreadsRollback(String resource, Class<?> type)
-      throws Exception {
+  @ValueSource(strings = {PG, MY})
+  void driversConnectionIsClosedByAnotherThreadsRollback(String resource) throws Exception {
+    Class<?> type;
+    try (Connection plain = direct(resource)) {
+      type = plain.getClass();
+    }
     begin();
     try (Connection connection = source(resource).getConnection()) {
       Connection raw = (Connection) connection.unwrap(type);
@@ -303,7 +304,8 @@ final class ConnectionsTest extends Bank {
   @Test
   void silentReconnectEndsTheBranch() throws Exception {
     HikariDataSource reconnecting = pool(MY);
-    reconnecting.setJdbcUrl(reconnecting.getJdbcUrl().replace("mariadb:", "mariadb:failover:"));
+    reconnecting.setJdbcUrl(reconnecting.getJdbcUrl().replace("mariadb:", "mariadb:failover:")
+        + "&autoReconnect=true");
     my = new AssentDataSource(client, MY, reconnecting);
     begin();
     write("a");
@@ -339,7 +341,8 @@ final class ConnectionsTest extends Bank {
     HikariDataSource settings = pool(MY);
     org.mariadb.jdbc.MariaDbPoolDataSource pool =
         closing(new org.mariadb.jdbc.MariaDbPoolDataSource(
-        settings.getJdbcUrl() + "?maxPoolSize=1&user=" + settings.getUsername()));
+        settings.getJdbcUrl().replace("mysql:", "mariadb:")
+            + "&maxPoolSize=1&user=" + settings.getUsername()));
     assertFails(
         SQLException.class, "HikariCP", new AssentDataSource(client, MY, pool)::getConnection);
   }

@@ -22,7 +22,7 @@ final class Databases {
     open(client, "bank_pg", "jdbc:postgresql://" + pg.getHost() + ":" + pg.getPort() + pg.getPath(),
         pg.getUserInfo());
     open(client, "bank_my", "jdbc:mariadb://" + c.mariadb.get("host") + ":" + c.mariadb.get("port")
-        + "/" + c.mariadb.get("database"), c.mariadb.get("user"));
+        + "/" + c.mariadb.get("database") + "?sslMode=disable", c.mariadb.get("user"));
   }
 
   private void open(AssentClient client, String resource, String url, String user) {

@@ -70,9 +70,6 @@ final class Dialer {
               .keepAliveTime(10, SECONDS).keepAliveTimeout(10, SECONDS);
       String name = tls == null ? null : tls.serverName();
       return (name == null ? builder : builder.overrideAuthority(name)).build();
-    } catch (UnsupportedOperationException e) {
-      throw new InvalidRequestException("TLS needs ALPN, which this build of Netty lacks: add "
-          + "netty-tcnative to the class path (" + e.getMessage() + ")");
     } catch (IllegalArgumentException e) {
       throw new InvalidRequestException((tls == null ? "invalid address " + address
           : "invalid address or TLS files " + tls) + ": " + e.getMessage());

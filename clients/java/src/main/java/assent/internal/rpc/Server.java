@@ -6,7 +6,6 @@ import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
 import io.grpc.ConnectivityState;
-import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -51,13 +50,7 @@ public final class Server implements AutoCloseable {
       nextRedial = Deadlines.after(REDIAL_PAUSE);
       channel.resetConnectBackoff();
     }
-    // The cancellation of a request that the application is serving must not cancel a Commit.
-    Context outer = Context.ROOT.attach();
-    try {
-      return channel.newCall(verb.method(), CallOptions.DEFAULT.withDeadline(deadline));
-    } finally {
-      Context.ROOT.detach(outer);
-    }
+    return channel.newCall(verb.method(), CallOptions.DEFAULT.withDeadline(deadline));
   }
 
   /** Fails early if the server stops answering pings. The thread's interrupt status is kept. */

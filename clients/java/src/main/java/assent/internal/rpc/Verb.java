@@ -105,7 +105,8 @@ public record Verb<Q extends Message, R extends Message>(
 
   private static <Q extends Message, R extends Message> Verb<Q, R> of(
       String name, Parser<Q> request, Parser<R> reply) {
-    return named("assent.v1." + name, request, reply);
+    // Shading would rewrite a constant that starts with the name of the relocated package.
+    return named(String.join(".", "assent", "v1", name), request, reply);
   }
 
   private static <Q extends Message, R extends Message> Verb<Q, R> named(

@@ -2,16 +2,11 @@ package bank.beans;
 
 import javax.sql.DataSource;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.ImportResource;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
 
-/**
- * The beans that do not depend on the transaction manager.
- *
- * <p>The CGLIB in Debian's Spring does not load. So no class is annotated with Configuration, XML
- * takes the place of EnableTransactionManagement, and transactional beans have interfaces.
- */
-@ImportResource("classpath:transactions.xml")
+/** The beans that do not depend on the transaction manager. */
+@EnableTransactionManagement
 public class Application {
   @Bean
   Propagations methods() {

@@ -8,7 +8,6 @@ import javax.sql.DataSource;
 import javax.transaction.Transaction;
 import javax.transaction.TransactionManager;
 import org.hibernate.SessionFactory;
-import org.hibernate.cfg.Configuration;
 
 /** Hibernate directly on JTA. Spring only supplies the constructor's arguments. */
 public class PlainHibernate implements Cases {
@@ -18,8 +17,8 @@ public class PlainHibernate implements Cases {
 
   PlainHibernate(TransactionManager jta, DataSource postgresql, DataSource mariadb) {
     this.jta = jta;
-    this.postgresqlSessions = sessions(postgresql, "org.hibernate.dialect.PostgreSQLDialect");
-    this.mariadbSessions = sessions(mariadb, "org.hibernate.dialect.MySQL5InnoDBDialect");
+    this.postgresqlSessions = SessionFactories.postgresql(jta, postgresql);
+    this.mariadbSessions = SessionFactories.mariadb(jta, mariadb);
   }
 
   @Override
@@ -28,21 +27,8 @@ public class PlainHibernate implements Cases {
   }
 
   Cases cases(String prefix, Boundary transaction) {
-    return new SessionCases(prefix, transaction, postgresqlSessions, mariadbSessions);
-  }
-
-  private SessionFactory sessions(DataSource dataSource, String dialect) {
-    Configuration configuration = new Configuration()
-        .addAnnotatedClass(Mark.class)
-        .setProperty("hibernate.dialect", dialect)
-        .setProperty("hibernate.current_session_context_class", "jta")
-        .setProperty("hibernate.transaction.factory_class",
-            "org.hibernate.transaction.CMTTransactionFactory")
-        .setProperty("hibernate.transaction.manager_lookup_class", ManagerLookup.class.getName())
-        .setProperty("hibernate.connection.provider_class", Connections.class.getName());
-    configuration.getProperties().put(ManagerLookup.PROPERTY, jta);
-    configuration.getProperties().put(Connections.PROPERTY, dataSource);
-    return configuration.buildSessionFactory();
+    return new SessionCases(prefix, transaction, postgresqlSessions::getCurrentSession,
+        mariadbSessions::getCurrentSession);
   }
 
   private void inNewTransaction(Work work) throws Exception {

@@ -5,17 +5,18 @@ import bank.transcript.Case;
 import bank.transcript.Cases;
 import bank.transcript.Transcript;
 import java.util.List;
-import org.hibernate.SessionFactory;
+import java.util.function.Supplier;
+import org.hibernate.Session;
 
 /** Work with the current sessions of two session factories. It never flushes unless it says so. */
 class SessionCases implements Cases {
   private final String prefix;
   private final Boundary transaction;
-  private final List<SessionFactory> factories;
+  private final List<Supplier<Session>> factories;
 
   /** The boundary must run its work in a new transaction, and suspend any current one. */
-  SessionCases(String prefix, Boundary transaction, SessionFactory postgresql,
-      SessionFactory mariadb) {
+  SessionCases(String prefix, Boundary transaction, Supplier<Session> postgresql,
+      Supplier<Session> mariadb) {
     this.prefix = prefix;
     this.transaction = transaction;
     this.factories = List.of(postgresql, mariadb);
@@ -59,12 +60,12 @@ class SessionCases implements Cases {
     addFailures(transcript, " in mariadb", factories.get(1));
   }
 
-  private void addFailures(Transcript transcript, String suffix, SessionFactory failing) {
+  private void addFailures(Transcript transcript, String suffix, Supplier<Session> failing) {
     transcript.add(prefix + "flush fails" + suffix, c -> {
       transaction.call(() -> save(c, "first"));
       transaction.call(() -> {
         save(c, "second");
-        failing.getCurrentSession().save(new Mark(c, "first"));
+        failing.get().persist(new Mark(c, "first"));
       });
     });
     transcript.add(prefix + "stale version" + suffix, c -> {
@@ -79,19 +80,19 @@ class SessionCases implements Cases {
   }
 
   private void save(Case c, String label) {
-    factories.forEach(factory -> factory.getCurrentSession().save(new Mark(c, label)));
+    factories.forEach(factory -> factory.get().persist(new Mark(c, label)));
   }
 
   private void flush() {
-    factories.forEach(factory -> factory.getCurrentSession().flush());
+    factories.forEach(factory -> factory.get().flush());
   }
 
-  private static Mark load(Case c, SessionFactory factory) {
-    return (Mark) factory.getCurrentSession().get(Mark.class, c.id("first"));
+  private static Mark load(Case c, Supplier<Session> factory) {
+    return (Mark) factory.get().get(Mark.class, c.id("first"));
   }
 
-  private static Object count(Case c, SessionFactory factory) {
-    return factory.getCurrentSession().createQuery("select count(*) from Mark where owner = :name")
-        .setString("name", c.name()).uniqueResult();
+  private static Object count(Case c, Supplier<Session> factory) {
+    return factory.get().createQuery("select count(*) from Mark where owner = :name")
+        .setParameter("name", c.name()).uniqueResult();
   }
 }

@@ -8,7 +8,8 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.web.client.HttpStatusCodeException;
 
 /**
- * Runs the commands on standard input. It answers each with "ok" or the class of its exception.
+ * Runs the commands on standard input. It answers each with "ok", "refused" for an HTTP error, or
+ * the class of its exception.
  *
  * <pre>
  * direct ID ACCOUNT AMOUNT
@@ -40,6 +41,8 @@ public final class Commands {
         try {
           commands.run(input.nextLine().split(" "));
           System.out.println("ok");
+        } catch (HttpStatusCodeException e) {
+          System.out.println("refused");
         } catch (Exception e) {
           System.err.println(e);
           System.out.println(e.getClass().getSimpleName());

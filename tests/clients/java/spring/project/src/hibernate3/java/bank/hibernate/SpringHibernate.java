@@ -24,7 +24,8 @@ public class SpringHibernate {
   @Bean
   Cases springCases(Propagations methods, SessionFactory postgresqlSessions,
       SessionFactory mariadbSessions) {
-    return new SessionCases("spring ", methods::requiresNew, postgresqlSessions, mariadbSessions);
+    return new SessionCases("spring ", methods::requiresNew, postgresqlSessions::getCurrentSession,
+        mariadbSessions::getCurrentSession);
   }
 
   private static AnnotationSessionFactoryBean sessions(DataSource dataSource,
