@@ -7,10 +7,8 @@ import (
 	"assent.example/assent.git/clients/go/assent"
 	"assent.example/assent.git/clients/go/internal/own"
 	"assent.example/assent.git/clients/go/internal/pgxconn"
-	"assent.example/assent.git/clients/go/internal/work"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
@@ -75,7 +73,7 @@ func (h *Handle) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, 
 
 // QueryRow is as in pgx.Tx.
 func (h *Handle) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row {
-	return row{h.query(ctx, sql, args)}
+	return row{rows: h.query(ctx, sql, args)}
 }
 
 func (h *Handle) query(ctx context.Context, sql string, args []any) *rows {
@@ -84,7 +82,7 @@ func (h *Handle) query(ctx context.Context, sql string, args []any) *rows {
 		return &rows{Rows: pgxconn.FailedRows(err)}
 	}
 	defer call.EndIfPanicked()
-	r := &rows{}
+	r := &rows{types: native(call).TypeMap()}
 	result, err := native(call).Query(call.Context(), sql, args...)
 	r.Rows = pgxconn.NewRows(call, result, err, func(closed bool) {
 		if closed {
@@ -111,28 +109,4 @@ func (h *Handle) CopyFrom(ctx context.Context, table pgx.Identifier, columns []s
 // transaction can still commit.
 func (h *Handle) Savepoint(ctx context.Context, f func() error) error {
 	return h.branch.Savepoint(ctx, f)
-}
-
-type rows struct {
-	pgxconn.Rows
-	fields []pgconn.FieldDescription
-	tag    pgconn.CommandTag
-}
-
-func (r *rows) FieldDescriptions() []pgconn.FieldDescription { return r.fields }
-func (r *rows) CommandTag() pgconn.CommandTag                { return r.tag }
-
-// Conn withholds the connection, which could end the transaction.
-func (r *rows) Conn() *pgx.Conn { return nil }
-
-type row struct{ rows *rows }
-
-func (r row) Scan(dest ...any) error {
-	for _, target := range dest {
-		if _, borrows := target.(*pgtype.DriverBytes); borrows {
-			r.rows.Close()
-			return work.Invalid("pgtype.DriverBytes is not valid after QueryRow: scan into []byte")
-		}
-	}
-	return r.rows.ScanFirst(pgx.ErrNoRows, dest...)
 }

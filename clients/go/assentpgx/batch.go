@@ -8,6 +8,7 @@ import (
 	"assent.example/assent.git/clients/go/internal/pgxconn"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
 )
 
 // SendBatch is as in pgx.Tx. Close the results before the next statement.
@@ -21,13 +22,16 @@ func (h *Handle) SendBatch(ctx context.Context, batch *pgx.Batch) pgx.BatchResul
 		return batchResults{guard: own.FailedRows(err)}
 	}
 	defer call.EndIfPanicked()
+	types := native(call).TypeMap()
 	results := native(call).SendBatch(call.Context(), batch)
-	return batchResults{call.Rows(results.Close), results}
+	return batchResults{guard: call.Rows(results.Close), native: results, types: types}
 }
 
 type batchResults struct {
+	futureBatchResults
 	guard  *own.Rows
-	native pgx.BatchResults
+	native pgx.BatchResults // Nil if the batch was refused.
+	types  *pgtype.Map
 }
 
 func (b batchResults) Exec() (tag pgconn.CommandTag, err error) {
@@ -44,11 +48,11 @@ func (b batchResults) Query() (pgx.Rows, error) {
 
 func (b batchResults) QueryRow() pgx.Row {
 	r, _ := b.query()
-	return row{r}
+	return row{rows: r}
 }
 
 func (b batchResults) query() (r *rows, err error) {
-	r = &rows{}
+	r = &rows{types: b.types}
 	var result pgx.Rows
 	if !b.guard.Use(func() {
 		if result, err = b.native.Query(); err == nil {
@@ -66,3 +70,12 @@ func (b batchResults) query() (r *rows, err error) {
 }
 
 func (b batchResults) Close() error { return b.guard.Close() }
+
+// Tx never returns a usable transaction, because SendBatch refuses the BEGIN of Batch.BeginTx. A refused batch
+// has a closed one, so that the caller can defer its Rollback.
+func (b batchResults) Tx() pgx.Tx {
+	if b.native == nil {
+		return closedTx{}
+	}
+	return nil
+}

@@ -74,7 +74,7 @@ func (h *Handle) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, 
 
 // QueryRow is as in pgx.Tx.
 func (h *Handle) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row {
-	return row{h.query(ctx, sql, args)}
+	return row{rows: h.query(ctx, sql, args)}
 }
 
 func (h *Handle) query(ctx context.Context, sql string, args []any) *rows {
@@ -112,8 +112,15 @@ func (h *Handle) Savepoint(ctx context.Context, f func() error) error {
 	return h.branch.Savepoint(ctx, f)
 }
 
+// These are always nil, and supply any methods that pgx adds. See assentpgx/future.go.
+type (
+	futureRows struct{ pgx.Rows }
+	futureRow  struct{ pgx.Row }
+)
+
 type rows struct {
 	pgxconn.Rows
+	futureRows
 	fields []pgproto3.FieldDescription
 	tag    pgconn.CommandTag
 }
@@ -121,6 +128,9 @@ type rows struct {
 func (r *rows) FieldDescriptions() []pgproto3.FieldDescription { return r.fields }
 func (r *rows) CommandTag() pgconn.CommandTag                  { return r.tag }
 
-type row struct{ rows *rows }
+type row struct {
+	futureRow
+	rows *rows
+}
 
 func (r row) Scan(dest ...any) error { return r.rows.ScanFirst(pgx.ErrNoRows, dest...) }

@@ -14,7 +14,8 @@ type rows struct {
 	guard   *own.Rows
 	native  *sql.Rows
 	columns []*sql.ColumnType
-	nextSet bool // native is already at the next result set.
+	current []driver.Value // The values that Next has last returned.
+	nextSet bool           // native is already at the next result set.
 }
 
 func newRows(call *own.Call, native *sql.Rows) *rows {
@@ -25,6 +26,7 @@ func newRows(call *own.Call, native *sql.Rows) *rows {
 }
 
 func (r *rows) Next(dest []driver.Value) (err error) {
+	r.current = dest
 	found := false
 	r.guard.Use(func() {
 		if r.nextSet {

@@ -14,7 +14,7 @@ from cluster import Cluster
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-TOOLCHAIN = os.getenv("GO_TOOLCHAIN", "debian")
+TOOLCHAIN = os.getenv("GO_TOOLCHAIN", "newest")
 _FLAGS = shlex.split(os.getenv("GO_TEST_FLAGS", ""))
 
 
@@ -45,8 +45,8 @@ def _report(line: str) -> None:
 def running_tests(package: str, environment: Dict[str, str], *options: str,
                   consume: Callable[[str], bool] = lambda line: False) -> Iterator[None]:
     """Runs a package's tests, whose input ends with the block. `consume` sees each output line."""
-    program = ROOT / "build/go/bin" / f"{Path(package).name}-{TOOLCHAIN}.test"
-    subprocess.run(with_go("go", "test", "-c", *_FLAGS, "-o", program, f"./{package}"), cwd=ROOT,
+    program = ROOT / "build/go/bin" / f"{package}-{TOOLCHAIN}.test"
+    subprocess.run(with_go("go", "test", "-c", *_FLAGS, "-o", program, f"./{package}"), cwd=HERE,
                    check=True)
     with subprocess.Popen([str(program), "-test.v", "-test.timeout=10m", *options], text=True,
                           env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as tests:
@@ -64,6 +64,15 @@ def running_tests(package: str, environment: Dict[str, str], *options: str,
             tests.stdin.close()
             reader.join()
     assert tests.returncode == 0, f"the tests of {package} failed"
+
+
+def run_unit_tests(*packages: str) -> None:
+    """Tests packages of the library with the dependencies that the tests' module selects."""
+    ran = subprocess.run(with_go("go", "test", "-v", "-count=1", *_FLAGS, *packages), cwd=HERE,
+                         text=True, stdout=subprocess.PIPE)
+    for line in ran.stdout.splitlines(keepends=True):
+        _report(line)
+    ran.check_returncode()
 
 
 def run_tests(package: str, environment: Dict[str, str], *options: str) -> None:

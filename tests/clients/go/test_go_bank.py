@@ -21,7 +21,7 @@ class Bank(BooksTest):
 
     def run_while_leaders_are_killed(self, package: str) -> None:
         environment = {**self.cluster.environment(), **database_environment(self.cluster)}
-        with running_tests(f"tests/clients/go/{package}", environment, consume=self.consume):
+        with running_tests(package, environment, consume=self.consume):
             self.wait_for_commits()
             for _ in range(2):
                 killed = self.cluster.kill_leader()

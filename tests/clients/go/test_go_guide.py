@@ -1,5 +1,5 @@
 """The programs of docs/guides/go.md and examples/go, in a project outside the checkout that
-installs the module from a git URL."""
+installs the module from a git URL. With the newest Go, the project also runs `go get -u`."""
 import re
 import shutil
 import subprocess
@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Tuple
 
 from cluster import HANG_TIMEOUT, shared
-from go_programs import HERE, ROOT, database_environment, with_go
+from go_programs import HERE, ROOT, TOOLCHAIN, database_environment, with_go
 
 
 class Guide(unittest.TestCase):
@@ -25,9 +25,8 @@ class Guide(unittest.TestCase):
             (cls.project / name).mkdir()
             (cls.project / name / "main.go").write_text(source, "utf-8")
         shutil.copytree(ROOT / "examples/go", cls.project / "transfer",
-                        ignore=shutil.ignore_patterns("go.mod"))
-        shutil.copytree(HERE / "service", cls.project / "service")
-        subprocess.run(with_go(HERE / "install-project", cls.project), check=True)
+                        ignore=shutil.ignore_patterns("go.mod", "go.sum"))
+        subprocess.run(with_go(HERE / "install-project", TOOLCHAIN, cls.project), check=True)
 
     def execute(self, program: str, *arguments: str, moves: int) -> Tuple[int, str]:
         """`moves`: the amount that must go from PostgreSQL to MariaDB."""
@@ -43,7 +42,7 @@ class Guide(unittest.TestCase):
         self.assertEqual(self.execute("first", moves=50), (0, ""))
 
     def test_other_samples(self) -> None:
-        self.assertEqual(self.execute("others", moves=100), (0, "done\n" * 4 + "true\n"))
+        self.assertEqual(self.execute("others", moves=150), (0, "done\n" * 5 + "true\n"))
 
     def test_example(self) -> None:
         self.assertEqual(self.execute("transfer", "-amount", "30", moves=30), (0, "COMMITTED\n"))
@@ -52,4 +51,4 @@ class Guide(unittest.TestCase):
         self.assertIn("0 rows, not 1", output)
 
     def test_samples_are_formatted(self) -> None:
-        self.assertEqual(subprocess.check_output(["gofmt", "-l", self.project], text=True), "")
+        self.assertEqual(subprocess.check_output(with_go("gofmt", "-l", self.project)), b"")

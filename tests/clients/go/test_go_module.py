@@ -4,7 +4,7 @@ import os
 import unittest
 
 from cluster import shared
-from go_programs import ROOT, database_environment, run_tests
+from go_programs import ROOT, database_environment, run_tests, run_unit_tests
 from solo import solo
 
 
@@ -12,13 +12,13 @@ class Module(unittest.TestCase):
     def test_units(self) -> None:
         packages = {file.parent for file in ROOT.glob("clients/go/**/*_test.go")}
         self.assertTrue(packages)
-        for package in sorted(packages):
-            run_tests(str(package.relative_to(ROOT)), {})
+        run_unit_tests(*(f"assent.example/assent.git/{package.relative_to(ROOT)}"
+                         for package in sorted(packages)))
 
     def test_system(self) -> None:
         servers = solo()
         servers.start()
-        run_tests("tests/clients/go/system",
+        run_tests("system",
                   {"ASSENT_COORDINATORS": servers.coordinator, "ASSENT_AGENTS": servers.agent,
                    "GO_TEST_METRICS": servers._metrics, "ASSENT_BIN": os.environ["ASSENT_BIN"],
                    **database_environment(shared())},

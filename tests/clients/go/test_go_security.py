@@ -17,6 +17,6 @@ class Security(unittest.TestCase):
             for name in ("shop", "billing", "stranger"):
                 tls = certificate(name)
                 environment[f"GO_TEST_TLS_{name}"] = f"{tls.ca_file},{tls.cert_file},{tls.key_file}"
-            run_tests("tests/clients/go/security", environment)
+            run_tests("security", environment)
         self.assertEqual([stored_in(f"go-{name}") for name in ("agent", "own", "denied")],
                          [["bank_pg", "bank_my"], ["bank_my"], []])

@@ -94,6 +94,9 @@ func (r Rows) RawValues() (values [][]byte) {
 // Close implements pgx.Rows.
 func (r Rows) Close() { r.guard.Close() }
 
+// Closed reports whether the application or the end of the transaction has closed the rows.
+func (r Rows) Closed() bool { return !r.guard.Use(func() {}) }
+
 // Err implements pgx.Rows.
 func (r Rows) Err() error { return r.guard.Err() }
 

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
 	health "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/peer"
@@ -84,7 +85,6 @@ func (d *Dialer) server(address string) (*server, *Failure) {
 	return d.servers[address], nil
 }
 
-// dial uses only options that gRPC 1.33 has.
 func (d *Dialer) dial(address string) (*grpc.ClientConn, error) {
 	options := []grpc.DialOption{
 		grpc.WithDisableRetry(),
@@ -93,7 +93,7 @@ func (d *Dialer) dial(address string) (*grpc.ClientConn, error) {
 		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: d.ConnectTimeout, Backoff: backoff.Config{
 			BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 500 * time.Millisecond}}),
 	}
-	security := grpc.WithInsecure()
+	security := grpc.WithTransportCredentials(insecure.NewCredentials())
 	if socket := strings.TrimPrefix(address, "unix:"); socket != address {
 		address = "localhost"
 		options = append(options, grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
@@ -102,7 +102,7 @@ func (d *Dialer) dial(address string) (*grpc.ClientConn, error) {
 	} else if d.TLS != nil {
 		security = grpc.WithTransportCredentials(credentials.NewTLS(d.TLS))
 	}
-	return grpc.Dial("passthrough:///"+address, append(append(options, security), d.Options...)...)
+	return grpc.NewClient("passthrough:///"+address, append(append(options, security), d.Options...)...)
 }
 
 // Conn returns the connection to a server, for streams.

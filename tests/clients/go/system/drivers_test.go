@@ -12,6 +12,8 @@ import (
 	"assent.example/assent.git/clients/go/assentsql"
 	_ "github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v4/pgxpool"
+	_ "github.com/jackc/pgx/v4/stdlib"
+	_ "github.com/jackc/pgx/v5/stdlib"
 	"github.com/lib/pq"
 )
 
@@ -43,7 +45,8 @@ var (
 	libPQ   = sqlFlavor("pq", pg, "postgres")
 	mariaDB = sqlFlavor("mysql", my, "mysql")
 	wrapped = sqlFlavor("wrapped", pg, "wrapped")
-	flavors = []flavor{libPQ, mariaDB, wrapped, sqlFlavor("pgx-stdlib", pg, "pgx"), {"pgx4", pg, openPgx4}}
+	flavors = []flavor{libPQ, mariaDB, wrapped, sqlFlavor("pgx4-stdlib", pg, "pgx/v4"),
+		sqlFlavor("pgx5-stdlib", pg, "pgx/v5"), {"pgx4", pg, openPgx4}, {"pgx5", pg, openPgx5}}
 )
 
 // wrappedDriver hides lib/pq, as a tracing library does.

@@ -11,6 +11,7 @@ import (
 	pb "assent.example/assent.git/clients/go/assentv1"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 )
@@ -47,7 +48,7 @@ func dialService(t *testing.T, k *table, options assentgrpc.ClientOptions) pb.Br
 	must(t, err)
 	go server.Serve(listener)
 	t.Cleanup(server.Stop)
-	conn, err := grpc.Dial(listener.Addr().String(), grpc.WithInsecure(),
+	conn, err := grpc.NewClient(listener.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithUnaryInterceptor(assentgrpc.UnaryClientInterceptor(options)),
 		grpc.WithStreamInterceptor(assentgrpc.StreamClientInterceptor(options)))
 	must(t, err)

@@ -232,7 +232,7 @@ func TestConnectionToTheWrongKindOfDatabase(t *testing.T) {
 }
 
 func TestDirectCommitIsReported(t *testing.T) {
-	for _, driverName := range []string{"postgres", "pgx", "wrapped"} {
+	for _, driverName := range []string{"postgres", "pgx/v4", "pgx/v5", "wrapped"} {
 		for _, returned := range []error{nil, errBody} {
 			k, client := newTable(t), newClient(t, assent.Config{})
 			conn, err := openSQL(t, driverName, addresses[pg]).Conn(ctx)

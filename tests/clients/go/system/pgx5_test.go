@@ -1,5 +1,3 @@
-//go:build pgx5
-
 package system
 
 import (
@@ -9,17 +7,12 @@ import (
 	"assent.example/assent.git/clients/go/assent"
 	"assent.example/assent.git/clients/go/assentpgx"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
-	_ "github.com/jackc/pgx/v5/stdlib"
 )
 
-func init() { flavors = append(flavors, flavor{"pgx5", pg, openPgx5}) }
-
 func openPgx5(t *testing.T, address string) database {
-	config, err := pgxpool.ParseConfig(postgresqlURL(address) + "&pool_max_conns=1")
-	must(t, err)
-	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // It depends on time.
-	pool, err := pgxpool.NewWithConfig(ctx, config)
+	pool, err := pgxpool.New(ctx, postgresqlURL(address)+"&pool_max_conns=1")
 	must(t, err)
 	t.Cleanup(pool.Close)
 	db := assentpgx.New(pg, pool)
@@ -84,4 +77,51 @@ func TestPgx5BatchCopyAndCollect(t *testing.T) {
 		}, assent.Using(db)))
 	}
 	k.holds("ab", "")
+}
+
+// The type assertions let these tests compile with releases of pgx that lack the methods.
+func TestPgx5TypeMapIsTheConnectionsWhileRowsAreOpen(t *testing.T) {
+	conn, err := pgx.Connect(ctx, postgresqlURL(addresses[pg]))
+	must(t, err)
+	defer conn.Close(ctx)
+	db := assentpgx.NewConn(pg, conn)
+	check := func(rows pgx.Rows, err error) {
+		must(t, err)
+		typeMap := rows.(interface{ TypeMap() *pgtype.Map }).TypeMap
+		equal(t, typeMap(), conn.TypeMap())
+		equal(t, rows.Conn(), nil)
+		rows.Close()
+		equal(t, typeMap() == conn.TypeMap(), false)
+	}
+	must(t, newClient(t, assent.Config{}).Run(ctx, func(tx *assent.Tx) error {
+		check(db.In(tx).Query(ctx, "SELECT 1"))
+		var batch pgx.Batch
+		batch.Queue("SELECT 1")
+		results := db.In(tx).SendBatch(ctx, &batch)
+		check(results.Query())
+		equal(t, results.(interface{ Tx() pgx.Tx }).Tx() == nil, true)
+		return results.Close()
+	}, assent.Using(db)))
+}
+
+func TestPgx5BatchCannotBeginATransaction(t *testing.T) {
+	k, db := newTable(t), openPgx5(t, addresses[pg]).Database.(*assentpgx.DB)
+	aborted(t, newClient(t, assent.Config{}).Run(ctx, func(tx *assent.Tx) error {
+		_, err := db.In(tx).Exec(ctx, k.insert("a"))
+		must(t, err)
+		var batch pgx.Batch
+		if current, ok := any(&batch).(interface{ BeginTx(pgx.TxOptions) }); ok {
+			current.BeginTx(pgx.TxOptions{})
+		} else {
+			batch.Queue("begin")
+		}
+		batch.Queue(k.insert("b"))
+		results := db.In(tx).SendBatch(ctx, &batch)
+		inner := results.(interface{ Tx() pgx.Tx }).Tx()
+		is(t, results.Close(), assent.ErrInvalid)
+		is(t, inner.Commit(ctx), pgx.ErrTxClosed)
+		is(t, inner.Rollback(ctx), pgx.ErrTxClosed)
+		return nil
+	}, assent.Using(db)))
+	k.holds("", "")
 }

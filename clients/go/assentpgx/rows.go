@@ -1,0 +1,47 @@
+package assentpgx
+
+import (
+	"assent.example/assent.git/clients/go/internal/pgxconn"
+	"assent.example/assent.git/clients/go/internal/work"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
+)
+
+type rows struct {
+	pgxconn.Rows
+	futureRows
+	fields []pgconn.FieldDescription
+	tag    pgconn.CommandTag
+	types  *pgtype.Map
+}
+
+func (r *rows) FieldDescriptions() []pgconn.FieldDescription { return r.fields }
+func (r *rows) CommandTag() pgconn.CommandTag                { return r.tag }
+
+// Conn withholds the connection, which could end the transaction.
+func (r *rows) Conn() *pgx.Conn { return nil }
+
+// TypeMap withholds the connection's map once the rows are closed: a map is not safe for concurrent use, and
+// another goroutine may have the connection by then.
+func (r *rows) TypeMap() *pgtype.Map {
+	if r.Closed() {
+		return pgtype.NewMap()
+	}
+	return r.types
+}
+
+type row struct {
+	futureRow
+	rows *rows
+}
+
+func (r row) Scan(dest ...any) error {
+	for _, target := range dest {
+		if _, borrows := target.(*pgtype.DriverBytes); borrows {
+			r.rows.Close()
+			return work.Invalid("pgtype.DriverBytes is not valid after QueryRow: scan into []byte")
+		}
+	}
+	return r.rows.ScanFirst(pgx.ErrNoRows, dest...)
+}

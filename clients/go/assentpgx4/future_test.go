@@ -1,0 +1,22 @@
+package assentpgx4
+
+import (
+	"io"
+	"testing"
+
+	"assent.example/assent.git/clients/go/internal/methodtest"
+	"assent.example/assent.git/clients/go/internal/pgxconn"
+	"github.com/jackc/pgx/v4"
+)
+
+func TestEveryPgx4MethodIsImplemented(t *testing.T) {
+	failed := &rows{Rows: pgxconn.FailedRows(io.EOF)}
+	for name, missing := range map[string][]string{
+		"Rows": methodtest.Missing[pgx.Rows](failed),
+		"Row":  methodtest.Missing[pgx.Row](row{rows: failed}),
+	} {
+		if len(missing) > 0 {
+			t.Errorf("these methods of pgx.%s are not implemented: %v", name, missing)
+		}
+	}
+}

@@ -1,5 +1,0 @@
-//go:build !pgx5
-
-package system
-
-import _ "github.com/jackc/pgx/v4/stdlib"
