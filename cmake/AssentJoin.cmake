@@ -23,6 +23,10 @@ set(ASSENT_APART
   tests/testdata/released/af61e5c/programs/bank_transfer.cc
   tests/testdata/released/af61e5c/programs/order_service.cc
   tests/testdata/released/af61e5c/programs/stock_service.cc
+  tests/testdata/released/b9a1a7c/programs/app_held.cc
+  tests/testdata/released/b9a1a7c/programs/bank_transfer.cc
+  tests/testdata/released/b9a1a7c/programs/order_service.cc
+  tests/testdata/released/b9a1a7c/programs/stock_service.cc
   tests/testdata/released/f5977cc/programs/app_held.cc
   tests/txlog/etcd/restoring_test.cc
   tests/txlog/replicated/group_fixture.cc

@@ -210,15 +210,18 @@ class Testbed(ExitStack):
 
     def _bootstrap(self) -> None:
         if self._on_etcd:
-            endpoint = self._start_etcd()
-            for node in self.nodes:
-                node.options.update(etcd_endpoints=[endpoint], etcd_lease_ms=2000)
+            self._connect_to_etcd()
             self.node.initialize("--bootstrap")
             return
         members = ["{node_id}={peer_listen},{listen}".format(**node.options) for node in self.nodes]
         for node in self.nodes:
             node.options["members"] = members
             node.initialize("--bootstrap")
+
+    def _connect_to_etcd(self) -> None:
+        endpoint = self._start_etcd()
+        for node in self.nodes:
+            node.options.update(etcd_endpoints=[endpoint], etcd_lease_ms=2000)
 
     def _start_etcd(self) -> str:
         found = subprocess.run([ROOT / "tests/support/fetch-etcd", "--cached"], text=True,

@@ -1,11 +1,9 @@
 # What the released version stored and offered (tests/testdata/released) is held to.
 if(ASSENT_GRPC)
-  # Its example programs compile as they stood. Only app_held.cc differs between af61e5c and f5977cc.
-  set(programs ${PROJECT_SOURCE_DIR}/tests/testdata/released/af61e5c/programs)
-  add_library(released_programs OBJECT ${programs}/app_held.cc ${programs}/bank_transfer.cc
-    ${programs}/order_service.cc ${programs}/stock_service.cc
-    ${PROJECT_SOURCE_DIR}/tests/testdata/released/f5977cc/programs/app_held.cc)
-  target_link_libraries(released_programs PRIVATE example_shop_proto assent::client PkgConfig::LIBPQXX mysqlcppconn)
+  # The example programs of each release compile unchanged. A release has only those that it changed.
+  file(GLOB programs CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/testdata/released/*/programs/*.cc)
+  add_library(released_programs OBJECT ${programs})
+  target_link_libraries(released_programs PRIVATE example_shop_proto assent::pqxx assent::mysqlcppconn)
 
   assent_test(NAME released_client_test LABEL unit SOURCES client_api_test.cc LIBS assent::client)
   assent_test(NAME api_growth_test LABEL unit SOURCES api_growth.cc api_growth_test.cc

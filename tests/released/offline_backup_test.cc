@@ -39,8 +39,9 @@ class OfflineBackup : public testing::Test {
 };
 
 TEST_F(OfflineBackup, AccountsForEveryCommitAndChangesNothing) {
-  for (const std::string sample : {"af61e5c/one", "af61e5c/three", "f5977cc/one", "f5977cc/three",
-                                   "f5977cc/three-phase", "f5977cc/groups"}) {
+  for (const std::string sample :
+       {"af61e5c/one", "af61e5c/three", "f5977cc/one", "f5977cc/three", "f5977cc/three-phase",
+        "f5977cc/groups", "b9a1a7c/one", "b9a1a7c/three", "b9a1a7c/three-phase"}) {
     SCOPED_TRACE(sample);
     Unpack(sample);
     const std::string listing = "find data -printf '%p %s %T@ %C@\\n' | sort";
@@ -54,7 +55,7 @@ TEST_F(OfflineBackup, AccountsForEveryCommitAndChangesNothing) {
     const json online = json::parse(Shell("assentd inspect online --json"))["groups"];
     ASSERT_EQ(restored.size(), online.size());
     for (size_t group = 0; group < online.size(); ++group) {
-      // These releases kept no commit mark, so a member of three can't prove its last decisions.
+      // Without a current commit mark, a member of three can't prove its last decisions.
       int proposed = 0;
       for (const json& one : saved["groups"][group]["transactions"]) {
         proposed += sample.ends_with("/three") && one["detail"] == "commit proposed" ? 1 : 0;

@@ -1,5 +1,6 @@
 // A cluster of the released programs is upgraded one by one while transfers go on. Those programs
-// are built by tests/released/section, which names their directory in ASSENT_RELEASED_BIN.
+// are built by tests/released/section, which names their directory in ASSENT_RELEASED_BIN and
+// the newest record set that they read in ASSENT_RELEASED_RECORD_SET.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -7,6 +8,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "coordinator/core/log_features.h"
 #include "tests/support/bank.h"
 #include "tests/support/connect.h"
 #include "tests/support/leader.h"
@@ -35,6 +37,9 @@ class UpgradeTest : public testing::TestWithParam<size_t> {
   void SetUp() override {
     const char* released = std::getenv("ASSENT_RELEASED_BIN");
     if (released == nullptr) GTEST_SKIP() << "ASSENT_RELEASED_BIN names no released programs";
+    const char* record_set = std::getenv("ASSENT_RELEASED_RECORD_SET");
+    ASSERT_NE(record_set, nullptr) << "ASSENT_RELEASED_RECORD_SET is not set";
+    raises_record_set_ = std::stoul(record_set) < coordinator::kRecordSet;
     for (const char* program : {"assentd", "assent-agent"}) {
       ASSERT_TRUE(WriteChooser(bin_.File(program), released).ok());
     }
@@ -83,6 +88,7 @@ class UpgradeTest : public testing::TestWithParam<size_t> {
     });
   }
 
+  bool raises_record_set_ = false;
   test_support::TempDir bin_;
   std::unique_ptr<Deployment> house_;
 };
@@ -97,7 +103,7 @@ TEST_P(UpgradeTest, TransfersGoOnWithTwoPhaseCommit) {
   };
   EXPECT_TRUE(goes_on());
   for (ServerProcess* program : Programs()) {
-    if (program == house_->coordinators().back().get()) {
+    if (raises_record_set_ && program == house_->coordinators().back().get()) {
       // An upgraded leader must not write what the last node can't read.
       EXPECT_TRUE(WaitUntil([&] {
         if (SomeNodeLogged(house_->endpoints().back() + " runs an older version")) return true;

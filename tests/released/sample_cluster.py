@@ -1,0 +1,70 @@
+"""A one-node cluster whose stored state can be saved to a folder, and started from one."""
+import shutil
+import subprocess
+from pathlib import Path
+from typing import Any
+
+from address import HOST
+from policies import ENVIRONMENT
+from testbed import Testbed, databases, enum_name, retry
+from wire import ROOT
+
+ENGINES = ("raft", "etcd")
+
+
+class SampleCluster(Testbed):
+    """Entering it starts no server of Assent."""
+
+    def __init__(self, engine: str) -> None:
+        super().__init__(engine=engine, cluster="bank",
+                         cluster_uuid="5a3b1c52-7d0e-4f6a-9b21-3c8e6d4f0a17")
+        databases()["bank_my"].run(f"GRANT CREATE ON bank.* TO ordinary@'{HOST}'")
+        self.my.tables += "witness = true\n"  # Parallel commit requires it.
+
+    def __enter__(self) -> "SampleCluster":
+        return self
+
+    def create(self) -> None:
+        """Starts a new cluster."""
+        super().__enter__()
+
+    def save(self, folder: Path) -> None:
+        """The servers must be stopped."""
+        for server in self.servers:
+            if server.options["data_dir"]:
+                shutil.copytree(server.options["data_dir"], folder / server.name)
+        if self._on_etcd:
+            self.etcdctl("snapshot", "save", str(folder / "etcd.snapshot"))
+
+    def load(self, folder: Path) -> None:
+        shutil.copytree(folder, self.directory, dirs_exist_ok=True)
+        if self._on_etcd:
+            self.etcdctl("snapshot", "restore", str(folder / "etcd.snapshot"),
+                         f"--data-dir={self.directory}/etcd")
+            self._connect_to_etcd()
+            # docs/operations/engines.md: no coordinator ran when the snapshot was taken.
+            self.etcdctl("del", "assent/bank/group/etcd")
+
+    def restore(self, backup: Path) -> None:
+        if self._on_etcd:
+            self._connect_to_etcd()
+        self.node.initialize("--restore", str(backup))
+
+    def etcdctl(self, *arguments: str) -> str:
+        folder = subprocess.check_output([ROOT / "tests/support/fetch-etcd", "--cached"], text=True)
+        endpoints = [f"--endpoints={one}" for one in self.node.options.get("etcd_endpoints", [])]
+        done = subprocess.run(
+            [f"{folder.strip()}/etcdctl", "--command-timeout=60s", "--dial-timeout=60s", *endpoints,
+             *arguments], env=ENVIRONMENT, text=True, capture_output=True)
+        assert done.returncode == 0, done
+        return done.stdout
+
+    def start_node(self) -> None:
+        self.node.start()
+        retry(lambda: self.leader().call("root", "List"))
+
+    def transaction(self, gtrid: str) -> Any:
+        return self.node.call("root", "Get", gtrid=gtrid).transaction
+
+    def outcome(self, gtrid: str) -> str:
+        return enum_name(self.transaction(gtrid), "outcome").removeprefix("OUTCOME_")

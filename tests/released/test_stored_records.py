@@ -1,0 +1,146 @@
+"""Record sets 3 to 5 as b9a1a7c stored them: the access policy, one-phase outcomes, archived
+idempotency keys and STAGE. make_records_sample.py describes the sample."""
+import json
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from cluster import wait_until
+from policies import BIN, ENVIRONMENT
+from sample_cluster import SampleCluster
+from testbed import databases, denied, enum_name, insert, stored_in, unique
+from wire import ROOT, Refused, Stream
+
+ARCHIVE = ROOT / "tests/testdata/released/b9a1a7c/records.tar.xz"
+KEYS_PER_MESSAGE = 100
+
+
+def prepare(resource: str, xid: str, sql: str) -> None:
+    """The sample has no database files, so the test creates its prepared branches again."""
+    if resource == "bank_pg":
+        statements = ["SET ROLE ordinary", "BEGIN", sql, f"PREPARE TRANSACTION {xid}"]
+    else:
+        statements = [f"XA START {xid}", sql, f"XA END {xid}", f"XA PREPARE {xid}"]
+    databases()[resource].run(*statements)
+
+
+class Shared:
+    """Nested, so that unittest does not run the base classes."""
+
+    class Records(unittest.TestCase):
+        engine: str
+        form: str
+
+        def setUp(self) -> None:
+            self.bed = SampleCluster(self.engine)
+            self.addCleanup(self.bed.close)
+            folder = self.bed.enter_context(tempfile.TemporaryDirectory())
+            name = f"{self.engine}/{self.form}"
+            subprocess.run(["tar", "-xf", ARCHIVE, "-C", folder, name], check=True)
+            self.sample = Path(folder, name)
+            self.expected = json.loads((self.sample / "expected.json").read_text())
+
+        def assert_state(self) -> None:
+            """The state that both the stored data and a backup hold."""
+            bed, expected = self.bed, self.expected
+            self.assertEqual(bed.ctl("root", "policy", "show"), expected["policy"]["text"])
+            bed.node.wait_for("access_policy_version", expected["policy"]["version"])
+            with denied():
+                bed.begin("stranger")
+            self.assertEqual(bed.ctl_json("root", "audit", "list")["acts"], expected["audit"])
+            for undecided in expected["unreported"], *expected["staged"].values():
+                self.assertEqual(bed.outcome(undecided["gtrid"]), "UNKNOWN")
+            self.assert_keys()
+
+        def assert_keys(self) -> None:
+            stream, keys = Stream(self.bed.node.grpc("shop")), list(self.expected["keys"].items())
+            for start in range(0, len(keys), KEYS_PER_MESSAGE):
+                batch = dict(enumerate(keys[start:start + KEYS_PER_MESSAGE], start + 1))
+                answers = stream.exchange(calls=[{"id": number, "begin": {"client_key": key}}
+                                                 for number, (key, _) in batch.items()]).answers
+                while len(answers) < len(batch):
+                    answers.extend(next(stream.replies).answers)
+                self.assertEqual(
+                    {batch[one.id][0]: one.begin.gtrid for one in answers
+                     if enum_name(one.begin, "outcome") == "OUTCOME_COMMITTED"},
+                    dict(batch.values()))
+            # Each service has its own keys.
+            self.assertFalse(self.bed.begin("billing", client_key="invoice-0").outcome)
+
+        def assert_restores(self, backup: Path) -> None:
+            self.bed.restore(backup)
+            self.bed.start_node()
+            self.assert_state()
+            # A restore keeps only logged decisions. A one-phase gtrid has an odd sequence number.
+            for gtrid, outcome in self.expected["outcomes"].items():
+                kept = outcome == "COMMITTED" and int(gtrid[-1], 32) % 2 == 0
+                self.assertEqual(self.bed.outcome(gtrid), "COMMITTED" if kept else "UNKNOWN", gtrid)
+
+        def test_stored_data_opens(self) -> None:
+            bed, outcomes = self.bed, self.expected["outcomes"]
+            bed.load(self.sample)
+            bed.start_node()
+            self.assert_state()
+            self.assertEqual({gtrid: bed.outcome(gtrid) for gtrid in outcomes}, outcomes)
+            # Only the stored key of the policy can verify this token.
+            reply = bed.node.call("shop", "Commit", local_commit="LOCAL_COMMIT_NEVER",
+                                  **self.expected["unreported"])
+            self.assertEqual(enum_name(reply, "outcome"), "OUTCOME_ABORTED")
+
+        def test_staged_transactions_are_recovered(self) -> None:
+            bed, staged = self.bed, self.expected["staged"]
+            entries = {key: unique() for key in staged}
+            bed.load(self.sample)
+            bed.start_node()
+            for key, transaction in staged.items():
+                with self.assertRaisesRegex(Refused, "^ALREADY_EXISTS"):
+                    bed.begin("shop", client_key=key)
+                for resource, xid in transaction["xids"].items():
+                    prepare(resource, xid, insert(entries[key]))
+            for agent in bed.agents.values():
+                agent.start()
+            wait_until("no branch is prepared",
+                       lambda: not any(one.prepared() for one in databases().values()))
+            self.assertEqual(
+                {key: (bed.outcome(staged[key]["gtrid"]), stored_in(entry))
+                 for key, entry in entries.items()},
+                {"all-prepared": ("COMMITTED", ["bank_pg", "bank_my"]),
+                 "one-prepared": ("ABORTED", [])})
+
+        def test_agents_enforce_the_stored_policy_without_a_coordinator(self) -> None:
+            self.bed.load(self.sample)
+            for resource, agent in self.bed.agents.items():
+                agent.start()
+                agent.wait_for("access_policy_version", self.expected["policy"]["version"])
+                with denied():
+                    agent.call("stranger", "Open", resource=resource,
+                               gtrid=self.expected["unreported"]["gtrid"])
+
+        def test_backup_is_restored(self) -> None:
+            self.assert_restores(self.sample / "group.backup")
+
+    class Raft(Records):
+        engine = "raft"
+
+        def test_offline_backup_is_restored(self) -> None:
+            backup = self.sample / "offline.backup"
+            subprocess.check_output([BIN / "assentd", "backup", self.sample / "node1", backup],
+                                    env=ENVIRONMENT)
+            self.assert_restores(backup)
+
+
+class RaftLog(Shared.Raft):
+    form = "log"
+
+
+class RaftSnapshot(Shared.Raft):
+    form = "snapshot"
+
+
+class EtcdLog(Shared.Records):
+    engine, form = "etcd", "log"
+
+
+class EtcdSnapshot(Shared.Records):
+    engine, form = "etcd", "snapshot"
