@@ -177,7 +177,7 @@ def _observe(unit: Unit) -> None:
         raise InvalidArgument(
             "registered engines would not take part in a transaction that begins in another task "
             "or thread than its work: begin it where the work runs, without wait_for or "
-            "to_thread. In FastAPI, make the dependency `async def` and use AsyncClient")
+            "to_thread. In FastAPI, begin it in the path operation function")
     _engines_of(unit)
 
 

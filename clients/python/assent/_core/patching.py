@@ -85,6 +85,13 @@ def mark_async(function: Any) -> None:
         function._is_coroutine = vars(asyncio.coroutines)["_is_coroutine"]
 
 
+def returns_coroutine(function: Any) -> bool:
+    """Also recognizes a marked function. Before Python 3.12, only asyncio knows the mark."""
+    if hasattr(inspect, "markcoroutinefunction"):
+        return inspect.iscoroutinefunction(function)
+    return asyncio.iscoroutinefunction(function)
+
+
 def _set_on_extension_type(cls: type, name: str, method: Any) -> None:
     """For psycopg2, whose C types reject setattr and offer no hook for commit() or rollback().
     Does what an extension module would do: updates tp_dict and calls PyType_Modified."""

@@ -42,7 +42,7 @@ class Binding(Protocol):
 class Unit(ABC):
     """Several threads or tasks may work in it at once; one of them ends it."""
 
-    finisher: ClassVar[common_pb2.Finisher]
+    finisher: ClassVar["common_pb2.Finisher"]
     # Integrations that are notified of each unit as it begins.
     observers: ClassVar[List[Callable[["Unit"], object]]] = []
     # Each tells whether its integration may enlist connections that no unit was given.

@@ -60,11 +60,11 @@ class Driver(ABC):
     async def run(self, io: Io, sql: str) -> Any:
         return await self._call(io, self.execute, sql)
 
-    async def _call(self, io: Io, method: Callable[[Any], Any], argument: Any) -> Any:
+    async def _call(self, io: Io, method: Callable[..., Any], *arguments: Any) -> Any:
         with exempt(self.connection):
             if io.blocks and not self.asynchronous:
-                return method(argument)
-            call = io.outside(method, argument)
+                return method(*arguments)
+            call = io.outside(method, *arguments)
             # A cancelled call would continue in its thread, concurrently with the rollback.
             return await (call if self.asynchronous else io.shielded(call))
 

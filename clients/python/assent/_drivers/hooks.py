@@ -1,8 +1,9 @@
 """Routes the methods of a driver through the guard of their connection. Calls on a connection that
 is not enlisted pass through unchanged."""
+import functools
 import sys
 from contextvars import ContextVar
-from typing import Any, Callable, Dict, List, Optional, Tuple
+from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 from .._core.guard import Guard, guard_of, refuse_late_work
 from .._core.io import finish
@@ -14,7 +15,7 @@ Keywords = Dict[str, Any]
 
 # A list, so that a task which inherits the value loses the exemption when the call returns.
 _exempt: ContextVar[List[Any]] = ContextVar("assent_exempt", default=[])
-_SQL_KEYWORDS = ("query", "sql", "operation", "command", "statement")
+_SQL_KEYWORDS = ("query", "sql", "operation", "command", "statement", "statements")
 
 
 class exempt:
@@ -69,6 +70,25 @@ def _invoke(guard: Guard, sql: str, rewritable: bool, asynchronous: bool,
     return awaited()
 
 
+def _statement(rewritable: bool, guard: Guard, original: Any, target: Any, args: Arguments,
+               kwargs: Keywords) -> Any:
+    query = args[0] if args else next((kwargs[k] for k in _SQL_KEYWORDS if k in kwargs), "")
+
+    def call(replacement: Optional[str]) -> Any:
+        guard.observer(replacement or sql)
+        guard.driver.before_statement(target, sql)
+        if replacement:
+            return original(target, replacement)
+        return original(target, *args, **kwargs)
+
+    try:
+        sql = guard.driver.text(query)
+    except Exception as error:
+        guard.record(error)
+        raise
+    return _invoke(guard, sql, rewritable, is_async(original), call)
+
+
 class Hooks:
     """The hooks of one class. Each method takes method names, separated by spaces. A name that
     ends with ? exists only in some versions of the driver."""
@@ -102,23 +122,19 @@ class Hooks:
 
     def statements(self, names: str, rewritable: bool = False) -> "Hooks":
         """Methods whose first argument is SQL. `rewritable`: they run it at once, one time."""
-        def handler(guard: Guard, original: Any, target: Any, args: Arguments,
-                    kwargs: Keywords) -> Any:
-            query = args[0] if args else next((kwargs[k] for k in _SQL_KEYWORDS if k in kwargs), "")
+        return self.custom(names, functools.partial(_statement, rewritable))
 
-            def call(replacement: Optional[str]) -> Any:
-                guard.observer(replacement or sql)
-                guard.driver.before_statement(target, sql)
-                if replacement:
-                    return original(target, replacement)
-                return original(target, *args, **kwargs)
+    def streams(self, names: str) -> "Hooks":
+        """Blocking generators whose first argument is SQL. Each step may report a failure."""
+        def steps(guard: Guard, results: Iterator[Any]) -> Iterator[Any]:
+            def step(_: Optional[str]) -> Any:
+                return next(results, None)
 
-            try:
-                sql = guard.driver.text(query)
-            except Exception as error:
-                guard.record(error)
-                raise
-            return _invoke(guard, sql, rewritable, is_async(original), call)
+            while (result := _invoke(guard, "", False, False, step)) is not None:
+                yield result
+
+        def handler(guard: Guard, *call: Any) -> Any:
+            return steps(guard, _statement(False, guard, *call))
 
         return self.custom(names, handler)
 
@@ -179,7 +195,7 @@ class Hooks:
             if connection not in _exempt.get():
                 refuse_late_work(connection)
                 if guard := guard_of(connection):
-                    return _invoke(guard, "", False, False, lambda _: original(connection, False))
+                    return _invoke(guard, "", False, False, lambda _: original(connection))
             if any(args):
                 note_reset(connection)
             return original(connection, *args)

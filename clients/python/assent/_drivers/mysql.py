@@ -84,7 +84,8 @@ class _Pausing(Mysql):
             with exempt(self.connection):
                 self._send(sql)
             await pause()
-            self._receive()
+            with exempt(self.connection):
+                self._receive()
         except BaseException as error:
             if not is_database_error(error):
                 self.terminate()  # The next statement would read this one's reply.
@@ -104,8 +105,10 @@ class PyMysql(_Pausing):
 class Mysqlclient(_Pausing):
     async def _identify(self, io: Io) -> int:
         connection_id = await super()._identify(io)
-        # After ping(True) the C library reconnects silently. Only ping(False) turns that off.
-        await self._call(io, self.connection.ping, False)
+        # After ping(True) the C library reconnects silently. Before 2.2.1 only ping(False) turns
+        # that off. Since then ping() does, and later releases deprecate the argument.
+        arguments = [False] if sys.modules["MySQLdb"].version_info < (2, 2, 1) else []
+        await self._call(io, self.connection.ping, *arguments)
         return connection_id
 
     def _send(self, sql: str) -> None:
@@ -152,13 +155,14 @@ def hook_mysql(package: str) -> None:
                   .forbidden("connect? _connect? change_user?"))
     owner = attrgetter("connection")
     if package == "MySQLdb":
-        connection.results("store_result").pings("ping").first_use("send_query")
-        _hook_cursor(Hooks("MySQLdb.cursors.BaseCursor", owner))
+        (connection.statements("send_query").pings("ping")
+         .results("read_query_result store_result use_result discard_result?"))
+        _hook_cursor(Hooks("MySQLdb.cursors.BaseCursor", owner).results("close"))
         Hooks("MySQLdb.cursors.CursorUseResultMixIn", owner).results(_FETCHES)
     else:
         connection.operations("ping").first_use("_execute_command")
         _hook_cursor(Hooks(f"{package}.cursors.Cursor", owner))
-        Hooks(f"{package}.cursors.SSCursor", owner).results(_FETCHES)
+        Hooks(f"{package}.cursors.SSCursor", owner).results(f"{_FETCHES} scroll close read_next?")
 
 
 def _hook_connector() -> None:
@@ -177,8 +181,9 @@ def _hook_connector() -> None:
         if f"mysql.connector.{name}".rpartition(".")[0] not in sys.modules:
             continue  # The C extension is optional.
         (Hooks(f"mysql.connector.{name}").statements("cmd_query", rewritable=True)
-         .statements("cmd_query_iter?").operations("cursor").control("commit rollback")
-         .control("start_transaction", begin).results("get_rows")
+         .statements("info_query cmd_stmt_prepare").streams("cmd_query_iter?")
+         .operations("cursor cmd_stmt_execute").control("commit rollback")
+         .control("start_transaction", begin).results("get_rows next_result?")
          .forbidden("connect reconnect reset_session cmd_reset_connection? cmd_change_user"))
     for module in ("mysql.connector.cursor", "mysql.connector.cursor_cext"):
         for name, cls in getattr(sys.modules.get(module), "__dict__", {}).items():

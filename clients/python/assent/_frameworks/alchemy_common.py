@@ -107,7 +107,7 @@ def _set_characteristics(original: Any, dialect: Any, connection: Any, wanted: A
         original(dialect, connection, wanted)
         if lease is not None:
             lease.checkout.characteristics.update(wanted)
-    elif not wanted.items() <= lease.checkout.characteristics.items():
+    elif not dict(wanted).items() <= lease.checkout.characteristics.items():
         raise lease.checkout.unit.refuse(
             f"{lease.checkout.resource}: {dict(wanted)} can't be applied after the transaction "
             "has begun there: set it on the engine")

@@ -1,5 +1,4 @@
 """Transactions and joins over Django's connections."""
-import asyncio
 import functools
 import inspect
 from contextlib import contextmanager
@@ -9,7 +8,7 @@ from django.db.backends.utils import CursorWrapper
 
 from .._core import scope, threads
 from .._core.guard import guard_of, late_work
-from .._core.patching import wrap_method
+from .._core.patching import returns_coroutine, wrap_method
 from .._core.screening import may_write
 from .._frameworks import django_exposure
 from .._frameworks.django_dormant import dormant_of
@@ -94,7 +93,7 @@ class Atomic:
         self._open.pop().__exit__(*error)
 
     def __call__(self, function: Function) -> Function:
-        if (asyncio.iscoroutinefunction(function) or inspect.isgeneratorfunction(function) or
+        if (returns_coroutine(function) or inspect.isgeneratorfunction(function) or
                 inspect.isasyncgenfunction(function)):
             raise InvalidArgument(f"{function!r} would run after the transaction has ended: "
                                   "decorate a plain function, and call it with sync_to_async")
