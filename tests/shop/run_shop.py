@@ -27,6 +27,7 @@ def start_services(stack: ExitStack, cluster: Cluster, proxy: Proxy, example: Pa
     environment = {
         **cluster.environment(), "PATH": os.environ["PATH"], "PORT": "0",
         "PYTHONPATH": str(example), "DJANGO_SETTINGS_MODULE": "orders.settings",
+        "HOME": str(example),  # For Gunicorn's control socket.
         "ORDERS_RESOURCE": "bank_pg", "ORDERS_URL": cluster.postgresql,
         "STOCK_RESOURCE": "bank_my",
         "STOCK_URL": "mysql://{user}@{host}:{port}/{database}".format(**cluster.mariadb),

@@ -2,9 +2,9 @@
 import os
 import secrets
 
-from psycopg2.extensions import parse_dsn
+from psycopg.conninfo import conninfo_to_dict
 
-_connection = parse_dsn(os.environ["ORDERS_URL"])
+_connection = conninfo_to_dict(os.environ["ORDERS_URL"])
 DATABASES = {
     "default": {
         "ENGINE": "django.db.backends.postgresql",

@@ -126,7 +126,7 @@ class Ends(WithServers):
             return work.OpenReply()
 
         self.agent.then("Open", hang)
-        with self.assertRaisesRegex(assent.Aborted, "Open .* Deadline Exceeded"):
+        with self.assertRaisesRegex(assent.Aborted, "Open .*Deadline Exceeded"):
             with self.client.transaction(timeout=0.2) as tx:
                 tx.execute("pg", SQL, 5)
         self.assertLess(max(call_timeouts, default=0), 3)
@@ -460,6 +460,7 @@ class Repeating(WithServers):
 
 FORKS = """
 import os, sys, assent, timeouts
+assent._core.forks._PROBE_WAIT = timeouts.HANG_TIMEOUT
 client = assent.Client(sys.argv[1], agents=sys.argv[2])
 
 def work():
@@ -476,7 +477,6 @@ os._exit(0)
 
 
 class Forks(WithServers):
-    @unittest.skipUnless(grpc.__version__.startswith("1.51."), "test_forks covers newer grpcio")
     def test_each_process_connects_by_itself(self) -> None:
         subprocess.run([sys.executable, "-Bc", FORKS, self.coordinator.address, self.agent.address],
                        env={"PYTHONPATH": os.pathsep.join(sys.path)}, check=True, timeout=60)

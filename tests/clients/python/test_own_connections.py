@@ -207,15 +207,15 @@ class OwnConnections(WithServers):
             self.client.transaction(connections={"pg": session}).begin()
 
     def test_cancelled_while_it_prepares(self) -> None:
-        preparing = asyncio.Event()
-
-        async def execute(sql: str) -> None:
-            self.my.execute(sql)
-            if sql == "prepare my":
-                preparing.set()
-                await asyncio.Event().wait()
-
         async def main() -> None:
+            preparing = asyncio.Event()
+
+            async def execute(sql: str) -> None:
+                self.my.execute(sql)
+                if sql == "prepare my":
+                    preparing.set()
+                    await asyncio.Event().wait()
+
             session = assent.Session(12, execute, self.my.close)
             client = assent.AsyncClient(self.coordinator.address, agents=self.agent.address)
             async with client:

@@ -1,7 +1,6 @@
 """A table `entries` in both databases, for tests that compare the reported outcome with the rows
 that were kept."""
 import importlib
-import importlib.util
 import re
 import unittest
 from contextlib import closing
@@ -24,12 +23,8 @@ def execute(connection: Any, sql: str) -> List[Any]:
 
 
 def require(module: str) -> Any:
-    if importlib.util.find_spec(module.partition(".")[0]) is None:
-        raise unittest.SkipTest(f"{module} is not installed")
+    """Imports a library only for the tests that use it."""
     return importlib.import_module(module)
-
-
-HAS_MYSQLCLIENT = importlib.util.find_spec("MySQLdb") is not None
 
 
 class EntriesTest(unittest.TestCase):

@@ -1,6 +1,6 @@
 """Connections of each driver's own, on real databases: the work is kept, or given up, on both."""
 import asyncio
-import importlib.util
+import importlib
 import unittest
 from typing import Any, Callable, Dict, Tuple
 
@@ -73,7 +73,6 @@ class Drivers(unittest.TestCase):
             pg.close()
             my.close()
 
-    @unittest.skipUnless(importlib.util.find_spec("mysql"), "mysql-connector is not installed")
     def test_mysql_connector(self) -> None:
         connector = importlib.import_module("mysql.connector")
         pools: Tuple[Dict[str, Any], ...] = ({}, {"pool_name": "shop", "pool_size": 1})

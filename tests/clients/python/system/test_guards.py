@@ -1,12 +1,18 @@
 """Guards on the connections of each blocking driver."""
 import threading
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from typing import Any, List
+from typing import Any, Callable, List
 
 import assent
 from cluster import HANG_TIMEOUT, wait_until
 from entries import EntriesTest, execute, insert, require
+
+DUPLICATE = insert("a")
+# On MariaDB and MySQL, this fails after it has sent its first rows.
+FAILS_LATE = ("SELECT EXP(n) FROM (SELECT 1 n UNION ALL SELECT 2 UNION ALL SELECT 3 "
+              "UNION ALL SELECT 1000) numbers")
 
 
 class Shared:
@@ -166,18 +172,37 @@ class Shared:
                 self.assertRaises(Exception, execute, self.own, insert("a"))
             self.assertTrue(raised.exception.retryable, raised.exception)
 
+        def assert_failure_is_noticed(self, failing: Callable[[], object],
+                                      before: Callable[[], object] = lambda: None) -> None:
+            with self.assertRaisesRegex(assent.Aborted, "a statement on its connection failed"):
+                with self.transaction():
+                    execute(self.own, insert("a"))
+                    before()
+                    self.assertRaisesRegex(Exception, "Duplicate|out of range", failing)
+            self.assert_own("")
+
+        def assert_late_failure_is_noticed(self, cls: type, read: Callable[[Any], object]) -> None:
+            self.own = self.open()
+            cursor = self.own.cursor(cls)
+            self.assert_failure_is_noticed(lambda: read(cursor), lambda: cursor.execute(FAILS_LATE))
+
+        def reconnecting_ping(self) -> None:
+            with warnings.catch_warnings():
+                warnings.filterwarnings("ignore", ".*reconnect", DeprecationWarning)
+                self.own.ping(True)
+
         def test_no_reconnect(self) -> None:
             for ping in (False, True):
                 self.own = self.open()
                 with self.transaction():  # What is cached about the session must not hide the ping.
                     pass
-                self.own.ping(True)  # In mysqlclient, this enables reconnecting for good.
+                self.reconnecting_ping()  # In mysqlclient, this enables reconnecting for good.
                 with self.assertRaises(assent.Aborted), self.transaction():
                     self.kill(self.own)
                     for sql in ["SET autocommit = 1", insert("a")] * 2:
                         with suppress(Exception):
                             if ping:
-                                self.own.ping(True)
+                                self.reconnecting_ping()
                             execute(self.own, sql)
             self.assert_own("")
 
@@ -190,6 +215,24 @@ class Shared:
             execute(self.own, "SET SESSION TRANSACTION READ ONLY")
             with self.assertRaisesRegex(Exception, "READ ONLY"), self.transaction():
                 execute(self.own, insert("a"))
+
+    class Connector(Mariadb):
+        def test_failure_in_info_query(self) -> None:
+            self.assert_failure_is_noticed(lambda: self.own.info_query(DUPLICATE))
+
+        def test_failure_in_a_prepared_statement(self) -> None:
+            prepared = self.own.cmd_stmt_prepare(DUPLICATE.encode())
+            handle = prepared["statement_id"] if isinstance(prepared, dict) else prepared
+            self.assert_failure_is_noticed(lambda: self.own.cmd_stmt_execute(handle))
+
+        def test_failure_in_unbuffered_rows(self) -> None:
+            cursor = self.own.cursor()
+            self.assert_failure_is_noticed(cursor.fetchall, lambda: cursor.execute(FAILS_LATE))
+
+        def test_failure_in_a_later_statement(self) -> None:
+            cursor = self.own.cursor()
+            self.assert_failure_is_noticed(lambda: cursor.nextset(),
+                                           lambda: cursor.execute(f"DO 1; {DUPLICATE}"))
 
 
 class Psycopg2(Shared.Postgresql):
@@ -250,15 +293,42 @@ class PyMysql(Shared.Mariadb):
     def connect(self) -> Any:
         return self.cluster.connect_mariadb()
 
+    def test_failure_in_unbuffered_rows(self) -> None:
+        unbuffered = require("pymysql.cursors").SSCursor
+        self.assert_late_failure_is_noticed(unbuffered, list)
+        self.assert_late_failure_is_noticed(unbuffered, lambda cursor: cursor.scroll(4))
+        self.assert_late_failure_is_noticed(unbuffered, lambda cursor: cursor.close())
+
 
 class Mysqlclient(Shared.Mariadb):
     def connect(self) -> Any:
         return require("MySQLdb").connect(**self.cluster.mariadb)
 
+    def test_failure_in_unbuffered_rows(self) -> None:
+        unbuffered = require("MySQLdb.cursors").SSCursor
+        self.assert_late_failure_is_noticed(unbuffered, list)
+        self.assert_late_failure_is_noticed(unbuffered, lambda cursor: cursor.close())
 
-class MysqlConnector(Shared.Mariadb):
+    def test_failure_in_a_discarded_result(self) -> None:
+        name = "discard_result" if hasattr(self.own, "discard_result") else "store_result"
+        self.assert_failure_is_noticed(lambda: getattr(self.own, name)(),
+                                       lambda: self.own.query(FAILS_LATE))
+
+    def test_failure_in_read_query_result(self) -> None:
+        self.assert_failure_is_noticed(lambda: self.own.read_query_result(),
+                                       lambda: self.own.send_query(DUPLICATE))
+
+
+class MysqlConnector(Shared.Connector):
     def connect(self) -> Any:
         return require("mysql.connector").connect(**self.cluster.mariadb, use_pure=True)
+
+    def test_failure_in_cmd_query_iter(self) -> None:
+        self.assert_failure_is_noticed(lambda: list(self.own.cmd_query_iter(f"DO 1; {DUPLICATE}")))
+        with self.transaction():
+            results = self.own.cmd_query_iter(f"DO 1; {insert('a')}")
+            self.assertEqual([result["affected_rows"] for result in results], [0, 1])
+        self.assert_own("a")
 
 
 class UnknownDriver(EntriesTest):

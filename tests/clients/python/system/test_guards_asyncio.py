@@ -7,6 +7,7 @@ from typing import Any
 import assent
 from connect import async_client
 from entries import EntriesTest, insert, require
+from test_guards import FAILS_LATE
 
 
 class Shared:
@@ -86,11 +87,15 @@ class Shared:
             await self.assert_clean_or_closed()
 
         async def test_cancelled_statement(self) -> None:
-            with self.assertRaises(TimeoutError):
+            async def work() -> None:
                 async with self.transaction():
                     await self.execute(insert("a"))
-                    async with asyncio.timeout(0):
-                        await self.execute(self.sleep)
+                    asyncio.get_running_loop().call_soon(task.cancel)
+                    await self.execute(self.sleep)
+
+            task = asyncio.create_task(work())
+            with self.assertRaises(asyncio.CancelledError):
+                await task
             await self.assert_clean_or_closed()
 
         async def assert_clean_or_closed(self) -> None:
@@ -177,6 +182,18 @@ class Aiomysql(Shared.Guards):
 
     def execute(self, sql: str) -> Any:
         return self.cursor.execute(sql)
+
+    async def test_failure_in_unbuffered_rows(self) -> None:
+        for method, arguments in (("fetchall", []), ("scroll", [4]), ("close", [])):
+            self.own = await self.connect()
+            cursor = await self.own.cursor(require("aiomysql").SSCursor)
+            with self.assertRaisesRegex(assent.Aborted, "a statement on its connection failed"):
+                async with self.transaction():
+                    await self.execute(insert("a"))
+                    await cursor.execute(FAILS_LATE)
+                    with self.assertRaisesRegex(Exception, "out of range"):
+                        await getattr(cursor, method)(*arguments)
+        self.assert_own("")
 
     async def test_background_task_gets_the_same_connection_from_the_pool(self) -> None:
         async def audit() -> None:

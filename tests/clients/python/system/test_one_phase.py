@@ -8,7 +8,7 @@ import threading
 from contextlib import closing, suppress
 from operator import attrgetter
 from typing import Any, Callable
-from unittest import mock, skipUnless
+from unittest import mock
 
 import assent
 import assent.django
@@ -21,7 +21,7 @@ import sqlalchemy as sa
 import test_django
 from cluster import HANG_TIMEOUT
 from django.db import connections, transaction
-from entries import HAS_MYSQLCLIENT, execute, insert, require
+from entries import execute, insert, require
 from metered import ONE_PHASE, TWO_PHASES, VIOLATION, WRITE, MeteredTest
 from solo import AGENT, COORDINATOR
 from sqlalchemy.ext.asyncio import create_async_engine
@@ -332,7 +332,6 @@ class Django(Shared.OnePhase):
             for _ in range(2):
                 self.assertRaises(assent.Error, lambda: info.pgconn)
 
-    @skipUnless(HAS_MYSQLCLIENT, "mysqlclient is not installed")
     def test_mysqlclient_first_use_beneath_the_driver(self) -> None:
         database = connections["stock"]
         database.ensure_connection()

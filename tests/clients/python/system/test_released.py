@@ -1,4 +1,4 @@
-"""The released client, which predates tracked joins, with the current servers and client."""
+"""Released clients with the current servers and client."""
 import subprocess
 import sys
 from pathlib import Path
@@ -8,19 +8,25 @@ import assent
 from cluster import HANG_TIMEOUT
 from entries import EntriesTest, insert
 
-RELEASE = "f5977cc"
-UNKNOWN_CAUSE = "^aborted UNSPECIFIED retryable=False"
 HERE = Path(__file__).parent
 
 
 class Released(EntriesTest):
+    release = "b9a1a7c"
+    minimum_python = (3, 11)
+
+    def aborted(self, cause: str) -> str:
+        return f"^aborted {cause} "
+
     def setUp(self) -> None:
         super().setUp()
+        if sys.version_info < self.minimum_python:
+            self.skipTest(f"release {self.release} can't be imported on this Python version")
         git = ["git", "-C", str(HERE.parents[3])]
-        if subprocess.run([*git, "cat-file", "-e", RELEASE], capture_output=True).returncode:
-            self.skipTest(f"commit {RELEASE} is not in this clone")
+        if subprocess.run([*git, "cat-file", "-e", self.release], capture_output=True).returncode:
+            self.skipTest(f"commit {self.release} is not in this clone")
         self.package = self.enterContext(TemporaryDirectory())
-        archive = subprocess.check_output([*git, "archive", f"{RELEASE}:clients/python"])
+        archive = subprocess.check_output([*git, "archive", f"{self.release}:clients/python"])
         subprocess.run(["tar", "-xC", self.package], input=archive, check=True)
 
     def start(self, *arguments: str) -> None:
@@ -56,14 +62,14 @@ class Released(EntriesTest):
         with self.assertRaisesRegex(assent.Aborted, "JOIN_UNFINISHED"):
             with self.join_released_caller() as joined:
                 joined.execute("bank_my", insert("b"))
-                self.assertRegex(self.finish(), f"{UNKNOWN_CAUSE}.*billing")
+                self.assertRegex(self.finish(), self.aborted("JOIN_UNFINISHED") + ".*billing")
         self.assert_kept("", "")
 
     def test_caller_in_a_self_deadlock(self) -> None:
         with self.assertRaisesRegex(assent.Aborted, "SELF_DEADLOCK"):
             with self.join_released_caller() as joined:
                 joined.execute("bank_pg", insert("a"))
-        self.assertRegex(self.finish(), UNKNOWN_CAUSE)
+        self.assertRegex(self.finish(), self.aborted("SELF_DEADLOCK"))
         self.assert_kept("", "")
 
     def test_service_is_committed(self) -> None:
@@ -75,3 +81,11 @@ class Released(EntriesTest):
             # The statement succeeds if the caller's branch is rolled back before the service's.
             self.call_released_service("bank_pg", "^aborted|^done$")
         self.assert_kept("", "")
+
+
+class BeforeTrackedJoins(Released):
+    release = "f5977cc"
+    minimum_python = (3, 9)
+
+    def aborted(self, cause: str) -> str:
+        return "^aborted UNSPECIFIED retryable=False"

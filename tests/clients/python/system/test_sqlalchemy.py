@@ -1,5 +1,6 @@
 """SQLAlchemy on both databases, with passed connections and with registered engines."""
 import asyncio
+import logging
 import gc
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -11,7 +12,7 @@ import assent.sqlalchemy
 import sqlalchemy as sa
 from cluster import HANG_TIMEOUT
 from connect import async_client
-from entries import HAS_MYSQLCLIENT, EntriesTest, execute, insert, require, sample
+from entries import EntriesTest, execute, insert, require, sample
 from skew import READ, RESOURCES, SERIALIZABLE, count_claims
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session, declarative_base, sessionmaker
@@ -155,7 +156,7 @@ class Registered(WithEngines):
     def setUp(self) -> None:
         super().setUp()
         self.orders = self.engine("psycopg2")
-        self.stock = self.engine("mysqldb" if HAS_MYSQLCLIENT else "pymysql")
+        self.stock = self.engine("mysqldb")
         assent.sqlalchemy.register(self.orders, "bank_pg")
         assent.sqlalchemy.register(self.stock, "bank_my")
         self.sessions = sessionmaker(binds={Order: self.orders, Stock: self.stock}, future=True)
@@ -180,8 +181,10 @@ class Registered(WithEngines):
             raise ZeroDivisionError
         self.session.commit()
         self.assert_kept("", "")
-        with self.assertNoLogs(level="WARNING"), self.client.transaction():
+        with self.assertLogs(level="WARNING") as logs, self.client.transaction():
+            logging.warning("only this")  # Python 3.9 has no assertNoLogs.
             self.existing_code()
+        self.assertEqual(logs.output, ["WARNING:root:only this"])
         self.assert_kept("a b c", "a b c")
 
     def test_manual(self) -> None:
@@ -361,7 +364,7 @@ class Asynchronous(WithEngines, unittest.IsolatedAsyncioTestCase):
         self.assert_kept("a b c d", "")
 
     @unittest.skipIf(sa.__version__.startswith("1."), "needs SQLAlchemy 2")
-    async def test_current_psycopg(self) -> None:
+    async def test_psycopg(self) -> None:
         await self.exercise("psycopg", "bank_pg")
         self.assert_kept("a b c d", "")
 
@@ -381,18 +384,19 @@ class Asynchronous(WithEngines, unittest.IsolatedAsyncioTestCase):
                 session.add(Order(v="debit"))
                 if flush:
                     await session.flush()
-                await step.wait()
-                await step.wait()
+                halfway.set()
+                await resume.wait()
                 session.add(Order(v="credit"))
                 await session.commit()
 
-        engine, step = self.registered_engine(), asyncio.Barrier(2)
+        engine = self.registered_engine()
         for flush in (False, True):
+            halfway, resume = asyncio.Event(), asyncio.Event()
             with self.assertRaisesRegex(assent.Aborted, "still running"):
                 async with self.client.transaction():
                     task = asyncio.create_task(transfer(flush))
-                    await step.wait()
-            await step.wait()
+                    await halfway.wait()
+            resume.set()
             with self.assertRaisesRegex(assent.InvalidArgument, "has ended"):
                 await task
         self.assert_kept("", "")

@@ -1,4 +1,4 @@
-"""A Flask and a Starlette service, set up as in the manual, for test_current_servers."""
+"""A Flask and a Starlette service, set up as in the manual, for test_web_servers."""
 import os
 from typing import Any
 
@@ -11,7 +11,7 @@ from starlette.applications import Starlette
 from starlette.responses import PlainTextResponse
 from starlette.routing import Route
 
-engine = sa.create_engine(os.environ["STOCK_URL"])
+engine = sa.create_engine(os.environ["BANK_MY"].replace("mysql:", "mysql+pymysql:"))
 assent.sqlalchemy.register(engine, "bank_my")
 
 

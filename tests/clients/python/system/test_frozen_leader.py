@@ -8,7 +8,7 @@ from settled import wait_until_settled
 
 
 class FrozenLeader(EntriesTest):
-    def test_begin_moves_to_the_next_leader(self) -> None:
+    def test_slow_begin_moves_to_the_next_leader(self) -> None:
         client = self.enterContext(assent.Client(
             self.cluster.coordinators, agents=self.cluster.agents,
             patience=replace(PATIENCE, one_try=PATIENCE.begin)))
