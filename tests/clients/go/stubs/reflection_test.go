@@ -1,3 +1,5 @@
+//lint:file-ignore SA1019 Servers built with gRPC 1.51 offer only v1alpha of the reflection service.
+
 package stubs
 
 import (

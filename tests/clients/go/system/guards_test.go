@@ -12,7 +12,6 @@ import (
 
 	"assent.example/assent.git/clients/go/assent"
 	"assent.example/assent.git/clients/go/assentsql"
-	"github.com/lib/pq"
 )
 
 const manyRows = 100_000 // More than a driver buffers.
@@ -295,7 +294,7 @@ func TestUnfinishedCopyThatFails(t *testing.T) {
 	for second, code := range map[string]string{"a": "23505", "b": ""} {
 		k.exec(pg, "DELETE FROM "+k.name)
 		err := newClient(t, assent.Config{}).Run(ctx, func(tx *assent.Tx) error {
-			load, err := db.In(tx).PrepareContext(ctx, pq.CopyIn(k.name, "id"))
+			load, err := db.In(tx).PrepareContext(ctx, "COPY "+k.name+" (id) FROM STDIN")
 			must(t, err)
 			must(t, errorOf(load.Exec("a")))
 			return errorOf(load.Exec(second))
