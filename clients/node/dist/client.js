@@ -16,7 +16,6 @@ const driver_errors_js_1 = require("./driver-errors.js");
 const ending_js_1 = require("./ending.js");
 const enlistments_js_1 = require("./enlistments.js");
 const errors_js_1 = require("./errors.js");
-const patch_js_1 = require("./guard/patch.js");
 const middleware_js_1 = require("./integrations/middleware.js");
 const sources_js_1 = require("./integrations/sources.js");
 const join_js_1 = require("./join.js");
@@ -163,7 +162,7 @@ class Client {
      * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
     attach(resource, source, options = {}) {
         (0, enlistments_js_1.checkEnlistOptions)('attach', options);
-        if ((0, patch_js_1.can)(source, 'getConnection', 'of')) {
+        if ((0, sources_js_1.isPoolCluster)(source)) {
             throw (0, errors_js_1.invalid)('attach: a pool cluster spans several databases; attach and use one result of cluster.of(name)');
         }
         const pool = (0, sources_js_1.poolOf)(source);

@@ -4,6 +4,10 @@ import type { Place } from './work-failure.js';
 export declare function codeOf(error: unknown): string;
 /** The error and those that it wraps: Drizzle uses `cause`, TypeORM `driverError`, and Sequelize `original`. */
 export declare function causesOf(error: unknown): unknown[];
+/** `error` is `original`, or mysql2's copy of it. */
+export declare const isSameError: (error: unknown, original: unknown) => boolean;
+/** mysql2's copy of the error for a statement that followed a failure of its transaction. */
+export declare const isCopiedRefusal: (error: unknown) => boolean;
 /** The server is a standby or read-only. */
 export declare const isNotPrimary: (error: unknown) => boolean;
 /** The same work, begun anew, may well succeed. */

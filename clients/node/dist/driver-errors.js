@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.driverFailure = exports.isDriverTimeout = exports.driverErrorPasses = exports.isNotPrimary = void 0;
+exports.driverFailure = exports.isDriverTimeout = exports.driverErrorPasses = exports.isNotPrimary = exports.isCopiedRefusal = exports.isSameError = void 0;
 exports.codeOf = codeOf;
 exports.causesOf = causesOf;
 // What errors of pg and mysql2 say.
@@ -31,6 +31,17 @@ function causesOf(error) {
     }
     return chain;
 }
+// The promise API of older releases of mysql2 rejects with a copy of each error, including those of this package.
+// The copy loses the class and the cause, and always has the property sqlMessage.
+const mayBeCopy = (error) => error instanceof Error && 'sqlMessage' in error;
+/** `error` is `original`, or mysql2's copy of it. */
+const isSameError = (error, original) => error === original ||
+    (mayBeCopy(error) && original instanceof Error && error.message === original.message &&
+        error.code === original.code);
+exports.isSameError = isSameError;
+/** mysql2's copy of the error for a statement that followed a failure of its transaction. */
+const isCopiedRefusal = (error) => mayBeCopy(error) && error.code === 'NOT_ACTIVE';
+exports.isCopiedRefusal = isCopiedRefusal;
 /** The server is a standby or read-only. */
 const isNotPrimary = (error) => causesOf(error).some((cause) => cause instanceof Error && NOT_PRIMARY.test(codeOf(cause) + cause.message));
 exports.isNotPrimary = isNotPrimary;

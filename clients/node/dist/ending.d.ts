@@ -22,7 +22,7 @@ export declare class Ending {
     /** Rolls back, whoever calls. */
     rollback(): Promise<Outcome>;
     rollbackByCaller(): Promise<void>;
-    giveUp(error: unknown): Promise<unknown>;
+    giveUp(thrown: unknown): Promise<unknown>;
     /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
     causedByTransient(error: unknown): boolean;
     /** The last step of a joined transaction: what it did may be committed by who began it. */

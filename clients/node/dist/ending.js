@@ -73,14 +73,17 @@ class Ending {
             throw this.#unknown(why);
         throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${fate.gtrid} can't be rolled back: it has already committed`, { gtrid: fate.gtrid });
     }
-    async giveUp(error) {
+    async giveUp(thrown) {
         const { fate } = this;
+        const first = fate.doomed?.error;
+        const error = (0, driver_errors_js_1.isSameError)(thrown, first) ? first : thrown;
         // By hand, in the function: what that told stands.
         if (fate.ended)
             return this.#violation ?? error;
         const failure = this.own.failureBehind(error, fate.origin === 'joined');
         if (failure)
             fate.doom('BRANCH_VOTED_NO', failure);
+        const refused = fate.doomed !== undefined && (0, driver_errors_js_1.isCopiedRefusal)(error);
         fate.doom('CLIENT_ROLLBACK', error);
         fate.ended = true;
         fate.stop(error);
@@ -89,7 +92,7 @@ class Ending {
         const cancelled = abort?.reason === 'SELF_DEADLOCK' ||
             (failure !== undefined && !failure.retryable && abort?.branchCause === 'DEADLOCK');
         const ours = error instanceof errors_js_1.AssentError && error.gtrid === fate.gtrid;
-        return this.#violation ?? (ours || cancelled ? fate.abortedError(abort) : error);
+        return this.#violation ?? (ours || refused || cancelled ? fate.abortedError(abort) : error);
     }
     /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
     causedByTransient(error) {
@@ -103,8 +106,7 @@ class Ending {
         if (!(first instanceof errors_js_1.AssentError && this.fate.abortedError(abort).retryable))
             return false;
         // After a lost connection, a framework may throw the error of its own cleanup instead.
-        return first.branchCause === 'CONNECTION_LOST' ||
-            (0, driver_errors_js_1.causesOf)(error).some((cause) => cause === first || cause === first.cause);
+        return first.branchCause === 'CONNECTION_LOST' || (0, driver_errors_js_1.causesOf)(error).some((cause) => (0, driver_errors_js_1.isSameError)(cause, first) || (0, driver_errors_js_1.isSameError)(cause, first.cause) || (0, driver_errors_js_1.isCopiedRefusal)(cause));
     }
     /** The last step of a joined transaction: what it did may be committed by who began it. */
     async leave(result) {

@@ -10,8 +10,9 @@ class OwnBranches {
     failureBehind(thrown, joined) {
         const guards = this.#all.map(({ guard }) => guard);
         // In a join, the web framework may have replaced the error with a response.
+        const wasThrown = (error) => (0, driver_errors_js_1.causesOf)(thrown).some((cause) => (0, driver_errors_js_1.isSameError)(cause, error));
         return guards.find(({ failure }) => failure)?.failure ?? guards.map((guard) => guard.lastFailure)
-            .find((failure) => failure && ((0, driver_errors_js_1.causesOf)(thrown).includes(failure.cause) || (joined && failure.retryable))) ??
+            .find((failure) => failure && (wasThrown(failure.cause) || (joined && failure.retryable))) ??
             guards.find(({ lost }) => lost)?.lost;
     }
     /** The branch that the application has used, if there is exactly one. */

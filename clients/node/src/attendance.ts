@@ -3,9 +3,10 @@
 import {randomInt} from 'node:crypto';
 import {connect, type ClientHttp2Session, type IncomingHttpHeaders} from 'node:http2';
 import {connect as connectTo} from 'node:net';
+import {connect as connectTls} from 'node:tls';
 import {unescape} from 'node:querystring';
 import {status} from '@grpc/grpc-js';
-import {socketOptions, type TlsOptions} from './tls.js';
+import {hostOf, socketOptions, type TlsOptions} from './tls.js';
 import {warn} from './warnings.js';
 import {Attend} from './wire/messages.js';
 
@@ -21,7 +22,10 @@ function dial(endpoint: string, tls: TlsOptions | undefined): ClientHttp2Session
   if (endpoint.startsWith(UNIX)) {
     return connect('http://localhost', {createConnection: () => connectTo(endpoint.slice(UNIX.length))});
   }
-  return tls ? connect(`https://${endpoint}`, socketOptions(endpoint, tls)) : connect(`http://${endpoint}`);
+  if (!tls) return connect(`http://${endpoint}`);
+  // Given the TLS options themselves, http2 of Node.js 18 replaces an empty server name with the IP address.
+  return connect(`https://${endpoint}`, {createConnection: ({port}) => connectTls(
+    {...socketOptions(endpoint, tls), host: hostOf(endpoint), port: Number(port || 443), ALPNProtocols: ['h2']})});
 }
 
 // gRPC puts five bytes before a message: not compressed, and its length.

@@ -14,9 +14,8 @@ import {causesOf, driverErrorPasses} from './driver-errors.js';
 import {checkAcknowledge, type CommitOptions} from './ending.js';
 import {checkEnlistOptions, type EnlistOptions} from './enlistments.js';
 import {AbortedError, AssentError, AtomicityViolatedError, invalid} from './errors.js';
-import {can} from './guard/patch.js';
 import {middleware, type Middleware, type MiddlewareOptions} from './integrations/middleware.js';
-import {poolOf} from './integrations/sources.js';
+import {isPoolCluster, poolOf} from './integrations/sources.js';
 import {join, type JoinOptions} from './join.js';
 import {Kinds, type Links} from './links.js';
 import {NamedLock, type LockOptions} from './locks.js';
@@ -238,7 +237,7 @@ export class Client {
    * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
   attach<Source extends object>(resource: string, source: Source, options: EnlistOptions = {}): Source {
     checkEnlistOptions('attach', options);
-    if (can(source, 'getConnection', 'of')) {
+    if (isPoolCluster(source)) {
       throw invalid('attach: a pool cluster spans several databases; attach and use one result of cluster.of(name)');
     }
     const pool = poolOf(source);

@@ -31,6 +31,19 @@ export function causesOf(error: unknown): unknown[] {
   return chain;
 }
 
+// The promise API of older releases of mysql2 rejects with a copy of each error, including those of this package.
+// The copy loses the class and the cause, and always has the property sqlMessage.
+const mayBeCopy = (error: unknown): error is Error & {code?: unknown} =>
+  error instanceof Error && 'sqlMessage' in error;
+
+/** `error` is `original`, or mysql2's copy of it. */
+export const isSameError = (error: unknown, original: unknown): boolean => error === original ||
+  (mayBeCopy(error) && original instanceof Error && error.message === original.message &&
+    error.code === (original as {code?: unknown}).code);
+
+/** mysql2's copy of the error for a statement that followed a failure of its transaction. */
+export const isCopiedRefusal = (error: unknown): boolean => mayBeCopy(error) && error.code === 'NOT_ACTIVE';
+
 /** The server is a standby or read-only. */
 export const isNotPrimary = (error: unknown): boolean =>
   causesOf(error).some((cause) => cause instanceof Error && NOT_PRIMARY.test(codeOf(cause) + cause.message));

@@ -1,5 +1,5 @@
 // How a transaction ends: the rules by which Commit or Rollback is sent, and what the caller is told.
-import {causesOf} from './driver-errors.js';
+import {causesOf, isCopiedRefusal, isSameError} from './driver-errors.js';
 import {EndingCalls} from './ending-calls.js';
 import {AbortedError, AssentError, AtomicityViolatedError, invalid, UnknownOutcomeError} from './errors.js';
 import {deniedWork, isDenied} from './failure.js';
@@ -75,12 +75,15 @@ export class Ending {
       {gtrid: fate.gtrid});
   }
 
-  async giveUp(error: unknown): Promise<unknown> {
+  async giveUp(thrown: unknown): Promise<unknown> {
     const {fate} = this;
+    const first = fate.doomed?.error;
+    const error = isSameError(thrown, first) ? first : thrown;
     // By hand, in the function: what that told stands.
     if (fate.ended) return this.#violation ?? error;
     const failure = this.own.failureBehind(error, fate.origin === 'joined');
     if (failure) fate.doom('BRANCH_VOTED_NO', failure);
+    const refused = fate.doomed !== undefined && isCopiedRefusal(error);
     fate.doom('CLIENT_ROLLBACK', error);
     fate.ended = true;
     fate.stop(error);
@@ -89,7 +92,7 @@ export class Ending {
     const cancelled = abort?.reason === 'SELF_DEADLOCK' ||
       (failure !== undefined && !failure.retryable && abort?.branchCause === 'DEADLOCK');
     const ours = error instanceof AssentError && error.gtrid === fate.gtrid;
-    return this.#violation ?? (ours || cancelled ? fate.abortedError(abort) : error);
+    return this.#violation ?? (ours || refused || cancelled ? fate.abortedError(abort) : error);
   }
 
   /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
@@ -101,8 +104,8 @@ export class Ending {
     const first = doomed?.error;
     if (!(first instanceof AssentError && this.fate.abortedError(abort).retryable)) return false;
     // After a lost connection, a framework may throw the error of its own cleanup instead.
-    return first.branchCause === 'CONNECTION_LOST' ||
-      causesOf(error).some((cause) => cause === first || cause === first.cause);
+    return first.branchCause === 'CONNECTION_LOST' || causesOf(error).some((cause) =>
+      isSameError(cause, first) || isSameError(cause, first.cause) || isCopiedRefusal(cause));
   }
 
   /** The last step of a joined transaction: what it did may be committed by who began it. */

@@ -1,5 +1,5 @@
 // All branches of a transaction on the application's connections. Each step runs on all of them concurrently.
-import {causesOf} from './driver-errors.js';
+import {causesOf, isSameError} from './driver-errors.js';
 import type {AssentError} from './errors.js';
 import type {OutcomeWord} from './outcome.js';
 import type {OwnBranch} from './own-branch.js';
@@ -15,8 +15,9 @@ export class OwnBranches {
   failureBehind(thrown: unknown, joined: boolean): AssentError | undefined {
     const guards = this.#all.map(({guard}) => guard);
     // In a join, the web framework may have replaced the error with a response.
+    const wasThrown = (error: unknown): boolean => causesOf(thrown).some((cause) => isSameError(cause, error));
     return guards.find(({failure}) => failure)?.failure ?? guards.map((guard) => guard.lastFailure)
-      .find((failure) => failure && (causesOf(thrown).includes(failure.cause) || (joined && failure.retryable))) ??
+      .find((failure) => failure && (wasThrown(failure.cause) || (joined && failure.retryable))) ??
       guards.find(({lost}) => lost)?.lost;
   }
 

@@ -7,6 +7,7 @@ exports.shareMysqlPool = shareMysqlPool;
 const node_async_hooks_1 = require("node:async_hooks");
 const node_util_1 = require("node:util");
 const borrower_js_1 = require("../guard/borrower.js");
+const drivers_js_1 = require("../guard/drivers.js");
 const handle_js_1 = require("../guard/handle.js");
 const patch_js_1 = require("../guard/patch.js");
 const scope_js_1 = require("../scope.js");
@@ -52,12 +53,21 @@ function sharePgPool(pool) {
         return { connection, release: (closed) => connection.release(closed) };
     }));
 }
+// In older releases of mysql2, destroy() of the promise API removes the connection from its pool before the handle
+// intercepts the call. release() would then leave it open forever.
+function releaseToMysqlPool(connection) {
+    const core = (0, drivers_js_1.unwrap)(connection);
+    if (core._pool === null)
+        core.destroy();
+    else
+        connection.release();
+}
 /** `callbacks`: getConnection takes a callback instead of returning a promise. */
 function shareMysqlPool(pool, callbacks) {
     const get = pool.getConnection.bind(pool);
     routeRelease(pool, 'releaseConnection');
     return route(pool, 'getConnection', new shared_pool_js_1.SharedPool(async () => {
         const connection = await (callbacks ? (0, node_util_1.promisify)(get)() : get());
-        return { connection, release: () => connection.release() };
+        return { connection, release: () => { releaseToMysqlPool(connection); } };
     }));
 }

@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.takesCallbacks = void 0;
+exports.isPoolCluster = exports.takesCallbacks = void 0;
 exports.poolOf = poolOf;
 // Recognizes pools and framework instances by their methods, so that this package imports none of them.
 const errors_js_1 = require("../errors.js");
@@ -15,8 +15,15 @@ const pools = new WeakMap();
 /** A pool of mysql2's callback API, or a namespace of its pool cluster. */
 const takesCallbacks = (pool) => (0, patch_js_1.can)(pool, 'promise') || '_cluster' in pool;
 exports.takesCallbacks = takesCallbacks;
+/** The namespace behind a result of `of()` in mysql2/promise. Older releases wrap it in the class of a cluster. */
+function namespaceOf(source) {
+    const { poolNamespace, poolCluster } = source;
+    return poolNamespace ?? ((0, patch_js_1.can)(poolCluster, 'of') ? undefined : poolCluster);
+}
+const isPoolCluster = (source) => (0, patch_js_1.can)(source, 'getConnection', 'of') && !namespaceOf(source);
+exports.isPoolCluster = isPoolCluster;
 function share(source) {
-    const { client, driver, pool, poolNamespace, $client, transacting } = source;
+    const { client, driver, pool, $client, transacting } = source;
     if ((0, patch_js_1.can)(client, 'acquireConnection'))
         return poolOf(client);
     if ((0, patch_js_1.can)(source, 'acquireConnection', 'queryBuilder')) {
@@ -36,8 +43,9 @@ function share(source) {
     }
     if ((0, patch_js_1.can)(pool, 'getConnection', 'promise'))
         return poolOf(pool); // mysql2/promise.
-    if (poolNamespace)
-        return poolOf(poolNamespace);
+    const namespace = namespaceOf(source);
+    if (namespace)
+        return poolOf(namespace);
     if ((0, patch_js_1.can)(source, 'getConnection', 'activeConnections')) {
         throw (0, errors_js_1.invalid)('query() on a pool of the package mariadb cannot be guarded: pass a pool of mysql2');
     }

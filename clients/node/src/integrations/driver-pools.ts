@@ -3,6 +3,7 @@ import {AsyncResource} from 'node:async_hooks';
 import type {EventEmitter} from 'node:events';
 import {promisify} from 'node:util';
 import {CLOSED} from '../guard/borrower.js';
+import {unwrap} from '../guard/drivers.js';
 import {borrowerOf} from '../guard/handle.js';
 import {callBack, ignore, patch, type Callback, type Method} from '../guard/patch.js';
 import {unscoped} from '../scope.js';
@@ -49,12 +50,20 @@ export function sharePgPool(pool: {connect(): Promise<Pooled>}): SharedPool {
   }));
 }
 
+// In older releases of mysql2, destroy() of the promise API removes the connection from its pool before the handle
+// intercepts the call. release() would then leave it open forever.
+function releaseToMysqlPool(connection: Pooled): void {
+  const core = unwrap(connection) as {readonly _pool?: unknown; destroy(): void};
+  if (core._pool === null) core.destroy();
+  else connection.release();
+}
+
 /** `callbacks`: getConnection takes a callback instead of returning a promise. */
 export function shareMysqlPool(pool: {getConnection: Method}, callbacks: boolean): SharedPool {
   const get = pool.getConnection.bind(pool);
   routeRelease(pool, 'releaseConnection');
   return route(pool, 'getConnection', new SharedPool(async () => {
     const connection = await (callbacks ? promisify(get)() : get()) as Pooled;
-    return {connection, release: () => connection.release()};
+    return {connection, release: () => { releaseToMysqlPool(connection); }};
   }));
 }

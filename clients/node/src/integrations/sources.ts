@@ -13,8 +13,16 @@ const pools = new WeakMap<object, SharedPool | undefined>();
 /** A pool of mysql2's callback API, or a namespace of its pool cluster. */
 export const takesCallbacks = (pool: object): boolean => can(pool, 'promise') || '_cluster' in pool;
 
+/** The namespace behind a result of `of()` in mysql2/promise. Older releases wrap it in the class of a cluster. */
+function namespaceOf(source: unknown): object | undefined {
+  const {poolNamespace, poolCluster} = source as Record<string, object | undefined>;
+  return poolNamespace ?? (can(poolCluster, 'of') ? undefined : poolCluster);
+}
+
+export const isPoolCluster = (source: unknown): boolean => can(source, 'getConnection', 'of') && !namespaceOf(source);
+
 function share(source: object): SharedPool | undefined {
-  const {client, driver, pool, poolNamespace, $client, transacting} = source as Record<string, object | undefined>;
+  const {client, driver, pool, $client, transacting} = source as Record<string, object | undefined>;
   if (can(client, 'acquireConnection')) return poolOf(client);
   if (can(source, 'acquireConnection', 'queryBuilder')) {
     if (transacting) throw invalid('this Knex object is already in a transaction: pass the Knex instance');
@@ -28,7 +36,8 @@ function share(source: object): SharedPool | undefined {
     return poolOf($client);
   }
   if (can(pool, 'getConnection', 'promise')) return poolOf(pool);  // mysql2/promise.
-  if (poolNamespace) return poolOf(poolNamespace);
+  const namespace = namespaceOf(source);
+  if (namespace) return poolOf(namespace);
   if (can(source, 'getConnection', 'activeConnections')) {
     throw invalid('query() on a pool of the package mariadb cannot be guarded: pass a pool of mysql2');
   }
