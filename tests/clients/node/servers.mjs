@@ -1,10 +1,14 @@
 // Coordinators and agents for unit tests: gRPC servers in this process that answer as a test says. They
 // speak protobuf by its own library, and so check the package's codec on the way.
 import {once} from 'node:events';
+import {createRequire} from 'node:module';
 import net from 'node:net';
 import {fileURLToPath} from 'node:url';
-import grpc from '@grpc/grpc-js';
-import loader from '@grpc/proto-loader';
+
+// The unit tests use only the modules that `npm ci` installs in clients/node.
+const require = createRequire(new URL('../../../clients/node/package.json', import.meta.url));
+export const grpc = require('@grpc/grpc-js');
+const loader = require('@grpc/proto-loader');
 
 const definition = loader.loadSync(
   ['transaction_service', 'branch_service', 'admin_service', 'lock_service', 'batch_service', 'status_details']

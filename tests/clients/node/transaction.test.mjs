@@ -1,10 +1,9 @@
 // What a transaction sends, repeats and never sends, and what its caller is told.
 import assert from 'node:assert/strict';
 import {after, test} from 'node:test';
-import {Metadata} from '@grpc/grpc-js';
 import {AbortedError, AssentError, Client, StatementError, UnknownOutcomeError}
   from '../../../clients/node/dist/index.mjs';
-import {agent, bareRefusal, coordinator, refusal, unreachable} from './servers.mjs';
+import {agent, bareRefusal, coordinator, grpc, refusal, unreachable} from './servers.mjs';
 import {HANG_TIMEOUT_MS} from './timeouts.mjs';
 
 const opened = [];
@@ -92,7 +91,7 @@ test('takes the trace of its caller, and hands on its own', async () => {
   const came = [];
   const {client} = await house({nodes: [{Begin: (request, call) => {
     came.push(...call.metadata.get('traceparent'));
-    const headers = new Metadata();
+    const headers = new grpc.Metadata();
     if (came.length > 0) headers.set('traceparent', ours);
     call.sendMetadata(headers);
     return {gtrid: 'g1', remainingMs: 60_000};

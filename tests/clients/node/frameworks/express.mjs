@@ -15,7 +15,7 @@ for (const [version, express] of Object.entries({express4, express5})) {
     const app = express().set('env', 'test');
     const server = app.listen(0, '127.0.0.1');
     await once(server, 'listening');
-    t.after(() => close().then(() => server.close().closeAllConnections()));
+    t.after(() => close().then(() => server.close()).then(() => server.closeAllConnections()));
     const post = (path, tx, {key, body = {}, signal} = {}) =>
       fetch(`http://127.0.0.1:${server.address().port}${path}`, {method: 'POST', body: JSON.stringify(body), signal,
         headers: {...tx?.headers, ...key && {'idempotency-key': key}, 'content-type': 'application/json'}});

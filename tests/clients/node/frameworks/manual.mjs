@@ -6,11 +6,13 @@ import {cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, write
 import {createRequire} from 'node:module';
 import {createServer} from 'node:net';
 import {tmpdir} from 'node:os';
+import {resolve} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 import {assertKept, awaitSnapshots, observe, test} from '../system/fixture.mjs';
 
 const here = (path) => fileURLToPath(new URL(path, import.meta.url));
+const MODULES = resolve(createRequire(import.meta.url).resolve('typescript/package.json'), '../..');
 const EXAMPLES = readFileSync(here('../../../../docs/guides/node.md'), 'utf8').match(/(?<=```js\n).*?(?=```)/gs);
 
 function project(t) {
@@ -19,7 +21,7 @@ function project(t) {
   const cwd = `${parent}/project`;
   cpSync(here('../project'), cwd, {recursive: true});
   mkdirSync(`${cwd}/node_modules`);
-  symlinkSync(here('node_modules'), `${parent}/node_modules`);
+  symlinkSync(MODULES, `${parent}/node_modules`);
   symlinkSync(here('../../../../clients/node'), `${cwd}/node_modules/assent`);
   const example = (text) => {
     const index = EXAMPLES.findIndex((one) => one.includes(text));
@@ -64,7 +66,7 @@ test('the types fit the frameworks, in CommonJS and in ES modules', async (t) =>
   const {cwd, node} = project(t);
   const files = ['frameworks.cts', 'frameworks.mts'];
   for (const file of files) cpSync(here('types.ts'), `${cwd}/${file}`);
-  await assert.doesNotReject(node([createRequire(import.meta.url).resolve('typescript/bin/tsc'), '--strict',
-    '--skipLibCheck', '--noEmit', '--target', 'es2022', '--module', 'node16', 'types.ts', ...files])
+  await assert.doesNotReject(node([`${MODULES}/.bin/tsc`, '--strict',
+    '--skipLibCheck', '--noEmit', '--target', 'es2022', '--module', 'nodenext', 'types.ts', ...files])
     .catch(({stdout}) => assert.fail(stdout)));
 });

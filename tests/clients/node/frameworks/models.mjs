@@ -52,10 +52,10 @@ export function withDrizzle(postgres, url = urlOf(postgres)) {
   };
 }
 
-export async function withTypeorm(postgres, url = urlOf(postgres)) {
+export async function withTypeorm(postgres, url = urlOf(postgres), options = {}) {
   const Item = new EntitySchema({name: 'items', columns: {id: {type: 'int', primary: true}, n: {type: 'int'}}});
   const db = await new DataSource(
-    {type: postgres ? 'postgres' : 'mariadb', url, entities: [Item], poolSize: 2}).initialize();
+    {type: postgres ? 'postgres' : 'mariadb', url, entities: [Item], poolSize: 2, ...options}).initialize();
   return {
     source: db, close: () => db.destroy(),
     add: (id, local) => local ? local.insert(Item, {id, n: 0}) : db.getRepository(Item).save({id, n: 0}),

@@ -1,5 +1,6 @@
 // Knex, Kysely, Drizzle, TypeORM and Sequelize, each on PostgreSQL and MariaDB.
 import assert from 'node:assert/strict';
+import {promisify} from 'node:util';
 import Cursor from 'pg-cursor';
 import {ABORTED, assertKept, client, Client, fail, gate, ignore, observe, OPTIONS, RESOURCES, waitUntil}
   from '../system/fixture.mjs';
@@ -128,8 +129,11 @@ for (const resource of RESOURCES) {
   });
 
   const configuredSequelize = (postgres) => models.withSequelize(postgres, undefined, {isolationLevel: 'SERIALIZABLE'});
-  scenarios(resource, configuredSequelize)('the default isolation level applies',
-    (model) => assertNoLostUpdate(resource, model, (work) => work()));
+  const configuredTypeorm = (postgres) => models.withTypeorm(postgres, undefined, {isolationLevel: 'SERIALIZABLE'});
+  for (const create of [configuredSequelize, configuredTypeorm]) {
+    scenarios(resource, create)('the default isolation level applies',
+      (model) => assertNoLostUpdate(resource, model, (work) => work()));
+  }
 
   scenarios(resource, models.withKnex)('the isolation level of attach applies', (model) => {
     client.attach(resource, model.source, {isolation: 'SERIALIZABLE'});
@@ -146,14 +150,15 @@ for (const resource of RESOURCES) {
 }
 
 scenarios('bank_pg', models.withKysely)('cursors of pg are guarded', async ({add, source: pool}) => {
+  const readOne = (cursor) => promisify(cursor.read).call(cursor, 1);
   const connection = await client.transaction(async () => {
     await Promise.all([add(1), add(2)]);
     const borrowed = await pool.connect();
     const cursor = borrowed.query(new Cursor('SELECT id FROM items ORDER BY id'));
-    assert.deepEqual(await cursor.read(1), [{id: 1}]);
-    await cursor.close();
+    assert.deepEqual(await readOne(cursor), [{id: 1}]);
+    await promisify(cursor.close).call(cursor);
     return borrowed;
   });
-  await assert.rejects(connection.query(new Cursor('DELETE FROM items')).read(1), {code: 'NOT_ACTIVE'});
+  await assert.rejects(readOne(connection.query(new Cursor('DELETE FROM items'))), {code: 'NOT_ACTIVE'});
   await assertKept('bank_pg', [1, 2]);
 });

@@ -24,7 +24,7 @@ export async function main(): Promise<void> {
   console.log(left, once, read.rows[0].id, again);
 
   const connections = {
-    a: new pg.Pool(), b: mysql.createPool(''), c: mysqlCallbacks.createPool(''), d: new pg.Client(),
+    a: new pg.Pool(), b: mysql.createPool({}), c: mysqlCallbacks.createPool({}), d: new pg.Client(),
     e: {connectionId: 7, run: (sql: string) => Promise.resolve(sql), close: () => undefined},
   };
   await client.transaction({connections, onePhase: true}, async (tx) => {

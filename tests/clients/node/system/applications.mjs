@@ -9,8 +9,8 @@ import pg from 'pg';
 import {ABORTED, assertKept, client, Client, fail, ignore, insert, MARIADB_URL, observe, OPTIONS, outside,
   POSTGRESQL_URL, RESOURCES, test, waitUntil} from './fixture.mjs';
 
-function pgPool(t, max = 1) {
-  const pool = new pg.Pool({connectionString: POSTGRESQL_URL, max});
+function pgPool(t, max = 1, options = {}) {
+  const pool = new pg.Pool({connectionString: POSTGRESQL_URL, max, ...options});
   t.after(() => { pool.end(); });
   return pool;
 }
@@ -104,6 +104,9 @@ test("mysql2: a pool cluster's namespace takes part, and the cluster itself cann
     await assertKept('bank_my', [0, 1].slice(0, id + 1));
     assert.throws(() => client.attach('bank_my', cluster), /cluster\.of/);
     if (driver !== mysql) continue;
+    const unattached = cluster.of('prim*');
+    await assert.rejects(client.transaction({connections: {bank_my: unattached}},
+      () => unattached.query(insert(9)).then(fail)), /mine/);
     for (const bank_my of [cluster, pool]) {
       await assert.rejects(client.transaction({connections: {bank_my}},
         (tx) => tx.connections.bank_my.query(insert(9)).then(fail)), /mine/);
@@ -165,7 +168,8 @@ test('client.begin warns once if a pool cannot have taken part', async (t) => {
 test("a driver's timeout ends the transaction while its statement is still blocked", async (t) => {
   const bank_my = mysql.createPool(MARIADB_URL);
   t.after(() => bank_my.end());
-  for (const [resource, pool, query] of [['bank_pg', pgPool(t, 2), {text: insert(1), query_timeout: 50}],
+  const bank_pg = pgPool(t, 2, {query_timeout: 10_000});  // Older releases of pg ignore the timeout of a single query.
+  for (const [resource, pool, query] of [['bank_pg', bank_pg, {text: insert(1), query_timeout: 50}],
     ['bank_my', bank_my, {sql: insert(1), timeout: 50}]]) {
     const blocker = await (pool.getConnection?.() ?? pool.connect());
     for (const sql of ['BEGIN', insert(1)]) await blocker.query(sql);

@@ -6,7 +6,7 @@ import pg from 'pg';
 import {Channel} from '../../../../clients/node/dist/channel.js';
 import {deploy} from './deployment.mjs';
 import {fail, gate, ignore, insert, MARIADB_URL, observe, POSTGRESQL_URL, test, waitUntil} from './fixture.mjs';
-import {relayTo} from './relay.mjs';
+import {PG_STATUS_QUERY, relayTo} from './relay.mjs';
 
 const TWO_PHASES = ['BEGIN', 'work', 'PREPARE', 'COMMIT PREPARED'];
 const ONE_PHASE = ['BEGIN', 'work', 'check', 'COMMIT'];
@@ -60,7 +60,8 @@ test('round trips and forced writes', async (t) => {
 
   await t.test('a connection is identified, marked and verified once', async () => {
     const first = ['id', 'primary', 'mark', ...TWO_PHASES];
-    await costs(transfer, {calls: ['Begin', 'Commit'], pg: first, my: first, agentVotes: 2, decisions: 1});
+    await costs(transfer,
+      {calls: ['Begin', 'Commit'], pg: [...PG_STATUS_QUERY, ...first], my: first, agentVotes: 2, decisions: 1});
     await costs(transfer, {calls: ['Begin', 'Commit'], ...both});
     await costs(transfer, {calls: ['Commit'], ...both});
   });

@@ -6,7 +6,7 @@ import mysql from 'mysql2/promise';
 import pg from 'pg';
 import {ABORTED, assertKept, client, fail, ignore, insert, MARIADB_URL, observe, POSTGRESQL_URL, RESOURCES, test}
   from './fixture.mjs';
-import {relayTo} from './relay.mjs';
+import {PG_STATUS_QUERY, relayTo} from './relay.mjs';
 
 function poolOf(t, resource, url = resource === 'bank_pg' ? POSTGRESQL_URL : MARIADB_URL) {
   const pool = resource === 'bank_pg' ? new pg.Pool({connectionString: url}) : mysql.createPool(url);
@@ -86,7 +86,7 @@ test('pg: an unused connection of a pool with listeners gets no SQL, and works a
   relay.take();
   await run(ignore);
   await bound(insert(1));
-  assert.deepEqual(relay.take(), ['id', 'work']);
+  assert.deepEqual(relay.take(), [...PG_STATUS_QUERY, 'id', 'work']);
 });
 
 for (const [name, fault, options] of [['is lost', ({loseRequest}) => loseRequest()],

@@ -1,5 +1,6 @@
 // Connections and pools of pg and mysql2 in a transaction, on real databases.
 import assert from 'node:assert/strict';
+import {PassThrough} from 'node:stream';
 import {promisify} from 'node:util';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
@@ -226,7 +227,9 @@ test('mysql2: prepared statements, streams, driver methods and client-side error
     await prepared.execute([1]);
     await c.commit();
     await db.execute(insert('?'), [2]);
-    assert.deepEqual(await db.pool.query('SELECT id FROM items').stream().toArray(), [{id: 1}, {id: 2}]);
+    // The streams of mysql2 3.0 close too early for an async iterator.
+    const rows = db.pool.query('SELECT id FROM items').stream().pipe(new PassThrough({objectMode: true}));
+    assert.deepEqual(await rows.toArray(), [{id: 1}, {id: 2}]);
     return prepared;
   });
   await assert.rejects(statement.execute([3]), {code: 'NOT_ACTIVE'});
@@ -317,4 +320,36 @@ test('a connection that the server has closed for inactivity is retried', async 
     await db.query(insert(attempt));
   }, {attempts: 2});
   await assertKept('bank_my', [2]);
+});
+
+test('mysql2: a transient error is retried however it reaches the caller', async (t) => {
+  const bank_my = mysql.createPool(MARIADB_URL);
+  t.after(() => bank_my.end());
+  const conflict = (db) => db.query("SIGNAL SQLSTATE '40001'");
+  const wrap = (cause) => { throw new Error('wrapped', {cause}); };
+  const ways = [
+    conflict,
+    (db) => conflict(db).catch(() => db.query('SELECT 1')),
+    (db) => db.beginTransaction().then(() => conflict(db)).finally(() => db.rollback()),
+  ].flatMap((way) => [way, (db) => way(db).catch(wrap)]);
+  for (const [id, way] of ways.entries()) {
+    let attempt = 0;
+    await client.transaction({connections: {bank_my}, attempts: 2}, async ({connections: {bank_my: db}}) => {
+      await db.query(insert(id));
+      if (++attempt === 1) await way(db);
+    });
+    assert.equal(attempt, 2);
+  }
+  await assertKept('bank_my', [...ways.keys()]);
+});
+
+test('mysql2: destroy() in a transaction does not leak the connection', async () => {
+  const bank_my = mysql.createPool(MARIADB_URL);
+  let id;
+  await assert.rejects(client.transaction({connections: {bank_my}}, ({connections: {bank_my: db}}) => {
+    id = db.threadId;
+    db.destroy();
+  }).finally(() => bank_my.end()), ABORTED);
+  const session = `SELECT 1 FROM information_schema.processlist WHERE id = ${id}`;
+  await waitUntil(async () => (await observe('bank_my', session)).length === 0);
 });

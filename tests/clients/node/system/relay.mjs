@@ -1,13 +1,17 @@
 // A route to a database that names each round trip, and can interfere with one.
 import {once} from 'node:events';
 import {connect, createServer} from 'node:net';
+import pg from 'pg';
 import {ignore} from './fixture.mjs';
 
 const NAMES = Object.entries({
   'PREPARE': /PREPARE TRANSACTION|XA PREPARE/, 'COMMIT PREPARED': /COMMIT PREPARED|XA COMMIT/, 'COMMIT': /; COMMIT/,
   'ROLLBACK': /ROLLBACK/, 'BEGIN': /BEGIN|XA START/, 'check': /pg_current_xact_id/, 'work': /items/,
-  'mark': /assent.mark/, 'id': / AS id/, 'primary': /is not the primary/, 'other': /^/,
+  'mark': /assent.mark/, 'id': / AS id/, 'primary': /is not the primary/, 'status': / AS busy/, 'other': /^/,
 });
+
+/** Older releases of pg do not report the transaction status, so the client queries it once for each connection. */
+export const PG_STATUS_QUERY = pg.Client.prototype.getTransactionStatus ? [] : ['status'];
 
 /**
  * @typedef {{send: () => void, loseRequest: () => void, loseReply: () => Promise<void>}} Trip

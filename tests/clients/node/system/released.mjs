@@ -1,5 +1,5 @@
-// The released client, which predates tracked joins, with the current servers and the current client.
-// RELEASED_CLIENT is its directory.
+// A released client with the current servers and the current client. RELEASED_CLIENT is its directory, which is named
+// after its commit.
 import assert from 'node:assert/strict';
 import {after} from 'node:test';
 import {pathToFileURL} from 'node:url';
@@ -9,7 +9,10 @@ const {Client} = await import(pathToFileURL(`${process.env.RELEASED_CLIENT}/dist
 const released = new Client(OPTIONS);
 after(() => released.close());
 
-const UNKNOWN_CAUSE = {...ABORTED, reason: 'UNSPECIFIED', retryable: false};
+// f5977cc predates tracked joins and their abort reasons.
+const knowsReasons = !process.env.RELEASED_CLIENT.endsWith('f5977cc');
+const abortedBy = (reason, caller) =>
+  caller === client || knowsReasons ? {...ABORTED, reason} : {...ABORTED, reason: 'UNSPECIFIED', retryable: false};
 
 for (const [role, caller, service] of [['caller', released, client], ['service', client, released]]) {
   const call = (resource, end) => caller.transaction(async (tx) => {
@@ -25,7 +28,7 @@ for (const [role, caller, service] of [['caller', released, client], ['service',
   });
 
   test(`released ${role}: SELF_DEADLOCK aborts`, async () => {
-    await assert.rejects(call('bank_pg', ignore), caller === released ? UNKNOWN_CAUSE : {reason: 'SELF_DEADLOCK'});
+    await assert.rejects(call('bank_pg', ignore), abortedBy('SELF_DEADLOCK', caller));
     await assertKept('bank_pg', []);
   });
 }
@@ -37,7 +40,7 @@ test('released caller: JOIN_UNFINISHED aborts, and names the service', async () 
     service = client.join(tx.context,
       (joined) => joined.execute('bank_my', insert(1)).then(written.open).then(() => resume), {label: 'billing'});
     await written;
-  }), {...UNKNOWN_CAUSE, message: /billing/});
+  }), {...abortedBy('JOIN_UNFINISHED', released), message: /billing/});
   resume.open();
   await assert.rejects(service, {reason: 'JOIN_UNFINISHED'});
   await assertKept('bank_my', []);
