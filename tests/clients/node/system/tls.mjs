@@ -28,7 +28,7 @@ test('TLS to an IP address verifies that address, and causes no warning', async 
   });
   const warnings = t.mock.method(process, 'emitWarning', ignore).mock;
   const direct = t.mock.method(DirectConnection.prototype, 'call').mock;
-  await waitUntil(() => client.transaction(ignore).then(() =>
+  await waitUntil(() => client.transaction({attempts: 3}, ignore).then(() =>
     direct.calls.some((call) => call.this.socket.encrypted && call.arguments[0] === KIND.message)));
   await waitUntil(() => misled.transaction(assert.fail).catch(({message}) => /does not match/.test(message)));
   assert.deepEqual(warnings.calls.map((call) => call.arguments), []);
