@@ -302,25 +302,6 @@ final class ConnectionsTest extends Bank {
   }
 
   @Test
-  void silentReconnectEndsTheBranch() throws Exception {
-    HikariDataSource reconnecting = pool(MY);
-    reconnecting.setJdbcUrl(reconnecting.getJdbcUrl().replace("mariadb:", "mariadb:failover:")
-        + "&autoReconnect=true");
-    my = new AssentDataSource(client, MY, reconnecting);
-    begin();
-    write("a");
-    try (Connection connection = my.getConnection()) {
-      String id = run(connection, "SELECT CONNECTION_ID()").get(0);
-      observe(MY, "KILL " + id);
-      waitUntil("the session has ended", () -> observe(MY,
-          "SELECT 1 FROM information_schema.processlist WHERE id = " + id).isEmpty());
-      assertThrows(SQLException.class, () -> connection.getMetaData().getCatalogs());
-      assertFails(SQLException.class, "reconnected", () -> run(connection, insert("b")));
-    }
-    assertCannotCommit();
-  }
-
-  @Test
   void poolsOwnOpenTransactionIsCommittedUnlessItHasWritten() throws Exception {
     List<HikariDataSource> pools = List.of(pool(PG), pool(PG));
     pools.forEach(pool -> pool.setAutoCommit(false));

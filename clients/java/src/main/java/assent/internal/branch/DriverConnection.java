@@ -16,12 +16,13 @@ import java.util.Map;
  */
 final class DriverConnection {
   private static final String POSTGRESQL = "org.postgresql.core.BaseConnection";
+  private static final String MYSQL = "com.mysql.cj.jdbc.JdbcConnection";
   /** The type to unwrap, and its method that returns the server's id from the handshake. */
   private static final List<Map.Entry<String, String>> DRIVERS = List.of(
       Map.entry(POSTGRESQL, "getBackendPID"),
       Map.entry("org.mariadb.jdbc.MariaDbConnection", "getServerThreadId"),
       Map.entry("org.mariadb.jdbc.Connection", "getThreadId"),
-      Map.entry("com.mysql.cj.jdbc.JdbcConnection", "getId"));
+      Map.entry(MYSQL, "getId"));
 
   /** The extensions of one driver. The last two methods are null except for PostgreSQL. */
   record Api(Class<?> type, Method handshakeId, Method transactionState, Method parameter) {}
@@ -68,6 +69,14 @@ final class DriverConnection {
 
   boolean isPostgresql() {
     return api.transactionState() != null;
+  }
+
+  /**
+   * MySQL Connector/J assumes that no transaction is open in autocommit mode. It may then change
+   * hosts, or reconnect inside a call and run that statement in the new session.
+   */
+  boolean reconnectsInAutoCommit() {
+    return api.type().getName().equals(MYSQL);
   }
 
   /** It changes when the driver reconnects. */

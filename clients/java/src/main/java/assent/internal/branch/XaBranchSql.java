@@ -11,6 +11,8 @@ import java.util.List;
  * primary never sees, so each is preceded by check_primary.
  */
 final class XaBranchSql extends BranchSql {
+  private boolean autoCommitSuspended;
+
   XaBranchSql(Lease lease) {
     super(lease);
   }
@@ -43,6 +45,29 @@ final class XaBranchSql extends BranchSql {
         }
         throw e;
       }
+    }
+    if (lease.driver().reconnectsInAutoCommit()) {
+      suspendAutoCommit();
+    }
+  }
+
+  /** Only after XA START has succeeded: restoring the mode would commit a local transaction. */
+  private void suspendAutoCommit() throws SQLException {
+    try {
+      if (lease.connection().getAutoCommit()) {
+        lease.connection().setAutoCommit(false);
+        autoCommitSuspended = true;
+      }
+    } catch (SQLException e) {
+      lease.discard();
+      throw e;
+    }
+  }
+
+  @Override
+  void giveBack() throws SQLException {
+    if (autoCommitSuspended) {
+      lease.connection().setAutoCommit(true);
     }
   }
 
