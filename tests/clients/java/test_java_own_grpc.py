@@ -24,11 +24,11 @@ class OwnGrpc(unittest.TestCase):
             with Testbed(tls=tls) as bed:
                 for place, path in (("first", [str(JAR), *others]), ("last", [*others, str(JAR)])):
                     entry = f"{profile}-{place}-{tls}"
-                    state = subprocess.check_output(
+                    outcome = subprocess.check_output(
                         [*JAVA, "-cp", ":".join(path), "OwnGrpc", entry, *files], text=True,
                         env={**os.environ, **addresses(bed)}, timeout=5 * HANG_TIMEOUT)
-                    self.assertEqual((state.strip(), stored_in(entry)),
-                                     ("STATE_COMMITTED", ["bank_pg", "bank_my"]), entry)
+                    self.assertEqual((outcome.strip(), stored_in(entry)),
+                                     ("OUTCOME_COMMITTED", ["bank_pg", "bank_my"]), entry)
 
     def test_oldest(self) -> None:
         self.commit_beside("oldest")

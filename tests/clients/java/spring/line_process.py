@@ -26,7 +26,7 @@ class LineProcess:
         self._lines.put("end of output")
 
     def line(self) -> str:
-        return self._lines.get(timeout=HANG_TIMEOUT)
+        return self._lines.get(timeout=5 * HANG_TIMEOUT)  # Includes the start of a JVM.
 
     def ask(self, command: str) -> str:
         print(command, file=self.process.stdin, flush=True)

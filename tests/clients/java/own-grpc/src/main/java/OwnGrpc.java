@@ -18,7 +18,7 @@ import java.nio.file.Path;
 
 /**
  * OwnGrpc ENTRY [CA CERT KEY] commits a row to both databases with the library. It then reads the
- * transaction's state with the application's own gRPC, and prints it.
+ * transaction's outcome with the application's own gRPC, and prints it.
  */
 public final class OwnGrpc {
   private static final MethodDescriptor<GetRequest, GetReply> GET = MethodDescriptor.newBuilder(
@@ -37,7 +37,7 @@ public final class OwnGrpc {
     request.cancel(null);
     String gtrid = request.call(() -> commit(tls, arguments[0]));
     System.out.println(ClientCalls.blockingUnaryCall(channel, GET, CallOptions.DEFAULT,
-        GetRequest.newBuilder().setGtrid(gtrid).build()).getTransaction().getState());
+        GetRequest.newBuilder().setGtrid(gtrid).build()).getTransaction().getOutcome());
     channel.shutdownNow();
   }
 

@@ -2,8 +2,11 @@ package bank.beans;
 
 import assent.AssentClient;
 import assent.AssentDataSource;
+import assent.ClientOptions;
+import assent.Timeouts;
 import assent.javax.AssentTransactionManager;
 import com.zaxxer.hikari.HikariDataSource;
+import java.time.Duration;
 import javax.sql.DataSource;
 import org.springframework.context.annotation.Bean;
 import org.springframework.transaction.jta.JtaTransactionManager;
@@ -12,7 +15,10 @@ import org.springframework.transaction.jta.JtaTransactionManager;
 public class AssentBeans {
   @Bean
   AssentClient assent() {
-    return new AssentClient();
+    // On a busy machine, class loading can use up the default time for the first call.
+    Duration hang = Duration.ofMinutes(1);
+    return new AssentClient(
+        new ClientOptions().timeouts(new Timeouts(hang, hang, hang, hang, hang)));
   }
 
   @Bean
