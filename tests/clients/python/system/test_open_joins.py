@@ -2,6 +2,8 @@
 import os
 import subprocess
 import sys
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Dict
 
 import assent
@@ -47,9 +49,12 @@ def in_daemon(finished):
 
 class OpenJoins(EntriesTest):
     def call(self, program: str) -> None:
+        # A file, because the start methods spawn and forkserver import the main module.
+        service = Path(self.enterContext(TemporaryDirectory()), "service.py")
+        service.write_text(f"{SERVICE}\nif __name__ == '__main__':\n    {program}\n", "utf-8")
         with self.client.transaction() as tx:
             subprocess.run(
-                [sys.executable, "-Bc", SERVICE + program, tx.headers()[assent.HEADER]],
+                [sys.executable, "-B", str(service), tx.headers()[assent.HEADER]],
                 env={**self.cluster.environment(), "PYTHONPATH": os.pathsep.join(sys.path)},
                 stderr=subprocess.DEVNULL, timeout=HANG_TIMEOUT)
 
@@ -74,6 +79,10 @@ class OpenJoins(EntriesTest):
             "asyncio.run(in_asyncio())": True, "asyncio.run(in_asyncio(fail))": False,
             "asyncio.run(in_asyncio(close=True))": True,
             "in_daemon(finished=True)": True, "in_daemon(finished=False)": False,
-            "run(threading.Thread)": True, "run(threading.Thread, fail, None)": False,
-            "run(multiprocessing.Process)": True, "run(multiprocessing.Process, fail)": False,
-            "run(multiprocessing.Process, fail, None)": False})
+            "run(threading.Thread)": True, "run(threading.Thread, fail, None)": False})
+
+    def test_slow_child_processes(self) -> None:
+        for method in ("fork", "forkserver", "spawn"):
+            process = f"multiprocessing.get_context({method!r}).Process"
+            self.check({f"run({process})": True, f"run({process}, fail)": False,
+                        f"run({process}, fail, None)": False})
