@@ -41,7 +41,7 @@ func TestIgnoredErrorPreventsTheCommit(t *testing.T) {
 	forEachDriver(t, func(t *testing.T, f fixture) {
 		ended, cancel := context.WithCancel(ctx)
 		cancel()
-		lateError := f.series(f.byKind("1 / (seq - 99999)", "(SELECT 1 UNION SELECT 2 FROM dual WHERE seq = 99999)"))
+		lateError := f.series(f.byKind("1 / (seq - 999)", "(SELECT 1 UNION SELECT 2 FROM dual WHERE seq = 999)"))
 		for name, fail := range map[string]func(*assent.Tx){
 			"duplicate key":       func(tx *assent.Tx) { f.db.exec(ctx, tx, f.insert("a")) },
 			"bad argument":        func(tx *assent.Tx) { f.db.exec(ctx, tx, f.byKind("SELECT $1::int", "SELECT ?"), make(chan int)) },
