@@ -70,7 +70,7 @@ final class Dialer {
               .keepAliveTime(10, SECONDS).keepAliveTimeout(10, SECONDS);
       String name = tls == null ? null : tls.serverName();
       return (name == null ? builder : builder.overrideAuthority(name)).build();
-    } catch (IllegalArgumentException e) {
+    } catch (RuntimeException e) { // gRPC has no public exception type for unusable credentials.
       throw new InvalidRequestException((tls == null ? "invalid address " + address
           : "invalid address or TLS files " + tls) + ": " + e.getMessage());
     }
