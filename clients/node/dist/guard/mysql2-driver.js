@@ -72,7 +72,8 @@ function mysql2Driver(connection) {
     for (const name of ['query', 'execute']) {
         (0, patch_js_1.patch)(connection, name, (original, args) => {
             try {
-                return original(...args);
+                // A closed connection returns nothing, but pool.query() needs the command that it has passed.
+                return original(...args) ?? ((0, patch_js_1.can)(args[0], 'once') ? args[0] : undefined);
             }
             catch (error) {
                 (0, borrower_js_1.recipientFor)(connection)?.submit({ sql: name, kind: 'write', start: (done) => { done(error); }, succeed: patch_js_1.ignore, fail: patch_js_1.ignore });

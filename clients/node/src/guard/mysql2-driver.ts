@@ -4,7 +4,7 @@ import {AsyncResource} from 'node:async_hooks';
 import type {EventEmitter} from 'node:events';
 import {callAs, recipientFor, type Operation} from './borrower.js';
 import type {Driver} from './driver.js';
-import {ignore, patch, type Callback} from './patch.js';
+import {can, ignore, patch, type Callback} from './patch.js';
 
 interface Command extends EventEmitter {
   readonly sql?: unknown;
@@ -81,7 +81,8 @@ export function mysql2Driver(connection: Mysql2Connection): Driver {
   for (const name of ['query', 'execute']) {
     patch(connection, name, (original, args) => {
       try {
-        return original(...args);
+        // A closed connection returns nothing, but pool.query() needs the command that it has passed.
+        return original(...args) ?? (can(args[0], 'once') ? args[0] : undefined);
       } catch (error) {
         recipientFor(connection)?.submit(
           {sql: name, kind: 'write', start: (done) => { done(error); }, succeed: ignore, fail: ignore});
