@@ -25,7 +25,7 @@ test_support::Argv Program(const std::string& mode, uint16_t port, const std::st
   const std::string runners = tests::SourceDir() + "/tests/bench/runners/";
   if (IsJava(mode)) return {runners + "java", directory, std::to_string(port), mode};
   const bool python = mode.starts_with("python-");
-  return {python ? "/usr/bin/python3" : "node",
+  return {python ? runners + "python" : "node",
           runners + (python ? "bench_runner.py" : "transfer.mjs"), std::to_string(port),
           mode.substr(mode.find('-') + 1)};
 }

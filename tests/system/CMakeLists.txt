@@ -1,4 +1,4 @@
-# The programs as a whole, on real databases.
+# The programs as a whole, on real databases. The label system_quick selects the sample that CI runs.
 if(ASSENT_GRPC)
   set(programs assentd assent_agent assentctl)
   add_library(assent_system_fixture STATIC system_fixture.cc)
@@ -14,11 +14,11 @@ if(ASSENT_GRPC)
                   assent::link_metrics assent::proto assent::rpc PkgConfig::LIBPQXX mysqlcppconn
     PROGRAMS ${programs} bank_transfer)
 
-  assent_test(NAME short_paths_test LABEL db SOURCES batch_test.cc isolation_test.cc one_phase_test.cc parallel_commit_test.cc
+  assent_test(NAME short_paths_test LABEL db system_quick SOURCES batch_test.cc isolation_test.cc one_phase_test.cc parallel_commit_test.cc
     LIBS assent_system_fixture assent::test_support assent::test_scrape assent::client assent::pqxx assent::proto assent::rpc
     PROGRAMS ${programs})
 
-  assent_test(NAME in_doubt_test LABEL db SOURCES in_doubt_test.cc lost_decision_test.cc
+  assent_test(NAME in_doubt_test LABEL db system_quick SOURCES in_doubt_test.cc lost_decision_test.cc
     LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   assent_test(NAME deadlock_test LABEL db SOURCES deadlock_test.cc small_house.cc
@@ -27,18 +27,18 @@ if(ASSENT_GRPC)
   assent_test(NAME witness_test LABEL db SOURCES witness_test.cc
     LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME by_hand_test LABEL db SOURCES by_hand_test.cc
+  assent_test(NAME by_hand_test LABEL db system_quick SOURCES by_hand_test.cc
     LIBS assent_system_fixture assent::mariadb_under_test assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
   assent_test(NAME mysql_by_hand_test LABEL mysql SOURCES $<TARGET_OBJECTS:by_hand_test>
     LIBS assent_system_fixture assent::mysql_under_test assent::client PROGRAMS ${programs})
 
-  assent_test(NAME operators_test LABEL db SOURCES lost_transaction.cc operators_test.cc
+  assent_test(NAME operators_test LABEL db system_quick SOURCES lost_transaction.cc operators_test.cc
     LIBS assent_system_fixture assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   assent_test(NAME several_agents_test LABEL db SOURCES absent_branch_test.cc several_agents_test.cc
     LIBS assent_system_fixture assent::test_scrape assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
-  assent_test(NAME backup_point_test LABEL db SOURCES backup_point_test.cc
+  assent_test(NAME backup_point_test LABEL db system_quick SOURCES backup_point_test.cc
     LIBS assent_system_fixture assent::test_bank assent::test_doc_page assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   assent_test(NAME ask_test LABEL db SOURCES ask_test.cc
@@ -49,7 +49,7 @@ if(ASSENT_GRPC)
   assent_test(NAME mysql_replicas_test LABEL mysql SOURCES $<TARGET_OBJECTS:replicas_test>
     LIBS assent::test_support assent::client PROGRAMS ${programs} ARGS --gtest_filter=Mysql*)
 
-  assent_test(NAME doctor_test LABEL db SOURCES doctor_test.cc
+  assent_test(NAME doctor_test LABEL db system_quick SOURCES doctor_test.cc
     LIBS assent_system_fixture assent::adapters_common assent::test_support assent::client nlohmann_json::nlohmann_json PROGRAMS ${programs})
 
   # What others collect of it.
@@ -62,7 +62,7 @@ if(ASSENT_GRPC)
     LIBS assent::test_support assent::test_doc_page assent::client PROGRAMS ${programs})
 
   # Calls over HTTP.
-  assent_test(NAME http_calls_test LABEL db memory SOURCES http_doc_test.cc http_group_test.cc http_locks_test.cc port_limits_test.cc
+  assent_test(NAME http_calls_test LABEL db system_quick memory SOURCES http_doc_test.cc http_group_test.cc http_locks_test.cc port_limits_test.cc
     LIBS assent::direct assent::test_scrape assent::test_support assent::test_doc_page assent::client nlohmann_json::nlohmann_json
     PROGRAMS ${programs})
 
@@ -78,7 +78,7 @@ if(ASSENT_GRPC)
             group_members_test.cc group_partition_test.cc group_refusals_test.cc lost_majority_test.cc lost_transaction.cc
     LIBS assent_test_group assent::rpc assent::test_doc_page nlohmann_json::nlohmann_json
     PROGRAMS ${programs})
-  assent_test(NAME operators_together_test LABEL db SOURCES catalog_test.cc lost_transaction.cc operators_together_test.cc
+  assent_test(NAME operators_together_test LABEL db system_quick SOURCES catalog_test.cc lost_transaction.cc operators_together_test.cc
     LIBS assent_test_group nlohmann_json::nlohmann_json PROGRAMS ${programs})
   assent_chaos_test(NAME groups_test SOURCES backup_fixture.cc groups_test.cc
     LIBS assent_test_group assent::coordinator_core assent::test_doc_page nlohmann_json::nlohmann_json

@@ -40,7 +40,7 @@ CLIENTS = [
     Client("node", [os.getenv("ASSENT_NODE", ""), f"{_DRIVERS}/driver.js"],
            {"bank_pg methods": "pg's client has no commit() or rollback()",
             "fork": "Node.js can't fork without exec"},
-           missing="ASSENT_NODE is not set; its packages need the npm registry"),
+           missing="ASSENT_NODE is not set"),
     Client("go", [os.getenv("ASSENT_GO_DRIVER", "")],
            {"fork": "Go can't fork without exec",
             **dict.fromkeys(("bank_pg methods", "bank_my methods"),
