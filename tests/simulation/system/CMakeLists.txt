@@ -15,7 +15,7 @@ target_link_libraries(assent-sim PRIVATE assent::system_simulation assent::warni
 
 # These only start stories and look at how they end.
 add_compile_options(${ASSENT_TEST_FLAGS})
-assent_test(NAME system_story_test LABEL unit unsanitized ONE_THREAD LIBS assent::system_simulation
+assent_test(NAME system_story_test LABEL unit unsanitized ONE_THREAD COST 230 LIBS assent::system_simulation
   SOURCES system_story_test.cc)
 if(ASSENT_FAILPOINTS)
   assent_test(NAME system_mutants_test LABEL sim LIBS assent::system_simulation
