@@ -13,7 +13,8 @@ BranchCause CauseOfSqlstate(const std::string& sqlstate) {
   if (sqlstate == "25006") return BranchCause::kReadOnlyViolation;
   if (sqlstate == "42501") return BranchCause::kPermission;
   // 08P01 also reports a wrong number of parameters.
-  if (sqlstate.starts_with("080") || sqlstate.starts_with("57P0") || sqlstate == "25P03") {
+  if (sqlstate.starts_with("080") || sqlstate.starts_with("57P0") || sqlstate == "25P03" ||
+      sqlstate == "25P04") {
     return BranchCause::kConnectionLost;
   }
   return BranchCause::kStatementFailed;

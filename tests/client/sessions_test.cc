@@ -10,12 +10,18 @@
 #include <set>
 #include <vector>
 
+#include "client/session_guard.h"
 #include "tests/client/fake_session.h"
 
 namespace assent::client::internal {
 namespace {
 
 using testing::ElementsAre;
+
+TEST(AppSessionTest, ASessionThatPostgresEndsIsALostConnection) {
+  for (const char* sqlstate : {"57P01", "25P03", "25P04"})
+    EXPECT_EQ(PostgresError(sqlstate, "ended").cause, BranchCause::kConnectionLost) << sqlstate;
+}
 
 TEST(AppSessionTest, WhatADriverThrowsIsAStatus) {
   EXPECT_TRUE(AppSession(1, [](const std::string&) {}).Execute("x").ok());

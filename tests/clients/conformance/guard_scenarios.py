@@ -125,13 +125,30 @@ class Guards(Scenario):
             self.query(sql)
         self.assert_rows("abe", "a")
 
-    def test_lost_connection_is_a_transient_abort(self) -> None:
-        self.begin_with("a")
+    def kill_session(self) -> None:
         if self.variant == PG:
             kill = f"SELECT pg_terminate_backend({self.query('SELECT pg_backend_pid()')}, 60000)"
         else:
             kill = f"KILL {self.query('SELECT CONNECTION_ID()')}"
         run(observer(self.variant), kill)
+
+    def test_connection_lost_after_the_last_statement(self) -> None:
+        self.begin_with("a")
+        self.kill_session()
+        self.assert_aborted(self.app.end(), retryable=True)
+
+    def test_connection_lost_in_a_join(self) -> None:
+        caller = self.driver()
+        caller.begin()
+        self.app.join(caller, BOTH)
+        self.write(self.app, "a", BOTH)
+        self.kill_session()
+        self.assertEqual(self.app.end().get("error"), "aborted")
+        self.assert_aborted(caller.end(), retryable=True)
+
+    def test_lost_connection_is_a_transient_abort(self) -> None:
+        self.begin_with("a")
+        self.kill_session()
         self.refused(insert("b"))
         self.refused(insert("c"))
         self.assert_aborted(self.app.end(), retryable=True)

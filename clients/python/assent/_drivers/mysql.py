@@ -121,6 +121,7 @@ class Mysqlclient(_Pausing):
 class MysqlConnector(Mysql):
     def __init__(self, connection: Any) -> None:
         super().__init__(getattr(connection, "_cnx", connection), "mysql.connector")
+        self._pooled = self.connection is not connection
 
     def _handshake(self) -> object:
         return getattr(self.connection, "connection_id", None)
@@ -128,6 +129,15 @@ class MysqlConnector(Mysql):
     def terminate(self) -> None:
         # close() of a pooled connection resets it, and a prepared branch would lose its work.
         self.connection.disconnect()
+        if self._pooled:
+            self.connection.reset_session = self._reset_if_connected
+
+    def _reset_if_connected(self, *args: Any, **kwargs: Any) -> None:
+        """The owner's close() resets the session, and an error there would hide the transaction's
+        outcome. The pool reconnects at the next checkout."""
+        del self.connection.reset_session
+        if self.connection.is_connected():
+            self.connection.reset_session(*args, **kwargs)
 
 
 class Aiomysql(Mysql):

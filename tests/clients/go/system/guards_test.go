@@ -180,14 +180,18 @@ func TestPanicRollsBack(t *testing.T) {
 	})
 }
 
+func (f fixture) killSession(t *testing.T, tx *assent.Tx) {
+	var id int
+	must(t, f.db.row(tx, f.byKind("SELECT pg_backend_pid()", "SELECT CONNECTION_ID()")).Scan(&id))
+	f.exec(f.db.resource, fmt.Sprintf(f.byKind("SELECT pg_terminate_backend(%d, 60000)", "KILL %d"), id))
+}
+
 func TestLostConnectionIsRetried(t *testing.T) {
 	forEachDriver(t, func(t *testing.T, f fixture) {
 		attempts := 0
 		must(t, f.run(func(tx *assent.Tx) error {
 			if attempts++; attempts == 1 {
-				var id int
-				must(t, f.db.row(tx, f.byKind("SELECT pg_backend_pid()", "SELECT CONNECTION_ID()")).Scan(&id))
-				f.exec(f.db.resource, fmt.Sprintf(f.byKind("SELECT pg_terminate_backend(%d, 60000)", "KILL %d"), id))
+				f.killSession(t, tx)
 			}
 			if err := f.db.exec(ctx, tx, f.insert(fmt.Sprint(attempts))); err != nil {
 				return fmt.Errorf("not wrapped: %v", err)
@@ -195,6 +199,21 @@ func TestLostConnectionIsRetried(t *testing.T) {
 			return nil
 		}, assent.RetryFor(hang)))
 		f.keeps("2a")
+	})
+}
+
+func TestLostConnectionIsNotPooled(t *testing.T) {
+	forEachDriver(t, func(t *testing.T, f fixture) {
+		for _, result := range []error{nil, nil, errBody} { // After a commit, the session may vote itself.
+			abort := aborted(t, f.run(func(tx *assent.Tx) error {
+				f.killSession(t, tx)
+				return result
+			}, once))
+			equal(t, abort.Retryable || result != nil, true)
+			f.keeps("")
+			must(t, f.run(func(*assent.Tx) error { return nil }, once)) // The pool has one connection.
+			f.keeps("a")
+		}
 	})
 }
 

@@ -4,6 +4,11 @@ import {ABORTED, assertKept, client, fail, gate, ignore, observe, RESOURCES, tes
 import * as models from './models.mjs';
 import {scenarios} from './scenarios.mjs';
 
+function killSession(tx, resource) {
+  const {id} = tx.enlistments.guards[0].session.held.session;
+  return observe(resource, resource === 'bank_pg' ? `SELECT pg_terminate_backend(${id}, 60000)` : `KILL ${id}`);
+}
+
 for (const resource of RESOURCES) {
   scenarios(resource, models.withKnex)('a statement that has timed out is never committed', async (model) => {
     const {add, get, source: db, transaction} = model;
@@ -45,13 +50,25 @@ for (const resource of RESOURCES) {
       await client.transaction({attempts: 3}, async (tx) => {
         await transaction(async (local) => {
           await add(++attempt, local);
-          const {id} = tx.enlistments.guards[0].session.held.session;
-          const kill = resource === 'bank_pg' ? `SELECT pg_terminate_backend(${id}, 60000)` : `KILL ${id}`;
-          if (attempt === 1) await observe(resource, kill);
+          if (attempt === 1) await killSession(tx, resource);
           await add(10 + attempt, local);
         });
       });
       await assertKept(resource, [2, 12]);
+    });
+
+    scenario('a connection that is lost after its last statement is not pooled', async ({add}) => {
+      // After a commit, the session may vote itself.
+      for (const [id, end] of [ignore, ignore, fail].entries()) {
+        await assert.rejects(client.transaction(async (tx) => {
+          await add(9);
+          await killSession(tx, resource);
+          end();
+        }), end === fail ? /mine/ : {...ABORTED, retryable: true});
+        await Promise.all([add(10 + id), add(20 + id)]);
+        await client.transaction(() => add(1 + id));
+      }
+      await assertKept(resource, [1, 2, 3, 10, 11, 12, 20, 21, 22]);
     });
 
     scenario('a failed Promise.all and an async forEach keep nothing', async ({add, transaction}) => {

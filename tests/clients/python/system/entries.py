@@ -10,6 +10,8 @@ from typing import Any, List
 from cluster import PREPARED_BRANCHES, Cluster, shared, wait_until
 from connect import blocking_client
 
+SESSION_ID = {"bank_pg": "SELECT pg_backend_pid()", "bank_my": "SELECT CONNECTION_ID()"}
+
 
 def insert(value: str) -> str:
     return f"INSERT INTO entries (v) VALUES ('{value}')"
@@ -62,6 +64,13 @@ class EntriesTest(unittest.TestCase):
 
     def kill_postgresql_session(self, pid: int) -> None:
         execute(self.pg, f"SELECT pg_terminate_backend({pid}, 60000)")
+
+    def kill_session(self, resource: str, session: int) -> None:
+        """`session`: the result of SESSION_ID."""
+        if resource == "bank_pg":
+            self.kill_postgresql_session(session)
+        else:
+            execute(self.my, f"KILL {session}")
 
 
 def sample(containing: str) -> str:

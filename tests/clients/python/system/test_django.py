@@ -20,7 +20,7 @@ from django.db import IntegrityError, connections, models, transaction
 from django.http import HttpResponse, StreamingHttpResponse
 from django.test import AsyncClient, Client
 from django.urls import path
-from entries import EntriesTest, execute, require, sample
+from entries import SESSION_ID, EntriesTest, execute, require, sample
 from skew import READ, RESOURCES, SERIALIZABLE, Claim, count_claims
 
 ALIASES = ("default", "stock")
@@ -261,6 +261,17 @@ class Transactions(EntriesTest):
         assent.django.run(work, retry_for=HANG_TIMEOUT)
         self.assertEqual(len(attempts), 3)
         self.assert_kept("a", "a")
+
+    def test_connection_lost_after_its_last_statement_is_replaced(self) -> None:
+        for alias, resource in zip(ALIASES, RESOURCES):
+            for used in (ALIASES, [alias]):  # A single branch may commit in one phase.
+                with self.assertRaises(assent.Aborted) as raised, assent.django.atomic():
+                    add("lost", used)
+                    self.kill_session(resource, *execute(connections[alias], SESSION_ID[resource]))
+                self.assertTrue(raised.exception.retryable, raised.exception)
+                add("a")
+                assent.django.atomic(add)("b")
+        self.assert_kept("a b", "a b")
 
 
 class Requests(EntriesTest):

@@ -5,14 +5,14 @@ import gc
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
-from typing import Any, Dict, Iterator
+from typing import Any, Dict, Iterator, List
 
 import assent
 import assent.sqlalchemy
 import sqlalchemy as sa
 from cluster import HANG_TIMEOUT
 from connect import async_client
-from entries import EntriesTest, execute, insert, require, sample
+from entries import SESSION_ID, EntriesTest, execute, insert, require, sample
 from skew import READ, RESOURCES, SERIALIZABLE, count_claims
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session, declarative_base, sessionmaker
@@ -322,6 +322,53 @@ class Registered(WithEngines):
 
         self.client.run(work, retry_for=HANG_TIMEOUT)
         self.assert_kept("a", "")
+
+
+class LostSessions(WithEngines, unittest.IsolatedAsyncioTestCase):
+    """The database ends a session after its last statement. The pool must get it invalidated."""
+
+    def watch(self, engine: Any) -> List[Any]:
+        """The error of each invalidation. None, unless the pool has found the loss by itself."""
+        errors: List[Any] = []
+        sa.event.listen(engine, "invalidate", lambda _raw, _record, error: errors.append(error))
+        return errors
+
+    def lose(self, session: Any, resource: str) -> None:
+        session.execute(sa.text(insert("lost")))
+        self.kill_session(resource, session.scalar(sa.text(SESSION_ID[resource])))
+
+    def test_blocking(self) -> None:
+        for resource, driver in zip(RESOURCES, ("psycopg2", "pymysql")):
+            engine = self.engine(driver)
+            errors = self.watch(engine)
+            with Session(engine) as session:
+                with self.assertRaises(assent.Aborted):
+                    with self.client.transaction(connections={resource: session}):
+                        self.lose(session, resource)
+                assent.sqlalchemy.register(engine, resource)
+                with self.assertRaises(assent.Aborted), self.client.transaction():
+                    self.lose(session, resource)
+                session.add(Order(v="a"))
+                session.commit()
+            self.assertEqual(errors, [None, None], driver)
+        self.assert_kept("a", "a")
+
+    async def test_asyncio(self) -> None:
+        client = await self.enterAsyncContext(async_client(self.cluster))
+        for resource, driver in zip(RESOURCES, ("asyncpg", "aiomysql")):
+            engine = create_async_engine(self.url(driver))
+            self.addAsyncCleanup(engine.dispose)
+            errors = self.watch(engine.sync_engine)
+            assent.sqlalchemy.register(engine, resource)
+            async with AsyncSession(engine) as session:
+                with self.assertRaises(assent.Aborted) as raised:
+                    async with client.transaction():
+                        await session.run_sync(self.lose, resource)
+                self.assertTrue(raised.exception.retryable, raised.exception)
+                session.add(Order(v="a"))
+                await session.commit()
+            self.assertEqual(errors, [None], driver)
+        self.assert_kept("a", "a")
 
 
 class Asynchronous(WithEngines, unittest.IsolatedAsyncioTestCase):

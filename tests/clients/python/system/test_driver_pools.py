@@ -1,0 +1,70 @@
+"""The drivers' own pools replace a connection whose session the database has ended in a branch."""
+import unittest
+from contextlib import contextmanager
+from typing import Any, Iterator
+
+import assent
+from connect import async_client
+from entries import SESSION_ID, EntriesTest, execute, insert, require
+
+
+class LostSessions(EntriesTest, unittest.IsolatedAsyncioTestCase):
+    """Each pool has one connection."""
+
+    @contextmanager
+    def aborts(self) -> Iterator[None]:
+        with self.assertRaises(assent.Aborted) as raised:
+            yield
+        self.assertTrue(raised.exception.retryable, raised.exception)
+
+    def exercise(self, resource: str, take: Any, give_back: Any) -> None:
+        own = take()
+        with self.aborts(), self.client.transaction(connections={resource: own}):
+            execute(own, insert("lost"))
+            self.kill_session(resource, *execute(own, SESSION_ID[resource]))
+        give_back(own)
+        own = take()
+        with self.client.transaction(connections={resource: own}):
+            execute(own, insert("a"))
+        give_back(own)
+
+    def test_psycopg2(self) -> None:
+        pool = require("psycopg2.pool").SimpleConnectionPool(1, 1, self.cluster.postgresql)
+        self.addCleanup(pool.closeall)
+        self.exercise("bank_pg", pool.getconn, pool.putconn)
+        self.assert_kept("a", "")
+
+    def test_psycopg(self) -> None:
+        with require("psycopg_pool").ConnectionPool(self.cluster.postgresql, min_size=1) as pool:
+            self.exercise("bank_pg", pool.getconn, pool.putconn)
+        self.assert_kept("a", "")
+
+    def test_mysql_connector(self) -> None:
+        pool = require("mysql.connector.pooling").MySQLConnectionPool(
+            pool_name="lost", pool_size=1, **self.cluster.mariadb)
+        self.exercise("bank_my", pool.get_connection, lambda own: own.close())
+        self.assert_kept("", "a")
+
+    async def test_asyncpg(self) -> None:
+        client = await self.enterAsyncContext(async_client(self.cluster))
+        pool = await self.enterAsyncContext(
+            require("asyncpg").create_pool(self.cluster.postgresql, min_size=1, max_size=1))
+        with self.aborts():
+            async with pool.acquire() as own, client.transaction(connections={"bank_pg": own}):
+                await own.execute(insert("lost"))
+                self.kill_session("bank_pg", own.get_server_pid())
+        await pool.execute(insert("a"))
+        self.assert_kept("a", "")
+
+    async def test_aiomysql(self) -> None:
+        client = await self.enterAsyncContext(async_client(self.cluster))
+        settings = dict(self.cluster.mariadb)
+        pool = await self.enterAsyncContext(require("aiomysql").create_pool(
+            maxsize=1, autocommit=True, db=settings.pop("database"), **settings))
+        with self.aborts():
+            async with pool.acquire() as own, client.transaction(connections={"bank_my": own}):
+                await own.query(insert("lost"))
+                self.kill_session("bank_my", own.thread_id())
+        async with pool.acquire() as own:
+            await own.query(insert("a"))
+        self.assert_kept("", "a")
