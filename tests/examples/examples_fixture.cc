@@ -49,6 +49,18 @@ int64_t Number(const test_support::Rows& rows) { return std::stoll(rows.at(0).at
 std::string Example(const std::string& name) { return tests::SourceDir() + "/examples/" + name; }
 std::string Binary(const std::string& name) { return test_support::OwnBinDir() + "/" + name; }
 
+std::string Python() {
+  const test_support::TempDir dir;
+  const Status found = test_support::RunToEnd({tests::SourceDir() + "/tests/support/python-env"},
+                                              {}, {}, dir.File("out"), std::chrono::minutes(15));
+  EXPECT_TRUE(found.ok()) << found.ToString();
+  // Messages about an installation precede the path.
+  std::ifstream output(dir.File("out"));
+  std::string path;
+  for (std::string line; std::getline(output, line);) path = line;
+  return path;
+}
+
 std::string ReadText(const std::string& file) {
   std::ifstream in(file);
   std::ostringstream text;

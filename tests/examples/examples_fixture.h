@@ -16,7 +16,8 @@
 
 namespace assent {
 
-constexpr char kPython[] = "/usr/bin/python3";  // Debian's, which sees Debian's modules.
+// The interpreter of tests/support/python-env, which has the libraries from PyPI.
+std::string Python();
 
 // A file of examples/, and a program that was built.
 std::string Example(const std::string& name);

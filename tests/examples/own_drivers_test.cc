@@ -70,7 +70,7 @@ TEST_F(AppHeldExampleTest, ServiceKilledBeforeItHearsCommitted) {
 class PythonExampleTest : public ExamplesTest {
  protected:
   static Argv Transfer(const std::string& amount) {
-    return {kPython,
+    return {Python(),
             Example("python/transfer.py"),
             House().coordinator().endpoint(),
             House().postgres().Url(),

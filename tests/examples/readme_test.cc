@@ -38,7 +38,7 @@ class ReadmeTest : public ExamplesTest {
   Argv PythonProgram() const {
     const std::string program = dir_.File("first.py");
     std::ofstream(program) << ReadmeProgram("python");
-    return WithAddresses({kPython, program});
+    return WithAddresses({Python(), program});
   }
 };
 
