@@ -43,7 +43,7 @@ struct AgentOptions {
   // twice) after a lost answer, or while every session is in use.
   std::chrono::milliseconds retry_for{5'000};
   // More agents that serve the same resources, beside `endpoint`: each branch is opened at the one
-  // that holds the fewest of this process. One that is gone, or is about to be stopped, gets none.
+  // that holds the fewest of this process. One that cannot serve the resource is skipped.
   std::vector<std::string> others;
 };
 

@@ -79,7 +79,7 @@ WorkStatus AppBranch::Prepare() {
 
 WorkStatus AppBranch::Vote(const Agent& agent) {
   if (internal::Forked()) return WorkError{.status = internal::ForkError()};
-  return internal::VoteOn(*transaction_, *impl_, *agent.impl_->Choose());
+  return internal::VoteOn(*transaction_, *impl_, *agent.impl_);
 }
 
 Status AppBranch::Finish(const CommitResult& result) {

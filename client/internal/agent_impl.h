@@ -90,9 +90,8 @@ class AgentImpl {
   // As Call, and what its failure means for the transaction.
   template <typename Request, typename Reply>
   std::optional<WorkFailure> Work(const std::string& doing, Method<Request, Reply> method,
-                                  const Request& request, Reply* reply, Deadline deadline,
-                                  const grpc::Status* first = nullptr) {
-    auto failed = Call(doing, method, request, reply, deadline, first);
+                                  const Request& request, Reply* reply, Deadline deadline) {
+    auto failed = Call(doing, method, request, reply, deadline);
     if (!failed) return std::nullopt;
     return Read(*failed, options_.retry_for);
   }
@@ -108,7 +107,6 @@ class AgentImpl {
   const AgentOptions& options() const { return options_; }
   ClientClock& clock() const { return *clock_; }
 
- private:
   // What a try's failure asks for.
   struct Tries {
     bool unclear = false;  // Some try may have had its effect.
@@ -118,6 +116,7 @@ class AgentImpl {
   // True: waited, try again.
   bool TryAgain(const Failure& failure, Deadline deadline, Tries* tries) const;
 
+ private:
   const AgentOptions options_;
   const Credentials credentials_;
   const std::shared_ptr<ClientClock> clock_;

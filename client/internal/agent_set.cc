@@ -1,89 +1,103 @@
 #include "client/internal/agent_set.h"
 
 #include <algorithm>
-#include <chrono>
-#include <tuple>
-#include <utility>
+#include <map>
+
+#include "base/rpc/dial.h"
 
 namespace assent::client::internal {
 namespace {
 
-constexpr std::chrono::seconds kPassedOver{2};
 // For a connection that was never used, or was lost.
 constexpr milliseconds kConnectWithin{500};
-// While none can be reached.
-constexpr milliseconds kLookAgain{20};
+constexpr milliseconds kReconnectPoll{20};
 
-// Waits while it is being connected.
-bool IsConnected(AgentImpl& agent, milliseconds within) {
-  if (agent.Direct() != nullptr) return true;
-  const std::shared_ptr<const AgentImpl::Grpc> by = agent.ByGrpc();
-  grpc::Channel& channel = *by->channel;
-  const auto until = GrpcDeadline(within);
-  while (true) {
-    const grpc_connectivity_state state = channel.GetState(/*try_to_connect=*/true);
-    if (state == GRPC_CHANNEL_READY) return true;
-    if (state == GRPC_CHANNEL_TRANSIENT_FAILURE) return false;
-    if (!channel.WaitForStateChange(state, until)) return false;
+struct Refused {
+  Refusal why = Refusal::kNone;
+  Failure failure;
+};
+using RefusedBy = std::map<AgentImpl*, Refused>;
+
+// False if a call would have to wait for its connection.
+bool IsDialled(AgentImpl& agent) {
+  return agent.Direct() != nullptr ||
+         rpc::IsDialled(*agent.ByGrpc()->channel, agent.clock().RealTimeout(kConnectWithin));
+}
+
+// The highest refusal, with the messages of all.
+Refused Summarize(const RefusedBy& refused) {
+  const auto highest =
+      std::ranges::max_element(refused, {}, [](const auto& one) { return one.second.why; });
+  Refused summary = highest->second;
+  std::string message = summary.failure.status.message();
+  for (const auto& [agent, other] : refused) {
+    if (agent != highest->first) message += "; " + other.failure.status.message();
+  }
+  summary.failure.status = Status(summary.failure.status.code(), message);
+  return summary;
+}
+
+// gRPC completes a connection promptly only while a thread waits on its channel.
+void PollUnreachable(const RefusedBy& refused) {
+  for (const auto& [agent, one] : refused) {
+    if (one.why != Refusal::kNeverSent) continue;
+    agent->ByGrpc()->channel->WaitForStateChange(GRPC_CHANNEL_TRANSIENT_FAILURE,
+                                                 GrpcDeadline(kReconnectPoll));
   }
 }
 
 }  // namespace
 
-bool RefusesForNow(const grpc::Status& answer) {
-  if (answer.error_code() != grpc::StatusCode::RESOURCE_EXHAUSTED) return false;
-  return ToFailure(answer, "").answered;
+AgentSet::Member AgentSet::Choose(const std::string& resource) {
+  const std::vector<Member>& members = choice_.members();
+  if (members.size() == 1) return members.front();
+  for (const size_t at : choice_.Candidates(resource)) {
+    if (IsDialled(*members[at])) return members[at];
+    choice_.Avoid(resource, *members[at], Refusal::kNeverSent);
+  }
+  return members.front();
 }
 
-AgentSet::AgentSet(std::vector<Member> members)
-    : members_(std::move(members)), passed_over_until_(members_.size()) {}
-
-std::shared_ptr<AgentImpl> AgentSet::Choose() {
-  if (members_.size() == 1) return members_.front();
-  // A request must not be sent to an agent that is gone: nobody could tell whether it was heard.
-  const std::vector<size_t> order = InOrder();
-  for (const size_t at : order) {
-    if (IsConnected(*members_[at], clock().RealTimeout(kConnectWithin))) return members_[at];
-    PassOver(*members_[at]);
-  }
-  // All are gone, or come back just now: the first that does.
-  // The loop waits only on sockets, so it runs on the real clock.
-  const MonotonicTime until = std::chrono::steady_clock::now() + first().options().retry_for;
-  while (std::chrono::steady_clock::now() < until) {
-    for (const size_t at : order) {
-      if (IsConnected(*members_[at], kLookAgain)) return members_[at];
-      const auto soon = GrpcDeadline(kLookAgain);
-      members_[at]->ByGrpc()->channel->WaitForStateChange(GRPC_CHANNEL_TRANSIENT_FAILURE, soon);
+std::optional<Failure> AgentSet::Search(FirstCall& call, bool names_gid,
+                                        const std::function<grpc::Status(AgentImpl&)>& attempt) {
+  RefusedBy refused;
+  const auto is_refused = [&] {
+    const Refusal why = call.tried ? RefusalOf(*call.tried, names_gid) : Refusal::kNeverSent;
+    if (why == Refusal::kNone) return false;
+    const grpc::Status answer =
+        call.tried.value_or(grpc::Status(grpc::UNAVAILABLE, "no connection within the timeout"));
+    refused[call.agent.get()] = {
+        why, ToFailure(answer, call.doing + " at agent " + call.agent->options().endpoint)};
+    choice_.Avoid(call.resource, *call.agent, why);
+    return true;
+  };
+  if (call.tried && !is_refused()) return std::nullopt;
+  for (AgentImpl::Tries tries;;) {
+    for (const size_t at : choice_.Candidates(call.resource)) {
+      call.agent = choice_.members()[at];
+      const auto last = refused.find(call.agent.get());
+      if (last != refused.end() && last->second.why == Refusal::kUnknownResource) continue;
+      call.tried.reset();
+      if (IsDialled(*call.agent)) call.tried = attempt(*call.agent);
+      if (!is_refused()) return std::nullopt;
     }
+    const Refused highest = Summarize(refused);
+    if (!IsTransient(highest.why) || !first().TryAgain(highest.failure, call.deadline, &tries))
+      return highest.failure;
+    PollUnreachable(refused);
   }
-  return members_[order.front()];
 }
 
-std::vector<size_t> AgentSet::InOrder() {
-  size_t first = 0;
-  std::vector<MonotonicTime> passed_over_until;
-  {
-    MutexLock lock(mutex_);
-    first = turn_++;
-    passed_over_until = passed_over_until_;
+bool AgentSet::Note(const FirstCall& call, const grpc::Status& answer) {
+  if (answer.ok()) {
+    choice_.Prefer(call.resource, *call.agent);
+    return false;
   }
-  const MonotonicTime now = clock().Now();
-  std::vector<size_t> order(members_.size());
-  for (size_t i = 0; i < order.size(); ++i) order[i] = i;
-  std::ranges::sort(order, {}, [&](size_t at) {
-    const size_t turn = (at + first) % members_.size();
-    // Each branch that an agent holds shares it.
-    return std::tuple(passed_over_until[at] > now, members_[at].use_count(), turn);
-  });
-  return order;
-}
-
-void AgentSet::PassOver(const AgentImpl& agent) {
-  MutexLock lock(mutex_);
-  for (size_t i = 0; i < members_.size(); ++i) {
-    if (members_[i].get() != &agent) continue;
-    passed_over_until_[i] = clock().Now() + kPassedOver;
-  }
+  const Failure failure = ToFailure(answer, "");
+  const bool unclear = !failure.answered || IsPassing(failure);
+  if (unclear || failure.status.code() == Code::kAborted)
+    choice_.Avoid(call.resource, *call.agent, Refusal::kNone);
+  return unclear;
 }
 
 }  // namespace assent::client::internal

@@ -3,72 +3,88 @@
 
 #include <grpcpp/grpcpp.h>
 
-#include <cstddef>
-#include <memory>
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "base/clock.h"
-#include "base/mutex.h"
+#include "client/internal/agent_choice.h"
 #include "client/internal/agent_impl.h"
 
 namespace assent::client::internal {
 
-// Whether an agent has opened nothing, and the coordinator registered nothing, since one of them is
-// at a limit or the agent is about to be stopped.
-bool RefusesForNow(const grpc::Status& answer);
+// The first call of a branch.
+struct FirstCall {
+  std::string doing;
+  std::string resource;
+  Deadline deadline;
+  // On success, the agent that has served the call.
+  AgentChoice::Member agent;
+  // The result of an attempt that the caller has already made at `agent`.
+  std::optional<grpc::Status> tried;
+};
 
 // Thread-safe.
 class AgentSet {
  public:
-  using Member = std::shared_ptr<AgentImpl>;  // Shared with the branches that it holds.
+  using Member = AgentChoice::Member;
 
-  // At least one.
-  explicit AgentSet(std::vector<Member> members);
+  explicit AgentSet(std::vector<Member> members) : choice_(std::move(members)) {}
 
-  // Of those that can be reached and take branches, the one that holds the fewest of this process.
-  // Waits a moment for connections that are being made, unless there is only one.
-  std::shared_ptr<AgentImpl> Choose() EXCLUDES(mutex_);
-  // It has refused a branch for now: others are preferred for a while.
-  void PassOver(const AgentImpl& agent) EXCLUDES(mutex_);
+  // The first candidate that is not still connecting after a short wait.
+  Member Choose(const std::string& resource);
 
-  // As AgentImpl::Work, at one of them: who refuses for now leaves it to another. `by`: who has
-  // answered last.
+  // As AgentImpl::Call, at each candidate in turn until one does not refuse.
   template <typename Request, typename Reply>
-  std::optional<WorkFailure> Work(const std::string& doing,
-                                  AgentImpl::Method<Request, Reply> method, const Request& request,
-                                  Reply* reply, Deadline deadline, std::shared_ptr<AgentImpl>* by);
+  std::optional<FailedCall> Call(FirstCall& call, AgentImpl::Method<Request, Reply> method,
+                                 const Request& request, Reply* reply);
 
-  const AgentImpl& first() const { return *members_.front(); }
+  // As Call, and what its failure means for the transaction.
+  template <typename Request, typename Reply>
+  std::optional<WorkFailure> Work(FirstCall& call, AgentImpl::Method<Request, Reply> method,
+                                  const Request& request, Reply* reply) {
+    auto failed = Call(call, method, request, reply);
+    if (!failed) return std::nullopt;
+    return Read(*failed, first().options().retry_for);
+  }
+
+  const AgentImpl& first() const { return *choice_.members().front(); }
 
  private:
-  // All members share one clock.
-  ClientClock& clock() const { return first().clock(); }
-  // Places of the members, the one that is to be preferred first.
-  std::vector<size_t> InOrder() EXCLUDES(mutex_);
+  // Makes attempts until one is not refused, and leaves that one in `call`. Otherwise returns the
+  // highest refusal.
+  std::optional<Failure> Search(FirstCall& call, bool names_gid,
+                                const std::function<grpc::Status(AgentImpl&)>& attempt);
+  // Notes the result of an attempt that was not refused. Returns whether it is unclear.
+  bool Note(const FirstCall& call, const grpc::Status& answer);
 
-  const std::vector<Member> members_;
-  Mutex mutex_;
-  size_t turn_ GUARDED_BY(mutex_) = 0;  // Among equals.
-  std::vector<MonotonicTime> passed_over_until_ GUARDED_BY(mutex_);
+  AgentChoice choice_;
 };
 
 template <typename Request, typename Reply>
-std::optional<WorkFailure> AgentSet::Work(const std::string& doing,
-                                          AgentImpl::Method<Request, Reply> method,
-                                          const Request& request, Reply* reply, Deadline deadline,
-                                          std::shared_ptr<AgentImpl>* by) {
-  *by = Choose();
-  for (size_t others = members_.size() - 1; others > 0; --others) {
-    const grpc::Status answer = (*by)->Try(method, request, reply, deadline);
-    if (!RefusesForNow(answer)) {
-      return (*by)->Work<Request, Reply>(doing, method, request, reply, deadline, &answer);
-    }
-    PassOver(**by);
-    *by = Choose();
+std::optional<FailedCall> AgentSet::Call(FirstCall& call, AgentImpl::Method<Request, Reply> method,
+                                         const Request& request, Reply* reply) {
+  bool unclear = false;
+  // AgentImpl rejects an oversized request.
+  if (choice_.members().size() > 1 && request.ByteSizeLong() <= AgentImpl::kRequestBytesMax) {
+    bool names_gid = false;
+    if constexpr (requires { request.gid(); }) names_gid = !request.gid().empty();
+    auto refusal = Search(call, names_gid, [&](AgentImpl& agent) {
+      return agent.Try(method, request, reply, call.deadline);
+    });
+    if (refusal) return FailedCall{.last = *std::move(refusal)};
+    unclear = call.tried && Note(call, *call.tried);
+  } else if (!call.tried) {
+    call.agent = choice_.members().front();
   }
-  return (*by)->Work<Request, Reply>(doing, method, request, reply, deadline);
+  auto failed = call.agent->Call(call.doing, method, request, reply, call.deadline,
+                                 call.tried ? &*call.tried : nullptr);
+  if (failed && unclear) {
+    failed->unclear = true;
+    choice_.Avoid(call.resource, *call.agent, Refusal::kNone);  // Retries may outlast the period.
+  }
+  return failed;
 }
 
 }  // namespace assent::client::internal

@@ -355,9 +355,8 @@ WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transac
   const std::string doing =
       "Enlist of resource '" + wanted.resource + "' for " + transaction.gtrid();
   v1::EnlistReply reply;
-  std::shared_ptr<AgentImpl> agent;
-  auto failure = wanted.agents->Work<v1::EnlistRequest, v1::EnlistReply>(
-      doing, &AgentImpl::Stub::Enlist, request, &reply, transaction.deadline(), &agent);
+  FirstCall call{.doing = doing, .resource = wanted.resource, .deadline = transaction.deadline()};
+  auto failure = wanted.agents->Work(call, &AgentImpl::Stub::Enlist, request, &reply);
   // The transaction may have ended on another thread, and nothing would roll this session back.
   if (Status status = transaction.TakesWork(); !failure && !status.ok()) {
     failure = Doomed(AbortCause::kClientRollback, status);
@@ -376,7 +375,7 @@ WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transac
   return failure->error;
 }
 
-WorkStatus VoteOn(TransactionImpl& transaction, AppBranchImpl& branch, AgentImpl& agent) {
+WorkStatus VoteOn(TransactionImpl& transaction, AppBranchImpl& branch, AgentSet& agents) {
   if (branch.state() != State::kPrepared && branch.state() != State::kUnclear) {
     return WorkError{.status = FailedPrecondition("branch " + branch.gid() +
                                                   " is not prepared: call Prepare before Vote"),
@@ -388,8 +387,8 @@ WorkStatus VoteOn(TransactionImpl& transaction, AppBranchImpl& branch, AgentImpl
   ToProto(branch.session(), branch.finisher(), request.mutable_app_held());
   const std::string doing = "Vote on branch " + branch.gid();
   v1::VoteReply reply;
-  auto failed = agent.Call<v1::VoteRequest, v1::VoteReply>(doing, &AgentImpl::Stub::Vote, request,
-                                                           &reply, transaction.deadline());
+  FirstCall call{.doing = doing, .resource = branch.resource(), .deadline = transaction.deadline()};
+  auto failed = agents.Call(call, &AgentImpl::Stub::Vote, request, &reply);
   // It only looks, so that no failure of the call does any harm.
   if (failed) return WorkError{.status = failed->last.status, .resource = branch.resource()};
   if (auto refusal = ReadRefusal(reply.verdict(), doing)) {

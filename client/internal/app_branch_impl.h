@@ -158,6 +158,6 @@ struct BranchToEnlist {
 WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transaction,
                                                         const BranchToEnlist& wanted);
 
-WorkStatus VoteOn(TransactionImpl& transaction, AppBranchImpl& branch, AgentImpl& agent);
+WorkStatus VoteOn(TransactionImpl& transaction, AppBranchImpl& branch, AgentSet& agents);
 
 }  // namespace assent::client::internal

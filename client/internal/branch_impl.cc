@@ -270,11 +270,11 @@ WorkResult<std::shared_ptr<BranchImpl>> OpenBranch(
   v1::OpenRequest request;
   WriteOpen(*transaction, wanted, &request);
   v1::OpenReply reply;
-  std::shared_ptr<AgentImpl> agent;
-  auto failure = wanted.agents->Work<v1::OpenRequest, v1::OpenReply>(
-      Doing(*transaction, wanted), &AgentImpl::Stub::Open, request, &reply, transaction->deadline(),
-      &agent);
-  return FinishOpen(transaction, wanted, agent, request, reply, std::move(failure));
+  FirstCall call{.doing = Doing(*transaction, wanted),
+                 .resource = wanted.resource,
+                 .deadline = transaction->deadline()};
+  auto failure = wanted.agents->Work(call, &AgentImpl::Stub::Open, request, &reply);
+  return FinishOpen(transaction, wanted, call.agent, request, reply, std::move(failure));
 }
 
 WorkResult<std::vector<std::shared_ptr<BranchImpl>>> OpenBranches(
@@ -288,7 +288,7 @@ WorkResult<std::vector<std::shared_ptr<BranchImpl>>> OpenBranches(
   std::vector<std::unique_ptr<OpenCall>> calls;
   for (const BranchToOpen& branch : wanted) {
     OpenCall& call = *calls.emplace_back(std::make_unique<OpenCall>());
-    call.agent = branch.agents->Choose();
+    call.agent = branch.agents->Choose(branch.resource);
     WriteOpen(*transaction, branch, &call.request);
   }
   TryAll(calls, queue, transaction->deadline());
@@ -296,10 +296,13 @@ WorkResult<std::vector<std::shared_ptr<BranchImpl>>> OpenBranches(
   std::optional<WorkError> failed;
   for (size_t i = 0; i < calls.size(); ++i) {
     OpenCall& call = *calls[i];
-    auto failure = call.agent->Work<v1::OpenRequest, v1::OpenReply>(
-        Doing(*transaction, wanted[i]), &AgentImpl::Stub::Open, call.request, &call.reply,
-        transaction->deadline(), &call.status);
-    auto branch = FinishOpen(transaction, wanted[i], call.agent, call.request, call.reply,
+    FirstCall first{.doing = Doing(*transaction, wanted[i]),
+                    .resource = wanted[i].resource,
+                    .deadline = transaction->deadline(),
+                    .agent = call.agent,
+                    .tried = call.status};
+    auto failure = wanted[i].agents->Work(first, &AgentImpl::Stub::Open, call.request, &call.reply);
+    auto branch = FinishOpen(transaction, wanted[i], first.agent, call.request, call.reply,
                              std::move(failure));
     if (branch.ok()) {
       branches.push_back(*std::move(branch));

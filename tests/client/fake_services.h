@@ -38,6 +38,9 @@ enum class Step {
   kBranchLost,  // NOT_FOUND, BRANCH_LOST.
   kNoResource,  // NOT_FOUND, UNKNOWN_RESOURCE.
   kNoSession,   // ABORTED, DATABASE.
+  kStandby,     // UNAVAILABLE, DATABASE.
+  kUnfit,       // FAILED_PRECONDITION, DATABASE.
+  kNotActive,   // FAILED_PRECONDITION, NOT_ACTIVE.
 };
 
 // The steps to come, per verb, and what has come. Thread-safe.
@@ -100,6 +103,15 @@ inline grpc::Status Refusal(Step step, const Script& script, grpc::ServerContext
     case Step::kNoSession:
       detail.set_reason(v1::REASON_DATABASE);
       return rpc::ToGrpc(Aborted("the database did not begin a branch"), detail);
+    case Step::kStandby:
+      detail.set_reason(v1::REASON_DATABASE);
+      return rpc::ToGrpc(Unavailable("the server is not the primary"), detail);
+    case Step::kUnfit:
+      detail.set_reason(v1::REASON_DATABASE);
+      return rpc::ToGrpc(FailedPrecondition("the database refuses the agent"), detail);
+    case Step::kNotActive:
+      detail.set_reason(v1::REASON_NOT_ACTIVE);
+      return rpc::ToGrpc(FailedPrecondition("the branch cannot be opened"), detail);
     case Step::kForeign:
       detail.set_reason(v1::REASON_FOREIGN_GTRID);
       return rpc::ToGrpc(FailedPrecondition("the gtrid is of another cluster"), detail);

@@ -1,6 +1,7 @@
 // One Agent that stands for several that serve the same resources.
 #include <vector>
 
+#include "tests/client/fake_session.h"
 #include "tests/client/fixture.h"
 
 namespace assent::client {
@@ -77,6 +78,63 @@ TEST_F(SeveralAgentsTest, OneThatTakesNoBranchesLeavesThemToTheOther) {
   clock_->Advance(milliseconds(1));
   OpenSome(both, 1);
   EXPECT_EQ(other_.opened(), 1u);
+}
+
+TEST_F(SeveralAgentsTest, EveryFirstCallMovesOnAfterARefusal) {
+  size_t count = 0;
+  for (const Step step : {Step::kStandby, Step::kUnfit, Step::kNotLeader, Step::kBusy,
+                          Step::kNoResource, Step::kBranchLost}) {
+    for (const char* verb : {"Open", "Enlist", "Vote"}) fake_agent_.script.Always(verb, step);
+    FakeSession session;
+    Transaction transaction = Begin();
+    EXPECT_TRUE(transaction.Open(Both(), "orders_pg").ok());
+    auto all = transaction.OpenAll({{Both(), "orders_pg", {}}});
+    ASSERT_TRUE(all.ok()) << all.status().ToString();
+    EXPECT_TRUE(all->at(0).Execute("SELECT 1").ok());
+    auto own = transaction.Enlist(Both(), "stock_my", session.Blocking());
+    ASSERT_TRUE(own.ok() && own->Prepare().ok());
+    EXPECT_TRUE(own->Vote(Both()).ok());
+    EXPECT_EQ(fake_agent_.script.calls().size(), count += 4);
+  }
+  EXPECT_TRUE(clock_->sleeps().empty());
+}
+
+TEST_F(SeveralAgentsTest, NotActiveMovesOnOnlyForABranchThatBeginRegistered) {
+  fake_agent_.script.Always("Open", Step::kNotActive);
+  EXPECT_FALSE(Begin().Open(Both(), "orders_pg").ok());
+  EXPECT_TRUE(Begin({.branches = {{.resource = "orders_pg"}}}).Open(Both(), "orders_pg").ok());
+  EXPECT_EQ(other_.opened(), 1u);
+}
+
+TEST_F(SeveralAgentsTest, AStandbyIsAvoidedOnlyForItsResource) {
+  const Agent both = Both();
+  fake_agent_.script.Then("Open", {Step::kStandby});
+  OpenSome(both, 3);
+  EXPECT_EQ(other_.opened(), 3u);
+  EXPECT_TRUE(Begin().Open(both, "stock_my").ok());
+  EXPECT_EQ(fake_agent_.opened(), 1u);
+}
+
+TEST_F(SeveralAgentsTest, ARequestThatMayHaveRunStaysWithItsAgent) {
+  fake_agent_.script.Always("Open", Step::kStandby);
+  for (const Step step : {Step::kLoseReply, Step::kRefuse}) {
+    fake_agent_.script.Then("Open", {step});
+    const auto branch = Begin().Open(Both(), "orders_pg");
+    ASSERT_FALSE(branch.ok());
+    EXPECT_TRUE(branch.error().doomed);
+  }
+  EXPECT_EQ(other_.script.Count("Open"), 0u);
+}
+
+TEST_F(SeveralAgentsTest, TheMostUsefulRefusalIsReportedAtTheRetryLimit) {
+  fake_agent_.script.Always("Open", Step::kNoResource);
+  other_.script.Always("Open", Step::kStandby);
+  const auto branch = Begin().Open(Both(), "orders_pg");
+  EXPECT_EQ(branch.status().code(), Code::kUnavailable);
+  EXPECT_THAT(branch.status().message(),
+              testing::ContainsRegex("not the primary.*no such resource"));
+  EXPECT_EQ(fake_agent_.script.Count("Open"), 1u);
+  EXPECT_GT(other_.script.Count("Open"), 1u);
 }
 
 TEST_F(SeveralAgentsTest, ABranchStaysWithItsAgent) {

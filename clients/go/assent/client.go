@@ -42,7 +42,7 @@ func NewClient(config Config) (*Client, error) {
 	c.coordinators = rpc.NewCoordinators(&rpc.Dialer{TLS: config.TLS, Options: config.DialOptions},
 		config.Coordinators, config.Timeouts.Attempt, c.ahead.expireAll)
 	c.agents = rpc.NewAgents(&rpc.Dialer{TLS: config.AgentTLS, Options: config.DialOptions},
-		config.ResourceAgents, config.Agents, config.Timeouts.Work)
+		config.ResourceAgentLists, config.Agents, config.Timeouts.Work)
 	return c, nil
 }
 

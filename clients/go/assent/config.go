@@ -18,11 +18,14 @@ type Config struct {
 	// Coordinators are nodes of one cluster, as HOST:PORT or unix:PATH. The default is the comma-separated
 	// variable ASSENT_COORDINATORS, or 127.0.0.1:7400.
 	Coordinators []string
-	// Agents are searched for each resource that is not in ResourceAgents. Without either, the default is
-	// the variable ASSENT_AGENTS, or 127.0.0.1:7410.
+	// Agents are searched for each resource that has no agents of its own below. If no agent is given,
+	// the default is the variable ASSENT_AGENTS, or 127.0.0.1:7410.
 	Agents []string
 	// ResourceAgents maps resources to the addresses of their agents.
 	ResourceAgents map[string]string
+	// ResourceAgentLists gives a resource several agents, in addition to any in ResourceAgents. The client
+	// uses whichever can serve it.
+	ResourceAgentLists map[string][]string
 	// TLS is for coordinators, and AgentTLS for agents. Nil means plain text, as on all Unix sockets.
 	TLS, AgentTLS *tls.Config
 	// OnePhase is the default of the option OnePhase.
@@ -66,17 +69,23 @@ func LoadTLS(caFile, certFile, keyFile string) (*tls.Config, error) {
 // complete fills in the defaults, copies what the caller could change, and validates the result.
 func (c *Config) complete() error {
 	c.Coordinators = addressesOr(c.Coordinators, "ASSENT_COORDINATORS", "127.0.0.1:7400")
-	if len(c.Agents) > 0 || len(c.ResourceAgents) == 0 {
+	if len(c.Agents) > 0 || len(c.ResourceAgents)+len(c.ResourceAgentLists) == 0 {
 		c.Agents = addressesOr(c.Agents, "ASSENT_AGENTS", "127.0.0.1:7410")
 	}
 	if len(c.Coordinators) > rpc.NodesMax {
 		return work.Invalid("there are %d coordinators: list at most %d", len(c.Coordinators), rpc.NodesMax)
 	}
-	agents, fixed := append([]string{}, c.Agents...), map[string]string{}
+	agents, lists := append([]string{}, c.Agents...), map[string][]string{}
 	for resource, address := range c.ResourceAgents {
-		agents, fixed[resource] = append(agents, address), address
+		agents, lists[resource] = append(agents, address), []string{address}
 	}
-	c.ResourceAgents = fixed
+	for resource, addresses := range c.ResourceAgentLists {
+		if len(addresses) == 0 {
+			return work.Invalid("ResourceAgentLists has no address for resource %q", resource)
+		}
+		agents, lists[resource] = append(agents, addresses...), append(lists[resource], addresses...)
+	}
+	c.ResourceAgents, c.ResourceAgentLists = nil, lists
 	for role, addresses := range map[string][]string{"coordinator": c.Coordinators, "agent": agents} {
 		for _, address := range addresses {
 			if err := rpc.CheckAddress(address); err != nil {

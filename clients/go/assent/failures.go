@@ -67,7 +67,7 @@ func agentError(gtrid, resource string, f *rpc.Failure) error {
 	}
 	e := newAbort(gtrid, abort)
 	// Otherwise a database refuses its agent, or the resource lacks the protocol or the isolation level.
-	e.Retryable = f.Code != codes.FailedPrecondition ||
+	e.Retryable = f.Ambiguous || f.Code != codes.FailedPrecondition ||
 		f.Reason() != pb.Reason_REASON_DATABASE && f.Reason() != pb.Reason_REASON_UNSPECIFIED
 	return e
 }

@@ -42,6 +42,8 @@ func TestInvalidConfig(t *testing.T) {
 		`"http://a:1"`:       {Coordinators: []string{"http://a:1"}},
 		`"a:1,b:2"`:          {Agents: []string{"a:1,b:2"}},
 		`agent "a:0"`:        {ResourceAgents: map[string]string{"db": "a:0"}},
+		`agent "b"`:          {ResourceAgentLists: map[string][]string{"db": {"a:1", "b"}}},
+		"has no address":     {ResourceAgentLists: map[string][]string{"db": nil}},
 		"list at most 16":    {Coordinators: make([]string, 17)},
 		"Timeouts is 30ns: ": {Timeouts: Timeouts{Commit: 30}},
 	} {

@@ -1,28 +1,38 @@
+import { AgentChoice, Refusal } from './agent-choice.js';
 import { Channel } from './channel.js';
+import { type Failure } from './failure.js';
 import type { Fate } from './fate.js';
 import type { TlsOptions } from './tls.js';
 import type { Draft, Method } from './wire/codec.js';
 import { type WorkFailure } from './work-failure.js';
 export declare const DEADLINE_SLACK_MS = 2000;
+interface Refused {
+    readonly agent: Agent;
+    readonly refusal: Refusal;
+    readonly failure: Failure;
+}
 export type Worked<Reply> = {
     readonly reply: Reply;
     readonly failed?: undefined;
 } | {
     readonly reply?: undefined;
     readonly failed: WorkFailure;
+    readonly refused?: Refused;
 };
 export declare class Agent {
+    #private;
     readonly channel: Channel;
     readonly retryForMs: number;
-    constructor(channel: Channel, retryForMs: number);
+    readonly choice: AgentChoice;
+    constructor(channel: Channel, retryForMs: number, choice: AgentChoice);
     /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
-     * Interrupted alone. Unless `patient`, it retries only a request that may have had an effect. */
-    work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate, patient?: boolean): Promise<Worked<Reply>>;
+     * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
+    work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate, hasOthers?: boolean): Promise<Worked<Reply>>;
 }
 /** gRPC would only say so after the sending, and then nobody could tell what was done. */
 export declare const sizeProblem: (bytes: Uint8Array) => string | undefined;
-/** The agent of each resource, or a list of agents: an array, or a string with commas. */
-export type AgentAddresses = string | readonly string[] | Readonly<Record<string, string>>;
+/** The agents of each resource, or a list of agents: an array, or a string with commas. */
+export type AgentAddresses = string | readonly string[] | Readonly<Record<string, string | readonly string[]>>;
 export declare class Agents {
     #private;
     readonly tls: TlsOptions | undefined;
@@ -30,10 +40,10 @@ export declare class Agents {
     constructor(addresses: AgentAddresses | undefined, tls: TlsOptions | undefined, retryForMs: number);
     /** The agent to try first. Throws if the resource has none. */
     of(resource: string): Agent;
-    /** Sends a branch's first request to the agent that serves its resource. Another agent is tried only if the request
-     * has certainly had no effect. */
+    /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
     first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate): Promise<Worked<Reply> & {
         readonly agent: Agent;
     }>;
     close(): void;
 }
+export {};

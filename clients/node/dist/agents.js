@@ -2,7 +2,9 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Agents = exports.sizeProblem = exports.Agent = exports.DEADLINE_SLACK_MS = void 0;
 // The agents beside the databases, and calls to them that are repeated under the same id or number.
+const grpc_js_1 = require("@grpc/grpc-js");
 const addresses_js_1 = require("./addresses.js");
+const agent_choice_js_1 = require("./agent-choice.js");
 const channel_js_1 = require("./channel.js");
 const coordinators_js_1 = require("./coordinators.js");
 const errors_js_1 = require("./errors.js");
@@ -13,16 +15,22 @@ const work_failure_js_1 = require("./work-failure.js");
 exports.DEADLINE_SLACK_MS = 2000;
 // An agent takes 16 MiB in one message, wrapping included.
 const REQUEST_BYTES_MAX = (16 << 20) - (64 << 10);
+const CONNECT_TIMEOUT_MS = 5000;
+const NOT_CONNECTED = (0, failure_js_1.serviceError)(grpc_js_1.status.UNAVAILABLE, 'no connection within the timeout');
 class Agent {
     channel;
     retryForMs;
-    constructor(channel, retryForMs) {
+    choice;
+    /** Set while a connection is being made. */
+    #connectBy;
+    constructor(channel, retryForMs, choice) {
         this.channel = channel;
         this.retryForMs = retryForMs;
+        this.choice = choice;
     }
     /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
-     * Interrupted alone. Unless `patient`, it retries only a request that may have had an effect. */
-    async work(method, request, resource, fate, patient = true) {
+     * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
+    async work(method, request, resource, fate, hasOthers = false) {
         const bytes = (0, channel_js_1.encode)(method, request);
         const place = { gtrid: fate.gtrid, resource };
         const tooLarge = (0, exports.sizeProblem)(bytes);
@@ -34,6 +42,7 @@ class Agent {
         for (;;) {
             let failure;
             try {
+                await this.#connect(fate);
                 const timeoutMs = fate.deadline.left + exports.DEADLINE_SLACK_MS;
                 return { reply: await this.channel.call(method, bytes, { timeoutMs, signal: fate.signal }) };
             }
@@ -42,14 +51,30 @@ class Agent {
                     throw error;
                 failure = (0, failure_js_1.toFailure)(error, `${method.name} on ${resource} at agent ${this.channel.endpoint}`);
             }
-            unclear ||= !failure.clear;
+            const refusal = (0, agent_choice_js_1.refusalOf)(failure);
+            if (hasOthers && !unclear && refusal) {
+                return { failed: (0, work_failure_js_1.readFailure)(failure, false, 0, place), refused: { agent: this, refusal, failure } };
+            }
+            unclear ||= !failure.clear || (hasOthers && (0, failure_js_1.isPassing)(failure));
+            if (unclear || failure.code === grpc_js_1.status.ABORTED)
+                this.choice.avoid(this.channel.endpoint);
             giveUp ??= new time_js_1.Deadline(Math.min(this.retryForMs, fate.deadline.left + exports.DEADLINE_SLACK_MS));
             const pause = backoff.next(failure.retryDelayMs);
-            if (!(0, failure_js_1.isPassing)(failure) || pause >= giveUp.left || !(patient || unclear)) {
+            if (!(0, failure_js_1.isPassing)(failure) || pause >= giveUp.left) {
                 return { failed: (0, work_failure_js_1.readFailure)(failure, unclear, this.retryForMs, place) };
             }
             await (0, time_js_1.sleep)(pause, fate.signal);
         }
+    }
+    /** grpc-js has no connect timeout: a call to a silent host would wait until its deadline. */
+    async #connect({ deadline, signal }) {
+        if (this.channel.isConnecting) {
+            this.#connectBy ??= new time_js_1.Deadline(CONNECT_TIMEOUT_MS);
+            const dialled = this.channel.dialled(Math.min(this.#connectBy.left, deadline.left + exports.DEADLINE_SLACK_MS));
+            if (await (0, time_js_1.finishesWithin)(dialled, Infinity, signal) && !await dialled)
+                throw NOT_CONNECTED;
+        }
+        this.#connectBy = undefined;
     }
 }
 exports.Agent = Agent;
@@ -58,59 +83,66 @@ const sizeProblem = (bytes) => bytes.length <= REQUEST_BYTES_MAX ? undefined :
     `a request of ${bytes.length} bytes exceeds the limit of ${REQUEST_BYTES_MAX}; send it in parts`;
 exports.sizeProblem = sizeProblem;
 const isList = (addresses) => typeof addresses !== 'object' || Array.isArray(addresses);
+function resourceAgents(resource, given) {
+    const list = Array.isArray(given) && given.length > 0 ? given : [given];
+    return list.map((address) => {
+        (0, channel_js_1.checkEndpoint)(`agents.${resource}`, address);
+        return address;
+    });
+}
 class Agents {
     tls;
     retryForMs;
     #byAddress = new Map();
-    /** Empty if the agents were given by resource. */
-    #list;
-    /** The address of each resource's agent, as given or as last found. */
-    #serving;
+    #choice;
     constructor(addresses, tls, retryForMs) {
         this.tls = tls;
         this.retryForMs = retryForMs;
-        this.#list = isList(addresses) ? (0, addresses_js_1.addressList)('agents', addresses) : [];
-        this.#serving = new Map(isList(addresses) ? [] : Object.entries(addresses));
-        for (const [name, address] of this.#serving)
-            (0, channel_js_1.checkEndpoint)(`agents.${name}`, address);
+        const byResource = isList(addresses) ? [] : Object.entries(addresses);
+        this.#choice = new agent_choice_js_1.AgentChoice(new Map(byResource.map(([name, given]) => [name, resourceAgents(name, given)])), isList(addresses) ? (0, addresses_js_1.addressList)('agents', addresses) : []);
     }
     /** The agent to try first. Throws if the resource has none. */
     of(resource) {
-        const address = this.#serving.get(resource) ?? this.#list[0];
+        const [address] = this.#choice.candidates(resource);
         if (address !== undefined)
             return this.#at(address);
         throw (0, errors_js_1.invalid)(`resource ${resource} has no agent: add it to the option agents of the Client, which ` +
-            `has ${[...this.#serving.keys()].join(', ') || 'none'}`);
+            `has ${this.#choice.resources.join(', ') || 'none'}`);
     }
-    /** Sends a branch's first request to the agent that serves its resource. Another agent is tried only if the request
-     * has certainly had no effect. */
+    /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
     async first(method, request, resource, fate) {
-        const agents = new Set([this.of(resource), ...this.#list.map((address) => this.#at(address))]);
-        const only = agents.size === 1;
-        const giveUp = new time_js_1.Deadline(Math.min(this.retryForMs, fate.deadline.left));
+        this.of(resource); // Throws if the resource has no agent.
+        const refused = new Map();
+        let giveUp;
         for (const backoff = new time_js_1.Backoff();;) {
-            let refused;
-            for (const agent of agents) {
-                const worked = await agent.work(method, request, resource, fate, only);
-                const { failed } = worked;
-                if (!failed)
-                    this.#serving.set(resource, agent.channel.endpoint);
-                if (only || !failed || failed.dooms || !(failed.error.retryable || failed.error.code === 'UNKNOWN_RESOURCE')) {
+            const candidates = this.#choice.candidates(resource);
+            for (const address of candidates) {
+                if (refused.get(address)?.refusal === agent_choice_js_1.Refusal.UnknownResource)
+                    continue;
+                const agent = this.#at(address);
+                const worked = await agent.work(method, request, resource, fate, candidates.length > 1);
+                if (!worked.failed)
+                    this.#choice.prefer(resource, address);
+                if (!worked.failed || !worked.refused)
                     return { ...worked, agent };
-                }
-                if (!refused?.failed.error.retryable)
-                    refused = { agent, failed };
+                refused.set(address, worked.refused);
             }
-            const pause = backoff.next();
-            if (refused && (!refused.failed.error.retryable || pause >= giveUp.left))
-                return refused;
+            const ranked = [...refused.values()].sort((a, b) => b.refusal - a.refusal);
+            const { agent, refusal, failure } = ranked[0];
+            giveUp ??= new time_js_1.Deadline(Math.min(this.retryForMs, fate.deadline.left + exports.DEADLINE_SLACK_MS));
+            const pause = backoff.next(failure.retryDelayMs);
+            if (!(0, agent_choice_js_1.isTransient)(refusal) || pause >= giveUp.left) {
+                const message = ranked.map((one) => one.failure.message).join('; ');
+                return { agent, failed: (0, work_failure_js_1.readFailure)({ ...failure, message }, false, 0, { gtrid: fate.gtrid, resource }) };
+            }
             await (0, time_js_1.sleep)(pause, fate.signal);
         }
     }
     close() { for (const { channel } of this.#byAddress.values())
         channel.close(); }
     #at(address) {
-        const agent = this.#byAddress.get(address) ?? new Agent(new channel_js_1.Channel(address, this.tls), this.retryForMs);
+        const agent = this.#byAddress.get(address) ??
+            new Agent(new channel_js_1.Channel(address, this.tls), this.retryForMs, this.#choice);
         this.#byAddress.set(address, agent);
         return agent;
     }

@@ -13,6 +13,8 @@ export declare class Channel {
     /** `onLost` is called when a direct connection to the server ends. */
     constructor(endpoint: string, tls: TlsOptions | undefined, onLost?: () => void);
     get isDirect(): boolean;
+    /** Whether a call would wait for a connection. */
+    get isConnecting(): boolean;
     /** Rejects with gRPC's ServiceError, or Interrupted. */
     call<Request, Reply>(method: Method<Request, Reply>, request: Buffer, options: CallOptions): Promise<Reply>;
     /** Ends with gRPC's ServiceError, or Interrupted. */

@@ -37,6 +37,7 @@ function usesProxy(endpoint) {
     const { grpc_proxy, https_proxy, http_proxy } = process.env;
     return Boolean(grpc_proxy || https_proxy || http_proxy) && !isLoopback(endpoint) && !endpoint.startsWith('unix:');
 }
+const isPending = (state) => state === grpc_js_1.connectivityState.IDLE || state === grpc_js_1.connectivityState.CONNECTING;
 class Channel {
     endpoint;
     #client;
@@ -51,6 +52,8 @@ class Channel {
         this.#direct = new route_js_1.DirectRoute(endpoint, tls, (timeoutMs) => this.#unary(messages_js_1.Offer, (0, exports.encode)(messages_js_1.Offer, { purpose: 'TRANSACTIONS' }), { timeoutMs }), onLost);
     }
     get isDirect() { return this.#direct?.ready === true; }
+    /** Whether a call would wait for a connection. */
+    get isConnecting() { return isPending(this.#client.getChannel().getConnectivityState(false)); }
     /** Rejects with gRPC's ServiceError, or Interrupted. */
     call(method, request, options) {
         const route = options.headers ? undefined : this.#direct;
@@ -114,7 +117,7 @@ class Channel {
         const until = Date.now() + patienceMs;
         for (;;) {
             const state = channel.getConnectivityState(true);
-            if (state !== grpc_js_1.connectivityState.IDLE && state !== grpc_js_1.connectivityState.CONNECTING)
+            if (!isPending(state))
                 return true;
             const changed = await new Promise((resolve) => {
                 channel.watchConnectivityState(state, until, (error) => { resolve(!error); });

@@ -16,8 +16,8 @@ import type { Connections, NoConnections, Transaction } from './transaction.js';
 export interface ClientOptions {
     /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
     coordinators?: string | readonly string[];
-    /** The agents, `host:port` or `unix:/path`: by resource, or as a list in which the client finds each resource's
-     * agent. Default: ASSENT_AGENTS, or 127.0.0.1:7410. */
+    /** The agents, `host:port` or `unix:/path`: a list, or an address or array for each resource. The client uses
+     * whichever can serve the resource. Default: ASSENT_AGENTS, or 127.0.0.1:7410. */
     agents?: AgentAddresses;
     /** Default: plaintext. */
     tls?: TlsOptions;

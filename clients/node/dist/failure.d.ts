@@ -7,6 +7,7 @@ export interface Failure {
     /** The server itself said so (with an ErrorDetail, or by a code that only servers use), or it was never reached.
      * Otherwise the error comes from the way there and back, and the request may or may not have had its effect. */
     readonly clear: boolean;
+    readonly neverSent: boolean;
     readonly reason: Reason;
     readonly retryDelayMs: number;
     readonly leader: string;

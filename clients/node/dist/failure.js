@@ -78,10 +78,12 @@ function hint(message) {
 /** `doing` says what was tried and where; it begins the message. */
 function toFailure(error, doing) {
     const detail = detailOf(error);
+    const neverSent = detail === undefined && NEVER_SENT.test(error.details);
     return {
         code: error.code,
         message: `${doing}: ${plain(error.details || error.message)}${hint(error.details)}`,
-        clear: detail !== undefined || ONLY_SERVERS_SAY.has(error.code) || NEVER_SENT.test(error.details),
+        clear: detail !== undefined || ONLY_SERVERS_SAY.has(error.code) || neverSent,
+        neverSent,
         reason: detail?.reason ?? 'UNSPECIFIED',
         retryDelayMs: detail?.retryDelayMs ?? 0,
         leader: detail?.leader ?? '',

@@ -1,11 +1,13 @@
 // The agents beside the databases, and calls to them that are repeated under the same id or number.
+import {status} from '@grpc/grpc-js';
 import {addressList} from './addresses.js';
+import {AgentChoice, isTransient, Refusal, refusalOf} from './agent-choice.js';
 import {Channel, checkEndpoint, encode} from './channel.js';
 import {isServiceError} from './coordinators.js';
 import {AssentError, invalid} from './errors.js';
-import {isPassing, toFailure, type Failure} from './failure.js';
+import {isPassing, serviceError, toFailure, type Failure} from './failure.js';
 import type {Fate} from './fate.js';
-import {Backoff, Deadline, sleep} from './time.js';
+import {Backoff, Deadline, finishesWithin, sleep} from './time.js';
 import type {TlsOptions} from './tls.js';
 import type {Draft, Method} from './wire/codec.js';
 import {readFailure, type WorkFailure} from './work-failure.js';
@@ -14,18 +16,29 @@ import {readFailure, type WorkFailure} from './work-failure.js';
 export const DEADLINE_SLACK_MS = 2000;
 // An agent takes 16 MiB in one message, wrapping included.
 const REQUEST_BYTES_MAX = (16 << 20) - (64 << 10);
+const CONNECT_TIMEOUT_MS = 5000;
+const NOT_CONNECTED = serviceError(status.UNAVAILABLE, 'no connection within the timeout');
+
+interface Refused {
+  readonly agent: Agent;
+  readonly refusal: Refusal;
+  readonly failure: Failure;
+}
 
 export type Worked<Reply> =
   | {readonly reply: Reply; readonly failed?: undefined}
-  | {readonly reply?: undefined; readonly failed: WorkFailure};
+  | {readonly reply?: undefined; readonly failed: WorkFailure; readonly refused?: Refused};
 
 export class Agent {
-  constructor(readonly channel: Channel, readonly retryForMs: number) {}
+  /** Set while a connection is being made. */
+  #connectBy: Deadline | undefined;
+
+  constructor(readonly channel: Channel, readonly retryForMs: number, readonly choice: AgentChoice) {}
 
   /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
-   * Interrupted alone. Unless `patient`, it retries only a request that may have had an effect. */
+   * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
   async work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string,
-    fate: Fate, patient = true): Promise<Worked<Reply>> {
+    fate: Fate, hasOthers = false): Promise<Worked<Reply>> {
     const bytes = encode(method, request);
     const place = {gtrid: fate.gtrid, resource};
     const tooLarge = sizeProblem(bytes);
@@ -36,20 +49,36 @@ export class Agent {
     for (;;) {
       let failure: Failure;
       try {
+        await this.#connect(fate);
         const timeoutMs = fate.deadline.left + DEADLINE_SLACK_MS;
         return {reply: await this.channel.call(method, bytes, {timeoutMs, signal: fate.signal})};
       } catch (error) {
         if (!isServiceError(error)) throw error;
         failure = toFailure(error, `${method.name} on ${resource} at agent ${this.channel.endpoint}`);
       }
-      unclear ||= !failure.clear;
+      const refusal = refusalOf(failure);
+      if (hasOthers && !unclear && refusal) {
+        return {failed: readFailure(failure, false, 0, place), refused: {agent: this, refusal, failure}};
+      }
+      unclear ||= !failure.clear || (hasOthers && isPassing(failure));
+      if (unclear || failure.code === status.ABORTED) this.choice.avoid(this.channel.endpoint);
       giveUp ??= new Deadline(Math.min(this.retryForMs, fate.deadline.left + DEADLINE_SLACK_MS));
       const pause = backoff.next(failure.retryDelayMs);
-      if (!isPassing(failure) || pause >= giveUp.left || !(patient || unclear)) {
+      if (!isPassing(failure) || pause >= giveUp.left) {
         return {failed: readFailure(failure, unclear, this.retryForMs, place)};
       }
       await sleep(pause, fate.signal);
     }
+  }
+
+  /** grpc-js has no connect timeout: a call to a silent host would wait until its deadline. */
+  async #connect({deadline, signal}: Fate): Promise<void> {
+    if (this.channel.isConnecting) {
+      this.#connectBy ??= new Deadline(CONNECT_TIMEOUT_MS);
+      const dialled = this.channel.dialled(Math.min(this.#connectBy.left, deadline.left + DEADLINE_SLACK_MS));
+      if (await finishesWithin(dialled, Infinity, signal) && !await dialled) throw NOT_CONNECTED;
+    }
+    this.#connectBy = undefined;
   }
 }
 
@@ -58,54 +87,63 @@ export const sizeProblem = (bytes: Uint8Array): string | undefined =>
   bytes.length <= REQUEST_BYTES_MAX ? undefined :
     `a request of ${bytes.length} bytes exceeds the limit of ${REQUEST_BYTES_MAX}; send it in parts`;
 
-/** The agent of each resource, or a list of agents: an array, or a string with commas. */
-export type AgentAddresses = string | readonly string[] | Readonly<Record<string, string>>;
+/** The agents of each resource, or a list of agents: an array, or a string with commas. */
+export type AgentAddresses = string | readonly string[] | Readonly<Record<string, string | readonly string[]>>;
 
 const isList = (addresses: AgentAddresses | undefined): addresses is string | readonly string[] | undefined =>
   typeof addresses !== 'object' || Array.isArray(addresses);
 
+function resourceAgents(resource: string, given: unknown): string[] {
+  const list: unknown[] = Array.isArray(given) && given.length > 0 ? given : [given];
+  return list.map((address) => {
+    checkEndpoint(`agents.${resource}`, address);
+    return address;
+  });
+}
+
 export class Agents {
   readonly #byAddress = new Map<string, Agent>();
-  /** Empty if the agents were given by resource. */
-  readonly #list: readonly string[];
-  /** The address of each resource's agent, as given or as last found. */
-  readonly #serving: Map<string, string>;
+  readonly #choice: AgentChoice;
 
   constructor(addresses: AgentAddresses | undefined, readonly tls: TlsOptions | undefined,
     readonly retryForMs: number) {
-    this.#list = isList(addresses) ? addressList('agents', addresses) : [];
-    this.#serving = new Map(isList(addresses) ? [] : Object.entries(addresses));
-    for (const [name, address] of this.#serving) checkEndpoint(`agents.${name}`, address);
+    const byResource = isList(addresses) ? [] : Object.entries(addresses);
+    this.#choice = new AgentChoice(new Map(byResource.map(([name, given]) => [name, resourceAgents(name, given)])),
+      isList(addresses) ? addressList('agents', addresses) : []);
   }
 
   /** The agent to try first. Throws if the resource has none. */
   of(resource: string): Agent {
-    const address = this.#serving.get(resource) ?? this.#list[0];
+    const [address] = this.#choice.candidates(resource);
     if (address !== undefined) return this.#at(address);
     throw invalid(`resource ${resource} has no agent: add it to the option agents of the Client, which ` +
-      `has ${[...this.#serving.keys()].join(', ') || 'none'}`);
+      `has ${this.#choice.resources.join(', ') || 'none'}`);
   }
 
-  /** Sends a branch's first request to the agent that serves its resource. Another agent is tried only if the request
-   * has certainly had no effect. */
+  /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
   async first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate):
     Promise<Worked<Reply> & {readonly agent: Agent}> {
-    const agents = new Set([this.of(resource), ...this.#list.map((address) => this.#at(address))]);
-    const only = agents.size === 1;
-    const giveUp = new Deadline(Math.min(this.retryForMs, fate.deadline.left));
+    this.of(resource);  // Throws if the resource has no agent.
+    const refused = new Map<string, Refused>();
+    let giveUp: Deadline | undefined;
     for (const backoff = new Backoff(); ;) {
-      let refused: {agent: Agent; failed: WorkFailure} | undefined;
-      for (const agent of agents) {
-        const worked = await agent.work(method, request, resource, fate, only);
-        const {failed} = worked;
-        if (!failed) this.#serving.set(resource, agent.channel.endpoint);
-        if (only || !failed || failed.dooms || !(failed.error.retryable || failed.error.code === 'UNKNOWN_RESOURCE')) {
-          return {...worked, agent};
-        }
-        if (!refused?.failed.error.retryable) refused = {agent, failed};
+      const candidates = this.#choice.candidates(resource);
+      for (const address of candidates) {
+        if (refused.get(address)?.refusal === Refusal.UnknownResource) continue;
+        const agent = this.#at(address);
+        const worked = await agent.work(method, request, resource, fate, candidates.length > 1);
+        if (!worked.failed) this.#choice.prefer(resource, address);
+        if (!worked.failed || !worked.refused) return {...worked, agent};
+        refused.set(address, worked.refused);
       }
-      const pause = backoff.next();
-      if (refused && (!refused.failed.error.retryable || pause >= giveUp.left)) return refused;
+      const ranked = [...refused.values()].sort((a, b) => b.refusal - a.refusal);
+      const {agent, refusal, failure} = ranked[0] as Refused;
+      giveUp ??= new Deadline(Math.min(this.retryForMs, fate.deadline.left + DEADLINE_SLACK_MS));
+      const pause = backoff.next(failure.retryDelayMs);
+      if (!isTransient(refusal) || pause >= giveUp.left) {
+        const message = ranked.map((one) => one.failure.message).join('; ');
+        return {agent, failed: readFailure({...failure, message}, false, 0, {gtrid: fate.gtrid, resource})};
+      }
       await sleep(pause, fate.signal);
     }
   }
@@ -113,7 +151,8 @@ export class Agents {
   close(): void { for (const {channel} of this.#byAddress.values()) channel.close(); }
 
   #at(address: string): Agent {
-    const agent = this.#byAddress.get(address) ?? new Agent(new Channel(address, this.tls), this.retryForMs);
+    const agent = this.#byAddress.get(address) ??
+      new Agent(new Channel(address, this.tls), this.retryForMs, this.#choice);
     this.#byAddress.set(address, agent);
     return agent;
   }

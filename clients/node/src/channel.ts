@@ -44,6 +44,9 @@ function usesProxy(endpoint: string): boolean {
   return Boolean(grpc_proxy || https_proxy || http_proxy) && !isLoopback(endpoint) && !endpoint.startsWith('unix:');
 }
 
+const isPending = (state: connectivityState): boolean =>
+  state === connectivityState.IDLE || state === connectivityState.CONNECTING;
+
 export class Channel {
   readonly #client: Client;
   readonly #direct: DirectRoute | undefined;
@@ -59,6 +62,9 @@ export class Channel {
   }
 
   get isDirect(): boolean { return this.#direct?.ready === true; }
+
+  /** Whether a call would wait for a connection. */
+  get isConnecting(): boolean { return isPending(this.#client.getChannel().getConnectivityState(false)); }
 
   /** Rejects with gRPC's ServiceError, or Interrupted. */
   call<Request, Reply>(method: Method<Request, Reply>, request: Buffer, options: CallOptions): Promise<Reply> {
@@ -124,7 +130,7 @@ export class Channel {
     const until = Date.now() + patienceMs;
     for (;;) {
       const state = channel.getConnectivityState(true);
-      if (state !== connectivityState.IDLE && state !== connectivityState.CONNECTING) return true;
+      if (!isPending(state)) return true;
       const changed = await new Promise<boolean>((resolve) => {
         channel.watchConnectivityState(state, until, (error) => { resolve(!error); });
       });

@@ -9,6 +9,7 @@ export interface Failure {
   /** The server itself said so (with an ErrorDetail, or by a code that only servers use), or it was never reached.
    * Otherwise the error comes from the way there and back, and the request may or may not have had its effect. */
   readonly clear: boolean;
+  readonly neverSent: boolean;
   readonly reason: Reason;
   readonly retryDelayMs: number;
   readonly leader: string;
@@ -86,10 +87,12 @@ function hint(message: string): string {
 /** `doing` says what was tried and where; it begins the message. */
 export function toFailure(error: ServiceError, doing: string): Failure {
   const detail = detailOf(error);
+  const neverSent = detail === undefined && NEVER_SENT.test(error.details);
   return {
     code: error.code,
     message: `${doing}: ${plain(error.details || error.message)}${hint(error.details)}`,
-    clear: detail !== undefined || ONLY_SERVERS_SAY.has(error.code) || NEVER_SENT.test(error.details),
+    clear: detail !== undefined || ONLY_SERVERS_SAY.has(error.code) || neverSent,
+    neverSent,
     reason: detail?.reason ?? 'UNSPECIFIED',
     retryDelayMs: detail?.retryDelayMs ?? 0,
     leader: detail?.leader ?? '',

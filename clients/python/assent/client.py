@@ -171,8 +171,9 @@ class Client:
 
     coordinators: HOST:PORT of each node, as a list or a comma-separated string. The client finds
         the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400.
-    agents: HOST:PORT or unix:/path of each agent, in the same form or as a dict by resource. The
-        client finds each resource's agent. Default: ASSENT_AGENTS, or 127.0.0.1:7410.
+    agents: HOST:PORT or unix:/path of each agent, in the same form or as a dict with an address
+        or a list for each resource. The client uses whichever agent can serve the resource.
+        Default: ASSENT_AGENTS, or 127.0.0.1:7410.
     tls, agent_tls: TLS settings for coordinators and for agents. Default: plaintext.
     patience: timeouts and retry periods.
     one_phase: the default for its transactions."""

@@ -1,4 +1,4 @@
-"""Coordinators and an agent with the settings that a scenario needs. They use the databases of
+"""Coordinators and agents with the settings that a scenario needs. They use the databases of
 cluster.shared(), each deployment under a cluster name of its own."""
 import atexit
 import functools
@@ -12,7 +12,7 @@ import uuid
 from contextlib import ExitStack, closing
 from http.client import HTTPConnection
 from pathlib import Path
-from typing import Any, Dict, List, Optional
+from typing import Any, Dict, List, NamedTuple, Optional
 from urllib.parse import urlsplit
 
 import cluster
@@ -37,6 +37,11 @@ def _metric(address: str, name: str) -> int:
     return sum(map(int, re.findall(rf"^{name}(?:{{.*}})? (\d+)$", page, re.MULTILINE)))
 
 
+class Agent(NamedTuple):
+    address: str
+    process: "subprocess.Popen[bytes]"
+
+
 class Deployment:
     """advertised: the nodes advertise ports of this process, which are "refused" or "silent"."""
 
@@ -55,6 +60,7 @@ class Deployment:
             "listen": self.coordinators[i], "address": addresses[i], "peer_listen": peers[i],
             "http_listen": self._pages[i], "finish_grace_ms": 15_000, **_LONG_TIMEOUTS, **settings,
         })) for i in range(nodes)]
+        self.spares: Dict[str, Agent] = {}
         self.agent = self._reserve()
         self._start("assent-agent", "agent", self._agent_config())
         groups = settings.get("groups", 1)
@@ -70,16 +76,30 @@ class Deployment:
             held.listen()
         return f"127.0.0.1:{held.getsockname()[1]}"
 
+    def add_spare(self, name: str, reaches_databases: bool = True) -> None:
+        """Starts another agent of both resources."""
+        address = self._reserve()
+        override = {} if reaches_databases else {"port": int(self._reserve().split(":")[1])}
+        config = self._config_for(name, address, **override)
+        self.spares[name] = Agent(address, self._start("assent-agent", name, config))
+
     def _agent_config(self) -> str:
+        return self._config_for("agent", self.agent)
+
+    def _config_for(self, name: str, address: str, **override: int) -> str:
         url = urlsplit(cluster.shared().postgresql)
         return "[[resource]]\n".join((
-            _toml({"agent_id": "agent", "listen": self.agent, "http_listen": "",
+            _toml({"agent_id": name, "listen": address, "http_listen": "",
                    "coordinators": self.coordinators, "lock_timeout_ms": LONG_MS,
                    "finish_grace_ms": 15_000}),
             _toml({"name": "bank_pg", "kind": "postgresql", "host": url.hostname, "port": url.port,
-                   "user": url.username, "database": url.path[1:]}),
+                   "user": url.username, "database": url.path[1:], **override}),
             _toml({"name": "bank_my", "kind": "mysql", "identity": "conformance",
-                   **cluster.shared().mariadb})))
+                   **cluster.shared().mariadb, **override})))
+
+    def assentctl(self, *arguments: str) -> None:
+        subprocess.check_output([f"{os.environ['ASSENT_BIN']}/assentctl", *arguments,
+                                 "--endpoint", self.coordinators[0]], env={"PATH": os.defpath})
 
     def _start(self, program: str, name: str, config: str) -> "subprocess.Popen[bytes]":
         data, file = self._directory / name, self._directory / f"{name}.toml"

@@ -48,6 +48,7 @@ class Scenario(unittest.TestCase):
     """Each test runs once for every client and every variant of its class."""
 
     variants: Sequence[str] = ("",)
+    runs_all_clients = False  # If so, each test runs only once for every variant.
 
     def __init__(self, method: str, client: Client, variant: str) -> None:
         super().__init__(method)
@@ -55,7 +56,8 @@ class Scenario(unittest.TestCase):
         self._drivers: List[Tuple[Client, Driver]] = []
 
     def id(self) -> str:
-        parts = self.client.name, type(self).__name__, self._testMethodName, self.variant
+        client = "all" if self.runs_all_clients else self.client.name
+        parts = client, type(self).__name__, self._testMethodName, self.variant
         return ".".join(filter(None, parts))
 
     def __str__(self) -> str:
@@ -90,7 +92,7 @@ class Scenario(unittest.TestCase):
         driver = client.idle.pop() if client.idle else Driver(client)
         self._drivers.append((client, driver))
         driver.call("connect", **{
-            "coordinators": servers.coordinators, "agents": dict.fromkeys(BOTH, servers.agent),
+            "coordinators": servers.coordinators, "agents": dict.fromkeys(BOTH, [servers.agent]),
             "postgresql": cluster.shared().postgresql, "mariadb": cluster.shared().mariadb,
             "work_ms": LONG_MS, **options})
         return driver

@@ -2,6 +2,7 @@
 import atexit
 import unittest
 
+import agent_scenarios
 import feature_scenarios
 import guard_scenarios
 import join_scenarios
@@ -11,7 +12,7 @@ import switchover_scenarios
 from driver_process import CLIENTS
 
 MODULES = (join_scenarios, guard_scenarios, outcome_scenarios, feature_scenarios, routing_scenarios,
-           switchover_scenarios)
+           agent_scenarios, switchover_scenarios)
 
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
@@ -20,7 +21,8 @@ def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
     return unittest.TestSuite(
         scenario(method, client, variant) for scenario in classes
         for method in loader.getTestCaseNames(scenario)
-        for variant in scenario.variants for client in CLIENTS)
+        for variant in scenario.variants
+        for client in (CLIENTS[:1] if scenario.runs_all_clients else CLIENTS))
 
 
 @atexit.register

@@ -46,3 +46,17 @@ test('an option overrides the environment, and a bad variable is named', async (
   assert.deepEqual(given.names(), ['Open', 'Execute']);
   assert.throws(() => new Client(), /ASSENT_AGENTS is "": use host:port/);
 });
+
+test('an agent that is lost inside a branch is avoided by the next transaction', async (t) => {
+  const [first, second] = [await agent({Execute: () => { throw refusal('UNKNOWN', 'lost'); }}), await agent()];
+  const client = await fromEnvironment(t, [first, second]);
+  await assert.rejects(client.transaction(work), {reason: 'AGENT_UNREACHABLE'});
+  await client.transaction(work);
+  assert.deepEqual(second.names(), ['Open', 'Execute']);
+});
+
+test("each of a resource's addresses is checked", () => {
+  for (const pg of [[], ['unused.invalid:1', 'nowhere']]) {
+    assert.throws(() => new Client({coordinators: 'unused.invalid:1', agents: {pg}}), /agents.pg is .*use host:port/);
+  }
+});

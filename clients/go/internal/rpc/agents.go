@@ -3,11 +3,9 @@ package rpc
 import (
 	"context"
 	"fmt"
-	"strings"
-	"sync"
+	"sort"
 	"time"
 
-	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/timing"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
@@ -20,19 +18,18 @@ const (
 	RequestBytesMax = 16<<20 - 64<<10
 )
 
-// Agents finds the agent of each resource.
+// Agents makes the calls to agents.
 type Agents struct {
 	*Dialer
-	candidates []string
-	fixed      map[string]string
-	retryFor   time.Duration
-	found      sync.Map // The address for each resource.
+	choice   agentChoice
+	retryFor time.Duration
 }
 
 // NewAgents takes the addresses of some resources' agents, and candidates for the other resources.
-func NewAgents(dialer *Dialer, fixed map[string]string, candidates []string, retryFor time.Duration) *Agents {
+// It keeps and modifies the map.
+func NewAgents(dialer *Dialer, byResource map[string][]string, others []string, retryFor time.Duration) *Agents {
 	dialer.Role, dialer.ConnectTimeout = "agent", 5*time.Second
-	return &Agents{Dialer: dialer, candidates: candidates, fixed: fixed, retryFor: retryFor}
+	return &Agents{Dialer: dialer, choice: agentChoice{byResource: byResource, others: others}, retryFor: retryFor}
 }
 
 // AgentCall describes an idempotent call of BranchService.
@@ -42,76 +39,106 @@ type AgentCall struct {
 	Deadline       time.Time // The transaction's.
 }
 
-// First makes a branch's first call, and returns the address of the agent that served it.
+// First sends a branch's first request to each candidate in turn, until one does not refuse. It returns
+// that agent's address.
 func (a *Agents) First(ctx context.Context, resource string, call AgentCall) (string, *Failure) {
-	if address, ok := a.fixed[resource]; ok {
-		return address, a.Do(ctx, address, call)
-	}
-	if address, ok := a.found.Load(resource); ok {
-		failure := a.Do(ctx, address.(string), call)
-		if failure != nil && (failure.NeverSent || failure.Reason() == pb.Reason_REASON_UNKNOWN_RESOURCE) {
-			a.found.Delete(resource) // The next transaction searches again.
+	refused := map[string]*Failure{}
+	for retries := a.retries(call); ; {
+		var round []*Failure
+		for _, address := range a.choice.candidates(resource) {
+			if last := refused[address]; last == nil || refusalOf(last, call.Request) != unknownResource {
+				failure := a.do(ctx, address, call, true)
+				if failure == nil {
+					a.choice.prefer(resource, address)
+					return address, nil
+				}
+				if refusalOf(failure, call.Request) == notRefused {
+					return "", failure
+				}
+				refused[address] = failure
+			}
+			round = append(round, refused[address])
 		}
-		return address.(string), failure
-	}
-	// An unreachable agent is waited for only if no other one serves the resource.
-	var refusals []string
-	for queue, i := a.candidates[:len(a.candidates):len(a.candidates)], 0; i < len(queue); i++ {
-		waits := i >= len(a.candidates)
-		switch failure := a.do(ctx, queue[i], call, waits); {
-		case failure == nil:
-			a.found.Store(resource, queue[i])
-			return queue[i], nil
-		case failure.Reason() == pb.Reason_REASON_UNKNOWN_RESOURCE:
-			refusals = append(refusals, failure.Message)
-		case failure.NeverSent && !waits && !failure.Ambiguous:
-			queue = append(queue, queue[i])
-		default:
+		failure := summarize(resource, round, call.Request)
+		if !refusalOf(failure, call.Request).transient() || !retries.wait(ctx, failure) {
 			return "", failure
 		}
 	}
-	if len(refusals) == 0 {
-		refusals = []string{"Config.ResourceAgents has no entry for it"}
+}
+
+// summarize returns the highest refusal, with the messages of all.
+func summarize(resource string, refused []*Failure, request proto.Message) *Failure {
+	sort.SliceStable(refused, func(i, j int) bool { return refusalOf(refused[i], request) > refusalOf(refused[j], request) })
+	summary := Failure{Code: codes.InvalidArgument, Answered: true, Message: "Config.ResourceAgents has no entry for it"}
+	if len(refused) > 0 {
+		summary = *refused[0]
+		for _, other := range refused[1:] {
+			summary.Message += "; " + other.Message
+		}
 	}
-	return "", &Failure{Code: codes.InvalidArgument, Answered: true,
-		Message: fmt.Sprintf("no agent serves resource %q: %s", resource, strings.Join(refusals, "; "))}
+	if refusalOf(&summary, request) <= unknownResource {
+		summary.Message = fmt.Sprintf("no agent serves resource %q: %s", resource, summary.Message)
+	}
+	return &summary
 }
 
 // Do repeats the same request while its result is ambiguous or transient.
 func (a *Agents) Do(ctx context.Context, address string, call AgentCall) *Failure {
-	return a.do(ctx, address, call, true)
+	return a.do(ctx, address, call, false)
 }
 
-func (a *Agents) do(ctx context.Context, address string, call AgentCall, waitsForConnection bool) *Failure {
+// do returns a refusal of a branch's first request at once, unless an earlier attempt was ambiguous.
+func (a *Agents) do(ctx context.Context, address string, call AgentCall, first bool) *Failure {
 	if size := proto.Size(call.Request); size > RequestBytesMax {
 		return &Failure{Code: codes.InvalidArgument, NeverSent: true, Message: fmt.Sprintf(
 			"a request of %d bytes exceeds the limit of %d: send it in parts", size, RequestBytesMax)}
 	}
-	var giveUpAt time.Time
-	ambiguous, pauses := false, timing.Backoff{Max: 500 * time.Millisecond}
-	for {
+	for ambiguous, retries := false, a.retries(call); ; {
 		failure := a.invoke(ctx, address, "BranchService/"+call.Method, call.Request, call.Reply,
 			timing.Left(call.Deadline)+DeadlineSlack)
 		if failure == nil {
 			return nil
 		}
-		ambiguous = ambiguous || !failure.Answered && !failure.NeverSent
+		if first && !ambiguous && refusalOf(failure, call.Request) != notRefused {
+			return failure
+		}
+		repeat := failure.Cause == nil && worthRepeating(failure)
+		ambiguous = ambiguous || first && repeat || !failure.Answered && !failure.NeverSent
 		failure.Ambiguous = ambiguous
-		if failure.Cause != nil || !worthRepeating(failure) || failure.NeverSent && !waitsForConnection {
-			return failure
+		// This includes an ended context, whose timeout may be too short to detect a silent agent.
+		if ambiguous || failure.Code == codes.Aborted {
+			a.choice.avoid(address)
 		}
-		if giveUpAt.IsZero() {
-			giveUpAt = time.Now().Add(timing.Min(a.retryFor, time.Until(call.Deadline)+DeadlineSlack))
-		}
-		pause := pauses.Next(timing.FromMs(failure.Detail.GetRetryDelayMs()))
-		if pause >= time.Until(giveUpAt) {
-			return failure
-		}
-		if !timing.Sleep(ctx, pause) {
-			failure.Cause = ctx.Err()
+		if !repeat || !retries.wait(ctx, failure) {
 			return failure
 		}
 	}
+}
+
+// agentRetries makes the pauses of one call. Its period starts at the first pause.
+type agentRetries struct {
+	period   time.Duration
+	giveUpAt time.Time
+	pauses   timing.Backoff
+}
+
+func (a *Agents) retries(call AgentCall) agentRetries {
+	return agentRetries{a.retryFor, call.Deadline.Add(DeadlineSlack), timing.Backoff{Max: 500 * time.Millisecond}}
+}
+
+// wait reports whether to make another attempt. If ctx ends, it sets the failure's Cause.
+func (r *agentRetries) wait(ctx context.Context, failure *Failure) bool {
+	if end := time.Now().Add(r.period); end.Before(r.giveUpAt) {
+		r.giveUpAt = end
+	}
+	pause := r.pauses.Next(timing.FromMs(failure.Detail.GetRetryDelayMs()))
+	if pause >= time.Until(r.giveUpAt) {
+		return false
+	}
+	if !timing.Sleep(ctx, pause) {
+		failure.Cause = ctx.Err()
+	}
+	return failure.Cause == nil
 }
 
 func worthRepeating(f *Failure) bool {

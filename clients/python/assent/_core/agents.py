@@ -1,6 +1,6 @@
-"""The agents beside the databases: which of them serves a resource, and calls that are repeated
-under the same number until their answer is clear."""
+"""Calls to agents. A request is repeated under the same id until its result is definite."""
 import time
+from dataclasses import replace
 from typing import Any, Dict, List, Mapping, Optional, Sequence, Tuple, Union
 
 import grpc
@@ -9,12 +9,13 @@ from grpc import StatusCode
 from ..errors import Aborted, Error, InvalidArgument
 from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import branch_service_pb2_grpc, common_pb2
+from .agent_choice import AgentChoice, Refusal, refusal_of
 from .backoff import Backoff, left
 from .channels import Server, Tls, check_address
 from .failure import CallFailed, Failure, denied_work, read
 from .io import Io
 
-Addresses = Union[str, Sequence[str], Mapping[str, str]]
+Addresses = Union[str, Sequence[str], Mapping[str, Union[str, Sequence[str]]]]
 
 # The agent ends a branch at the deadline and says so: calls give it time to.
 _DEADLINE_SLACK = 2.0
@@ -46,6 +47,25 @@ class AgentFailed(CallFailed):
         self.unclear = unclear
 
 
+class _Retries:
+    """The pauses of one call. Its retry period starts at the first pause."""
+
+    def __init__(self, io: Io, period: float, deadline: float) -> None:
+        self._io = io
+        self._period = period
+        self._give_up_at = deadline + _DEADLINE_SLACK
+        self._backoff = Backoff()
+
+    async def wait(self, failure: Failure) -> bool:
+        """False if no time is left for another attempt."""
+        self._give_up_at = min(self._give_up_at, time.monotonic() + self._period)
+        delay = self._backoff.next(failure.retry_delay)
+        if delay >= left(self._give_up_at):
+            return False
+        await self._io.sleep(delay)
+        return True
+
+
 class Agents:
     def __init__(self, io: Io, addresses: Addresses, tls: Optional[Tls], retry_for: float) -> None:
         self._io = io
@@ -53,80 +73,78 @@ class Agents:
         self._tls = tls
         self._credentials = None if tls is None else tls.credentials()
         self._servers: Dict[str, Server] = {}
-        # The agent of each resource, as given or as found.
-        self._serving: Dict[str, Server] = {}
-        self._given = isinstance(addresses, Mapping)
         if isinstance(addresses, Mapping):
-            for resource, address in addresses.items():
-                self._serving[resource] = self._server(address)
+            self._choice = AgentChoice({resource: self._listed(given)
+                                        for resource, given in addresses.items()}, [])
         else:
-            for address in addresses.split(",") if isinstance(addresses, str) else addresses:
-                self._server(address)
+            listed = addresses.split(",") if isinstance(addresses, str) else addresses
+            self._choice = AgentChoice({}, [self._server(address) for address in listed])
 
-    def _server(self, address: str) -> Server:
+    def _listed(self, given: Union[str, Sequence[str]]) -> List[Server]:
+        if isinstance(given, Sequence) and not isinstance(given, str) and given:
+            return [self._server(address) for address in given]
+        return [self._server(given)]
+
+    def _server(self, given: object) -> Server:
+        address = check_address("agents", given)
         if address not in self._servers:
-            self._servers[address] = Server(
-                self._io, check_address("agents", address), self._tls, self._credentials,
-                branch_service_pb2_grpc.BranchServiceStub)
+            self._servers[address] = Server(self._io, address, self._tls, self._credentials,
+                                            branch_service_pb2_grpc.BranchServiceStub)
         return self._servers[address]
 
     async def first(self, resource: str, verb: str, request: Any,
                     deadline: float) -> Tuple[Server, Any]:
-        """The first call for a resource in a transaction, at the agent that serves it."""
-        known = self._serving.get(resource)
-        if known is not None:
-            try:
-                return known, await self.call(known, verb, request, deadline)
-            except AgentFailed as failed:
-                if not self._given and (failed.failure.never_sent or _serves_not(failed.failure)):
-                    self._serving.pop(resource, None)  # The next transaction looks for another.
-                raise
-        absent: List[Server] = []
-        others: List[str] = []
-        # Those that can't be reached are waited for only if no other serves it.
-        for patient, servers in ((False, list(self._servers.values())), (True, absent)):
-            for server in list(servers):
+        """Sends a branch's first request to each candidate in turn, until one does not refuse."""
+        if not self._choice.candidates(resource):
+            raise InvalidArgument(f"no agent serves resource '{resource}': `agents` has no entry "
+                                  "for it")
+        refused: Dict[Server, Tuple[Refusal, Failure]] = {}
+        retries = _Retries(self._io, self._retry_for, deadline)
+        while True:
+            for server in self._choice.candidates(resource):
+                if server in refused and refused[server][0] is Refusal.UNKNOWN_RESOURCE:
+                    continue
                 try:
-                    reply = await self.call(server, verb, request, deadline, patient)
+                    reply = await self.call(server, verb, request, deadline, first=True)
                 except AgentFailed as failed:
-                    if _serves_not(failed.failure):
-                        others.append(failed.failure.message)
-                    elif failed.failure.never_sent and not patient and not failed.unclear:
-                        absent.append(server)
-                    else:
+                    refusal = refusal_of(failed.failure, request)
+                    if failed.unclear or refusal is None:
                         raise
+                    refused[server] = refusal, failed.failure
                 else:
-                    self._serving[resource] = server
+                    self._choice.prefer(resource, server)
                     return server, reply
-        raise InvalidArgument(f"no agent serves resource '{resource}': " +
-                              ("; ".join(others) or "`agents` has no entry for it"))
+            ranked = sorted(refused.values(), key=lambda one: -one[0])
+            highest, failure = ranked[0]
+            if not (highest.transient and await retries.wait(failure)):
+                message = "; ".join(one.message for _, one in ranked)
+                if highest is Refusal.UNKNOWN_RESOURCE:
+                    message = f"no agent serves resource '{resource}': {message}"
+                raise AgentFailed(replace(failure, message=message), unclear=False)
 
     async def call(self, server: Server, verb: str, request: Any, deadline: float,
-                   patient: bool = True) -> Any:
-        """Repeats the very same request while its answer is unclear or says to come back. Without
-        `patient` it fails at once where nobody can be reached."""
+                   first: bool = False) -> Any:
+        """Repeats the same request while its result is unclear or transient. A refusal of a
+        branch's `first` request is raised at once, unless an earlier attempt was unclear."""
         if request.ByteSize() > _REQUEST_BYTES_MAX:
             raise InvalidArgument(f"{verb}: a request of {request.ByteSize()} bytes exceeds the "
                                   f"limit of {_REQUEST_BYTES_MAX}: send it in parts")
         unclear = False
-        give_up_at: Optional[float] = None
-        backoff = Backoff()
+        retries = _Retries(self._io, self._retry_for, deadline)
         while True:
             try:
                 return await self._io.call(getattr(server.stub, verb), request,
                                            left(deadline) + _DEADLINE_SLACK)
             except grpc.RpcError as error:
                 failure = read(error, f"{verb} at agent {server.address}")
-            unclear = unclear or not (failure.answered or failure.never_sent)
-            if not _may_pass(failure) or (failure.never_sent and not patient):
+            if first and not unclear and refusal_of(failure, request):
                 raise AgentFailed(failure, unclear)
-            now = time.monotonic()
-            if give_up_at is None:
-                give_up_at = min(now + self._retry_for, deadline + _DEADLINE_SLACK)
-            delay = backoff.next(failure.retry_delay)
-            if now + delay >= give_up_at:
+            repeat = _may_pass(failure)
+            unclear |= (first and repeat) or not (failure.answered or failure.never_sent)
+            if unclear or failure.code is StatusCode.ABORTED:
+                self._choice.avoid(server)
+            if not (repeat and await retries.wait(failure)):
                 raise AgentFailed(failure, unclear)
-            await self._io.sleep(delay)
 
     def stream(self, server: Server, request: Any, deadline: float) -> Any:
         return self._io.stream(server.stub.ExecuteStream, request, left(deadline) + _DEADLINE_SLACK)

@@ -177,8 +177,11 @@ class Driver {
                                         .destructor_timeout = kPatience}))),
         connections_(command) {
     for (const auto& agent : command.at("agents").items()) {
+      const auto addresses = agent.value().get<std::vector<std::string>>();
       agents_.emplace(agent.key(),
-                      Unwrap(Agent::Connect({.endpoint = agent.value(), .retry_for = patience_})));
+                      Unwrap(Agent::Connect({.endpoint = addresses.at(0),
+                                             .retry_for = patience_,
+                                             .others = {addresses.begin() + 1, addresses.end()}})));
     }
   }
 

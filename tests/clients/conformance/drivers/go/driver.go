@@ -106,7 +106,7 @@ func (d *driver) connect(c command) (err error) {
 		old.conn.Close()
 		old.pool.Close()
 	}
-	if d.client, err = assent.NewClient(assent.Config{Coordinators: c.Coordinators, ResourceAgents: c.Agents,
+	if d.client, err = assent.NewClient(assent.Config{Coordinators: c.Coordinators, ResourceAgentLists: c.Agents,
 		Timeouts: assent.Timeouts{Attempt: patience, Begin: patience, Commit: patience, Rollback: patience,
 			Work: time.Duration(c.WorkMs) * time.Millisecond}}); err != nil {
 		return err

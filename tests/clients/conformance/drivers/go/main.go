@@ -19,7 +19,7 @@ type command struct {
 	Op, Resource, SQL, Way, Name, Reduce, GTRID, Value string
 	Context, Key, Fingerprint, Label, PostgreSQL       string
 	Coordinators, Own, Resources                       []string
-	Agents                                             map[string]string
+	Agents                                             map[string][]string
 	Retry, Commit, Shared                              bool
 	Expect                                             *uint64
 	Statements                                         []command

@@ -7,7 +7,7 @@ import java.util.Map;
 final class Command {
   String op;
   List<String> coordinators;
-  Map<String, String> agents;
+  Map<String, List<String>> agents;
   String postgresql;
   Map<String, String> mariadb;
   @SerializedName("work_ms") long workMs;

@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -151,8 +150,10 @@ public final class Driver {
       databases.close();
       client.close();
     }
+    List<String> agents = new ArrayList<>(); // The client prefers later entries.
+    c.agents.forEach((resource, all) -> all.forEach(one -> agents.add(0, resource + "=" + one)));
     client = new AssentClient(new ClientOptions().coordinators(String.join(",", c.coordinators))
-        .agents(c.agents.entrySet().stream().map(Object::toString).collect(Collectors.joining(",")))
+        .agents(String.join(",", agents))
         .timeouts(
         new Timeouts(PATIENCE, PATIENCE, Duration.ofMillis(c.workMs), PATIENCE, PATIENCE)));
     databases = new Databases(client, c);

@@ -21,8 +21,8 @@ public final class ClientOptions {
   }
 
   /**
-   * HOST:PORT or RESOURCE=HOST:PORT, separated by commas. Default: $ASSENT_AGENTS, or
-   * 127.0.0.1:7410.
+   * HOST:PORT or RESOURCE=HOST:PORT, separated by commas. A resource may have several entries, and
+   * the client uses whichever agent can serve it. Default: $ASSENT_AGENTS, or 127.0.0.1:7410.
    */
   public ClientOptions agents(String addresses) {
     agents = Checks.present("agents", addresses);

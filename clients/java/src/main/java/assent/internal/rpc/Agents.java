@@ -5,18 +5,21 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import assent.InvalidRequestException;
 import assent.Tls;
 import assent.internal.Checks;
+import assent.internal.rpc.AgentChoice.Refusal;
 import assent.v1.Common.Reason;
 import com.google.protobuf.Message;
 import io.grpc.Deadline;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
-/** Finds the agent of each resource, and repeats a request until its answer is definite. */
+/** Calls agents, and repeats a request until its answer is definite. */
 public final class Agents implements AutoCloseable {
   /** The agent ends a branch at its deadline. A call waits this much longer for that answer. */
   private static final int DEADLINE_SLACK_SECONDS = 2;
@@ -28,21 +31,24 @@ public final class Agents implements AutoCloseable {
 
   private final Duration retryFor;
   private final Map<Address, Server> servers = new LinkedHashMap<>();
-  private final Map<String, Server> configured = new HashMap<>();
-  private final Map<String, Server> found = new ConcurrentHashMap<>();
+  private final AgentChoice choice;
 
   /** The entries are HOST:PORT or RESOURCE=HOST:PORT, separated by commas. */
   public Agents(String entries, Tls tls, Duration retryFor) {
     this.retryFor = retryFor;
     Dialer dialer = new Dialer(tls);
+    Map<String, List<Server>> byResource = new HashMap<>();
     for (String entry : entries.split(",", -1)) {
       int equals = entry.indexOf('=');
       Server server = servers.computeIfAbsent(Address.parse("agents", entry.substring(equals + 1)),
           address -> new Server("agent", address, dialer));
       if (equals >= 0) {
-        configured.put(entry.substring(0, equals).strip(), server);
+        // A later entry takes precedence.
+        byResource.computeIfAbsent(entry.substring(0, equals).strip(), name -> new ArrayList<>())
+            .add(0, server);
       }
     }
+    choice = new AgentChoice(byResource, List.copyOf(servers.values()));
   }
 
   public static Deadline withSlack(Deadline deadline) {
@@ -53,81 +59,80 @@ public final class Agents implements AutoCloseable {
     return failure.detail().getReason() == Reason.REASON_UNKNOWN_RESOURCE;
   }
 
-  /** The first call for a resource in a transaction. */
+  /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
   public <Q extends Message, R extends Message> Served<R> first(String resource, Verb<Q, R> verb,
       Q request, Deadline deadline) throws CallFailure {
-    Server known = configured.getOrDefault(resource, found.get(resource));
-    if (known == null) {
-      return search(resource, verb, request, deadline);
-    }
-    try {
-      return new Served<>(known, call(known, verb, request, deadline));
-    } catch (CallFailure failure) {
-      if (failure.neverSent() || servesNot(failure)) {
-        found.remove(resource); // The next transaction looks for another.
+    Map<Server, CallFailure> refused = new LinkedHashMap<>();
+    Backoff backoff = new Backoff(PAUSE_MAX);
+    for (Deadline giveUp = withSlack(deadline);;) {
+      for (Server server : choice.candidates(resource)) {
+        if (refused.containsKey(server) && servesNot(refused.get(server))) {
+          continue;
+        }
+        try {
+          R reply = call(server, verb, request, deadline, true);
+          choice.prefer(resource, server);
+          return new Served<>(server, reply);
+        } catch (CallFailure failure) {
+          if (Refusal.of(failure, request) == Refusal.NONE) {
+            throw failure;
+          }
+          refused.put(server, failure);
+        }
       }
-      throw failure;
+      CallFailure highest = summarize(resource, new ArrayList<>(refused.values()), request);
+      giveUp = giveUp.minimum(Deadlines.after(retryFor));
+      if (!Refusal.of(highest, request).isTransient()
+          || !backoff.pause(highest.retryDelay(), giveUp, true)) {
+        throw highest;
+      }
     }
   }
 
-  /** Waits for unreachable agents only while no other serves the resource. */
-  private <Q extends Message, R extends Message> Served<R> search(String resource,
-      Verb<Q, R> verb, Q request, Deadline deadline) throws CallFailure {
-    List<Server> candidates = new ArrayList<>(servers.values());
-    List<String> refusals = new ArrayList<>();
-    Deadline giveUp = Deadlines.after(retryFor).minimum(deadline);
-    Backoff backoff = new Backoff(PAUSE_MAX);
-    while (true) {
-      CallFailure unreachable = null;
-      for (Server server : List.copyOf(candidates)) {
-        try {
-          R reply = call(server, verb, request, deadline, false);
-          found.put(resource, server);
-          return new Served<>(server, reply);
-        } catch (CallFailure failure) {
-          if (servesNot(failure)) {
-            candidates.remove(server);
-            refusals.add(failure.getMessage());
-          } else if (failure.neverSent() && !failure.ambiguous()) {
-            unreachable = failure;
-          } else {
-            throw failure;
-          }
-        }
-      }
-      if (unreachable == null) {
-        throw new InvalidRequestException("no agent serves resource '"
-            + Checks.shown(resource, 100) + "': " + String.join("; ", refusals));
-      }
-      if (!backoff.pause(Duration.ZERO, giveUp, true)) {
-        throw unreachable;
-      }
+  /** The highest refusal, with the messages of all. */
+  private static CallFailure summarize(String resource, List<CallFailure> refused,
+      Message request) {
+    refused.sort(Comparator.comparing(one -> Refusal.of(one, request), Comparator.reverseOrder()));
+    CallFailure highest = refused.get(0);
+    String message = refused.stream().map(Exception::getMessage).collect(Collectors.joining("; "));
+    if (servesNot(highest)) {
+      message = "no agent serves resource '" + Checks.shown(resource, 100) + "': " + message;
     }
+    return new CallFailure(message, highest.code(), highest.detail(), highest.neverSent());
   }
 
   /** A later call, at the agent that has answered the first. */
   public <Q extends Message, R extends Message> R call(Server agent, Verb<Q, R> verb, Q request,
       Deadline deadline) throws CallFailure {
-    return call(agent, verb, request, deadline, true);
+    return call(agent, verb, request, deadline, false);
   }
 
+  /** A refusal of a first request is thrown at once, unless an earlier attempt was ambiguous. */
   private <Q extends Message, R extends Message> R call(Server agent, Verb<Q, R> verb, Q request,
-      Deadline deadline, boolean waitIfUnreachable) throws CallFailure {
+      Deadline deadline, boolean first) throws CallFailure {
     if (request.getSerializedSize() > REQUEST_BYTES_MAX) {
       throw new InvalidRequestException(verb + ": a request of " + request.getSerializedSize()
           + " bytes exceeds the limit of " + REQUEST_BYTES_MAX + ": send it in parts");
     }
     Backoff backoff = new Backoff(PAUSE_MAX);
-    Deadline giveUp = null;
-    for (CallFailure earlier = null;;) {
+    boolean ambiguous = false;
+    for (Deadline giveUp = withSlack(deadline);;) {
       try {
+        agent.awaitConnection(verb, withSlack(deadline));
         return agent.call(verb, request, withSlack(deadline));
       } catch (CallFailure failure) {
-        failure.follow(earlier);
-        earlier = failure;
-        giveUp = giveUp == null ? Deadlines.after(retryFor).minimum(withSlack(deadline)) : giveUp;
-        if (!mayPass(failure) || failure.neverSent() && !waitIfUnreachable && !failure.ambiguous()
-            || !backoff.pause(failure.retryDelay(), giveUp, true)) {
+        if (first && !ambiguous && Refusal.of(failure, request) != Refusal.NONE) {
+          throw failure;
+        }
+        ambiguous |= failure.ambiguous() || first && mayPass(failure);
+        if (ambiguous) {
+          failure.markAmbiguous();
+        }
+        if (ambiguous || failure.code() == Status.Code.ABORTED) {
+          choice.avoid(agent);
+        }
+        giveUp = giveUp.minimum(Deadlines.after(retryFor));
+        if (!mayPass(failure) || !backoff.pause(failure.retryDelay(), giveUp, true)) {
           throw failure;
         }
       }

@@ -25,7 +25,7 @@ public final class CallFailure extends Exception {
   private final Status.Code code;
   private final ErrorDetail detail;
   private final boolean neverSent;
-  private boolean earlierAmbiguous;
+  private boolean markedAmbiguous;
 
   CallFailure(String message, Status.Code code, ErrorDetail detail, boolean neverSent) {
     super(message);
@@ -122,11 +122,11 @@ public final class CallFailure extends Exception {
 
   /** Whether this attempt, or an earlier one at an agent, may have taken effect. */
   public boolean ambiguous() {
-    return earlierAmbiguous || !(answered() || neverSent);
+    return markedAmbiguous || !(answered() || neverSent);
   }
 
-  void follow(CallFailure earlier) {
-    earlierAmbiguous = earlier != null && earlier.ambiguous();
+  void markAmbiguous() {
+    markedAmbiguous = true;
   }
 
   public boolean denied() {

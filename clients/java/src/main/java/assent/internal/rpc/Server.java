@@ -2,6 +2,7 @@ package assent.internal.rpc;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import assent.v1.Common.ErrorDetail;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
@@ -13,6 +14,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
@@ -23,11 +25,14 @@ public final class Server implements AutoCloseable {
   static final Duration PING_AFTER = Duration.ofSeconds(1);
   static final Duration PING_TIMEOUT = Duration.ofMillis(1500);
   private static final Duration REDIAL_PAUSE = Duration.ofMillis(100);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
   private final String role;
   private final Address address;
   private final ManagedChannel channel;
   private volatile Deadline nextRedial = Deadlines.after(Duration.ZERO);
+  /** The last wait for a connection has timed out. */
+  private volatile boolean stalled;
 
   Server(String role, Address address, Dialer dialer) {
     this.role = role;
@@ -51,6 +56,39 @@ public final class Server implements AutoCloseable {
       channel.resetConnectBackoff();
     }
     return channel.newCall(verb.method(), CallOptions.DEFAULT.withDeadline(deadline));
+  }
+
+  /**
+   * Waits until a connection is made or has failed. A call that timed out while gRPC was still
+   * connecting would be ambiguous.
+   */
+  void awaitConnection(Verb<?, ?> verb, Deadline deadline) throws CallFailure {
+    Deadline until = Deadlines.after(CONNECT_TIMEOUT).minimum(deadline);
+    while (true) {
+      ConnectivityState state = channel.getState(true);
+      if (state != ConnectivityState.IDLE && state != ConnectivityState.CONNECTING) {
+        stalled = false;
+        return;
+      }
+      if (stalled || until.isExpired()) {
+        if (!stalled || nextRedial.isExpired()) {
+          nextRedial = Deadlines.after(CONNECT_TIMEOUT);
+          channel.enterIdle();
+          channel.getState(true); // Starts a new attempt.
+        }
+        stalled = true;
+        throw new CallFailure(describe(verb) + ": no connection within the timeout",
+            Status.Code.UNAVAILABLE, ErrorDetail.getDefaultInstance(), true);
+      }
+      CountDownLatch changed = new CountDownLatch(1);
+      channel.notifyWhenStateChanged(state, changed::countDown);
+      try {
+        changed.await(until.timeRemaining(NANOSECONDS), NANOSECONDS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new CallFailure(describe(verb) + ": interrupted", Status.Code.CANCELLED);
+      }
+    }
   }
 
   /** Fails early if the server stops answering pings. The thread's interrupt status is kept. */

@@ -56,7 +56,7 @@ final class Failures {
     // The database refuses its agent, or can't provide the protocol or the isolation.
     Reason reason = failure.detail().getReason();
     boolean misconfigured = code == Status.Code.UNIMPLEMENTED
-        || code == Status.Code.FAILED_PRECONDITION
+        || code == Status.Code.FAILED_PRECONDITION && !failure.ambiguous()
             && (reason == Reason.REASON_DATABASE || reason == Reason.REASON_UNSPECIFIED);
     boolean down = cause == AbortCause.BRANCH_VOTED_NO && code == Status.Code.UNAVAILABLE;
     return new AbortedException(message, gtrid, new Abort(cause, resource,
