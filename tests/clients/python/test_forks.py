@@ -2,7 +2,9 @@
 import os
 import subprocess
 import sys
+import unittest
 
+import grpc
 from test_outcomes import WithServers
 
 PROGRAM = """
@@ -27,13 +29,18 @@ done(tx.commit())
 
 
 class Forks(WithServers):
-    def fork(self, client: str) -> None:
+    def fork(self, client: str, **environment: str) -> None:
         subprocess.run([sys.executable, "-Bc", PROGRAM, self.coordinator.address, client],
-                       env={"PYTHONPATH": os.pathsep.join(sys.path)}, check=True, timeout=120)
+                       env={"PYTHONPATH": os.pathsep.join(sys.path), **environment},
+                       check=True, timeout=120)
         self.assertEqual(self.asked(), ["Commit"])
 
     def test_blocking(self) -> None:
         self.fork("Client")
+
+    @unittest.skipUnless(grpc.__version__.startswith("1.51."), "applies to grpcio 1.51")
+    def test_fork_support_turned_off(self) -> None:
+        self.fork("Client", GRPC_ENABLE_FORK_SUPPORT="0")
 
     def test_asyncio(self) -> None:
         self.fork("AsyncClient")
