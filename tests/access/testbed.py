@@ -16,7 +16,7 @@ import assent
 from address import HOST, reserve_port
 from cluster import HANG_TIMEOUT, wait_until
 from connect import PATIENCE
-from policies import BIN, ENVIRONMENT, certificate, tls_options, toml
+from policies import BIN, ENVIRONMENT, certificate, toml
 from servers import Mariadb, Postgresql, Server
 from wire import ROOT, Grpc, Http, Refused
 
@@ -76,11 +76,12 @@ class Daemon:
     def __init__(self, bed: "Testbed", program: str, name: str, **options: Any) -> None:
         self.name = name
         self.tables = ""
+        self.wrapper: Sequence[str] = ()  # A command that runs the program, such as nsenter.
         self.log = bed.directory / f"{name}.log"
         self.options: Dict[str, Any] = {
             "data_dir": str(bed.directory / name), "listen": bed.new_address(),
             "http_listen": bed.new_address(), "api_listen": bed.new_address(),
-            **(tls_options(name) if bed.tls else {}), **options}
+            **(bed.tls_options(name) if bed.tls else {}), **options}
         self._bed = bed
         self._program = program
         self._process: Optional[subprocess.Popen[bytes]] = None
@@ -90,8 +91,9 @@ class Daemon:
         config = self.log.with_suffix(".toml")
         config.write_text(toml(self.options) + self.tables)
         with self.log.open("ab") as log:
-            return subprocess.Popen([*_LAUNCHER, BIN / self._program, "--config", config, *flags],
-                                    stdout=log, stderr=log, env=self._bed.environment)
+            return subprocess.Popen(
+                [*self.wrapper, *_LAUNCHER, BIN / self._program, "--config", config, *flags],
+                stdout=log, stderr=log, env=self._bed.environment)
 
     def initialize(self, *flags: str) -> None:
         assert self._spawn(*flags).wait(HANG_TIMEOUT) == 0, self.log.read_text()
@@ -115,6 +117,10 @@ class Daemon:
         status = Path(f"/proc/{self._process.pid}/status")
         wait_until(f"{self.name} is frozen", lambda: "State:\tT" in status.read_text())
 
+    def thaw(self) -> None:
+        assert self._process is not None
+        self._process.send_signal(signal.SIGCONT)
+
     def stop(self, how: int = signal.SIGKILL) -> None:
         process, self._process = self._process, None
         if process is not None:
@@ -124,7 +130,7 @@ class Daemon:
 
     def _tls(self, caller: str, port: str) -> Optional[assent.Tls]:
         secure = "tls_cert_file" in self.options and not self.options[port].startswith("unix:")
-        return certificate(caller) if caller and secure else None
+        return self._bed.certificate(caller) if caller and secure else None
 
     def grpc(self, caller: str, port: str = "listen") -> Grpc:
         """A new connection. The caller "" uses plaintext."""
@@ -175,6 +181,9 @@ class Testbed(ExitStack):
         self.nodes = [self.new_node(number + 1) for number in range(nodes)]
         self.node = self.nodes[0]
         self.addresses = [node.options["listen"] for node in self.nodes]
+        self._create_agents()
+
+    def _create_agents(self) -> None:
         self.agents = {resource: self._new_agent(resource) for resource in databases()}
         self.pg, self.my = self.agents.values()
         self.servers = [*self.nodes, self.pg, self.my]
@@ -191,6 +200,13 @@ class Testbed(ExitStack):
             self.close()
             raise
         return self
+
+    def certificate(self, name: str) -> assent.Tls:
+        return certificate(name)
+
+    def tls_options(self, name: str) -> Dict[str, Any]:
+        tls = self.certificate(name)
+        return {f"tls_{key}": getattr(tls, key) for key in ("ca_file", "cert_file", "key_file")}
 
     def new_address(self) -> str:
         return f"{HOST}:{self.enter_context(reserve_port()).getsockname()[1]}"
@@ -276,7 +292,8 @@ class Testbed(ExitStack):
 
     def ctl(self, caller: str, *arguments: str, exits: Sequence[int] = (0,)) -> str:
         """Runs assentctl in `directory`. Returns its output, with the errors if it has failed."""
-        tls = {f"ASSENT_{key.upper()}": file for key, file in tls_options(caller).items()}
+        files = self.tls_options(caller) if caller else {}
+        tls = {f"ASSENT_{key.upper()}": file for key, file in files.items()}
         done = subprocess.run(
             [BIN / "assentctl", "--endpoint", ",".join(self.addresses), "--timeout-ms", "60000",
              *arguments], env={**ENVIRONMENT, **tls}, cwd=self.directory, text=True,
@@ -289,7 +306,7 @@ class Testbed(ExitStack):
 
     def client(self, caller: str) -> assent.Client:
         """The caller "" uses plaintext."""
-        tls = certificate(caller) if caller else None
+        tls = self.certificate(caller) if caller else None
         agents = {resource: agent.options["listen"] for resource, agent in self.agents.items()}
         return self.enter_context(assent.Client(self.addresses, agents=agents, tls=tls,
                                                 agent_tls=tls, patience=PATIENCE))

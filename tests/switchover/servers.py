@@ -8,7 +8,7 @@ import tempfile
 from abc import ABC, abstractmethod
 from contextlib import ExitStack, closing, suppress
 from pathlib import Path
-from typing import Any, List, Optional, Set
+from typing import Any, List, Optional, Sequence, Set
 
 import psycopg2
 import pymysql
@@ -17,8 +17,8 @@ from cluster import HANG_TIMEOUT, wait_until
 
 _AS_NOBODY = ["--reuid=nobody", "--regid=nogroup", "--clear-groups"] if os.geteuid() == 0 else []
 _LAUNCHER = ["setpriv", *_AS_NOBODY, "--pdeathsig", "KILL"]
-_TABLES = ("CREATE TABLE entries (id varchar(80) PRIMARY KEY)",
-           "CREATE TABLE totals (worker varchar(80) PRIMARY KEY, n int NOT NULL)")
+TABLES = ("CREATE TABLE entries (id varchar(80) PRIMARY KEY)",
+          "CREATE TABLE totals (worker varchar(80) PRIMARY KEY, n int NOT NULL)")
 
 
 class Server(ABC):
@@ -73,11 +73,11 @@ class Server(ABC):
         subprocess.run([*_LAUNCHER, *command], cwd=self.directory, check=True,
                        stdout=subprocess.DEVNULL)
 
-    def start(self, *command: str) -> None:
+    def start(self, *command: str, wrapper: Sequence[str] = ()) -> None:
         log = self.directory / "log"
         with log.open("ab") as output:
             process = self._process = subprocess.Popen(
-                [*_LAUNCHER, *command], cwd=self.directory, stdout=output, stderr=output)
+                [*wrapper, *_LAUNCHER, *command], cwd=self.directory, stdout=output, stderr=output)
 
         def answers() -> bool:
             assert process.poll() is None, log.read_text()
@@ -109,7 +109,7 @@ class Postgresql(Server):
         self.call("sh", "-c", f"echo CREATE DATABASE bank | {self._bin}/postgres --single -F "
                   "-c log_checkpoints=off -D data postgres")
         self._start()
-        self.run(*_TABLES, "CREATE ROLE ordinary LOGIN", "GRANT ALL ON entries, totals TO ordinary")
+        self.run(*TABLES, "CREATE ROLE ordinary LOGIN", "GRANT ALL ON entries, totals TO ordinary")
 
     def _start(self, *options: str) -> None:
         self.start(f"{self._bin}/postgres", "-D", "data", "-k", "", "-h", HOST,
@@ -162,7 +162,7 @@ class MysqlFamily(Server):
             self.follow(primary)
             return
         user = f"ordinary@'{HOST}'"
-        self.run(*_TABLES, f"CREATE USER {user}", f"GRANT {self.agent_privileges} ON *.* TO {user}",
+        self.run(*TABLES, f"CREATE USER {user}", f"GRANT {self.agent_privileges} ON *.* TO {user}",
                  f"GRANT SELECT, INSERT, UPDATE, DELETE ON bank.* TO {user}")
 
     def connect(self) -> Any:
