@@ -31,6 +31,7 @@
 #include "base/status.h"
 #include "base/types/branch_words.h"
 #include "base/types/checkup.h"
+#include "base/types/history.h"
 #include "base/types/inspection.h"
 #include "base/types/lock_wait.h"
 
@@ -143,6 +144,7 @@ struct PrepareAnswer {
   Evidence evidence;  // With kYes.
   WorkError error;    // With kNo. The branch is then rolled back, unless session_lost says that we
                       // don't know: if it is prepared after all, the recovery scan finds it.
+  history::Stamp stamp{};  // With kYes.
 };
 
 // One statement with native placeholders (PostgreSQL $1, MySQL ?), as Execute takes it in parts.
@@ -354,6 +356,12 @@ class FinishSession {
   virtual Result<std::vector<branch::LockWait>> LockWaits();
   // Cancels the statement that waits so, unless this very wait is over. Errors as above.
   virtual Status EndWait(const branch::LockWait& wait);
+
+  // Describes the server, and writes the query's mark (docs/internals/history.md). Errors as of
+  // Recover.
+  virtual Result<history::Report> CheckHistory(const history::Query& /*query*/) {
+    return Status(Code::kUnimplemented, "this kind of database keeps no history");
+  }
 };
 
 // ---- The resource -------------------------------------------------------------------------------

@@ -188,6 +188,16 @@ namespace assent {
   X(kOnePhaseOpenIsAborted, "one_phase_open_is_aborted")                                           \
   X(kOnePhaseGuessesAbort, "one_phase_guesses_abort")                                              \
   X(kOnePhaseTrustsReusedId, "one_phase_trusts_reused_id")                                         \
+  /* docs/internals/history.md */                                                                  \
+  X(kMarkOnAnyServer, "mark_on_any_server")                                                        \
+  X(kHistoryIgnoresRival, "history_ignores_rival")                                                 \
+  X(kHistoryUnfenced, "history_unfenced")                                                          \
+  X(kHistoryTrustsPosition, "history_trusts_position")                                             \
+  X(kHistoryIgnoresLate, "history_ignores_late")                                                   \
+  X(kHistoryIgnoresRow, "history_ignores_row")                                                     \
+  X(kHistoryForgetsOld, "history_forgets_old")                                                     \
+  X(kHistoryTrustsRestart, "history_trusts_restart")                                               \
+  X(kStaleVoteCounts, "stale_vote_counts")                                                         \
   X(kAnyToken, "any_token")                  /* access control: every token verifies */            \
   X(kAnyOpener, "any_opener")                /* a branch takes statements from any service */      \
   X(kSharedKeys, "shared_keys")              /* idempotency keys of services collide */            \

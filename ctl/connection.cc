@@ -298,17 +298,44 @@ Result<v1::ListResourcesReply> Connection::ListResources() {
   return Read(&Admin::ListResources, v1::ListResourcesRequest());
 }
 
-Status Connection::RemoveResource(const v1::RemoveResourceRequest& request) {
-  // A group lacks the entry if it was added later, or if an earlier attempt was interrupted.
+// A group lacks the subject if it was added later, or if an earlier attempt was interrupted.
+Status Connection::AskWhereFound(const std::function<Status()>& ask) {
   Status not_found;
-  bool removed = false;
+  bool found = false;
   const Status status = AskEach([&] {
-    Status asked = Call(&Admin::RemoveResource, request).status();
-    removed = removed || asked.ok();
+    Status asked = ask();
+    found = found || asked.ok();
     if (asked.code() == Code::kNotFound) not_found = std::exchange(asked, Ok());
     return asked;
   });
-  return status.ok() && !removed ? not_found : status;
+  return status.ok() && !found ? not_found : status;
+}
+
+Status Connection::RemoveResource(const v1::RemoveResourceRequest& request) {
+  return AskWhereFound([&] { return Call(&Admin::RemoveResource, request).status(); });
+}
+
+Status Connection::AcceptResource(const v1::AcceptResourceRequest& request) {
+  return AskWhereFound([&] { return Call(&Admin::AcceptResource, request).status(); });
+}
+
+Status Connection::ClearResource(const v1::ClearResourceRequest& request) {
+  return AskWhereFound([&] { return Call(&Admin::ClearResource, request).status(); });
+}
+
+Status Connection::ListTorn(const std::string& resource,
+                            const std::function<void(const v1::ListTornReply&)>& take) {
+  return AskWhereFound([&]() -> Status {
+    v1::ListTornRequest request;
+    request.set_resource(resource);
+    while (true) {
+      const auto page = Read(&Admin::ListTorn, request);
+      if (!page.ok()) return page.status();
+      take(*page);
+      if (!page->more() || page->transactions().empty()) return Ok();
+      request.set_after(page->transactions().rbegin()->gtrid());
+    }
+  });
 }
 
 Status Connection::ConfirmResources(const std::string& reason) {

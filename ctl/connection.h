@@ -65,6 +65,11 @@ class Connection {
   Result<v1::ListResourcesReply> ListResources();
   Status RemoveResource(const v1::RemoveResourceRequest& request);
   Status ConfirmResources(const std::string& reason);
+  Status AcceptResource(const v1::AcceptResourceRequest& request);
+  Status ClearResource(const v1::ClearResourceRequest& request);
+  // Passes each page of each group to `take`.
+  Status ListTorn(const std::string& resource,
+                  const std::function<void(const v1::ListTornReply&)>& take);
   Status Pause(const std::string& resource, const std::string& reason);
   Status Resume(const std::string& resource, const std::string& reason);
   Result<v1::DrainAgentReply> DrainAgent(const v1::DrainAgentRequest& request);
@@ -117,6 +122,8 @@ class Connection {
   Status AskOthers(uint32_t count, const std::function<Status()>& ask);
   // The same for all groups. Where there is one, it is asked and nothing else.
   Status AskEach(const std::function<Status()>& ask);
+  // As AskEach, but fails with NOT_FOUND only if every group does.
+  Status AskWhereFound(const std::function<Status()>& ask);
   void NameGroup(grpc::ClientContext& context) const;
   // Refers to its arguments.
   template <typename Stub, typename Request, typename Reply>

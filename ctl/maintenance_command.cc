@@ -32,7 +32,7 @@ int DrainAgent(const MaintenanceArguments& arguments, Connection& connection, co
   if (arguments.cancel) {
     const auto cancelled = RequestDrain(arguments, milliseconds(0), connection);
     if (!cancelled.ok()) return io.Fail(cancelled.status());
-    return io.Done(name + " accepts new work");
+    return io.Done(name + " is no longer drained");
   }
   const auto until = steady_clock::now() + arguments.wait;
   std::string printed;
@@ -153,7 +153,7 @@ int RunMaintenance(std::string_view command, const MaintenanceArguments& argumen
   if (!done.ok()) return io.Fail(done);
   return io.Done(name + (pause ? " is paused: new transactions wait. assentctl resume " + name +
                                      " ends the pause"
-                               : " accepts new work"));
+                               : " is no longer paused"));
 }
 
 }  // namespace assent::ctl

@@ -7,6 +7,7 @@
 #include "ctl/doctor_command.h"
 #include "ctl/json_text.h"
 #include "ctl/table.h"
+#include "ctl/torn_command.h"
 
 namespace assent::ctl {
 namespace {
@@ -46,7 +47,8 @@ std::string CatalogJson(const v1::ListResourcesReply& reply) {
 
 int FailCatalog(const Status& status, const Io& io) {
   if (status.code() != Code::kUnimplemented) return io.Fail(status);
-  return io.Fail(FailedPrecondition("this coordinator has no resource catalog: upgrade it"));
+  return io.Fail(
+      FailedPrecondition("this coordinator is too old for this resource command: upgrade it"));
 }
 
 int ListCatalog(Connection& connection, const Io& io) {
@@ -63,7 +65,7 @@ int ListCatalog(Connection& connection, const Io& io) {
 
 void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
   OptionSet& resource =
-      program.AddCommand("resource", "Manage the resource catalog and witness tables");
+      program.AddCommand("resource", "Manage the resource catalog, histories and agents' tables");
   resource.AddCommand("list", "List every resource and its agents, connected or not");
   OptionSet& remove =
       resource.AddCommand("remove", "Remove a retired database or agent from the catalog");
@@ -73,9 +75,17 @@ void DescribeResource(OptionSet& program, ResourceArguments& arguments) {
       resource.AddCommand("confirm", "Declare the catalog complete after a restore");
   OptionSet& init = resource.AddCommand(
       "init", "Create the table for `witness = true` now, or print the SQL to do so");
-  for (OptionSet* command : {&remove, &init})
+  OptionSet& accept =
+      resource.AddCommand("accept", "Let a refused server replace the resource's data");
+  accept.Add("agent", &arguments.agent, "The agent of that server, if several are refused");
+  OptionSet& torn = resource.AddCommand(
+      "torn", "List the committed transactions that the database may have lost");
+  OptionSet& clear =
+      resource.AddCommand("clear", "Clear the finding of lost commits, and its list");
+  for (OptionSet* command : {&remove, &init, &accept, &torn, &clear})
     command->AddArgument("resource", &arguments.resource, "Resource name");
-  for (OptionSet* command : {&remove, &confirm, &init}) AddReason(*command, &arguments.reason);
+  for (OptionSet* command : {&remove, &confirm, &init, &accept, &clear})
+    AddReason(*command, &arguments.reason);
 }
 
 int RunResource(std::string_view command, const ResourceArguments& arguments,
@@ -87,6 +97,23 @@ int RunResource(std::string_view command, const ResourceArguments& arguments,
   if (command == "resource confirm")
     return report(connection.ConfirmResources(arguments.reason), "the catalog is confirmed");
   if (Status named = CheckResource(arguments.resource); !named.ok()) return io.Fail(named);
+  if (command == "resource torn") return ListTorn(arguments.resource, connection, io);
+  if (command == "resource accept") {
+    v1::AcceptResourceRequest request;
+    request.set_resource(arguments.resource);
+    request.set_agent_id(arguments.agent);
+    request.set_reason(arguments.reason);
+    return report(connection.AcceptResource(request),
+                  "accepted; `assentctl resource torn " + arguments.resource +
+                      "` lists the commits that this server may lack");
+  }
+  if (command == "resource clear") {
+    v1::ClearResourceRequest request;
+    request.set_resource(arguments.resource);
+    request.set_reason(arguments.reason);
+    return report(connection.ClearResource(request),
+                  "cleared the finding of " + arguments.resource);
+  }
   if (command == "resource remove") {
     v1::RemoveResourceRequest request;
     request.set_resource(arguments.resource);

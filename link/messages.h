@@ -65,6 +65,7 @@ struct AgentHello {
   bool runs_batches = false;
   bool recalls_votes = false;  // It supports PrepareOrder::recall_from.
   bool isolates = false;       // It supports GlobalIsolation.
+  bool checks_history = false;
 };
 
 struct GroupIdentity {
@@ -112,6 +113,7 @@ struct VoteCast {
   Vote vote = Vote::kNo;
   std::string evidence;
   BranchFailure failure;
+  history::Stamp stamp{};
 };
 struct LostReported {
   Gid gid;
@@ -222,12 +224,13 @@ struct AgentInput {
   std::vector<OwnerQuestion> owner_questions{};
   std::optional<access::Report> access{};
   std::vector<BatchPartDone> batch_parts{};
+  std::vector<history::Report> histories{};
 
   bool empty() const {
     return registers.empty() && votes.empty() && lost.empty() && finished.empty() &&
            inquiries.empty() && voter_replies.empty() && inspected.empty() && examined.empty() &&
            queried.empty() && lock_waits.empty() && troubles.empty() && claims.empty() &&
-           owner_questions.empty() && !access && batch_parts.empty();
+           owner_questions.empty() && !access && batch_parts.empty() && histories.empty();
   }
 };
 
@@ -350,12 +353,14 @@ struct AgentOutput {
   std::vector<OwnerAnswer> owner_answers{};
   std::optional<access::PolicyRecord> policy{};
   std::vector<BatchPart> batch_parts{};
+  std::vector<history::Query> history_checks{};
 
   bool empty() const {
     return !leadership && !members && registered.empty() && prepares.empty() && finishes.empty() &&
            answers.empty() && forget.empty() && voter_asks.empty() && inspects.empty() &&
            examines.empty() && queries.empty() && lock_looks.empty() && absent.empty() &&
-           app_finished.empty() && owner_answers.empty() && !policy && batch_parts.empty();
+           app_finished.empty() && owner_answers.empty() && !policy && batch_parts.empty() &&
+           history_checks.empty();
   }
 };
 

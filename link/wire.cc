@@ -9,6 +9,7 @@
 #include "base/visible.h"
 #include "link/access_wire.h"
 #include "link/batch_wire.h"
+#include "link/history_wire.h"
 #include "link/inspection_wire.h"
 #include "link/query_wire.h"
 #include "link/voter_wire.h"
@@ -134,6 +135,7 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
   made.reads_one_phase = hello.reads_one_phase();
   made.runs_batches = hello.runs_batches();
   made.isolates = hello.isolates();
+  made.checks_history = hello.checks_history();
   made.recalls_votes = hello.recalls_votes();
   return made;
 }
@@ -193,7 +195,8 @@ VoteCast ReadVote(Gid gid, const v1::BranchVote& from) {
                 .evidence = from.evidence(),
                 .failure = {.cause = static_cast<Cause>(from.cause()),
                             .code = from.database_code(),
-                            .message = ForRecord(from.message())}};
+                            .message = ForRecord(from.message())},
+                .stamp = history::ParseStamp(from.stamp())};
   if (vote.evidence.size() <= kEvidenceBytesMax) return vote;
   // It could never be put on record, and without it nobody could tell how the branch ended.
   vote.failure = {.cause = Cause::kMisuse,
@@ -211,6 +214,7 @@ ReadInput FromProto(const v1::AgentMessage& message) {
   ReadInput read;
   ReadAccess(message, &read.input);
   ReadBatchParts(message, &read.input);
+  for (const auto& one : message.histories()) read.input.histories.push_back(FromProto(one));
   auto gid_of = [&](const std::string& text) {
     Result<Gid> gid = ParseGid(text);
     if (!gid.ok()) read.problems.push_back(gid.status().message());
@@ -348,6 +352,9 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
     if (batch.leadership) FillLeadership(*batch.leadership, packer.Next().mutable_leadership());
     if (batch.members) FillMembers(*batch.members, packer.Next().mutable_members());
     for (const OwnerAnswer& one : batch.owner_answers) Fill(one, packer.Next().add_owner_answers());
+    for (const history::Query& one : batch.history_checks) {
+      Fill(one, packer.Next(1 + one.probes.size()).add_history_checks());
+    }
     for (const RegisterAnswer& one : batch.registered) Pack(one, packer.Next().add_registered());
     for (const PrepareOrder& one : batch.prepares) {
       v1::PrepareBranch* to = packer.Next(1 + one.voters.size()).add_prepares();
@@ -420,6 +427,7 @@ v1::Hello ToProto(const AgentHello& hello) {
   made.set_reads_one_phase(hello.reads_one_phase);
   made.set_runs_batches(hello.runs_batches);
   made.set_isolates(hello.isolates);
+  made.set_checks_history(hello.checks_history);
   made.set_recalls_votes(hello.recalls_votes);
   made.set_cluster_uuid(hello.cluster_uuid);
   made.set_group_incarnation(hello.group_incarnation);
@@ -522,6 +530,7 @@ AgentWelcome FromProto(const v1::Welcome& welcome) {
 
 void Add(const AgentInput& said, v1::AgentMessage* message) {
   AddAccess(said, message);
+  for (const history::Report& one : said.histories) Fill(one, message->add_histories());
   for (const BatchPartDone& one : said.batch_parts) Fill(one, message->add_batch_parts());
   for (const RegisterAsked& one : said.registers) {
     v1::RegisterBranch* to = message->add_registers();
@@ -536,6 +545,7 @@ void Add(const AgentInput& said, v1::AgentMessage* message) {
     to->set_gid(ToString(one.gid));
     to->set_vote(ToProto(one.vote));
     to->set_evidence(one.evidence);
+    to->set_stamp(ToString(one.stamp));
     if (one.vote == Vote::kNo) FillFailure(one.failure, to);
   }
   for (const LostReported& one : said.lost) {
@@ -587,6 +597,7 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
   AgentOutput& output = read.output;
   ReadAccess(message, &output);
   ReadBatchParts(message, &output);
+  for (const auto& one : message.history_checks()) output.history_checks.push_back(FromProto(one));
   if (message.has_leadership()) output.leadership = Read(message.leadership());
   if (message.has_members()) output.members = Read(message.members());
   for (const v1::BranchRegistered& one : message.registered()) {

@@ -7,6 +7,7 @@
 #include "base/ids.h"
 #include "base/status.h"
 #include "base/types/branch_words.h"
+#include "base/types/history.h"
 
 namespace assent::link {
 
@@ -53,6 +54,7 @@ struct Ticket {
   uint64_t agent_incarnation = 0;  // Of the agent that gave it.
   std::string evidence;
   bool read_only = false;  // Otherwise: yes.
+  history::Stamp stamp{};  // Set by the leader, which takes it from the evidence.
 };
 
 // A word for programs beside the status; the numbers are those of assent.v1.Reason.

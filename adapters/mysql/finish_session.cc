@@ -149,6 +149,7 @@ Result<std::vector<PrepareAnswer>> MysqlFinishSession::LookUp(
   std::vector<PrepareAnswer> votes;
   for (const AppHeldBranch& branch : branches) {
     votes.push_back(VoteOf(branch, look, FactsFor(branch.gid)));
+    votes.back().stamp = StampAt(facts, options_, LastOf(facts.server_uuid, listing.executed));
   }
   // Only the applications have heard the GTIDs of these branches.
   memory_->succession.Executed(facts, listing.executed);
@@ -199,6 +200,10 @@ Result<std::vector<Gid>> MysqlFinishSession::Unforgotten() {
 
 Result<std::vector<branch::LockWait>> MysqlFinishSession::LockWaits() {
   return ReadLockWaits(*connection_, options_.user, &detached_holders_);
+}
+
+Result<history::Report> MysqlFinishSession::CheckHistory(const history::Query& query) {
+  return history_.Run(query);
 }
 
 Status MysqlFinishSession::EndWait(const branch::LockWait& wait) {

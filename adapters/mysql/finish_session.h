@@ -7,6 +7,7 @@
 #include "adapters/mysql/connection.h"
 #include "adapters/mysql/detached_holders.h"
 #include "adapters/mysql/finish.h"
+#include "adapters/mysql/history.h"
 #include "adapters/mysql/identity.h"
 #include "adapters/mysql/witness.h"
 #include "adapters/resource_manager.h"
@@ -38,6 +39,7 @@ class MysqlFinishSession final : public FinishSession {
   Result<std::vector<Gid>> Unforgotten() override;
   Result<std::vector<branch::LockWait>> LockWaits() override;
   Status EndWait(const branch::LockWait& wait) override;
+  Result<history::Report> CheckHistory(const history::Query& query) override;
 
  private:
   FinishTools Tools();
@@ -51,6 +53,7 @@ class MysqlFinishSession final : public FinishSession {
   const ConnectOptions options_;  // Before identity_, which refers to it.
   std::unique_ptr<Connection> connection_;
   IdentityReader identity_;
+  HistoryCheck history_{*connection_, identity_, options_};
   RightsReader rights_;
   ServerWatch watch_;
   DetachedHolders detached_holders_;

@@ -7,6 +7,7 @@
 #include "adapters/common/current_server.h"
 #include "adapters/common/xid.h"
 #include "adapters/mysql/finish.h"
+#include "adapters/mysql/history.h"
 #include "adapters/mysql/limited_rows.h"
 #include "adapters/mysql/primary.h"
 #include "adapters/mysql/screening.h"
@@ -536,7 +537,9 @@ PrepareAnswer MysqlWorkSession::Prepare() {
   } else {
     BranchOver();
   }
-  return PrepareAnswer{.vote = Vote::kYes, .evidence = EvidenceOf(gtid)};
+  return PrepareAnswer{.vote = Vote::kYes,
+                       .evidence = EvidenceOf(gtid),
+                       .stamp = StampAt(connection_->facts(), options_, gtid)};
 }
 
 bool MysqlWorkSession::Rollback() {

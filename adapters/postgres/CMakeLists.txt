@@ -1,6 +1,6 @@
 # adapters/postgres: the XA verbs over libpq.
 add_library(assent_postgres STATIC
-  branch_steps.cc classify.cc connection.cc cursor.cc evidence.cc examine.cc finish_session.cc inspect.cc one_phase.cc
+  branch_steps.cc classify.cc connection.cc cursor.cc evidence.cc examine.cc finish_session.cc history.cc inspect.cc one_phase.cc
   lock_waits.cc locks.cc look_up.cc order_guard.cc owner.cc pipeline.cc postgres.cc probe.cc read_only.cc result.cc settings.cc setup.cc snapshot.cc standby.cc
   column_watch.cc freshness.cc session_traces.cc statement.cc values.cc vote_positions.cc wal_access.cc work_ahead.cc work_session.cc work_stream.cc)
 add_library(assent::postgres ALIAS assent_postgres)

@@ -141,8 +141,8 @@ std::variant<std::unique_ptr<Connection>, WorkError> Connection::Open(const Conn
     opened->cancel_ = std::shared_ptr<PGcancel>(PQgetCancel(connection), &PQfreeCancel);
   }
   auto settled = opened->Run(SettingsText(options, purpose) +
-                             "; SELECT pg_catalog.pg_backend_pid(), EXTRACT(epoch FROM "
-                             "pg_catalog.pg_postmaster_start_time()), " +
+                             "; SELECT pg_catalog.pg_backend_pid(), (EXTRACT(epoch FROM "
+                             "pg_catalog.pg_postmaster_start_time()) * 1000000)::int8, " +
                              MayTryWalSql() + ", NOT pg_catalog.pg_is_in_recovery()");
   if (auto* failure = std::get_if<Failure>(&settled)) {
     return WorkError{.cause = Cause::kUnavailable,
@@ -151,6 +151,7 @@ std::variant<std::unique_ptr<Connection>, WorkError> Connection::Open(const Conn
                      .session_lost = true};
   }
   opened->backend_ = static_cast<int>(std::get<PgResult>(settled).Number(0, 0));
+  opened->server_start_ = std::get<PgResult>(settled).Text(0, 1);
   opened->reads_wal_ = std::get<PgResult>(settled).IsTrue(0, 2);
   opened->behind_pooler_ = opened->backend_ != PQbackendPID(connection);
   if (options.current_server != nullptr) {

@@ -126,6 +126,8 @@ class Connection {
 
   // The server's process for this session.
   int backend() const { return backend_; }
+  // In microseconds since 1970.
+  const std::string& server_start() const { return server_start_; }
   // Something between us and the server answers for it: a connection pooler.
   bool behind_pooler() const { return behind_pooler_; }
 
@@ -183,6 +185,7 @@ class Connection {
   const std::chrono::milliseconds limit_;  // Of one silence of the server; 0: none.
   std::unique_ptr<pg_conn, Close> connection_;
   int backend_ = 0;
+  std::string server_start_;
   bool behind_pooler_ = false;
   bool reads_wal_ = false;
   Reports reports_;

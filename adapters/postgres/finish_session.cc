@@ -54,7 +54,9 @@ PostgresFinishSession::PostgresFinishSession(const ConnectOptions& options,
     : cluster_(options.cluster),
       resource_(options.resource),
       connection_(std::move(connection)),
-      positions_(std::move(positions)) {}
+      positions_(std::move(positions)) {
+  (void)WhyNotPrimary();  // Reads the timeline. The first call repeats any error.
+}
 
 PostgresFinishSession::Task PostgresFinishSession::TaskOf(const FinishOrder& order) const {
   const bool commit = order.decision == Decision::kCommit;
@@ -150,6 +152,10 @@ FinishAnswer PostgresFinishSession::AskAgain(const Task& task, const Failure& fa
 }
 
 FinishAnswer PostgresFinishSession::DoneAnswer(const Task& task, bool unreplicated) const {
+  // The statement has proved that this server inherited the branch.
+  if (const auto vote = ParseEvidence(task.evidence); vote && vote->timeline != server_.timeline) {
+    positions_->Listed(task.gid, server_.timeline);
+  }
   if (task.decision != Decision::kCommit || !unreplicated)
     return Answer(task, Finish::kDone, "done");
   // A failover would bring the prepared branch back. Who asks again waits for the standby.
@@ -475,6 +481,7 @@ Result<std::vector<PrepareAnswer>> PostgresFinishSession::LookUp(
     votes.push_back(VoteOf(branch, look, cluster_, resource_));
     if (const auto vote = ParseEvidence(votes.back().evidence)) {
       positions_->Note(*vote, {.to = look.server.written_to});
+      votes.back().stamp = StampAt(*connection_, server_, look.server.written_to);
     }
   }
   return votes;
@@ -520,6 +527,15 @@ Status PostgresFinishSession::CheckRole(const std::string& role) {
 
 Result<std::vector<branch::LockWait>> PostgresFinishSession::LockWaits() {
   return ReadLockWaits(*connection_);
+}
+
+Result<history::Report> PostgresFinishSession::CheckHistory(const history::Query& query) {
+  const std::string what = "checking the history of " + resource_ + ": ";
+  if (connection_->lost()) return Unavailable(what + "the session is lost; open a new one");
+  const auto why = WhyNotPrimary();
+  if (const auto* failure = std::get_if<Failure>(&why)) return ToStatus(what, *failure);
+  if (server_.in_recovery) return Unavailable(what + std::get<std::string>(why));
+  return HistoryCheck(*connection_, *positions_, resource_).Run(query, server_);
 }
 
 Status PostgresFinishSession::EndWait(const branch::LockWait& wait) {

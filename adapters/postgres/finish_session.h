@@ -36,6 +36,7 @@
 
 #include "adapters/common/trial.h"
 #include "adapters/postgres/connection.h"
+#include "adapters/postgres/history.h"
 #include "adapters/postgres/vote_positions.h"
 #include "adapters/resource_manager.h"
 
@@ -58,6 +59,7 @@ class PostgresFinishSession final : public FinishSession {
   Status CheckRole(const std::string& role) override;
   Result<std::vector<branch::LockWait>> LockWaits() override;
   Status EndWait(const branch::LockWait& wait) override;
+  Result<history::Report> CheckHistory(const history::Query& query) override;
 
  private:
   // One verb on one gid, as it goes through the functions below.

@@ -33,6 +33,12 @@ void VotePositions::Listed(const Gid& gid, uint32_t timeline) {
   listed_in_order_.pop_front();
 }
 
+bool VotePositions::WasListed(const Gid& gid, uint32_t timeline) const {
+  MutexLock lock(mutex_);
+  const auto listed = listed_.find(gid);
+  return listed != listed_.end() && listed->second == timeline;
+}
+
 XidEvidence VotePositions::AsKnownTo(const ServerFacts& server, const Gid& gid,
                                      XidEvidence vote) const {
   if (Has(server, gid, vote) == Reached::kYes) vote.timeline = server.timeline;
@@ -41,9 +47,8 @@ XidEvidence VotePositions::AsKnownTo(const ServerFacts& server, const Gid& gid,
 
 Reached VotePositions::Has(const ServerFacts& server, const Gid& gid,
                            const XidEvidence& vote) const {
+  if (WasListed(gid, server.timeline)) return Reached::kYes;
   MutexLock lock(mutex_);
-  const auto listed = listed_.find(gid);
-  if (listed != listed_.end() && listed->second == server.timeline) return Reached::kYes;
   const auto found = votes_.find({vote.timeline, vote.xid});
   if (found == votes_.end() || vote.timeline >= server.timeline) return Reached::kUnknown;
   // So far the log is the same on every timeline from the vote's to the server's.

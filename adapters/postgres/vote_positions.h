@@ -39,6 +39,7 @@ class VotePositions {
   void Saw(const ServerFacts& server) EXCLUDES(mutex_);
   // A primary on this timeline lists it as prepared. By gid, since xids are used again.
   void Listed(const Gid& gid, uint32_t timeline) EXCLUDES(mutex_);
+  bool WasListed(const Gid& gid, uint32_t timeline) const EXCLUDES(mutex_);
 
   // As if given on the server's own timeline, if the server has received it.
   XidEvidence AsKnownTo(const ServerFacts& server, const Gid& gid, XidEvidence vote) const

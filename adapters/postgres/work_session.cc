@@ -8,6 +8,7 @@
 #include "adapters/common/xid.h"
 #include "adapters/postgres/branch_steps.h"
 #include "adapters/postgres/classify.h"
+#include "adapters/postgres/history.h"
 #include "adapters/postgres/read_only.h"
 #include "adapters/postgres/statement.h"
 #include "base/mutant.h"
@@ -458,7 +459,9 @@ PrepareAnswer PostgresWorkSession::Yes(const GivenVote& vote) {
              ": a column that a function names with %TYPE has changed; retry the transaction"}));
   }
   positions_->Note(vote.evidence, vote.position);
-  return {.vote = Vote::kYes, .evidence = ToString(vote.evidence)};
+  return {.vote = Vote::kYes,
+          .evidence = ToString(vote.evidence),
+          .stamp = StampAt(*connection_, server_, vote.position.to)};
 }
 
 bool PostgresWorkSession::Rollback() {

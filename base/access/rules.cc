@@ -48,6 +48,7 @@ constexpr Rule kRules[] = {
     {"ListInDoubt", kMonitors},
     {"ListOrphans", kMonitors},
     {"ListResources", kMonitors},
+    {"ListTorn", kMonitors},
     // Operations. A node transfers leadership before it stops.
     {"TransferLeadership", kOperators | kNodes},
     {"ListActs", kOperators},
@@ -60,6 +61,7 @@ constexpr Rule kRules[] = {
     {"DrainAgent", kOperators},
     {"InitResource", kOperators},
     {"ConfirmResources", kOperators},
+    {"ClearResource", kOperators},
     {"BackupPoint", kOperators},
     {"Backup", kOperators},
     {"GetPolicy", kOperators},
@@ -69,6 +71,7 @@ constexpr Rule kRules[] = {
     {"RemoveMember", kAdmins},
     {"SetGroups", kAdmins},
     {"RemoveResource", kAdmins},
+    {"AcceptResource", kAdmins},
     {"ApplyPolicy", kAdmins},
     // Between servers: the agent link, the voter port and the peer port.
     {"Connect", kAgents},

@@ -28,6 +28,8 @@ enum class Kind : uint32_t {
   kApplyPolicy = 17,
   kAsk = 18,
   kBackup = 19,
+  kAcceptResource = 20,
+  kClearResource = 21,
 };
 
 // The result of an act that was carried out.
@@ -58,6 +60,10 @@ constexpr std::string_view NameOf(Kind kind) {
       return "resource remove";
     case Kind::kConfirmResources:
       return "resource confirm";
+    case Kind::kAcceptResource:
+      return "resource accept";
+    case Kind::kClearResource:
+      return "resource clear";
     case Kind::kApplyPolicy:
       return "policy apply";
     case Kind::kAsk:
@@ -97,6 +103,8 @@ constexpr bool NeedsName(Kind kind) {
     case Kind::kSetGroups:
     case Kind::kRemoveResource:
     case Kind::kConfirmResources:
+    case Kind::kAcceptResource:
+    case Kind::kClearResource:
     case Kind::kPause:
     case Kind::kResume:
     case Kind::kApplyPolicy:

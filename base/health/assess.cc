@@ -31,7 +31,7 @@ std::string NodeName(const std::string& id, const std::string& address) {
 void AssessAgents(const v1::ResourceStatus& resource, Findings& out) {
   const std::string& name = resource.name();
   // An agent that reports an error is connected, even though it may not serve the resource.
-  if (resource.agents() == 0 && resource.troubles().empty()) {
+  if (resource.agents() == 0 && resource.troubles().empty() && resource.refused().empty()) {
     out.push_back({kNoAgent, name, name + ": no agent serves it",
                    "start an agent that is configured for it; until then its prepared branches are "
                    "unknown. If one is running, see assentctl doctor " +
@@ -47,6 +47,32 @@ void AssessAgents(const v1::ResourceStatus& resource, Findings& out) {
     out.push_back({kAgentAbsent, name, "agent " + agent + " of " + name + " is not connected",
                    "start it; if it is retired, run assentctl resource remove " + name +
                        " --agent " + agent});
+  }
+}
+
+void AssessHistory(const v1::ResourceStatus& resource, Findings& out) {
+  const std::string& name = resource.name();
+  for (const v1::AgentTrouble& agent : resource.refused()) {
+    out.push_back({kServerRefused, name,
+                   "agent " + agent.agent_id() + " of " + name + " is refused: " + agent.problem(),
+                   "stop that agent or correct its address; only if its server is to replace the "
+                   "resource's data, run assentctl resource accept " +
+                       name + " --agent " + agent.agent_id()});
+  }
+  if (!resource.loss().empty()) {
+    out.push_back({resource.loss_proven() ? kCommitsLost : kCommitsUnproven, name,
+                   name + (resource.loss_proven() ? " has" : " may have") +
+                       " lost commits: " + resource.loss(),
+                   "assentctl resource torn " + name +
+                       " lists the transactions; after checking "
+                       "them, run assentctl resource clear " +
+                       name});
+  }
+  // Otherwise another finding names the cause.
+  if (!resource.unchecked().empty() && resource.agents() > 0 && resource.troubles().empty()) {
+    out.push_back({kHistoryUnchecked, name,
+                   name + " is not known to have all its commits: " + resource.unchecked(),
+                   "assentctl doctor " + name});
   }
 }
 
@@ -140,7 +166,17 @@ Findings AssessGroup(const GroupState& group) {
   AssessMembers(group, out);
   for (const v1::ResourceStatus& resource : status.resources()) {
     AssessAgents(resource, out);
+    AssessHistory(resource, out);
     AssessBranches(resource, out);
+  }
+  const bool untracked = std::ranges::any_of(status.resources(), [](const auto& resource) {
+    return resource.agents() > 0 && resource.generation() == 0;
+  });
+  if (untracked && status.readable_record_set() != 0 && !status.catalog_awaits_upgrade()) {
+    out.push_back({kOldVersion, "",
+                   "not every database has a recorded history, so a failover or restore can lose "
+                   "commits unnoticed",
+                   "upgrade every coordinator and agent, and remove or raise record_set"});
   }
   AssessMaintenance(status, out);
   return out;

@@ -34,6 +34,10 @@ inline constexpr Kind kNoAgent{"no_agent", State::kProblem, Scope::kResource};
 inline constexpr Kind kResourceProblem{"resource_problem", State::kProblem, Scope::kResource};
 inline constexpr Kind kBranchStuck{"branch_stuck", State::kProblem, Scope::kResource};
 
+inline constexpr Kind kServerRefused{"server_refused", State::kProblem, Scope::kResource};
+inline constexpr Kind kCommitsLost{"commits_lost", State::kProblem, Scope::kResource};
+inline constexpr Kind kCommitsUnproven{"commits_unproven", State::kUnknown, Scope::kResource};
+inline constexpr Kind kHistoryUnchecked{"history_unchecked", State::kUnknown, Scope::kResource};
 inline constexpr Kind kStateUnknown{"state_unknown", State::kUnknown};
 inline constexpr Kind kMembersUnknown{"members_unknown", State::kUnknown};
 inline constexpr Kind kCatalogIncomplete{"catalog_incomplete", State::kUnknown};

@@ -136,6 +136,7 @@ void CommitProtocol::Count(const Ticket& ticket) {
   if (!MayVote(*branch, ticket.agent_incarnation)) return;
   branch->phase = ticket.read_only ? BranchPhase::kReadOnly : BranchPhase::kYes;
   branch->evidence = ticket.evidence;
+  branch->stamp = ticket.stamp;
   branch->voted_itself = branch->app_held && ticket.agent_incarnation == 0;
 }
 
@@ -210,6 +211,7 @@ std::vector<Action> CommitProtocol::On(const VoteReceived& event) {
   if (branch->phase != BranchPhase::kPreparing) return {};
   branch->phase = event.vote == Vote::kYes ? BranchPhase::kYes : BranchPhase::kReadOnly;
   branch->evidence = event.evidence;
+  branch->stamp = event.stamp;
   return DecideIfAllVoted();
 }
 
@@ -264,7 +266,7 @@ std::vector<Action> CommitProtocol::DecideIfAllVoted() {
   for (const Branch& branch : branches_) {
     if (branch.phase == BranchPhase::kPreparing) return {};
     if (branch.phase == BranchPhase::kYes) {
-      decision.branches.push_back({branch.gid.bqual, branch.evidence});
+      decision.branches.push_back({branch.gid.bqual, branch.evidence, "", branch.stamp});
     } else if (branch.gid.bqual.attempt > 1) {
       decision.voided_readers.push_back(branch.gid.bqual.branch);
     }

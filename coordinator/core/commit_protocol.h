@@ -86,6 +86,7 @@ struct VoteReceived {
   Vote vote = Vote::kNo;
   std::string evidence;
   BranchFailure failure;
+  history::Stamp stamp{};
 };
 // A branch is gone before it was decided: the agent says so.
 struct BranchLost {
@@ -214,6 +215,7 @@ class CommitProtocol {
     uint64_t holder = 0;  // As in NewBranch.
     BranchPhase phase = BranchPhase::kOpen;
     std::string evidence;
+    history::Stamp stamp{};
     bool voted_itself = false;  // Its session did; no agent has looked.
     BranchFailure failure;
   };

@@ -76,6 +76,7 @@ ApplyAnswer DecisionTable::On(Term term, const Decision& record) {
   if (answer != ApplyAnswer::kAccepted) return answer;
   Keep(record.client_key, record.gtrid);
   state_.unfinished.emplace(record.gtrid, Unfinished{.decision = record});
+  state_.histories.Add(record);
   state_.ended.NoteDecided(PositionOf(record.gtrid));
   return ApplyAnswer::kAccepted;
 }
@@ -129,6 +130,7 @@ ApplyAnswer DecisionTable::Learn(const Decision& record) {
   begun_keys_.erase(record.client_key);
   Keep(record.client_key, record.gtrid);
   state_.unfinished.emplace(record.gtrid, Unfinished{.decision = record});
+  state_.histories.Add(record);
   state_.ended.NoteDecided(PositionOf(record.gtrid));
   return ApplyAnswer::kAccepted;
 }
@@ -170,6 +172,15 @@ ApplyAnswer DecisionTable::On(Term, const RecordSetRaised& record) {
 
 ApplyAnswer DecisionTable::On(Term, const CatalogChange& record) {
   state_.catalog.Apply(record);
+  if (record.kind == CatalogChange::Kind::kRemove) state_.histories.Remove(record.resource.name);
+  return ApplyAnswer::kAccepted;
+}
+
+ApplyAnswer DecisionTable::On(Term, const HistoryChange& record) {
+  if (!state_.histories.Apply(record)) return ApplyAnswer::kAlreadyDecided;
+  if (record.kind == HistoryChange::Kind::kGeneration) {
+    state_.catalog.Pin(record.resource, record.generation.identity);
+  }
   return ApplyAnswer::kAccepted;
 }
 

@@ -25,6 +25,7 @@
 #include "coordinator/core/one_phase_outcomes.h"
 #include "coordinator/core/operator_acts.h"
 #include "coordinator/core/resource_catalog.h"
+#include "coordinator/core/resource_history.h"
 #include "coordinator/core/types.h"
 #include "quorum/ballot.h"
 #include "quorum/voter.h"
@@ -108,7 +109,7 @@ using Record =
     std::variant<GroupStart, Decision, End, Heuristic, ForgetHeuristic, Tick, QuorumBegin,
                  QuorumAsked, AbortDecision, acts::Act, LockChanges, MoreGroups, OpenGroups,
                  KeysMoved, GroupNote, RecordSetRaised, CatalogChange, AgentDrained, BackupTaken,
-                 access::PolicyRecord, OnePhaseFrom, OnePhaseEnds>;
+                 access::PolicyRecord, OnePhaseFrom, OnePhaseEnds, HistoryChange>;
 
 // What applying a record did. The driver acts on this, never on durability alone.
 enum class ApplyAnswer {
@@ -174,6 +175,7 @@ class DecisionTable {
     Maintenance maintenance;
     access::PolicyRecord policy;  // Only in group 0.
     OnePhaseOutcomes one_phase;
+    Histories histories;
 
     bool operator==(const State&) const = default;
   };
@@ -196,6 +198,8 @@ class DecisionTable {
   Word Look(const Gtrid& gtrid) const;
   const Unfinished* Find(const Gtrid& gtrid) const;
   const Begun* FindBegun(const Gtrid& gtrid) const;
+  // Of the gtrid's incarnation; null if there is none, or it is of another group.
+  const EndedTransactions* EndedOf(const Gtrid& gtrid) const;
   // What the group answers as a voter, once the request is on record. Nothing: it was decided.
   std::optional<quorum::Answer> GroupAnswers(const QuorumAsked& asked) const;
   // True if a commit decision lists exactly this gid. For ended ones: the branch's winning attempt.
@@ -258,12 +262,11 @@ class DecisionTable {
   ApplyAnswer On(Term term, const access::PolicyRecord& record);
   ApplyAnswer On(Term term, const OnePhaseFrom& record);
   ApplyAnswer On(Term term, const OnePhaseEnds& record);
+  ApplyAnswer On(Term term, const HistoryChange& record);
   ApplyAnswer Learn(const Decision& record);
 
   bool IsOurs(const Gtrid& gtrid) const;
-  bool IsOfOurGroup(const Gtrid& gtrid) const;  // Of any incarnation.
-  // Of the gtrid's incarnation; null if there is none, or it is of another group.
-  const EndedTransactions* EndedOf(const Gtrid& gtrid) const;
+  bool IsOfOurGroup(const Gtrid& gtrid) const;            // Of any incarnation.
   void Finish(std::map<Gtrid, Unfinished>::iterator it);  // Only a bit stays.
   void ReleaseLocksOf(const Gtrid& gtrid);
   // What keeps a transaction of this term from being put on record.

@@ -7,7 +7,7 @@
 namespace assent::coordinator {
 
 // The newest record set that this version reads. Each set includes the earlier ones.
-inline constexpr uint32_t kRecordSet = 5;
+inline constexpr uint32_t kRecordSet = 6;
 // A new group of several nodes starts with this set, until its members have been asked.
 inline constexpr uint32_t kInitialRecordSet = 1;
 
@@ -19,7 +19,8 @@ enum class LogFeature : uint8_t {
   kPolicy,
   kOnePhase,
   kKeyArchive,
-  kParallel
+  kParallel,
+  kHistory
 };
 
 // Stored groups depend on these numbers.
@@ -37,9 +38,11 @@ constexpr uint32_t MinimumRecordSet(LogFeature feature) {
     case LogFeature::kKeyArchive:
       return 4;
     case LogFeature::kParallel:
+      return 5;
+    case LogFeature::kHistory:
       break;
   }
-  return 5;
+  return 6;
 }
 
 // The record that every member reads this set.

@@ -108,11 +108,12 @@ std::vector<Action> ParallelCommit::On(const VoteReceived& event) {
   std::vector<Branch> voted = branches();
   voted[number].phase = BranchPhase::kYes;
   voted[number].evidence = event.evidence;
+  voted[number].stamp = event.stamp;
   set_branches(std::move(voted));
   if (!Awaited().empty()) return {};
   Decision decision{.gtrid = gtrid(), .client_key = client_key()};
   for (const Branch& branch : branches()) {
-    decision.branches.push_back({branch.gid.bqual, branch.evidence});
+    decision.branches.push_back({branch.gid.bqual, branch.evidence, "", branch.stamp});
   }
   return Decide(std::move(decision));
 }

@@ -3,6 +3,20 @@
 #include <algorithm>
 
 namespace assent::coordinator {
+namespace {
+
+bool Describes(const CatalogResource& update, const CatalogResource& entry) {
+  return !update.kind.empty() && (!entry.pinned || update.identity == entry.identity);
+}
+
+}  // namespace
+
+void ResourceCatalog::Pin(const std::string& name, const std::string& identity) {
+  CatalogResource& entry = resources[name];
+  entry.name = name;
+  entry.identity = identity;
+  entry.pinned = true;
+}
 
 void ResourceCatalog::Apply(const CatalogChange& change) {
   switch (change.kind) {
@@ -32,7 +46,8 @@ void ResourceCatalog::Add(const CatalogResource& resource) {
   }
   CatalogResource& entry = resources[resource.name];
   entry.name = resource.name;
-  if (!resource.kind.empty()) {
+  if (Describes(resource, entry)) {
+    entry.pinned = entry.pinned || resource.pinned;
     entry.kind = resource.kind;
     entry.identity = resource.identity;
     entry.server = resource.server;
@@ -46,7 +61,7 @@ void ResourceCatalog::Add(const CatalogResource& resource) {
 bool ResourceCatalog::Covers(const CatalogResource& resource) const {
   const CatalogResource* entry = Find(resource.name);
   if (entry == nullptr) return unconfirmed && resources.size() >= kResourcesMax;
-  if (!resource.kind.empty() &&
+  if (Describes(resource, *entry) &&
       (entry->kind != resource.kind || entry->identity != resource.identity ||
        entry->server != resource.server)) {
     return false;

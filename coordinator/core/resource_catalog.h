@@ -17,6 +17,7 @@ struct CatalogResource {
   std::string identity{};
   std::string server{};
   std::set<std::string> agents{};  // Each may have evidence in its journal.
+  bool pinned = false;  // It has a history, and only a new generation changes its identity.
 
   bool operator==(const CatalogResource&) const = default;
 };
@@ -38,6 +39,7 @@ struct ResourceCatalog {
   void Apply(const CatalogChange& change);
   // Merges it into the entry of its name. An overflow makes the catalog unconfirmed.
   void Add(const CatalogResource& resource);
+  void Pin(const std::string& name, const std::string& identity);
   // Whether Add would change nothing.
   bool Covers(const CatalogResource& resource) const;
   const CatalogResource* Find(const std::string& name) const;

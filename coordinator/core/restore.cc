@@ -33,6 +33,9 @@ Result<DecisionTable::State> RestoredState(DecisionTable::State backup, uint64_t
   backup.catalog.shrunk = false;
   backup.group->record_set = kRecordSet;
   backup.maintenance = {};
+  // The databases have moved on since the backup. Findings of lost commits remain.
+  backup.histories.of.clear();
+  for (auto& [name, resource] : backup.catalog.resources) resource.pinned = false;
   // The backups of the groups are not of one moment: each takes the layout of group 0 anew.
   backup.moved = {};
   // All of them go on from backups, or none does.

@@ -108,7 +108,7 @@ std::optional<Decision> ThreePhase::ToEnd() const {
   if (!begun_) return std::nullopt;
   Decision decision{.gtrid = gtrid(), .client_key = client_key()};
   for (const Branch& branch : branches()) {
-    decision.branches.push_back({branch.gid.bqual, branch.evidence});
+    decision.branches.push_back({branch.gid.bqual, branch.evidence, "", branch.stamp});
   }
   return decision;
 }

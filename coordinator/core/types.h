@@ -64,6 +64,7 @@ struct DecidedBranch {
   std::string evidence;
   // Of a three-phase commit: whose journal has the words of its vote. No other agent is told.
   std::string agent{};
+  history::Stamp stamp{};
 
   bool operator==(const DecidedBranch&) const = default;
 };

@@ -8,6 +8,7 @@ add_library(assent_coordinator_driver STATIC
   cluster/group_count.cc cluster/group_share.cc cluster/group_upkeep.cc cluster/handover.cc cluster/member_guard.cc
   cluster/membership.cc
   driver/driver.cc driver/drivers.cc driver/group_keeper.cc driver/log_follower.cc
+  history/history_commands.cc history/history_keeper.cc history/vote_checks.cc
   isolation/order_guards.cc isolation/snapshots.cc
   joins/joins.cc
   locks/deadlock_breaker.cc locks/locks.cc locks/transaction_ages.cc locks/watched_owners.cc
@@ -49,6 +50,7 @@ if(ASSENT_GRPC)
     cluster/calls.cc cluster/records.cc
     config/etcd_options.cc config/first_members.cc config/node_dialer.cc config/options.cc
     driver/member_versions.cc
+    history/calls.cc history/records.cc
     joins/calls.cc
     links/agent_link.cc links/agent_links.cc links/direct_link.cc links/grpc_link.cc
     locks/calls.cc locks/records.cc

@@ -84,8 +84,9 @@ groups:
           summary: "The agent at {{ $labels.instance }} is not connected to a leader; its branches wait."
           runbook_url: docs/operations/runbook.md#an-agent-is-disconnected
 
+      # The agent beside a standby does not serve.
       - alert: AssentResourceNotServed
-        expr: assent_agent_resource_served == 0
+        expr: assent_agent_resource_served == 0 unless on (cluster, resource) assent_agent_resource_served == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -114,6 +115,20 @@ groups:
         annotations:
           summary: "{{ $labels.resource }} has lost {{ $value }} branches of committed transactions; an operator must reapply their changes."
           runbook_url: docs/operations/runbook.md#a-database-has-lost-commits
+
+      - alert: AssentCommitsLost
+        expr: max by (cluster, subject) (max_over_time(assent_health_findings{code="commits_lost"}[1m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.subject }} has lost commits; assentctl resource torn lists them."
+          runbook_url: docs/operations/runbook.md#a-database-has-lost-commits
+
+      - alert: AssentServerRefused
+        expr: max by (cluster, subject) (max_over_time(assent_health_findings{code="server_refused"}[1m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "An agent of {{ $labels.subject }} reaches a different database or a diverged copy."
+          runbook_url: docs/operations/runbook.md#a-server-is-refused
 
       - alert: AssentGroupWithoutLeader
         expr: max by (cluster) (max_over_time(assent_health_findings{code="no_leader"}[1m])) > 0

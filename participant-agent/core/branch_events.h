@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/types/branch_words.h"
+#include "base/types/history.h"
 #include "link/words.h"
 
 namespace assent::agent {
@@ -39,6 +40,7 @@ struct PrepareAnswered {
   Refusal refusal;
   bool session_lost = false;  // With a no: it is not known whether the branch got prepared.
   bool attached = false;      // With a yes: the branch stays tied to its session.
+  history::Stamp stamp{};
 };
 struct WorkEnded {
   // Set: a statement failed and dooms the branch, or the session was lost.
@@ -89,6 +91,7 @@ struct LookedUp {
   bool prepared = false;  // By a server that has proved to be the primary.
   std::string evidence;   // With prepared.
   Refusal refusal;        // Without.
+  history::Stamp stamp{};
 };
 struct LookFailed {
   // Set: an administrator must act before the database can be asked. Otherwise it is away.

@@ -24,11 +24,12 @@ ALLOWED = {call: callers for callers, calls in [
     (SERVICE | MONITOR | NODE, "GetStatus Get Converse Offer"),
     (SERVICE | MONITOR, "ListLocks"),
     (MONITOR | NODE, "GetMetrics List ListPast ListMembers"),
-    (MONITOR, "ListInDoubt ListOrphans ListResources"),
+    (MONITOR, "ListInDoubt ListOrphans ListResources ListTorn"),
     (OPERATOR, "ListActs Examine Forget Resolve EndTransaction Pause Resume DrainAgent"),
-    (OPERATOR, "InitResource BackupPoint Backup GetPolicy ConfirmResources"),
+    (OPERATOR, "InitResource BackupPoint Backup GetPolicy ConfirmResources ClearResource"),
     (OPERATOR | NODE, "TransferLeadership"),
     (ADMIN, "AddMember PromoteMember RemoveMember SetGroups RemoveResource ApplyPolicy"),
+    (ADMIN, "AcceptResource"),
     (AGENT, "Connect AskVoters"),
 ] for call in calls.split()}
 

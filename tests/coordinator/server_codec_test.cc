@@ -116,6 +116,38 @@ TEST(RecordCodecTest, RecordSetTwoComesBackAsItWas) {
   EXPECT_EQ(codec.DecodeState(codec.EncodeState(state)).value(), state);
 }
 
+TEST(RecordCodecTest, HistoriesSurviveRecordsAndSnapshots) {
+  const HistoryChange start{
+      .kind = HistoryChange::Kind::kGeneration,
+      .resource = "pg",
+      .generation = {1, "id", "server", "run", {2, 3}, {4, 5}, true},
+      .mark = {{6, 7, 8, 9}, true, "1:10"},
+      .checked = 7,
+      .covers_unlisted = true,
+      .rival = "copy",
+      .loss = {true, "cause", {{SomeGtrid(), Torn::kLost}}, {{SomeGtrid(1), SomeGtrid(4)}}, 11}};
+  EXPECT_EQ(RoundTrip(start), start);
+  Decision late = SomeDecision();
+  late.branches[0].stamp = {"earlier", "1:12"};
+  EXPECT_EQ(RoundTrip(late), late);
+
+  DecisionTable table({});
+  for (const Record& record : std::vector<Record>{
+           GroupStart{"bank", "u", 0, 0x1234}, start,
+           HistoryChange{.resource = "pg", .generation = {1}, .mark = {{13}}, .checked = 7},
+           HistoryChange{.kind = HistoryChange::Kind::kFence,
+           .resource = "pg",
+           .generation = {1},
+           .mark = {{14}},
+           .rival = "copy"},
+           late}) {
+    ASSERT_EQ(table.Apply(7, record), ApplyAnswer::kAccepted);
+  }
+  ASSERT_TRUE(table.state().histories.Find("pg")->HasLate());
+  const RecordCodec codec;
+  EXPECT_EQ(codec.DecodeState(codec.EncodeState(table.state())).value(), table.state());
+}
+
 // Kept for ever: a change here makes logs of older versions unreadable.
 TEST(RecordCodecTest, GoldenBytes) {
   RecordCodec codec;

@@ -169,9 +169,11 @@ class StatusAdmin final : public v1::AdminService::Service {
     orders->set_identity("7300000000000000001/16384");
     orders->set_server("PostgreSQL 15.18");
     orders->set_agents(1);
+    orders->set_generation(1);
     v1::ResourceStatus* stock = status.add_resources();
     stock->set_name("stock_my");
     stock->set_agents(1);
+    stock->set_generation(1);
     stock->set_pending_branches(3);
   }
 

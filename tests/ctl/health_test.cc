@@ -30,6 +30,7 @@ struct Sample : ClusterState {
     status().add_agents()->add_resources("orders");
     status().add_resources()->set_name("orders");
     orders().set_agents(1);
+    orders().set_generation(1);
     groups[0].members->add_members()->set_id(2);
     peer().set_address("b:7400");
     peer().set_peer_address("b:7401");
@@ -112,6 +113,15 @@ TEST(HealthModel, Problems) {
   const Cases cases = {
       {"no_leader state_unknown", [](Sample& s) { s.groups[0].status.reset(); }},
       {"no_agent", [](Sample& s) { s.orders().set_agents(0); }},
+      {"server_refused", [](Sample& s) { s.orders().add_refused(); }},
+      {"commits_unproven", [](Sample& s) { s.orders().set_loss("a failover"); }},
+      {"commits_lost",
+       [](Sample& s) {
+         s.orders().set_loss("a restore");
+         s.orders().set_loss_proven(true);
+       }},
+      {"history_unchecked", [](Sample& s) { s.orders().set_unchecked("no answer"); }},
+      {"old_version", [](Sample& s) { s.orders().set_generation(0); }},
       {"resource_problem", [](Sample& s) { s.orders().add_troubles(); }},
       {"resource_problem",
        [](Sample& s) {

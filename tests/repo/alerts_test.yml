@@ -162,6 +162,29 @@ tests:
       - {eval_time: 11m, expr: 'count(ALERTS{alertname="AssentCommitsMissing", alertstate="firing"})', exp_samples: [{value: 1}]}
       - {eval_time: 25m, expr: 'count(ALERTS{alertname="AssentCommitsMissing"})', exp_samples: []}
 
+  - name: commits_lost fires at once
+    interval: 30s
+    input_series: [{series: 'assent_health_findings{cluster="a", instance="1", code="commits_lost", subject="x"}', values: '_x20 1x19 stale'}]
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentCommitsLost"})', exp_samples: []}
+      - {eval_time: 11m, expr: 'count(ALERTS{alertname="AssentCommitsLost", alertstate="firing"})', exp_samples: [{value: 1}]}
+
+  - name: server_refused fires at once
+    interval: 30s
+    input_series: [{series: 'assent_health_findings{cluster="a", instance="1", code="server_refused", subject="x"}', values: '_x20 1x19 stale'}]
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentServerRefused"})', exp_samples: []}
+      - {eval_time: 11m, expr: 'count(ALERTS{alertname="AssentServerRefused", alertstate="firing"})', exp_samples: [{value: 1}]}
+
+  - name: the agent beside a standby raises no alert while another one serves
+    interval: 30s
+    input_series:
+      - {series: 'assent_agent_resource_served{cluster="a", instance="4", resource="pg"}', values: '0x40'}
+      - {series: 'assent_agent_resource_served{cluster="a", instance="5", resource="pg"}', values: '1x20 0x20'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname="AssentResourceNotServed"})', exp_samples: []}
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname="AssentResourceNotServed", alertstate="firing"})', exp_samples: [{value: 2}]}
+
   - name: commits and fsyncs become slow
     interval: 30s
     input_series:

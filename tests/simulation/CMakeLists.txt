@@ -10,3 +10,4 @@ target_include_directories(assent_etcd_simulation PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_etcd_simulation
   PUBLIC assent::simulation assent::txlog_etcd_core PRIVATE assent::warnings)
 add_subdirectory(system)
+add_subdirectory(history)

@@ -83,7 +83,7 @@ void FrozenNode::RunEveryCommand() {
   Expect({"forget", gtrid}, 1, gtrid);
   Expect({"rollback", gtrid}, 1, "its outcome is COMMITTED");
   Expect({"pause", "bank_pg"}, 0, "bank_pg is paused");
-  Expect({"resume", "bank_pg"}, 0, "accepts new work");
+  Expect({"resume", "bank_pg"}, 0, "is no longer paused");
   Expect({"audit", "list"}, 0, "pause");
   Expect({"audit", "verify"}, 0, "");
   Expect({"drain", "agent", "agent-pg"}, 0, "is drained");

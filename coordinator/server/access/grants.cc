@@ -51,6 +51,9 @@ void DropUngranted(const access::Permit& permit, AgentInput* input) {
   std::erase_if(input->inquiries, denied);
   std::erase_if(input->finished, denied);
   std::erase_if(input->voter_replies, denied);
+  std::erase_if(input->histories, [&permit](const history::Report& report) {
+    return !permit.CheckServes(report.resource).ok();
+  });
 }
 
 }  // namespace assent::coordinator

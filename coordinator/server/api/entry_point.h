@@ -15,6 +15,7 @@
 #include "coordinator/server/batches/calls.h"
 #include "coordinator/server/cluster/calls.h"
 #include "coordinator/server/driver/drivers.h"
+#include "coordinator/server/history/calls.h"
 #include "coordinator/server/joins/calls.h"
 #include "coordinator/server/locks/calls.h"
 #include "coordinator/server/queries/calls.h"

@@ -188,7 +188,8 @@ void GrpcServices::Register(grpc::ServerBuilder& builder, rpc::CheckedServices& 
                   &Admin::Resolve);
   admin->AddUnary(&Admin::Pause, &Admin::Resume, &Admin::DrainAgent, &Admin::Examine,
                   &Admin::InitResource, &Admin::ListResources, &Admin::RemoveResource,
-                  &Admin::ConfirmResources);
+                  &Admin::ConfirmResources, &Admin::AcceptResource, &Admin::ListTorn,
+                  &Admin::ClearResource);
   admin->AddUnary(&Admin::ListMembers, &Admin::AddMember, &Admin::PromoteMember,
                   &Admin::RemoveMember, &Admin::TransferLeadership, &Admin::SetGroups);
   admin->AddStream<v1::BackupRequest, v1::BackupChunk>(

@@ -72,6 +72,8 @@ void Driver::HandleEach(std::vector<DriverEvent>& events) {
   }
   if (dead_) return;
   while (const std::optional<Task> due = node_.timers().PopDue(node_.now())) (*due)();
+  histories_.GoOn();
+  votes_.GoOn();
   if (handover_.under_way()) one_phase_log_.Flush();
   handover_.GoOn(/*in_time=*/true);
   barrier_.GoOn();
@@ -115,6 +117,8 @@ void Driver::ShutDown() {
   recorded_.AnswerForgetters(stopping);
   groups_.LeadLost(stopping);
   catalog_.Fail(stopping);
+  history_commands_.Fail(stopping);
+  histories_.Stop();
   policy_.Fail(stopping);
   audit_.LeadLost(stopping);
   backups_.AnswerWaiting(stopping);
@@ -168,6 +172,7 @@ void Driver::On(BeginCall& call) {
 }
 
 void Driver::On(CommitCall& call) {
+  votes_.ReadStamps(call.tickets);
   const std::vector<Gid> finished = std::exchange(call.finished, {});
   // The reports may include this transaction's branches; it is then answered as applied. Otherwise
   // they come last, to overlap with the fsync of the decision.
@@ -182,6 +187,7 @@ void Driver::CommitLive(CommitCall& call) {
   if (batches_.Runs(call.gtrid)) return call.reply(CommitAnswer{.outcome = Outcome::kUnknown});
   live_.CommitCame(call.gtrid);
   if (joins_.Holds(call) || barrier_.Holds(call)) return;
+  votes_.Filter(call.tickets);
   if (call.local_commit != LocalCommit::kWanted) {
     // Only once: a repeated Commit has already begun one.
     if (live_.IsActive(call.gtrid)) BeginNext(call);
@@ -224,6 +230,12 @@ void Driver::On(RollbackCall& call) {
   });
 }
 
+void Driver::On(StatusCall& call) {
+  histories_.WhenChecked([this, reply = std::move(call.reply)] {
+    reply(GroupStatus(node_, live_, finishing_, share_.IsRetired()));
+  });
+}
+
 void Driver::On(GetCall& call) {
   const Gtrid gtrid = call.gtrid;
   one_phase_.Refresh(gtrid, [this, call = std::move(call)]() mutable { views_.Show(call); });
@@ -254,6 +266,9 @@ void Driver::NoteReports(const std::vector<Gid>& gids) {
       live_.Deliver(gid.gtrid, VoteReceived{.gid = gid, .vote = Vote::kYes});
     }
     finishing_.Deliver(gid.gtrid, ApplicationReported{gid});
+    if (live_.Granted(gid.gtrid) != nullptr) {
+      if (HistoryWatch* watch = histories_.Change(gid.bqual.resource)) watch->NoteUnlisted();
+    }
     one_phase_.Committed(gid);
   }
 }
@@ -320,6 +335,7 @@ void Driver::On(LinkOpened& event) {
                            .takes_lock_waits = true,
                            .policy = std::move(policy)});
   if (AgentRegistry::Link* link = node_.agents().Find(event.link)) {
+    histories_.LinkOpened(*link);
     live_.ResumeWith(*link);
     if (node_.Ready()) finishing_.ResumeWith(*link);
   }
@@ -331,6 +347,7 @@ void Driver::On(LinkClosed& event) {
   if (std::optional<AgentHello> hello = node_.agents().Close(event.link)) {
     LogWarning("agent_disconnected", {{"agent", hello->agent_id}, {"peer", hello->peer}});
     catalog_.CountAgents();
+    histories_.LinkClosed(*hello);
     live_.AskOthers(hello->agent_id);
   }
 }
@@ -338,6 +355,14 @@ void Driver::On(LinkClosed& event) {
 void Driver::On(LinkInput& event) {
   AgentRegistry::Link* link = node_.agents().Find(event.link);
   if (link == nullptr) return;  // Replaced by a newer link, or refused.
+  for (history::Report& report : event.input.histories) {
+    (report.request & VoteChecks::kRequestBit) != 0 ? votes_.Take(link->id, report)
+                                                    : histories_.Take(link->id, std::move(report));
+  }
+  for (const link::ResourceTrouble& told : event.input.troubles) {
+    link->Hear(told);
+    histories_.Recheck(link->id, told.resource);
+  }
   for (const RegisterAsked& asked : event.input.registers) OnRegister(*link, asked);
   for (link::BatchPartDone& done : event.input.batch_parts) {
     snapshots_.Take(link->id, done);
@@ -346,8 +371,7 @@ void Driver::On(LinkInput& event) {
   for (const VoteCast& vote : event.input.votes) {
     ASSENT_FAILPOINT("coord.vote.received");
     if (live_.contains(vote.gid.gtrid)) {
-      live_.Deliver(vote.gid.gtrid, VoteReceived{vote.gid, link->hello.incarnation, vote.vote,
-                                                 vote.evidence, vote.failure});
+      votes_.Deliver(*link, vote);
     } else {
       recorded_.Vote(*link, vote);
     }
@@ -357,7 +381,9 @@ void Driver::On(LinkInput& event) {
   }
   absent_.NoteQuestions(link->hello.agent_id, event.input);
   for (const FinishReported& report : event.input.finished) {
-    if (resolutions_.Heard(*link, report) || absent_.Takes(link->hello.agent_id, report)) continue;
+    if (resolutions_.Heard(*link, report) || histories_.Dismisses(*link, report) ||
+        absent_.Takes(link->hello.agent_id, report))
+      continue;
     if (finishing_.Find(report.gid.gtrid) != nullptr) {
       finishing_.Report(link->hello.agent_id, report);
     } else {
@@ -365,7 +391,7 @@ void Driver::On(LinkInput& event) {
     }
   }
   for (const link::Claim& claim : event.input.claims) absent_.Claimed(link->hello.agent_id, claim);
-  for (const Inquiry& inquiry : event.input.inquiries) recorded_.Inquire(*link, inquiry);
+  for (const Inquiry& inquiry : event.input.inquiries) histories_.Inquire(*link, inquiry);
   for (const VoterReplied& reply : event.input.voter_replies) live_.VoterReplied(reply);
   for (const link::Inspected& told : event.input.inspected) inspections_.Take(told);
   for (const link::Examined& told : event.input.examined) {
@@ -373,7 +399,6 @@ void Driver::On(LinkInput& event) {
   }
   for (link::QueryTold& told : event.input.queried) queries_.Take(told);
   for (const link::LockWaits& seen : event.input.lock_waits) deadlocks_.Hear(*link, seen);
-  for (const link::ResourceTrouble& told : event.input.troubles) link->Hear(told);
   for (const link::OwnerQuestion& question : event.input.owner_questions) {
     link->gathered.owner_answers.push_back(owners_.Answer(question));
   }
@@ -381,7 +406,7 @@ void Driver::On(LinkInput& event) {
 }
 
 void Driver::OnRegister(AgentRegistry::Link& link, const RegisterAsked& asked) {
-  if (!link.Serves(asked.resource)) {
+  if (!link.Announces(asked.resource)) {
     RegisterAnswer refused{.request = asked.request};
     refused.refusal = {InvalidArgument("resource '" + asked.resource + "' is not served by agent " +
                                        link.hello.agent_id),

@@ -22,6 +22,8 @@
 #include "coordinator/server/cluster/membership.h"
 #include "coordinator/server/driver/events.h"
 #include "coordinator/server/driver/log_follower.h"
+#include "coordinator/server/history/history_commands.h"
+#include "coordinator/server/history/vote_checks.h"
 #include "coordinator/server/isolation/order_guards.h"
 #include "coordinator/server/isolation/snapshots.h"
 #include "coordinator/server/joins/joins.h"
@@ -139,9 +141,7 @@ class Driver final : public txlog::Listener {
   void On(GetCall& call);
   void On(ListCall& call) { views_.Show(call); }
   void On(PastCall& call) { views_.Show(call); }
-  void On(StatusCall& call) {
-    call.reply(GroupStatus(node_, live_, finishing_, share_.IsRetired()));
-  }
+  void On(StatusCall& call);
   void Decided(const Gtrid& gtrid, bool end_follows);
   void NoteReports(const std::vector<Gid>& gids);
 
@@ -159,6 +159,9 @@ class Driver final : public txlog::Listener {
   void On(EndCall& call) { interventions_.RollBack(call); }
   void On(ResourcesCall& call) { catalog_.List(call); }
   void On(CatalogCall& call) { catalog_.Change(call); }
+  void On(AcceptResourceCall& call) { history_commands_.Accept(call); }
+  void On(ClearResourceCall& call) { history_commands_.Clear(call); }
+  void On(TornCall& call) { history_commands_.List(call); }
   void On(PauseCall& call) { maintenance_.Pause(call); }
   void On(DrainCall& call) { maintenance_.Drain(call); }
   void On(ActsCall& call) { audit_.Show(call); }
@@ -227,6 +230,9 @@ class Driver final : public txlog::Listener {
   Backups backups_{node_, finishing_, audit_};
   PolicyKeeper policy_{node_, audit_};
   CatalogKeeper catalog_{node_, audit_};
+  HistoryKeeper histories_{node_, live_, finishing_, recorded_};
+  HistoryCommands history_commands_{node_, audit_, histories_};
+  VoteChecks votes_{node_, live_, histories_};
   AttendingClients clients_{node_, live_};
   Joins joins_{node_, live_, recorded_, clients_, [this](CommitCall& call) { On(call); }};
   Locks locks_{node_, live_};
@@ -238,10 +244,11 @@ class Driver final : public txlog::Listener {
                    live_,
                    recorded_,
                    {[this](BeginCall& call) { On(call); }, [this](CommitCall& call) { On(call); }}};
-  LogFollower log_{node_,
-                   replica_,
-                   {live_, finishing_, recorded_, handover_, backups_, audit_, clients_, joins_,
-                    locks_, groups_, share_, absent_, catalog_, maintenance_, policy_, batches_}};
+  LogFollower log_{
+      node_,
+      replica_,
+      {live_, finishing_, recorded_, handover_, backups_, audit_, clients_, joins_, locks_, groups_,
+       share_, absent_, catalog_, maintenance_, policy_, batches_, histories_, history_commands_}};
   Views views_{node_, live_, finishing_};
   Inspections inspections_{node_};
   OnePhaseCommits one_phase_{node_, live_, recorded_, one_phase_log_, inspections_};

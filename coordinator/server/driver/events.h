@@ -11,6 +11,7 @@
 #include "coordinator/server/backup/messages.h"
 #include "coordinator/server/batches/messages.h"
 #include "coordinator/server/cluster/messages.h"
+#include "coordinator/server/history/messages.h"
 #include "coordinator/server/joins/messages.h"
 #include "coordinator/server/locks/messages.h"
 #include "coordinator/server/queries/messages.h"
@@ -58,6 +59,7 @@ using DriverEvent = std::variant<
     ForgetCall, EndCall, InDoubtCall, OrphansCall, ResolveCall,
     // resources
     ResourcesCall, CatalogCall, PauseCall, DrainCall, ExamineCall, InitResourceCall,
+    AcceptResourceCall, ClearResourceCall, TornCall,
     // cluster
     MembersCall, MembersRead, ChangeCall, TransferCall, SetGroupsCall, LayoutTold, NoteHeard,
     // access

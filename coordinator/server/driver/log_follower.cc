@@ -91,6 +91,7 @@ Status LogFollower::AfterApply(const GroupStart& record, ApplyAnswer answer) {
 }
 
 Status LogFollower::AfterApply(const Decision& record, ApplyAnswer answer) {
+  parts_.histories.Applied(record);
   const bool accepted = answer == ApplyAnswer::kAccepted;
   if (!node_.Has(LogFeature::kCatalog)) {
     // Finds a resource whose agent is down throughout the upgrade.
@@ -222,6 +223,16 @@ Status LogFollower::AfterApply(const GroupNote& record, ApplyAnswer) {
   return Ok();
 }
 
+Status LogFollower::AfterApply(const HistoryChange& record, ApplyAnswer answer) {
+  parts_.histories.Applied(record, answer == ApplyAnswer::kAccepted);
+  parts_.history_commands.Applied(record, answer == ApplyAnswer::kAccepted);
+  if (record.kind == HistoryChange::Kind::kGeneration) {
+    node_.agents().SightAll();  // The catalog has ignored the description of a refused database.
+    parts_.catalog.Sighted();
+  }
+  return Ok();
+}
+
 Status LogFollower::AfterApply(const CatalogChange& record, ApplyAnswer) {
   parts_.catalog.Applied(record);
   return Ok();
@@ -286,6 +297,7 @@ void LogFollower::LoseLeadership() {
   parts_.recorded.AnswerForgetters(lost);
   parts_.groups.LeadLost(lost);
   parts_.catalog.Fail(lost);
+  parts_.history_commands.Fail(lost);
   parts_.policy.Fail(lost);
   parts_.acts.LeadLost(lost);
   parts_.clients.Dismiss(lost);

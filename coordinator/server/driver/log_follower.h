@@ -12,6 +12,7 @@
 #include "coordinator/server/cluster/group_share.h"
 #include "coordinator/server/cluster/handover.h"
 #include "coordinator/server/driver/events.h"
+#include "coordinator/server/history/history_commands.h"
 #include "coordinator/server/joins/joins.h"
 #include "coordinator/server/locks/locks.h"
 #include "coordinator/server/resources/catalog_keeper.h"
@@ -46,6 +47,8 @@ class LogFollower {
     ResourceMaintenance& operators;
     PolicyKeeper& policy;
     Batches& batches;
+    HistoryKeeper& histories;
+    HistoryCommands& history_commands;
   };
 
   LogFollower(Node& node, Replica& replica, Parts parts)
@@ -78,6 +81,7 @@ class LogFollower {
   Status AfterApply(const OpenGroups& record, ApplyAnswer answer);
   Status AfterApply(const KeysMoved& record, ApplyAnswer answer);
   Status AfterApply(const CatalogChange& record, ApplyAnswer answer);
+  Status AfterApply(const HistoryChange& record, ApplyAnswer answer);
   Status AfterApply(const RecordSetRaised& record, ApplyAnswer answer);
   static Status AfterApply(const AgentDrained&, ApplyAnswer) { return Ok(); }
   static Status AfterApply(const BackupTaken&, ApplyAnswer) { return Ok(); }

@@ -12,11 +12,11 @@ namespace {
 
 // The records in the order of the variant Record.
 constexpr const char* kRecordKinds[] = {
-    "group_start",    "decision",     "end",          "heuristic",  "forget",
-    "tick",           "quorum_begin", "quorum_asked", "abort",      "operator_act",
-    "lock_changes",   "more_groups",  "open_groups",  "keys_moved", "group_note",
-    "record_set",     "catalog",      "drain",        "backup",     "policy",
-    "one_phase_from", "one_phase_end"};
+    "group_start",    "decision",      "end",          "heuristic",  "forget",
+    "tick",           "quorum_begin",  "quorum_asked", "abort",      "operator_act",
+    "lock_changes",   "more_groups",   "open_groups",  "keys_moved", "group_note",
+    "record_set",     "catalog",       "drain",        "backup",     "policy",
+    "one_phase_from", "one_phase_end", "history"};
 static_assert(std::size(kRecordKinds) == std::variant_size_v<Record>);
 
 std::string LowerCase(std::string_view text) {

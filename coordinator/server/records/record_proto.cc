@@ -6,6 +6,7 @@
 #include "base/acts/wire.h"
 #include "coordinator/server/audit/records.h"
 #include "coordinator/server/cluster/records.h"
+#include "coordinator/server/history/records.h"
 #include "coordinator/server/locks/records.h"
 #include "coordinator/server/one_phase/records.h"
 #include "coordinator/server/resources/records.h"
@@ -114,6 +115,8 @@ Result<Record> FromProto(const v1::LogRecord& proto) {
       return Record{OnePhaseFrom{proto.one_phase_from().seq()}};
     case v1::LogRecord::kOnePhaseEnds:
       return Record{Read(proto.one_phase_ends())};
+    case v1::LogRecord::kHistoryChange:
+      return AsRecord(Read(proto.history_change()));
     case v1::LogRecord::KIND_NOT_SET:
       break;
   }
@@ -129,6 +132,7 @@ v1::TableSnapshot ToProto(const DecisionTable::State& state) {
   WriteLocks(state, &proto);
   WriteGroups(state, &proto);
   WriteCatalog(state, &proto);
+  WriteHistories(state.histories, &proto);
   WriteOnePhase(state.one_phase, &proto);
   if (state.policy.version != 0) link::FillPolicy(state.policy, proto.mutable_policy());
   return proto;
@@ -147,6 +151,7 @@ Result<DecisionTable::State> FromProto(const v1::TableSnapshot& proto) {
   if (Status read = ReadLocks(proto, &state); !read.ok()) return read;
   if (Status read = ReadGroups(proto, &state); !read.ok()) return read;
   ReadCatalog(proto, &state);
+  if (Status read = ReadHistories(proto, &state); !read.ok()) return read;
   state.one_phase = ReadOnePhase(proto);
   state.policy = link::ReadPolicy(proto.policy());
   return state;

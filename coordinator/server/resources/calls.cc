@@ -9,21 +9,12 @@
 #include "link/inspection_wire.h"
 
 namespace assent::coordinator {
-namespace {
-
-Status CheckResource(const std::string& name) {
-  if (IsResourceName(name)) return Ok();
-  return InvalidArgument("resource name '" + name + "': must match [a-z][a-z0-9_]{0,31}");
-}
-
-}  // namespace
 
 Result<ResourcesCall> FromProto(const v1::ListResourcesRequest&) { return ResourcesCall{}; }
 
 Result<CatalogCall> FromProto(const v1::RemoveResourceRequest& request) {
-  constexpr size_t kShownMax = 100;  // Longer than any resource name or agent id.
   if (!IsResourceName(request.resource())) {
-    return InvalidArgument("resource '" + Utf8Prefix(request.resource(), kShownMax) +
+    return InvalidArgument("resource '" + Utf8Prefix(request.resource(), kShownNameMax) +
                            "' is not a resource name; see `assentctl resource list`");
   }
   CatalogCall call{
@@ -31,7 +22,7 @@ Result<CatalogCall> FromProto(const v1::RemoveResourceRequest& request) {
       .force = request.force()};
   if (!request.agent_id().empty()) {
     call.change.kind = CatalogChange::Kind::kRemoveAgents;
-    call.change.resource.agents.insert(Utf8Prefix(request.agent_id(), kShownMax));
+    call.change.resource.agents.insert(Utf8Prefix(request.agent_id(), kShownNameMax));
   }
   return call;
 }

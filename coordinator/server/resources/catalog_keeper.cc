@@ -63,6 +63,8 @@ std::map<std::string, std::string> CatalogKeeper::InUse() const {
   for (const auto& [gtrid, strays] : state.strays) {
     for (const Heuristic& stray : strays) note(gtrid, stray.gid.bqual);
   }
+  for (const auto& [name, loss] : state.histories.losses)
+    reasons.emplace(name, "it may have lost commits: see `assentctl resource torn`");
   for (const auto& [name, act] : state.acts.paused)
     reasons.emplace(name, "it is paused: resume it");
   return reasons;

@@ -63,6 +63,11 @@ void Examinations::Ask(AgentRegistry::Link& link, Round& round) {
   }
   if (!round.make_tables) names.emplace_back();  // The agent itself.
   for (const std::string& name : names) {
+    if (link.StandingOf(name) == Standing::kStandby && node_.agents().IsServed(name)) {
+      questions_.FindingsOf(round.id).examinations.push_back(
+          {name, agent, "", {{.name = "standby", .found = "another agent serves the primary"}}});
+      continue;
+    }
     const uint64_t request =
         questions_.Add({.round = round.id, .resource = name, .agent = agent, .note = {}});
     link.gathered.examines.push_back(

@@ -122,7 +122,7 @@ DrainAnswer ResourceMaintenance::LeftAt(const std::string& agent) {
     const bool known = bqual.branch < finishing.holders.size() &&
                        !finishing.holders[bqual.branch].agent_id.empty();
     if (known) return finishing.holders[bqual.branch].agent_id == agent;
-    return link != nullptr && link->Serves(bqual.resource);
+    return link != nullptr && link->Announces(bqual.resource);
   };
   for (const auto& [gtrid, live] : live_.all()) {
     left.live += static_cast<uint64_t>(

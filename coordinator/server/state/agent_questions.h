@@ -43,7 +43,9 @@ class AgentQuestions {
       if (!link.Serves(resource)) {
         if (std::ranges::count(link.hello.configured, resource) == 0) continue;
         unasked->agent = link.hello.agent_id;
-        unasked->reason = "its agent has not served it yet";
+        unasked->reason = link.StandingOf(resource) == Standing::kRefused
+                              ? link.WhyRefused(resource)
+                              : "its agent has not served it yet";
         continue;
       }
       if (link.hello.*able) return &link;

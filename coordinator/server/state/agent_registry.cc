@@ -33,6 +33,21 @@ bool HoldsCommit(const AgentOutput& out) {
 }  // namespace
 
 bool AgentRegistry::Link::Serves(const std::string& resource) const {
+  const auto server = servers.find(resource);
+  return Announces(resource) && (server == servers.end() || !server->second.bypassed);
+}
+
+Standing AgentRegistry::Link::StandingOf(const std::string& resource) const {
+  const auto server = servers.find(resource);
+  return server == servers.end() ? Standing::kServing : server->second.standing;
+}
+
+std::string AgentRegistry::Link::WhyRefused(const std::string& resource) const {
+  return "agent " + hello.agent_id + " of resource " + resource +
+         " is refused: " + servers.at(resource).why;
+}
+
+bool AgentRegistry::Link::Announces(const std::string& resource) const {
   return std::any_of(hello.resources.begin(), hello.resources.end(),
                      [&](const ServedResource& served) { return served.name == resource; });
 }
@@ -91,10 +106,14 @@ std::optional<Refusal> AgentRegistry::CheckHello(const AgentHello& hello,
   return std::nullopt;
 }
 
-std::optional<Refusal> AgentRegistry::CheckIdentities(const AgentHello& hello) const {
+std::optional<Refusal> AgentRegistry::CheckIdentities(const AgentHello& hello,
+                                                      const GroupStart& group) const {
+  // The history then shows which of the two is right.
+  const bool checked =
+      hello.checks_history && group.record_set >= MinimumRecordSet(LogFeature::kHistory);
   for (const ServedResource& served : hello.resources) {
     for (const auto& [id, link] : links_) {
-      if (link.hello.agent_id == hello.agent_id) continue;
+      if (link.hello.agent_id == hello.agent_id || (checked && link.hello.checks_history)) continue;
       for (const ServedResource& other : link.hello.resources) {
         if (other.name != served.name || other.identity == served.identity) continue;
         return Refuse(FailedPrecondition(
@@ -115,7 +134,7 @@ std::optional<Refusal> AgentRegistry::Open(const LinkOpened& opened, const Group
       IsAgentId(hello.agent_id))
     Sight(hello);
   if (auto refusal = CheckHello(hello, group)) return refusal;
-  if (auto refusal = CheckIdentities(hello)) return refusal;
+  if (auto refusal = CheckIdentities(hello, group)) return refusal;
   Link* older = FindAgent(hello.agent_id);
   if (older != nullptr) {
     // The same process may reconnect at once. A different one must wait until the old link is
@@ -151,7 +170,8 @@ std::optional<Refusal> AgentRegistry::Open(const LinkOpened& opened, const Group
     served_by_[served.name] = hello.agent_id;
     std::set<std::string>& ever = ever_serving_[served.name];
     if (ever.size() < limits_.agents_max) ever.insert(hello.agent_id);
-    by_resource_[served.name].push_back(opened.link);
+    announcing_[served.name].push_back(opened.link);
+    Route(served.name);
   }
   return std::nullopt;
 }
@@ -162,9 +182,8 @@ std::optional<AgentHello> AgentRegistry::Close(LinkId link) {
   AgentHello hello = std::move(it->second.hello);
   by_agent_.erase(hello.agent_id);
   for (const ServedResource& served : hello.resources) {
-    auto serving = by_resource_.find(served.name);
-    std::erase(serving->second, link);
-    if (serving->second.empty()) by_resource_.erase(serving);
+    std::erase(announcing_[served.name], link);
+    Route(served.name);
   }
   links_.erase(it);
   return hello;
@@ -175,6 +194,40 @@ void AgentRegistry::CloseAll(const Status& why) {
   links_.clear();
   by_agent_.clear();
   by_resource_.clear();
+  announcing_.clear();
+}
+
+bool AgentRegistry::SetStanding(Link& link, const std::string& resource, Server server) {
+  Server& known = link.servers[resource];
+  known.why = std::move(server.why);
+  if (std::exchange(known.standing, server.standing) == server.standing) return false;
+  Route(resource);
+  return true;
+}
+
+bool AgentRegistry::IsServed(const std::string& resource) const {
+  return std::ranges::any_of(AnnouncingLinks(resource), [&](LinkId id) {
+    return links_.at(id).StandingOf(resource) == Standing::kServing;
+  });
+}
+
+// If no agent is known to serve, the others get the work: they retry it, or report the error.
+void AgentRegistry::Route(const std::string& resource) {
+  const bool served = IsServed(resource);
+  by_resource_.erase(resource);
+  for (const LinkId id : AnnouncingLinks(resource)) {
+    Server& server = links_.at(id).servers[resource];
+    server.bypassed =
+        served ? server.standing != Standing::kServing : server.standing == Standing::kRefused;
+    if (!server.bypassed) by_resource_[resource].push_back(id);
+  }
+  if (AnnouncingLinks(resource).empty()) announcing_.erase(resource);
+}
+
+const std::vector<LinkId>& AgentRegistry::AnnouncingLinks(const std::string& resource) const {
+  static const std::vector<LinkId> kNone;
+  const auto it = announcing_.find(resource);
+  return it == announcing_.end() ? kNone : it->second;
 }
 
 AgentRegistry::Link* AgentRegistry::Find(LinkId link) {
@@ -271,7 +324,7 @@ void AgentRegistry::Removed(const CatalogChange& change) {
     served_by_.erase(name);
     ever_serving_.erase(name);
   }
-  for (const auto& [id, link] : links_) Sight(link.hello);
+  SightAll();
 }
 
 uint32_t AgentRegistry::AgentsOf(const std::string& resource) const {
@@ -279,7 +332,7 @@ uint32_t AgentRegistry::AgentsOf(const std::string& resource) const {
 }
 
 void AgentRegistry::NoteAppFinished(const std::string& resource) {
-  for (const LinkId id : ServingLinks(resource)) {
+  for (const LinkId id : AnnouncingLinks(resource)) {
     Link& link = links_.at(id);
     if (link.hello.reports_journal && link.app_finished.insert(resource).second) {
       link.gathered.app_finished.push_back(resource);

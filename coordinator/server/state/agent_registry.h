@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "coordinator/core/standing.h"
 #include "coordinator/core/timeline.h"
 #include "coordinator/server/state/limits.h"
 #include "coordinator/server/state/link_events.h"
@@ -21,6 +22,12 @@ namespace assent::coordinator {
 // Not thread-safe: the driver thread only.
 class AgentRegistry {
  public:
+  struct Server {
+    Standing standing = Standing::kServing;
+    std::string why;
+    bool bypassed =
+        false;  // It is refused, or another agent is known to serve and this one is not.
+  };
   struct Link {
     LinkId id = 0;
     AgentHello hello;
@@ -30,8 +37,12 @@ class AgentRegistry {
     std::map<std::string, std::string> troubles{};  // Health problems, by resource.
     std::set<std::string> app_finished{};           // Already sent as AgentOutput::app_finished.
     std::optional<access::Report> access{};         // Its latest report.
+    std::map<std::string, Server> servers{};        // By resource.
 
     bool Serves(const std::string& resource) const;
+    bool Announces(const std::string& resource) const;
+    Standing StandingOf(const std::string& resource) const;
+    std::string WhyRefused(const std::string& resource) const;
     void Hear(const link::ResourceTrouble& trouble);
   };
 
@@ -54,6 +65,12 @@ class AgentRegistry {
   Link* Serving(const std::string& resource, const std::string& preferred);
   // Links that serve `resource`, oldest first.
   const std::vector<LinkId>& ServingLinks(const std::string& resource) const;
+  // Also those whose servers are bypassed.
+  const std::vector<LinkId>& AnnouncingLinks(const std::string& resource) const;
+  // Returns whether the standing has changed.
+  bool SetStanding(Link& link, const std::string& resource, Server server);
+  // Whether an agent is known to reach the server of the resource's generation.
+  bool IsServed(const std::string& resource) const;
   // The one agent that serves `resource`; null if there are none or several.
   Link* OnlyOneServing(const std::string& resource);
   // The agent of this incarnation, if it serves `resource`.
@@ -73,6 +90,9 @@ class AgentRegistry {
   // Resources reported by agents, until CatalogKeeper finds them in the replicated catalog.
   ResourceCatalog& unrecorded() { return unrecorded_; }
   const ResourceCatalog& unrecorded() const { return unrecorded_; }
+  void SightAll() {
+    for (const auto& [id, link] : links_) Sight(link.hello);
+  }
   // Forgets what an operator has removed from the catalog, unless its agent is connected.
   void Removed(const CatalogChange& change);
 
@@ -92,13 +112,15 @@ class AgentRegistry {
 
  private:
   std::optional<Refusal> CheckHello(const AgentHello& hello, const GroupStart& group) const;
+  void Route(const std::string& resource);
   void Sight(const AgentHello& hello);
-  std::optional<Refusal> CheckIdentities(const AgentHello& hello) const;
+  std::optional<Refusal> CheckIdentities(const AgentHello& hello, const GroupStart& group) const;
 
   const Limits& limits_;
   std::map<LinkId, Link> links_;
   std::unordered_map<std::string, LinkId> by_agent_;
   std::unordered_map<std::string, std::vector<LinkId>> by_resource_;
+  std::unordered_map<std::string, std::vector<LinkId>> announcing_;
   std::map<std::string, ServedResource> known_;
   ResourceCatalog unrecorded_;
   std::map<std::string, std::set<std::string>> ever_serving_;

@@ -116,10 +116,15 @@ std::vector<link::GroupNode> Node::NodesToDial() const {
   return nodes;
 }
 
-std::string Node::LaterEvidenceOf(const Gid& gid, const std::string& evidence) const {
+std::string Node::LaterEvidenceOf(const Gid& gid, const std::string& evidence,
+                                  const history::Stamp& stamp) const {
   const adapters::Kind* kind = adapters::FindKind(KindOf(gid.bqual.resource));
   if (kind == nullptr || kind->later_evidence == nullptr) return "";
-  return kind->later_evidence(evidence);
+  // The server may have inherited the branch from the one that the session is connected to.
+  const ResourceHistory* history = table().state().histories.Find(gid.bqual.resource);
+  if (history != nullptr && PositionOf(gid.gtrid) < history->generation.since) return "";
+  const std::string later = kind->later_evidence(evidence);
+  return later.empty() ? "" : history::WithStamp(later, {.run = stamp.run});
 }
 
 std::optional<AppHeldNews> Node::NewsOf(const std::optional<AppHeld>& app_held) const {

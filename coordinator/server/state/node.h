@@ -142,7 +142,8 @@ class Node {
   Refusal UnknownResource(const std::string& name) const;
   std::string KindOf(const std::string& resource) const;
   // The evidence for later branches of the same session; empty if the agent must query each time.
-  std::string LaterEvidenceOf(const Gid& gid, const std::string& evidence) const;
+  std::string LaterEvidenceOf(const Gid& gid, const std::string& evidence,
+                              const history::Stamp& stamp) const;
 
   std::vector<link::GroupNode> NodesToDial() const;
   std::optional<AppHeldNews> NewsOf(const std::optional<AppHeld>& app_held) const;

@@ -5,6 +5,14 @@
 #include "link/wire.h"
 
 namespace assent::coordinator {
+namespace {
+
+void FillTrouble(const AgentTroubleView& from, v1::AgentTrouble* to) {
+  to->set_agent_id(from.agent_id);
+  to->set_problem(from.problem);
+}
+
+}  // namespace
 
 Result<StatusCall> FromProto(const v1::GetStatusRequest&) { return StatusCall{}; }
 
@@ -43,11 +51,15 @@ void Fill(const StatusAnswer& from, v1::GetStatusReply* to) {
       one->set_pause_reason(resource.paused->reason);
       one->set_paused_at_ms(resource.paused->at_ms);
     }
-    for (const AgentTroubleView& trouble : resource.troubles) {
-      v1::AgentTrouble* told = one->add_troubles();
-      told->set_agent_id(trouble.agent_id);
-      told->set_problem(trouble.problem);
-    }
+    for (const AgentTroubleView& trouble : resource.troubles)
+      FillTrouble(trouble, one->add_troubles());
+    for (const AgentTroubleView& trouble : resource.refused)
+      FillTrouble(trouble, one->add_refused());
+    for (const std::string& agent : resource.standby_agents) one->add_standby_agents(agent);
+    one->set_generation(resource.generation);
+    one->set_loss(resource.loss);
+    one->set_loss_proven(resource.loss_proven);
+    one->set_unchecked(resource.unchecked);
   }
   to->set_live_transactions(from.live);
   to->set_unfinished_transactions(from.unfinished);

@@ -40,6 +40,36 @@ std::vector<AgentStatusView> AgentStatuses(const Node& node) {
   return agents;
 }
 
+void NoteHistory(const Node& node, const std::string& name, ResourceStatusView* resource) {
+  if (const Loss* loss = node.table().state().histories.FindLoss(name)) {
+    resource->loss = loss->cause;
+    resource->loss_proven = loss->proven;
+  }
+  const ResourceHistory* history = node.table().state().histories.Find(name);
+  if (history == nullptr) return;
+  resource->generation = history->generation.number;
+  if (history->HasLate()) resource->unchecked = "a branch of its previous server is being checked";
+}
+
+void NoteServers(const Node& node, const AgentRegistry::Link& link,
+                 std::map<std::string, ResourceStatusView>* resources) {
+  const std::string& agent = link.hello.agent_id;
+  std::map<std::string, std::string> troubles = link.troubles;
+  for (const auto& [name, server] : link.servers) {
+    ResourceStatusView& resource = (*resources)[name];
+    if (server.standing == Standing::kRefused) {
+      resource.refused.push_back({agent, server.why});
+    } else if (!node.agents().IsServed(name) || server.standing == Standing::kUnchecked) {
+      resource.unchecked = server.why.empty() ? "a check is in progress" : server.why;
+    } else if (server.standing == Standing::kStandby) {
+      resource.standby_agents.push_back(agent);
+      troubles.erase(name);
+    }
+  }
+  for (const auto& [name, problem] : troubles)
+    (*resources)[name].troubles.push_back({agent, problem});
+}
+
 std::vector<ResourceStatusView> ResourceStatuses(const Node& node,
                                                  const LiveTransactions& undecided,
                                                  const FinishingTransactions& decided) {
@@ -50,15 +80,12 @@ std::vector<ResourceStatusView> ResourceStatuses(const Node& node,
     resource.kind = entry.kind;
     resource.identity = entry.identity;
     resource.server = entry.server;
+    NoteHistory(node, name, &resource);
     for (const std::string& agent : entry.agents) {
       if (!node.agents().IsLinked(agent)) resource.absent_agents.push_back(agent);
     }
   }
-  for (const auto& [id, link] : node.agents().links()) {
-    for (const auto& [name, problem] : link.troubles) {
-      resources[name].troubles.push_back({link.hello.agent_id, problem});
-    }
-  }
+  for (const auto& [id, link] : node.agents().links()) NoteServers(node, link, &resources);
   for (const auto& [name, act] : node.table().state().acts.paused) {
     resources[name].paused = act;
   }

@@ -36,6 +36,13 @@ struct ResourceStatusView {
   Duration oldest_pending{};
   Duration oldest_undecided{};
   std::vector<std::string> absent_agents{};
+  // As in v1::ResourceStatus.
+  uint64_t generation = 0;
+  std::vector<AgentTroubleView> refused{};
+  std::vector<std::string> standby_agents{};
+  std::string loss{};
+  bool loss_proven = false;
+  std::string unchecked{};
 };
 struct StatusAnswer {
   std::string cluster;

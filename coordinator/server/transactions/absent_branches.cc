@@ -135,7 +135,7 @@ AbsentBranches::Entry* AbsentBranches::Add(const Gid& gid, const std::string& re
 }
 
 void AbsentBranches::Ask(const Gid& gid, const Entry& entry) {
-  for (const LinkId id : node_.agents().ServingLinks(gid.bqual.resource)) {
+  for (const LinkId id : node_.agents().AnnouncingLinks(gid.bqual.resource)) {
     AgentRegistry::Link& link = *node_.agents().Find(id);
     if (entry.core.ShouldAsk(link.hello.agent_id)) link.gathered.absent.push_back(gid);
   }
@@ -200,7 +200,7 @@ bool AbsentBranches::IsRefuted(const Gid& gid) const {
   const auto known = entries_.find(gid);
   if (known == entries_.end()) return false;
   std::set<std::string> awaited = Awaited(gid, known->second);
-  for (const LinkId id : node_.agents().ServingLinks(gid.bqual.resource)) {
+  for (const LinkId id : node_.agents().AnnouncingLinks(gid.bqual.resource)) {
     awaited.insert(node_.agents().Find(id)->hello.agent_id);
   }
   return known->second.core.IsRefuted(awaited);

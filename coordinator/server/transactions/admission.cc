@@ -111,6 +111,15 @@ std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& reso
                                      ": retry later"),
                    Reason::kLimit, kPausedRetryMs};
   }
+  // Without a serving agent, all that announce the resource are refused.
+  const std::vector<LinkId>& announcing = node.agents().AnnouncingLinks(resource);
+  if (link == nullptr && node.agents().AgentsOf(resource) == 0 && !announcing.empty()) {
+    link = &node.agents().links().at(announcing.front());
+  }
+  if (link != nullptr && link->StandingOf(resource) == Standing::kRefused) {
+    return Refusal{ResourceExhausted(link->WhyRefused(resource) + "; see `assentctl status`"),
+                   Reason::kLimit, kPausedRetryMs};
+  }
   if (link != nullptr && node.agents().IsDrained(*link, node.now())) {
     return Refusal{ResourceExhausted("agent " + link->hello.agent_id + " of resource " + resource +
                                      " is being drained: retry later"),

@@ -161,8 +161,13 @@ AgentRegistry::Link* FinishingTransactions::LinkFor(const Transaction& transacti
   }
   static const std::string kNobody;
   const bool known = bqual.branch < transaction.holders.size();
-  return node_.agents().Serving(bqual.resource,
-                                known ? transaction.holders[bqual.branch].agent_id : kNobody);
+  const std::string& holder = known ? transaction.holders[bqual.branch].agent_id : kNobody;
+  AgentRegistry::Link* link = node_.agents().Serving(bqual.resource, holder);
+  // The decision is sent when the server has been checked.
+  for (const AgentRegistry::Link* one : {link, node_.agents().FindAgent(holder)}) {
+    if (one != nullptr && one->StandingOf(bqual.resource) == Standing::kUnchecked) return nullptr;
+  }
+  return link;
 }
 
 void FinishingTransactions::Perform(Transaction& transaction, const AwaitApplication&) {
@@ -294,7 +299,8 @@ CommitAnswer FinishingTransactions::AnswerOf(const Transaction& transaction) con
     const Gid gid{transaction.core.decision().gtrid, branch.decided.bqual};
     answer.pending.push_back({gid, WaitsFor(transaction, branch), branch.left_to_app});
     if (branch.left_to_app && !VotedItself(transaction, gid.bqual)) {
-      answer.pending.back().later_evidence = node_.LaterEvidenceOf(gid, branch.decided.evidence);
+      answer.pending.back().later_evidence =
+          node_.LaterEvidenceOf(gid, branch.decided.evidence, branch.decided.stamp);
     }
   }
   return answer;

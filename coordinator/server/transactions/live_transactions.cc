@@ -446,7 +446,8 @@ void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) 
             {branch.gid, yours ? "left to the application" : "commit sent", yours});
         if (yours) node_.agents().NoteAppFinished(branch.gid.bqual.resource);
         if (yours && !branch.voted_itself) {
-          answer.pending.back().later_evidence = node_.LaterEvidenceOf(branch.gid, branch.evidence);
+          answer.pending.back().later_evidence =
+              node_.LaterEvidenceOf(branch.gid, branch.evidence, branch.stamp);
         }
       }
     }

@@ -23,7 +23,7 @@ class PendingAborts {
   }
   void SendTo(AgentRegistry::Link& link, const Node& node) {
     std::erase_if(aborts_, [&](const Abort& abort) {
-      const bool ours = abort.app_held ? link.Serves(abort.gid.bqual.resource)
+      const bool ours = abort.app_held ? link.Announces(abort.gid.bqual.resource)
                                        : abort.agent_id == link.hello.agent_id;
       if (!ours) return false;
       link.gathered.finishes.push_back({.gid = abort.gid,

@@ -14,6 +14,7 @@ void FillRecord(const Decision& from, v1::DecideCommit* to) {
     one->set_bqual(ToString(branch.bqual));
     one->set_evidence(branch.evidence);
     one->set_agent_id(branch.agent);
+    one->set_stamp(ToString(branch.stamp));
   }
   for (uint32_t branch : from.voided_readers) to->add_voided_readers(branch);
   to->set_at_ms(from.at_ms);
@@ -230,7 +231,8 @@ Result<Decision> Read(const v1::DecideCommit& from) {
   for (const v1::DecidedBranch& branch : from.branches()) {
     Result<Bqual> bqual = ParseBqual(branch.bqual());
     if (!bqual.ok()) return DataLoss(bqual.status().message());
-    decision.branches.push_back({std::move(*bqual), branch.evidence(), branch.agent_id()});
+    decision.branches.push_back({std::move(*bqual), branch.evidence(), branch.agent_id(),
+                                 history::ParseStamp(branch.stamp())});
   }
   decision.voided_readers.assign(from.voided_readers().begin(), from.voided_readers().end());
   decision.label = from.label();

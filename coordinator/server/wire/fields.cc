@@ -46,4 +46,10 @@ void FillUnasked(const std::vector<UnaskedResource>& from,
   }
 }
 
+Status CheckResource(const std::string& name) {
+  if (IsResourceName(name)) return Ok();
+  return InvalidArgument("resource name '" + Utf8Prefix(name, kShownNameMax) +
+                         "': must match [a-z][a-z0-9_]{0,31}");
+}
+
 }  // namespace assent::coordinator

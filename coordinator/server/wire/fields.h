@@ -24,4 +24,7 @@ uint64_t LongMilliseconds(Duration duration);
 void FillUnasked(const std::vector<UnaskedResource>& from,
                  google::protobuf::RepeatedPtrField<v1::UnaskedResource>* to);
 
+inline constexpr size_t kShownNameMax = 100;  // Longer than any resource name or agent id.
+Status CheckResource(const std::string& name);
+
 }  // namespace assent::coordinator

@@ -15,6 +15,7 @@ DatabaseThreads::DatabaseThreads(const Options& options, const std::string& reso
       inspector_(*manager_, driver),
       desk_(*manager_, driver),
       guard_(*manager_, driver),
+      history_(*manager_, driver),
       losses_(resource, *manager_, driver),
       address_(*manager_, Duration(options.address_check_interval)),
       watcher_(resource, *manager_, driver, losses_, finishers_,
@@ -23,6 +24,7 @@ DatabaseThreads::DatabaseThreads(const Options& options, const std::string& reso
 void DatabaseThreads::Stop() {
   watcher_.Stop();
   address_.Stop();
+  history_.Stop();
   losses_.Stop();
   finishers_.Stop();
   looker_.Stop();

@@ -12,6 +12,7 @@
 #include "participant-agent/server/database/address_watcher.h"
 #include "participant-agent/server/database/finish_pool.h"
 #include "participant-agent/server/database/guard_keeper.h"
+#include "participant-agent/server/database/history_checker.h"
 #include "participant-agent/server/database/inspector.h"
 #include "participant-agent/server/database/lock_reader.h"
 #include "participant-agent/server/database/looker.h"
@@ -78,6 +79,11 @@ class DatabaseThreads final : public Database {
                 .limit = std::chrono::duration_cast<std::chrono::milliseconds>(asked.limit),
                 .of_primary = asked.of_primary});
   }
+  bool ChecksHistory() const override { return true; }
+  void CheckHistory(CoordinatorLink* from, const history::Query& query) override {
+    history_.Post(from, query);
+  }
+
   void AskAllNow() override { watcher_.AskAllNow(); }
   void Forget(const Gid& gid) override { watcher_.Forget(gid); }
   void Committed(const Gid& gid, const adapters::Evidence& evidence) override {
@@ -94,6 +100,7 @@ class DatabaseThreads final : public Database {
   Inspector inspector_;
   QueryDesk desk_;
   GuardKeeper guard_;
+  HistoryChecker history_;
   LossReview losses_;
   AddressWatcher address_;
   ResourceWatcher watcher_;

@@ -6,6 +6,7 @@
 
 #include "adapters/common/diagnosis.h"
 #include "participant-agent/server/database/guard_keeper.h"
+#include "participant-agent/server/database/history_checker.h"
 
 namespace assent::agent {
 
@@ -61,6 +62,7 @@ void Inspector::Examine(const Task& task) {
   std::vector<std::string> identities;
   if (examined.ok() && adapters::IsFit(examined->report)) {
     if (auto check = CheckOrderGuard(manager_, /*install=*/false)) checks.push_back(*check);
+    if (auto check = CheckHistoryTable(manager_)) checks.push_back(*check);
     identities = examined->report.predecessors;
     identities.push_back(examined->report.identity);
   }
@@ -79,6 +81,7 @@ void Inspector::MakeTables(const Task& task) {
     done.answer.checks.push_back(*std::move(made));
     if (auto check = CheckOrderGuard(manager_, /*install=*/true))
       done.answer.checks.push_back(*check);
+    if (auto check = CheckHistoryTable(manager_)) done.answer.checks.push_back(*check);
   } else {
     done.answer.checks = adapters::Diagnose(made.status());
   }

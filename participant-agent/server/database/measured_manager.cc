@@ -196,6 +196,9 @@ class MeasuredFinishSession final : public adapters::FinishSession {
     return Measure(metrics_, Verb::kLockWaits, [&] { return session_->LockWaits(); });
   }
   Status EndWait(const branch::LockWait& wait) override { return session_->EndWait(wait); }
+  Result<history::Report> CheckHistory(const history::Query& query) override {
+    return session_->CheckHistory(query);
+  }
 
  private:
   const std::unique_ptr<FinishSession> session_;

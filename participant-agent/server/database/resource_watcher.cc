@@ -112,10 +112,12 @@ void ResourceWatcher::Run() {
   } while (Wait(next, trouble != Trouble::kRefused, &ask_all));
 }
 
-Trouble ResourceWatcher::Unreachable(Trouble trouble, std::string detail) {
+Trouble ResourceWatcher::Unreachable(Trouble trouble, std::string detail, bool standby) {
   session_.reset();
-  driver_.Post(ResourceUnreachable{
-      .resource = resource_, .refused = trouble == Trouble::kRefused, .detail = std::move(detail)});
+  driver_.Post(ResourceUnreachable{.resource = resource_,
+                                   .refused = trouble == Trouble::kRefused,
+                                   .detail = std::move(detail),
+                                   .standby = standby});
   return trouble;
 }
 
@@ -128,8 +130,10 @@ Trouble ResourceWatcher::Probe(bool* reached) {
   for (const adapters::Finding& finding : report->findings) {
     if (!finding.transient) continue;
     *reached = false;
-    return Unreachable(Trouble::kAway, "the server is not the primary (" + finding.name + " is " +
-                                           finding.value + "): " + finding.remedy);
+    return Unreachable(Trouble::kAway,
+                       "the server is not the primary (" + finding.name + " is " + finding.value +
+                           "): " + finding.remedy,
+                       /*standby=*/true);
   }
   const bool unfit = std::any_of(report->findings.begin(), report->findings.end(),
                                  [](const adapters::Finding& finding) { return finding.fatal; });

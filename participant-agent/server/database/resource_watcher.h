@@ -41,7 +41,7 @@ class ResourceWatcher {
   // The overdue witnesses, read periodically and for a new leader.
   std::vector<Gid> Unforgotten(bool ask_all);
   void DeleteWitnesses() EXCLUDES(mutex_);
-  Trouble Unreachable(Trouble trouble, std::string detail);
+  Trouble Unreachable(Trouble trouble, std::string detail, bool standby = false);
   // Waits for `pause` or, if `asked_is_enough`, for a request. Returns false after Stop.
   bool Wait(Duration pause, bool asked_is_enough, bool* ask_all) EXCLUDES(mutex_);
 

@@ -226,7 +226,8 @@ PrepareAnswered SessionThread::Prepare() {
                            .evidence = std::move(answer.evidence),
                            .refusal = FromAdapter(answer.error),
                            .session_lost = answer.error.session_lost,
-                           .attached = session_->AttachedWhenPrepared()};
+                           .attached = session_->AttachedWhenPrepared(),
+                           .stamp = std::move(answer.stamp)};
   if (prepared.session_lost) CloseSession();
   return prepared;
 }

@@ -12,6 +12,15 @@ namespace {
 // Finished branches that are kept to answer retries.
 constexpr size_t kRememberedMax = 20'000;
 
+// Null unless the event can make the branch vote yes.
+const history::Stamp* StampIn(const BranchEvent& event) {
+  if (const auto* prepared = std::get_if<PrepareAnswered>(&event)) return &prepared->stamp;
+  if (const auto* found = std::get_if<LookedUp>(&event); found != nullptr && found->prepared)
+    return &found->stamp;
+  const auto* ended = std::get_if<WorkEnded>(&event);
+  return ended != nullptr && ended->prepared ? &ended->prepared->stamp : nullptr;
+}
+
 }  // namespace
 
 const LiveBranch* BranchTable::Find(const Gid& gid) const {
@@ -181,6 +190,8 @@ adapters::AppHeldBranch BranchTable::AppHeldOf(const Gid& gid, const HeldSession
 
 void BranchTable::Step(const Gid& gid, LiveBranch& live, const BranchEvent& event) {
   const Branch::Phase before = live.core.phase();
+  if (const auto* stamp = StampIn(event); stamp != nullptr && live.stamp.run.empty())
+    live.stamp = *stamp;
   const std::vector<BranchAction> actions = live.core.Step(event);
   Account(gid, live, before);
   for (const BranchAction& action : actions) {
@@ -237,7 +248,7 @@ void BranchTable::Perform(const Gid& gid, LiveBranch& live, const ReleaseSession
   resources_.ReturnSession(*live.resource, gid.gtrid, std::exchange(live.session, nullptr));
 }
 
-void BranchTable::Perform(const Gid& gid, LiveBranch&, const SendVote& action) {
+void BranchTable::Perform(const Gid& gid, LiveBranch& live, const SendVote& action) {
   if (action.vote == Vote::kNo) {
     LogInfo("vote_no", {{"gtrid", ToString(gid.gtrid)},
                         {"resource", gid.bqual.resource},
@@ -245,7 +256,11 @@ void BranchTable::Perform(const Gid& gid, LiveBranch&, const SendVote& action) {
                         {"code", action.refusal.code},
                         {"message", action.refusal.message}});
   }
-  link::VoteCast vote{.gid = gid, .vote = action.vote, .evidence = action.evidence, .failure = {}};
+  link::VoteCast vote{.gid = gid,
+                      .vote = action.vote,
+                      .evidence = action.evidence,
+                      .failure = {},
+                      .stamp = live.stamp};
   if (action.vote == Vote::kNo) vote.failure = action.refusal;
   seats_.Vote(vote, [this, vote] {
     // Without a leader the vote is dropped; the next leader asks again.
@@ -343,10 +358,12 @@ void BranchTable::Perform(const Gid& gid, LiveBranch& live, const SendFinished& 
 void BranchTable::Perform(const Gid& gid, LiveBranch& live, const AnswerVote& action) {
   Verdict verdict = action.refusal;
   if (action.vote != Vote::kNo) {
-    verdict = Ticket{.gid = gid,
-                     .agent_incarnation = journal_.agent_incarnation(),
-                     .evidence = action.evidence,
-                     .read_only = action.vote == Vote::kReadOnly};
+    verdict =
+        Ticket{.gid = gid,
+               .agent_incarnation = journal_.agent_incarnation(),
+               .evidence = live.resource->has_history() ? WithStamp(action.evidence, live.stamp)
+                                                        : action.evidence,
+               .read_only = action.vote == Vote::kReadOnly};
   }
   listener_.OnVote(gid, live, std::move(verdict));
 }

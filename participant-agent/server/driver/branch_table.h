@@ -36,6 +36,7 @@ struct LiveBranch {
   bool forgotten = false;          // Its forget arrived while it was being finished.
   access::IdentityPtr opener{};    // Null unless Open began it.
   bool read_only = false;
+  history::Stamp stamp{};  // Of its first yes.
 };
 
 class BranchTable {

@@ -26,7 +26,7 @@ void Coordinators::DialWith(Dialler& dialler) {
   for (const std::string& target : options_.coordinators) Dial(target);
 }
 
-void Coordinators::SendHello(std::vector<link::ServedResource> served) {
+void Coordinators::SendHello(std::vector<link::ServedResource> served, bool checks_history) {
   hello_due_.reset();
   hello_ = {.agent_id = options_.agent_id,
             .incarnation = journal_.agent_incarnation(),
@@ -44,7 +44,8 @@ void Coordinators::SendHello(std::vector<link::ServedResource> served) {
             .reads_one_phase = true,
             .runs_batches = RunsBatches(options_),
             .recalls_votes = true,
-            .isolates = true};
+            .isolates = true,
+            .checks_history = checks_history};
   for (const ResourceOptions& resource : options_.resources) {
     hello_.configured.push_back(resource.name);
   }

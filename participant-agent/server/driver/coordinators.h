@@ -42,7 +42,7 @@ class Coordinators {
 
   void DialWith(Dialler& dialler);
   // Restarts every link with a new hello.
-  void SendHello(std::vector<link::ServedResource> served);
+  void SendHello(std::vector<link::ServedResource> served, bool checks_history);
   void DeferHello(MonotonicTime until) { hello_due_ = until; }
   std::optional<MonotonicTime> hello_due() const { return hello_due_; }
 

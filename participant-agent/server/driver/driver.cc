@@ -155,6 +155,13 @@ void Driver::On(LinkSaid& event) {
   for (const std::string& name : said.app_finished) {
     if (resources_.Find(name) != nullptr) journal_.AppFinishes(name);
   }
+  for (const history::Query& query : said.history_checks) {
+    Resource* resource = resources_.Find(query.resource);
+    if (resource == nullptr) continue;
+    if (auto report = resource->CheckHistory(peer.link, query)) {
+      coordinators_.To(peer).histories.push_back(*std::move(report));
+    }
+  }
   for (const link::OwnerAnswer& answer : said.owner_answers) owners_.Answered(answer);
   for (const link::RegisterAnswer& registered : said.registered) openings_.Registered(registered);
   for (const link::PrepareOrder& order : said.prepares) orders_.Prepare(peer, order);
@@ -197,6 +204,11 @@ void Driver::On(ResourceListed& event) {
   resources_.At(event.resource).Listed();
   health_.Update(event.resource);  // Not after the probe: the listing could still have failed.
   recovery_.On(event);
+}
+
+void Driver::On(HistoryChecked& event) {
+  const Peer* peer = coordinators_.Accepted(event.from);
+  if (peer != nullptr) coordinators_.To(*peer).histories.push_back(std::move(event.report));
 }
 
 bool Driver::IsUnasked(const Gid& gid) {

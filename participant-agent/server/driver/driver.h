@@ -45,7 +45,7 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   void Fire(const Timer& timer);
   void Shutdown();
   void StartResources();
-  void SendHello() { coordinators_.SendHello(resources_.Served()); }
+  void SendHello() { coordinators_.SendHello(resources_.Served(), resources_.CheckHistories()); }
   void SetLeadership(const Peer& peer, const link::LeadershipNews& leadership);
 
   void On(OpenAsked& event) { owners_.Pass(event.gtrid, event, snapshots_); }
@@ -73,6 +73,7 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   void On(ResourceProbed& event);
   void On(ResourceUnreachable& event);
   void On(ResourceListed& event);
+  void On(HistoryChecked& event);
 
   // VoterSeats::Branches
   bool IsUnasked(const Gid& gid) override;

@@ -77,7 +77,8 @@ std::string HealthReporter::ProblemOf(const Resource& resource, const State& sta
   if (!journal_.Trouble().empty()) {
     return "the agent accepts no new branches: it " + journal_.Trouble();
   }
-  if (state.lost > 0) {
+  // With a history the coordinators report the loss, until an operator clears it.
+  if (state.lost > 0 && !resource.has_history()) {
     return "the database has lost commits: " + std::to_string(state.lost) +
            ", most recently of transaction " + ToString(state.last_lost) +
            "; see committed_branch_missing in the agent's log";

@@ -94,7 +94,7 @@ void OperatorRequests::On(ExaminationDone& event) {
     resources_.At(event.tried).Examined(checkup::FirstProblem(event.answer.checks));
     health_.Update(event.tried);
     const auto& served = resources_.At(event.tried).report();
-    if (served && !event.identities.empty() &&
+    if (served && !resources_.At(event.tried).has_history() && !event.identities.empty() &&
         std::ranges::count(event.identities, served->identity) == 0) {
       event.answer.checks.push_back(
           {.level = checkup::Level::kProblem,

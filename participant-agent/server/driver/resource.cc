@@ -33,7 +33,7 @@ bool Resource::Probed(ResourceProbed& event) {
   if (moved && std::find(before.begin(), before.end(), report_->identity) != before.end()) {
     LogWarning("resource_taken_over",
                {{"resource", name()}, {"from", report_->identity}, {"by", event.report.identity}});
-  } else if (moved) {
+  } else if (moved && !has_history_) {
     // A fatal finding is more specific.
     if (refusal.empty()) {
       refusal = "its database was " + report_->identity + " and is now " + event.report.identity +
@@ -63,6 +63,7 @@ void Resource::Unreachable(const ResourceUnreachable& event) {
              {{"resource", name()}, {"error", event.detail}});
   unreachable_ = event.detail.empty() ? "unknown" : event.detail;
   refuses_us_ = event.refused;
+  standby_ = event.standby;
 }
 
 void Resource::Listed() {
@@ -97,6 +98,20 @@ std::optional<CallError> Resource::WhyNotServed(const std::string& agent_id) con
                      .retry_delay_ms = unreachable_.empty() ? kRetrySoonMs : kRetryLaterMs};
   }
   return std::nullopt;
+}
+
+std::optional<history::Report> Resource::CheckHistory(CoordinatorLink* from,
+                                                      const history::Query& query) {
+  has_history_ = true;
+  if (accepted() && unreachable_.empty()) {
+    database_->CheckHistory(from, query);
+    return std::nullopt;
+  }
+  const std::string outage = Outage();
+  return history::Report{.request = query.request,
+                         .resource = name(),
+                         .problem = outage.empty() ? "the database is not probed yet" : outage,
+                         .standby = standby_ && !unreachable_.empty()};
 }
 
 // The kind that the server reports overrides the configured one.

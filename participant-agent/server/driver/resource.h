@@ -47,6 +47,12 @@ class Resource {
   // Whether a prepared branch stays tied to its session. Assumed until the first probe.
   bool TiesPrepared() const { return !report_.has_value() || report_->ties_prepared; }
 
+  // ---- History ----
+  // Every coordinator is new enough to check servers and to read stamps.
+  bool has_history() const { return has_history_; }
+  // Returns the answer if the database can't be asked. Otherwise HistoryChecked follows.
+  std::optional<history::Report> CheckHistory(CoordinatorLink* from, const history::Query& query);
+
   // ---- Capacity ----
   // Counts a branch that enters or leaves `phase`.
   void Enter(BranchPhase phase);
@@ -80,6 +86,8 @@ class Resource {
   std::string refusal_;      // The fatal findings of the last probe.
   std::string unreachable_;  // The current connection error.
   bool refuses_us_ = false;  // That error needs an operator.
+  bool standby_ = false;     // That error says that the server is not a primary.
+  bool has_history_ = false;
   std::string problem_;
   size_t open_ = 0;      // Branches that are open, preparing or rolling back.
   size_t prepared_ = 0;  // Branches that are prepared or finishing.

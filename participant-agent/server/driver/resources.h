@@ -30,6 +30,9 @@ class Resources {
   void Stop();
   bool started() const { return !resources_.empty(); }
   bool AllProbed() const;
+  bool CheckHistories() const {
+    return started() && resources_.begin()->second.database().ChecksHistory();
+  }
   std::vector<link::ServedResource> Served() const;
   void PublishGauges();
 

@@ -72,7 +72,8 @@ void VoteCalls::On(LooksDone& event) {
     if (answer.error.cause == Cause::kPermission) live->resource->ClearRoles();  // After a REVOKE.
     branches_.Deliver(gid, LookedUp{.prepared = answer.vote == adapters::Vote::kYes,
                                     .evidence = std::move(answer.evidence),
-                                    .refusal = FromAdapter(answer.error)});
+                                    .refusal = FromAdapter(answer.error),
+                                    .stamp = std::move(answer.stamp)});
   }
 }
 

@@ -12,7 +12,7 @@ size_t Items(const AgentInput& said) {
          said.lost.size() + said.voter_replies.size() + said.inspected.size() +
          said.examined.size() + said.queried.size() + said.lock_waits.size() +
          said.troubles.size() + said.claims.size() + said.owner_questions.size() +
-         (said.access ? 1 : 0);
+         said.histories.size() + (said.access ? 1 : 0);
 }
 
 }  // namespace

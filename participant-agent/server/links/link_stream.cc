@@ -39,6 +39,7 @@ class Pieces {
     Move(message.mutable_claims(), &v1::AgentMessage::add_claims);
     Move(message.mutable_owner_questions(), &v1::AgentMessage::add_owner_questions);
     Move(message.mutable_batch_parts(), &v1::AgentMessage::add_batch_parts);
+    Move(message.mutable_histories(), &v1::AgentMessage::add_histories);
     if (message.has_access())
       pieces_.emplace_back().mutable_access()->Swap(message.mutable_access());
   }

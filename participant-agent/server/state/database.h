@@ -105,6 +105,11 @@ class Database {
   // QueryNews, several times.
   virtual void Query(CoordinatorLink* from, const link::QueryAsked& asked) = 0;
 
+  // ---- History ----
+  virtual bool ChecksHistory() const { return false; }
+  // HistoryChecked follows. Only if ChecksHistory.
+  virtual void CheckHistory(CoordinatorLink* /*from*/, const history::Query& /*query*/) {}
+
   // ---- Recovery scans: unsolicited ResourceProbed, ResourceUnreachable and ResourceListed ----
   // Lists immediately with ask_all set, unless the database denies access.
   virtual void AskAllNow() = 0;

@@ -210,6 +210,7 @@ struct ResourceUnreachable {
   std::string resource;
   bool refused = false;  // The database is reachable, but an administrator must act.
   std::string detail;
+  bool standby = false;
 };
 struct ResourceListed {
   std::string resource;
@@ -243,6 +244,11 @@ struct ExaminationDone {
   std::string tried{};  // The resource name, if a live check ran.
   // The identities of the connected database and its predecessors.
   std::vector<std::string> identities{};
+};
+
+struct HistoryChecked {
+  CoordinatorLink* from = nullptr;
+  history::Report report;
 };
 
 // From the query desk of a resource.
@@ -282,8 +288,8 @@ struct VotersReplied {
 using Event = std::variant<OpenAsked, ExecuteAsked, StreamAsked, EnlistAsked, VoteCalled, WorkDone,
                            PrepareDone, RollbackDone, FinishDone, LooksDone, RoleChecked, LocksRead,
                            ResourceProbed, ResourceUnreachable, ResourceListed, BranchesMissing,
-                           InspectionDone, ExaminationDone, QueryNews, LinkWelcomed, LinkSaid,
-                           LinkDown, JournalForced, VotersAsked, VotersReplied>;
+                           InspectionDone, ExaminationDone, QueryNews, HistoryChecked, LinkWelcomed,
+                           LinkSaid, LinkDown, JournalForced, VotersAsked, VotersReplied>;
 using EventInbox = HelpedInbox<Event>;
 
 // The limit on queued service calls. The driver's other events are bounded by the number of

@@ -239,6 +239,7 @@ void AgentDatabase::Look(std::vector<agent::Look> looks) {
           if (const auto found = database.Find(look.branch.gid)) {
             answer.vote = adapters::Vote::kYes;
             answer.evidence = *found + std::string(kApps);
+            answer.stamp = database.stamp();
           } else {
             answer.error.cause = adapters::Cause::kNotPrepared;
           }
@@ -251,6 +252,14 @@ void AgentDatabase::Look(std::vector<agent::Look> looks) {
         agent_.ToDriver(agent::LooksDone{
             .resource = database_.name(), .looks = looks, .answers = std::move(answers)});
       });
+}
+
+void AgentDatabase::CheckHistory(agent::CoordinatorLink* from, const history::Query& query) {
+  const history::Report lost{query.request, query.resource, "the session was lost"};
+  Ask<history::Report>([&database = database_, query] { return database.CheckHistory(query); },
+                       [this, from, lost](const std::optional<history::Report>& report) {
+                         agent_.ToDriver(agent::HistoryChecked{from, report.value_or(lost)});
+                       });
 }
 
 // ---- Operators ----------------------------------------------------------------------------------

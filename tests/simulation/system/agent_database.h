@@ -48,6 +48,8 @@ class AgentDatabase final : public agent::Database {
   void Examine(agent::CoordinatorLink*, const link::ExamineAsked&) override {
   }                                                                         // No operator is there.
   void Query(agent::CoordinatorLink*, const link::QueryAsked&) override {}  // Nobody asks.
+  bool ChecksHistory() const override { return !database_.stamp().run.empty(); }
+  void CheckHistory(agent::CoordinatorLink* from, const history::Query& query) override;
   void AskAllNow() override { List(/*ask_all=*/true); }
   void Forget(const Gid&) override {}                                // It remembers for ever.
   void Committed(const Gid&, const adapters::Evidence&) override {}  // And loses nothing.

@@ -99,7 +99,9 @@ void SimClient::Held(size_t i) {
 void SimClient::VoteItself(size_t i, bool prepared) {
   Branch& branch = now_.branches[i];
   const std::optional<std::string> evidence = branch.agent->database().Find(*branch.gid);
-  branch.ticket = coordinator::Ticket{.gid = *branch.gid, .evidence = evidence.value_or("")};
+  branch.ticket = coordinator::Ticket{
+      .gid = *branch.gid,
+      .evidence = WithStamp(evidence.value_or(""), branch.agent->database().stamp())};
   old_tickets_.push_back(*branch.ticket);
   if (prepared) world_.checker.Of(*branch.gid).OnYes(*branch.gid, 0);
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "adapters/common/history.h"
 #include "base/mutant.h"
 
 namespace assent::simulation {
@@ -13,6 +14,26 @@ void SimDatabase::Crash() {
   up_ = false;
   sessions_.clear();
   first_of_run_ = next_;
+  if (run_ != 0) ++run_;
+}
+
+history::Report SimDatabase::CheckHistory(const history::Query& query) {
+  if (!up_) return {query.request, query.resource, "away"};
+  history::Report report{
+      .request = query.request,
+      .resource = query.resource,
+      .identity = name_,
+      .same_database = true,
+      .server = name_,
+      .now = stamp(),
+      .row = marks_.contains(query.group) ? marks_[query.group] : history::Mark{}};
+  if (adapters::MayWriteMark(query, report)) report.row = marks_[query.group] = *query.write;
+  for (const history::Probe& probe : query.probes) {
+    const auto gid = ParseGid(probe.gid);
+    report.presence.push_back(gid.ok() && prepared_.contains(*gid) ? history::Presence::kPrepared
+                                                                   : history::Presence::kUnknown);
+  }
+  return report;
 }
 
 bool SimDatabase::CommitLocally(Session session) {
@@ -37,6 +58,7 @@ std::optional<SimDatabase::Session> SimDatabase::Begin(bool writes, bool apps) {
 
 agent::PrepareAnswered SimDatabase::Prepare(Session session, const Gid& gid) {
   agent::PrepareAnswered answer;
+  answer.stamp = stamp();
   auto it = sessions_.find(session);
   if (!up_ || it == sessions_.end()) {
     answer.refusal = {.cause = agent::Cause::kConnectionLost, .code = "", .message = "no session"};

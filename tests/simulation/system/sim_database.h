@@ -35,6 +35,11 @@ class SimDatabase {
     by_hand_ = by_hand;
   }
   bool forgets() const { return forgets_; }
+  // Agents then stamp its votes and write marks.
+  void KeepHistory() { run_ = 1; }
+  history::Stamp stamp() const { return {.run = run_ == 0 ? "" : std::to_string(run_)}; }
+  history::Report CheckHistory(const history::Query& query);
+  size_t marks() const { return marks_.size(); }
   void Crash();
   void Start() { up_ = true; }
   // Checkpoints, locks, a slow disk: what agents ask of it takes so much longer.
@@ -85,6 +90,8 @@ class SimDatabase {
   SystemChecker& checker_;
   bool up_ = true;
   bool forgets_ = false;
+  uint64_t run_ = 0;
+  std::map<uint32_t, history::Mark> marks_;  // By group.
   unsigned by_hand_ = 0;
   std::map<Gid, uint64_t> ended_by_;  // As Via::agent.
   Micros stalled_until_ = 0;

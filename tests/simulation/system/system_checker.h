@@ -68,6 +68,7 @@ class SystemChecker {
   void Wrong(const std::string& what);
 
   // ---- The log ----
+  const coordinator::Histories& histories() const { return model_.state().histories; }
   // State-machine safety; `node` begins anew, with nothing.
   void OnStart(uint64_t node) { applied_.erase(node); }
   void OnApplied(uint64_t node, const txlog::Applied& entry);

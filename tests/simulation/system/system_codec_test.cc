@@ -13,8 +13,9 @@ using coordinator::Record;
 
 TEST(SystemCodecTest, LivesComeRightThroughTheRealCodec) {
   const coordinator::RecordCodec codec;
-  for (uint64_t number = 1; number <= 75; ++number) {
-    const uint64_t seed = number + (number > 60 ? SystemStory::kWithGroups : 0);
+  for (uint64_t number = 1; number <= 85; ++number) {
+    const uint64_t range = number > 75 ? SystemStory::kWithHistories : SystemStory::kWithGroups;
+    const uint64_t seed = number + (number > 60 ? range : 0);
     SystemStory plain(seed);
     SystemStory story(seed, Tracing::kNone, &codec);
     EXPECT_EQ(story.Run(), plain.Run()) << "seed " << seed;

@@ -52,6 +52,7 @@ SystemStory::SystemStory(uint64_t seed, Tracing tracing, const coordinator::Code
       loses_evidence_(has_restores_ && seed % 2 == 1),
       makes_points_(!has_restores_ && seed % (seed >= kWithGroups ? 3 : 5) == 0),
       takes_locks_(seed >= kWithGroups ? seed % 3 == 1 && seed < kWithAbsences : seed % 7 == 3),
+      has_histories_(seed >= kWithHistories && seed < kWithParallel),
       has_one_phase_(seed >= kWithOnePhase && seed < kWithJoins),
       has_groups_(has_one_phase_       ? seed % 5 == 0
                   : seed >= kWithJoins ? seed % 7 == 0 && !has_restores_
@@ -192,6 +193,7 @@ void SystemStory::Build() {
   for (size_t i = 0; i < databases; ++i) {
     databases_.push_back(
         std::make_unique<SimDatabase>("db" + std::to_string(i), Chance(350), timeline_, checker_));
+    if (has_histories_) databases_.back()->KeepHistory();
     if (has_absences_) databases_.back()->ForgetOutcomes(ends_by_hand_ ? 200 : 0);
     if (has_restores_ && databases_.back()->ties()) databases_.back()->ForgetOutcomes(0);
     // Where there are several, each stands in for the others.
@@ -353,6 +355,9 @@ std::string SystemStory::WhyNotOver() {
   if (config == nullptr) return "no node leads";
   for (uint32_t group = 0; group < checker_.layout().count; ++group) {
     const SystemChecker& log = checker_.Of(group);
+    for (const auto& [resource, loss] : log.histories().losses) {
+      if (loss.proven) return "D4: " + resource + " has only restarted, but " + loss.cause;
+    }
     for (const auto& member : config->members) {
       if (log.applied(member.id) == log.decided_index()) continue;
       return "node " + std::to_string(member.id) + " has applied " +
@@ -384,6 +389,7 @@ SystemStory::Met& SystemStory::Met::operator+=(const Met& other) {
   one_phase += other.one_phase;
   one_phase_proved += other.one_phase_proved;
   join_replays += other.join_replays;
+  marked += other.marked;
   withdrawals += other.withdrawals;
   restores += other.restores;
   survivor_restores += other.survivor_restores;
@@ -416,6 +422,7 @@ SystemStory::Met SystemStory::met() const {
     met.installed += node->installed();
     met.refused_starts += node->refused_starts();
   }
+  for (const auto& database : databases_) met.marked += database->marks();
   return met;
 }
 

@@ -32,6 +32,8 @@ class SystemStory {
   // From this seed on, until the next range, applications commit in one phase, idempotency keys are
   // archived, and only every fifth seed has several groups.
   static constexpr uint64_t kWithOnePhase = 1'500'000'000;
+  // Within that range, from this seed until the next, agents check their databases' histories.
+  static constexpr uint64_t kWithHistories = 1'600'000'000;
   // Within that range, from this seed on, parallel commit takes the place of three-phase commit.
   static constexpr uint64_t kWithParallel = 1'750'000'000;
   // From this seed on services join transactions, and every seventh seed has several groups.
@@ -76,6 +78,7 @@ class SystemStory {
     size_t one_phase = 0;
     size_t one_phase_proved = 0;
     size_t withdrawals = 0;
+    size_t marked = 0;
     size_t restores = 0;
     size_t survivor_restores = 0;
     size_t resolved_commits = 0;
@@ -165,6 +168,7 @@ class SystemStory {
   const bool loses_evidence_;
   const bool makes_points_;  // For backups. Not drawn, so that all else is as without it.
   const bool takes_locks_;   // Likewise.
+  const bool has_histories_;
   const bool has_one_phase_;
   const bool has_groups_;
   const bool moves_groups_;  // Nodes are replaced, and all groups have to follow.

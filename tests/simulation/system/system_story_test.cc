@@ -68,6 +68,18 @@ TEST(SystemStoryTest, OnePhaseOutcomesMatchTheDatabase) {
   EXPECT_GT(met.one_phase_proved, 0u);
 }
 
+TEST(SystemStoryTest, HistoryChecksBlockNoTransactionForever) {
+  constexpr uint64_t kStories = 12 / kDivisor;
+  SystemStory::Met met;
+  for (uint64_t seed = 1; seed <= kStories; ++seed) {
+    SystemStory story(SystemStory::kWithHistories + seed);
+    EXPECT_EQ(story.Run(), "") << "seed " << SystemStory::kWithHistories + seed;
+    met += story.met();
+  }
+  EXPECT_GE(met.marked, kStories);
+  EXPECT_GT(met.committed, kStories);
+}
+
 TEST(SystemStoryTest, JoinsCountWholeAndOnce) {
   constexpr uint64_t kStories = 40 / kDivisor;
   SystemStory::Met met;

@@ -1,0 +1,136 @@
+#include "coordinator/server/history/vote_checks.h"
+
+#include <algorithm>
+
+#include "base/mutant.h"
+
+namespace assent::coordinator {
+
+bool VoteChecks::IsCurrent(const Gid& gid, const history::Stamp& stamp) const {
+  const ResourceHistory* history = node_.table().state().histories.Find(gid.bqual.resource);
+  return history == nullptr || history->generation.run == stamp.run ||
+         MutantOn(Mutant::kStaleVoteCounts);
+}
+
+bool VoteChecks::HasOlderAgent(const std::string& resource) {
+  return std::ranges::any_of(node_.agents().AnnouncingLinks(resource), [this](LinkId id) {
+    return !node_.agents().Find(id)->hello.checks_history;
+  });
+}
+
+void VoteChecks::ReadStamps(std::vector<Ticket>& tickets) const {
+  for (Ticket& ticket : tickets) {
+    history::Stamp stamp = history::TakeStamp(&ticket.evidence);
+    if (!stamp.run.empty() && node_.Has(LogFeature::kHistory)) ticket.stamp = std::move(stamp);
+  }
+}
+
+void VoteChecks::Filter(std::vector<Ticket>& tickets) {
+  std::vector<Ticket> valid;
+  valid.reserve(tickets.size());
+  for (Ticket& ticket : tickets) {
+    const std::string& resource = ticket.gid.bqual.resource;
+    const bool unstamped = ticket.stamp.run.empty();
+    if (!ticket.read_only && !IsCurrent(ticket.gid, ticket.stamp) &&
+        !(unstamped && HasOlderAgent(resource))) {
+      continue;
+    }
+    if (!ticket.read_only && !unstamped) {
+      const HistoryWatch* watch = histories_.Find(resource);
+      const HistoryWatch::Observer* server = watch == nullptr ? nullptr : watch->Serving();
+      const bool own = ticket.agent_incarnation == 0;
+      // Only an agent's vote has the position that proves a failover lossless.
+      if (own && server != nullptr && server->report.synchronous) continue;
+      if (histories_.IsUnwatched(ticket.gid)) ticket.stamp.position = kUnwatched;
+    }
+    valid.push_back(std::move(ticket));
+  }
+  tickets = std::move(valid);
+}
+
+void VoteChecks::Deliver(const AgentRegistry::Link& link, const VoteCast& vote) {
+  VoteReceived received{vote.gid, link.hello.incarnation, vote.vote, vote.evidence, vote.failure};
+  if (node_.Has(LogFeature::kHistory)) received.stamp = vote.stamp;
+  // A recalled vote of a parallel commit may have counted already.
+  const bool exempt =
+      vote.vote != Vote::kYes || !link.hello.checks_history || vote.gid.gtrid.epoch != node_.term();
+  const bool refused = link.StandingOf(vote.gid.bqual.resource) == Standing::kRefused;
+  if (exempt || (IsCurrent(vote.gid, vote.stamp) && !refused)) {
+    if (!received.stamp.run.empty() && histories_.IsUnwatched(vote.gid))
+      received.stamp.position = kUnwatched;
+    return live_.Deliver(vote.gid.gtrid, received);
+  }
+  held_.try_emplace(vote.gid, Held{.vote = std::move(received), .from = link.id});
+  histories_.Recheck(link.id, vote.gid.bqual.resource);
+}
+
+void VoteChecks::Take(LinkId link, const history::Report& report) {
+  constexpr std::chrono::milliseconds kRetry{100};
+  for (auto next = held_.begin(); next != held_.end();) {
+    Held& held = next->second;
+    const auto current = next++;
+    if (held.asked != link || held.request != report.request) continue;
+    if (held.probe >= report.presence.size() || !IsCurrent(held.vote.gid, report.now)) {
+      held.due = node_.now() + kRetry;
+      node_.timers().Add(held.due);
+      histories_.Recheck(link, report.resource);
+      continue;
+    }
+    if (report.presence[held.probe] == history::Presence::kPrepared) {
+      held.vote.stamp = report.now;
+      live_.Deliver(held.vote.gid.gtrid, held.vote);
+    } else {
+      Refuse(held.vote, "the resource's current server does not have the branch");
+    }
+    held_.erase(current);
+  }
+}
+
+void VoteChecks::GoOn() {
+  std::map<std::pair<LinkId, std::string>, history::Query> queries;
+  for (auto next = held_.begin(); next != held_.end();) {
+    const bool over = !live_.contains(next->first.gtrid) || Settle(next->second, queries);
+    next = over ? held_.erase(next) : std::next(next);
+  }
+  for (auto& [to, query] : queries) {
+    node_.agents().Find(to.first)->gathered.history_checks.push_back(std::move(query));
+    node_.timers().Add(node_.now() + HistoryWatch::kAnswerTimeout);
+  }
+}
+
+bool VoteChecks::Settle(Held& held,
+                        std::map<std::pair<LinkId, std::string>, history::Query>& queries) {
+  const std::string& resource = held.vote.gid.bqual.resource;
+  const AgentRegistry::Link* voter = node_.agents().Find(held.from);
+  if (voter != nullptr && voter->StandingOf(resource) == Standing::kRefused) {
+    Refuse(held.vote, voter->WhyRefused(resource));
+    return true;
+  }
+  if (IsCurrent(held.vote.gid, held.vote.stamp)) {
+    live_.Deliver(held.vote.gid.gtrid, held.vote);
+    return true;
+  }
+  if (node_.now() < held.due) return false;
+  for (const LinkId id : node_.agents().ServingLinks(resource)) {
+    const AgentRegistry::Link& link = *node_.agents().Find(id);
+    if (!link.hello.checks_history || link.StandingOf(resource) != Standing::kServing) continue;
+    history::Query& query = queries[{id, resource}];
+    if (query.probes.size() >= ResourceHistory::kRecentMax) break;
+    if (query.probes.empty()) query = {node_.limits().draw() | kRequestBit, resource};
+    held.asked = id;
+    held.request = query.request;
+    held.probe = query.probes.size();
+    held.due = node_.now() + HistoryWatch::kAnswerTimeout;
+    query.probes.push_back({.gid = ToString(held.vote.gid)});
+    break;
+  }
+  return false;
+}
+
+void VoteChecks::Refuse(VoteReceived vote, const std::string& why) {
+  vote.vote = Vote::kNo;
+  vote.failure = {.cause = branch::Cause::kNotPrimary, .code = "", .message = why};
+  live_.Deliver(vote.gid.gtrid, vote);
+}
+
+}  // namespace assent::coordinator
