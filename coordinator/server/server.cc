@@ -174,6 +174,10 @@ Result<std::unique_ptr<Server>> Server::Start(const Options& options,
                                                    .vouched = own.record_set != 0,
                                                    .record_set = ReadableRecordSet(own)});
   }
+  server->reach_ = std::make_unique<AgentReach>(
+      server->drivers_, AgentReach::Settings{.node_id = own.node_id,
+                                             .dialer = [own] { return NodeDialer(own); },
+                                             .names_successor = !UsesEtcd(own)});
   LogInfo("ready",
           {{"address", server->address_}, {"cluster", own.cluster}, {"node", own.node_id}});
   return server;
@@ -457,6 +461,7 @@ void Server::OnFurtherServing(bool serving) {
 }
 
 Server::~Server() {
+  reach_.reset();
   versions_.reset();
   sampler_.reset();
   pages_.reset();

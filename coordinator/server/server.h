@@ -23,6 +23,7 @@
 #include "coordinator/server/access/peer_access.h"
 #include "coordinator/server/api/grpc_services.h"
 #include "coordinator/server/config/options.h"
+#include "coordinator/server/driver/agent_reach.h"
 #include "coordinator/server/driver/driver.h"
 #include "coordinator/server/driver/drivers.h"
 #include "coordinator/server/driver/member_versions.h"
@@ -130,6 +131,7 @@ class Server {
   std::unique_ptr<grpc::Server> grpc_;
   std::unique_ptr<rpc::Port> port_;
   std::unique_ptr<MemberVersions> versions_;
+  std::unique_ptr<AgentReach> reach_;
   std::unique_ptr<http_api::Server> http_calls_;  // Null: api_listen is off.
   std::unique_ptr<http::Server> pages_;           // Only reads the others' metrics.
   std::unique_ptr<metrics::Sampler> sampler_;     // Samples values for pages_.

@@ -108,6 +108,11 @@ Status NodeNetwork::Cut(int one, int other) {
   return CutOneWay(other, one);
 }
 
+Status NodeNetwork::CutFromOutside(int node) {
+  return RunAll({In(
+      node, {"nft", "add", "rule", "inet", "cut", "out", "ip", "daddr", subnet_ + ".1", "drop"})});
+}
+
 Status NodeNetwork::Heal() {
   for (int node = 1; node <= nodes_; ++node) {
     Status s = RunAll({In(node, {"nft", "flush", "chain", "inet", "cut", "out"})});

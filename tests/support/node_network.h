@@ -32,6 +32,8 @@ class NodeNetwork {
   // Drops whatever `from` sends to `to`, silently.
   Status CutOneWay(int from, int to);
   Status Cut(int one, int other);
+  // From the agents and clients, but not from the other nodes.
+  Status CutFromOutside(int node);
   // All that was cut; not what was unplugged.
   Status Heal();
 

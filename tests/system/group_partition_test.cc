@@ -90,6 +90,23 @@ TEST_F(GroupPartition, TheMajorityGoesOnAndTheMinorityAnswersNothingStale) {
   CutOffLeader(&took, kHangTimeout);
 }
 
+class GroupWithSilentAgents : public GroupPartition {
+ protected:
+  static void SetUpTestSuite() {
+    StartWith(LeadThatOutlastsStalls({{"link_silence_max_ms", "5000"}}));
+  }
+};
+
+TEST_F(GroupWithSilentAgents, ALeaderThatNoAgentReachesTransfersLeadership) {
+  AssentdProcess* old = Leader();
+  ASSERT_NE(old, nullptr);
+  ASSERT_TRUE(Network().CutFromOutside(old->node_id()).ok());
+  const auto commit = TheProbe().CommitOne(3 * kHangTimeout);
+  EXPECT_TRUE(commit.ok()) << commit.status().ToString();
+  ExpectHealed();
+  EXPECT_NE(Leader(), old);
+}
+
 TEST_F(GroupPartitionTiming, PerfTheMajorityCommitsWithinFiveSeconds) {
   std::chrono::milliseconds took{};
   ASSERT_NO_FATAL_FAILURE(CutOffLeader(&took, seconds(5)));

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/metrics/sampler.h"
-#include "coordinator/server/config/node_dialer.h"
 #include "coordinator/server/driver/drivers.h"
+#include "coordinator/server/driver/member_queries.h"
 
 namespace assent::coordinator {
 
@@ -18,7 +18,7 @@ class MemberVersions {
  public:
   struct Settings {
     uint64_t node_id = 0;
-    std::function<Result<DialNode>()> dialer;
+    MemberDialer dialer;
     bool vouched = false;              // The operator vouches for members that can't be queried.
     uint32_t record_set = kRecordSet;  // The newest that this node may write.
   };
@@ -31,7 +31,6 @@ class MemberVersions {
   void Look();
   // nullopt if all members can read the newest set.
   std::optional<std::string> WhyWait(const txlog::GroupProgress& progress) const;
-  Result<uint32_t> RecordSetOf(const txlog::Member& member) const;
 
   const Drivers& drivers_;
   const Settings settings_;
