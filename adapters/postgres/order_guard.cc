@@ -38,6 +38,29 @@ void DropGuardIfUnused(Connection& connection, const std::string& gid) {
   if (unused != nullptr && unused->IsTrue(0, 0)) connection.Run("ROLLBACK PREPARED '" + gid + "'");
 }
 
+Status MakeOrderTableReadable(Connection& connection, ProbeReport* report) {
+  // Unlike to_regclass, this needs no privilege on the schema.
+  const auto answer = connection.Run(
+      "SELECT has_table_privilege('public', t.oid, 'INSERT')"
+      " AND has_table_privilege(t.oid, 'SELECT WITH GRANT OPTION'),"
+      " has_table_privilege(datdba, t.oid, 'SELECT') FROM pg_class t, pg_database"
+      " WHERE relnamespace = to_regnamespace('assent_guard') AND relname = 'commit_order'"
+      " AND datname = current_database() AND NOT has_table_privilege('public', t.oid, 'SELECT')");
+  if (const auto* failure = std::get_if<Failure>(&answer)) return Unavailable(failure->Text());
+  const auto& table = std::get<PgResult>(answer);
+  if (table.rows() == 0) return Ok();
+  const std::string grant = Concat({"GRANT SELECT ON ", kPostgresOrderTable, " TO PUBLIC"});
+  // The agent's start must not wait for a standby.
+  const bool granted = table.IsTrue(0, 0) && std::holds_alternative<PgResult>(connection.Run(
+                                                 "SET LOCAL synchronous_commit = local; " + grant));
+  if (granted || table.IsTrue(0, 1)) return Ok();
+  report->findings.push_back({.name = std::string(kPostgresOrderTable),
+                              .value = "not readable by the database's owner",
+                              .remedy = "grant SELECT on it: otherwise the owner's pg_dump fails",
+                              .sql = {grant}});
+  return Ok();
+}
+
 PostgresOrderGuard::~PostgresOrderGuard() {
   if (!open_.empty()) CloseAllBut(0);
 }
@@ -69,15 +92,15 @@ Result<bool> PostgresOrderGuard::IsInstalled() {
 }
 
 Status PostgresOrderGuard::Install() {
-  const std::string sql =
-      Concat({"CREATE SCHEMA IF NOT EXISTS assent_guard; CREATE UNLOGGED TABLE IF NOT EXISTS ",
-              kPostgresOrderTable, " (assent_needs_serializable bool NOT NULL, ", kGuardMissing,
-              " bool NOT NULL); GRANT USAGE ON SCHEMA assent_guard TO PUBLIC; GRANT INSERT ON ",
-              kPostgresOrderTable, " TO PUBLIC"});
+  const std::string sql = Concat(
+      {"CREATE SCHEMA IF NOT EXISTS assent_guard; CREATE UNLOGGED TABLE IF NOT EXISTS ",
+       kPostgresOrderTable, " (assent_needs_serializable bool NOT NULL, ", kGuardMissing,
+       " bool NOT NULL); GRANT USAGE ON SCHEMA assent_guard TO PUBLIC; GRANT SELECT, INSERT ON ",
+       kPostgresOrderTable, " TO PUBLIC"});
   Status status = Run(sql).status();
   if (status.code() != Code::kFailedPrecondition) return status;
   return FailedPrecondition(
-      Concat({status.message(), "; as an administrator, run: ", sql, "; GRANT SELECT, DELETE ON ",
+      Concat({status.message(), "; as an administrator, run: ", sql, "; GRANT DELETE ON ",
               kPostgresOrderTable, " TO ", QuoteIdentifier(user_)}));
 }
 

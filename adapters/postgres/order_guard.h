@@ -15,6 +15,10 @@ namespace assent::adapters::postgres {
 // Rolls the guard back if no other session keeps it open, and no branch uses it.
 void DropGuardIfUnused(Connection& connection, const std::string& gid);
 
+// pg_dump reads every table, but older agents granted only INSERT on theirs. Adds the grant, or a
+// finding if the database's owner lacks it and this user may not grant it. Only for a primary.
+Status MakeOrderTableReadable(Connection& connection, ProbeReport* report);
+
 class PostgresOrderGuard final : public OrderGuard {
  public:
   PostgresOrderGuard(std::unique_ptr<Connection> connection, std::string user)

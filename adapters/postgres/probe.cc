@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "adapters/postgres/order_guard.h"
 #include "adapters/postgres/owner.h"
 #include "adapters/postgres/setup.h"
 #include "adapters/postgres/wal_access.h"
@@ -221,6 +222,8 @@ Result<ProbeReport> ProbeServer(Connection& connection, const ConnectOptions& op
                    kWalRemedy});
   }
   if (Status status = CheckOwners(connection, options, report); !status.ok()) return status;
+  if (server.in_recovery) return report;
+  if (Status status = MakeOrderTableReadable(connection, &report); !status.ok()) return status;
   return report;
 }
 

@@ -79,6 +79,34 @@ TEST_F(PostgresProbe, ATimeoutThatEndsBranchesAtWorkIsNamedWithItsRemedy) {
   Sql("ALTER ROLE app IN DATABASE bank RESET ALL");
 }
 
+TEST_F(PostgresProbe, TheOwnerCanDumpADatabaseWithTheCommitOrderTable) {
+  Sql("CREATE DATABASE dumped OWNER app");
+  ConnectOptions agent = Options();
+  ConnectOptions unprivileged = AsApp();
+  agent.database = unprivileged.database = "dumped";
+  const auto dumps = [&] {
+    const std::string command = test_support::PostgresServer::BinDir() + "/pg_dump -U app -h " +
+                                agent.host + " -p " + std::to_string(agent.port) +
+                                " dumped >/dev/null 2>&1";
+    return std::system(command.c_str()) == 0;
+  };
+  ASSERT_TRUE(MakePostgres(agent)->OpenOrderGuard().value()->Install().ok());
+  EXPECT_TRUE(dumps());
+
+  const std::string as_released = "REVOKE SELECT ON assent_guard.commit_order FROM PUBLIC";
+  ASSERT_TRUE(Server().Execute(as_released, "dumped").ok());
+  EXPECT_TRUE(Probed(agent).findings.empty());
+  EXPECT_TRUE(dumps());
+
+  ASSERT_TRUE(Server().Execute(as_released, "dumped").ok());
+  const ProbeReport report = Probed(unprivileged);
+  EXPECT_FALSE(dumps());
+  ASSERT_EQ(report.findings.size(), 1u);
+  ASSERT_TRUE(Server().Execute(report.findings[0].sql.at(0), "dumped").ok());
+  EXPECT_TRUE(dumps());
+  Sql("DROP DATABASE dumped WITH (FORCE)");
+}
+
 TEST_F(PostgresProbe, BranchesOfAnotherRoleAreNamed) {
   Prepared(NewGid(), 1);  // As the superuser.
   ProbeReport report = Probed(AsApp());
