@@ -35,12 +35,15 @@ class Prober {
       FixWith("1");
     }
     if (On("log_bin") && facts_.flavour == Flavour::kMariadb) {
-      Warn(
-          "log_bin",
-          "keep it on for replicas and backup points. After a crash MariaDB may log an XA COMMIT "
-          "twice (MDEV-21469). If a "
-          "replica has stopped with error 1397 at an XA COMMIT, skip that event: STOP REPLICA; SET "
-          "GLOBAL sql_slave_skip_counter = 1; START REPLICA");
+      Warn("log_bin",
+           "keep it on for replicas and backup points. If a replica stops with error 1397 at an XA "
+           "COMMIT, rebuild it, and do not promote it: a replica that was seeded from a dump while "
+           "the "
+           "branch was prepared lacks that commit. Skip the event only if the replica's own binary "
+           "log "
+           "already has an XA COMMIT with the same XID, as after a crash of the primary "
+           "(MDEV-21469); "
+           "see docs/guides/databases.md, \"The binary log\"");
     }
     if (facts_.flavour == Flavour::kMariadb && On("rpl_semi_sync_master_enabled") &&
         Value("rpl_semi_sync_master_wait_point") != "AFTER_SYNC") {

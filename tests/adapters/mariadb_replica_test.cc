@@ -1,6 +1,8 @@
 // A primary and its replica: what is ended where, and what gets a replica that has stopped going.
 #include <gmock/gmock.h>
 
+#include <algorithm>
+
 #include "tests/adapters/mysql_fixture.h"
 #include "tests/support/doc_page.h"
 #include "tests/support/mariadb_server.h"
@@ -14,7 +16,8 @@ using testing::HasSubstr;
 class MariadbReplica : public ::testing::Test {
  protected:
   static std::unique_ptr<MariadbServer> Create(const std::string& server_id) {
-    auto made = MariadbServer::Create({.log_bin = true, .settings = {{"server-id", server_id}}});
+    auto made = MariadbServer::Create(
+        {.log_bin = true, .settings = {{"server-id", server_id}, {"log-slave-updates", "ON"}}});
     EXPECT_TRUE(made.ok()) << made.status().ToString();
     return made.ok() ? std::move(*made) : nullptr;
   }
@@ -61,6 +64,31 @@ class MariadbReplica : public ::testing::Test {
     });
     return answer;
   }
+  void ReplicateFromNow() {
+    const auto at = primary_->Query("SHOW MASTER STATUS")->at(0);
+    Run(*replica_, "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_USER='root', MASTER_PORT=" +
+                       std::to_string(primary_->port()) + ", MASTER_LOG_FILE='" + at.at(0) +
+                       "', MASTER_LOG_POS=" + at.at(1));
+    Run(*replica_, "START REPLICA");
+  }
+  // Copies what a dump has: the committed rows and the log position.
+  void Seed() {
+    Run(*replica_, "STOP REPLICA");
+    Run(*replica_, "CREATE OR REPLACE TABLE t (n INT) SELECT " +
+                       First(*primary_, "SELECT n FROM t") + " AS n");
+    ReplicateFromNow();
+  }
+  // The manual's condition: the replica's binary log has the statement at which it stopped.
+  bool MaySkip() const {
+    constexpr size_t kLastError = 21;
+    const std::string error = replica_->Query("SHOW ALL REPLICAS STATUS")->at(0).at(kLastError);
+    const std::string file = First(*replica_, "SHOW MASTER STATUS");
+    return std::ranges::any_of(replica_->Query("SHOW BINLOG EVENTS IN '" + file + "'").value(),
+                               [&](const auto& event) {
+                                 return event.back().starts_with("XA COMMIT") &&
+                                        error.find(event.back()) != std::string::npos;
+                               });
+  }
 
   std::unique_ptr<MariadbServer> primary_ = Create("1");
   std::unique_ptr<MariadbServer> replica_ = Create("2");
@@ -69,12 +97,7 @@ class MariadbReplica : public ::testing::Test {
 
 TEST_F(MariadbReplica, BranchesAreEndedOnThePrimaryAndReplicationGoesOn) {
   ASSERT_TRUE(primary_ && replica_);
-  auto at = primary_->Query("SHOW MASTER STATUS");
-  ASSERT_TRUE(at.ok());
-  Run(*replica_, "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_USER='root', MASTER_PORT=" +
-                     std::to_string(primary_->port()) + ", MASTER_LOG_FILE='" + at->at(0).at(0) +
-                     "', MASTER_LOG_POS=" + at->at(0).at(1));
-  Run(*replica_, "START REPLICA");
+  ReplicateFromNow();
   Run(*primary_, "CREATE TABLE t (n INT)");
   Run(*primary_, "INSERT INTO t VALUES (0)");
   resource_ = MakeMysql(primary_->ConnectOptions(kCluster, kResource));
@@ -95,6 +118,7 @@ TEST_F(MariadbReplica, BranchesAreEndedOnThePrimaryAndReplicationGoesOn) {
   EXPECT_EQ(Commit(*resource_, twice).finish, Finish::kDone);
   EXPECT_TRUE(test_support::WaitUntil([&] { return ErrorOf(*replica_) == "1397"; }))
       << ErrorOf(*replica_);
+  ASSERT_TRUE(MaySkip());
   const std::string remedy = test_support::DocBlockUnder(
       test_support::DocBlocks("docs/guides/databases.md"), "The binary log", "sql");
   for (size_t begin = 0, end; (end = remedy.find(";\n", begin)) != std::string::npos;
@@ -103,6 +127,23 @@ TEST_F(MariadbReplica, BranchesAreEndedOnThePrimaryAndReplicationGoesOn) {
   }
   Run(*primary_, "UPDATE t SET n = n + 10");
   EXPECT_TRUE(WaitFor(*replica_, "SELECT n FROM t", "12")) << ErrorOf(*replica_);
+
+  // The same error after seeding from a dump, where skipping would lose the commit.
+  Run(*replica_, "STOP REPLICA");
+  auto session = OpenWork(*resource_);
+  const Gid missed = MustStart(*session, FreshGid());
+  MustExecute(*session, "UPDATE t SET n = n + 100");
+  ASSERT_EQ(session->Prepare().vote, Vote::kYes);
+  session.reset();
+  Seed();
+  EXPECT_EQ(Commit(*resource_, missed).finish, Finish::kDone);
+  ASSERT_TRUE(test_support::WaitUntil([&] { return ErrorOf(*replica_) == "1397"; }));
+  EXPECT_EQ(First(*replica_, "SELECT n FROM t"), "12");
+  EXPECT_FALSE(MaySkip());
+  ASSERT_TRUE(primary_->Query("XA RECOVER")->empty());
+  Seed();
+  EXPECT_EQ(Commit(*resource_, Prepare()).finish, Finish::kDone);
+  EXPECT_TRUE(WaitFor(*replica_, "SELECT n FROM t", "113")) << ErrorOf(*replica_);
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ TEST_P(MysqlProbe, TheBinaryLogOfMariadbIsWarnedOf) {
   ASSERT_EQ(finding != nullptr, GetParam().is_mariadb && GetParam().log_bin);
   if (finding == nullptr) return;
   EXPECT_FALSE(finding->fatal);
-  EXPECT_NE(finding->remedy.find("sql_slave_skip_counter = 1"), std::string::npos);
+  EXPECT_NE(finding->remedy.find("only if the replica's own binary log"), std::string::npos);
   EXPECT_EQ(finding->remedy.find("skip_log_bin"), std::string::npos) << "a restore needs the log";
 }
 
