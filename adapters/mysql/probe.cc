@@ -75,6 +75,14 @@ class Prober {
     if (On("wsrep_on")) {
       Fatal("wsrep_on", "Galera does not support XA; use a server outside of the cluster");
     }
+    if (!Value("group_replication_group_name").empty() &&
+        !On("group_replication_single_primary_mode")) {
+      Fatal("group_replication_single_primary_mode",
+            "multi-primary group replication is not supported, because a branch's locks hold on "
+            "only one member: run SELECT "
+            "group_replication_switch_to_single_primary_mode(), or set this to ON if the group is "
+            "stopped");
+    }
     if (Value("default_storage_engine") != "InnoDB") {
       Warn("default_storage_engine",
            "set it to InnoDB: tables of other engines are not transactional, so writes to them "
@@ -165,6 +173,7 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
       "'sync_binlog', 'binlog_format', 'read_only', 'super_read_only', 'wsrep_on', "
       "'default_storage_engine', 'wait_timeout', 'idle_transaction_timeout', "
       "'idle_write_transaction_timeout', 'idle_readonly_transaction_timeout', "
+      "'group_replication_group_name', 'group_replication_single_primary_mode', "
       "'rpl_semi_sync_master_enabled', 'rpl_semi_sync_master_wait_point')");
   if (auto* error = std::get_if<SqlError>(&read)) return Lost("SHOW GLOBAL VARIABLES", *error);
   std::map<std::string, std::string> variables;

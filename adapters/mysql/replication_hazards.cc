@@ -9,6 +9,8 @@
 #include <variant>
 #include <vector>
 
+#include "adapters/common/diagnosis.h"
+#include "adapters/common/text.h"
 #include "adapters/mysql/setup.h"
 #include "base/concat.h"
 
@@ -45,6 +47,57 @@ void CheckLogFilters(Connection& connection, const std::string& user, ProbeRepor
                      "lose the writes of prepared branches to other databases",
            .urgent = true});
     }
+  }
+}
+
+// Reads only variables, which need no privilege. It does not count replicas, because a
+// disconnected one is invisible and can still be promoted.
+void CheckSemiSync(Connection& connection, ProbeReport* report) {
+  const auto add = [report](std::string value, std::string remedy, bool urgent = false) {
+    report->findings.push_back({.name = "replication",
+                                .value = std::move(value),
+                                .remedy = std::move(remedy),
+                                .urgent = urgent});
+  };
+  std::map<std::string, std::string> values;
+  for (const auto& answer : connection.QueryEach(
+           {"SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl_semi_sync%'"
+            " OR Variable_name IN ('group_replication_group_name', 'aurora_version')",
+            "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync%'"})) {
+    if (const auto* error = std::get_if<SqlError>(&answer)) {
+      return add("not checked: " + TextOf(*error),
+                 "verify that semi-synchronous replication is in effect");
+    }
+    for (const Row& row : std::get<std::vector<Row>>(answer)) {
+      values[AsciiLowercase(row[0].value_or(""))] = row[1].value_or("");
+    }
+  }
+  // MySQL has a plugin for each set of names.
+  const bool old_names = values.contains("rpl_semi_sync_master_enabled");
+  const std::string prefix = old_names ? "rpl_semi_sync_master_" : "rpl_semi_sync_source_";
+  const std::string wait_alone = prefix + (old_names ? "wait_no_slave" : "wait_no_replica");
+  const std::string never_fall_back = prefix + "timeout = 4294967295 and " + wait_alone +
+                                      " = ON. Commits then wait while no replica is connected";
+  constexpr uint64_t kDayMs = 86'400'000;
+  if (values[prefix + "enabled"] != "ON") {
+    // These do not fail over through the binary log's replicas.
+    if (!values["group_replication_group_name"].empty() || values.contains("aurora_version"))
+      return;
+    add("asynchronous: semi-synchronous replication is off",
+        "a failover to a replica can lose this database's part of committed transactions. If there "
+        "are replicas, enable semi-synchronous replication on them and then here, with " +
+            never_fall_back);
+  } else if (values[prefix + "status"] != "ON" || values[prefix + "clients"] == "0") {
+    add(values[prefix + "status"] == "ON"
+            ? "no semi-synchronous replica is connected"
+            : "semi-synchronous replication has fallen back to asynchronous",
+        "connect a semi-synchronous replica, and promote none before it has caught up",
+        /*urgent=*/true);
+  } else if (values[wait_alone] == "OFF" || ToUnsigned(values[prefix + "timeout"]) < kDayMs) {
+    add("semi-synchronous replication falls back to asynchronous " +
+            (values[wait_alone] == "OFF" ? "when the replicas disconnect"
+                                         : "after " + values[prefix + "timeout"] + " ms"),
+        "a failover after that can lose commits: set " + never_fall_back);
   }
 }
 
@@ -147,6 +200,8 @@ void CheckReplication(Connection& connection, const ConnectOptions& options, Pro
   const auto logged = connection.Query("SELECT 1 FROM DUAL WHERE @@log_bin");
   const auto* rows = std::get_if<std::vector<Row>>(&logged);
   if (rows != nullptr && rows->empty()) return;
+  // A replica often has semi-synchronous replication enabled for its promotion.
+  if (IsFit(*report)) CheckSemiSync(connection, report);
   CheckLogFilters(connection, options.user, report);
 
   std::vector<std::string> keyless;

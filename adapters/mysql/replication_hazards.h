@@ -1,5 +1,5 @@
-// Doctor's checks for tables and filters with which XA stops a replica or leaves it with other
-// data. They are too slow for the probe, which checks the server's variables.
+// Doctor's checks for tables, filters and settings with which a replica stops, diverges or lacks
+// commits. They are too slow for the probe, or their results change too often.
 #pragma once
 
 #include "adapters/mysql/connection.h"

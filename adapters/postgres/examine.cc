@@ -9,6 +9,7 @@
 #include "adapters/common/diagnosis.h"
 #include "adapters/common/trial.h"
 #include "adapters/postgres/probe.h"
+#include "adapters/postgres/replication_check.h"
 #include "adapters/postgres/setup.h"
 
 namespace assent::adapters::postgres {
@@ -72,6 +73,7 @@ Result<Examination> Examine(std::unique_ptr<Connection> connection, const Connec
   if (Status looked = ReadClockAndCount(*connection, &examined); !looked.ok()) return looked;
   if (Status s = CheckTablePrivileges(*connection, options, &examined.report); !s.ok()) return s;
   if (!IsFit(examined.report)) return examined;
+  CheckStandbys(*connection, options.user, &examined.report);
   examined.trial = Try(std::move(connection), options);
   return examined;
 }

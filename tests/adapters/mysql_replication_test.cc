@@ -114,6 +114,61 @@ TEST_P(MysqlReplication, DoctorNamesStatementLogging) {
   RunOn(server(), {"SET GLOBAL binlog_format = '" + before + "'"});
 }
 
+TEST_P(MysqlReplication, DoctorNamesReplicationThatCanLoseCommits) {
+  const ConnectOptions options = As("semi_sync", "ALL");
+  const auto found = [&] { return Examined(options, "replication"); };
+  ASSERT_EQ(found().value.starts_with("asynchronous"), GetParam().log_bin);
+  EXPECT_FALSE(found().urgent);
+  if (!GetParam().log_bin) return;
+
+  const bool mariadb = GetParam().is_mariadb;
+  const std::string source = mariadb ? "master" : "source";
+  const std::string follower = mariadb ? "slave" : "replica";
+  const auto set = [&](const std::string& assignment) {
+    RunOn(server(), {"SET GLOBAL rpl_semi_sync_" + source + "_" + assignment});
+  };
+  const auto replica = GetParam().Create({{"server-id", "2"}}).value();
+  if (!mariadb) {
+    RunOn(server(), {"INSTALL PLUGIN rpl_semi_sync_source SONAME 'semisync_source.so'"});
+    RunOn(*replica, {"INSTALL PLUGIN rpl_semi_sync_replica SONAME 'semisync_replica.so'"});
+  }
+  const auto start =
+      server().Query(mariadb ? "SHOW MASTER STATUS" : "SHOW BINARY LOG STATUS")->at(0);
+  set("timeout = 1");
+  set("enabled = ON");
+  RunOn(server(), {Increment()});
+  EXPECT_THAT(found().value, HasSubstr("has fallen back"));
+  EXPECT_TRUE(found().urgent);
+
+  set("timeout = 60000");
+  RunOn(*replica,
+        {"SET GLOBAL rpl_semi_sync_" + follower + "_enabled = ON",
+         (mariadb ? "CHANGE MASTER TO " : "CHANGE REPLICATION SOURCE TO ") + source +
+             "_host='127.0.0.1', " + source + "_user='root', " + source +
+             "_port=" + std::to_string(server().port()) + ", " + source + "_log_file='" +
+             start.at(0) + "', " + source + "_log_pos=" + start.at(1) + ", " + source + "_ssl=0",
+         "START REPLICA IO_THREAD"});
+  EXPECT_TRUE(test_support::WaitUntil([&] { return found().value.ends_with("after 60000 ms"); }));
+  EXPECT_FALSE(found().urgent);
+  set("timeout = 4294967295");
+  EXPECT_EQ(found().value, "");
+  set("wait_no_" + follower + " = OFF");
+  EXPECT_THAT(found().value, HasSubstr("when the replicas disconnect"));
+  set("enabled = OFF");
+  set("timeout = DEFAULT");
+  set("wait_no_" + follower + " = ON");
+}
+
+TEST_P(MysqlReplication, MultiPrimaryGroupReplicationIsRefused) {
+  if (GetParam().is_mariadb || !GetParam().log_bin) GTEST_SKIP() << "no group replication";
+  RunOn(server(), {"INSTALL PLUGIN group_replication SONAME 'group_replication.so'",
+                   "SET GLOBAL group_replication_group_name = UUID()"});
+  EXPECT_EQ(Fatals(MustProbe(resource())), "");
+  RunOn(server(), {"SET GLOBAL group_replication_single_primary_mode = OFF"});
+  EXPECT_EQ(Fatals(MustProbe(resource())), "group_replication_single_primary_mode=OFF ");
+  RunOn(server(), {"UNINSTALL PLUGIN group_replication"});
+}
+
 TEST_P(MysqlReplication, ReplicaStoresTheSameValuesUnderMixed) {
   if (!GetParam().log_bin || !GetParam().is_mariadb) GTEST_SKIP() << "no statement is logged";
   ASSERT_EQ(server().Query("SELECT @@binlog_format")->at(0).at(0), "MIXED");

@@ -1,4 +1,5 @@
 // The doctor's checks, identity, and connections that are refused.
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <thread>
@@ -23,6 +24,13 @@ class PostgresProbe : public PostgresTest {
     if (report.ok()) return *std::move(report);
     ADD_FAILURE() << report.status().ToString();
     return {};
+  }
+  // Doctor's finding of this name; an empty one if there is none.
+  static Finding Examined(ConnectOptions options, const std::string& name) {
+    options.examine_timeout = test_support::kHangTimeout;
+    const auto findings = MakePostgres(options)->Examine().value().report.findings;
+    const auto found = std::ranges::find(findings, name, &Finding::name);
+    return found == findings.end() ? Finding{} : *found;
   }
 };
 
@@ -105,6 +113,37 @@ TEST_F(PostgresProbe, TheOwnerCanDumpADatabaseWithTheCommitOrderTable) {
   ASSERT_TRUE(Server().Execute(report.findings[0].sql.at(0), "dumped").ok());
   EXPECT_TRUE(dumps());
   Sql("DROP DATABASE dumped WITH (FORCE)");
+}
+
+TEST_F(PostgresProbe, DoctorNamesReplicationThatCanLoseCommits) {
+  const auto reports = [](const ConnectOptions& options, const std::string& pattern) {
+    return test_support::WaitUntil([&] {
+      return testing::Value("=" + Examined(options, "replication").value,
+                            MatchesRegex("=" + pattern));
+    });
+  };
+  EXPECT_EQ(Examined(AsApp(), "replication").value, "");
+  auto standby = Server().MakeStandby().value();
+  ASSERT_TRUE(reports(AsApp(), "asynchronous standbys: .+"));
+  EXPECT_FALSE(Examined(AsApp(), "replication").urgent);
+
+  SetStandbyNames(Server(), "*");
+  EXPECT_TRUE(reports(Options(), ""));
+  const Finding hidden = Examined(AsApp(), "replication");
+  EXPECT_THAT(hidden.value, HasSubstr("not checked"));
+  for (const std::string& sql : hidden.sql) Sql(sql);
+  EXPECT_TRUE(reports(AsApp(), ""));
+  Sql("SELECT pg_create_physical_replication_slot('away')");
+  EXPECT_TRUE(reports(AsApp(), ".*can lack commits: slot away .disconnected."));
+  Sql("SELECT pg_drop_replication_slot('away'); REVOKE pg_read_all_stats FROM app");
+
+  Sql("ALTER ROLE app SET synchronous_commit = local");
+  EXPECT_TRUE(Examined(AsApp(), "synchronous_commit").urgent);
+  standby.reset();
+  EXPECT_TRUE(reports(AsApp(), "no synchronous standby is connected"));
+  EXPECT_TRUE(Examined(AsApp(), "replication").urgent);
+  SetStandbyNames(Server(), "");
+  Sql("ALTER ROLE app RESET synchronous_commit");
 }
 
 TEST_F(PostgresProbe, BranchesOfAnotherRoleAreNamed) {
