@@ -113,6 +113,17 @@ bool IsFit(const ProbeReport& report) {
                       [](const Finding& finding) { return finding.fatal; });
 }
 
+void AdviseOnVanishedClients(uint64_t seconds, const std::string& remedy,
+                             std::vector<std::string> sql, ProbeReport* report) {
+  constexpr uint64_t kSecondsMax = 600;
+  if (seconds <= kSecondsMax) return;
+  report->findings.push_back({.name = kVanishedClients,
+                              .value = "the server can keep their sessions and locks for " +
+                                       std::to_string(seconds / 60) + " minutes",
+                              .remedy = "if applications use their own connections, " + remedy,
+                              .sql = std::move(sql)});
+}
+
 std::vector<Check> Diagnose(const Result<Examination>& examined) {
   if (!examined.ok()) return {OfRefusedLogin(examined.status())};
   std::vector<Check> checks = {{.name = "login", .found = "works"}};

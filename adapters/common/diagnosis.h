@@ -26,4 +26,10 @@ std::chrono::milliseconds ClockAhead(std::chrono::milliseconds server,
                                      std::chrono::system_clock::time_point before,
                                      std::chrono::system_clock::time_point after);
 
+// Adds advice if the server needs too many `seconds` to end the session of an application whose
+// host has vanished.
+inline constexpr char kVanishedClients[] = "vanished clients";
+void AdviseOnVanishedClients(uint64_t seconds, const std::string& remedy,
+                             std::vector<std::string> sql, ProbeReport* report);
+
 }  // namespace assent::adapters

@@ -312,6 +312,14 @@ void Connection::KeepAlive() {
   }
 }
 
+// mysql_ping would reset ROW_COUNT().
+void Connection::Touch() {
+  MYSQL* handle = Idle();
+  if (handle == nullptr) return;
+  (void)mysql_stat(handle);
+  if (mysql_errno(handle) != 0) (void)Failed();
+}
+
 // A server says nothing unasked but that it ends the session.
 bool Connection::HasEnded() {
   MYSQL* handle = Idle();

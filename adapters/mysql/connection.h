@@ -99,6 +99,8 @@ class Connection {
   // Cancels the statement that runs, over a new connection. From any thread. Best effort.
   void KillQuery() const;
 
+  // Restarts the server's idle timer, and changes nothing that SQL can observe in the session.
+  void Touch();
   // Whether the server has ended this idle session meanwhile; it is marked lost then.
   bool HasEnded();
   // After a loss every call fails at once: nothing here reconnects.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "adapters/common/diagnosis.h"
+#include "adapters/common/text.h"
 #include "adapters/common/trial.h"
 #include "adapters/mysql/detached.h"
 #include "adapters/mysql/finish.h"
@@ -188,6 +189,32 @@ Trial Try(std::unique_ptr<Connection> session, const ConnectOptions& options) {
            }});
 }
 
+// A keepalive setting of 0 selects the system's default, for which those of Linux are assumed.
+Status CheckKeepalives(Connection& connection, ProbeReport* report) {
+  const bool mariadb = connection.facts().flavour == Flavour::kMariadb;
+  const auto answer = connection.Query(
+      mariadb ? "SELECT LEAST(COALESCE(NULLIF(@@global.idle_transaction_timeout, 0), "
+                "@@global.wait_timeout), COALESCE(NULLIF(@@tcp_keepalive_time, 0), 7200) + "
+                "COALESCE(NULLIF(@@tcp_keepalive_interval, 0), 75) * "
+                "COALESCE(NULLIF(@@tcp_keepalive_probes, 0), 9))"
+              : "SELECT LEAST(@@global.wait_timeout, 7200 + 75 * 9)");
+  if (const auto* error = std::get_if<SqlError>(&answer)) return Unavailable(TextOf(*error));
+  const uint64_t seconds = ToUnsigned(std::get<std::vector<Row>>(answer).at(0)[0].value_or(""));
+  if (mariadb) {
+    AdviseOnVanishedClients(
+        seconds, "shorten the server's TCP keepalives, also in its configuration file",
+        {"SET GLOBAL tcp_keepalive_time = 5, tcp_keepalive_interval = 2, tcp_keepalive_probes = 5"},
+        report);
+  } else {
+    AdviseOnVanishedClients(
+        seconds,
+        "lower net.ipv4.tcp_keepalive_time, _intvl and _probes on the server's host, which doctor "
+        "cannot see; or lower wait_timeout, which also closes idle pooled connections",
+        {}, report);
+  }
+  return Ok();
+}
+
 }  // namespace
 
 Result<Examination> Examine(std::unique_ptr<Connection> connection, Succession& succession,
@@ -217,6 +244,7 @@ Result<Examination> Examine(std::unique_ptr<Connection> connection, Succession& 
   AddSightOfLocks(*connection, options.user, &examined.report);
   CheckMetadataWaits(*connection, options.user, &examined.report);
   if (!refused) CheckReplication(*connection, options, &examined.report);
+  if (Status s = CheckKeepalives(*connection, &examined.report); !s.ok()) return s;
   if (Status looked = ReadClockAndCount(*connection, &examined); !looked.ok()) return looked;
   if (!IsFit(examined.report)) return examined;
   examined.trial = Try(std::move(connection), options);

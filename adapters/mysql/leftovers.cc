@@ -5,6 +5,7 @@
 
 #include "adapters/common/text.h"
 #include "adapters/mysql/screening.h"
+#include "adapters/mysql/session_timeouts.h"
 
 namespace assent::adapters::mysql {
 namespace {
@@ -25,9 +26,6 @@ std::string QuestionFor(const ServerFacts& facts) {
          kOneRow;
 }
 
-// The server would give up on the reader of a streamed result after a minute. No transaction lives
-// longer than this.
-constexpr char kPatience[] = "SET SESSION net_write_timeout=3600";
 // What the server is to tell of the session, the GTID of each prepared branch among it.
 std::string TrackingOn(const ServerFacts& facts) {
   const std::string all =
@@ -49,12 +47,13 @@ void ForgetLocks(std::vector<Row>* answer) {
 }  // namespace
 
 std::optional<SqlError> Leftovers::Learn(Connection& connection) {
-  settings_ = std::string(kPatience) + TrackingOn(connection.facts());
+  const std::string timeouts = "SET SESSION " + SilenceAssignments(connection.facts());
+  settings_ = timeouts + TrackingOn(connection.facts());
   question_ = QuestionFor(connection.facts());
   if (auto error = connection.Run(settings_)) {
     // Servers of old, and proxies, don't know them all: there each session is made as new.
     if (connection.lost()) return error;
-    settings_ = kPatience;
+    settings_ = timeouts;
     question_.clear();
     if (auto still = connection.Run(settings_)) return still;
   }

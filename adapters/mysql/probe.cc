@@ -38,12 +38,9 @@ class Prober {
       Warn("log_bin",
            "keep it on for replicas and backup points. If a replica stops with error 1397 at an XA "
            "COMMIT, rebuild it, and do not promote it: a replica that was seeded from a dump while "
-           "the "
-           "branch was prepared lacks that commit. Skip the event only if the replica's own binary "
-           "log "
-           "already has an XA COMMIT with the same XID, as after a crash of the primary "
-           "(MDEV-21469); "
-           "see docs/guides/databases.md, \"The binary log\"");
+           "the branch was prepared lacks that commit. Skip the event only if the replica's own "
+           "binary log already has an XA COMMIT with the same XID, as after a crash of the primary "
+           "(MDEV-21469); see docs/guides/databases.md, \"The binary log\"");
     }
     if (facts_.flavour == Flavour::kMariadb && On("rpl_semi_sync_master_enabled") &&
         Value("rpl_semi_sync_master_wait_point") != "AFTER_SYNC") {
@@ -79,9 +76,8 @@ class Prober {
         !On("group_replication_single_primary_mode")) {
       Fatal("group_replication_single_primary_mode",
             "multi-primary group replication is not supported, because a branch's locks hold on "
-            "only one member: run SELECT "
-            "group_replication_switch_to_single_primary_mode(), or set this to ON if the group is "
-            "stopped");
+            "only one member: run SELECT group_replication_switch_to_single_primary_mode(), or set "
+            "this to ON if the group is stopped");
     }
     if (Value("default_storage_engine") != "InnoDB") {
       Warn("default_storage_engine",
@@ -93,7 +89,7 @@ class Prober {
     if (std::atoi(Value("wait_timeout").c_str()) < kWaitTimeoutMin) {
       Warn("wait_timeout",
            "set it to 60 s or more: the server closes sessions that are idle for longer");
-      FixWith("28800");
+      FixWith("60");
     }
     // MariaDB's "Transaction Timeouts"; in seconds, and 0 is none.
     for (const char* name : {"idle_transaction_timeout", "idle_write_transaction_timeout",
@@ -101,9 +97,9 @@ class Prober {
       const int seconds = std::atoi(Value(name).c_str());
       if (seconds == 0 || seconds >= kWaitTimeoutMin) continue;
       Warn(name,
-           "set it to 0, or to 60 s or more: branches that are idle for longer are rolled back, "
-           "and the coordinator already enforces a deadline");
-      FixWith("0");
+           "raise it to your longest transaction timeout: it can end a branch on an application's "
+           "connection before its deadline");
+      FixWith("60");
     }
   }
 

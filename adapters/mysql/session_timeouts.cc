@@ -22,13 +22,25 @@ std::string LockAssignments(const Login& login, const StartOptions& options) {
 
 }  // namespace
 
+std::string SilenceAssignments(const ServerFacts& facts, std::chrono::seconds limit) {
+  const std::string seconds = std::to_string(limit.count());
+  std::string sql = "wait_timeout=" + seconds + ", net_write_timeout=" + seconds;
+  if (facts.flavour == Flavour::kMariadb) {  // In a transaction, these replace wait_timeout.
+    sql +=
+        ", idle_transaction_timeout=0, idle_write_transaction_timeout=0, "
+        "idle_readonly_transaction_timeout=0";
+  }
+  return sql;
+}
+
 std::optional<SqlError> SessionTimeouts::Apply(Connection& connection, const StartOptions& options,
                                                std::chrono::milliseconds statement_timeout) {
   if (locks_.empty()) locks_ = LockAssignments(connection.login(), {});
   std::string locks = LockAssignments(connection.login(), options);
   const bool limited = statement_timeout.count() > 0;
-  if (locks == locks_ && limited == statement_timeout_set_) return std::nullopt;
+  if (locks == locks_ && limited == statement_timeout_set_ && !silence_lifted_) return std::nullopt;
   std::string sql = "SET SESSION " + locks;
+  if (silence_lifted_) sql += ", " + SilenceAssignments(connection.facts());
   if (limited) {
     const std::string ms = std::to_string(statement_timeout.count());
     // MySQL's ends only SELECT; other statements have the connection's read timeout.
@@ -38,6 +50,7 @@ std::optional<SqlError> SessionTimeouts::Apply(Connection& connection, const Sta
   if (auto error = connection.Run(sql)) return error;
   locks_ = std::move(locks);
   statement_timeout_set_ = limited;
+  silence_lifted_ = false;
   return std::nullopt;
 }
 
@@ -46,6 +59,16 @@ std::optional<SqlError> SessionTimeouts::LiftForPrepare(Connection& connection) 
     return std::nullopt;
   statement_timeout_set_ = false;
   return connection.Run("SET SESSION max_statement_time=0");
+}
+
+std::optional<SqlError> SessionTimeouts::LiftForStream(Connection& connection) {
+  if (std::exchange(silence_lifted_, true)) return std::nullopt;
+  constexpr std::chrono::hours kLongestTransaction{1};
+  const bool changed = connection.tracked().changed;
+  auto error =
+      connection.Run("SET SESSION " + SilenceAssignments(connection.facts(), kLongestTransaction));
+  connection.tracked().changed = changed;  // This change needs no reset of the session.
+  return error;
 }
 
 }  // namespace assent::adapters::mysql

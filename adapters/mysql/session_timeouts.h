@@ -1,4 +1,4 @@
-// The lock and statement timeouts of a work session, which are sent only when they change.
+// The timeouts of a work session, which are sent only when they change.
 #pragma once
 
 #include <chrono>
@@ -9,6 +9,11 @@
 
 namespace assent::adapters::mysql {
 
+// Assignments with which the server ends a session, and frees its locks, when the agent has neither
+// sent nor read anything for `limit`.
+std::string SilenceAssignments(const ServerFacts& facts,
+                               std::chrono::seconds limit = std::chrono::seconds(15));
+
 // Valid until the session is reset. Not thread-safe.
 class SessionTimeouts {
  public:
@@ -17,10 +22,13 @@ class SessionTimeouts {
                                 std::chrono::milliseconds statement_timeout);
   // MariaDB would apply the statement timeout to XA PREPARE and XA COMMIT too.
   std::optional<SqlError> LiftForPrepare(Connection& connection);
+  // No heartbeat can be sent while a result waits for a slow reader. Lasts until the next Apply.
+  std::optional<SqlError> LiftForStream(Connection& connection);
 
  private:
   std::string locks_;  // The assignments in force; empty: the values of the login.
   bool statement_timeout_set_ = false;
+  bool silence_lifted_ = false;
 };
 
 }  // namespace assent::adapters::mysql

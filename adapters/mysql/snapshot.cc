@@ -10,6 +10,7 @@
 #include "adapters/mysql/limited_rows.h"
 #include "adapters/mysql/primary.h"
 #include "adapters/mysql/screening.h"
+#include "adapters/mysql/session_timeouts.h"
 #include "adapters/mysql/statement.h"
 
 namespace assent::adapters::mysql {
@@ -71,7 +72,8 @@ std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOpt
   if (auto* error = std::get_if<WorkError>(&opened)) return std::move(*error);
   auto connection = std::get<std::unique_ptr<Connection>>(std::move(opened));
   for (const std::string& step :
-       {LimitStatements(*connection, options.finish_timeout),
+       {LimitStatements(*connection, options.finish_timeout) + ", " +
+            SilenceAssignments(connection->facts()),
         // At other levels there is no snapshot, and each query would see what is new.
         std::string("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY"),
         std::string("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY")}) {

@@ -62,6 +62,14 @@ bool UndoneByServer(const std::string& sql) {
          (OnlyReads(sql) && Mentions(sql, "row_count("));
 }
 
+// False also for a query about the previous statement, which must follow it directly.
+bool MayReturnManyRows(const std::string& sql) {
+  if (FirstWord(sql) == "SHOW") return !Mentions(sql, "warnings") && !Mentions(sql, "errors");
+  return !OnlyChanges(sql) && FirstWord(sql) != "GET" && !Mentions(sql, "row_count(") &&
+         !Mentions(sql, "found_rows(") &&
+         !(Mentions(sql, "@@") && (Mentions(sql, "warning_count") || Mentions(sql, "error_count")));
+}
+
 }  // namespace
 
 MysqlWorkSession::MysqlWorkSession(const ConnectOptions& options,
@@ -75,7 +83,10 @@ MysqlWorkSession::MysqlWorkSession(const ConnectOptions& options,
       shared_(std::move(shared)),
       demotions_(options.current_server == nullptr ? 0 : options.current_server->demotions()) {}
 
-MysqlWorkSession::~MysqlWorkSession() { Unpark(); }
+MysqlWorkSession::~MysqlWorkSession() {
+  heartbeat_.Stop();
+  Unpark();
+}
 
 std::variant<std::unique_ptr<MysqlWorkSession>, WorkError> MysqlWorkSession::Open(
     const ConnectOptions& options, std::shared_ptr<FinishMemory> memory,
@@ -93,6 +104,7 @@ std::variant<std::unique_ptr<MysqlWorkSession>, WorkError> MysqlWorkSession::Ope
 }
 
 std::optional<WorkError> MysqlWorkSession::SetUp(const std::string& defaults_before) {
+  const Heartbeat::Pause pause(heartbeat_);
   std::optional<SqlError> error = defaults_.Learn(*connection_, shared_->defaults, defaults_before);
   if (!error) error = leftovers_.Learn(*connection_);
   if (error) return ToWorkError(*error, "setting up a session");
@@ -148,6 +160,13 @@ void MysqlWorkSession::StopKeeping() {
 
 void MysqlWorkSession::Unpark() {
   if (const auto socket = std::exchange(parked_, std::nullopt)) shared_->quota.Unpark(*socket);
+}
+
+void MysqlWorkSession::Beat() {
+  const bool parked = parked_.has_value();
+  Unpark();  // A failure closes the socket.
+  connection_->Touch();
+  if (parked) Park();
 }
 
 Evidence MysqlWorkSession::EvidenceOf(const std::string& gtid) const {
@@ -213,6 +232,7 @@ std::optional<WorkError> MysqlWorkSession::Begin(const StartOptions& options) {
 }
 
 std::optional<WorkError> MysqlWorkSession::Start(const Gid& gid, const StartOptions& options) {
+  const Heartbeat::Pause pause(heartbeat_);
   const Announced announced = std::exchange(announced_, {});
   if (connection_->lost()) return SessionLost();
   if (state_ != State::kIdle) {
@@ -409,6 +429,7 @@ std::variant<Ran, WorkError> MysqlWorkSession::Perform(const std::string& sql,
 std::variant<ResultSet, WorkError> MysqlWorkSession::Execute(const std::string& sql,
                                                              const std::vector<Value>& parameters,
                                                              bool keep_on_error) {
+  const Heartbeat::Pause pause(heartbeat_);
   if (ahead_ && ahead_->answered < ahead_->statements) return ExecuteAhead(*ahead_, sql);
   LimitedRows rows;
   // Anything else than a query must be carried out to its end, so that everybody knows what it did.
@@ -435,6 +456,13 @@ WorkError MysqlWorkSession::TooLarge(const std::string& sql, bool keep_on_error,
 
 Result<StatementResult> MysqlWorkSession::ExecuteStreamed(const Statement& statement,
                                                           RowSink& sink) {
+  const Heartbeat::Pause pause(heartbeat_);
+  if (state_ == State::kActive && !doom_ && MayReturnManyRows(statement.sql)) {
+    if (auto error = timeouts_.LiftForStream(*connection_)) {
+      return StatementResult{.error = StatementFailed(
+                                 statement.sql, ToWorkError(*error, "before the statement"), true)};
+    }
+  }
   auto answer = Perform(statement.sql, statement.parameters, statement.keep_on_error, sink, true);
   if (auto* error = std::get_if<WorkError>(&answer)) {
     return StatementResult{.error = std::move(*error)};
@@ -451,6 +479,10 @@ void MysqlWorkSession::BranchOver() {
   state_ = State::kIdle;
   ahead_.reset();
   leftovers_.AfterBranch(*connection_);
+  Park();
+}
+
+void MysqlWorkSession::Park() {
   if (connection_->lost() || !connection_->keeps_statements()) return;
   if (shared_->quota.Park(connection_->socket())) {
     parked_ = connection_->socket();
@@ -494,6 +526,7 @@ std::optional<WorkError> MysqlWorkSession::EndAndPrepare() {
 }
 
 PrepareAnswer MysqlWorkSession::Prepare() {
+  const Heartbeat::Pause pause(heartbeat_);
   if (connection_->lost()) return VoteNo(SessionLost());
   if (state_ != State::kActive) {
     return PrepareAnswer{.vote = Vote::kNo, .error = Misuse("no branch is open on this session")};
@@ -543,6 +576,7 @@ PrepareAnswer MysqlWorkSession::Prepare() {
 }
 
 bool MysqlWorkSession::Rollback() {
+  const Heartbeat::Pause pause(heartbeat_);
   if (connection_->lost()) return false;
   if (state_ != State::kActive) return true;
   // XA END fails where it stands ended or prepared already, or where the server has rolled the
@@ -567,6 +601,7 @@ void MysqlWorkSession::Cancel() {
 
 FinishAnswer MysqlWorkSession::FinishPrepared(Decision decision, const Evidence& evidence,
                                               JournalWord journal) {
+  const Heartbeat::Pause pause(heartbeat_);
   if (connection_->lost() || RetireIfDemoted()) {
     return FinishAnswer{.finish = Finish::kTransient,
                         .detail = "the session is lost; use a finish session",

@@ -10,6 +10,7 @@
 
 #include "adapters/mysql/connection.h"
 #include "adapters/mysql/finish.h"
+#include "adapters/mysql/heartbeat.h"
 #include "adapters/mysql/identity.h"
 #include "adapters/mysql/leftovers.h"
 #include "adapters/mysql/login_defaults.h"
@@ -122,7 +123,9 @@ class MysqlWorkSession final : public WorkSession {
   // As ToWorkError; gives the session up if the error comes from a demoted server.
   WorkError ErrorOf(const SqlError& error, const std::string& what);
   void StopKeeping();
+  void Park();
   void Unpark();
+  void Beat();
   // As RunStatement, and makes room if the server's limit of prepared statements is reached.
   std::variant<Ran, StatementFailure> Send(const std::string& sql,
                                            const std::vector<Value>& parameters, RowSink& sink,
@@ -181,6 +184,9 @@ class MysqlWorkSession final : public WorkSession {
   Mutex cancel_mutex_;
   bool executing_ GUARDED_BY(cancel_mutex_) = false;
   bool cancelled_ GUARDED_BY(cancel_mutex_) = false;
+
+  // Each public method that uses the connection pauses it.
+  Heartbeat heartbeat_{*connection_, [this] { Beat(); }};
 };
 
 }  // namespace assent::adapters::mysql

@@ -29,6 +29,30 @@ Status ReadClockAndCount(Connection& connection, Examination* to) {
   return Ok();
 }
 
+// reset_val is the value before the agent's own settings. 0 selects the system's default, for which
+// those of Linux are assumed.
+Status CheckKeepalives(Connection& connection, const std::string& database, ProbeReport* report) {
+  const auto answer = connection.Run(
+      "SELECT coalesce(v[2], 7200) + coalesce(v[3], 75) * coalesce(v[1], 9) FROM"
+      " (SELECT array_agg(nullif(reset_val::int8, 0) ORDER BY name) v FROM pg_settings"
+      " WHERE name ~ '^tcp_keepalives_(count|idle|interval)$') settings");
+  if (const auto* failure = std::get_if<Failure>(&answer)) return Unavailable(failure->Text());
+  const std::string set = "ALTER DATABASE " + QuoteIdentifier(database) + " SET tcp_keepalives_";
+  if (connection.behind_pooler()) {
+    report->findings.push_back(
+        {.name = kVanishedClients,
+         .value = "not checked behind a pooler",
+         .remedy = "enable TCP keepalives in the pooler (PgBouncer: tcp_keepidle, tcp_keepintvl "
+                   "and tcp_keepcnt), or set idle_in_transaction_session_timeout to your longest "
+                   "transaction timeout"});
+  } else {
+    AdviseOnVanishedClients(std::get<PgResult>(answer).Number(0, 0),
+                            "shorten the server's TCP keepalives",
+                            {set + "idle = 5", set + "interval = 2", set + "count = 5"}, report);
+  }
+  return Ok();
+}
+
 // A transaction without any work can be prepared, and takes a slot like any other.
 Trial Try(std::unique_ptr<Connection> session, const ConnectOptions& options) {
   const std::string literal = PostgresTrialLiteral(NewTrial(options.cluster, options.resource));
@@ -70,6 +94,8 @@ Result<Examination> Examine(std::unique_ptr<Connection> connection, const Connec
   Result<ProbeReport> report = ProbeServer(*connection, options);
   if (!report.ok()) return report.status();
   Examination examined{.report = *std::move(report)};
+  if (Status s = CheckKeepalives(*connection, options.database, &examined.report); !s.ok())
+    return s;
   if (Status looked = ReadClockAndCount(*connection, &examined); !looked.ok()) return looked;
   if (Status s = CheckTablePrivileges(*connection, options, &examined.report); !s.ok()) return s;
   if (!IsFit(examined.report)) return examined;

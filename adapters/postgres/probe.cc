@@ -80,13 +80,13 @@ void CheckSettings(const Settings& settings, const ConnectOptions& options, Prob
   for (const char* name : {"idle_in_transaction_session_timeout", "transaction_timeout"}) {
     const uint64_t limit_ms = std::strtoull(value(name).c_str(), nullptr, 10);
     if (limit_ms == 0 || limit_ms >= kWorkMs) continue;
-    report.findings.push_back({.fatal = false,
-                               .name = name,
+    const std::string raise = set_for_role + name + " = " + std::to_string(kWorkMs);
+    report.findings.push_back({.name = name,
                                .value = std::to_string(limit_ms) + " ms",
-                               .remedy = "branches that are idle for longer are rolled back, and "
-                                         "the coordinator already enforces a deadline: " +
-                                         set_for_role + name + " = 0",
-                               .sql = {set_for_role + name + " = 0"}});
+                               .remedy = "it can end a branch before its deadline; raise it to "
+                                         "your longest transaction timeout: " +
+                                         raise,
+                               .sql = {raise}});
   }
 }
 

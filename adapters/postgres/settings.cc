@@ -58,6 +58,13 @@ NamesAndValues SettingsOf(const ConnectOptions& options, Purpose purpose) {
   // How values are written: such that they can be read back, and are then the same.
   NamesAndValues settings = {
       {"client_encoding", "UTF8"}, {"extra_float_digits", "1"}, {"DateStyle", "ISO"}};
+  // The server ends the session, and frees its locks, after 15 s without a packet from this host.
+  // On Linux the last setting overrides tcp_keepalives_count.
+  if (!options.host.starts_with('/')) {
+    settings.insert(settings.end(), {{"tcp_keepalives_idle", "5"},
+                                     {"tcp_keepalives_interval", "2"},
+                                     {"tcp_user_timeout", "15000"}});
+  }
   if (purpose == Purpose::kWork) {
     if (options.statement_timeout.count() > 0) {
       settings.emplace_back("statement_timeout", std::to_string(options.statement_timeout.count()));

@@ -60,6 +60,8 @@ StatementResult PostgresWorkSession::ReadCursor(Cursor& cursor, const Statement&
 // Few rows are held until the server has ended the statement, so that no slow reader keeps it from
 // that; more go to the sink as they come.
 StatementResult PostgresWorkSession::StreamDirectly(const Statement& statement, RowSink& sink) {
+  // That timeout also ends a connection whose reader is slow. If this fails, so does the statement.
+  if (gid_ && !OnlyChanges(statement.sql)) connection_->Run("SET LOCAL tcp_user_timeout = 0");
   HeldRows held;
   bool direct = false;
   bool wanted = true;

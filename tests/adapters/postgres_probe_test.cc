@@ -80,6 +80,7 @@ TEST_F(PostgresProbe, ATimeoutThatEndsBranchesAtWorkIsNamedWithItsRemedy) {
   EXPECT_EQ(report.findings[0].value, "59000 ms");
   const std::string& remedy = report.findings[0].remedy;
   ASSERT_THAT(remedy, HasSubstr(": ALTER ROLE "));
+  EXPECT_THAT(remedy, testing::EndsWith(" = 60000")) << "0 would remove the protection";
   Sql(remedy.substr(remedy.find("ALTER ROLE ")));
   EXPECT_TRUE(Probed(AsApp()).findings.empty());
   Sql("ALTER ROLE app IN DATABASE bank" + set + "'60s'");
