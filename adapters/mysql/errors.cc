@@ -70,6 +70,7 @@ bool EndsBranch(const SqlError& error, bool rollback_on_timeout) {
     case 1020:  // Row changed since the snapshot, under innodb_snapshot_isolation.
     case 1206:  // No room for more locks.
     case 1213:  // Deadlock.
+    case 1412:  // The snapshot is older than the table.
     case kErXaRbrollback:
     case 1613:  // XA_RBTIMEOUT.
     case 1614:  // XA_RBDEADLOCK.
@@ -87,6 +88,7 @@ Cause CauseOf(const SqlError& error) {
     case 1614:
       return Cause::kDeadlock;
     case 1020:
+    case 1412:  // The table was truncated or rebuilt after the snapshot.
     case 2057:  // Other columns than when the statement was prepared.
     case 3101:  // MySQL group replication: conflicts with a concurrent transaction.
       return Cause::kSerialization;

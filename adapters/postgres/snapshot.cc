@@ -46,6 +46,7 @@ class PostgresSnapshot final : public Snapshot {
       return WorkError{.cause = Cause::kStatementFailed, .detail = std::string(kResultTooLarge)};
     }
     if (const auto* failure = std::get_if<Failure>(&answer)) return ErrorOf(*failure);
+    if (const auto failure = CheckTablesUnchanged(*connection_)) return ErrorOf(*failure);
     return ResultSet{.columns = ColumnsOf(std::get<PgResult>(answer)), .rows = rows.Take()};
   }
 
@@ -54,6 +55,30 @@ class PostgresSnapshot final : public Snapshot {
 };
 
 }  // namespace
+
+std::optional<Failure> CheckTablesUnchanged(Connection& connection) {
+  // The catalog tables show the snapshot's state, and the functions the current one.
+  auto answer = connection.Run(
+      "SELECT l.relation::pg_catalog.regclass FROM pg_catalog.pg_locks l"
+      " CROSS JOIN pg_catalog.pg_identify_object_as_address("
+      "'pg_catalog.pg_class'::pg_catalog.regclass, l.relation, 0) o"
+      " LEFT JOIN pg_catalog.pg_class c ON c.oid = l.relation"
+      " WHERE l.pid = pg_catalog.pg_backend_pid() AND l.locktype = 'relation'"
+      " AND l.relation >= 16384 AND o.type IN ('table', 'materialized view')"
+      " AND (c.oid IS NULL OR c.relname <> o.object_names[2]"
+      " OR c.relfilenode <> pg_catalog.pg_relation_filenode(c.oid)"
+      " OR NOT c.relispartition AND pg_catalog.pg_partition_root(c.oid) <> c.oid"
+      " OR c.relkind = 'p' AND EXISTS (SELECT FROM pg_catalog.pg_inherits WHERE inhparent = c.oid"
+      " AND pg_catalog.pg_partition_root(inhrelid) IS DISTINCT FROM "
+      "pg_catalog.pg_partition_root(c.oid))) LIMIT 1");
+  if (auto* failure = std::get_if<Failure>(&answer)) return std::move(*failure);
+  const auto& changed = std::get<PgResult>(answer);
+  if (changed.rows() == 0) return std::nullopt;
+  return Failure{.code = "40001",
+                 .message = "table " + std::string(changed.Text(0, 0)) +
+                            " was truncated, rewritten, replaced or repartitioned after the "
+                            "snapshot was taken; retry with a new snapshot"};
+}
 
 std::variant<std::unique_ptr<Snapshot>, WorkError> TakeSnapshot(const ConnectOptions& options,
                                                                 bool of_primary) {

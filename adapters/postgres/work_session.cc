@@ -10,6 +10,7 @@
 #include "adapters/postgres/classify.h"
 #include "adapters/postgres/history.h"
 #include "adapters/postgres/read_only.h"
+#include "adapters/postgres/snapshot.h"
 #include "adapters/postgres/statement.h"
 #include "base/mutant.h"
 
@@ -204,6 +205,11 @@ std::optional<WorkError> PostgresWorkSession::Refuse(const std::string& sql,
   return std::nullopt;
 }
 
+std::optional<WorkError> PostgresWorkSession::CheckSnapshot(const std::string& what) {
+  const auto failure = snapshot_ ? CheckTablesUnchanged(*connection_) : std::nullopt;
+  return failure ? std::optional(Failed(*failure, what, false)) : std::nullopt;
+}
+
 std::optional<WorkError> PostgresWorkSession::MarkSavepoint(const std::string& what) {
   auto marked = connection_->Run(std::string("SAVEPOINT ") + kSavepoint);
   auto* failure = std::get_if<Failure>(&marked);
@@ -251,6 +257,7 @@ std::variant<PgResult, WorkError> PostgresWorkSession::Send(const std::string& s
     auto back = connection_->Run("SET client_encoding = UTF8");
     if (auto* failure = std::get_if<Failure>(&back)) return Failed(*failure, what, keep_on_error);
   }
+  if (auto error = CheckSnapshot(what)) return *std::move(error);
   if (keep_on_error && held != nullptr && held->Exceed(1)) {
     // Its caller hears an error, and goes on as if the statement had done nothing.
     if (!UndoToSavepoint()) {

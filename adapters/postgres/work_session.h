@@ -61,6 +61,8 @@ class PostgresWorkSession final : public WorkSession {
   // Why a statement must not be sent, if so. `what` names it in errors.
   std::optional<WorkError> Refuse(const std::string& sql, const Parameters& parameters,
                                   bool keep_on_error, std::string* what);
+  // Fails a snapshot that has read a table whose rows it can no longer see.
+  std::optional<WorkError> CheckSnapshot(const std::string& what);
   std::optional<WorkError> MarkSavepoint(const std::string& what);
   std::optional<WorkError> ReleaseSavepoint(const std::string& what);
   // Goes back to kSavepoint and drops it. False: the transaction has failed for good.

@@ -44,6 +44,7 @@ StatementResult PostgresWorkSession::ReadCursor(Cursor& cursor, const Statement&
     if (auto* failure = std::get_if<Failure>(&answer)) {
       return {.error = Failed(*failure, what, statement.keep_on_error)};
     }
+    if (auto error = CheckSnapshot(what)) return {.error = std::move(error)};
     const auto& rows = std::get<PgResult>(answer);
     bool wanted = !first || sink.Columns(ColumnsOf(rows));
     for (int row = 0; wanted && row < rows.rows(); ++row) wanted = sink.Row(ValuesOf(rows, row));

@@ -28,6 +28,52 @@ class Snapshots : public Contract {
   }
 };
 
+TEST_P(Snapshots, ATableThatWasReplacedSinceIsARetryableError) {
+  const bool postgres = server().kind().name == "postgresql";
+  const std::string plain = "CREATE TABLE r{t} AS SELECT * FROM {t}";
+  const std::string partitioned =
+      "CREATE TABLE r{t} (n int) PARTITION BY LIST (n); CREATE TABLE p{t} AS SELECT 1 AS n;";
+  const std::string attach = "ALTER TABLE r{t} ATTACH PARTITION p{t} DEFAULT";
+  std::vector<std::pair<std::string, std::string>> changes = {
+      {plain, "TRUNCATE r{t}"},
+      {plain,
+       postgres ? "ALTER TABLE r{t} ALTER n TYPE bigint" : "ALTER TABLE r{t} MODIFY n bigint"}};
+  if (postgres) {
+    changes.insert(changes.end(),
+                   {{plain, "DROP TABLE r{t}; " + plain},
+                    {"CREATE TABLE p{t} (n int); " + plain,
+                     "DROP TABLE r{t}; ALTER TABLE p{t} RENAME TO r{t}"},
+                    {partitioned, attach},
+                    {partitioned + attach, "TRUNCATE p{t}"},
+                    {partitioned + attach, "DROP TABLE p{t}"},
+                    {partitioned + attach, "ALTER TABLE r{t} DETACH PARTITION p{t}"}});
+  }
+  const StartOptions options{.isolation = Isolation::kRepeatableRead,
+                             .read_only = true,
+                             .must_not_write = true,
+                             .snapshot = true};
+  const std::string read = Fill("SELECT n FROM r{t}");
+  for (const auto& [setup, change] : changes) {
+    SCOPED_TRACE(change);
+    Sql("DROP TABLE IF EXISTS r{t}, p{t}");
+    Sql(setup);
+    const auto query = Take();
+    const auto branch = Work();
+    const auto stream = Work();
+    Start(*branch, options);
+    Start(*stream, options);
+    Sql(change);
+    if (postgres) Sql("CREATE INDEX ON {t} (n)");
+    EXPECT_EQ(Execute(*branch, "SELECT n FROM {t}").rows.size(), 3u);
+    EXPECT_EQ(Fails(*branch, read).cause, Cause::kSerialization);
+    CollectingSink sink;
+    EXPECT_EQ(Stream(*stream, read, sink).error.value_or(WorkError{}).cause, Cause::kSerialization);
+    EXPECT_EQ(sink.count, 0u);
+    EXPECT_THAT(Why(*query, read), HasSubstr("retry"));
+    EXPECT_TRUE(std::holds_alternative<ResultSet>(Take()->Read(read)));
+  }
+}
+
 TEST_P(Snapshots, SeesWhatWasCommittedWhenItWasTaken) {
   const std::string sql = Fill("SELECT n FROM {t} WHERE id = 1");
   const auto before = Take();
