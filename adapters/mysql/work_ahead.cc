@@ -8,6 +8,7 @@
 #include "adapters/common/commit_order.h"
 #include "adapters/mysql/routines.h"
 #include "adapters/mysql/screening.h"
+#include "adapters/mysql/spatial_reads.h"
 #include "adapters/mysql/statement.h"
 #include "adapters/mysql/values.h"
 #include "adapters/mysql/work_session.h"
@@ -53,7 +54,9 @@ void MysqlWorkSession::Announce(const std::vector<Statement>& statements, bool p
 }
 
 bool MysqlWorkSession::MayGoAhead(const Announced& work, const StartOptions& options) const {
-  const auto searches = [](const Statement& one) { return ScreenFullText(one.sql).has_value(); };
+  const auto searches = [](const Statement& one) {
+    return ScreenFullText(one.sql).has_value() || SpatialReads(one.sql).has_relation();
+  };
   if (ordered_ && work.prepare && std::ranges::any_of(*work.statements, searches)) return false;
   // Only whole branches: a later statement would see the routine's ROW_COUNT() and warnings.
   return work.prepare && facts().flavour == Flavour::kMariadb && !options.read_only &&

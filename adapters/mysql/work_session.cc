@@ -11,6 +11,7 @@
 #include "adapters/mysql/limited_rows.h"
 #include "adapters/mysql/primary.h"
 #include "adapters/mysql/screening.h"
+#include "adapters/mysql/spatial_reads.h"
 #include "adapters/mysql/statement.h"
 #include "adapters/mysql/witness.h"
 #include "base/mutant.h"
@@ -307,6 +308,10 @@ std::optional<WorkError> MysqlWorkSession::Refuse(const std::string& sql, bool k
   }
   if (auto refusal = ordered_ || snapshot_ ? ScreenFullText(sql) : std::nullopt)
     return StatementFailed(sql, Misuse(refusal->why), !keep_on_error);
+  if (auto error = ordered_ ? SpatialReads(sql).Check(*connection_) : std::nullopt) {
+    const bool dooms = !keep_on_error || error->cause != Cause::kMisuse;
+    return StatementFailed(sql, *std::move(error), dooms);
+  }
   leftovers_.NoteStatement(sql);
   if (auto error = defaults_.BeforeStatement(*connection_, sql))
     return StatementFailed(sql, ToWorkError(*error, "before the statement"), true);

@@ -141,6 +141,12 @@ std::string WhyNotSerializable(std::string_view sql) {
   return "";
 }
 
+bool MayScanTidRange(std::string_view sql) {
+  const std::string text = AsciiLowercase(sql);
+  return HasWord(text, "ctid") &&
+         (text.find_first_of("<>") != text.npos || HasWord(text, "between"));
+}
+
 bool IsRead(std::string_view sql) {
   std::string word = FirstWord(sql);
   return word == "SELECT" || word == "VALUES" || word == "TABLE" || word == "SHOW" ||

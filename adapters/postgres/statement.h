@@ -22,6 +22,9 @@ std::string WhyRefused(std::string_view sql);
 // Empty if its words show no such read.
 std::string WhyNotSerializable(std::string_view sql);
 
+// Whether it may scan a range of ctid values, for which PostgreSQL takes no lock against inserts.
+bool MayScanTidRange(std::string_view sql);
+
 // Whether the number in the statement's tag is one of rows shown, not changed.
 bool IsRead(std::string_view sql);
 

@@ -31,7 +31,9 @@ bool PostgresWorkSession::MayGoAhead(const StartOptions& options) const {
     return false;
   }
   return std::all_of(announced_->begin(), announced_->end(), [&](const Statement& statement) {
-    if (options.ordered && !WhyNotSerializable(statement.sql).empty()) return false;
+    if (options.ordered &&
+        (!WhyNotSerializable(statement.sql).empty() || MayScanTidRange(statement.sql)))
+      return false;
     return !statement.keep_on_error && OnlyChanges(statement.sql) &&
            statement.sql.find('\0') == std::string::npos &&
            Parameters(statement.parameters).number_with_nul() == 0;

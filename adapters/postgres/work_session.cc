@@ -201,6 +201,12 @@ std::optional<WorkError> PostgresWorkSession::Refuse(const std::string& sql,
                    " contains a NUL byte, which is invalid in PostgreSQL text: use bytes"},
         keep_on_error);
   }
+  if (!order_steps_.empty() && MayScanTidRange(sql)) {
+    // If both were off, the planner would still choose the TID scan.
+    const auto set =
+        connection_->Run("SET LOCAL enable_tidscan = off; SET LOCAL enable_seqscan = on");
+    if (const auto* failure = std::get_if<Failure>(&set)) return Failed(*failure, *what, false);
+  }
   if (!wrote_ && statements_.size() <= kTextsMax) statements_ += sql + "\n";
   return std::nullopt;
 }

@@ -58,7 +58,8 @@ class PostgresWorkSession final : public WorkSession {
   WorkError Misuse(const std::string& detail) const;
   WorkError Error(Cause cause, const Failure& failure, const std::string& what) const;
   WorkError FailStatement(WorkError error, bool keep_on_error);
-  // Why a statement must not be sent, if so. `what` names it in errors.
+  // Readies the session for a statement, or says why it must not be sent. `what` names it in
+  // errors.
   std::optional<WorkError> Refuse(const std::string& sql, const Parameters& parameters,
                                   bool keep_on_error, std::string* what);
   // Fails a snapshot that has read a table whose rows it can no longer see.
