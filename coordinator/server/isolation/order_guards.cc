@@ -31,6 +31,10 @@ bool OrderGuards::IsReady(const std::string& resource) {
 
 std::optional<std::string> OrderGuards::Missing(const BeginCall& call) {
   if (call.isolation != GlobalIsolation::kSerializable || !node_.Ready()) return std::nullopt;
+  // Begin refuses a paused resource, and the clients' retries must not keep its guard prepared.
+  for (const BranchAsked& branch : call.branches) {
+    if (node_.table().state().acts.FindPause(branch.resource) != nullptr) return std::nullopt;
+  }
   for (const BranchAsked& branch : call.branches) {
     // Begin refuses an unknown resource.
     if (node_.agents().Known(branch.resource) != nullptr && !IsReady(branch.resource))
