@@ -356,8 +356,8 @@ FinishAnswer PostgresFinishSession::WithoutStatus(const Task& task, const std::s
   if (task.decision == Decision::kCommit && lost) {
     return Answer(task, Finish::kHazard,
                   detail +
-                      "; a failover may have lost it, since its vote waited for no synchronous "
-                      "standby: check the data",
+                      "; a failover may have lost it, since this server is not known to have "
+                      "received its vote: check the data",
                   "42704");
   }
   if (task.decision == Decision::kCommit && task.journal != JournalWord::kNothing) {

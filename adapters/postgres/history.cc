@@ -76,15 +76,17 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query, const Ser
 }
 
 Status HistoryCheck::ReadRow(const history::Query& query, history::Report* report) {
-  enum : uint8_t { kExists, kReadable, kWritable, kMayCreate, kPublished, kUser };
+  enum : uint8_t { kExists, kReadable, kWritable, kMayCreate, kPublished, kUser, kHasSchema };
   const auto looked = connection_.Run(
       "SELECT c.oid IS NOT NULL,"
       " has_schema_privilege(relnamespace, 'USAGE') AND has_table_privilege(c.oid, 'SELECT'),"
       " has_table_privilege(c.oid, 'INSERT') AND has_table_privilege(c.oid, 'UPDATE'),"
-      " has_database_privilege(current_database(), 'CREATE'),"
-      " EXISTS (SELECT FROM pg_publication WHERE puballtables), quote_ident(current_user)"
-      " FROM (SELECT) one LEFT JOIN pg_class c"
-      " ON relname = 'marks' AND relnamespace = to_regnamespace('assent_history')");
+      " coalesce(has_schema_privilege(own, 'CREATE'),"
+      " has_database_privilege(current_database(), 'CREATE')),"
+      " EXISTS (SELECT FROM pg_publication WHERE puballtables), quote_ident(current_user),"
+      " own IS NOT NULL FROM CAST(to_regnamespace('assent_history') AS oid) own LEFT JOIN pg_class "
+      "c"
+      " ON relname = 'marks' AND relnamespace = own");
   report->row.reset();
   report->table_problem.clear();
   creatable_ = false;
@@ -106,6 +108,7 @@ Status HistoryCheck::ReadRow(const history::Query& query, history::Report* repor
     const std::string action = published ? "create it on each logical subscriber first, then here; "
                                          : "create it and grant access; ";
     report->table_remedy = JoinRemedy({action + kMarkTableRemedy, sql});
+    has_schema_ = table.IsTrue(0, kHasSchema);
     creatable_ = !exists && !published && table.IsTrue(0, kMayCreate);
   }
   if (!exists) report->row.emplace();
@@ -122,7 +125,9 @@ Status HistoryCheck::ReadRow(const history::Query& query, history::Report* repor
 
 Status HistoryCheck::CreateTable() {
   std::string sql = kMarkSettings;
-  for (const std::string& statement : MarkTableSql()) sql += statement + "; ";
+  // CREATE SCHEMA IF NOT EXISTS needs its privilege even if the schema exists.
+  const std::vector<std::string> statements = MarkTableSql();
+  for (size_t i = has_schema_ ? 1 : 0; i < statements.size(); ++i) sql += statements[i] + "; ";
   const auto created = connection_.Run(sql);
   const auto* failure = std::get_if<Failure>(&created);
   return failure == nullptr ? Ok() : Unavailable(failure->Text());
@@ -158,6 +163,8 @@ Status HistoryCheck::ProbeAll(const history::Query& query, const ServerFacts& se
       continue;
     } else if (inherited || ForkedAfter(server, probe.position)) {
       presence = Presence::kReceived;
+      // Its xid is then valid here, although another agent may have voted and committed.
+      if (gid.ok()) positions_.Listed(*gid, server.timeline);
     } else if (vote && uncommitted->contains(std::to_string(vote->xid))) {
       presence = Presence::kMissing;
     }

@@ -15,7 +15,7 @@ history::Stamp StampAt(const Connection& connection, const ServerFacts& server, 
 // For one session. Not thread-safe.
 class HistoryCheck {
  public:
-  HistoryCheck(Connection& connection, const VotePositions& positions, std::string resource)
+  HistoryCheck(Connection& connection, VotePositions& positions, std::string resource)
       : connection_(connection), positions_(positions), resource_(std::move(resource)) {}
 
   // `server` was read after the query arrived, and is a primary.
@@ -28,8 +28,9 @@ class HistoryCheck {
   Status ProbeAll(const history::Query& query, const ServerFacts& server, history::Report* report);
 
   Connection& connection_;
-  const VotePositions& positions_;
+  VotePositions& positions_;
   const std::string resource_;
+  bool has_schema_ = false;
   bool creatable_ = false;  // The table is missing, and this user may create it safely.
 };
 

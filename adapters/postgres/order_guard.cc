@@ -46,7 +46,10 @@ Status MakeOrderTableReadable(Connection& connection, ProbeReport* report) {
       " has_table_privilege(datdba, t.oid, 'SELECT') FROM pg_class t, pg_database"
       " WHERE relnamespace = to_regnamespace('assent_guard') AND relname = 'commit_order'"
       " AND datname = current_database() AND NOT has_table_privilege('public', t.oid, 'SELECT')");
-  if (const auto* failure = std::get_if<Failure>(&answer)) return Unavailable(failure->Text());
+  // Transactions work without access to these catalogs.
+  if (const auto* failure = std::get_if<Failure>(&answer)) {
+    return failure->lost ? Unavailable(failure->Text()) : Ok();
+  }
   const auto& table = std::get<PgResult>(answer);
   if (table.rows() == 0) return Ok();
   const std::string grant = Concat({"GRANT SELECT ON ", kPostgresOrderTable, " TO PUBLIC"});

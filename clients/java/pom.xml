@@ -93,7 +93,7 @@
             <include>assent/v1/*.proto</include>
           </includes>
           <excludes>
-            <exclude>**/{agent_link,batch_service,lock_service,log_records,voter_service}.proto</exclude>
+            <exclude>**/{agent_link,batch_service,history,lock_service,log_records,voter_service}.proto</exclude>
           </excludes>
           <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
           <ignoreProjectDependencies>true</ignoreProjectDependencies>

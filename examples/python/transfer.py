@@ -1,8 +1,9 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Transfers money from PostgreSQL to MariaDB or MySQL in one transaction, with plain gRPC, psycopg2
 and PyMySQL. It calls the agents only with --protocol 3pc, which requires agent-held sessions. Both
 databases have accounts(id BIGINT PRIMARY KEY, balance BIGINT).
 
+    pip install grpcio protobuf psycopg2-binary pymysql
     examples/python/stubs build/python-stubs
     PYTHONPATH=build/python-stubs examples/python/transfer.py \\
         127.0.0.1:7400 postgresql://postgres@127.0.0.1/bank root@127.0.0.1:3306/bank 1 2 50

@@ -40,6 +40,9 @@ const (
 	AdminService_ListResources_FullMethodName      = "/assent.v1.AdminService/ListResources"
 	AdminService_RemoveResource_FullMethodName     = "/assent.v1.AdminService/RemoveResource"
 	AdminService_ConfirmResources_FullMethodName   = "/assent.v1.AdminService/ConfirmResources"
+	AdminService_AcceptResource_FullMethodName     = "/assent.v1.AdminService/AcceptResource"
+	AdminService_ListTorn_FullMethodName           = "/assent.v1.AdminService/ListTorn"
+	AdminService_ClearResource_FullMethodName      = "/assent.v1.AdminService/ClearResource"
 	AdminService_BackupPoint_FullMethodName        = "/assent.v1.AdminService/BackupPoint"
 	AdminService_Ask_FullMethodName                = "/assent.v1.AdminService/Ask"
 	AdminService_ListMembers_FullMethodName        = "/assent.v1.AdminService/ListMembers"
@@ -103,6 +106,13 @@ type AdminServiceClient interface {
 	RemoveResource(ctx context.Context, in *RemoveResourceRequest, opts ...grpc.CallOption) (*RemoveResourceReply, error)
 	// Declares the catalog complete, after a restore: the backup may lack newer resources.
 	ConfirmResources(ctx context.Context, in *ConfirmResourcesRequest, opts ...grpc.CallOption) (*ConfirmResourcesReply, error)
+	// Makes a refused server the server of its resource. Commits that it lacks become a finding.
+	// NOT_FOUND: no server is refused. FAILED_PRECONDITION: several are, and `agent_id` is empty.
+	AcceptResource(ctx context.Context, in *AcceptResourceRequest, opts ...grpc.CallOption) (*AcceptResourceReply, error)
+	// Lists the committed transactions that a resource may have lost, in gtrid order. Leader only.
+	ListTorn(ctx context.Context, in *ListTornRequest, opts ...grpc.CallOption) (*ListTornReply, error)
+	// Clears a resource's finding of lost commits, and its list. NOT_FOUND: it has none.
+	ClearResource(ctx context.Context, in *ClearResourceRequest, opts ...grpc.CallOption) (*ClearResourceReply, error)
 	// Returns each database's log position at a point where every transaction is committed in all of
 	// its databases or in none, for consistent backups. Commits are blocked for at most 2 seconds.
 	// FAILED_PRECONDITION: that limit was exceeded; the message gives the cause.
@@ -293,6 +303,33 @@ func (c *adminServiceClient) ConfirmResources(ctx context.Context, in *ConfirmRe
 	return out, nil
 }
 
+func (c *adminServiceClient) AcceptResource(ctx context.Context, in *AcceptResourceRequest, opts ...grpc.CallOption) (*AcceptResourceReply, error) {
+	out := new(AcceptResourceReply)
+	err := c.cc.Invoke(ctx, AdminService_AcceptResource_FullMethodName, in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminServiceClient) ListTorn(ctx context.Context, in *ListTornRequest, opts ...grpc.CallOption) (*ListTornReply, error) {
+	out := new(ListTornReply)
+	err := c.cc.Invoke(ctx, AdminService_ListTorn_FullMethodName, in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminServiceClient) ClearResource(ctx context.Context, in *ClearResourceRequest, opts ...grpc.CallOption) (*ClearResourceReply, error) {
+	out := new(ClearResourceReply)
+	err := c.cc.Invoke(ctx, AdminService_ClearResource_FullMethodName, in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *adminServiceClient) BackupPoint(ctx context.Context, in *BackupPointRequest, opts ...grpc.CallOption) (*BackupPointReply, error) {
 	out := new(BackupPointReply)
 	err := c.cc.Invoke(ctx, AdminService_BackupPoint_FullMethodName, in, out, opts...)
@@ -473,6 +510,13 @@ type AdminServiceServer interface {
 	RemoveResource(context.Context, *RemoveResourceRequest) (*RemoveResourceReply, error)
 	// Declares the catalog complete, after a restore: the backup may lack newer resources.
 	ConfirmResources(context.Context, *ConfirmResourcesRequest) (*ConfirmResourcesReply, error)
+	// Makes a refused server the server of its resource. Commits that it lacks become a finding.
+	// NOT_FOUND: no server is refused. FAILED_PRECONDITION: several are, and `agent_id` is empty.
+	AcceptResource(context.Context, *AcceptResourceRequest) (*AcceptResourceReply, error)
+	// Lists the committed transactions that a resource may have lost, in gtrid order. Leader only.
+	ListTorn(context.Context, *ListTornRequest) (*ListTornReply, error)
+	// Clears a resource's finding of lost commits, and its list. NOT_FOUND: it has none.
+	ClearResource(context.Context, *ClearResourceRequest) (*ClearResourceReply, error)
 	// Returns each database's log position at a point where every transaction is committed in all of
 	// its databases or in none, for consistent backups. Commits are blocked for at most 2 seconds.
 	// FAILED_PRECONDITION: that limit was exceeded; the message gives the cause.
@@ -569,6 +613,15 @@ func (UnimplementedAdminServiceServer) RemoveResource(context.Context, *RemoveRe
 }
 func (UnimplementedAdminServiceServer) ConfirmResources(context.Context, *ConfirmResourcesRequest) (*ConfirmResourcesReply, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ConfirmResources not implemented")
+}
+func (UnimplementedAdminServiceServer) AcceptResource(context.Context, *AcceptResourceRequest) (*AcceptResourceReply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method AcceptResource not implemented")
+}
+func (UnimplementedAdminServiceServer) ListTorn(context.Context, *ListTornRequest) (*ListTornReply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ListTorn not implemented")
+}
+func (UnimplementedAdminServiceServer) ClearResource(context.Context, *ClearResourceRequest) (*ClearResourceReply, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ClearResource not implemented")
 }
 func (UnimplementedAdminServiceServer) BackupPoint(context.Context, *BackupPointRequest) (*BackupPointReply, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method BackupPoint not implemented")
@@ -889,6 +942,60 @@ func _AdminService_ConfirmResources_Handler(srv interface{}, ctx context.Context
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AdminService_AcceptResource_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AcceptResourceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).AcceptResource(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_AcceptResource_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).AcceptResource(ctx, req.(*AcceptResourceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AdminService_ListTorn_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListTornRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ListTorn(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_ListTorn_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ListTorn(ctx, req.(*ListTornRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AdminService_ClearResource_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ClearResourceRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ClearResource(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_ClearResource_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ClearResource(ctx, req.(*ClearResourceRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _AdminService_BackupPoint_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(BackupPointRequest)
 	if err := dec(in); err != nil {
@@ -1174,6 +1281,18 @@ var AdminService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ConfirmResources",
 			Handler:    _AdminService_ConfirmResources_Handler,
+		},
+		{
+			MethodName: "AcceptResource",
+			Handler:    _AdminService_AcceptResource_Handler,
+		},
+		{
+			MethodName: "ListTorn",
+			Handler:    _AdminService_ListTorn_Handler,
+		},
+		{
+			MethodName: "ClearResource",
+			Handler:    _AdminService_ClearResource_Handler,
 		},
 		{
 			MethodName: "BackupPoint",

@@ -76,11 +76,17 @@ bool HistoryKeeper::Dismisses(AgentRegistry::Link& link, const FinishReported& r
   const Gid& gid = report.gid;
   const ResourceHistory* history = table.state().histories.Find(gid.bqual.resource);
   if (history == nullptr || gid.gtrid.incarnation != table.group()->incarnation ||
-      PositionOf(gid.gtrid) >= history->generation.unbroken ||
-      table.state().histories.FindLoss(gid.bqual.resource) != nullptr ||
-      table.Look(gid.gtrid) != DecisionTable::Word::kEnded || !table.ListsCommit(gid)) {
+      PositionOf(gid.gtrid) >= history->generation.unbroken) {
     return false;
   }
+  const DecisionTable::Word word = table.Look(gid.gtrid);
+  const bool checked = word == DecisionTable::Word::kEnded && table.ListsCommit(gid) &&
+                       table.state().histories.FindLoss(gid.bqual.resource) == nullptr;
+  // Unless it has vanished from a server that had it, the failover has discarded the branch.
+  const bool discarded = word == DecisionTable::Word::kNoRecord && !live_.contains(gid.gtrid) &&
+                         gid.bqual.mode == Mode::kTwoPhase &&
+                         !report.detail.ends_with(branch::kUnexplainedAbsence);
+  if (!checked && !discarded) return false;
   LogInfo("absence_dismissed", {{"gid", ToString(gid)}, {"agent", link.hello.agent_id}});
   link.gathered.forget.push_back(gid);
   return true;

@@ -505,6 +505,12 @@ export interface ResourceStatus {
     oldestPendingMs: Integer64;
     oldestUndecidedMs: Integer64;
     absentAgents: string[];
+    generation: Integer64;
+    refused: AgentTrouble[];
+    standbyAgents: string[];
+    loss: string;
+    lossProven: boolean;
+    unchecked: string;
 }
 export declare const ResourceStatus: Message<ResourceStatus>;
 export interface LogServer {

@@ -573,6 +573,12 @@ exports.ResourceStatus = new codec_js_1.Message('ResourceStatus', [
     [11, 'oldestPendingMs', 'uint64', 'single'],
     [12, 'oldestUndecidedMs', 'uint64', 'single'],
     [13, 'absentAgents', 'string', 'repeated'],
+    [14, 'generation', 'uint64', 'single'],
+    [15, 'refused', exports.AgentTrouble, 'repeated'],
+    [16, 'standbyAgents', 'string', 'repeated'],
+    [17, 'loss', 'string', 'single'],
+    [18, 'lossProven', 'bool', 'single'],
+    [19, 'unchecked', 'string', 'single'],
 ]);
 exports.LogServer = new codec_js_1.Message('LogServer', [
     [1, 'address', 'string', 'single'],

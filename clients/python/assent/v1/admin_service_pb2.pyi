@@ -11,6 +11,20 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class AcceptResourceReply(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class AcceptResourceRequest(_message.Message):
+    __slots__ = ["agent_id", "reason", "resource"]
+    AGENT_ID_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    RESOURCE_FIELD_NUMBER: _ClassVar[int]
+    agent_id: str
+    reason: str
+    resource: str
+    def __init__(self, resource: _Optional[str] = ..., agent_id: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
+
 class AddMemberReply(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
@@ -136,6 +150,18 @@ class BackupPointRequest(_message.Message):
 class BackupRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
+
+class ClearResourceReply(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class ClearResourceRequest(_message.Message):
+    __slots__ = ["reason", "resource"]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    RESOURCE_FIELD_NUMBER: _ClassVar[int]
+    reason: str
+    resource: str
+    def __init__(self, resource: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
 
 class ConfirmResourcesReply(_message.Message):
     __slots__ = []
@@ -431,6 +457,26 @@ class ListResourcesRequest(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
 
+class ListTornReply(_message.Message):
+    __slots__ = ["cause", "expired", "more", "transactions"]
+    CAUSE_FIELD_NUMBER: _ClassVar[int]
+    EXPIRED_FIELD_NUMBER: _ClassVar[int]
+    MORE_FIELD_NUMBER: _ClassVar[int]
+    TRANSACTIONS_FIELD_NUMBER: _ClassVar[int]
+    cause: str
+    expired: bool
+    more: bool
+    transactions: _containers.RepeatedCompositeFieldContainer[TornTransaction]
+    def __init__(self, transactions: _Optional[_Iterable[_Union[TornTransaction, _Mapping]]] = ..., more: bool = ..., cause: _Optional[str] = ..., expired: bool = ...) -> None: ...
+
+class ListTornRequest(_message.Message):
+    __slots__ = ["after", "resource"]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    RESOURCE_FIELD_NUMBER: _ClassVar[int]
+    after: str
+    resource: str
+    def __init__(self, resource: _Optional[str] = ..., after: _Optional[str] = ...) -> None: ...
+
 class ListedResource(_message.Message):
     __slots__ = ["agents", "connected_agents", "identity", "kind", "name", "server"]
     AGENTS_FIELD_NUMBER: _ClassVar[int]
@@ -624,11 +670,14 @@ class ResolvedBranch(_message.Message):
     def __init__(self, gid: _Optional[str] = ..., act: _Optional[_Union[ResolvedBranch.Act, str]] = ..., why: _Optional[str] = ..., state: _Optional[_Union[_transaction_service_pb2.BranchState, str]] = ..., detail: _Optional[str] = ...) -> None: ...
 
 class ResourceStatus(_message.Message):
-    __slots__ = ["absent_agents", "agents", "identity", "kind", "name", "oldest_pending_ms", "oldest_undecided_ms", "pause_reason", "paused_at_ms", "paused_by", "pending_branches", "server", "troubles"]
+    __slots__ = ["absent_agents", "agents", "generation", "identity", "kind", "loss", "loss_proven", "name", "oldest_pending_ms", "oldest_undecided_ms", "pause_reason", "paused_at_ms", "paused_by", "pending_branches", "refused", "server", "standby_agents", "troubles", "unchecked"]
     ABSENT_AGENTS_FIELD_NUMBER: _ClassVar[int]
     AGENTS_FIELD_NUMBER: _ClassVar[int]
+    GENERATION_FIELD_NUMBER: _ClassVar[int]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
+    LOSS_FIELD_NUMBER: _ClassVar[int]
+    LOSS_PROVEN_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OLDEST_PENDING_MS_FIELD_NUMBER: _ClassVar[int]
     OLDEST_UNDECIDED_MS_FIELD_NUMBER: _ClassVar[int]
@@ -636,12 +685,18 @@ class ResourceStatus(_message.Message):
     PAUSED_BY_FIELD_NUMBER: _ClassVar[int]
     PAUSE_REASON_FIELD_NUMBER: _ClassVar[int]
     PENDING_BRANCHES_FIELD_NUMBER: _ClassVar[int]
+    REFUSED_FIELD_NUMBER: _ClassVar[int]
     SERVER_FIELD_NUMBER: _ClassVar[int]
+    STANDBY_AGENTS_FIELD_NUMBER: _ClassVar[int]
     TROUBLES_FIELD_NUMBER: _ClassVar[int]
+    UNCHECKED_FIELD_NUMBER: _ClassVar[int]
     absent_agents: _containers.RepeatedScalarFieldContainer[str]
     agents: int
+    generation: int
     identity: str
     kind: str
+    loss: str
+    loss_proven: bool
     name: str
     oldest_pending_ms: int
     oldest_undecided_ms: int
@@ -649,9 +704,12 @@ class ResourceStatus(_message.Message):
     paused_at_ms: int
     paused_by: str
     pending_branches: int
+    refused: _containers.RepeatedCompositeFieldContainer[AgentTrouble]
     server: str
+    standby_agents: _containers.RepeatedScalarFieldContainer[str]
     troubles: _containers.RepeatedCompositeFieldContainer[AgentTrouble]
-    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., identity: _Optional[str] = ..., server: _Optional[str] = ..., agents: _Optional[int] = ..., pending_branches: _Optional[int] = ..., paused_by: _Optional[str] = ..., pause_reason: _Optional[str] = ..., paused_at_ms: _Optional[int] = ..., troubles: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., oldest_pending_ms: _Optional[int] = ..., oldest_undecided_ms: _Optional[int] = ..., absent_agents: _Optional[_Iterable[str]] = ...) -> None: ...
+    unchecked: str
+    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., identity: _Optional[str] = ..., server: _Optional[str] = ..., agents: _Optional[int] = ..., pending_branches: _Optional[int] = ..., paused_by: _Optional[str] = ..., pause_reason: _Optional[str] = ..., paused_at_ms: _Optional[int] = ..., troubles: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., oldest_pending_ms: _Optional[int] = ..., oldest_undecided_ms: _Optional[int] = ..., absent_agents: _Optional[_Iterable[str]] = ..., generation: _Optional[int] = ..., refused: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., standby_agents: _Optional[_Iterable[str]] = ..., loss: _Optional[str] = ..., loss_proven: bool = ..., unchecked: _Optional[str] = ...) -> None: ...
 
 class ResumeReply(_message.Message):
     __slots__ = []
@@ -676,6 +734,21 @@ class SetGroupsRequest(_message.Message):
     count: int
     reason: str
     def __init__(self, count: _Optional[int] = ..., reason: _Optional[str] = ...) -> None: ...
+
+class TornTransaction(_message.Message):
+    __slots__ = ["gtrid", "kind"]
+    class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    GTRID_FIELD_NUMBER: _ClassVar[int]
+    IN_PERIOD: TornTransaction.Kind
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    KIND_UNSPECIFIED: TornTransaction.Kind
+    LOST: TornTransaction.Kind
+    RECOMMITTED: TornTransaction.Kind
+    UNPROVEN: TornTransaction.Kind
+    gtrid: str
+    kind: TornTransaction.Kind
+    def __init__(self, gtrid: _Optional[str] = ..., kind: _Optional[_Union[TornTransaction.Kind, str]] = ...) -> None: ...
 
 class TransferLeadershipReply(_message.Message):
     __slots__ = []

@@ -91,6 +91,21 @@ class AdminServiceStub(object):
                 request_serializer=assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesRequest.SerializeToString,
                 response_deserializer=assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesReply.FromString,
                 )
+        self.AcceptResource = channel.unary_unary(
+                '/assent.v1.AdminService/AcceptResource',
+                request_serializer=assent_dot_v1_dot_admin__service__pb2.AcceptResourceRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_admin__service__pb2.AcceptResourceReply.FromString,
+                )
+        self.ListTorn = channel.unary_unary(
+                '/assent.v1.AdminService/ListTorn',
+                request_serializer=assent_dot_v1_dot_admin__service__pb2.ListTornRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_admin__service__pb2.ListTornReply.FromString,
+                )
+        self.ClearResource = channel.unary_unary(
+                '/assent.v1.AdminService/ClearResource',
+                request_serializer=assent_dot_v1_dot_admin__service__pb2.ClearResourceRequest.SerializeToString,
+                response_deserializer=assent_dot_v1_dot_admin__service__pb2.ClearResourceReply.FromString,
+                )
         self.BackupPoint = channel.unary_unary(
                 '/assent.v1.AdminService/BackupPoint',
                 request_serializer=assent_dot_v1_dot_admin__service__pb2.BackupPointRequest.SerializeToString,
@@ -271,6 +286,28 @@ class AdminServiceServicer(object):
 
     def ConfirmResources(self, request, context):
         """Declares the catalog complete, after a restore: the backup may lack newer resources.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def AcceptResource(self, request, context):
+        """Makes a refused server the server of its resource. Commits that it lacks become a finding.
+        NOT_FOUND: no server is refused. FAILED_PRECONDITION: several are, and `agent_id` is empty.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListTorn(self, request, context):
+        """Lists the committed transactions that a resource may have lost, in gtrid order. Leader only.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ClearResource(self, request, context):
+        """Clears a resource's finding of lost commits, and its list. NOT_FOUND: it has none.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -458,6 +495,21 @@ def add_AdminServiceServicer_to_server(servicer, server) -> None:
                     servicer.ConfirmResources,
                     request_deserializer=assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesRequest.FromString,
                     response_serializer=assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesReply.SerializeToString,
+            ),
+            'AcceptResource': grpc.unary_unary_rpc_method_handler(
+                    servicer.AcceptResource,
+                    request_deserializer=assent_dot_v1_dot_admin__service__pb2.AcceptResourceRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_admin__service__pb2.AcceptResourceReply.SerializeToString,
+            ),
+            'ListTorn': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListTorn,
+                    request_deserializer=assent_dot_v1_dot_admin__service__pb2.ListTornRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_admin__service__pb2.ListTornReply.SerializeToString,
+            ),
+            'ClearResource': grpc.unary_unary_rpc_method_handler(
+                    servicer.ClearResource,
+                    request_deserializer=assent_dot_v1_dot_admin__service__pb2.ClearResourceRequest.FromString,
+                    response_serializer=assent_dot_v1_dot_admin__service__pb2.ClearResourceReply.SerializeToString,
             ),
             'BackupPoint': grpc.unary_unary_rpc_method_handler(
                     servicer.BackupPoint,
@@ -781,6 +833,57 @@ class AdminService(object):
         return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/ConfirmResources',
             assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesRequest.SerializeToString,
             assent_dot_v1_dot_admin__service__pb2.ConfirmResourcesReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def AcceptResource(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/AcceptResource',
+            assent_dot_v1_dot_admin__service__pb2.AcceptResourceRequest.SerializeToString,
+            assent_dot_v1_dot_admin__service__pb2.AcceptResourceReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListTorn(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/ListTorn',
+            assent_dot_v1_dot_admin__service__pb2.ListTornRequest.SerializeToString,
+            assent_dot_v1_dot_admin__service__pb2.ListTornReply.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ClearResource(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/assent.v1.AdminService/ClearResource',
+            assent_dot_v1_dot_admin__service__pb2.ClearResourceRequest.SerializeToString,
+            assent_dot_v1_dot_admin__service__pb2.ClearResourceReply.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

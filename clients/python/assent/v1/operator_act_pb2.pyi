@@ -10,6 +10,7 @@ class OperatorAct(_message.Message):
     __slots__ = ["at_ms", "chain", "ends", "found", "kind", "number", "reason", "result", "subject", "who"]
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
+    ACCEPT_RESOURCE: OperatorAct.Kind
     ADD_MEMBER: OperatorAct.Kind
     APPLY_POLICY: OperatorAct.Kind
     ASK: OperatorAct.Kind
@@ -17,6 +18,7 @@ class OperatorAct(_message.Message):
     BACKUP: OperatorAct.Kind
     BACKUP_POINT: OperatorAct.Kind
     CHAIN_FIELD_NUMBER: _ClassVar[int]
+    CLEAR_RESOURCE: OperatorAct.Kind
     CONFIRM_RESOURCES: OperatorAct.Kind
     DRAIN_AGENT: OperatorAct.Kind
     ENDS_FIELD_NUMBER: _ClassVar[int]
