@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
 #include <string_view>
 
 #include "base/check.h"
@@ -108,25 +109,29 @@ std::vector<Stretch> Sample(bool three_phase) {
 
 class WalkTest : public testing::TestWithParam<Stretch> {
  protected:
-  static void TearDownTestSuite() { walk_.reset(); }
+  static void TearDownTestSuite() { walks_.clear(); }
 
-  // One house for all stretches of a suite; made by the first.
+  // The tests of a suite share a deployment. The log's stop points fire for any record, so they
+  // get a second one without history records, in which the first record is the decision.
   static Result<std::unique_ptr<Walk>>& TheWalk() {
-    if (!walk_) {
+    const std::string_view step = GetParam().step.name;
+    const bool in_log = step.starts_with("coord.append.") || step.starts_with("coord.fsync.");
+    if (!walks_.contains(in_log)) {
       test_support::DeploymentOptions house;
       house.in_place_of_mariadb = [] { return ServersUnderTest().front().Create(); };
       house.tls = GetParam().tls;
       house.three_phase = GetParam().three_phase;
       test_support::ChooseEngine(&house);
-      walk_.emplace(Walk::Create(house));
+      if (in_log) house.coordinator_settings["record_set"] = "5";
+      walks_.emplace(in_log, Walk::Create(house));
     }
-    return *walk_;
+    return walks_.at(in_log);
   }
 
  private:
-  static std::optional<Result<std::unique_ptr<Walk>>> walk_;
+  static std::map<bool, Result<std::unique_ptr<Walk>>> walks_;
 };
-std::optional<Result<std::unique_ptr<Walk>>> WalkTest::walk_;
+std::map<bool, Result<std::unique_ptr<Walk>>> WalkTest::walks_;
 
 TEST_P(WalkTest, EndsAlikeInBothDatabasesAndAsTold) {
   const Stretch& s = GetParam();

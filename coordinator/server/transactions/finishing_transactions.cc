@@ -11,6 +11,17 @@
 #include "coordinator/server/transactions/transaction_views.h"
 
 namespace assent::coordinator {
+namespace {
+
+// The agent that held the branch or reported its end; empty if unknown.
+const std::string& HolderOf(const FinishingTransactions::Transaction& transaction,
+                            const Bqual& bqual) {
+  static const std::string kUnknown;
+  const bool known = bqual.branch < transaction.holders.size();
+  return known ? transaction.holders[bqual.branch].agent_id : kUnknown;
+}
+
+}  // namespace
 
 void FinishingTransactions::Begin(const DecisionTable::Unfinished& entry,
                                   std::optional<Origin> origin) {
@@ -139,6 +150,15 @@ void FinishingTransactions::Perform(Transaction& transaction, const SendFinish& 
   AgentRegistry::Link* link = LinkFor(transaction, action.gid.bqual);
   // Without a link, the message is sent when the agent connects.
   if (link == nullptr) return;
+  // Likewise when its server has been checked.
+  const Bqual& bqual = action.gid.bqual;
+  const auto unchecked = [&](const AgentRegistry::Link* one) {
+    return one != nullptr && one->StandingOf(bqual.resource) == Standing::kUnchecked;
+  };
+  if (bqual.mode != Mode::kQuorum &&
+      (unchecked(link) || unchecked(node_.agents().FindAgent(HolderOf(transaction, bqual))))) {
+    return;
+  }
   link->gathered.finishes.push_back({.gid = action.gid,
                                      .commit = action.commit,
                                      .evidence = action.evidence,
@@ -159,15 +179,7 @@ AgentRegistry::Link* FinishingTransactions::LinkFor(const Transaction& transacti
       if (branch.bqual == bqual) return node_.agents().FindAgent(branch.agent);
     }
   }
-  static const std::string kNobody;
-  const bool known = bqual.branch < transaction.holders.size();
-  const std::string& holder = known ? transaction.holders[bqual.branch].agent_id : kNobody;
-  AgentRegistry::Link* link = node_.agents().Serving(bqual.resource, holder);
-  // The decision is sent when the server has been checked.
-  for (const AgentRegistry::Link* one : {link, node_.agents().FindAgent(holder)}) {
-    if (one != nullptr && one->StandingOf(bqual.resource) == Standing::kUnchecked) return nullptr;
-  }
-  return link;
+  return node_.agents().Serving(bqual.resource, HolderOf(transaction, bqual));
 }
 
 void FinishingTransactions::Perform(Transaction& transaction, const AwaitApplication&) {
@@ -228,7 +240,12 @@ void FinishingTransactions::Perform(Transaction& transaction, const Applied& act
 }
 
 void FinishingTransactions::Perform(Transaction& transaction, const ForgetAtAgent& action) {
-  AgentRegistry::Link* link = LinkFor(transaction, action.gid.bqual);
+  // The holder's journal has the branch, even if the holder no longer serves the resource.
+  const Bqual& bqual = action.gid.bqual;
+  AgentRegistry::Link* link = bqual.mode == Mode::kQuorum
+                                  ? nullptr
+                                  : node_.agents().FindAgent(HolderOf(transaction, bqual));
+  if (link == nullptr) link = LinkFor(transaction, bqual);
   if (link != nullptr) link->gathered.forget.push_back(action.gid);
 }
 
