@@ -54,6 +54,7 @@ Result<history::Report> HistoryCheck::Run(const history::Query& query, const Ser
                          .server = "timeline " + std::to_string(server.timeline),
                          .now = StampAt(connection_, server, server.written_to),
                          .synchronous = server.synchronous};
+  if (!query.run.empty() && query.run != report.now.run) positions_.Distrust(server.timeline);
   if (Status probed = ProbeAll(query, server, &report); !probed.ok()) return probed;
   if (Status read = ReadRow(query, &report); !read.ok()) return read;
   if (creatable_ && MayWriteMark(query, report)) {
@@ -165,7 +166,9 @@ Status HistoryCheck::ProbeAll(const history::Query& query, const ServerFacts& se
       presence = Presence::kReceived;
       // Its xid is then valid here, although another agent may have voted and committed.
       if (gid.ok()) positions_.Listed(*gid, server.timeline);
-    } else if (vote && uncommitted->contains(std::to_string(vote->xid))) {
+    } else if (vote && gid.ok() &&
+               (uncommitted->contains(std::to_string(vote->xid)) ||
+                positions_.Has(server, *gid, *vote) == Reached::kNo)) {
       presence = Presence::kMissing;
     }
   }

@@ -16,6 +16,11 @@ bool VotePositions::HasNoted(const XidEvidence& vote) const {
   return votes_.contains({vote.timeline, vote.xid});
 }
 
+void VotePositions::Distrust(uint32_t timeline) {
+  MutexLock lock(mutex_);
+  votes_.erase(votes_.lower_bound({timeline, 0}), votes_.upper_bound({timeline, UINT64_MAX}));
+}
+
 void VotePositions::Saw(const ServerFacts& server) {
   if (!server.took_over_at) return;
   MutexLock lock(mutex_);

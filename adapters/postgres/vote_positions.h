@@ -35,6 +35,8 @@ class VotePositions {
 
   void Note(const XidEvidence& vote, const VotePosition& position) EXCLUDES(mutex_);
   bool HasNoted(const XidEvidence& vote) const EXCLUDES(mutex_);
+  // Another server may write a different log under the same timeline number.
+  void Distrust(uint32_t timeline) EXCLUDES(mutex_);
   // What a primary says of itself. With its next restart it forgets how far it had read.
   void Saw(const ServerFacts& server) EXCLUDES(mutex_);
   // A primary on this timeline lists it as prepared. By gid, since xids are used again.

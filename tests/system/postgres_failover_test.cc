@@ -33,8 +33,10 @@ std::string UntilCtlSays(LosingFailover& house, const test_support::Argv& comman
 }
 
 void ExpectTheLostCommitNamed(LosingFailover& house) {
-  EXPECT_THAT(UntilCtlSays(house, {"status"}, "has lost commits: 1"), HasSubstr(house.lost()));
-  ASSERT_TRUE(house.agent().Logged("committed_branch_missing")) << house.agent().Log();
+  UntilCtlSays(house, {"status"}, "orders_pg has lost commits");
+  UntilCtlSays(house, {"resource", "torn", "orders_pg"}, house.lost() + "  lost");
+  ASSERT_TRUE(WaitUntil([&] { return house.agent().Logged("committed_branch_missing"); }))
+      << house.agent().Log();
   const std::string log = house.agent().Log();
   const std::string line = log.substr(log.find("committed_branch_missing"));
   EXPECT_THAT(line.substr(0, line.find('\n')),
