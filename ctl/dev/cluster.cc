@@ -204,6 +204,18 @@ Result<v1::GetStatusReply> Cluster::Await(
   }
 }
 
+void Cluster::AcceptRefused(const v1::GetStatusReply& status) {
+  for (const v1::ResourceStatus& resource : status.resources()) {
+    if (resource.refused().empty()) continue;
+    v1::AcceptResourceRequest request;
+    request.set_resource(resource.name());
+    request.set_reason("assentctl dev");
+    if (!connection_->AcceptResource(request).ok()) continue;  // Repeated with the next status.
+    err_ << "assentctl: warning: accepted the server of " << resource.name() << ", although "
+         << Visible(resource.refused(0).problem()) << "\n";
+  }
+}
+
 Result<v1::ExamineReply> Cluster::Examine() {
   // On another thread, so that Ctrl-C need not wait for a database that does not answer.
   auto call = std::async(std::launch::async, [this, connection = connection_->Another()]() mutable {

@@ -37,6 +37,8 @@ class Cluster {
   // Gives transactions a moment to finish, and warns of those that remain.
   void Stop();
   Result<v1::GetStatusReply> GetStatus();
+  // Developers recreate their databases, so each refused server is accepted, with a warning.
+  void AcceptRefused(const v1::GetStatusReply& status);
 
  private:
   Status Connect();

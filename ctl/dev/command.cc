@@ -113,6 +113,7 @@ std::string Outages(const Result<v1::GetStatusReply>& status,
     for (const auto& one : status->resources()) {
       if (one.name() != database.name) continue;
       if (one.agents() > 0) reason.clear();
+      if (one.refused_size() > 0) reason = Visible(one.refused(0).problem());
       if (one.troubles_size() > 0) reason = Visible(one.troubles(0).problem());
     }
     if (!reason.empty()) lines += "waiting: " + database.name + ": " + reason + "\n";
@@ -125,12 +126,16 @@ Status Serve(Cluster& cluster, Supervisor& supervisor, const std::vector<Databas
              std::ostream& out) {
   if (auto fit = AwaitDoctor(cluster, supervisor, false, out); !fit.ok()) return fit.status();
   // The agent retries a database that it has refused within 10 seconds.
-  const auto served = cluster.Await(
-      "the databases", std::chrono::seconds(15),
-      [&](const v1::GetStatusReply& status) { return Outages(status, databases).empty(); });
+  const auto served = cluster.Await("the databases", std::chrono::seconds(15),
+                                    [&](const v1::GetStatusReply& status) {
+                                      cluster.AcceptRefused(status);
+                                      return Outages(status, databases).empty();
+                                    });
   if (!served.ok() && served.status().code() != Code::kDeadlineExceeded) return served.status();
   for (std::string shown;;) {
-    std::string lines = Outages(cluster.GetStatus(), databases);
+    const Result<v1::GetStatusReply> status = cluster.GetStatus();
+    if (status.ok()) cluster.AcceptRefused(*status);
+    std::string lines = Outages(status, databases);
     if (lines.empty()) lines = "ready: all databases accept transactions. Ctrl-C stops.\n";
     if (lines != shown) out << lines << std::flush;
     shown = lines;
