@@ -73,7 +73,11 @@ Finding DatabaseFinding(Connection& connection, const ConnectOptions& options,
                   .value = error.detail,
                   .remedy = "correct its name, or create it and give the user access",
                   .sql = {"CREATE DATABASE IF NOT EXISTS " + Quoted(options.database)}};
-  if (error.code == kDatabaseDenied) finding.sql.push_back(GrantOnDatabase(connection, options));
+  if (error.code == kDatabaseDenied) {
+    finding.sql.push_back(GrantOnDatabase(connection, options));
+    finding.sql.push_back(GrantSql(connection, options.user,
+                                   "CREATE ON " + Quoted(options.database) + ".assent_history"));
+  }
   return finding;
 }
 

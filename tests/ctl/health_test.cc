@@ -77,6 +77,7 @@ TEST(HealthModel, NormalOperationHasNoFindings) {
 
 TEST(HealthModel, Warnings) {
   const Cases cases = {
+      {"old_version", [](Sample& s) { s.orders().set_generation(0); }},
       {"old_version", [](Sample& s) { s.status().clear_readable_record_set(); }},
       {"backup_old", [](Sample& s) { s.status().set_last_backup_ms(kNow - 26 * kHour); }},
       {"paused", [](Sample& s) { s.Pause(kNow - kHour + 1); }},
@@ -102,6 +103,8 @@ TEST(HealthModel, Warnings) {
 
 TEST(HealthModel, MissingInformationIsUnknown) {
   const Cases cases = {
+      {"commits_unproven", [](Sample& s) { s.orders().set_loss("a failover"); }},
+      {"history_unchecked", [](Sample& s) { s.orders().set_unchecked("no answer"); }},
       {"catalog_incomplete", [](Sample& s) { s.status().set_catalog_incomplete("restored"); }},
       {"members_unknown", [](Sample& s) { s.groups[0].members.reset(); }},
       {"members_unknown", [](Sample& s) { s.groups[0].members->set_node(3); }},
@@ -114,14 +117,11 @@ TEST(HealthModel, Problems) {
       {"no_leader state_unknown", [](Sample& s) { s.groups[0].status.reset(); }},
       {"no_agent", [](Sample& s) { s.orders().set_agents(0); }},
       {"server_refused", [](Sample& s) { s.orders().add_refused(); }},
-      {"commits_unproven", [](Sample& s) { s.orders().set_loss("a failover"); }},
       {"commits_lost",
        [](Sample& s) {
          s.orders().set_loss("a restore");
          s.orders().set_loss_proven(true);
        }},
-      {"history_unchecked", [](Sample& s) { s.orders().set_unchecked("no answer"); }},
-      {"old_version", [](Sample& s) { s.orders().set_generation(0); }},
       {"resource_problem", [](Sample& s) { s.orders().add_troubles(); }},
       {"resource_problem",
        [](Sample& s) {

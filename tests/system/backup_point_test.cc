@@ -5,6 +5,7 @@
 #include <set>
 #include <sstream>
 
+#include "adapters/common/history.h"
 #include "tests/support/bank.h"
 #include "tests/support/doc_page.h"
 #include "tests/support/mariadb_server.h"
@@ -94,6 +95,8 @@ void BackupPointTest::BackUpAndRestore(double* held_ms) {
   ASSERT_TRUE((*copy_pg)->Stop().ok());
   auto copy_my = MariadbServer::Create({.log_bin = true, .settings = {{"server-id", "2"}}});
   ASSERT_TRUE(copy_my.ok()) << copy_my.status().ToString();
+  // The only table that a backup would have by now.
+  Run(**copy_my, std::string("CREATE TABLE assent_history") + adapters::kMarkTableDefinition);
   const auto at = House().mariadb().Query("SHOW MASTER STATUS");
   ASSERT_TRUE(at.ok());
   Run(**copy_my, "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_USER='root', MASTER_PORT=" +
@@ -154,29 +157,34 @@ void BackupPointTest::BackUpAndRestore(double* held_ms) {
   ASSERT_TRUE(agent.ok()) << agent.status().ToString();
   ASSERT_TRUE((*agent)->Start().ok());
   const client::Agent service = client::Agent::Connect({.endpoint = (*agent)->endpoint()}).value();
+  std::map<std::string, std::string> accepts;
   EXPECT_TRUE(WaitUntil([&] {
+    // Step 4 of the procedure. The command fails until the server has been refused.
+    for (const std::string name : {Deployment::kPostgresResource, Deployment::kMariadbResource}) {
+      accepts[name] = Ctl("resource accept " + name).output;
+    }
     auto transaction = Coordinators().Begin();
     const client::OpenOptions work{.statements = {{"INSERT INTO again VALUES (1)"}}};
     return transaction.ok() &&
            transaction->Open(service, Deployment::kPostgresResource, work).ok() &&
            transaction->Open(service, Deployment::kMariadbResource, work).ok() &&
            transaction->Commit().committed();
-  })) << (*agent)->Log();
+  })) << testing::PrintToString(accepts)
+      << (*agent)->Log();
   for (const auto& rows :
        {(*copy_pg)->Query("SELECT * FROM again"), (*copy_my)->Query("SELECT * FROM again")}) {
     EXPECT_TRUE(rows.ok() && rows->size() == 1);
   }
   (*agent)->Kill9();
-  ASSERT_TRUE(House().postgres_agent().Start().ok());
-  ASSERT_TRUE(House().mariadb_agent().Start().ok());
 }
 
-TEST_F(BackupPointTest, DatabasesRestoredToItHoldEachTransferTogetherOrNotAtAll) {
+// Separate suites, because the scenario replaces the databases.
+using BackupPointRestoreTest = BackupPointTest;
+TEST_F(BackupPointRestoreTest, DatabasesRestoredToItHoldEachTransferTogetherOrNotAtAll) {
   double held_ms{};
   BackUpAndRestore(&held_ms);
 }
 
-// A separate suite, because the scenario needs a fresh cluster.
 using BackupPointTestTiming = BackupPointTest;
 TEST_F(BackupPointTestTiming, PerfHoldsCommitsForAtMostTwoSeconds) {
   double held_ms{};

@@ -189,6 +189,8 @@ class CostTest : public SystemTest {
     // A scan that falls between an application's COMMIT and its report would ask about the branch.
     options.agent_settings = {{"inquiry_age_ms", "600000"},
                               {"recovery_scan_interval_ms", "600000"}};
+    // No history marks: they follow the clock, and history_story_test bounds their number.
+    options.coordinator_settings["record_set"] = "5";
     StartHouse(options);
   }
 

@@ -181,19 +181,21 @@ TEST_F(Doctor, ANewPasswordIsTakenUpOnReload) {
 
 // A separate suite, because it destroys the database.
 using DoctorOfReplacedDatabase = Doctor;
-TEST_F(DoctorOfReplacedDatabase, ReportsItUntilTheAgentIsRestarted) {
+TEST_F(DoctorOfReplacedDatabase, ReportsItUntilItIsAccepted) {
+  ASSERT_TRUE(
+      WaitUntil([] { return House().postgres().Query("TABLE assent_history.marks").ok(); }));
   for (const char* sql : {"DROP DATABASE bank WITH (FORCE)", "CREATE DATABASE bank"}) {
     ASSERT_TRUE(House().postgres().Execute(sql, "postgres").ok()) << sql;
   }
-  Ran ran;
-  EXPECT_TRUE(WaitUntil([&] {  // The agent reconnects when it withdraws the resource.
-    ran = Ctl("doctor bank_pg");
-    return ran.output.find("trial branch") != std::string::npos;
-  }));
-  EXPECT_EQ(ran.exit_code, 3);
-  EXPECT_THAT(ran.output, HasSubstr("restart the agent if the database was replaced"));
+  const auto refused = [] {
+    const Ran ran = Ctl("doctor bank_pg");
+    return ran.exit_code == 3 && ran.output.find("a different database") != std::string::npos;
+  };
+  EXPECT_TRUE(WaitUntil(refused));
   House().postgres_agent().Terminate();
   ASSERT_TRUE(House().postgres_agent().Start().ok());
+  EXPECT_TRUE(WaitUntil(refused));
+  EXPECT_EQ(Ctl("resource accept bank_pg").exit_code, 0);
   EXPECT_TRUE(WaitUntil([] { return Ctl("doctor bank_pg").exit_code == 0; }));
 }
 

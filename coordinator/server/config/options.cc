@@ -55,7 +55,7 @@ void DescribeIdentity(OptionSet& set, Options& o) {
           "support for them. 1: only those of the previous release, which keeps a downgrade "
           "possible; the resource catalog is not stored. 2: also the catalog. 3: also the access "
           "policy. 4: also one-phase commit and compact idempotency keys. 5: also parallel commit. "
-          "2 and above apply even if a member is unreachable.")
+          "6: also database histories. 2 and above apply even if a member is unreachable.")
       .Between(0, kRecordSet);
   set.Add("extra_peers", &o.extra_peers,
           "Certificate names accepted on peer_listen although this node's copy of the access "

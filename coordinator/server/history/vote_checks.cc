@@ -80,7 +80,7 @@ void VoteChecks::Take(LinkId link, const history::Report& report) {
       held.vote.stamp = report.now;
       live_.Deliver(held.vote.gid.gtrid, held.vote);
     } else {
-      Refuse(held.vote, "the resource's current server does not have the branch");
+      Refuse(held, "the resource's current server does not have the branch");
     }
     held_.erase(current);
   }
@@ -103,7 +103,7 @@ bool VoteChecks::Settle(Held& held,
   const std::string& resource = held.vote.gid.bqual.resource;
   const AgentRegistry::Link* voter = node_.agents().Find(held.from);
   if (voter != nullptr && voter->StandingOf(resource) == Standing::kRefused) {
-    Refuse(held.vote, voter->WhyRefused(resource));
+    Refuse(held, voter->WhyRefused(resource));
     return true;
   }
   if (IsCurrent(held.vote.gid, held.vote.stamp)) {
@@ -127,10 +127,19 @@ bool VoteChecks::Settle(Held& held,
   return false;
 }
 
-void VoteChecks::Refuse(VoteReceived vote, const std::string& why) {
+void VoteChecks::Refuse(const Held& held, const std::string& why) {
+  VoteReceived vote = held.vote;
   vote.vote = Vote::kNo;
   vote.failure = {.cause = branch::Cause::kNotPrimary, .code = "", .message = why};
-  live_.Deliver(vote.gid.gtrid, vote);
+  const Gtrid& gtrid = vote.gid.gtrid;
+  const bool undecided = live_.IsUndecided(gtrid);
+  live_.Deliver(gtrid, vote);
+  // The protocol sends no ABORT after a no, but this branch is prepared.
+  AgentRegistry::Link* voter = node_.agents().Find(held.from);
+  if (undecided && !live_.contains(gtrid) && voter != nullptr &&
+      vote.gid.bqual.mode == Mode::kTwoPhase) {
+    voter->gathered.finishes.push_back({.gid = vote.gid, .commit = false});
+  }
 }
 
 }  // namespace assent::coordinator

@@ -42,7 +42,7 @@ class VoteChecks {
   bool HasOlderAgent(const std::string& resource);
   // Returns whether the vote was delivered.
   bool Settle(Held& held, std::map<std::pair<LinkId, std::string>, history::Query>& queries);
-  void Refuse(VoteReceived vote, const std::string& why);
+  void Refuse(const Held& held, const std::string& why);
 
   Node& node_;
   LiveTransactions& live_;

@@ -62,10 +62,11 @@ void Inspector::Examine(const Task& task) {
   std::vector<std::string> identities;
   if (examined.ok() && adapters::IsFit(examined->report)) {
     if (auto check = CheckOrderGuard(manager_, /*install=*/false)) checks.push_back(*check);
-    if (auto check = CheckHistoryTable(manager_)) checks.push_back(*check);
     identities = examined->report.predecessors;
     identities.push_back(examined->report.identity);
   }
+  if (auto check = examined.ok() ? CheckHistoryTable(manager_) : std::nullopt)
+    checks.push_back(*check);
   driver_.Post(ExaminationDone{.from = task.from,
                                .answer = {.request = task.id,
                                           .server = examined.ok() ? examined->report.server : "",

@@ -2,6 +2,8 @@
 // D4 of docs/internals/history.md.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "coordinator/core/torn_list.h"
 #include "tests/simulation/history/model_leader.h"
 #include "tests/simulation/mutant_id.h"
@@ -159,6 +161,26 @@ TEST(HistoryStoryTest, EveryTornTransactionIsListedAndLosslessChangesLeaveNoFind
     torn += story.torn();
   }
   EXPECT_GT(torn, 10 * kSeeds);
+}
+
+TEST(HistoryStoryTest, WritesOneMarkASecondUnderLoadAndNoneWhileIdle) {
+  Timeline timeline(1, false, false);
+  const auto server = std::make_shared<ModelServer>();
+  const ModelLeader::Agents agents = {server, server};
+  ModelLeader leader(timeline, agents);
+  const auto marks_by = [&](Micros end) {
+    while (timeline.RunOne(end)) {
+    }
+    return std::ranges::count_if(server->log,
+                                 [](const auto& entry) { return entry.mark.has_value(); });
+  };
+  EXPECT_EQ(marks_by(60 * kSecond), 1);
+  for (Micros at = 0; at < 10 * kSecond; at += 10 * kMilli) {
+    timeline.After(at, [&] { leader.Transact(server, kMilli); });
+  }
+  EXPECT_LE(marks_by(120 * kSecond), 13);
+  EXPECT_EQ(leader.table().state().histories.Find(ModelLeader::kResource)->mark.row.branches,
+            1'000U);
 }
 
 TEST(HistoryStoryTest, FindsSeededBugs) {
