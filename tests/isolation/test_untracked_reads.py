@@ -31,8 +31,8 @@ class UntrackedReads(unittest.TestCase):
     def test_slow_spatial_index(self) -> None:
         def count(resource: str, tables: str, condition: str) -> Any:
             sql = f"SELECT count(*) FROM {tables} WHERE {condition}"
-            return self.client.run(lambda tx: tx.execute(resource, sql).scalar(),
-                                   isolation="serializable")
+            return self.client.run(lambda tx: tx.execute(resource, sql),
+                                   isolation="serializable").scalar()
 
         inside = f"MBRContains({_AREA}, a.p)"
         for resource in (MARIADB, THIRD):
