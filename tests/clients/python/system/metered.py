@@ -58,11 +58,12 @@ class MeteredTest(EntriesTest):
     def _record(self, cls: type, method: str) -> None:
         original = getattr(cls, method)
 
-        def record(target: Any, server: Any, verb: str, request: Any, *rest: Any) -> Any:
+        def record(target: Any, server: Any, verb: str, request: Any, *rest: Any,
+                   **named: Any) -> Any:
             state = getattr(request, "local_commit", 0)
             name = api.LocalCommit.Name(state).rpartition("_")[2]
             self.calls.append(f"{verb}({name})" if state else verb)
-            return original(target, server, verb, request, *rest)
+            return original(target, server, verb, request, *rest, **named)
 
         self.enterContext(mock.patch.object(cls, method, record))
 
