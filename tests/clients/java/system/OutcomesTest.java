@@ -206,7 +206,9 @@ final class OutcomesTest extends Bank {
       assertKept("", "");
       assertEquals(Status.STATUS_MARKED_ROLLBACK, manager.getStatus());
       assertThrows(SQLException.class, () -> run(held, insert("b")));
-      assertFails(SQLException.class, "timed out", () -> run(my, insert("b")));
+      // The message depends on how far the background rollback has progressed.
+      assertEquals("25000",
+          assertFails(SQLException.class, " time", () -> run(my, insert("b"))).getSQLState());
       assertFails(RollbackException.class, "timeout", manager::commit);
     }
     assertEquals(List.of(Status.STATUS_ROLLEDBACK), completions);
