@@ -95,6 +95,7 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
         self.attending: "Queue[int]" = Queue()  # Who calls Attend, each time.
         self.knows_attend = True
         self.token = ""
+        self.tag: List[str] = []
         super().__init__()
 
     def _register(self, server: grpc.Server) -> None:
@@ -118,7 +119,7 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
     def _registered(self, branch: api.BranchRequest) -> api.RegisteredBranch:
         name = branch.resource
         statements = common_pb2.BranchStatements(
-            begin=[f"begin {name}"], prepare=[f"end {name}", f"prepare {name}"],
+            begin=[f"begin {name}"], prepare=[f"end {name}", f"prepare {name}"], tag=self.tag,
             abandon=[f"abandon {name}"], commit=f"commit {name}", rollback=f"rollback {name}")
         return api.RegisteredBranch(
             gid=f"{GTRID}:{name}", resource=name, kind=self.kinds.get(name, ""),

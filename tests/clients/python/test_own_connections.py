@@ -76,6 +76,11 @@ class OwnConnections(WithServers):
         reported = self.coordinator.requests("ReportFinished")[0].gids
         self.assertEqual([gid[-3:] for gid in sorted(reported)], [":my", ":pg"])
 
+    def test_tag_follows_begin(self) -> None:
+        self.coordinator.tag = ["lock", "limit"]
+        with self.transaction():
+            self.assertEqual(self.pg.ran, ["begin pg", "lock", "limit"])
+
     def test_pending_branches_of_ours_count_as_done(self) -> None:
         pending = [api.PendingBranch(gid=f"{gid}", resource=gid[-2:], yours=True)
                    for gid in (self.gid("pg"), self.gid("my"))]

@@ -7,11 +7,12 @@ from ..outcome import Abort, AbortCause, BranchCause
 _BY_SQLSTATE = {"40001": BranchCause.SERIALIZATION, "40P01": BranchCause.DEADLOCK,
                 "55P03": BranchCause.LOCK_TIMEOUT, "53200": BranchCause.PREPARED_LIMIT,
                 "25006": BranchCause.READ_ONLY_VIOLATION,
-                **dict.fromkeys(("57P01", "57P02", "08003", "08006"), BranchCause.CONNECTION_LOST)}
-_BY_NUMBER = {1020: BranchCause.SERIALIZATION, 1205: BranchCause.LOCK_TIMEOUT,
-              3572: BranchCause.LOCK_TIMEOUT, 1213: BranchCause.DEADLOCK,
-              1614: BranchCause.DEADLOCK, 1792: BranchCause.READ_ONLY_VIOLATION,
-              1836: BranchCause.NOT_PRIMARY,
+                **dict.fromkeys(("25P03", "57P01", "57P02", "08003", "08006"),
+                                BranchCause.CONNECTION_LOST)}
+_BY_NUMBER = {1020: BranchCause.SERIALIZATION, 1412: BranchCause.SERIALIZATION,
+              1205: BranchCause.LOCK_TIMEOUT, 3572: BranchCause.LOCK_TIMEOUT,
+              1213: BranchCause.DEADLOCK, 1614: BranchCause.DEADLOCK,
+              1792: BranchCause.READ_ONLY_VIOLATION, 1836: BranchCause.NOT_PRIMARY,
               **dict.fromkeys((1053, 1927, 2006, 2013, 2055, 4031), BranchCause.CONNECTION_LOST)}
 CONFLICTS = frozenset({BranchCause.SERIALIZATION, BranchCause.DEADLOCK, BranchCause.LOCK_TIMEOUT})
 # In the error of BranchStatements.check_primary and check_writable.

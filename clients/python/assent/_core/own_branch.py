@@ -138,7 +138,7 @@ class OwnBranch:
             ["BEGIN"], [f"BEGIN {_SERIALIZABLE}"])
         if self._marked:
             statements[:1] = postgresql_marker.begin(statements[0], modes, self.driver.commit_guard)
-        return statements
+        return [*statements, *self._statements.tag]
 
     async def _start(self, statements: List[str]) -> None:
         async with self._starting:

@@ -280,7 +280,7 @@ class GetPolicyRequest(_message.Message):
     def __init__(self, local: bool = ...) -> None: ...
 
 class GetStatusReply(_message.Message):
-    __slots__ = ["agents", "api_address", "applied_index", "catalog_awaits_upgrade", "catalog_incomplete", "checks", "clock_ms", "cluster", "cluster_uuid", "group", "group_incarnation", "groups", "heuristic_transactions", "last_backup_ms", "leader", "live_transactions", "log", "node", "policy_mode", "readable_record_set", "resources", "retired", "term", "unfinished_transactions", "uptime_ms", "version"]
+    __slots__ = ["agents", "api_address", "applied_index", "catalog_awaits_upgrade", "catalog_incomplete", "checks", "clock_ms", "cluster", "cluster_uuid", "group", "group_incarnation", "groups", "heuristic_transactions", "last_backup_ms", "leader", "live_transactions", "log", "node", "policy_mode", "readable_record_set", "redirected_calls", "resources", "retired", "term", "unfinished_transactions", "uptime_ms", "version"]
     AGENTS_FIELD_NUMBER: _ClassVar[int]
     API_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     APPLIED_INDEX_FIELD_NUMBER: _ClassVar[int]
@@ -301,6 +301,7 @@ class GetStatusReply(_message.Message):
     NODE_FIELD_NUMBER: _ClassVar[int]
     POLICY_MODE_FIELD_NUMBER: _ClassVar[int]
     READABLE_RECORD_SET_FIELD_NUMBER: _ClassVar[int]
+    REDIRECTED_CALLS_FIELD_NUMBER: _ClassVar[int]
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
     RETIRED_FIELD_NUMBER: _ClassVar[int]
     TERM_FIELD_NUMBER: _ClassVar[int]
@@ -327,13 +328,14 @@ class GetStatusReply(_message.Message):
     node: str
     policy_mode: str
     readable_record_set: int
+    redirected_calls: int
     resources: _containers.RepeatedCompositeFieldContainer[ResourceStatus]
     retired: bool
     term: int
     unfinished_transactions: int
     uptime_ms: int
     version: str
-    def __init__(self, version: _Optional[str] = ..., cluster: _Optional[str] = ..., cluster_uuid: _Optional[str] = ..., group: _Optional[int] = ..., group_incarnation: _Optional[int] = ..., node: _Optional[str] = ..., term: _Optional[int] = ..., leader: bool = ..., applied_index: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., readable_record_set: _Optional[int] = ..., agents: _Optional[_Iterable[_Union[AgentStatus, _Mapping]]] = ..., resources: _Optional[_Iterable[_Union[ResourceStatus, _Mapping]]] = ..., live_transactions: _Optional[int] = ..., unfinished_transactions: _Optional[int] = ..., heuristic_transactions: _Optional[int] = ..., log: _Optional[_Union[LogStatus, _Mapping]] = ..., api_address: _Optional[str] = ..., checks: _Optional[_Iterable[_Union[_inspection_pb2.Check, _Mapping]]] = ..., clock_ms: _Optional[int] = ..., groups: _Optional[int] = ..., retired: bool = ..., catalog_incomplete: _Optional[str] = ..., last_backup_ms: _Optional[int] = ..., catalog_awaits_upgrade: bool = ..., policy_mode: _Optional[str] = ...) -> None: ...
+    def __init__(self, version: _Optional[str] = ..., cluster: _Optional[str] = ..., cluster_uuid: _Optional[str] = ..., group: _Optional[int] = ..., group_incarnation: _Optional[int] = ..., node: _Optional[str] = ..., term: _Optional[int] = ..., leader: bool = ..., applied_index: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., readable_record_set: _Optional[int] = ..., agents: _Optional[_Iterable[_Union[AgentStatus, _Mapping]]] = ..., resources: _Optional[_Iterable[_Union[ResourceStatus, _Mapping]]] = ..., live_transactions: _Optional[int] = ..., unfinished_transactions: _Optional[int] = ..., heuristic_transactions: _Optional[int] = ..., log: _Optional[_Union[LogStatus, _Mapping]] = ..., api_address: _Optional[str] = ..., checks: _Optional[_Iterable[_Union[_inspection_pb2.Check, _Mapping]]] = ..., clock_ms: _Optional[int] = ..., groups: _Optional[int] = ..., retired: bool = ..., catalog_incomplete: _Optional[str] = ..., last_backup_ms: _Optional[int] = ..., catalog_awaits_upgrade: bool = ..., policy_mode: _Optional[str] = ..., redirected_calls: _Optional[int] = ...) -> None: ...
 
 class GetStatusRequest(_message.Message):
     __slots__ = []
@@ -670,9 +672,10 @@ class ResolvedBranch(_message.Message):
     def __init__(self, gid: _Optional[str] = ..., act: _Optional[_Union[ResolvedBranch.Act, str]] = ..., why: _Optional[str] = ..., state: _Optional[_Union[_transaction_service_pb2.BranchState, str]] = ..., detail: _Optional[str] = ...) -> None: ...
 
 class ResourceStatus(_message.Message):
-    __slots__ = ["absent_agents", "agents", "generation", "identity", "kind", "loss", "loss_proven", "name", "oldest_pending_ms", "oldest_undecided_ms", "pause_reason", "paused_at_ms", "paused_by", "pending_branches", "refused", "server", "standby_agents", "troubles", "unchecked"]
+    __slots__ = ["absent_agents", "agent_addresses", "agents", "generation", "identity", "kind", "loss", "loss_proven", "name", "oldest_pending_ms", "oldest_undecided_ms", "pause_reason", "paused_at_ms", "paused_by", "pending_branches", "refused", "server", "standby_agents", "troubles", "unchecked"]
     ABSENT_AGENTS_FIELD_NUMBER: _ClassVar[int]
     AGENTS_FIELD_NUMBER: _ClassVar[int]
+    AGENT_ADDRESSES_FIELD_NUMBER: _ClassVar[int]
     GENERATION_FIELD_NUMBER: _ClassVar[int]
     IDENTITY_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
@@ -691,6 +694,7 @@ class ResourceStatus(_message.Message):
     TROUBLES_FIELD_NUMBER: _ClassVar[int]
     UNCHECKED_FIELD_NUMBER: _ClassVar[int]
     absent_agents: _containers.RepeatedScalarFieldContainer[str]
+    agent_addresses: _containers.RepeatedScalarFieldContainer[str]
     agents: int
     generation: int
     identity: str
@@ -709,7 +713,7 @@ class ResourceStatus(_message.Message):
     standby_agents: _containers.RepeatedScalarFieldContainer[str]
     troubles: _containers.RepeatedCompositeFieldContainer[AgentTrouble]
     unchecked: str
-    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., identity: _Optional[str] = ..., server: _Optional[str] = ..., agents: _Optional[int] = ..., pending_branches: _Optional[int] = ..., paused_by: _Optional[str] = ..., pause_reason: _Optional[str] = ..., paused_at_ms: _Optional[int] = ..., troubles: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., oldest_pending_ms: _Optional[int] = ..., oldest_undecided_ms: _Optional[int] = ..., absent_agents: _Optional[_Iterable[str]] = ..., generation: _Optional[int] = ..., refused: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., standby_agents: _Optional[_Iterable[str]] = ..., loss: _Optional[str] = ..., loss_proven: bool = ..., unchecked: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., identity: _Optional[str] = ..., server: _Optional[str] = ..., agents: _Optional[int] = ..., pending_branches: _Optional[int] = ..., paused_by: _Optional[str] = ..., pause_reason: _Optional[str] = ..., paused_at_ms: _Optional[int] = ..., troubles: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., oldest_pending_ms: _Optional[int] = ..., oldest_undecided_ms: _Optional[int] = ..., absent_agents: _Optional[_Iterable[str]] = ..., generation: _Optional[int] = ..., refused: _Optional[_Iterable[_Union[AgentTrouble, _Mapping]]] = ..., standby_agents: _Optional[_Iterable[str]] = ..., loss: _Optional[str] = ..., loss_proven: bool = ..., unchecked: _Optional[str] = ..., agent_addresses: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ResumeReply(_message.Message):
     __slots__ = []

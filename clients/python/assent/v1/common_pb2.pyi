@@ -117,7 +117,7 @@ class AppHeld(_message.Message):
     def __init__(self, connection_id: _Optional[str] = ..., finisher: _Optional[_Union[Finisher, str]] = ..., age_ms: _Optional[int] = ..., mark: _Optional[str] = ..., tells: bool = ...) -> None: ...
 
 class BranchStatements(_message.Message):
-    __slots__ = ["abandon", "begin", "check_primary", "check_writable", "commit", "mark", "one_phase_check", "one_phase_commit", "prepare", "prepare_tells", "rollback"]
+    __slots__ = ["abandon", "begin", "check_primary", "check_writable", "commit", "mark", "one_phase_check", "one_phase_commit", "prepare", "prepare_tells", "rollback", "tag"]
     ABANDON_FIELD_NUMBER: _ClassVar[int]
     BEGIN_FIELD_NUMBER: _ClassVar[int]
     CHECK_PRIMARY_FIELD_NUMBER: _ClassVar[int]
@@ -129,6 +129,7 @@ class BranchStatements(_message.Message):
     PREPARE_FIELD_NUMBER: _ClassVar[int]
     PREPARE_TELLS_FIELD_NUMBER: _ClassVar[int]
     ROLLBACK_FIELD_NUMBER: _ClassVar[int]
+    TAG_FIELD_NUMBER: _ClassVar[int]
     abandon: _containers.RepeatedScalarFieldContainer[str]
     begin: _containers.RepeatedScalarFieldContainer[str]
     check_primary: str
@@ -140,7 +141,8 @@ class BranchStatements(_message.Message):
     prepare: _containers.RepeatedScalarFieldContainer[str]
     prepare_tells: bool
     rollback: str
-    def __init__(self, begin: _Optional[_Iterable[str]] = ..., prepare: _Optional[_Iterable[str]] = ..., abandon: _Optional[_Iterable[str]] = ..., commit: _Optional[str] = ..., rollback: _Optional[str] = ..., mark: _Optional[str] = ..., prepare_tells: bool = ..., check_primary: _Optional[str] = ..., check_writable: _Optional[str] = ..., one_phase_check: _Optional[str] = ..., one_phase_commit: _Optional[str] = ...) -> None: ...
+    tag: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, begin: _Optional[_Iterable[str]] = ..., prepare: _Optional[_Iterable[str]] = ..., abandon: _Optional[_Iterable[str]] = ..., commit: _Optional[str] = ..., rollback: _Optional[str] = ..., mark: _Optional[str] = ..., prepare_tells: bool = ..., check_primary: _Optional[str] = ..., check_writable: _Optional[str] = ..., one_phase_check: _Optional[str] = ..., one_phase_commit: _Optional[str] = ..., tag: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ErrorDetail(_message.Message):
     __slots__ = ["gtrid", "leader", "reason", "retry_delay_ms"]
