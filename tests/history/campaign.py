@@ -120,6 +120,10 @@ class Campaign:
             leader.stop()
         bed.primary.stop()
 
+    def boot(self, host: Host, synchronous: bool = False) -> None:
+        with self.traffic.slowed():
+            host.database.boot(synchronous=synchronous)
+
     def wait_until_missed(self, host: Host) -> None:
         self.bed.expect("the agent is disconnected", lambda: not self.bed.is_connected(host))
 
@@ -154,12 +158,12 @@ class Campaign:
         if self.choose("until it is missed"):
             self.wait_until_missed(host)
         self.network.heal()
-        host.database.boot()
+        self.boot(host)
         host.agent.start()
 
     def crash(self) -> None:
         self.bed.primary.database.stop()
-        self.bed.primary.database.boot(synchronous=True)
+        self.boot(self.bed.primary, synchronous=True)
 
     def lossless_failover(self) -> None:
         bed = self.bed
@@ -199,7 +203,7 @@ class Campaign:
         bed.primary.database.set_synchronous(False)
         bed.standby.stop()
         bed.standby.database.clone(bed.primary.database)
-        bed.standby.database.boot()
+        self.boot(bed.standby)
         bed.standby.agent.start()
         self.resolve_fork()
 
@@ -223,10 +227,11 @@ class Campaign:
         bed.standby.database.stop()
         self.network.heal()
         if self.choose("it overtakes the old position", 0.7):
-            host.database.boot(hidden=True)
-            host.database.overtake([counter + 100 for counter in position])
-            host.database.shut_down()
-        host.database.boot()
+            with self.traffic.slowed():
+                host.database.boot(hidden=True)
+                host.database.overtake([counter + 100 for counter in position])
+                host.database.shut_down()
+        self.boot(host)
         if not host.agent.running:
             host.agent.start()
         found: Set[str] = bed.expect("the restore is noticed",

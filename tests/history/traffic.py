@@ -1,8 +1,8 @@
 """Applications that keep committing during a fault."""
 import threading
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import ExitStack, closing
-from typing import Any, Callable, Dict, List, Optional
+from contextlib import ExitStack, closing, contextmanager
+from typing import Any, Callable, Dict, Iterator, List, Optional
 
 import assent
 import psycopg2
@@ -14,6 +14,7 @@ from testbed import unique
 TIMEOUT = 3  # Seconds after which an application gives up on a silent host, and starts again.
 _PATIENCE = assent.Patience(one_try=TIMEOUT, begin=1, work=1, commit=TIMEOUT, rollback=1)
 _PAUSE, _PAUSE_AFTER_FAILURE = 0.03, 0.3  # Seconds. They limit the load.
+_PAUSE_WHILE_SLOWED = 2
 _EXPECTED = (assent.Aborted, assent.OutcomeUnknown, assent.AlreadyCommitted, assent.KeyInUse,
              psycopg2.Error, pymysql.Error)
 
@@ -25,11 +26,13 @@ def _is_open(connection: Any) -> bool:
 class Worker:
     """Uses one host, whatever its role. `way` is "batch", "agent" or "own" (connections)."""
 
-    def __init__(self, bed: Installation, host: Host, way: str, gtrids: Dict[str, str]) -> None:
+    def __init__(self, bed: Installation, host: Host, way: str, gtrids: Dict[str, str],
+                 full_speed: threading.Event) -> None:
         self.way = way
         self.commits = self.failures = 0
         self.last_error: Optional[Exception] = None
         self._bed, self._host, self._gtrids = bed, host, gtrids
+        self._full_speed = full_speed
 
     def __repr__(self) -> str:
         return f"{self.way} on {self._host.agent.name}: {self.commits} commits, {self.last_error!r}"
@@ -43,6 +46,7 @@ class Worker:
                     self.failures += 1
                     self.last_error = error
                     stop.wait(_PAUSE_AFTER_FAILURE)
+                    self._full_speed.wait(_PAUSE_WHILE_SLOWED)
 
     def _run_session(self, client: assent.Client, stop: threading.Event) -> None:
         hosts = {"bank": self._host, "ledger": self._bed.ledger} if self.way == "own" else {}
@@ -54,6 +58,7 @@ class Worker:
             while not stop.wait(_PAUSE) and all(map(_is_open, connections.values())):
                 self._commit(client, connections, f"{self.way}-{unique()}")
                 self.commits += 1
+                self._full_speed.wait(_PAUSE_WHILE_SLOWED)
 
     def _commit(self, client: assent.Client, connections: Dict[str, Any], entry: str) -> None:
         if self.way == "batch":
@@ -74,13 +79,25 @@ class Traffic:
         self._bed = bed
         self._gtrids: Dict[str, str] = {}
         self._stop = threading.Event()
+        self._full_speed = threading.Event()
+        self._full_speed.set()
         self._threads = ThreadPoolExecutor(max_workers=32)
         self._running: List[Future[None]] = []
 
     def start(self, host: Host) -> List[Worker]:
-        workers = [Worker(self._bed, host, way, self._gtrids) for way in ("batch", "agent", "own")]
+        workers = [Worker(self._bed, host, way, self._gtrids, self._full_speed)
+                   for way in ("batch", "agent", "own")]
         self._running += [self._threads.submit(worker.run, self._stop) for worker in workers]
         return workers
+
+    @contextmanager
+    def slowed(self) -> Iterator[None]:
+        """Leaves the CPU to a database that is starting."""
+        self._full_speed.clear()
+        try:
+            yield
+        finally:
+            self._full_speed.set()
 
     def cancel(self) -> None:
         self._stop.set()
