@@ -75,6 +75,9 @@ class Database(Server):
     @abstractmethod
     def reload(self, dump: bytes) -> None: ...
 
+    @abstractmethod
+    def roll_back_prepared(self) -> None: ...
+
     def shut_down(self) -> None:
         assert self._process is not None
         self._process.send_signal(signal.SIGINT if self.kind == "postgresql" else signal.SIGTERM)
@@ -113,19 +116,46 @@ class PostgresqlDatabase(Database, Postgresql):
     stop_signal = signal.SIGQUIT
     mark_table = "assent_history.marks"
 
-    def initialize(self) -> None:
+    def _initdb(self) -> None:
         self.call(f"{self._bin}/initdb", "-D", "data", "-U", "privileged", "-A", "trust",
                   "-E", "UTF8", "--no-locale", "--no-sync", "--wal-segsize=1")
         with (self.data / "pg_hba.conf").open("a") as rules:
             rules.write("host all,replication all samenet trust\n")
-        self.call("sh", "-c", f"echo ALTER DATABASE postgres RENAME TO bank | {self._bin}/postgres "
+
+    def initialize(self, compact: bool = True) -> None:
+        """A compact server lacks the standard databases, which only pg_upgrade needs."""
+        self._initdb()
+        create = "ALTER DATABASE postgres RENAME TO bank" if compact else "CREATE DATABASE bank"
+        self.call("sh", "-c", f"echo {create} | {self._bin}/postgres "
                   "--single -F -c log_checkpoints=off -D data template1")
         self.boot("-F", hidden=True)
         self.run(*TABLES, "CREATE ROLE ordinary LOGIN", "GRANT ALL ON entries TO ordinary",
-                 "GRANT CREATE ON DATABASE bank TO ordinary",
-                 "UPDATE pg_database SET datistemplate = false", "DROP DATABASE template0",
-                 "DROP DATABASE template1")
+                 "GRANT CREATE ON DATABASE bank TO ordinary")
+        if compact:
+            self.run("UPDATE pg_database SET datistemplate = false", "DROP DATABASE template0",
+                     "DROP DATABASE template1")
         self.shut_down()
+
+    def upgrade(self) -> None:
+        """Runs pg_upgrade, with the same version on both sides."""
+        self.shut_down()
+        self.call("mv", "data", "old")
+        self._initdb()
+        self.call(f"{self._bin}/pg_upgrade", "-b", str(self._bin), "-d", "old", "-D", "data",
+                  "-U", "privileged", "--no-sync")
+        self.boot()
+
+    def recover_to_before(self, backup: Path, xid: str) -> None:
+        self.stop()
+        self.call("mv", "data/pg_wal", "archive")
+        self.restore(backup)
+        self.call("touch", "data/recovery.signal")
+        self.boot("--restore_command=cp ../archive/%f %p", f"--recovery_target_xid={xid}",
+                  "--recovery_target_inclusive=off", "--recovery_target_action=promote")
+        wait_until("recovery has ended", lambda: not self.value("SELECT pg_is_in_recovery()"))
+
+    def roll_back_prepared(self) -> None:
+        self.run(*(f"ROLLBACK PREPARED '{gid}'" for gid, in self.prepared()))
 
     def boot(self, *options: str, synchronous: bool = False, hidden: bool = False) -> None:
         self._configure(synchronous)
@@ -182,7 +212,8 @@ class PostgresqlDatabase(Database, Postgresql):
                                 keepalives_interval=1, tcp_user_timeout=1000 * timeout)
 
     def dump(self, user: str = "privileged") -> bytes:
-        return subprocess.check_output([*self._tool("pg_dump", user), "--clean", "bank"])
+        return subprocess.check_output([*self._tool("pg_dump", user), "--clean", "--if-exists",
+                                        "bank"])
 
     def reload(self, dump: bytes) -> None:
         subprocess.check_output([*self._tool("psql"), "-X", "-v", "ON_ERROR_STOP=1", "bank"],
@@ -276,7 +307,8 @@ class MysqlFamilyDatabase(Database, MysqlFamily):
         """Like mariadb-dump, which the core packages lack."""
         script = []
         for table, in self.run("SHOW TABLES"):
-            script += [f"DROP TABLE {table}", self.run(f"SHOW CREATE TABLE {table}")[0][1]]
+            script += [f"DROP TABLE IF EXISTS {table}",
+                       self.run(f"SHOW CREATE TABLE {table}")[0][1]]
             for row in self.run(f"SELECT * FROM {table}"):
                 values = (one if isinstance(one, bytes) else str(one).encode() for one in row)
                 literals = ", ".join(f"UNHEX('{value.hex()}')" for value in values)
@@ -285,6 +317,11 @@ class MysqlFamilyDatabase(Database, MysqlFamily):
 
     def reload(self, dump: bytes) -> None:
         self.run(*dump.decode().split(";\n"))
+
+    def roll_back_prepared(self) -> None:
+        for format_id, length, _, data in self.prepared():
+            xid = data if isinstance(data, bytes) else data.encode()
+            self.run(f"XA ROLLBACK X'{xid[:length].hex()}', X'{xid[length:].hex()}', {format_id}")
 
 
 class MariadbDatabase(MysqlFamilyDatabase, Mariadb):

@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, Callable, Dict, List, Optional, Set, Tuple
 
 import assent
@@ -33,12 +34,14 @@ class Host:
 
 
 class Installation(Testbed):
-    """`standby` is stopped until `build_standby`. `setup` is SQL to run before the agents start."""
+    """`standby` is stopped until `build_standby`. `setup` is SQL to run before the agents start.
+    `data` is a data directory to copy for the bank, instead of an empty one."""
 
     def __init__(self, kind: str, network: Optional[Network] = None, setup: Tuple[str, ...] = (),
-                 **options: Any) -> None:
+                 data: Optional[Path] = None, **options: Any) -> None:
         self.kind = kind
         self._setup = setup
+        self._data = data or template(kind, "bank")
         self._hub, *self._machines = [network.hub, *network.hosts] if network else [Machine()] * 3
         super().__init__(tls=network is not None, **options)
         self._operator = "root" if self.tls else ""
@@ -88,9 +91,10 @@ class Installation(Testbed):
         return Host(database, agent)
 
     def _bootstrap(self) -> None:
-        for name, database in (("bank", self.primary.database), ("ledger", self.ledger.database)):
-            database.restore(template(database.kind, name))
-            database.boot()
+        self.primary.database.restore(self._data)
+        self.ledger.database.restore(template("postgresql", "ledger"))
+        for host in (self.primary, self.ledger):
+            host.database.boot()
         self.primary.database.run(*self._setup)
         super()._bootstrap()
 

@@ -1,61 +1,17 @@
 """One change of a database in each test, with the exact report that it must cause."""
+import os
 import signal
 import unittest
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager, suppress
-from typing import Any, Iterator, List, Set
+from contextlib import closing, suppress
+from typing import Any, List, Set
 
 import assent
 from cluster import wait_until
 from connect import PATIENCE
 from copyable import PostgresqlDatabase, template
-from installation import LOSSES, Installation, statements
+from installation import LOSSES, statements
+from scenario_case import Scenario
 from testbed import unique
-
-
-class Scenario(unittest.TestCase):
-    kind = "postgresql"
-
-    def install(self, **options: Any) -> Installation:
-        self.bed = self.enterContext(Installation(self.kind, **options))
-        self.bed.wait_until_healthy()
-        return self.bed
-
-    def commit_past_a_logged_mark(self) -> Set[str]:
-        return self.bed.transfer_and_mark(3) | self.bed.transfer_and_mark()
-
-    def lose_host_and_commits(self) -> Set[str]:
-        bed = self.bed
-        bed.transfer_and_mark(3)
-        bed.build_standby()
-        bed.standby.stop()
-        lost = self.commit_past_a_logged_mark()
-        self.fail_over_to_stopped_standby()
-        return lost
-
-    def fail_over_to_stopped_standby(self) -> None:
-        bed = self.bed
-        bed.primary.stop()
-        bed.swap_roles()
-        bed.primary.database.boot()
-        bed.primary.database.take_over()
-        bed.primary.agent.start()
-
-    def try_batch(self, retry_for: float) -> None:
-        with self.bed.client_of(self.bed.primary, assent.Patience(begin=1)) as client:
-            client.batch(statements(unique()), retry_for=retry_for, timeout=3)
-
-    def assert_lost(self, gtrids: Set[str]) -> None:
-        self.assertEqual(len(self.bed.differences()), len(gtrids))
-        self.bed.wait_for_finding("commits_lost")
-        self.assertLessEqual(gtrids, set(self.bed.torn()))
-        self.assertLessEqual({one for one, kind in self.bed.torn().items() if kind == "lost"},
-                             gtrids)
-        self.assert_needs_operator()
-
-    def assert_needs_operator(self) -> None:
-        for command in ("status", "doctor"):
-            self.bed.ctl("", command, exits=[3])
 
 
 class Standbys(Scenario):
@@ -133,22 +89,6 @@ class Failback(Scenario):
         self.bed.wait_for_finding("server_refused")
         self.bed.accept(self.bed.standby)
         self.bed.swap_roles()
-
-    @contextmanager
-    def between_vote_and_decision(self, expected: str) -> Iterator[str]:
-        """Yields the gtrid."""
-        bed = self.bed
-        begun = bed.begin("")
-        for resource, sql in statements(unique()):
-            bed.open("", begun, resource, sql)
-        bed.ledger.agent.freeze()
-        with ThreadPoolExecutor() as pool:
-            outcome = pool.submit(bed.commit, "", begun)
-            bed.expect("the bank has voted", lambda: any(
-                one["state"] == "PREPARED" for one in bed.report("show", begun.gtrid)["branches"]))
-            yield begun.gtrid
-            bed.ledger.agent.thaw()
-            self.assertEqual(outcome.result(), expected)
 
     def test_commit_by_the_other_agent(self) -> None:
         bed = self.install()
@@ -392,23 +332,68 @@ class ReplacedDataOnMariadb(ReplacedData):
               "GRANT CREATE ON assent_identity TO ordinary")
 
 
+class UnfinishedCommit(Scenario):
+    """The agent is pointed at a different database before it has committed a branch."""
+
+    def setUp(self) -> None:
+        bed = self.install(apply_wait_ms=100)
+        bed.transfer_and_mark()
+        with self.between_vote_and_decision("COMMITTED") as self.gtrid:
+            bed.primary.stop()
+        bed.standby.database.restore(template(self.kind, "ledger"))
+        bed.standby.database.boot()
+        self.original_address = bed.primary.agent.tables
+        bed.primary.agent.tables = bed.standby.agent.tables
+        bed.primary.agent.start()
+        bed.wait_for_finding("server_refused")
+
+    def test_waits_for_the_original_database(self) -> None:
+        bed = self.bed
+        bed.wait_for_finding("branch_stuck")
+        self.assertEqual(bed.report("show", self.gtrid)["state"], "COMMITTED")
+        bed.primary.agent.stop()
+        bed.primary.agent.tables = self.original_address
+        bed.primary.database.boot()
+        bed.primary.agent.start()
+        bed.wait_until_healthy()
+        self.assertEqual(bed.differences(), set())
+
+    def test_becomes_a_hazard_when_the_database_is_accepted(self) -> None:
+        bed = self.bed
+        self.assertEqual(bed.report("show", self.gtrid)["state"], "COMMITTED")
+        bed.accept(bed.primary)
+        bed.wait_for_finding("heuristic_outcome")
+        self.assertEqual([one["state"] for one in bed.report("show", self.gtrid)["branches"]
+                          if one["resource"] == "bank"], ["HAZARD"])
+        self.assertIn(self.gtrid, bed.torn())
+        bed.command("forget", self.gtrid)
+        bed.clear()
+        bed.transfer()
+        bed.wait_until_healthy()
+
+
+class UnfinishedCommitOnMariadb(UnfinishedCommit):
+    kind = "mariadb"
+
+
+@unittest.skipUnless(os.environ.get("ASSENT_MYSQL"), "MySQL could not be fetched")
+class UnfinishedCommitOnMysql(UnfinishedCommit):
+    kind = "mysql"
+
+
 class PostgresqlBackups(Scenario):
     def test_recovery_to_just_before_a_commit(self) -> None:
         """The recovered server has the branch prepared, so the unwanted commit is repeated."""
         bed = self.install()
         database = bed.primary.database
+        assert isinstance(database, PostgresqlDatabase)
         bed.transfer_and_mark()
         database.back_up(bed.backup)
         kept = bed.transfer_and_mark()
         unwanted = bed.batches.batch(statements("unwanted")).result.gtrid
         xid = database.value("SELECT xmin FROM entries WHERE id = 'unwanted'")
         lost = self.commit_past_a_logged_mark()
-        database.stop()
-        database.call("mv", "data/pg_wal", "archive")
-        database.restore(bed.backup)
-        database.call("touch", "data/recovery.signal")
-        database.boot("--restore_command=cp ../archive/%f %p", f"--recovery_target_xid={xid}",
-                      "--recovery_target_inclusive=off", "--recovery_target_action=promote")
+        database.recover_to_before(bed.backup, xid)
         bed.expect("the commit is repeated", lambda: "unwanted" in database.entries())
         self.assert_lost(lost)
         self.assertEqual(bed.torn().get(unwanted), "recommitted")

@@ -1,0 +1,188 @@
+"""Follows the procedures of docs/operations/database-changes.md."""
+import shutil
+import signal
+import subprocess
+import unittest
+from contextlib import ExitStack
+from typing import Callable, Set
+
+from cluster import HANG_TIMEOUT
+from copyable import PostgresqlDatabase, template
+from installation import LOSSES, Installation, statements
+from machines import Machine
+from scenario_case import Scenario
+from testbed import unique
+
+
+class Procedure(Scenario):
+    def commit_serializable(self, bed: Installation) -> None:
+        with bed.client_of(bed.primary) as client:
+            client.run(lambda tx: [tx.execute(*one) for one in statements(unique())],
+                       isolation="serializable", retry_for=HANG_TIMEOUT)
+
+    def pause_during_a_transaction(self) -> None:
+        bed = self.bed
+        with bed.client_of(bed.primary) as client, client.transaction() as tx:
+            for one in statements(unique()):
+                tx.execute(*one)
+            bed.command("pause", "bank")
+            self.assertIn(tx.gtrid, bed.command("list"))
+        bed.expect("no transaction is left", lambda: not bed.report("list")["transactions"])
+        bed.expect("nothing is prepared", lambda: not bed.primary.database.prepared())
+
+    def wait_for_last_mark(self) -> None:
+        """Each entry was inserted by one branch."""
+        database = self.bed.primary.database
+        self.bed.expect("a mark covers every commit", lambda: len(database.entries()) ==
+                        database.value(f"SELECT SUM(branches) FROM {database.mark_table}"))
+
+    def assert_intact(self, bed: Installation) -> None:
+        bed.transfer_and_mark()
+        bed.wait_until_healthy()
+        self.assertEqual(bed.torn(), {})
+        self.assertEqual(bed.differences(), set())
+
+
+class Upgrade(Procedure):
+    def migrate(self, copy: Callable[[], None]) -> None:
+        bed = self.bed
+        bed.transfer_and_mark()
+        self.commit_serializable(bed)
+        self.pause_during_a_transaction()
+        self.wait_for_last_mark()
+        bed.primary.agent.stop(signal.SIGTERM)
+        copy()
+        bed.primary.agent.start()
+        if self.kind == "postgresql":
+            bed.wait_for_finding("server_refused")
+            bed.command("resource", "accept", "bank")
+        bed.command("resume", "bank")
+        self.commit_serializable(bed)
+
+    def dump_into_new_server(self, *afterwards: str) -> None:
+        database = self.bed.primary.database
+        dump = database.dump()
+        database.restore(template(self.kind, "ledger"))
+        database.boot()
+        database.reload(dump)
+        database.run(*afterwards)
+
+    def test_pg_upgrade(self) -> None:
+        source = PostgresqlDatabase(self.enterContext(ExitStack()), Machine())
+        source.initialize(compact=False)
+        database = self.install(data=source.data).primary.database
+        assert isinstance(database, PostgresqlDatabase)
+        self.migrate(database.upgrade)
+        self.assert_intact(self.bed)
+
+    def test_postgresql_dump(self) -> None:
+        self.install()
+        self.migrate(self.dump_into_new_server)
+        self.assert_intact(self.bed)
+
+    def test_mariadb_dump(self) -> None:
+        self.kind = "mariadb"
+        self.install()
+        self.migrate(self.dump_into_new_server)
+        self.assert_intact(self.bed)
+
+    def test_dump_without_the_history_table_is_reported(self) -> None:
+        self.install()
+        self.migrate(lambda: self.dump_into_new_server("DROP SCHEMA assent_history CASCADE"))
+        self.assertTrue(LOSSES & set(self.bed.findings()))
+
+
+class PointInTime(Procedure):
+    """The restored server has an unwanted branch prepared, and the operator rolls it back."""
+
+    def finish_recovery(self, unwanted: str, later: Set[str]) -> None:
+        bed = self.bed
+        self.assertIn(unwanted, str(bed.primary.database.prepared()))
+        bed.primary.database.roll_back_prepared()
+        bed.primary.agent.start()
+        bed.transfer()
+        bed.wait_for_finding("commits_lost")
+        self.assertEqual(len(bed.differences()), len(later) + 1)
+        self.assertLessEqual(later, set(bed.torn()))  # A mark may cover the unwanted branch.
+        bed.ledger.database.run(*(f"DELETE FROM entries WHERE id = '{entry}'"
+                                  for entry in bed.differences()))
+        bed.clear()
+        self.assert_intact(bed)
+
+    def test_postgresql_recovery_target(self) -> None:
+        bed = self.install()
+        database = bed.primary.database
+        assert isinstance(database, PostgresqlDatabase)
+        database.back_up(bed.backup)
+        bed.transfer_and_mark()
+        unwanted = bed.batches.batch(statements("unwanted")).result.gtrid
+        xid = database.value("SELECT xmin FROM entries WHERE id = 'unwanted'")
+        later = self.commit_past_a_logged_mark()
+        bed.primary.agent.stop(signal.SIGTERM)
+        database.recover_to_before(bed.backup, xid)
+        self.finish_recovery(unwanted, later)
+
+    def test_mariadb_snapshot(self) -> None:
+        self.kind = "mariadb"
+        bed = self.install()
+        bed.transfer_and_mark()
+        with self.between_vote_and_decision("COMMITTED") as unwanted:
+            bed.primary.database.back_up(bed.backup)
+        later = self.commit_past_a_logged_mark()
+        bed.primary.agent.stop(signal.SIGTERM)
+        bed.primary.database.restore(bed.backup)
+        bed.primary.database.boot()
+        self.finish_recovery(unwanted, later)
+
+
+class StagingClone(Procedure):
+    def test_inherited_branch(self) -> None:
+        bed = self.install()
+        bed.transfer_and_mark()
+        self.commit_serializable(bed)
+        with self.between_vote_and_decision("COMMITTED") as gtrid:
+            bed.primary.database.back_up(bed.backup)
+        staging = self.enterContext(Installation(self.kind, data=bed.backup))
+        copy = staging.primary.database
+        [locked] = bed.primary.database.entries() - copy.entries()
+        staging.transfer_and_mark()
+        self.assertIn(gtrid, str(copy.prepared()))
+        copy.roll_back_prepared()
+        staging.batches.batch(statements(locked), retry_for=HANG_TIMEOUT)
+        self.commit_serializable(staging)
+        staging.wait_until_healthy()
+        self.assert_intact(bed)
+
+
+class StagingCloneOnMariadb(StagingClone):
+    kind = "mariadb"
+
+
+@unittest.skipUnless(shutil.which("mariadb-dump"), "mariadb-dump is not installed")
+class ReplicaFromDump(Procedure):
+    kind = "mariadb"
+
+    def test_replica_can_be_promoted(self) -> None:
+        bed = self.install()
+        primary, replica = bed.primary.database, bed.standby.database
+        login = ["--no-defaults", "--user=privileged", "--socket"]
+        bed.transfer_and_mark()
+        self.pause_during_a_transaction()
+        dump = subprocess.check_output(["mariadb-dump", *login, primary.directory / "socket",
+                                        "--single-transaction", "--master-data", "--gtid", "bank"])
+        bed.command("resume", "bank")
+        self.commit_past_a_logged_mark()
+
+        replica.restore(template(self.kind, "ledger"))
+        replica.boot("--read-only")
+        replica.run("RESET MASTER", f"CHANGE MASTER TO MASTER_HOST = '{primary.machine.address}', "
+                    f"MASTER_PORT = {primary.port}, MASTER_USER = 'privileged'")
+        subprocess.check_output(["mariadb", *login, replica.directory / "socket", "bank"],
+                                input=b"SET sql_log_bin = 0;\n" + dump)
+        replica.run("START REPLICA")
+        bed.standby.agent.start()
+        self.commit_past_a_logged_mark()
+        primary.demote()
+        replica.promote(primary)
+        bed.swap_roles()
+        self.assert_intact(bed)
