@@ -1,6 +1,6 @@
 """One transaction across several databases: all of them keep the change, or none does.
 
-    client = assent.Client("127.0.0.1:7400", agents="127.0.0.1:7410")
+    client = assent.Client("127.0.0.1:7400")
     with client.transaction(label="order") as tx:
         tx.execute("orders_pg", "UPDATE account SET balance = balance - %s WHERE id = %s", 50, 1)
         tx.execute("stock_my", "UPDATE account SET balance = balance + %s WHERE id = %s", 50, 2)

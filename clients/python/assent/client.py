@@ -173,7 +173,7 @@ class Client:
         the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400.
     agents: HOST:PORT or unix:/path of each agent, in the same form or as a dict with an address
         or a list for each resource. The client uses whichever agent can serve the resource.
-        Default: ASSENT_AGENTS, or 127.0.0.1:7410.
+        Default: ASSENT_AGENTS. For a resource without any, the client asks the coordinators.
     tls, agent_tls: TLS settings for coordinators and for agents. Default: plaintext.
     patience: timeouts and retry periods.
     one_phase: the default for its transactions."""

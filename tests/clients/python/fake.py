@@ -8,6 +8,7 @@ from queue import Queue
 from typing import Any, Callable, Deque, Dict, Iterator, List, Optional, Sequence, Tuple
 
 import grpc
+from assent.v1 import admin_service_pb2 as admin
 from assent.v1 import batch_service_pb2_grpc as batch_grpc
 from assent.v1 import branch_service_pb2 as work
 from assent.v1 import branch_service_pb2_grpc as work_grpc
@@ -95,12 +96,18 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
         self.attending: "Queue[int]" = Queue()  # Who calls Attend, each time.
         self.knows_attend = True
         self.token = ""
+        self.status = admin.GetStatusReply(readable_record_set=1)
         self.tag: List[str] = []
         super().__init__()
 
     def _register(self, server: grpc.Server) -> None:
         door_grpc.add_TransactionServiceServicer_to_server(self, server)
         batch_grpc.add_BatchServiceServicer_to_server(self, server)
+        status = grpc.unary_unary_rpc_method_handler(
+            lambda request, call: self._answer("GetStatus", request, call, lambda *_: self.status),
+            response_serializer=admin.GetStatusReply.SerializeToString)
+        server.add_generic_rpc_handlers(
+            [grpc.method_handlers_generic_handler("assent.v1.AdminService", {"GetStatus": status})])
 
     def Batch(self, request: Any, call: grpc.ServicerContext) -> Any:
         return self._answer("Batch", request, call,

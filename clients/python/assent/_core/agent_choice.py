@@ -50,6 +50,17 @@ class AgentChoice:
     def __init__(self, by_resource: Dict[str, List[Server]], default: List[Server]) -> None:
         self._by_resource = by_resource
         self._default = default
+        self._configured = frozenset(by_resource)
+
+    def is_configured(self, resource: str) -> bool:
+        return bool(self._default) or resource in self._configured
+
+    def learn(self, resource: str, agents: List[Server]) -> List[Server]:
+        """Returns the candidates. Their order is kept while the agents are the same."""
+        order = self.candidates(resource)
+        if set(agents) != set(order):
+            order = self._by_resource[resource] = agents
+        return order
 
     def candidates(self, resource: str) -> List[Server]:
         return self._by_resource.get(resource, self._default)

@@ -1,4 +1,5 @@
 """Calls to agents. A request is repeated under the same id until its result is definite."""
+import math
 import time
 from dataclasses import replace
 from typing import Any, Dict, List, Mapping, Optional, Sequence, Tuple, Union
@@ -10,6 +11,7 @@ from ..errors import Aborted, Error, InvalidArgument
 from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import branch_service_pb2_grpc, common_pb2
 from .agent_choice import AgentChoice, Refusal, refusal_of
+from .agent_directory import LOOKUP_INTERVAL, AgentDirectory
 from .backoff import Backoff, left
 from .channels import Server, Tls, check_address
 from .failure import CallFailed, Failure, denied_work, read
@@ -67,8 +69,10 @@ class _Retries:
 
 
 class Agents:
-    def __init__(self, io: Io, addresses: Addresses, tls: Optional[Tls], retry_for: float) -> None:
+    def __init__(self, io: Io, addresses: Addresses, tls: Optional[Tls], retry_for: float,
+                 directory: AgentDirectory) -> None:
         self._io = io
+        self._directory = directory
         self._retry_for = retry_for
         self._tls = tls
         self._credentials = None if tls is None else tls.credentials()
@@ -88,21 +92,29 @@ class Agents:
     def _server(self, given: object) -> Server:
         address = check_address("agents", given)
         if address not in self._servers:
-            self._servers[address] = Server(self._io, address, self._tls, self._credentials,
-                                            branch_service_pb2_grpc.BranchServiceStub)
+            self._servers.setdefault(address, Server(
+                self._io, address, self._tls, self._credentials,
+                branch_service_pb2_grpc.BranchServiceStub))
         return self._servers[address]
+
+    async def _candidates(self, resource: str, request: Any, since: float,
+                          deadline: float) -> Tuple[List[Server], Optional[Failure]]:
+        if self._choice.is_configured(resource):
+            return self._choice.candidates(resource), None
+        await self._directory.update(since, request.gtrid or request.gid, deadline)
+        addresses, missing = self._directory.find(resource)
+        return self._choice.learn(resource, [self._server(one) for one in addresses]), missing
 
     async def first(self, resource: str, verb: str, request: Any,
                     deadline: float) -> Tuple[Server, Any]:
         """Sends a branch's first request to each candidate in turn, until one does not refuse."""
-        if not self._choice.candidates(resource):
-            raise InvalidArgument(f"no agent serves resource '{resource}': `agents` has no entry "
-                                  "for it")
         refused: Dict[Server, Tuple[Refusal, Failure]] = {}
         retries = _Retries(self._io, self._retry_for, deadline)
+        started, since = time.monotonic(), -math.inf
         while True:
-            for server in self._choice.candidates(resource):
-                if server in refused and refused[server][0] is Refusal.UNKNOWN_RESOURCE:
+            candidates, missing = await self._candidates(resource, request, since, deadline)
+            for server in candidates:
+                if server in refused:
                     continue
                 try:
                     reply = await self.call(server, verb, request, deadline, first=True)
@@ -114,13 +126,21 @@ class Agents:
                 else:
                     self._choice.prefer(resource, server)
                     return server, reply
-            ranked = sorted(refused.values(), key=lambda one: -one[0])
+            if since == -math.inf:  # A new lookup may name other agents.
+                since = started
+                continue
+            ranked = [refused[server] for server in candidates]
+            if missing:
+                ranked.append((refusal_of(missing, request) or Refusal.UNKNOWN_RESOURCE, missing))
+            ranked.sort(key=lambda one: -one[0])
             highest, failure = ranked[0]
             if not (highest.transient and await retries.wait(failure)):
                 message = "; ".join(one.message for _, one in ranked)
                 if highest is Refusal.UNKNOWN_RESOURCE:
                     message = f"no agent serves resource '{resource}': {message}"
                 raise AgentFailed(replace(failure, message=message), unclear=False)
+            since = time.monotonic() - LOOKUP_INTERVAL
+            refused = {server: one for server, one in refused.items() if _serves_not(one[1])}
 
     async def call(self, server: Server, verb: str, request: Any, deadline: float,
                    first: bool = False) -> Any:
@@ -143,6 +163,7 @@ class Agents:
             unclear |= (first and repeat) or not (failure.answered or failure.never_sent)
             if unclear or failure.code is StatusCode.ABORTED:
                 self._choice.avoid(server)
+                self._directory.expire()
             if not (repeat and await retries.wait(failure)):
                 raise AgentFailed(failure, unclear)
 
@@ -150,7 +171,7 @@ class Agents:
         return self._io.stream(server.stub.ExecuteStream, request, left(deadline) + _DEADLINE_SLACK)
 
     async def close(self) -> None:
-        for server in self._servers.values():
+        for server in list(self._servers.values()):
             await server.close()
 
 

@@ -9,6 +9,7 @@ from ..errors import AccessDenied, InvalidArgument
 from ..outcome import Outcome, Result
 from ..v1 import transaction_service_pb2 as api
 from . import replies
+from .agent_directory import DEFAULT_AGENT, AgentDirectory
 from .agents import Addresses, Agents
 from .attendance import Attendance
 from .channels import Tls
@@ -56,7 +57,7 @@ class Shared:
         if coordinators is None:
             coordinators = os.environ.get("ASSENT_COORDINATORS", "127.0.0.1:7400")
         if agents is None:
-            agents = os.environ.get("ASSENT_AGENTS", "127.0.0.1:7410")
+            agents = os.environ.get("ASSENT_AGENTS", ())
         if isinstance(coordinators, str):
             coordinators = coordinators.split(",")
         self.io = io
@@ -64,7 +65,8 @@ class Shared:
         self.warned_of_untracked_joins = False
         self.patience = patience
         self.coordinators = Coordinators(io, coordinators, tls, patience.one_try)
-        self.agents = Agents(io, agents, agent_tls, patience.work)
+        self.agents = Agents(io, agents, agent_tls, patience.work, AgentDirectory(
+            io, self.coordinators, None if self.agents_configured else DEFAULT_AGENT))
         self.kinds = Kinds(self.coordinators)
         self.reports = Reports(self.coordinators)
         self.undeferred_labels: Set[str] = set()  # See TransactionCore.identify.
