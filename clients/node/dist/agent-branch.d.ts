@@ -1,4 +1,3 @@
-import { type Agent } from './agents.js';
 import type { Fate } from './fate.js';
 import type { Links } from './links.js';
 import { type Column, type ResultSet, type Row, type StatementResult } from './wire/messages.js';
@@ -28,7 +27,6 @@ export declare class AgentBranch {
     readonly fate: Fate;
     readonly links: Links;
     readonly nextOpenId: () => string;
-    agent: Agent;
     constructor(resource: string, options: BranchOptions, fate: Fate, links: Links, nextOpenId: () => string);
     /** Opens it, unless it is. */
     open(): Promise<void>;

@@ -39,7 +39,7 @@ class AgentBranch {
     #seq = 0; // Of the last call that ran statements.
     #prepared = false;
     #last = Promise.resolve();
-    agent;
+    #agent; // The one that has opened it.
     constructor(resource, options, fate, links, nextOpenId) {
         this.resource = resource;
         this.options = options;
@@ -47,7 +47,6 @@ class AgentBranch {
         this.links = links;
         this.nextOpenId = nextOpenId;
         check(options);
-        this.agent = links.agents.of(resource);
     }
     /** Opens it, unless it is. */
     open() {
@@ -104,7 +103,7 @@ class AgentBranch {
         const tooLarge = (0, agents_js_1.sizeProblem)(request);
         if (tooLarge)
             throw new errors_js_1.AssentError('LIMIT', `${this.resource}: ${tooLarge}`, this.#place);
-        const { channel } = this.agent;
+        const { channel } = this.#agent;
         const timeoutMs = this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS;
         const parts = channel.stream(messages_js_1.ExecuteStream, request, { timeoutMs, signal: this.fate.signal });
         let columns = [];
@@ -185,12 +184,12 @@ class AgentBranch {
     }
     async #call(method, request) {
         try {
-            const { reply, failed, agent } = this.#gid === undefined ?
+            const { reply, failed, agent } = this.#agent === undefined ?
                 await this.links.agents.first(method, request, this.resource, this.fate) :
-                { ...await this.agent.work(method, request, this.resource, this.fate), agent: this.agent };
+                { ...await this.#agent.work(method, request, this.resource, this.fate), agent: this.#agent };
             if (failed)
                 throw this.#fail(failed);
-            this.agent = agent;
+            this.#agent = agent;
             return reply;
         }
         catch (error) {

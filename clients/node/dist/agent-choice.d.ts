@@ -15,7 +15,9 @@ export declare const refusalOf: ({ code, reason, neverSent }: Failure) => Refusa
 export declare class AgentChoice {
     #private;
     constructor(byResource: Map<string, readonly string[]>, others: readonly string[]);
-    get resources(): string[];
+    isConfigured(resource: string): boolean;
+    /** Returns the candidates. Their order is kept while the agents are the same. */
+    learn(resource: string, agents: readonly string[]): readonly string[];
     candidates(resource: string): readonly string[];
     prefer(resource: string, agent: string): void;
     /** Makes it the last choice for every resource. */

@@ -28,12 +28,22 @@ exports.refusalOf = refusalOf;
 /** The order in which to try agents, by address. */
 class AgentChoice {
     #byResource;
+    #configured;
     #default;
     constructor(byResource, others) {
         this.#byResource = byResource;
+        this.#configured = new Set(byResource.keys());
         this.#default = others;
     }
-    get resources() { return [...this.#byResource.keys()]; }
+    isConfigured(resource) { return this.#default.length > 0 || this.#configured.has(resource); }
+    /** Returns the candidates. Their order is kept while the agents are the same. */
+    learn(resource, agents) {
+        const order = this.candidates(resource);
+        if (order.length === agents.length && agents.every((one) => order.includes(one)))
+            return order;
+        this.#byResource.set(resource, agents);
+        return agents;
+    }
     candidates(resource) { return this.#byResource.get(resource) ?? this.#default; }
     prefer(resource, agent) {
         this.#byResource.set(resource, [agent, ...this.candidates(resource).filter((one) => one !== agent)]);

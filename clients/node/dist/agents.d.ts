@@ -1,4 +1,5 @@
-import { AgentChoice, Refusal } from './agent-choice.js';
+import { Refusal } from './agent-choice.js';
+import { type AgentDirectory } from './agent-directory.js';
 import { Channel } from './channel.js';
 import { type Failure } from './failure.js';
 import type { Fate } from './fate.js';
@@ -7,7 +8,6 @@ import type { Draft, Method } from './wire/codec.js';
 import { type WorkFailure } from './work-failure.js';
 export declare const DEADLINE_SLACK_MS = 2000;
 interface Refused {
-    readonly agent: Agent;
     readonly refusal: Refusal;
     readonly failure: Failure;
 }
@@ -23,8 +23,8 @@ export declare class Agent {
     #private;
     readonly channel: Channel;
     readonly retryForMs: number;
-    readonly choice: AgentChoice;
-    constructor(channel: Channel, retryForMs: number, choice: AgentChoice);
+    readonly avoid: () => void;
+    constructor(channel: Channel, retryForMs: number, avoid: () => void);
     /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
      * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
     work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate, hasOthers?: boolean): Promise<Worked<Reply>>;
@@ -37,12 +37,11 @@ export declare class Agents {
     #private;
     readonly tls: TlsOptions | undefined;
     readonly retryForMs: number;
-    constructor(addresses: AgentAddresses | undefined, tls: TlsOptions | undefined, retryForMs: number);
-    /** The agent to try first. Throws if the resource has none. */
-    of(resource: string): Agent;
+    readonly directory: AgentDirectory;
+    constructor(addresses: AgentAddresses | undefined, tls: TlsOptions | undefined, retryForMs: number, directory: AgentDirectory);
     /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
     first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate): Promise<Worked<Reply> & {
-        readonly agent: Agent;
+        readonly agent?: Agent;
     }>;
     close(): void;
 }

@@ -5,6 +5,7 @@ exports.Agents = exports.sizeProblem = exports.Agent = exports.DEADLINE_SLACK_MS
 const grpc_js_1 = require("@grpc/grpc-js");
 const addresses_js_1 = require("./addresses.js");
 const agent_choice_js_1 = require("./agent-choice.js");
+const agent_directory_js_1 = require("./agent-directory.js");
 const channel_js_1 = require("./channel.js");
 const coordinators_js_1 = require("./coordinators.js");
 const errors_js_1 = require("./errors.js");
@@ -20,13 +21,13 @@ const NOT_CONNECTED = (0, failure_js_1.serviceError)(grpc_js_1.status.UNAVAILABL
 class Agent {
     channel;
     retryForMs;
-    choice;
+    avoid;
     /** Set while a connection is being made. */
     #connectBy;
-    constructor(channel, retryForMs, choice) {
+    constructor(channel, retryForMs, avoid) {
         this.channel = channel;
         this.retryForMs = retryForMs;
-        this.choice = choice;
+        this.avoid = avoid;
     }
     /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
      * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
@@ -53,11 +54,11 @@ class Agent {
             }
             const refusal = (0, agent_choice_js_1.refusalOf)(failure);
             if (hasOthers && !unclear && refusal) {
-                return { failed: (0, work_failure_js_1.readFailure)(failure, false, 0, place), refused: { agent: this, refusal, failure } };
+                return { failed: (0, work_failure_js_1.readFailure)(failure, false, 0, place), refused: { refusal, failure } };
             }
             unclear ||= !failure.clear || (hasOthers && (0, failure_js_1.isPassing)(failure));
             if (unclear || failure.code === grpc_js_1.status.ABORTED)
-                this.choice.avoid(this.channel.endpoint);
+                this.avoid();
             giveUp ??= new time_js_1.Deadline(Math.min(this.retryForMs, fate.deadline.left + exports.DEADLINE_SLACK_MS));
             const pause = backoff.next(failure.retryDelayMs);
             if (!(0, failure_js_1.isPassing)(failure) || pause >= giveUp.left) {
@@ -93,56 +94,72 @@ function resourceAgents(resource, given) {
 class Agents {
     tls;
     retryForMs;
+    directory;
     #byAddress = new Map();
     #choice;
-    constructor(addresses, tls, retryForMs) {
+    constructor(addresses, tls, retryForMs, directory) {
         this.tls = tls;
         this.retryForMs = retryForMs;
+        this.directory = directory;
         const byResource = isList(addresses) ? [] : Object.entries(addresses);
         this.#choice = new agent_choice_js_1.AgentChoice(new Map(byResource.map(([name, given]) => [name, resourceAgents(name, given)])), isList(addresses) ? (0, addresses_js_1.addressList)('agents', addresses) : []);
     }
-    /** The agent to try first. Throws if the resource has none. */
-    of(resource) {
-        const [address] = this.#choice.candidates(resource);
-        if (address !== undefined)
-            return this.#at(address);
-        throw (0, errors_js_1.invalid)(`resource ${resource} has no agent: add it to the option agents of the Client, which ` +
-            `has ${this.#choice.resources.join(', ') || 'none'}`);
-    }
     /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
     async first(method, request, resource, fate) {
-        this.of(resource); // Throws if the resource has no agent.
+        const configured = this.#choice.isConfigured(resource);
         const refused = new Map();
+        const started = performance.now();
+        let since = -Infinity;
         let giveUp;
         for (const backoff = new time_js_1.Backoff();;) {
-            const candidates = this.#choice.candidates(resource);
-            for (const address of candidates) {
-                if (refused.get(address)?.refusal === agent_choice_js_1.Refusal.UnknownResource)
+            const { addresses, missing } = configured ? { addresses: this.#choice.candidates(resource) } : await this.#learn(resource, since, fate);
+            for (const address of addresses) {
+                if (refused.has(address))
                     continue;
                 const agent = this.#at(address);
-                const worked = await agent.work(method, request, resource, fate, candidates.length > 1);
+                const worked = await agent.work(method, request, resource, fate, !configured || addresses.length > 1);
                 if (!worked.failed)
                     this.#choice.prefer(resource, address);
                 if (!worked.failed || !worked.refused)
                     return { ...worked, agent };
                 refused.set(address, worked.refused);
             }
-            const ranked = [...refused.values()].sort((a, b) => b.refusal - a.refusal);
-            const { agent, refusal, failure } = ranked[0];
+            if (since === -Infinity) { // A new lookup may name other agents.
+                since = started;
+                continue;
+            }
+            const ranked = addresses.flatMap((address) => refused.get(address) ?? []);
+            if (missing)
+                ranked.push({ refusal: (0, agent_choice_js_1.refusalOf)(missing) ?? agent_choice_js_1.Refusal.UnknownResource, failure: missing });
+            const { refusal, failure } = ranked.sort((a, b) => b.refusal - a.refusal)[0];
             giveUp ??= new time_js_1.Deadline(Math.min(this.retryForMs, fate.deadline.left + exports.DEADLINE_SLACK_MS));
             const pause = backoff.next(failure.retryDelayMs);
             if (!(0, agent_choice_js_1.isTransient)(refusal) || pause >= giveUp.left) {
                 const message = ranked.map((one) => one.failure.message).join('; ');
-                return { agent, failed: (0, work_failure_js_1.readFailure)({ ...failure, message }, false, 0, { gtrid: fate.gtrid, resource }) };
+                return { failed: (0, work_failure_js_1.readFailure)({ ...failure, message }, false, 0, { gtrid: fate.gtrid, resource }) };
             }
             await (0, time_js_1.sleep)(pause, fate.signal);
+            since = performance.now() - agent_directory_js_1.LOOKUP_INTERVAL_MS;
+            for (const [address, one] of refused)
+                if (one.refusal !== agent_choice_js_1.Refusal.UnknownResource)
+                    refused.delete(address);
         }
     }
-    close() { for (const { channel } of this.#byAddress.values())
-        channel.close(); }
+    close() {
+        this.directory.close();
+        for (const { channel } of this.#byAddress.values())
+            channel.close();
+    }
+    async #learn(resource, since, fate) {
+        await this.directory.update(since, fate);
+        const { addresses, missing } = this.directory.find(resource);
+        return { addresses: this.#choice.learn(resource, addresses), missing };
+    }
     #at(address) {
-        const agent = this.#byAddress.get(address) ??
-            new Agent(new channel_js_1.Channel(address, this.tls), this.retryForMs, this.#choice);
+        const agent = this.#byAddress.get(address) ?? new Agent(new channel_js_1.Channel(address, this.tls), this.retryForMs, () => {
+            this.#choice.avoid(address);
+            this.directory.expire();
+        });
         this.#byAddress.set(address, agent);
         return agent;
     }

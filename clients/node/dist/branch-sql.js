@@ -25,8 +25,9 @@ class BranchSql {
     begin({ isolation, readOnly }) {
         const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly && 'READ ONLY'].filter(Boolean).join(', ');
         const set = modes && !this.serializable ? [`SET TRANSACTION ${modes}`] : [];
-        const { begin } = this.given;
-        return this.#combine(this.postgres ? [...begin, ...set, ...this.marks?.set ?? []] : [...set, ...begin]);
+        const { begin, tag } = this.given;
+        const statements = this.postgres ? [...begin, ...set, ...this.marks?.set ?? []] : [...set, ...begin];
+        return this.#combine([...statements, ...tag]);
     }
     /** The last text is the one that prepares. */
     prepare() {

@@ -7,6 +7,7 @@ export interface CallOptions {
     readonly headers?: Map<string, string> | undefined;
 }
 export declare function checkEndpoint(option: string, endpoint: unknown): asserts endpoint is string;
+export declare function isHostAndPort(endpoint: string): boolean;
 export declare class Channel {
     #private;
     readonly endpoint: string;

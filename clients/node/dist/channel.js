@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.encode = exports.Channel = void 0;
 exports.checkEndpoint = checkEndpoint;
+exports.isHostAndPort = isHostAndPort;
 // A connection to one server, with a promise for each call.
 const grpc_js_1 = require("@grpc/grpc-js");
 const route_js_1 = require("./direct/route.js");
@@ -24,13 +25,14 @@ const OPTIONS = {
     'grpc.keepalive_permit_without_calls': 0,
 };
 function checkEndpoint(option, endpoint) {
-    const [, port] = typeof endpoint === 'string' ? /^(?:\[[^\]]+\]|[^\s:/[\]]+):(\d+)$/.exec(endpoint) ?? [] : [];
-    if (Number(port) > 0 && Number(port) < 65536)
-        return;
-    if (typeof endpoint === 'string' && /^unix:./.test(endpoint))
+    if (typeof endpoint === 'string' && (isHostAndPort(endpoint) || /^unix:./.test(endpoint)))
         return;
     throw (0, errors_js_1.invalid)(`${option} is ${JSON.stringify(endpoint)}: use host:port, such as 127.0.0.1:7400, ` +
         'or unix:/path');
+}
+function isHostAndPort(endpoint) {
+    const [, port] = /^(?:\[[^\]]+\]|[^\s:/[\]]+):(\d+)$/.exec(endpoint) ?? [];
+    return Number(port) > 0 && Number(port) < 65536 && !endpoint.startsWith('unix:');
 }
 const isLoopback = (endpoint) => /^(localhost|127\.[\d.]+|\[::1\]):/.test(endpoint);
 function usesProxy(endpoint) {

@@ -17,7 +17,7 @@ export interface ClientOptions {
     /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
     coordinators?: string | readonly string[];
     /** The agents, `host:port` or `unix:/path`: a list, or an address or array for each resource. The client uses
-     * whichever can serve the resource. Default: ASSENT_AGENTS, or 127.0.0.1:7410. */
+     * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
     agents?: AgentAddresses;
     /** Default: plaintext. */
     tls?: TlsOptions;

@@ -3,6 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.Client = void 0;
 // The client: one for each process, shared by all transactions.
 const addresses_js_1 = require("./addresses.js");
+const agent_directory_js_1 = require("./agent-directory.js");
 const agents_js_1 = require("./agents.js");
 const ask_js_1 = require("./ask.js");
 const attendance_js_1 = require("./attendance.js");
@@ -67,7 +68,7 @@ class Client {
         const ahead = new begun_ahead_js_1.BegunAhead(coordinators, (unused) => (0, begin_calls_js_1.discard)(coordinators, unused));
         this.#links = {
             coordinators,
-            agents: new agents_js_1.Agents(agents, tls, ms('executeForMs', 5000)),
+            agents: new agents_js_1.Agents(agents, tls, ms('executeForMs', 5000), new agent_directory_js_1.AgentDirectory(coordinators, (0, addresses_js_1.defaultAgent)(agents))),
             kinds: new links_js_1.Kinds(coordinators),
             reports,
             ahead,
@@ -170,7 +171,6 @@ class Client {
             throw (0, errors_js_1.invalid)('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
                 'pool), TypeORM or Sequelize; a single connection belongs in the option connections');
         }
-        this.#links.agents.of(resource); // Throws if the resource has no agent.
         const attached = pool.attachments.get(this.#links)?.resource ?? resource;
         if (attached !== resource)
             throw (0, errors_js_1.invalid)(`this pool is attached as ${attached}: use another one for ${resource}`);

@@ -16,7 +16,7 @@ function codeOf(error) {
 const LOST = new Set(['ECONNRESET', 'ECONNREFUSED', 'EPIPE', 'ETIMEDOUT', 'PROTOCOL_CONNECTION_LOST', 'EHOSTUNREACH',
     'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']);
 // Deadlock and serialization failure, lost connections, servers that stop or start; lock time-outs.
-const PASSING = /^(?:\d+\/)?(?:40|08|57P)|^55P03$|^(?:1020|1205|1927|3032|3572|4031)\//;
+const PASSING = /^(?:\d+\/)?(?:40|08|57P)|^(?:25P03|55P03)$|^(?:1020|1205|1412|1927|3032|3572|4031)\//;
 // Matches code and message. Error 1290 names the option that prevents the statement; the text is that of checkPrimary.
 const NOT_PRIMARY = /^1836\/|^1290\/.*read-only|assent: the server is not the primary/;
 // Of connections that a driver has found broken, it has no code.
@@ -67,7 +67,7 @@ function branchCauseOf(error) {
         return 'DEADLOCK';
     if (/^55P03|^(1205|3572)\//.test(code))
         return 'LOCK_TIMEOUT';
-    return /^(\d+\/)?40...$|^1020\//.test(code) ? 'SERIALIZATION' : 'CONNECTION_LOST';
+    return /^(\d+\/)?40...$|^(1020|1412)\//.test(code) ? 'SERIALIZATION' : 'CONNECTION_LOST';
 }
 const driverFailure = (what, cause, place) => new errors_js_1.AssentError('STATEMENT_FAILED', `${place.resource}: ${what} failed on your connection: ${(0, fate_js_1.messageOf)(cause)}`, {
     ...place, branchCause: branchCauseOf(cause), databaseCode: codeOf(cause), retryable: (0, exports.driverErrorPasses)(cause),

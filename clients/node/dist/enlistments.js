@@ -121,14 +121,13 @@ class Enlistments {
         return branch;
     }
     async #enlist(resource, source, options) {
-        const { fate, links } = this;
+        const { fate } = this;
         fate.checkTakesWork();
         if (this.has(resource) || this.usesAgent(resource)) {
             throw (0, errors_js_1.invalid)(`${resource} already has a branch: two branches in one database don't see each other's ` +
                 'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
         }
         this.#resources.add(resource);
-        links.agents.of(resource); // Throws if the resource has no agent.
         const held = await connections_js_1.Held.take(resource, source, fate.deadline.left, fate.signal).catch((error) => {
             const lost = (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.driverErrorPasses);
             if (lost)

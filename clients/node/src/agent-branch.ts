@@ -58,13 +58,11 @@ export class AgentBranch {
   #seq = 0;  // Of the last call that ran statements.
   #prepared = false;
   #last: Promise<unknown> = Promise.resolve();
-
-  agent: Agent;
+  #agent: Agent | undefined;  // The one that has opened it.
 
   constructor(readonly resource: string, readonly options: BranchOptions, readonly fate: Fate,
     readonly links: Links, readonly nextOpenId: () => string) {
     check(options);
-    this.agent = links.agents.of(resource);
   }
 
   /** Opens it, unless it is. */
@@ -117,7 +115,7 @@ export class AgentBranch {
     const request = encode(ExecuteStream, {gid: this.#gid, seq: this.#seq + 1, statements: [statement]});
     const tooLarge = sizeProblem(request);
     if (tooLarge) throw new AssentError('LIMIT', `${this.resource}: ${tooLarge}`, this.#place);
-    const {channel} = this.agent;
+    const {channel} = this.#agent as Agent;
     const timeoutMs = this.fate.deadline.left + DEADLINE_SLACK_MS;
     const parts = channel.stream(ExecuteStream, request, {timeoutMs, signal: this.fate.signal});
     let columns: readonly Column[] = [];
@@ -190,11 +188,11 @@ export class AgentBranch {
 
   async #call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>): Promise<Reply> {
     try {
-      const {reply, failed, agent} = this.#gid === undefined ?
+      const {reply, failed, agent} = this.#agent === undefined ?
         await this.links.agents.first(method, request, this.resource, this.fate) :
-        {...await this.agent.work(method, request, this.resource, this.fate), agent: this.agent};
+        {...await this.#agent.work(method, request, this.resource, this.fate), agent: this.#agent};
       if (failed) throw this.#fail(failed);
-      this.agent = agent;
+      this.#agent = agent;
       return reply;
     } catch (error) {
       throw this.#interrupted(error);

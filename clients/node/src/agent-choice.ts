@@ -22,14 +22,24 @@ export const refusalOf = ({code, reason, neverSent}: Failure): Refusal | undefin
 /** The order in which to try agents, by address. */
 export class AgentChoice {
   readonly #byResource: Map<string, readonly string[]>;
+  readonly #configured: ReadonlySet<string>;
   #default: readonly string[];
 
   constructor(byResource: Map<string, readonly string[]>, others: readonly string[]) {
     this.#byResource = byResource;
+    this.#configured = new Set(byResource.keys());
     this.#default = others;
   }
 
-  get resources(): string[] { return [...this.#byResource.keys()]; }
+  isConfigured(resource: string): boolean { return this.#default.length > 0 || this.#configured.has(resource); }
+
+  /** Returns the candidates. Their order is kept while the agents are the same. */
+  learn(resource: string, agents: readonly string[]): readonly string[] {
+    const order = this.candidates(resource);
+    if (order.length === agents.length && agents.every((one) => order.includes(one))) return order;
+    this.#byResource.set(resource, agents);
+    return agents;
+  }
 
   candidates(resource: string): readonly string[] { return this.#byResource.get(resource) ?? this.#default; }
 

@@ -2,9 +2,10 @@
 import {status} from '@grpc/grpc-js';
 import {addressList} from './addresses.js';
 import {AgentChoice, isTransient, Refusal, refusalOf} from './agent-choice.js';
+import {LOOKUP_INTERVAL_MS, type AgentDirectory, type Candidates} from './agent-directory.js';
 import {Channel, checkEndpoint, encode} from './channel.js';
 import {isServiceError} from './coordinators.js';
-import {AssentError, invalid} from './errors.js';
+import {AssentError} from './errors.js';
 import {isPassing, serviceError, toFailure, type Failure} from './failure.js';
 import type {Fate} from './fate.js';
 import {Backoff, Deadline, finishesWithin, sleep} from './time.js';
@@ -20,7 +21,6 @@ const CONNECT_TIMEOUT_MS = 5000;
 const NOT_CONNECTED = serviceError(status.UNAVAILABLE, 'no connection within the timeout');
 
 interface Refused {
-  readonly agent: Agent;
   readonly refusal: Refusal;
   readonly failure: Failure;
 }
@@ -33,7 +33,7 @@ export class Agent {
   /** Set while a connection is being made. */
   #connectBy: Deadline | undefined;
 
-  constructor(readonly channel: Channel, readonly retryForMs: number, readonly choice: AgentChoice) {}
+  constructor(readonly channel: Channel, readonly retryForMs: number, readonly avoid: () => void) {}
 
   /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
    * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
@@ -58,10 +58,10 @@ export class Agent {
       }
       const refusal = refusalOf(failure);
       if (hasOthers && !unclear && refusal) {
-        return {failed: readFailure(failure, false, 0, place), refused: {agent: this, refusal, failure}};
+        return {failed: readFailure(failure, false, 0, place), refused: {refusal, failure}};
       }
       unclear ||= !failure.clear || (hasOthers && isPassing(failure));
-      if (unclear || failure.code === status.ABORTED) this.choice.avoid(this.channel.endpoint);
+      if (unclear || failure.code === status.ABORTED) this.avoid();
       giveUp ??= new Deadline(Math.min(this.retryForMs, fate.deadline.left + DEADLINE_SLACK_MS));
       const pause = backoff.next(failure.retryDelayMs);
       if (!isPassing(failure) || pause >= giveUp.left) {
@@ -106,53 +106,66 @@ export class Agents {
   readonly #choice: AgentChoice;
 
   constructor(addresses: AgentAddresses | undefined, readonly tls: TlsOptions | undefined,
-    readonly retryForMs: number) {
+    readonly retryForMs: number, readonly directory: AgentDirectory) {
     const byResource = isList(addresses) ? [] : Object.entries(addresses);
     this.#choice = new AgentChoice(new Map(byResource.map(([name, given]) => [name, resourceAgents(name, given)])),
       isList(addresses) ? addressList('agents', addresses) : []);
   }
 
-  /** The agent to try first. Throws if the resource has none. */
-  of(resource: string): Agent {
-    const [address] = this.#choice.candidates(resource);
-    if (address !== undefined) return this.#at(address);
-    throw invalid(`resource ${resource} has no agent: add it to the option agents of the Client, which ` +
-      `has ${this.#choice.resources.join(', ') || 'none'}`);
-  }
-
   /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
   async first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate):
-    Promise<Worked<Reply> & {readonly agent: Agent}> {
-    this.of(resource);  // Throws if the resource has no agent.
+    Promise<Worked<Reply> & {readonly agent?: Agent}> {
+    const configured = this.#choice.isConfigured(resource);
     const refused = new Map<string, Refused>();
+    const started = performance.now();
+    let since = -Infinity;
     let giveUp: Deadline | undefined;
     for (const backoff = new Backoff(); ;) {
-      const candidates = this.#choice.candidates(resource);
-      for (const address of candidates) {
-        if (refused.get(address)?.refusal === Refusal.UnknownResource) continue;
+      const {addresses, missing}: Candidates =
+        configured ? {addresses: this.#choice.candidates(resource)} : await this.#learn(resource, since, fate);
+      for (const address of addresses) {
+        if (refused.has(address)) continue;
         const agent = this.#at(address);
-        const worked = await agent.work(method, request, resource, fate, candidates.length > 1);
+        const worked = await agent.work(method, request, resource, fate, !configured || addresses.length > 1);
         if (!worked.failed) this.#choice.prefer(resource, address);
         if (!worked.failed || !worked.refused) return {...worked, agent};
         refused.set(address, worked.refused);
       }
-      const ranked = [...refused.values()].sort((a, b) => b.refusal - a.refusal);
-      const {agent, refusal, failure} = ranked[0] as Refused;
+      if (since === -Infinity) {  // A new lookup may name other agents.
+        since = started;
+        continue;
+      }
+      const ranked = addresses.flatMap((address) => refused.get(address) ?? []);
+      if (missing) ranked.push({refusal: refusalOf(missing) ?? Refusal.UnknownResource, failure: missing});
+      const {refusal, failure} = ranked.sort((a, b) => b.refusal - a.refusal)[0] as Refused;
       giveUp ??= new Deadline(Math.min(this.retryForMs, fate.deadline.left + DEADLINE_SLACK_MS));
       const pause = backoff.next(failure.retryDelayMs);
       if (!isTransient(refusal) || pause >= giveUp.left) {
         const message = ranked.map((one) => one.failure.message).join('; ');
-        return {agent, failed: readFailure({...failure, message}, false, 0, {gtrid: fate.gtrid, resource})};
+        return {failed: readFailure({...failure, message}, false, 0, {gtrid: fate.gtrid, resource})};
       }
       await sleep(pause, fate.signal);
+      since = performance.now() - LOOKUP_INTERVAL_MS;
+      for (const [address, one] of refused) if (one.refusal !== Refusal.UnknownResource) refused.delete(address);
     }
   }
 
-  close(): void { for (const {channel} of this.#byAddress.values()) channel.close(); }
+  close(): void {
+    this.directory.close();
+    for (const {channel} of this.#byAddress.values()) channel.close();
+  }
+
+  async #learn(resource: string, since: number, fate: Fate): Promise<Candidates> {
+    await this.directory.update(since, fate);
+    const {addresses, missing} = this.directory.find(resource);
+    return {addresses: this.#choice.learn(resource, addresses), missing};
+  }
 
   #at(address: string): Agent {
-    const agent = this.#byAddress.get(address) ??
-      new Agent(new Channel(address, this.tls), this.retryForMs, this.#choice);
+    const agent = this.#byAddress.get(address) ?? new Agent(new Channel(address, this.tls), this.retryForMs, () => {
+      this.#choice.avoid(address);
+      this.directory.expire();
+    });
     this.#byAddress.set(address, agent);
     return agent;
   }

@@ -31,8 +31,9 @@ export class BranchSql {
   begin({isolation, readOnly}: Modes): readonly string[] {
     const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly && 'READ ONLY'].filter(Boolean).join(', ');
     const set = modes && !this.serializable ? [`SET TRANSACTION ${modes}`] : [];
-    const {begin} = this.given;
-    return this.#combine(this.postgres ? [...begin, ...set, ...this.marks?.set ?? []] : [...set, ...begin]);
+    const {begin, tag} = this.given;
+    const statements = this.postgres ? [...begin, ...set, ...this.marks?.set ?? []] : [...set, ...begin];
+    return this.#combine([...statements, ...tag]);
   }
 
   /** The last text is the one that prepares. */

@@ -30,11 +30,14 @@ const OPTIONS = {
 };
 
 export function checkEndpoint(option: string, endpoint: unknown): asserts endpoint is string {
-  const [, port] = typeof endpoint === 'string' ? /^(?:\[[^\]]+\]|[^\s:/[\]]+):(\d+)$/.exec(endpoint) ?? [] : [];
-  if (Number(port) > 0 && Number(port) < 65536) return;
-  if (typeof endpoint === 'string' && /^unix:./.test(endpoint)) return;
+  if (typeof endpoint === 'string' && (isHostAndPort(endpoint) || /^unix:./.test(endpoint))) return;
   throw invalid(`${option} is ${JSON.stringify(endpoint)}: use host:port, such as 127.0.0.1:7400, ` +
     'or unix:/path');
+}
+
+export function isHostAndPort(endpoint: string): boolean {
+  const [, port] = /^(?:\[[^\]]+\]|[^\s:/[\]]+):(\d+)$/.exec(endpoint) ?? [];
+  return Number(port) > 0 && Number(port) < 65536 && !endpoint.startsWith('unix:');
 }
 
 const isLoopback = (endpoint: string): boolean => /^(localhost|127\.[\d.]+|\[::1\]):/.test(endpoint);

@@ -1,5 +1,6 @@
 // The client: one for each process, shared by all transactions.
-import {addressList} from './addresses.js';
+import {addressList, defaultAgent} from './addresses.js';
+import {AgentDirectory} from './agent-directory.js';
 import {Agents, type AgentAddresses} from './agents.js';
 import {ask, type AskOptions, type AskResult} from './ask.js';
 import {Attendance} from './attendance.js';
@@ -34,7 +35,7 @@ export interface ClientOptions {
   /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
   coordinators?: string | readonly string[];
   /** The agents, `host:port` or `unix:/path`: a list, or an address or array for each resource. The client uses
-   * whichever can serve the resource. Default: ASSENT_AGENTS, or 127.0.0.1:7410. */
+   * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
   agents?: AgentAddresses;
   /** Default: plaintext. */
   tls?: TlsOptions;
@@ -110,7 +111,7 @@ export class Client {
     const ahead = new BegunAhead(coordinators, (unused) => discard(coordinators, unused));
     this.#links = {
       coordinators,
-      agents: new Agents(agents, tls, ms('executeForMs', 5000)),
+      agents: new Agents(agents, tls, ms('executeForMs', 5000), new AgentDirectory(coordinators, defaultAgent(agents))),
       kinds: new Kinds(coordinators),
       reports,
       ahead,
@@ -245,7 +246,6 @@ export class Client {
       throw invalid('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
         'pool), TypeORM or Sequelize; a single connection belongs in the option connections');
     }
-    this.#links.agents.of(resource);  // Throws if the resource has no agent.
     const attached = pool.attachments.get(this.#links)?.resource ?? resource;
     if (attached !== resource) throw invalid(`this pool is attached as ${attached}: use another one for ${resource}`);
     pool.attachments.set(this.#links, {resource, options});

@@ -130,14 +130,13 @@ export class Enlistments {
   }
 
   async #enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch> {
-    const {fate, links} = this;
+    const {fate} = this;
     fate.checkTakesWork();
     if (this.has(resource) || this.usesAgent(resource)) {
       throw invalid(`${resource} already has a branch: two branches in one database don't see each other's ` +
         'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
     }
     this.#resources.add(resource);
-    links.agents.of(resource);  // Throws if the resource has no agent.
     const held = await Held.take(resource, source, fate.deadline.left, fate.signal).catch((error: unknown) => {
       const lost = causesOf(error).find(driverErrorPasses);
       if (lost) fate.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, {gtrid: fate.gtrid, resource}));

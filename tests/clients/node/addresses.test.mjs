@@ -1,6 +1,7 @@
 // Addresses from the environment, and the search for a resource's agent, against scripted servers.
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
+import {AgentDirectory} from '../../../clients/node/dist/agent-directory.js';
 import {Client} from '../../../clients/node/dist/index.mjs';
 import {agent, coordinator, refusal, unreachable} from './servers.mjs';
 import './timeouts.mjs';
@@ -58,5 +59,31 @@ test('an agent that is lost inside a branch is avoided by the next transaction',
 test("each of a resource's addresses is checked", () => {
   for (const pg of [[], ['unused.invalid:1', 'nowhere']]) {
     assert.throws(() => new Client({coordinators: 'unused.invalid:1', agents: {pg}}), /agents.pg is .*use host:port/);
+  }
+});
+
+test('only an unconfigured resource is looked up: once, and again after a refusal', async (t) => {
+  const [first, second] = [await stranger(), await agent()];
+  let named = first;
+  const leader = await coordinator({GetStatus: () => ({resources: [{name: 'pg', agentAddresses: [named.endpoint]}]})});
+  const client = new Client({coordinators: leader.endpoint, agents: {my: second.endpoint}});
+  t.after(async () => { for (const one of [client, leader, first, second]) await one.close(); });
+  await client.transaction((tx) => tx.execute('my', 'debit'));
+  assert.equal(leader.asked('GetStatus').length, 0);
+  await assert.rejects(client.transaction(work), {retryable: false});
+  named = second;
+  await Promise.all([1, 2, 3].map(() => client.transaction(work)));
+  assert.equal(leader.asked('GetStatus').length, 2);
+});
+
+test('the default agent is a candidate only if it may be one of the connected agents', async () => {
+  for (const [agents, agentAddresses, expected] of [
+    [0, [], []], [1, [], ['local:1']], [1, ['db:2', 'unix:2'], ['db:2']], [1, ['db:1'], ['db:1', 'local:1']],
+    [2, ['db:2'], ['db:2', 'local:1']],
+  ]) {
+    const reply = {resources: [{name: 'pg', agents, agentAddresses}]};
+    const directory = new AgentDirectory({call: () => ({reply})}, 'local:1');
+    await directory.update(0, {gtrid: '', deadline: {left: Infinity}, signal: new AbortController().signal});
+    assert.deepEqual(directory.find('pg').addresses, expected);
   }
 });

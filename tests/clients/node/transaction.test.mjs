@@ -401,7 +401,7 @@ test('errors name the value and the remedy', async () => {
     (tx) => tx.open('pg', {isolation: 'serializable'}));
   await assert.rejects(client.transaction({timeoutMs: 4e6}, () => 0), /timeoutMs is 4000000.*1 h/);
   await assert.rejects(client.join(undefined, () => 0), /not a valid transaction context.*assent-transaction/);
-  const other = new Client({coordinators: leader.endpoint, agents: {orders: '127.0.0.1:7410'}});
+  const other = new Client({coordinators: leader.endpoint, agents: {orders: leader.endpoint}});
   opened.push(other);
-  await assert.rejects(other.transaction((tx) => tx.execute('pg', 'SELECT 1')), /resource pg has no agent.*has orders/);
+  await assert.rejects(other.transaction((tx) => tx.execute('gp', 'SELECT 1')), /gp has no agent.*pg, my.*agents/);
 });

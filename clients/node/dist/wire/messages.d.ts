@@ -173,6 +173,7 @@ export interface BranchStatements {
     checkWritable: string;
     onePhaseCheck: string;
     onePhaseCommit: string;
+    tag: string[];
 }
 export declare const BranchStatements: Message<BranchStatements>;
 export interface RegisteredBranch {
@@ -511,6 +512,7 @@ export interface ResourceStatus {
     loss: string;
     lossProven: boolean;
     unchecked: string;
+    agentAddresses: string[];
 }
 export declare const ResourceStatus: Message<ResourceStatus>;
 export interface LogServer {
@@ -567,6 +569,7 @@ export interface GetStatusReply {
     lastBackupMs: Integer64;
     catalogAwaitsUpgrade: boolean;
     policyMode: string;
+    redirectedCalls: Integer64;
 }
 export declare const GetStatusReply: Message<GetStatusReply>;
 export declare const GetStatus: Method<GetStatusRequest, GetStatusReply>;

@@ -212,6 +212,7 @@ exports.BranchStatements = new codec_js_1.Message('BranchStatements', [
     [9, 'checkWritable', 'string', 'single'],
     [10, 'onePhaseCheck', 'string', 'single'],
     [11, 'onePhaseCommit', 'string', 'single'],
+    [12, 'tag', 'string', 'repeated'],
 ]);
 exports.RegisteredBranch = new codec_js_1.Message('RegisteredBranch', [
     [1, 'gid', 'string', 'single'],
@@ -579,6 +580,7 @@ exports.ResourceStatus = new codec_js_1.Message('ResourceStatus', [
     [17, 'loss', 'string', 'single'],
     [18, 'lossProven', 'bool', 'single'],
     [19, 'unchecked', 'string', 'single'],
+    [20, 'agentAddresses', 'string', 'repeated'],
 ]);
 exports.LogServer = new codec_js_1.Message('LogServer', [
     [1, 'address', 'string', 'single'],
@@ -635,6 +637,7 @@ exports.GetStatusReply = new codec_js_1.Message('GetStatusReply', [
     [23, 'lastBackupMs', 'uint64', 'single'],
     [24, 'catalogAwaitsUpgrade', 'bool', 'single'],
     [25, 'policyMode', 'string', 'single'],
+    [26, 'redirectedCalls', 'uint64', 'single'],
 ]);
 exports.GetStatus = {
     path: '/assent.v1.AdminService/GetStatus', name: 'GetStatus', request: exports.GetStatusRequest, reply: exports.GetStatusReply,
