@@ -1,7 +1,7 @@
 // Transfers money from PostgreSQL to MariaDB or MySQL in one transaction. The agents run the SQL, so no
 // database driver is needed. Both databases have accounts(id BIGINT PRIMARY KEY, balance BIGINT).
 //
-//	ASSENT_COORDINATORS=127.0.0.1:7400 ASSENT_AGENTS=127.0.0.1:7410 transfer -from 1 -to 2 -amount 50
+//	ASSENT_COORDINATORS=127.0.0.1:7400 transfer -from 1 -to 2 -amount 50
 //
 // Exit codes: 0 committed, 1 not committed, 2 usage, 3 outcome unknown. docs/guides/go.md shows how to
 // install the module.

@@ -134,7 +134,7 @@ func (b *agentBranch) open(ctx context.Context, statements []*pb.Statement, prep
 		b.opening.RemainingMs = timing.ToMs(timing.Left(b.tx.deadline) + 1)
 	}
 	var reply pb.OpenReply
-	agent, failure := b.tx.client.agents.First(ctx, b.resource,
+	agent, failure := b.tx.client.agents.First(ctx, b.tx.gtrid, b.resource,
 		rpc.AgentCall{Method: "Open", Request: b.opening, Reply: &reply, Deadline: b.tx.deadline})
 	if failure == nil {
 		b.agent, b.gid, b.opening = agent, reply.Gid, nil

@@ -42,7 +42,8 @@ func NewClient(config Config) (*Client, error) {
 	c.coordinators = rpc.NewCoordinators(&rpc.Dialer{TLS: config.TLS, Options: config.DialOptions},
 		config.Coordinators, config.Timeouts.Attempt, c.ahead.expireAll)
 	c.agents = rpc.NewAgents(&rpc.Dialer{TLS: config.AgentTLS, Options: config.DialOptions},
-		config.ResourceAgentLists, config.Agents, config.Timeouts.Work)
+		config.ResourceAgentLists, config.Agents, rpc.NewAgentDirectory(c.coordinators.Do, config.fallbackAgents()),
+		config.Timeouts.Work)
 	return c, nil
 }
 

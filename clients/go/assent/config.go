@@ -19,7 +19,7 @@ type Config struct {
 	// variable ASSENT_COORDINATORS, or 127.0.0.1:7400.
 	Coordinators []string
 	// Agents are searched for each resource that has no agents of its own below. If no agent is given,
-	// the default is the variable ASSENT_AGENTS, or 127.0.0.1:7410.
+	// the default is the variable ASSENT_AGENTS. For a resource without any, the client asks the coordinators.
 	Agents []string
 	// ResourceAgents maps resources to the addresses of their agents.
 	ResourceAgents map[string]string
@@ -70,7 +70,7 @@ func LoadTLS(caFile, certFile, keyFile string) (*tls.Config, error) {
 func (c *Config) complete() error {
 	c.Coordinators = addressesOr(c.Coordinators, "ASSENT_COORDINATORS", "127.0.0.1:7400")
 	if len(c.Agents) > 0 || len(c.ResourceAgents)+len(c.ResourceAgentLists) == 0 {
-		c.Agents = addressesOr(c.Agents, "ASSENT_AGENTS", "127.0.0.1:7410")
+		c.Agents = addressesOr(c.Agents, "ASSENT_AGENTS")
 	}
 	if len(c.Coordinators) > rpc.NodesMax {
 		return work.Invalid("there are %d coordinators: list at most %d", len(c.Coordinators), rpc.NodesMax)
@@ -109,12 +109,20 @@ func (c *Config) complete() error {
 	return nil
 }
 
-func addressesOr(given []string, variable, fallback string) (addresses []string) {
+// fallbackAgents returns the default agent if the completed configuration has no agents.
+func (c *Config) fallbackAgents() []string {
+	if len(c.Agents)+len(c.ResourceAgentLists) > 0 {
+		return nil
+	}
+	return []string{"127.0.0.1:7410"}
+}
+
+func addressesOr(given []string, variable string, fallback ...string) (addresses []string) {
 	if len(given) == 0 {
+		given = fallback
 		if value, set := os.LookupEnv(variable); set {
-			fallback = value
+			given = strings.Split(value, ",")
 		}
-		given = strings.Split(fallback, ",")
 	}
 	for _, address := range given {
 		addresses = append(addresses, strings.TrimSpace(address))

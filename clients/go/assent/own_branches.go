@@ -100,7 +100,7 @@ func (tx *Tx) beginOwn(ctx context.Context, branch *own.Branch) error {
 	}
 	if resource := branch.Source.Resource; branch.GID == "" {
 		var reply pb.EnlistReply
-		if _, failure := tx.client.agents.First(ctx, resource, rpc.AgentCall{
+		if _, failure := tx.client.agents.First(ctx, tx.gtrid, resource, rpc.AgentCall{
 			Method: "Enlist", Reply: &reply, Deadline: tx.deadline, Request: &pb.EnlistRequest{
 				Gtrid: tx.gtrid, Resource: resource, OpenId: own.NewID(), AppHeld: branch.Held, Token: tx.token},
 		}); failure != nil {

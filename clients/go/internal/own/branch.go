@@ -166,7 +166,7 @@ func (b *Branch) Begin(ctx context.Context) error {
 	if err := b.checkAndMark(ctx); err != nil {
 		return b.failToBegin(ctx, err)
 	}
-	statements := b.statements.Begin
+	statements := append(append([]string{}, b.statements.Begin...), b.statements.Tag...)
 	b.guard.serializable = strings.Contains(strings.Join(statements, ";"), "ISOLATION LEVEL SERIALIZABLE")
 	if b.session.PostgreSQL {
 		statements = append([]string{statements[0], setMarker}, statements[1:]...)

@@ -39,13 +39,14 @@ const (
 
 var causeBySQLState = map[string]pb.BranchCause{
 	"40001": serialization, "40P01": deadlock, "55P03": lockTimeout, "25006": readOnly, "57P03": unavailable,
-	"53200": pb.BranchCause_BRANCH_CAUSE_PREPARED_LIMIT,
+	"53200": pb.BranchCause_BRANCH_CAUSE_PREPARED_LIMIT, "25P03": connectionLost,
 	"57P01": connectionLost, "57P02": connectionLost, "08003": connectionLost, "08006": connectionLost,
 }
 
 var causeByErrno = map[uint64]pb.BranchCause{
 	1020: serialization, 1205: lockTimeout, 3572: lockTimeout, 1213: deadlock, 1614: deadlock, 1792: readOnly,
 	1836: notPrimary, 1053: connectionLost, 1927: connectionLost, 4031: connectionLost, 3032: unavailable,
+	1412: serialization,
 }
 
 // classify returns the cause of a driver's error, and the database's code.

@@ -63,8 +63,22 @@ func (c *agentChoice) candidates(resource string) []string {
 	return c.others
 }
 
+// learn returns the candidates. Their order is kept while the agents are the same.
+func (c *agentChoice) learn(resource string, agents []string) []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	same := len(agents) == len(c.byResource[resource])
+	for _, agent := range agents {
+		same = same && contains(c.byResource[resource], agent)
+	}
+	if !same {
+		c.byResource[resource] = agents
+	}
+	return c.byResource[resource]
+}
+
 func (c *agentChoice) prefer(resource, agent string) {
-	if order := c.candidates(resource); order[0] != agent {
+	if order := c.candidates(resource); len(order) > 0 && order[0] != agent {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.byResource[resource] = moveToFront(order, func(one string) bool { return one == agent })
@@ -86,4 +100,13 @@ func moveToFront(order []string, selected func(string) bool) []string {
 	order = append([]string{}, order...)
 	sort.SliceStable(order, func(i, j int) bool { return selected(order[i]) && !selected(order[j]) })
 	return order
+}
+
+func contains(list []string, wanted string) bool {
+	for _, one := range list {
+		if one == wanted {
+			return true
+		}
+	}
+	return false
 }

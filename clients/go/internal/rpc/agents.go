@@ -21,15 +21,23 @@ const (
 // Agents makes the calls to agents.
 type Agents struct {
 	*Dialer
-	choice   agentChoice
-	retryFor time.Duration
+	choice     agentChoice
+	configured func(resource string) bool
+	directory  *AgentDirectory
+	retryFor   time.Duration
 }
 
 // NewAgents takes the addresses of some resources' agents, and candidates for the other resources.
-// It keeps and modifies the map.
-func NewAgents(dialer *Dialer, byResource map[string][]string, others []string, retryFor time.Duration) *Agents {
+// It keeps and modifies the map. The directory serves resources that have neither.
+func NewAgents(dialer *Dialer, byResource map[string][]string, others []string, directory *AgentDirectory,
+	retryFor time.Duration) *Agents {
 	dialer.Role, dialer.ConnectTimeout = "agent", 5*time.Second
-	return &Agents{Dialer: dialer, choice: agentChoice{byResource: byResource, others: others}, retryFor: retryFor}
+	listed := map[string]bool{}
+	for resource := range byResource {
+		listed[resource] = true
+	}
+	return &Agents{Dialer: dialer, choice: agentChoice{byResource: byResource, others: others}, retryFor: retryFor,
+		directory: directory, configured: func(resource string) bool { return len(others) > 0 || listed[resource] }}
 }
 
 // AgentCall describes an idempotent call of BranchService.
@@ -41,12 +49,14 @@ type AgentCall struct {
 
 // First sends a branch's first request to each candidate in turn, until one does not refuse. It returns
 // that agent's address.
-func (a *Agents) First(ctx context.Context, resource string, call AgentCall) (string, *Failure) {
+func (a *Agents) First(ctx context.Context, gtrid, resource string, call AgentCall) (string, *Failure) {
 	refused := map[string]*Failure{}
+	started, since := time.Now(), time.Time{}
 	for retries := a.retries(call); ; {
+		candidates, missing := a.candidates(ctx, gtrid, resource, since, call.Deadline)
 		var round []*Failure
-		for _, address := range a.choice.candidates(resource) {
-			if last := refused[address]; last == nil || refusalOf(last, call.Request) != unknownResource {
+		for _, address := range candidates {
+			if refused[address] == nil {
 				failure := a.do(ctx, address, call, true)
 				if failure == nil {
 					a.choice.prefer(resource, address)
@@ -59,24 +69,47 @@ func (a *Agents) First(ctx context.Context, resource string, call AgentCall) (st
 			}
 			round = append(round, refused[address])
 		}
+		if since.IsZero() { // A new lookup may name other agents.
+			since = started
+			continue
+		}
+		if missing != nil {
+			round = append(round, missing)
+		}
 		failure := summarize(resource, round, call.Request)
 		if !refusalOf(failure, call.Request).transient() || !retries.wait(ctx, failure) {
 			return "", failure
 		}
+		since = time.Now().Add(-lookupInterval)
+		for address, last := range refused {
+			if refusalOf(last, call.Request) != unknownResource {
+				delete(refused, address)
+			}
+		}
 	}
+}
+
+// candidates returns at least one address, or a failure.
+func (a *Agents) candidates(ctx context.Context, gtrid, resource string, since, deadline time.Time) ([]string, *Failure) {
+	if a.configured(resource) {
+		return a.choice.candidates(resource), nil
+	}
+	a.directory.update(ctx, since, gtrid, deadline)
+	if err := ctx.Err(); err != nil {
+		return nil, &Failure{Code: codes.Canceled, Message: "its agents could not be looked up: " + err.Error(), Cause: err}
+	}
+	addresses, missing := a.directory.find(resource)
+	return a.choice.learn(resource, addresses), missing
 }
 
 // summarize returns the highest refusal, with the messages of all.
 func summarize(resource string, refused []*Failure, request proto.Message) *Failure {
 	sort.SliceStable(refused, func(i, j int) bool { return refusalOf(refused[i], request) > refusalOf(refused[j], request) })
-	summary := Failure{Code: codes.InvalidArgument, Answered: true, Message: "Config.ResourceAgents has no entry for it"}
-	if len(refused) > 0 {
-		summary = *refused[0]
-		for _, other := range refused[1:] {
-			summary.Message += "; " + other.Message
-		}
+	summary := *refused[0]
+	for _, other := range refused[1:] {
+		summary.Message += "; " + other.Message
 	}
-	if refusalOf(&summary, request) <= unknownResource {
+	if refusalOf(&summary, request) == unknownResource {
 		summary.Message = fmt.Sprintf("no agent serves resource %q: %s", resource, summary.Message)
 	}
 	return &summary
@@ -108,6 +141,7 @@ func (a *Agents) do(ctx context.Context, address string, call AgentCall, first b
 		// This includes an ended context, whose timeout may be too short to detect a silent agent.
 		if ambiguous || failure.Code == codes.Aborted {
 			a.choice.avoid(address)
+			a.directory.expire()
 		}
 		if !repeat || !retries.wait(ctx, failure) {
 			return failure
