@@ -43,8 +43,8 @@ final class ShortPathTest extends Bank {
 
   @Test
   void twoDatabasesNeedOneCallAndNoAgent() throws Exception {
-    // The statement, PREPARE and COMMIT; MariaDB also needs XA START.
-    assertReaches(List.of(3, 4, 1, 0), pg, my);
+    // BEGIN with the tag or XA START, the statement, PREPARE and COMMIT.
+    assertReaches(List.of(4, 4, 1, 0), pg, my);
     assertEquals(
         observe(PG, "SELECT count(*) FROM kept"), observe(MY, "SELECT count(*) FROM kept"));
     assertEquals(List.of(serial / 2 + ""), observe(PG, "SELECT count(*) FROM kept"));
@@ -52,7 +52,7 @@ final class ShortPathTest extends Bank {
 
   @Test
   void oneDatabaseIsNotPrepared() throws Exception {
-    assertReaches(List.of(3, 0, 1, 0), pg);
+    assertReaches(List.of(4, 0, 1, 0), pg);
     manager.begin();
     run(pg, insert("a"));
     manager.commit();

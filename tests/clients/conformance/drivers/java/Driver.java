@@ -152,9 +152,11 @@ public final class Driver {
     }
     List<String> agents = new ArrayList<>(); // The client prefers later entries.
     c.agents.forEach((resource, all) -> all.forEach(one -> agents.add(0, resource + "=" + one)));
-    client = new AssentClient(new ClientOptions().coordinators(String.join(",", c.coordinators))
-        .agents(String.join(",", agents))
-        .timeouts(
+    ClientOptions options = new ClientOptions().coordinators(String.join(",", c.coordinators));
+    if (!agents.isEmpty()) {
+      options.agents(String.join(",", agents));
+    }
+    client = new AssentClient(options.timeouts(
         new Timeouts(PATIENCE, PATIENCE, Duration.ofMillis(c.workMs), PATIENCE, PATIENCE)));
     databases = new Databases(client, c);
   }

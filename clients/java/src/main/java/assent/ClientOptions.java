@@ -22,7 +22,8 @@ public final class ClientOptions {
 
   /**
    * HOST:PORT or RESOURCE=HOST:PORT, separated by commas. A resource may have several entries, and
-   * the client uses whichever agent can serve it. Default: $ASSENT_AGENTS, or 127.0.0.1:7410.
+   * the client uses whichever agent can serve it. Default: $ASSENT_AGENTS. For a resource without
+   * any, the client asks the coordinators.
    */
   public ClientOptions agents(String addresses) {
     agents = Checks.present("agents", addresses);
@@ -31,6 +32,11 @@ public final class ClientOptions {
 
   public String agents() {
     return agents == null ? "127.0.0.1:7410" : agents;
+  }
+
+  /** If false, {@link #agents()} is only a fallback for the agents that the coordinators name. */
+  public boolean hasAgents() {
+    return agents != null;
   }
 
   /** TLS for the coordinators. Default: none. */

@@ -32,7 +32,7 @@ public final class DatabaseErrors {
 
   private static BranchCause byCode(SQLException error) {
     return switch (error.getErrorCode()) {
-      case 1020 -> BranchCause.SERIALIZATION;
+      case 1020, 1412 -> BranchCause.SERIALIZATION;
       case 1205, 3572 -> BranchCause.LOCK_TIMEOUT;
       case 1213, 1614 -> BranchCause.DEADLOCK;
       case 1792 -> BranchCause.READ_ONLY_VIOLATION;
@@ -52,8 +52,8 @@ public final class DatabaseErrors {
       case "53200" -> BranchCause.PREPARED_LIMIT;
       case "25006" -> BranchCause.READ_ONLY_VIOLATION;
       case "57P03", "53300" -> BranchCause.UNAVAILABLE;
-      case "57P01", "57P02", "08000", "08001", "08003", "08004", "08006", "08007", "08S01", "25S03"
-          -> BranchCause.CONNECTION_LOST;
+      case "57P01", "57P02", "08000", "08001", "08003", "08004", "08006", "08007", "08S01", "25S03",
+          "25P03" -> BranchCause.CONNECTION_LOST;
       default -> BranchCause.STATEMENT_FAILED;
     };
   }

@@ -9,11 +9,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * PostgreSQL. The driver sends BEGIN with the first statement, which saves a round trip.
+ * PostgreSQL. The driver sends BEGIN with the first statement, which is normally the tag.
  *
  * <p>PostgreSQL would prepare a new, empty transaction if the branch's own had ended. A marker that
- * ends with the transaction detects that. It is set before the first call that could end the
- * transaction unseen. If there is no such call, it is sent together with PREPARE.
+ * ends with the transaction detects that. It is set with the tag. Older servers have no tag: then
+ * it is set before the first call that could end the transaction unseen, or else with PREPARE.
  */
 final class PostgresqlBranchSql extends BranchSql {
   private static final Pattern BEGIN =
@@ -82,7 +82,8 @@ final class PostgresqlBranchSql extends BranchSql {
     if (begin.group(2) != null) {
       unsent.add(begin.group(2));
     }
-    if (begin.group(1) != null || session.isExposed()) {
+    unsent.addAll(statements.getTagList());
+    if (begin.group(1) != null || statements.getTagCount() > 0 || session.isExposed()) {
       try {
         mark();
       } catch (SQLException e) {
@@ -205,6 +206,7 @@ final class PostgresqlBranchSql extends BranchSql {
       escaped = wasEnded(attempt(CHECK));
     }
     seenOpen = false;
+    marked = false; // A second call must not take this rollback for the application's.
     return lease.driver().isIdle()
         || attempt(String.join("; ", statements.getAbandonList())) == null;
   }

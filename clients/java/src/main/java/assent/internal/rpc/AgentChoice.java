@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The order in which to try agents (docs/guides/client-grpc.md, "Choosing an agent"). */
 final class AgentChoice {
@@ -57,9 +58,20 @@ final class AgentChoice {
     return byResource.getOrDefault(resource, others);
   }
 
+  /** Returns the candidates, with these agents. Their order is kept while they are the same. */
+  List<Server> learn(String resource, Stream<Server> learned) {
+    List<Server> agents = Stream.concat(learned, others.stream()).distinct().toList();
+    List<Server> order = candidates(resource);
+    if (order.size() == agents.size() && order.containsAll(agents)) {
+      return order;
+    }
+    byResource.put(resource, agents);
+    return agents;
+  }
+
   void prefer(String resource, Server agent) {
     List<Server> order = candidates(resource);
-    if (order.get(0) != agent) {
+    if (order.indexOf(agent) > 0) {
       byResource.put(resource, moveToEnd(order, one -> one != agent));
     }
   }

@@ -2,10 +2,11 @@ package assent.internal.rpc;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import assent.ClientOptions;
 import assent.InvalidRequestException;
-import assent.Tls;
 import assent.internal.Checks;
 import assent.internal.rpc.AgentChoice.Refusal;
+import assent.v1.AdminServiceOuterClass.GetStatusRequest;
 import assent.v1.Common.Reason;
 import com.google.protobuf.Message;
 import io.grpc.Deadline;
@@ -14,9 +15,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /** Calls agents, and repeats a request until its answer is definite. */
@@ -29,26 +31,44 @@ public final class Agents implements AutoCloseable {
   /** A reply, and the agent that sent it. */
   public record Served<R>(Server agent, R reply) {}
 
-  private final Duration retryFor;
-  private final Map<Address, Server> servers = new LinkedHashMap<>();
-  private final AgentChoice choice;
+  private record Candidates(List<Server> servers, CallFailure missing) {}
 
-  /** The entries are HOST:PORT or RESOURCE=HOST:PORT, separated by commas. */
-  public Agents(String entries, Tls tls, Duration retryFor) {
-    this.retryFor = retryFor;
-    Dialer dialer = new Dialer(tls);
+  private final Duration retryFor;
+  private final Dialer dialer;
+  private final Map<Address, Server> servers = new ConcurrentHashMap<>();
+  private final AgentChoice choice;
+  private final AgentDirectory directory;
+  private final boolean hasEntries;
+  private final boolean hasEntryForAll;
+  private final Set<String> listed;
+
+  public Agents(ClientOptions options, Coordinators coordinators) {
+    retryFor = options.timeouts().work();
+    dialer = new Dialer(options.agentTls());
+    hasEntries = options.hasAgents();
+    List<String> entries = hasEntries ? List.of(options.agents().split(",", -1)) : List.of();
     Map<String, List<Server>> byResource = new HashMap<>();
-    for (String entry : entries.split(",", -1)) {
+    List<Server> all = new ArrayList<>();
+    for (String entry : entries) {
       int equals = entry.indexOf('=');
-      Server server = servers.computeIfAbsent(Address.parse("agents", entry.substring(equals + 1)),
-          address -> new Server("agent", address, dialer));
+      Server server = server(Address.parse("agents", entry.substring(equals + 1)));
+      all.add(server);
       if (equals >= 0) {
         // A later entry takes precedence.
         byResource.computeIfAbsent(entry.substring(0, equals).strip(), name -> new ArrayList<>())
             .add(0, server);
       }
     }
-    choice = new AgentChoice(byResource, List.copyOf(servers.values()));
+    choice = new AgentChoice(byResource, all.stream().distinct().toList());
+    hasEntryForAll = entries.stream().anyMatch(entry -> !entry.contains("="));
+    listed = byResource.keySet();
+    directory = new AgentDirectory((group, limit) -> coordinators.call(Verb.GET_STATUS, group)
+        .send(GetStatusRequest.getDefaultInstance(), limit),
+        hasEntries ? List.of() : List.of(Address.parse("agents", options.agents())));
+  }
+
+  private Server server(Address address) {
+    return servers.computeIfAbsent(address, key -> new Server("agent", key, dialer));
   }
 
   public static Deadline withSlack(Deadline deadline) {
@@ -60,13 +80,16 @@ public final class Agents implements AutoCloseable {
   }
 
   /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
-  public <Q extends Message, R extends Message> Served<R> first(String resource, Verb<Q, R> verb,
-      Q request, Deadline deadline) throws CallFailure {
-    Map<Server, CallFailure> refused = new LinkedHashMap<>();
+  public <Q extends Message, R extends Message> Served<R> first(String gtrid, String resource,
+      Verb<Q, R> verb, Q request, Deadline deadline) throws CallFailure {
+    Map<Server, CallFailure> refused = new HashMap<>();
     Backoff backoff = new Backoff(PAUSE_MAX);
+    Deadline started = Deadlines.after(Duration.ZERO);
+    Deadline since = null;
     for (Deadline giveUp = withSlack(deadline);;) {
-      for (Server server : choice.candidates(resource)) {
-        if (refused.containsKey(server) && servesNot(refused.get(server))) {
+      Candidates candidates = candidates(gtrid, resource, since, deadline);
+      for (Server server : candidates.servers()) {
+        if (refused.containsKey(server)) {
           continue;
         }
         try {
@@ -80,13 +103,36 @@ public final class Agents implements AutoCloseable {
           refused.put(server, failure);
         }
       }
-      CallFailure highest = summarize(resource, new ArrayList<>(refused.values()), request);
+      if (since == null) { // A new lookup may name other agents.
+        since = started;
+        continue;
+      }
+      List<CallFailure> round = new ArrayList<>();
+      candidates.servers().forEach(server -> round.add(refused.get(server)));
+      if (candidates.missing() != null) {
+        round.add(candidates.missing());
+      }
+      CallFailure highest = summarize(resource, round, request);
       giveUp = giveUp.minimum(Deadlines.after(retryFor));
       if (!Refusal.of(highest, request).isTransient()
           || !backoff.pause(highest.retryDelay(), giveUp, true)) {
         throw highest;
       }
+      since = Deadlines.after(AgentDirectory.LOOKUP_INTERVAL.negated());
+      refused.values().removeIf(failure -> !servesNot(failure));
     }
+  }
+
+  /** A resource without an entry tries the agents of the other resources before any lookup. */
+  private Candidates candidates(String gtrid, String resource, Deadline since, Deadline deadline)
+      throws CallFailure {
+    if (hasEntryForAll || listed.contains(resource) || hasEntries && since == null) {
+      return new Candidates(choice.candidates(resource), null);
+    }
+    directory.update(since, gtrid, deadline);
+    AgentDirectory.Found found = directory.find(resource);
+    return new Candidates(choice.learn(resource, found.addresses().stream().map(this::server)),
+        found.missing());
   }
 
   /** The highest refusal, with the messages of all. */
@@ -130,6 +176,7 @@ public final class Agents implements AutoCloseable {
         }
         if (ambiguous || failure.code() == Status.Code.ABORTED) {
           choice.avoid(agent);
+          directory.expire();
         }
         giveUp = giveUp.minimum(Deadlines.after(retryFor));
         if (!mayPass(failure) || !backoff.pause(failure.retryDelay(), giveUp, true)) {

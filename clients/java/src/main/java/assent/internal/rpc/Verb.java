@@ -2,6 +2,8 @@ package assent.internal.rpc;
 
 import assent.v1.AdminServiceOuterClass.AskReply;
 import assent.v1.AdminServiceOuterClass.AskRequest;
+import assent.v1.AdminServiceOuterClass.GetStatusReply;
+import assent.v1.AdminServiceOuterClass.GetStatusRequest;
 import assent.v1.BranchServiceOuterClass.EnlistReply;
 import assent.v1.BranchServiceOuterClass.EnlistRequest;
 import assent.v1.BranchServiceOuterClass.ExecutePart;
@@ -89,6 +91,8 @@ public record Verb<Q extends Message, R extends Message>(
       of("LockService/RenewLease", RenewLeaseRequest.parser(), RenewLeaseReply.parser());
   public static final Verb<AskRequest, AskReply> ASK =
       of("AdminService/Ask", AskRequest.parser(), AskReply.parser());
+  static final Verb<GetStatusRequest, GetStatusReply> GET_STATUS =
+      of("AdminService/GetStatus", GetStatusRequest.parser(), GetStatusReply.parser());
   public static final Verb<DirectRequest, DirectOffer> OFFER =
       of("DirectService/Offer", DirectRequest.parser(), DirectOffer.parser());
   public static final Verb<OpenRequest, OpenReply> OPEN =

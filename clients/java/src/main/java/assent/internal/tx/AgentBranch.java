@@ -150,7 +150,7 @@ final class AgentBranch {
       request.setRemainingMs(Math.max(Deadlines.millis(Deadlines.left(unit.deadline)), 1));
     }
     Agents.Served<OpenReply> opened =
-        agents.first(resource, Verb.OPEN, request.build(), unit.deadline);
+        agents.first(unit.gtrid, resource, Verb.OPEN, request.build(), unit.deadline);
     agent = opened.agent();
     gid = opened.reply().getGid();
     nextSeq = statements.isEmpty() ? 1 : 2;

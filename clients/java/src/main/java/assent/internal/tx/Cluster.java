@@ -34,7 +34,7 @@ public final class Cluster implements AutoCloseable {
     timeouts = options.timeouts();
     coordinators = new Coordinators(options.coordinators(), options.tls(), timeouts.attempt());
     try {
-      agents = new Agents(options.agents(), options.agentTls(), timeouts.work());
+      agents = new Agents(options, coordinators);
     } catch (RuntimeException e) {
       coordinators.close();
       throw e;

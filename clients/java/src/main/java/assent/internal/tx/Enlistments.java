@@ -174,7 +174,7 @@ public final class Enlistments {
     }
     if (branch.gid().isEmpty()) {
       try {
-        EnlistReply reply = unit.cluster.agents.first(resource, Verb.ENLIST,
+        EnlistReply reply = unit.cluster.agents.first(unit.gtrid, resource, Verb.ENLIST,
             EnlistRequest.newBuilder().setGtrid(unit.gtrid).setToken(unit.token)
                 .setResource(resource).setOpenId(UUID.randomUUID().toString())
                 .setAppHeld(branch.describe(unit.finisher(), false)).build(),
