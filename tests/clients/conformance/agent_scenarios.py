@@ -1,7 +1,8 @@
-"""The choice among several agents of a resource."""
+"""The discovery of a resource's agents, and the choice among them."""
 import functools
 import os
 import signal
+import string
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -121,3 +122,50 @@ class SilentAgent(WithSpareAgents):
         os.waitpid(agent.pid, os.WUNTRACED)
         with ThreadPoolExecutor(2 * len(clients)) as threads:
             list(threads.map(commit_twice, new + connected))
+
+
+class UnconfiguredAgents(Scenario):
+    def test_agent_is_found_for_enlisting(self) -> None:
+        caller, service = self.driver(), self.driver(agents={})
+        caller.begin()
+        service.join(caller, BOTH)
+        self.write(service, "a", BOTH)
+        service.finish()
+        caller.finish()
+        self.assert_kept("a", "a")
+
+    def test_unknown_resource_is_not_retryable(self) -> None:
+        app = self.driver(agents={})
+        app.begin()
+        reply = app.fails("execute", resource="bank_gp", sql="SELECT 1")
+        app.fails("rethrow")
+        self.assertRegex(reply["message"], "bank_gp.*advertise")
+        self.assertFalse(reply.get("retryable"), reply)
+
+
+class MovingAgent(Scenario):
+    runs_all_clients = True
+
+    def test_clients_follow_it(self) -> None:
+        servers = Deployment()
+        clients = [client for client in CLIENTS if client.command[0]]
+        apps = [self.driver(servers, one, agents={}) for one in clients]
+        rows = string.ascii_lowercase[:2 * len(apps)]
+
+        def commit(part: str) -> None:
+            for app, row in zip(apps, part):
+                app.begin()
+                self.write(app, row)
+                app.finish()
+
+        commit(rows[::2])
+        servers.stop_agent()
+        for client in clients:
+            app = self.driver(servers, client, agents={}, work_ms=1)
+            app.begin()
+            reply = app.fails("execute", resource=PG, sql="SELECT 1")
+            app.fails("rethrow")
+            self.assertTrue(reply["retryable"], (client.name, reply))
+        servers.start_agent()
+        commit(rows[1::2])
+        self.assert_kept(rows, rows)

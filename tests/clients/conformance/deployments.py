@@ -61,11 +61,21 @@ class Deployment:
             "http_listen": self._pages[i], "finish_grace_ms": 15_000, **_LONG_TIMEOUTS, **settings,
         })) for i in range(nodes)]
         self.spares: Dict[str, Agent] = {}
+        self._groups = settings.get("groups", 1)
+        self.start_agent()
+
+    def start_agent(self) -> None:
+        """On a new port."""
         self.agent = self._reserve()
-        self._start("assent-agent", "agent", self._agent_config())
-        groups = settings.get("groups", 1)
+        self._agent_process = self._start("assent-agent", "agent", self._agent_config())
         cluster.wait_until("every node knows both resources", lambda: all(
-            count == 2 * groups for count in self.metric("assent_resource_agents")))
+            count == 2 * self._groups for count in self.metric("assent_resource_agents")))
+
+    def stop_agent(self) -> None:
+        self._agent_process.kill()
+        self._agent_process.wait()
+        cluster.wait_until("no agent is connected",
+                           lambda: not any(self.metric("assent_resource_agents")))
 
     def _reserve(self, listen: bool = False) -> str:
         """Holds a port until the end. A server can still bind it, unless this process listens."""
@@ -103,7 +113,7 @@ class Deployment:
 
     def _start(self, program: str, name: str, config: str) -> "subprocess.Popen[bytes]":
         data, file = self._directory / name, self._directory / f"{name}.toml"
-        data.mkdir()
+        data.mkdir(exist_ok=True)
         file.write_text(_toml({"data_dir": str(data), "log_level": "error"}) + config, "utf-8")
         command = [f"{os.environ['ASSENT_BIN']}/{program}", "--config", str(file)]
         env = {"PATH": os.defpath}  # A server would take ASSENT_BIN for an option.

@@ -8,11 +8,12 @@ import guard_scenarios
 import join_scenarios
 import outcome_scenarios
 import routing_scenarios
+import session_scenarios
 import switchover_scenarios
 from driver_process import CLIENTS
 
 MODULES = (join_scenarios, guard_scenarios, outcome_scenarios, feature_scenarios, routing_scenarios,
-           agent_scenarios, switchover_scenarios)
+           agent_scenarios, session_scenarios, switchover_scenarios)
 
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
