@@ -63,6 +63,13 @@ Outcome EtcdModel::Execute(const Txn& txn) {
   const bool reads = Reads(txn);
   if (corrupt_ && !reads) return NotDone{NotDone::Why::kCorrupt, "etcdserver: corrupt cluster"};
   if (failing_ && !reads) return NoAnswer{"unexpected error"};
+  for (const Operation& one : txn.then) {
+    const auto* put = std::get_if<Put>(&one);
+    if (last_write_.empty() || put == nullptr || put->value.find(last_write_) == std::string::npos)
+      continue;
+    last_write_.clear();
+    SetSpace(false, /*crossing=*/1);
+  }
   // What asks for one range and nothing else is no transaction.
   const bool plain = reads && txn.compares.empty() && txn.then.size() == 1;
   const bool passes = transactions_need_space_ ? plain : !Puts(txn);

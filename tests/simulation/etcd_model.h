@@ -35,6 +35,8 @@ class EtcdModel {
     space_ = space;
     crossing_ = space ? 0 : crossing;
   }
+  // The write of a value that contains `text` uses up the quota, whatever else is written before.
+  void RunOutOfSpaceAt(std::string text) { last_write_ = std::move(text); }
   bool space() const { return space_; }
   // As before 3.4.20 and 3.5.7: without space etcd does no transaction at all.
   void SetTransactionsNeedSpace(bool need) { transactions_need_space_ = need; }
@@ -87,6 +89,7 @@ class EtcdModel {
   bool changed_ = false;  // In the step under way.
   bool space_ = true;
   int crossing_ = 0;
+  std::string last_write_;
   bool transactions_need_space_ = false;
   bool corrupt_ = false;
   bool failing_ = false;

@@ -282,7 +282,7 @@ TEST_F(EtcdVersionsTest, AFullEtcdThatDoesNoTransactionLeavesNothingInDoubt) {
            servers[0].problem.find("upgrade to 3.4.42, 3.5.32") != std::string::npos;
   }));
   // It is done, and answered as if it were not.
-  etcd_.Change([](auto& model) { model.SetSpace(false, /*crossing=*/1); });
+  etcd_.Change([](auto& model) { model.RunOutOfSpaceAt("crosses"); });
   EXPECT_EQ(Propose("crosses"), Fate::kDurable);
   EXPECT_EQ(Propose("late"), Fate::kRefused);
   etcd_.Change([](auto& model) { model.SetSpace(true); });
