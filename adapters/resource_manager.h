@@ -34,6 +34,7 @@
 #include "base/types/history.h"
 #include "base/types/inspection.h"
 #include "base/types/lock_wait.h"
+#include "base/types/open_session.h"
 
 namespace assent::adapters {
 
@@ -128,6 +129,8 @@ struct StartOptions {
   bool ordered = false;
   // With kRepeatableRead and must_not_write: Start takes the snapshot, on the primary.
   bool snapshot = false;
+  // The server may end the session some seconds after this, if the agent has not ended the branch.
+  std::optional<std::chrono::steady_clock::time_point> deadline{};
 };
 
 // Evidence that travels vote -> DECIDE-C -> COMMIT (docs/internals/protocols.md, "Heuristic
@@ -356,6 +359,16 @@ class FinishSession {
   virtual Result<std::vector<branch::LockWait>> LockWaits();
   // Cancels the statement that waits so, unless this very wait is over. Errors as above.
   virtual Status EndWait(const branch::LockWait& wait);
+
+  // The other sessions that have a transaction open in this database. `suspects` are branches that
+  // will not be begun again, for servers that show a branch only if asked for its gid.
+  virtual Result<std::vector<branch::OpenSession>> OpenSessions(
+      const std::vector<AppHeldBranch>& /*suspects*/) {
+    return std::vector<branch::OpenSession>();
+  }
+  // Ends a session with a gid or a tag. Returns false if it has left that transaction.
+  // PERMISSION_DENIED, FAILED_PRECONDITION: an administrator must act, and the message says how.
+  virtual Result<bool> EndSession(const branch::OpenSession& /*session*/) { return false; }
 
   // Describes the server, and writes the query's mark (docs/internals/history.md). Errors as of
   // Recover.

@@ -66,6 +66,7 @@ struct AgentHello {
   bool recalls_votes = false;  // It supports PrepareOrder::recall_from.
   bool isolates = false;       // It supports GlobalIsolation.
   bool checks_history = false;
+  std::string client_address{};  // Of its BranchService; empty if unknown.
 };
 
 struct GroupIdentity {
@@ -307,6 +308,8 @@ struct QueryAsked {
 struct AppSession {
   std::string connection_id;
   Gtrid gtrid;
+  std::optional<Bqual> bqual{};
+  std::chrono::milliseconds age{0};  // Of connection_id.
 };
 // "Look at the locks of this database now."
 struct LocksAsked {

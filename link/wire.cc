@@ -74,6 +74,7 @@ void Fill(adapters::BranchStatements from, v1::BranchStatements* to) {
   to->set_check_writable(std::move(from.check_writable));
   to->set_one_phase_check(std::move(from.one_phase_check));
   to->set_one_phase_commit(std::move(from.one_phase_commit));
+  for (std::string& sql : from.tag) to->add_tag(std::move(sql));
 }
 
 void Fill(const AppHeldNews& from, v1::AppHeld* to) {
@@ -127,6 +128,7 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
   }
   made.configured.assign(hello.configured().begin(), hello.configured().end());
   made.queries = hello.queries();
+  made.client_address = hello.client_address();
   made.overrules = hello.overrules();
   made.makes_tables = hello.makes_tables();
   made.reports_journal = hello.reports_journal();
@@ -403,6 +405,8 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
         v1::AppSession* told = to->add_sessions();
         told->set_connection_id(session.connection_id);
         told->set_gtrid(ToString(session.gtrid));
+        if (session.bqual) told->set_bqual(ToString(*session.bqual));
+        told->set_age_ms(Milliseconds(session.age));
       }
     }
   }
@@ -417,6 +421,7 @@ v1::Hello ToProto(const AgentHello& hello) {
   made.set_agent_incarnation(hello.incarnation);
   made.set_version(hello.version);
   made.set_voter_address(hello.voter_address);
+  made.set_client_address(hello.client_address);
   made.set_inspects(hello.inspects);
   made.set_queries(hello.queries);
   made.set_overrules(hello.overrules);
@@ -678,7 +683,10 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
     for (const v1::AppSession& session : one.sessions()) {
       Result<Gtrid> gtrid = ParseGtrid(session.gtrid());
       if (gtrid.ok()) {
-        asked.sessions.push_back({session.connection_id(), *std::move(gtrid)});
+        const Result<Bqual> bqual = ParseBqual(session.bqual());
+        asked.sessions.push_back({session.connection_id(), *std::move(gtrid),
+                                  bqual.ok() ? std::optional(*bqual) : std::nullopt,
+                                  std::chrono::milliseconds(session.age_ms())});
       } else {
         read.problems.push_back(gtrid.status().message());
       }

@@ -30,6 +30,17 @@ class CurrentServer {
   // can have been prepared on the server before.
   void NoteListing(MonotonicTime moved_at, const std::vector<Gid>& prepared) EXCLUDES(mutex_);
   bool MayBeInherited(const Gid& gid) EXCLUDES(mutex_);
+  // The identity of the server of the coordinators' current generation; empty if that is not this
+  // one. Branches of the servers that it has replaced can no longer be finished there.
+  void set_accepted(std::string identity) EXCLUDES(mutex_) {
+    MutexLock lock(mutex_);
+    accepted_ = std::move(identity);
+  }
+  bool IsAccepted(const std::string& identity) EXCLUDES(mutex_) {
+    MutexLock lock(mutex_);
+    return !accepted_.empty() && accepted_ == identity;
+  }
+
   // Once false, it stays false, even if the address returns to that server.
   bool IsCurrent(uint64_t generation) const { return generation == generation_; }
 
@@ -44,6 +55,7 @@ class CurrentServer {
  private:
   Mutex mutex_;
   std::string instance_ GUARDED_BY(mutex_);
+  std::string accepted_ GUARDED_BY(mutex_);
   MonotonicTime latest_ GUARDED_BY(mutex_){};  // Of the attempts that reached instance_.
   std::optional<MonotonicTime> moved_at_ GUARDED_BY(mutex_);
   std::optional<std::set<Gid>> inherited_ GUARDED_BY(mutex_);  // Nothing: not listed yet.

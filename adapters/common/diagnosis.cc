@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "adapters/common/kinds.h"
 #include "adapters/common/remedy.h"
 
 namespace assent::adapters {
@@ -111,6 +112,21 @@ Result<Check> ResourceManager::MakeTables() {
 bool IsFit(const ProbeReport& report) {
   return std::none_of(report.findings.begin(), report.findings.end(),
                       [](const Finding& finding) { return finding.fatal; });
+}
+
+// The command is not in Finding::sql, which is meant to be pasted: clusters may share a server.
+void AdviseOnForeignBranches(std::vector<Gid> prepared, const std::string& cluster,
+                             ProbeReport* report) {
+  std::erase_if(prepared, [&cluster](const Gid& gid) { return gid.gtrid.cluster == cluster; });
+  const Kind* kind = KindOfServer(report->server);
+  if (prepared.empty() || kind == nullptr) return;
+  const Gid& first = *std::ranges::min_element(prepared);
+  report->findings.push_back(
+      {.name = "branches of other clusters",
+       .value = std::to_string(prepared.size()) + " prepared and holding locks, such as " +
+                ToString(first),
+       .remedy = "no agent of this cluster ends them. Only if this server is a copy that cluster " +
+                 first.gtrid.cluster + " does not use, run " + kind->hand_sql(first).rollback});
 }
 
 void AdviseOnVanishedClients(uint64_t seconds, const std::string& remedy,

@@ -26,6 +26,10 @@ std::chrono::milliseconds ClockAhead(std::chrono::milliseconds server,
                                      std::chrono::system_clock::time_point before,
                                      std::chrono::system_clock::time_point after);
 
+// Adds advice if a branch in `prepared` belongs to another cluster, as on a copy of its database.
+void AdviseOnForeignBranches(std::vector<Gid> prepared, const std::string& cluster,
+                             ProbeReport* report);
+
 // Adds advice if the server needs too many `seconds` to end the session of an application whose
 // host has vanished.
 inline constexpr char kVanishedClients[] = "vanished clients";

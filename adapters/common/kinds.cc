@@ -35,6 +35,11 @@ BranchStatements PostgresStatements(const Gid& gid) {
               " FROM pg_settings WHERE name = 'default_transaction_read_only')")};
 }
 
+std::vector<std::string> PostgresTag(std::chrono::nanoseconds remaining) {
+  return {Concat({"LOCK ", kPostgresTagTable, " IN ACCESS SHARE MODE"}),
+          PostgresIdleLimit(remaining)};
+}
+
 BranchStatements XaStatements(const Gid& gid) {
   const std::string id = XaLiteral(gid);
   return {.begin = {"XA START " + id},
@@ -154,7 +159,8 @@ constexpr std::array<Kind, 3> kKinds{{
                                      PostgresLiteral(gid) + ";",
                           .commit = steps.commit + ";",
                           .rollback = steps.rollback + ";"};
-         }},
+         },
+     .tag = PostgresTag},
     {.name = "mariadb",
      .product = "MariaDB",
      .always_ties_prepared = true,
@@ -181,6 +187,16 @@ const Kind* First(Matches matches) {
 }
 
 }  // namespace
+
+// Whole seconds keep the text constant, for drivers and statistics that store statements.
+std::string PostgresIdleLimit(std::chrono::nanoseconds remaining) {
+  constexpr int64_t kGraceSeconds = 8;
+  constexpr int64_t kSecondsMax = 2'000'000;  // The setting holds milliseconds in 31 bits.
+  const int64_t seconds = std::chrono::ceil<std::chrono::seconds>(remaining).count();
+  return Concat({"SET LOCAL idle_in_transaction_session_timeout = '",
+                 std::to_string(std::clamp<int64_t>(seconds, 0, kSecondsMax) + kGraceSeconds),
+                 "s'"});
+}
 
 std::span<const Kind> Kinds() { return kKinds; }
 

@@ -2,6 +2,7 @@
 // without its client library. What opens one is in adapters/make_resource_manager.cc.
 #pragma once
 
+#include <chrono>
 #include <span>
 #include <string>
 #include <string_view>
@@ -29,6 +30,7 @@ struct BranchStatements {
   // Set if the branch may commit in one phase.
   std::string one_phase_check{};
   std::string one_phase_commit{};
+  std::vector<std::string> tag{};  // After `begin`.
 };
 
 // By what the session of an application is known that votes for itself. Nothing in it needs
@@ -77,6 +79,8 @@ struct Kind {
   // keeps no evidence of one.
   void (*commit_in_one_phase)(const Gid& gid, BranchStatements* to) = nullptr;
   HandSql (*hand_sql)(const Gid& gid) = nullptr;
+  // BranchStatements::tag for a branch with this much time left. Null: agents need no tag.
+  std::vector<std::string> (*tag)(std::chrono::nanoseconds remaining) = nullptr;
 };
 
 // Identifies a run of a PostgreSQL server. A crash of one backend keeps the start time, but resets
@@ -84,6 +88,14 @@ struct Kind {
 inline constexpr std::string_view kPostgresRunSql =
     "encode(timestamptz_send(pg_postmaster_start_time()) || "
     "timestamptz_send(pg_stat_get_bgwriter_stat_reset_time()), 'hex')";
+
+// A lock on this catalog, which applications have no reason to read, tags a PostgreSQL transaction
+// as a branch. Of the statements whose effect other sessions see, only LOCK neither takes the
+// snapshot nor changes a value that the application can read.
+inline constexpr std::string_view kPostgresTagTable = "pg_catalog.pg_transform";
+
+// Makes PostgreSQL end a session that stays idle in its transaction until after the deadline.
+std::string PostgresIdleLimit(std::chrono::nanoseconds remaining);
 
 // What a configuration means that names no kind.
 inline constexpr std::string_view kDefaultKind = "postgresql";

@@ -247,6 +247,10 @@ Result<Examination> Examine(std::unique_ptr<Connection> connection, Succession& 
   if (Status s = CheckKeepalives(*connection, &examined.report); !s.ok()) return s;
   if (Status looked = ReadClockAndCount(*connection, &examined); !looked.ok()) return looked;
   if (!IsFit(examined.report)) return examined;
+  const auto listed = ListPrepared(*connection);
+  if (const auto* prepared = std::get_if<std::vector<Gid>>(&listed)) {
+    AdviseOnForeignBranches(*prepared, options.cluster, &examined.report);
+  }
   examined.trial = Try(std::move(connection), options);
   return examined;
 }

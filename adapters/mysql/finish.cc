@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "adapters/common/current_server.h"
 #include "adapters/common/trial.h"
 #include "adapters/common/xid.h"
 #include "adapters/mysql/app_session.h"
@@ -81,13 +82,17 @@ std::optional<FinishAnswer> UnlessRightServer(const FinishTools& tools, Decision
   if (evidence.server.empty()) return std::nullopt;
   FinishAnswer answer{.finish = Finish::kTransient};
   std::optional<ServerLog> log;
+  const auto identity = tools.identity.Read(tools.connection);
   const auto where =
       FindOrigin(tools.connection, tools.identity, tools.memory.succession, evidence, log);
   if (const auto* error = std::get_if<SqlError>(&where)) {
     return Unanswered(*error, "not listed any more, and identifying the server failed");
   }
   const auto& origin = std::get<Origin>(where);
-  switch (origin.kind) {
+  const bool replaced = origin.kind == Origin::Kind::kElsewhere && identity.ok() &&
+                        tools.options.current_server != nullptr &&
+                        tools.options.current_server->IsAccepted(*identity);
+  switch (replaced ? Origin::Kind::kUnsure : origin.kind) {
     case Origin::Kind::kHere:
       return std::nullopt;
     case Origin::Kind::kElsewhere:
@@ -230,7 +235,7 @@ FinishAnswer JudgeByListing(const FinishTools& tools, const FinishRequest& reque
   // closed some milliseconds ago and is not quite gone.
   answer.detail =
       "listed as prepared but attached to another session; it can be finished there, or as soon as "
-      "that session is closed";
+      "that session is closed (find it in information_schema.innodb_trx, and use KILL CONNECTION)";
   return answer;
 }
 

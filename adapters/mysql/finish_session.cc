@@ -10,6 +10,7 @@
 #include "adapters/mysql/gtid.h"
 #include "adapters/mysql/lock_waits.h"
 #include "adapters/mysql/look_up.h"
+#include "adapters/mysql/open_sessions.h"
 #include "adapters/mysql/witness.h"
 
 namespace assent::adapters::mysql {
@@ -203,7 +204,21 @@ Result<std::vector<branch::LockWait>> MysqlFinishSession::LockWaits() {
 }
 
 Result<history::Report> MysqlFinishSession::CheckHistory(const history::Query& query) {
-  return history_.Run(query);
+  auto report = history_.Run(query);
+  if (report.ok() && !query.run.empty() && options_.current_server != nullptr) {
+    options_.current_server->set_accepted(
+        report->now.run == query.run && report->identity == query.identity ? report->identity : "");
+  }
+  return report;
+}
+
+Result<std::vector<branch::OpenSession>> MysqlFinishSession::OpenSessions(
+    const std::vector<AppHeldBranch>& suspects) {
+  return SessionFinder(*connection_, options_).Read(suspects);
+}
+
+Result<bool> MysqlFinishSession::EndSession(const branch::OpenSession& session) {
+  return SessionFinder(*connection_, options_).End(session);
 }
 
 Status MysqlFinishSession::EndWait(const branch::LockWait& wait) {

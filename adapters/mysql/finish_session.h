@@ -39,6 +39,9 @@ class MysqlFinishSession final : public FinishSession {
   Result<std::vector<Gid>> Unforgotten() override;
   Result<std::vector<branch::LockWait>> LockWaits() override;
   Status EndWait(const branch::LockWait& wait) override;
+  Result<std::vector<branch::OpenSession>> OpenSessions(
+      const std::vector<AppHeldBranch>& suspects) override;
+  Result<bool> EndSession(const branch::OpenSession& session) override;
   Result<history::Report> CheckHistory(const history::Query& query) override;
 
  private:

@@ -82,7 +82,8 @@ Status InnodbOrderGuard::Acquire() {
                     MutantOn(Mutant::kGuardIgnoresRestart) ? "" : " LOCK IN SHARE MODE"}));
   if (!ended.ok()) {
     return {ended.status().code(),
-            "waiting for earlier serializable branches (see assentctl in-doubt list): " +
+            "waiting for earlier serializable branches (see assentctl list, in-doubt list and "
+            "status): " +
                 ended.status().message()};
   }
   const auto taken = Query(Concat({"SELECT GET_LOCK(", kInnodbGuardLock, ", 0)"}));

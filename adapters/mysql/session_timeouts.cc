@@ -35,6 +35,7 @@ std::string SilenceAssignments(const ServerFacts& facts, std::chrono::seconds li
 
 std::optional<SqlError> SessionTimeouts::Apply(Connection& connection, const StartOptions& options,
                                                std::chrono::milliseconds statement_timeout) {
+  deadline_ = options.deadline;
   if (locks_.empty()) locks_ = LockAssignments(connection.login(), {});
   std::string locks = LockAssignments(connection.login(), options);
   const bool limited = statement_timeout.count() > 0;
@@ -62,11 +63,15 @@ std::optional<SqlError> SessionTimeouts::LiftForPrepare(Connection& connection) 
 }
 
 std::optional<SqlError> SessionTimeouts::LiftForStream(Connection& connection) {
-  if (std::exchange(silence_lifted_, true)) return std::nullopt;
-  constexpr std::chrono::hours kLongestTransaction{1};
+  using std::chrono::seconds;
+  silence_lifted_ = true;
+  const auto now = std::chrono::steady_clock::now();
+  const auto remaining =
+      std::chrono::ceil<seconds>(deadline_.value_or(now + std::chrono::hours(1)) - now);
   const bool changed = connection.tracked().changed;
-  auto error =
-      connection.Run("SET SESSION " + SilenceAssignments(connection.facts(), kLongestTransaction));
+  auto error = connection.Run(
+      "SET SESSION " +
+      SilenceAssignments(connection.facts(), std::max(remaining, seconds(0)) + kSilenceMax));
   connection.tracked().changed = changed;  // This change needs no reset of the session.
   return error;
 }

@@ -9,10 +9,11 @@
 
 namespace assent::adapters::mysql {
 
+inline constexpr std::chrono::seconds kSilenceMax{12};
+
 // Assignments with which the server ends a session, and frees its locks, when the agent has neither
 // sent nor read anything for `limit`.
-std::string SilenceAssignments(const ServerFacts& facts,
-                               std::chrono::seconds limit = std::chrono::seconds(15));
+std::string SilenceAssignments(const ServerFacts& facts, std::chrono::seconds limit = kSilenceMax);
 
 // Valid until the session is reset. Not thread-safe.
 class SessionTimeouts {
@@ -28,6 +29,7 @@ class SessionTimeouts {
  private:
   std::string locks_;  // The assignments in force; empty: the values of the login.
   bool statement_timeout_set_ = false;
+  std::optional<std::chrono::steady_clock::time_point> deadline_;  // Of the branch.
   bool silence_lifted_ = false;
 };
 

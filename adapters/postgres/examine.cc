@@ -29,6 +29,20 @@ Status ReadClockAndCount(Connection& connection, Examination* to) {
   return Ok();
 }
 
+Status CheckForeignBranches(Connection& connection, const std::string& cluster,
+                            ProbeReport* report) {
+  const auto answer =
+      connection.Run("SELECT gid FROM pg_prepared_xacts WHERE database = current_database()");
+  if (const auto* failure = std::get_if<Failure>(&answer)) return Unavailable(failure->Text());
+  const auto& rows = std::get<PgResult>(answer);
+  std::vector<Gid> prepared;
+  for (int row = 0; row < rows.rows(); ++row) {
+    if (auto gid = ParseGid(rows.Text(row, 0)); gid.ok()) prepared.push_back(*std::move(gid));
+  }
+  AdviseOnForeignBranches(std::move(prepared), cluster, report);
+  return Ok();
+}
+
 // reset_val is the value before the agent's own settings. 0 selects the system's default, for which
 // those of Linux are assumed.
 Status CheckKeepalives(Connection& connection, const std::string& database, ProbeReport* report) {
@@ -99,6 +113,8 @@ Result<Examination> Examine(std::unique_ptr<Connection> connection, const Connec
   if (Status looked = ReadClockAndCount(*connection, &examined); !looked.ok()) return looked;
   if (Status s = CheckTablePrivileges(*connection, options, &examined.report); !s.ok()) return s;
   if (!IsFit(examined.report)) return examined;
+  if (Status s = CheckForeignBranches(*connection, options.cluster, &examined.report); !s.ok())
+    return s;
   CheckStandbys(*connection, options.user, &examined.report);
   examined.trial = Try(std::move(connection), options);
   return examined;

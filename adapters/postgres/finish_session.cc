@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "adapters/common/commit_order.h"
+#include "adapters/common/current_server.h"
 #include "adapters/common/xid.h"
 #include "adapters/postgres/classify.h"
 #include "adapters/postgres/evidence.h"
 #include "adapters/postgres/lock_waits.h"
 #include "adapters/postgres/look_up.h"
+#include "adapters/postgres/open_sessions.h"
 #include "adapters/postgres/order_guard.h"
 #include "adapters/postgres/owner.h"
 #include "adapters/postgres/wal_access.h"
@@ -53,6 +55,7 @@ PostgresFinishSession::PostgresFinishSession(const ConnectOptions& options,
                                              std::shared_ptr<VotePositions> positions)
     : cluster_(options.cluster),
       resource_(options.resource),
+      current_server_(options.current_server),
       connection_(std::move(connection)),
       positions_(std::move(positions)) {
   (void)WhyNotPrimary();  // Reads the timeline. The first call repeats any error.
@@ -261,6 +264,13 @@ FinishAnswer PostgresFinishSession::ExplainAbsence(const Task& task) {
   const std::optional<XidEvidence> evidence = EvidenceOf(task);
   std::string problem = std::get<std::string>(why);
   if (evidence && evidence->identity != server_.identity) {
+    if (problem.empty() && current_server_ != nullptr &&
+        current_server_->IsAccepted(ToString(server_.identity))) {
+      return Answer(task, task.decision == Decision::kCommit ? Finish::kHazard : Finish::kDone,
+                    "not found; it was prepared on " + ToString(evidence->identity) +
+                        ", which this database has replaced: check the data",
+                    "42704");
+    }
     problem = "the branch was prepared on " + ToString(evidence->identity) + ", but this is " +
               ToString(server_.identity) +
               ": correct the resource's address, or restore that database";
@@ -535,7 +545,22 @@ Result<history::Report> PostgresFinishSession::CheckHistory(const history::Query
   const auto why = WhyNotPrimary();
   if (const auto* failure = std::get_if<Failure>(&why)) return ToStatus(what, *failure);
   if (server_.in_recovery) return Unavailable(what + std::get<std::string>(why));
-  return HistoryCheck(*connection_, *positions_, resource_).Run(query, server_);
+  auto report = HistoryCheck(*connection_, *positions_, resource_).Run(query, server_);
+  if (report.ok() && !query.run.empty() && current_server_ != nullptr) {
+    current_server_->set_accepted(report->now.run == query.run && report->identity == query.identity
+                                      ? ToString(server_.identity)
+                                      : "");
+  }
+  return report;
+}
+
+Result<std::vector<branch::OpenSession>> PostgresFinishSession::OpenSessions(
+    const std::vector<AppHeldBranch>& /*suspects*/) {
+  return ReadOpenSessions(*connection_);
+}
+
+Result<bool> PostgresFinishSession::EndSession(const branch::OpenSession& session) {
+  return EndOpenSession(*connection_, session);
 }
 
 Status PostgresFinishSession::EndWait(const branch::LockWait& wait) {

@@ -59,6 +59,9 @@ class PostgresFinishSession final : public FinishSession {
   Status CheckRole(const std::string& role) override;
   Result<std::vector<branch::LockWait>> LockWaits() override;
   Status EndWait(const branch::LockWait& wait) override;
+  Result<std::vector<branch::OpenSession>> OpenSessions(
+      const std::vector<AppHeldBranch>& suspects) override;
+  Result<bool> EndSession(const branch::OpenSession& session) override;
   Result<history::Report> CheckHistory(const history::Query& query) override;
 
  private:
@@ -110,6 +113,7 @@ class PostgresFinishSession final : public FinishSession {
 
   const std::string cluster_;
   const std::string resource_;
+  const std::shared_ptr<CurrentServer> current_server_;
   std::unique_ptr<Connection> connection_;
   const std::shared_ptr<VotePositions> positions_;
   bool look_up_prepared_ = false;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "adapters/common/inspect.h"
+#include "adapters/common/kinds.h"
 #include "adapters/common/xid.h"
 #include "adapters/postgres/evidence.h"
 #include "adapters/postgres/locks.h"
@@ -55,6 +56,9 @@ std::string LocksSql(const std::string& gids) {
          " JOIN held own ON own.locktype = 'transactionid' AND own.transactionid = p.transaction"
          " JOIN held l ON l.virtualtransaction = own.virtualtransaction"
          " LEFT JOIN pg_class c ON c.oid = l.relation AND c.relkind IN ('r', 'p', 'm', 'f', 'v')"
+         " AND c.oid <> '" +
+         std::string(kPostgresTagTable) +
+         "'::regclass"
          " WHERE p.database = current_database() AND p.gid = ANY(" +
          gids + ")";
 }

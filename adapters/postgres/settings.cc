@@ -54,16 +54,23 @@ namespace {
 
 using NamesAndValues = std::vector<std::pair<std::string, std::string>>;
 
+// Ends a running statement when its connection is lost. The setting exists from version 14, and
+// only some platforms accept it.
+constexpr char kCheckConnection[] =
+    "CASE WHEN pg_catalog.current_setting('client_connection_check_interval', true) = '0'"
+    " AND pg_catalog.version() LIKE '%linux%'"
+    " THEN pg_catalog.set_config('client_connection_check_interval', '1s', false) END";
+
 NamesAndValues SettingsOf(const ConnectOptions& options, Purpose purpose) {
   // How values are written: such that they can be read back, and are then the same.
   NamesAndValues settings = {
       {"client_encoding", "UTF8"}, {"extra_float_digits", "1"}, {"DateStyle", "ISO"}};
-  // The server ends the session, and frees its locks, after 15 s without a packet from this host.
+  // The server ends the session, and frees its locks, after 12 s without a packet from this host.
   // On Linux the last setting overrides tcp_keepalives_count.
   if (!options.host.starts_with('/')) {
-    settings.insert(settings.end(), {{"tcp_keepalives_idle", "5"},
+    settings.insert(settings.end(), {{"tcp_keepalives_idle", "4"},
                                      {"tcp_keepalives_interval", "2"},
-                                     {"tcp_user_timeout", "15000"}});
+                                     {"tcp_user_timeout", "12000"}});
   }
   if (purpose == Purpose::kWork) {
     if (options.statement_timeout.count() > 0) {
@@ -96,6 +103,7 @@ std::string SettingsText(const ConnectOptions& options, Purpose purpose) {
   // Whatever role its administrator gives this user at login: branches are finished as their owner,
   // which is the user itself (RESET ROLE would return to that other role).
   if (purpose == Purpose::kFinish) text += "; SET ROLE NONE";
+  if (purpose == Purpose::kWork) text.append("; SELECT ").append(kCheckConnection);
   return text;
 }
 
@@ -110,6 +118,7 @@ std::vector<std::string> ForgetSteps(const ConnectOptions& options, bool no_posi
   for (const auto& [name, value] : SettingsOf(options, Purpose::kWork)) {
     last += ", pg_catalog.set_config('" + name + "', '" + value + "', false)";
   }
+  last.append(", ").append(kCheckConnection);
   return {"RESET ROLE", "RESET ALL", "DISCARD SEQUENCES", std::move(last)};
 }
 

@@ -43,7 +43,9 @@ bool PostgresWorkSession::MayGoAhead(const StartOptions& options) const {
 std::optional<Failure> PostgresWorkSession::StartAhead(const Gid& gid,
                                                        const StartOptions& options) {
   connection_->ForgetReports();
-  const std::vector<std::string> begin = StepsToBegin(options);
+  StartOptions start = options;
+  if (prepare_announced_) start.deadline.reset();  // The session is never idle in this branch.
+  const std::vector<std::string> begin = StepsToBegin(start);
   for (const std::string& step : begin) pipeline_.AddStep(step);
   for (const Statement& statement : *announced_) {
     freshness_.NoteStatement(statement.sql, statement.parameters);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "adapters/common/commit_order.h"
+#include "adapters/common/kinds.h"
 #include "adapters/common/text.h"
 #include "adapters/common/xid.h"
 #include "adapters/postgres/branch_steps.h"
@@ -21,6 +22,7 @@ namespace {
 // The statement then has done its work, and the branch lives. With more to come it is stopped.
 constexpr size_t kReadToEnd = 10;
 
+constexpr std::chrono::seconds kIdleLimitAge{2};
 constexpr char kCanceled[] = "57014";
 
 // A prepared statement of ours is not there any more: a function of the user's has deallocated it.
@@ -66,6 +68,9 @@ std::vector<std::string> PostgresWorkSession::StepsToBegin(StartOptions options)
   std::vector<std::string> steps = BeginSteps(options);
   const std::vector<std::string>& guard = freshness_.guard_steps();
   steps.insert(steps.begin() + 1, guard.begin(), guard.end());
+  if (options.deadline) {
+    steps.insert(steps.begin() + 1, PostgresIdleLimit(*options.deadline - idle_limit_set_));
+  }
   return steps;
 }
 
@@ -129,6 +134,8 @@ std::optional<WorkError> PostgresWorkSession::Start(const Gid& gid, const StartO
     return Retire(Outdated("its compiled functions depend on column types"));
   }
   snapshot_ = options.snapshot;
+  deadline_ = options.deadline;
+  idle_limit_set_ = std::chrono::steady_clock::now();
   order_steps_ = StepsToOrder(options);
   std::optional<Failure> failure;
   bool ahead = MayGoAhead(options);
@@ -207,8 +214,19 @@ std::optional<WorkError> PostgresWorkSession::Refuse(const std::string& sql,
         connection_->Run("SET LOCAL enable_tidscan = off; SET LOCAL enable_seqscan = on");
     if (const auto* failure = std::get_if<Failure>(&set)) return Failed(*failure, *what, false);
   }
+  if (auto error = RenewIdleLimit(*what)) return error;
   if (!wrote_ && statements_.size() <= kTextsMax) statements_ += sql + "\n";
   return std::nullopt;
+}
+
+// The server counts the idle time from the end of the last statement.
+std::optional<WorkError> PostgresWorkSession::RenewIdleLimit(const std::string& what) {
+  const auto now = std::chrono::steady_clock::now();
+  if (!deadline_ || now <= idle_limit_set_ + kIdleLimitAge) return std::nullopt;
+  idle_limit_set_ = now;
+  const auto set = connection_->Run(PostgresIdleLimit(*deadline_ - now));
+  const auto* failure = std::get_if<Failure>(&set);
+  return failure == nullptr ? std::nullopt : std::optional(Failed(*failure, what, false));
 }
 
 std::optional<WorkError> PostgresWorkSession::CheckSnapshot(const std::string& what) {
@@ -275,6 +293,7 @@ std::variant<PgResult, WorkError> PostgresWorkSession::Send(const std::string& s
   } else if (keep_on_error) {
     if (auto error = ReleaseSavepoint(what)) return *std::move(error);
   }
+  if (auto error = RenewIdleLimit(what)) return *std::move(error);
   auto& result = std::get<PgResult>(answer);
   if (HasChanged(result)) wrote_ = true;
   return std::move(result);

@@ -64,6 +64,7 @@ class PostgresWorkSession final : public WorkSession {
                                   bool keep_on_error, std::string* what);
   // Fails a snapshot that has read a table whose rows it can no longer see.
   std::optional<WorkError> CheckSnapshot(const std::string& what);
+  std::optional<WorkError> RenewIdleLimit(const std::string& what);
   std::optional<WorkError> MarkSavepoint(const std::string& what);
   std::optional<WorkError> ReleaseSavepoint(const std::string& what);
   // Goes back to kSavepoint and drops it. False: the transaction has failed for good.
@@ -136,6 +137,8 @@ class PostgresWorkSession final : public WorkSession {
   std::optional<Gid> gid_;  // The open branch.
   bool read_only_ = false;  // It was opened so.
   bool must_not_write_ = false;
+  std::optional<std::chrono::steady_clock::time_point> deadline_;
+  std::chrono::steady_clock::time_point idle_limit_set_;
   bool snapshot_ = false;
   std::vector<std::string> order_steps_;  // StepsToOrder.
   // The first failed statement of the open branch: it can only roll back.

@@ -91,8 +91,11 @@ void DeadlockBreaker::LookAtApplications() {
   for (const std::string& resource : told) {
     // Each agent sees all sessions, but knows the owners only of its own and of those sent to it.
     // The agent that has to end a wait must have seen it.
-    for (const LinkId link : node_.agents().ServingLinks(resource)) {
-      Ask(*node_.agents().Find(link), resource, work);
+    for (const LinkId id : node_.agents().AnnouncingLinks(resource)) {
+      AgentRegistry::Link& link = *node_.agents().Find(id);
+      // A bypassed agent may reach the same server, and must not end these sessions there.
+      const bool usable = !link.troubles.contains(resource) && link.WhyRefused(resource).empty();
+      if (usable || link.Serves(resource)) Ask(link, resource, work);
     }
   }
   watches_app_held_ = !with_app_held_.empty();
@@ -147,13 +150,21 @@ void DeadlockBreaker::NoteAppHeld(const Gtrid& gtrid) {
 DeadlockBreaker::AppWork DeadlockBreaker::AppHeldWork() {
   AppWork work;
   std::erase_if(with_app_held_, [&](const Gtrid& gtrid) {
-    if (!live_.IsUndecided(gtrid)) return true;
+    const bool granted = live_.Granted(gtrid) != nullptr;
+    if (!granted && !live_.IsUndecided(gtrid)) return true;
     const LiveTransactions::Transaction& live = live_.all().at(gtrid);
+    // Agents end the session of a one-phase commit that is no longer listed.
+    const MonotonicTime overdue = live.times.commit_asked + std::chrono::seconds(1);
+    if (granted && node_.now() < overdue) return false;
+    if (granted && node_.now() > std::max(live.deadline, overdue + std::chrono::seconds(1)))
+      return true;
     for (const CommitProtocol::Branch& branch : live.core->branches()) {
       if (!branch.app_held || branch.app_held->connection_id.empty()) continue;
       AppSessions& there = work[branch.gid.bqual.resource];
-      there.sessions.push_back({branch.app_held->connection_id, gtrid});
-      if (branch.phase != CommitProtocol::BranchPhase::kOpen) continue;
+      there.sessions.push_back(
+          {branch.app_held->connection_id, gtrid, branch.gid.bqual,
+           std::chrono::floor<std::chrono::milliseconds>(node_.now() - branch.app_held->named)});
+      if (!granted && branch.phase != CommitProtocol::BranchPhase::kOpen) continue;
       there.since = std::min(there.since, live.holders[branch.gid.bqual.branch].times.registered);
     }
     return false;

@@ -132,6 +132,7 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
       if (from.one_phase && statements.prepare_tells && kind->commit_in_one_phase != nullptr) {
         kind->commit_in_one_phase(*branch.gid, &statements);
       }
+      if (kind->tag != nullptr) statements.tag = kind->tag(from.remaining);
       link::Fill(std::move(statements), one->mutable_statements());
     }
   }

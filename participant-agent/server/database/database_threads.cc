@@ -12,6 +12,7 @@ DatabaseThreads::DatabaseThreads(const Options& options, const std::string& reso
       finishers_(*manager_, driver, options.finish_sessions),
       looker_(resource, *manager_, driver),
       locks_(resource, *manager_, driver),
+      reaper_(resource, *manager_, driver),
       inspector_(*manager_, driver),
       desk_(*manager_, driver),
       guard_(*manager_, driver),
@@ -29,6 +30,7 @@ void DatabaseThreads::Stop() {
   finishers_.Stop();
   looker_.Stop();
   locks_.Stop();
+  reaper_.Stop();
   inspector_.Stop();
   desk_.Stop();
   guard_.Stop();

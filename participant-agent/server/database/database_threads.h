@@ -19,6 +19,7 @@
 #include "participant-agent/server/database/loss_review.h"
 #include "participant-agent/server/database/query_desk.h"
 #include "participant-agent/server/database/resource_watcher.h"
+#include "participant-agent/server/database/session_reaper.h"
 #include "participant-agent/server/database/work_session.h"
 #include "participant-agent/server/state/database.h"
 
@@ -59,6 +60,13 @@ class DatabaseThreads final : public Database {
   void ReadLocks() override { locks_.Look(); }
   void EndWait(const branch::LockWait& wait) override { locks_.EndWait(wait); }
   std::vector<LentSession> Lent() override { return sessions_.Lent(); }
+
+  void SampleSessions(const std::vector<adapters::AppHeldBranch>& suspects) override {
+    reaper_.Sample(suspects);
+  }
+  void EndSessions(const std::vector<branch::OpenSession>& sessions) override {
+    reaper_.End(sessions);
+  }
   void Inspect(CoordinatorLink* from, uint64_t id, adapters::InspectRequest request) override {
     inspector_.Post({.from = from, .id = id, .request = std::move(request)});
   }
@@ -97,6 +105,7 @@ class DatabaseThreads final : public Database {
   FinishPool finishers_;
   Looker looker_;
   LockReader locks_;
+  SessionReaper reaper_;
   Inspector inspector_;
   QueryDesk desk_;
   GuardKeeper guard_;

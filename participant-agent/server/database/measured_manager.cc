@@ -196,6 +196,13 @@ class MeasuredFinishSession final : public adapters::FinishSession {
     return Measure(metrics_, Verb::kLockWaits, [&] { return session_->LockWaits(); });
   }
   Status EndWait(const branch::LockWait& wait) override { return session_->EndWait(wait); }
+  Result<std::vector<branch::OpenSession>> OpenSessions(
+      const std::vector<adapters::AppHeldBranch>& suspects) override {
+    return session_->OpenSessions(suspects);
+  }
+  Result<bool> EndSession(const branch::OpenSession& other) override {
+    return session_->EndSession(other);
+  }
   Result<history::Report> CheckHistory(const history::Query& query) override {
     return session_->CheckHistory(query);
   }

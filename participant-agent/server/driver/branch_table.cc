@@ -45,6 +45,7 @@ void BranchTable::Start(StartTask task, access::IdentityPtr opener) {
   LiveBranch& live = live_.at(task.gid);
   live.opener = std::move(opener);
   live.read_only = task.options.read_only;
+  task.options.deadline = live.deadline;
   live.started_with_work = !task.work.statements.empty();
   live.core.Step(WorkBegan{.prepares = task.work.prepare});
   live.session->Post(std::move(task));

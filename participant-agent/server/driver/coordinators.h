@@ -63,6 +63,7 @@ class Coordinators {
   const Peer* LeaderOf(const Gtrid& gtrid) const {
     return Leader(gtrid.group < groups_ ? gtrid.group : 0);
   }
+  uint32_t groups() const { return groups_; }
   bool IsLatestLeader(const Peer& peer) const {
     return peer.leader && binding_.IsNewest(peer.term, peer.group);
   }

@@ -69,6 +69,7 @@ MonotonicTime Driver::Round(std::vector<Event> events) {
       seats_.Tick(now, [this](uint32_t group) { return coordinators_.Leader(group) != nullptr; });
   journal_.Tend(now);
   health_.Tick(now);
+  sessions_.Tick(now);
   policy_.Tick(now);
   owners_.Tick(now);
   seats_.Flush();
@@ -120,6 +121,7 @@ void Driver::SetLeadership(const Peer& peer, const link::LeadershipNews& leaders
   policy_.OnLeader(peer);
   branches_.OnNewLeader(peer);
   recovery_.OnNewLeader(peer);
+  sessions_.OnNewLeader();
   openings_.ResendRegistrations();
   for (auto& [name, resource] : resources_.all()) {
     if (peer.group == 0) locks_.OnNewLeader(name);
@@ -170,7 +172,13 @@ void Driver::On(LinkSaid& event) {
   for (const link::FinishOrder& order : said.finishes) {
     if (latest || branches_.Find(order.gid) != nullptr) orders_.Finish(order);
   }
-  for (const link::InquiryReply& answer : said.answers) recovery_.Answered(answer, latest);
+  for (const link::InquiryReply& answer : said.answers) {
+    if (const auto order = sessions_.RollbackWithSession(answer)) {
+      orders_.Finish(*order);
+    } else {
+      recovery_.Answered(answer, latest);
+    }
+  }
   for (const Gid& gid : said.absent) recovery_.AnswerAbsent(peer, gid);
   for (const Gid& gid : said.forget) branches_.Forget(gid);
   orders_.AskVoters(peer, said.voter_asks);
@@ -180,6 +188,7 @@ void Driver::On(LinkSaid& event) {
     operators_.Query(peer, asked, policy_.enforced());
   }
   for (const link::LocksAsked& asked : said.lock_looks) locks_.Ask(asked, peer.group);
+  sessions_.Hear(said);
   for (const link::BatchPart& part : said.batch_parts) {
     if (!run_batch_) break;
     run_batch_(part, [this, link = peer.link](link::BatchPartDone done) {

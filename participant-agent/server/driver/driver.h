@@ -7,6 +7,7 @@
 #include "participant-agent/server/driver/owner_checks.h"
 #include "participant-agent/server/driver/policy_sync.h"
 #include "participant-agent/server/driver/recovery.h"
+#include "participant-agent/server/driver/session_monitor.h"
 #include "participant-agent/server/driver/snapshot_opens.h"
 #include "participant-agent/server/driver/statement_calls.h"
 #include "participant-agent/server/driver/vote_calls.h"
@@ -58,6 +59,7 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   void On(LooksDone& event) { votes_.On(event); }
   void On(FinishDone& event) { orders_.On(event); }
   void On(LocksRead& event) { locks_.On(event); }
+  void On(SessionsRead& event) { sessions_.On(event); }
   void On(BranchesMissing& event) { health_.On(event); }
   void On(InspectionDone& event) { operators_.On(event); }
   void On(ExaminationDone& event) { operators_.On(event); }
@@ -106,6 +108,7 @@ class Driver final : private VoterSeats::Branches, private BranchTable::Listener
   Orders orders_;
   Recovery recovery_;
   HealthReporter health_;
+  SessionMonitor sessions_{journal_, clock_, coordinators_, resources_, branches_, health_};
   OperatorRequests operators_;
 };
 

@@ -86,6 +86,7 @@ std::string HealthReporter::ProblemOf(const Resource& resource, const State& sta
   if (resource.full()) {
     return "the database has reached its limit of prepared branches: see assentctl in-doubt list";
   }
+  if (!state.sessions.empty()) return state.sessions;
   for (const auto& [gid, live] : branches_.all()) {
     if (live.resource == &resource && !live.core.rollback_error().empty() &&
         clock_.Now() - live.since > kStuckRollbackAge) {

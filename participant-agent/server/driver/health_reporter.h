@@ -28,12 +28,16 @@ class HealthReporter {
   // Reports the resource's problem if it has changed.
   void Update(const std::string& name);
   void RepeatTo(const Peer& peer);
+  void SetSessionProblem(const std::string& name, const std::string& problem) {
+    if (std::exchange(states_[name].sessions, problem) != problem) Update(name);
+  }
   void On(BranchesMissing& event);
 
  private:
   struct State {
     std::string reported;
-    size_t lost = 0;  // Commits of this agent that the database has lost.
+    std::string sessions;  // From SessionMonitor.
+    size_t lost = 0;       // Commits of this agent that the database has lost.
     Gtrid last_lost;
   };
 

@@ -345,6 +345,7 @@ void Openings::Enlisted(const Gid& gid, Opening& opening, Duration remaining) {
                                   .remaining = remaining,
                                   .kind = std::string(kind.name),
                                   .statements = kind.statements(gid)};
+  if (kind.tag != nullptr) enlisting.answer->statements.tag = kind.tag(remaining);
   if (opening.start.ordered) kind.order_commit(gid, &enlisting.answer->statements);
   const Resource& resource = *opening.resource;
   if (kind.require_finishable != nullptr && resource.report().has_value()) {

@@ -95,6 +95,11 @@ class Database {
   virtual void EndWait(const branch::LockWait& wait) = 0;
   virtual std::vector<LentSession> Lent() = 0;
 
+  // ---- Abandoned sessions ----
+  // SessionsRead follows, unless this kind of database has no sessions.
+  virtual void SampleSessions(const std::vector<adapters::AppHeldBranch>& /*suspects*/) {}
+  virtual void EndSessions(const std::vector<branch::OpenSession>& /*sessions*/) {}
+
   // ---- Operator requests, received through `from`: InspectionDone ----
   virtual void Inspect(CoordinatorLink* from, uint64_t id, adapters::InspectRequest request) = 0;
   // InspectionDone, with the position.

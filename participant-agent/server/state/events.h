@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -201,6 +202,13 @@ struct LocksRead {
   std::optional<std::vector<adapters::PreparedBranch>> prepared{};
 };
 
+// From the session reaper of a resource.
+struct SessionsRead {
+  std::string resource;
+  Result<std::vector<branch::OpenSession>> sessions;
+  std::map<std::string, std::string> failures{};  // Why sessions could not be ended, by id.
+};
+
 // From the watcher of a resource.
 struct ResourceProbed {
   std::string resource;
@@ -285,11 +293,12 @@ struct VotersReplied {
   std::vector<link::VoterReplied> replies;
 };
 
-using Event = std::variant<OpenAsked, ExecuteAsked, StreamAsked, EnlistAsked, VoteCalled, WorkDone,
-                           PrepareDone, RollbackDone, FinishDone, LooksDone, RoleChecked, LocksRead,
-                           ResourceProbed, ResourceUnreachable, ResourceListed, BranchesMissing,
-                           InspectionDone, ExaminationDone, QueryNews, HistoryChecked, LinkWelcomed,
-                           LinkSaid, LinkDown, JournalForced, VotersAsked, VotersReplied>;
+using Event =
+    std::variant<OpenAsked, ExecuteAsked, StreamAsked, EnlistAsked, VoteCalled, WorkDone,
+                 PrepareDone, RollbackDone, FinishDone, LooksDone, RoleChecked, LocksRead,
+                 SessionsRead, ResourceProbed, ResourceUnreachable, ResourceListed, BranchesMissing,
+                 InspectionDone, ExaminationDone, QueryNews, HistoryChecked, LinkWelcomed, LinkSaid,
+                 LinkDown, JournalForced, VotersAsked, VotersReplied>;
 using EventInbox = HelpedInbox<Event>;
 
 // The limit on queued service calls. The driver's other events are bounded by the number of

@@ -52,7 +52,7 @@ TEST_P(Silence, EachBranchBeginsWithTheTimeout) {
   for (const char* sql :
        {"EXPLAIN SELECT 1", IsPostgres() ? "RESET ALL" : "SET wait_timeout = 99", "SELECT 1"}) {
     Start(*session);
-    EXPECT_EQ(Execute(*session, ask).rows.at(0).at(0), Value(int64_t{15})) << "before " << sql;
+    EXPECT_EQ(Execute(*session, ask).rows.at(0).at(0), Value(int64_t{12})) << "before " << sql;
     CollectingSink sink;
     EXPECT_FALSE(Stream(*session, sql, sink).error);
     EXPECT_TRUE(session->Rollback());
@@ -87,7 +87,7 @@ TEST_P(Silence, PerfFreesTheLocksOfASilentAgent) {
   };
   EXPECT_FALSE(free());
   // One more heartbeat reaches the server.
-  EXPECT_TRUE(test_support::WaitUntil(seconds(22), free));
+  EXPECT_TRUE(test_support::WaitUntil(seconds(18), free));
   const auto closing = std::chrono::steady_clock::now();
   session.reset();
   EXPECT_LT(std::chrono::steady_clock::now() - closing, seconds(2));

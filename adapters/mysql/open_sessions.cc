@@ -1,0 +1,166 @@
+#include "adapters/mysql/open_sessions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "adapters/common/text.h"
+#include "adapters/common/xid.h"
+#include "adapters/mysql/detached.h"
+#include "adapters/mysql/finish.h"
+#include "adapters/mysql/kill.h"
+#include "adapters/mysql/session_timeouts.h"
+
+namespace assent::adapters::mysql {
+namespace {
+
+constexpr int kErXaDupid = 1440;
+// Per sample: suspects to look for although their sessions show no old transaction.
+constexpr size_t kUnlikelyMax = 200;
+constexpr char kUnknownSession[] = "unknown";
+
+branch::OpenSession SessionWithId(const std::string& id) {
+  return {.id = id, .command = "KILL CONNECTION " + id};
+}
+
+}  // namespace
+
+// Only on a primary: on a replica, Exists could take an XID that the applier needs.
+Result<std::vector<Gid>> SessionFinder::Prepared() {
+  auto answer = ListAndProve(connection_);
+  if (auto* error = std::get_if<SqlError>(&answer)) return WhyNotListed(*error, options_.user);
+  auto& listing = std::get<Listing>(answer);
+  if (Status primary = Proven(listing.why_not_primary); !primary.ok()) return primary;
+  std::ranges::sort(listing.gids);
+  return std::move(listing.gids);
+}
+
+Result<std::vector<Row>> SessionFinder::QueryIfPermitted(const std::string& sql) {
+  auto answer = connection_.Query(sql);
+  const auto* error = std::get_if<SqlError>(&answer);
+  if (error == nullptr) return std::get<std::vector<Row>>(std::move(answer));
+  if (error->state.starts_with("42")) return std::vector<Row>();
+  return Unavailable(TextOf(*error));
+}
+
+// trx_started is in the system's time zone.
+Result<SessionFinder::Sessions> SessionFinder::Transactions() {
+  const auto rows = QueryIfPermitted(
+      "SELECT p.id, t.trx_started, t.trx_rows_locked + t.trx_rows_modified > 0"
+      " AND IFNULL(p.db = DATABASE(), TRUE),"
+      " TIMESTAMPDIFF(SECOND, t.trx_started, CONVERT_TZ(UTC_TIMESTAMP(), '+00:00', 'SYSTEM')),"
+      " IF(p.command = 'Sleep', p.time, 0) FROM information_schema.innodb_trx t"
+      " JOIN information_schema.processlist p ON p.id = t.trx_mysql_thread_id");
+  if (!rows.ok()) return rows.status();
+  Sessions sessions;
+  for (const Row& row : *rows) {
+    branch::OpenSession one = SessionWithId(row[0].value_or(""));
+    one.transaction = row[1].value_or("");
+    one.locks_rows = row[2] == "1";
+    one.age = std::chrono::seconds(ToUnsigned(row[3].value_or("")));
+    one.idle = std::chrono::seconds(ToUnsigned(row[4].value_or("")));
+    sessions.emplace(one.id, one);
+  }
+  return sessions;
+}
+
+// The performance schema shows them by default on MySQL, but not on MariaDB.
+Result<std::map<Gid, std::string>> SessionFinder::ShownBranches() {
+  const auto rows = QueryIfPermitted(
+      "SELECT t.processlist_id, e.xid_gtrid, e.xid_bqual"
+      " FROM performance_schema.events_transactions_current e"
+      " JOIN performance_schema.threads t USING (thread_id) WHERE e.state = 'ACTIVE'"
+      " AND e.xa_state IN ('ACTIVE', 'IDLE') AND t.name NOT LIKE '%replica%'"
+      " AND t.name NOT LIKE '%slave%' AND e.xid_format_id = " +
+      std::to_string(kXidFormatId));
+  if (!rows.ok()) return rows.status();
+  std::map<Gid, std::string> shown;
+  for (const Row& row : *rows) {
+    const std::string gtrid = row[1].value_or("");
+    const std::string bqual = row[2].value_or("");
+    const auto gid = GidFromXaRecover(kXidFormatId, gtrid.size(), bqual.size(), gtrid + bqual);
+    if (gid && row[0] && IsOurs(*gid, options_.cluster, options_.resource)) shown[*gid] = *row[0];
+  }
+  return shown;
+}
+
+// XA START fails while any session has the XID. The lock keeps two agents from finding each other's
+// attempts.
+Result<bool> SessionFinder::Exists(const Gid& gid) {
+  const std::string lock = "'assent.find." + options_.resource + "'";
+  const auto taken = connection_
+                         .QueryEach({"SET SESSION " + SilenceAssignments(connection_.facts()),
+                                     "SELECT GET_LOCK(" + lock + ", 2)"})
+                         .back();
+  if (const auto* error = std::get_if<SqlError>(&taken)) return Unavailable(TextOf(*error));
+  if (std::get<std::vector<Row>>(taken).at(0)[0] != "1") {
+    return Unavailable("another agent holds the lock " + lock);
+  }
+  const std::string xid = XaLiteral(gid);
+  const std::string release = "DO RELEASE_LOCK(" + lock + ")";
+  const auto answers =
+      connection_.QueryEach({"XA START " + xid, "XA END " + xid, "XA ROLLBACK " + xid, release});
+  const auto* error = std::get_if<SqlError>(&answers.back());
+  if (error == nullptr) return false;
+  if (error->number == kErXaDupid && !connection_.Run(release)) return true;
+  connection_.MarkLost();
+  return Unavailable(TextOf(*error));
+}
+
+Result<std::vector<branch::OpenSession>> SessionFinder::Read(
+    const std::vector<AppHeldBranch>& suspects) {
+  const auto prepared = Prepared();
+  if (!prepared.ok()) return prepared.status();
+  auto sessions = Transactions();
+  if (!sessions.ok()) return sessions.status();
+  auto holders = ShownBranches();
+  if (!holders.ok()) return holders.status();
+  size_t unlikely = 0;
+  for (const AppHeldBranch& one : suspects) {
+    // A suspect is some seconds old, so it can't be a younger transaction.
+    const auto there = sessions->find(one.connection_id);
+    const bool moved_on = there != sessions->end() && there->second.age < std::chrono::seconds(3);
+    if ((moved_on || there == sessions->end()) && ++unlikely > kUnlikelyMax) continue;
+    if (!IsOurs(one.gid, options_.cluster, options_.resource) || holders->contains(one.gid))
+      continue;
+    const Result<bool> exists =
+        std::ranges::binary_search(*prepared, one.gid) ? false : Exists(one.gid);
+    if (!exists.ok()) return exists.status();
+    if (!*exists) continue;
+    const bool named =
+        !moved_on && !one.connection_id.empty() && !StartedWithin(connection_.facts(), one.age);
+    (*holders)[one.gid] = named ? one.connection_id : kUnknownSession;
+  }
+  // Any other transaction on a suspect's session is known not to be that branch.
+  for (const AppHeldBranch& one : suspects) sessions->erase(one.connection_id);
+  std::vector<branch::OpenSession> open;
+  for (const auto& [gid, id] : *holders) {
+    sessions->erase(id);
+    open.push_back(SessionWithId(id));
+    open.back().gid = gid;
+    open.back().transaction = ToString(gid);
+  }
+  for (auto& [id, session] : *sessions) open.push_back(std::move(session));
+  return open;
+}
+
+Result<bool> SessionFinder::End(const branch::OpenSession& session) {
+  const auto prepared = Prepared();
+  if (!prepared.ok()) return prepared.status();
+  if (!session.gid || std::ranges::binary_search(*prepared, *session.gid)) return false;
+  Result<bool> exists = Exists(*session.gid);
+  if (!exists.ok() || !*exists) return exists;
+  const uint64_t id = ToUnsigned(session.id);
+  const auto error = id == 0 ? SqlError{.number = kErNoSuchThread}
+                             : KillOrCallRds(connection_, KillTarget::kConnection, id);
+  if (!error) return true;
+  if (error->number == kErNoSuchThread) {
+    return FailedPrecondition("branch " + ToString(*session.gid) +
+                              " is open on a session that its application did not name; find it in "
+                              "information_schema.innodb_trx, and end it with KILL CONNECTION");
+  }
+  return Status(error->number == kErKillDenied ? Code::kPermissionDenied : Code::kUnavailable,
+                "the agent can't end session " + session.id + " (" + TextOf(*error) +
+                    "); as an administrator, run: " + session.command);
+}
+
+}  // namespace assent::adapters::mysql

@@ -1,0 +1,144 @@
+#include "participant-agent/core/abandoned_sessions.h"
+
+#include <algorithm>
+#include <set>
+
+namespace assent::agent {
+
+using branch::OpenSession;
+
+// Relates the sessions of one sample to the watched branches.
+class AbandonedSessions::Sample {
+ public:
+  Sample(MonotonicTime now, const std::map<Gid, Watched>& branches,
+         const std::vector<OpenSession>& sessions) {
+    std::set<std::string> tagged;
+    for (const OpenSession& session : sessions) {
+      if (session.tagged) tagged.insert(session.id);
+    }
+    for (const auto& [gid, one] : branches) {
+      const std::string& id = one.holder.session;
+      if (one.sampled) {
+        const Watched*& suspect = suspects_[id];
+        if (suspect == nullptr || one.last > suspect->last) suspect = &one;
+      } else if (!one.aborted && now < one.last + kGrace) {
+        MonotonicTime& oldest = open_.try_emplace(id, one.first).first->second;
+        oldest = std::min(oldest, one.first);
+        if (!tagged.contains(id)) unplaced_ = std::min(unplaced_, one.first);
+      }
+    }
+  }
+
+  // The latest of the sampled branches that name the session, or null.
+  const Watched* SuspectOn(const OpenSession& session) const {
+    const auto found = suspects_.find(session.id);
+    return found == suspects_.end() ? nullptr : found->second;
+  }
+
+  // Whether the session's transaction may be an undecided branch. A branch is registered before it
+  // begins, and the agent hears of it within kPeriod.
+  bool MayBeOpen(const OpenSession& session, MonotonicTime began) const {
+    const auto named = open_.find(session.id);
+    if (named != open_.end() && named->second <= began + kPeriod) return true;
+    return session.tagged && unplaced_ <= began + kPeriod;
+  }
+
+ private:
+  std::map<std::string, const Watched*> suspects_;
+  std::map<std::string, MonotonicTime> open_;  // The oldest undecided branch of each session.
+  // The oldest one that is not on the session that it names, as behind a pooler.
+  MonotonicTime unplaced_ = MonotonicTime::max();
+};
+
+AbandonedSessions::Watched* AbandonedSessions::Watch(MonotonicTime now, const Holder& holder) {
+  if (branches_.size() >= kBranchesMax && !branches_.contains(holder.gid)) {
+    Missed(now - kGrace, now);
+    return nullptr;
+  }
+  const MonotonicTime first = missed_ && now <= missed_->to + kPeriod ? missed_->from : now;
+  Watched& one = branches_.try_emplace(holder.gid, Watched{holder, first, now}).first->second;
+  if (one.holder.session.empty()) one.holder = holder;
+  return &one;
+}
+
+void AbandonedSessions::Open(MonotonicTime now, const Holder& holder) {
+  Watched* one = Watch(now, holder);
+  if (one == nullptr || one->aborted) return;
+  one->last = now;
+  one->sampled = false;
+}
+
+void AbandonedSessions::Aborted(MonotonicTime now, const Holder& holder) {
+  Watched* one = Watch(now, holder);
+  if (one != nullptr && !std::exchange(one->aborted, true)) one->last = now;
+}
+
+void AbandonedSessions::Confirm(const Gid& gid) {
+  const auto found = branches_.find(gid);
+  if (found != branches_.end()) found->second.aborted = true;
+}
+
+void AbandonedSessions::Missed(MonotonicTime from, MonotonicTime now) {
+  missed_ = Period{missed_ ? std::min(missed_->from, from) : from, now};
+}
+
+std::optional<std::vector<AbandonedSessions::Holder>> AbandonedSessions::Begin(MonotonicTime now) {
+  if (now < due_) return std::nullopt;
+  std::vector<Holder> suspects;
+  for (auto& [gid, one] : branches_) {
+    one.sampled = now >= one.last + kGrace;
+    if (one.sampled) suspects.push_back(one.holder);
+  }
+  if (suspects.empty() && !(missed_ && now >= missed_->to + kGrace)) return std::nullopt;
+  due_ = MonotonicTime::max();
+  return suspects;
+}
+
+AbandonedSessions::Verdict AbandonedSessions::Found(MonotonicTime now,
+                                                    const std::vector<OpenSession>& sessions) {
+  due_ = now + kPeriod;
+  const Sample sample(now, branches_, sessions);
+  const auto seen_before = std::exchange(seen_, {});
+  Verdict verdict;
+  std::set<Gid> still_held;
+  bool missed_is_open = missed_ && now < missed_->to + kIdleMax;
+  for (const OpenSession& session : sessions) {
+    const auto earlier = seen_before.find({session.id, session.transaction});
+    const MonotonicTime seen = earlier == seen_before.end() ? now : earlier->second;
+    seen_[{session.id, session.transaction}] = seen;
+    const MonotonicTime began = session.age ? now - *session.age : seen;
+    // Most branches that the server shows are healthy, and over before the next sample.
+    if (session.gid && seen == now && !branches_.contains(*session.gid)) continue;
+    const bool may_be_open = !session.gid && sample.MayBeOpen(session, began);
+    const Watched* suspect = session.gid ? Watch(now, {*session.gid}) : sample.SuspectOn(session);
+    // The session has gone on to other work.
+    if (!session.gid && suspect != nullptr && session.age && began > suspect->last + kGrace) {
+      suspect = nullptr;
+    }
+    if (suspect != nullptr && (session.gid || session.tagged)) {
+      still_held.insert(suspect->holder.gid);
+      if (may_be_open || !suspect->sampled) continue;
+      if (!suspect->aborted) {
+        verdict.inquire.push_back(suspect->holder.gid);
+      } else if (seen < now) {
+        verdict.end.push_back(session);
+      }
+      continue;
+    }
+    if (!session.age || !session.locks_rows) continue;
+    const bool predates_abort = suspect != nullptr && began < suspect->last;
+    const bool was_missed = missed_ && missed_->from <= began && began <= missed_->to;
+    if (predates_abort) still_held.insert(suspect->holder.gid);
+    missed_is_open = missed_is_open || was_missed;
+    if ((predates_abort || was_missed) && !may_be_open && session.idle >= kIdleMax) {
+      verdict.unproven.push_back(session);
+    }
+  }
+  std::erase_if(branches_, [&still_held](const auto& entry) {
+    return entry.second.sampled && !still_held.contains(entry.first);
+  });
+  if (!missed_is_open) missed_.reset();
+  return verdict;
+}
+
+}  // namespace assent::agent

@@ -1,0 +1,82 @@
+// Decides which sessions of one database hold aborted work and must be ended
+// (docs/internals/sessions.md). Pure.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/ids.h"
+#include "base/types/open_session.h"
+
+namespace assent::agent {
+
+class AbandonedSessions {
+ public:
+  // The time that an application has to roll back by itself.
+  static constexpr std::chrono::seconds kGrace{4};
+  // Between two samples of the database.
+  static constexpr std::chrono::seconds kPeriod{2};
+  // A session that may hold aborted work, without proof, is reported after this idle time.
+  static constexpr std::chrono::seconds kIdleMax{10};
+  static constexpr size_t kBranchesMax = 100'000;
+
+  struct Holder {
+    Gid gid;
+    std::string session{};  // Empty: unknown.
+    MonotonicTime named{};  // The session had this id no later than this.
+    bool app_held = false;
+  };
+  struct Verdict {
+    std::vector<branch::OpenSession> end;
+    std::vector<Gid> inquire;
+    std::vector<branch::OpenSession> unproven;
+  };
+
+  // The branch is undecided. Call it at least once a second while that lasts.
+  void Open(MonotonicTime now, const Holder& holder);
+  void Aborted(MonotonicTime now, const Holder& holder);
+  // A branch of Verdict::inquire is aborted.
+  void Confirm(const Gid& gid);
+  // Branches that began in this period may have been aborted without any of these calls.
+  void Missed(MonotonicTime from, MonotonicTime now);
+
+  // Null if the branch is not watched.
+  const Holder* HolderOf(const Gid& gid) const {
+    const auto found = branches_.find(gid);
+    return found == branches_.end() ? nullptr : &found->second.holder;
+  }
+
+  // Starts a sample if one is due, and returns the branches to look for.
+  std::optional<std::vector<Holder>> Begin(MonotonicTime now);
+  // One of these two completes the sample.
+  Verdict Found(MonotonicTime now, const std::vector<branch::OpenSession>& sessions);
+  void Failed(MonotonicTime now) { due_ = now + kPeriod; }
+
+ private:
+  struct Watched {
+    Holder holder;
+    MonotonicTime first;  // When the agent would have heard of it, had it been connected.
+    MonotonicTime last;   // The last news of it.
+    bool aborted = false;
+    bool sampled = false;  // The current sample looks for it.
+  };
+  struct Period {
+    MonotonicTime from;
+    MonotonicTime to;
+  };
+  class Sample;
+
+  Watched* Watch(MonotonicTime now, const Holder& holder);
+
+  std::map<Gid, Watched> branches_;
+  std::optional<Period> missed_;
+  // When each transaction of the last sample was first seen, by session and transaction.
+  std::map<std::pair<std::string, std::string>, MonotonicTime> seen_;
+  MonotonicTime due_{};
+};
+
+}  // namespace assent::agent
