@@ -76,7 +76,7 @@ class Session {
   async begin(branch) {
     this.gid = branch.gid;
     this.sql = branch.statements;
-    for (const statement of this.sql.begin) await this.run(statement);
+    for (const statement of [...this.sql.begin, ...this.sql.tag]) await this.run(statement);
   }
 
   async prepare() {

@@ -77,7 +77,7 @@ class Session:
 
     def begin(self, branch: Any, _remaining_ms: int) -> None:
         self.gid, self.sql = branch.gid, branch.statements
-        for statement in self.sql.begin:
+        for statement in [*self.sql.begin, *self.sql.tag]:
             self.run(statement)
 
     def prepare(self) -> None:
