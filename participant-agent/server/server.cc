@@ -125,6 +125,7 @@ Status Server::Listen(std::shared_ptr<grpc::ServerCredentials> credentials) {
                               builder);
   if (!port.ok()) return port.status();
   port_ = *std::move(port);
+  options_.advertise = AdvertisedAddress(options_, port_->number());
   auto started = rpc::StartServer(builder, options_.bare_error_details);
   if (!started.ok()) return started.status();
   grpc_ = *std::move(started);

@@ -51,7 +51,7 @@ class Server {
   Status OpenPages();
   std::vector<checkup::Check> LookAtSelf() const;
 
-  const Options options_;
+  Options options_;  // Constant once the port is bound.
   access::Guard guard_;
   EventInbox inbox_{kInboxMax};
   std::unique_ptr<Journal> journal_;  // Posts completed fsyncs to the inbox.

@@ -1,4 +1,4 @@
-// `url` and `url_env` in a [[resource]].
+// The options that hold addresses: `advertise`, and `url` and `url_env` in a [[resource]].
 #include <gmock/gmock.h>
 #include <unistd.h>
 
@@ -38,6 +38,31 @@ class UrlOptionsTest : public testing::Test {
 
   Options options_;
 };
+
+TEST_F(UrlOptionsTest, AdvertiseMustBeAnAddressForClients) {
+  const std::string resource = "[[resource]]\nname='r'\nurl='mysql://u@h/d'";
+  for (const std::string bad : {"h", "h:0", "0.0.0.0:1", "[::]:1", "unix:/a", "a b:1"}) {
+    EXPECT_THAT(Parse(resource, "advertise='" + bad + "'\n"), testing::HasSubstr("advertise"))
+        << bad;
+  }
+  ASSERT_EQ(Parse(resource, "advertise='db-1.example:9'\n"), "");
+  EXPECT_EQ(AdvertisedAddress(options_, 7), "db-1.example:9");
+}
+
+TEST_F(UrlOptionsTest, AdvertiseDefaultsToTheBoundAddress) {
+  char host[256] = {};
+  ASSERT_EQ(::gethostname(host, sizeof(host)), 0);
+  const std::string named = std::string(host) + ":7";
+  const std::pair<std::string, std::string> cases[] = {{"127.0.0.1:0", "127.0.0.1:7"},
+                                                       {"[::1]:7", "[::1]:7"},
+                                                       {"0.0.0.0:7", named},
+                                                       {"[::]:0", named},
+                                                       {"unix:/a", ""}};
+  for (const auto& [listen, advertised] : cases) {
+    options_.listen = listen;
+    EXPECT_EQ(AdvertisedAddress(options_, 7), advertised);
+  }
+}
 
 TEST_F(UrlOptionsTest, KeysSupplyOrRepeatParts) {
   ASSERT_EQ(Parse("url = 'mysql://u:secret@h/d'"), "");

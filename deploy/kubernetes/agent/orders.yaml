@@ -13,6 +13,8 @@ data:
     # All coordinator pods share a certificate with this name.
     tls_server_name = "assentd"
     listen = "0.0.0.0:7410"
+    # For clients in this namespace. The certificate must include the host name.
+    advertise = "orders-agent:7410"
     http_listen = "0.0.0.0:7412"
     tls_ca_file = "/etc/assent/tls/ca.crt"
     tls_cert_file = "/etc/assent/tls/tls.crt"

@@ -2,7 +2,9 @@
 
 #include <unistd.h>
 
+#include <cctype>
 #include <cerrno>
+#include <climits>
 #include <cstdlib>
 #include <cstring>
 #include <optional>
@@ -75,6 +77,9 @@ void AddOptions(OptionSet& set, Options* options) {
           "Listen address for clients: HOST:PORT or unix:PATH. A non-loopback address needs TLS. A "
           "Unix socket never uses TLS; protect it with directory permissions.")
       .Path();
+  set.Add("advertise", &options->advertise,
+          "Address advertised to clients, HOST:PORT. If empty, `listen` is used, with this "
+          "machine's host name in place of a wildcard. A Unix socket is not advertised.");
   AddCommonOptions(set, *options, "127.0.0.1:7413");
   set.Add("batches", &options->batches,
           "Whether to run Batch calls, with which a coordinator's callers can read and write the "
@@ -206,6 +211,23 @@ void CheckResource(const ResourceOptions& resource, size_t index, std::set<std::
   CheckReplicas(resource, where, problems);
 }
 
+bool IsWildcard(const std::string& host) {
+  return host.find_first_not_of("0.:") == std::string::npos;
+}
+
+Status CheckAdvertise(const std::string& address) {
+  if (address.empty()) return Ok();
+  if (Status form = net::CheckDialAddress("advertise", address); !form.ok()) return form;
+  const std::string host = net::SplitHostPort(address)->host;
+  constexpr size_t kHostBytesMax = 253;
+  const bool plain = std::ranges::all_of(host, [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_' || c == ':';
+  });
+  if (plain && host.size() <= kHostBytesMax && !IsWildcard(host)) return Ok();
+  return InvalidArgument("advertise is \"" + address +
+                         "\": use a host name or IP address that clients can connect to");
+}
+
 void CheckVoterOptions(const Options& options, std::vector<std::string>* problems) {
   if (options.voter_listen.empty()) {
     if (!options.voter_address.empty()) {
@@ -238,6 +260,7 @@ std::vector<std::string> ValidateOptions(const Options& options) {
   for (const std::string& coordinator : options.coordinators) {
     AddProblem(net::CheckDialAddress("coordinators: entry", coordinator), &problems);
   }
+  AddProblem(CheckAdvertise(options.advertise), &problems);
   CheckVoterOptions(options, &problems);
   if (!options.tls.empty() && options.tls.ca_file.empty()) {
     problems.push_back("tls_ca_file is empty: the agent needs it to verify the coordinators");
@@ -255,6 +278,19 @@ std::vector<std::string> ValidateOptions(const Options& options) {
     CheckResource(options.resources[i], i, &names, &problems);
   }
   return problems;
+}
+
+std::string AdvertisedAddress(const Options& options, int port) {
+  if (!options.advertise.empty()) return options.advertise;
+  const std::optional<net::HostPort> at = net::SplitHostPort(options.listen);
+  if (!at || options.listen.starts_with(net::kUnixScheme)) return "";
+  std::string host = options.listen.substr(0, options.listen.rfind(':'));  // With its brackets.
+  if (IsWildcard(at->host)) {
+    char name[HOST_NAME_MAX + 1] = {};
+    if (::gethostname(name, sizeof(name)) != 0) return "";
+    host = name;
+  }
+  return host + ":" + std::to_string(port);
 }
 
 Result<std::string> ReadPassword(const ResourceOptions& resource) {

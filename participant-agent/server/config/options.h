@@ -45,6 +45,7 @@ struct Options : CommonOptions {
   std::string agent_id;
   std::string data_dir;
   std::vector<std::string> coordinators{"127.0.0.1:7400"};
+  std::string advertise;  // Empty: derived from `listen`.
   std::string batches = "auto";
   std::string voter_listen;     // Empty: no part in three-phase commits.
   std::string voter_address;    // Empty: voter_listen.
@@ -70,6 +71,10 @@ void AddOptions(OptionSet& set, Options* options);
 
 // Returns all problems, one sentence each. Reads password and TLS files.
 std::vector<std::string> ValidateOptions(const Options& options);
+
+// The address at which clients reach an agent that has bound `port`; empty if it has no TCP
+// address.
+std::string AdvertisedAddress(const Options& options, int port);
 
 // The password of a resource, from its file (first line) or environment variable, without the line
 // terminator; empty if neither is given. Errors of ReadPrivateFile. FAILED_PRECONDITION: the

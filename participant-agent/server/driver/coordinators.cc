@@ -45,7 +45,8 @@ void Coordinators::SendHello(std::vector<link::ServedResource> served, bool chec
             .runs_batches = RunsBatches(options_),
             .recalls_votes = true,
             .isolates = true,
-            .checks_history = checks_history};
+            .checks_history = checks_history,
+            .client_address = options_.advertise};
   for (const ResourceOptions& resource : options_.resources) {
     hello_.configured.push_back(resource.name);
   }
