@@ -149,6 +149,7 @@ std::string StatusJson(const Survey& survey) {
                          {"identity", resource.identity()},
                          {"server", resource.server()},
                          {"agents", resource.agents()},
+                         {"agent_addresses", StringArray(resource.agent_addresses())},
                          {"pending_branches", resource.pending_branches()}});
     Json& troubles = resources.back()["troubles"] = Json::array();
     for (const v1::AgentTrouble& trouble : resource.troubles()) {

@@ -6,7 +6,7 @@ add_library(assent_coordinator_driver STATIC
   backup/backup_points.cc backup/backups.cc
   batches/batches.cc
   cluster/group_count.cc cluster/group_share.cc cluster/group_upkeep.cc cluster/handover.cc cluster/member_guard.cc
-  cluster/membership.cc
+  cluster/membership.cc cluster/reach_watch.cc
   driver/driver.cc driver/drivers.cc driver/group_keeper.cc driver/log_follower.cc
   history/history_commands.cc history/history_keeper.cc history/vote_checks.cc
   isolation/order_guards.cc isolation/snapshots.cc
@@ -27,7 +27,7 @@ add_library(assent_coordinator_driver STATIC
 add_library(assent::coordinator_driver ALIAS assent_coordinator_driver)
 target_link_libraries(assent_coordinator_driver
   PUBLIC assent::access assent::base assent::coordinator_core assent::metrics
-  PRIVATE assent::acts assent::adapters_common assent::warnings)
+  PRIVATE assent::acts assent::adapters_common assent::net assent::warnings)
 
 if(ASSENT_GRPC)
   # The console's page is part of the program.

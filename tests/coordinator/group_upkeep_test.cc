@@ -65,6 +65,9 @@ TEST(GroupUpkeep, LeadsAreSpreadEvenlyAndThenStay) {
 TEST(GroupUpkeep, NoLeadGoesToANodeThatIsAway) {
   EXPECT_EQ(NextMove(1, Led({1, 1, 1, 2}, 3)), (LeadMove{0, 2}));
   EXPECT_EQ(NextMove(1, Led({1, 1, 2, 2}, 3)), std::nullopt);
+  EXPECT_EQ(NextMove(1, Led({1, 1, 1, 2}), true, {3}), (LeadMove{0, 2}));
+  EXPECT_EQ(NextMove(1, Led({1, 1, 2, 2}), true, {3}), std::nullopt);
+  EXPECT_EQ(NextMove(1, Led({1, 1, 1, 2}), false, {3}), std::nullopt);
 }
 
 TEST(GroupUpkeep, NoLeadGoesToANodeThatWasRemovedFromTheFirst) {

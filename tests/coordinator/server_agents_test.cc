@@ -83,6 +83,23 @@ TEST_F(AgentsTest, ARestartedAgentIsNotLockedOutByItsSilentLink) {
   EXPECT_EQ(GetStatus().agents.size(), 1u);
 }
 
+TEST_F(AgentsTest, ValidAddressesAreListedWithDrainedAgentsLast) {
+  Boot();
+  const std::vector<std::string> addresses = {"one:1", "[::1]:2", "[::1]:2",
+                                              "",      "unix:1",  "a/b:1",
+                                              "a\n:1", "a:0",     std::string(300, 'a') + ":1"};
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    AgentHello hello = Hello("a" + std::to_string(i), i + 1);
+    hello.client_address = addresses[i];
+    EXPECT_EQ(CodeOf(*Dial(hello)), Code::kOk);
+  }
+  EXPECT_EQ(GetStatus().resources.at(0).agent_addresses,
+            (std::vector<std::string>{"one:1", "[::1]:2"}));
+  driver_->Post(DrainCall{.agent = "a0", .keep = 1min, .reply = [](const auto&) {}});
+  EXPECT_EQ(GetStatus().resources.at(0).agent_addresses,
+            (std::vector<std::string>{"[::1]:2", "one:1"}));
+}
+
 TEST_F(AgentsTest, WhatAnAgentCantServeIsShown) {
   Boot();
   AgentHello hello = Hello("a");

@@ -164,6 +164,7 @@ class StatusAdmin final : public v1::AdminService::Service {
     agent->set_connected_ms(59'000);
     agent->add_resources("orders_pg");
     v1::ResourceStatus* orders = status.add_resources();
+    orders->add_agent_addresses("db-1:7410");
     orders->set_name("orders_pg");
     orders->set_kind("postgresql");
     orders->set_identity("7300000000000000001/16384");

@@ -113,6 +113,11 @@ Status NodeNetwork::CutFromOutside(int node) {
       node, {"nft", "add", "rule", "inet", "cut", "out", "ip", "daddr", subnet_ + ".1", "drop"})});
 }
 
+Status NodeNetwork::CutNewFromOutside(int node) {
+  return RunAll({In(node, {"nft", "add", "rule", "inet", "cut", "out", "ip", "daddr",
+                           subnet_ + ".1", "tcp flags & syn == syn", "drop"})});
+}
+
 Status NodeNetwork::Heal() {
   for (int node = 1; node <= nodes_; ++node) {
     Status s = RunAll({In(node, {"nft", "flush", "chain", "inet", "cut", "out"})});

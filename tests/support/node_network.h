@@ -34,6 +34,8 @@ class NodeNetwork {
   Status Cut(int one, int other);
   // From the agents and clients, but not from the other nodes.
   Status CutFromOutside(int node);
+  // The same, for new connections only.
+  Status CutNewFromOutside(int node);
   // All that was cut; not what was unplugged.
   Status Heal();
 

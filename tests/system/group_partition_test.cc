@@ -107,6 +107,36 @@ TEST_F(GroupWithSilentAgents, ALeaderThatNoAgentReachesTransfersLeadership) {
   EXPECT_NE(Leader(), old);
 }
 
+TEST_F(GroupPartition, ALeaderThatOneAgentCannotReachTransfersLeadership) {
+  AssentdProcess* old = Leader();
+  ASSERT_NE(old, nullptr);
+  ASSERT_TRUE(Network().CutNewFromOutside(old->node_id()).ok());
+  House().mariadb_agent().Kill9();
+  ASSERT_TRUE(House().mariadb_agent().Start().ok());
+  EXPECT_TRUE(WaitUntil(3 * kHangTimeout, [&] {
+    return old->Log().find("agents of some resource") != std::string::npos;
+  }));
+  const auto commit = TheProbe().CommitOne(kHangTimeout);
+  EXPECT_TRUE(commit.ok()) << commit.status().ToString();
+  ExpectHealed();
+  EXPECT_NE(Leader(), old);
+}
+
+TEST_F(GroupWithSilentAgents, ALeaderThatNoClientReachesTransfersLeadership) {
+  AssentdProcess* old = Leader();
+  ASSERT_NE(old, nullptr);
+  ASSERT_TRUE(Network().CutNewFromOutside(old->node_id()).ok());
+  const test_support::TlsPaths tls = House().client_tls();
+  client::ClientOptions options{.endpoints = {},
+                                .tls = {tls.ca_file, tls.cert_file, tls.key_file},
+                                .begin_retry_for = 3 * kHangTimeout};
+  for (const auto& node : House().coordinators()) options.endpoints.push_back(node->endpoint());
+  const Status begun = client::Client::Connect(options).value().Begin().status();
+  EXPECT_TRUE(begun.ok()) << begun.ToString();
+  EXPECT_NE(old->Log().find("clients do not reach"), std::string::npos);
+  ExpectHealed();
+}
+
 TEST_F(GroupPartitionTiming, PerfTheMajorityCommitsWithinFiveSeconds) {
   std::chrono::milliseconds took{};
   ASSERT_NO_FATAL_FAILURE(CutOffLeader(&took, seconds(5)));

@@ -6,11 +6,9 @@
 #include <string>
 
 #include "base/rpc/caller.h"
+#include "coordinator/server/state/replies.h"
 
 namespace assent::coordinator {
-
-// The metadata by which a call names its group (admin_service.proto).
-inline constexpr char kGroupHeader[] = "assent-group";
 
 // Each value is computed only for the calls that need it.
 class Caller {

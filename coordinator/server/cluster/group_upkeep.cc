@@ -22,8 +22,10 @@ bool IsNear(const txlog::GroupProgress& group, uint64_t id) {
 
 }  // namespace
 
-std::optional<LeadMove> NextMove(uint64_t self, const GroupsSeen& groups, bool must_be_near) {
-  std::map<uint64_t, int> leads;  // By voter.
+std::optional<LeadMove> NextMove(uint64_t self, const GroupsSeen& groups, bool must_be_near,
+                                 const std::set<uint64_t>& avoided) {
+  if (!must_be_near && !avoided.empty()) return std::nullopt;  // On etcd, any node may take over.
+  std::map<uint64_t, int> leads;                               // By voter.
   for (const auto& [number, seen] : groups) {
     if (seen.group.leader == 0) return std::nullopt;  // An election is in progress.
     for (const txlog::Member& member : seen.group.members) {
@@ -40,7 +42,7 @@ std::optional<LeadMove> NextMove(uint64_t self, const GroupsSeen& groups, bool m
   for (const auto& [number, seen] : groups) {
     if (seen.group.leader != self) continue;
     for (const txlog::Member& member : seen.group.members) {
-      if (!member.voter || leads[member.id] >= fewest) continue;
+      if (!member.voter || leads[member.id] >= fewest || avoided.contains(member.id)) continue;
       // A member missing from group 0 is about to leave this group too.
       if (Find(groups.at(0).group.members, member.id) == nullptr) continue;
       if (must_be_near && !IsNear(seen, member.id)) continue;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "txlog/decision_log.h"
@@ -24,8 +25,10 @@ struct LeadMove {
 
 // The leadership that `self` should transfer, if any. To avoid oscillation, only a node that leads
 // the most groups transfers, and only to one that leads at least two fewer. `must_be_near` also
-// requires the target to be nearly caught up, which etcd does not report.
-std::optional<LeadMove> NextMove(uint64_t self, const GroupsSeen& groups, bool must_be_near = true);
+// requires the target to be nearly caught up, which etcd does not report. No leadership
+// moves to an `avoided` node.
+std::optional<LeadMove> NextMove(uint64_t self, const GroupsSeen& groups, bool must_be_near = true,
+                                 const std::set<uint64_t>& avoided = {});
 
 // Transfers for all groups that `self` leads while it knows no leader of group 0. The node may have
 // been removed from the cluster without notice, and all communication between groups passes through

@@ -1,50 +1,75 @@
 #include "coordinator/server/driver/agent_reach.h"
 
-#include <algorithm>
+#include <set>
+#include <utility>
 
 #include "base/log/log.h"
 
 namespace assent::coordinator {
-namespace {
-
-// An agent that is starting, or has lost a link, connects to every node within this time.
-constexpr uint64_t kReachSeconds = 5;
-
-}  // namespace
 
 void AgentReach::Look() {
-  for (Driver* driver : drivers_.all()) {
-    const auto alone = [&metrics = driver->metrics()] {
-      return metrics.leading.value() == 1 && metrics.agents.value() == 0;
-    };
-    uint64_t& looks = looks_alone_[driver];
-    looks = alone() ? looks + 1 : 0;
-    if (looks == 0 || looks % kReachSeconds != 0) continue;
-    const uint64_t to = BestReached(*driver);
-    if (to == 0 || !alone()) continue;
-    LogWarning("lead_given_up", {{"to", to}, {"reason", "no agent reaches this node"}});
-    driver->TryPost(TransferCall{.to = settings_.names_successor ? to : 0,
-                                 .drain = std::chrono::seconds(1),
-                                 .reply = [](const Answer<MembershipAnswer>&) {}});
+  Channels channels;
+  std::set<uint64_t> unreached;
+  for (uint32_t group = 0; group < drivers_.count(); ++group) {
+    ReachWatch& watch = watches_.try_emplace(group, settings_.node_id).first->second;
+    const std::optional<ReachTransfer> transfer = watch.Step(Sample(group, watch, &channels));
+    unreached.merge(watch.Unreached());
+    if (!transfer) continue;
+    const char* reason = transfer->cause == ReachTransfer::Cause::kAgents
+                             ? "the agents of some resource do not reach this node"
+                             : "clients do not reach this node";
+    LogWarning("lead_given_up", {{"group", group}, {"to", transfer->to}, {"reason", reason}});
+    drivers_.Find(group)->TryPost(TransferCall{.to = settings_.names_successor ? transfer->to : 0,
+                                               .drain = std::chrono::seconds(1),
+                                               .reply = [](const Answer<MembershipAnswer>&) {}});
   }
+  drivers_.SetUnreached(std::move(unreached));
 }
 
-uint64_t AgentReach::BestReached(Driver& driver) const {
-  const auto progress = MembersOfGroup(driver);
-  if (!progress) return 0;
-  uint64_t best = 0;
-  ptrdiff_t most = 0;
+ReachSample AgentReach::Sample(uint32_t group, const ReachWatch& watch, Channels* channels) const {
+  Driver& driver = *drivers_.Find(group);
+  // A follower's samples serve only the balancing of groups.
+  if (drivers_.count() == 1 && driver.metrics().leading.value() == 0) return {};
+  const auto progress = ProgressOfGroup(driver);
+  if (!progress || progress->group.members.size() < 2) return {};
+  ReachSample sample{.leader = progress->group.leader,
+                     .own = {.redirected_calls = driver.metrics().redirected_calls.value()}};
+  if (!watch.NeedsVoters(sample.leader)) return sample;
   for (const txlog::Member& member : progress->group.members) {
     if (!member.voter || member.id == settings_.node_id) continue;
-    const auto status = StatusOfMember(settings_.dialer, member);
-    if (!status.ok()) continue;
-    const ptrdiff_t agents = std::ranges::count_if(status->agents(), [](const auto& agent) {
-      return agent.connected_ms() >= kReachSeconds * 1'000;
-    });
-    if (agents > most) best = member.id;
-    most = std::max(most, agents);
+    if (auto reach = ReachOf(member, group, channels)) sample.voters[member.id] = *std::move(reach);
   }
-  return best;
+  // This node comes last, so that a client or agent seen elsewhere has had time to arrive here.
+  const auto own = StatusOfGroup(driver);
+  if (!own) return {};
+  for (const AgentStatusView& agent : own->agents) {
+    sample.own.resources.insert(agent.resources.begin(), agent.resources.end());
+  }
+  for (const Driver* each : drivers_.all())
+    sample.client_calls += each->metrics().client_calls.value();
+  return sample;
+}
+
+std::optional<NodeReach> AgentReach::ReachOf(const txlog::Member& member, uint32_t group,
+                                             Channels* channels) const {
+  const auto [entry, is_new] = channels->try_emplace(member.id);
+  std::shared_ptr<grpc::Channel>& channel = entry->second;
+  if (is_new) {
+    if (const Result<DialNode> dial = settings_.dialer(); dial.ok())
+      channel = (*dial)(member.address);
+  }
+  if (channel == nullptr) return std::nullopt;
+  const auto status = StatusOfMember(channel, member, group);
+  if (!status.ok()) {
+    channel.reset();
+    return std::nullopt;
+  }
+  NodeReach reach{.redirected_calls = status->redirected_calls(),
+                  .uptime = std::chrono::milliseconds(status->uptime_ms())};
+  for (const v1::AgentStatus& agent : status->agents()) {
+    reach.resources.insert(agent.resources().begin(), agent.resources().end());
+  }
+  return reach;
 }
 
 }  // namespace assent::coordinator

@@ -1,9 +1,11 @@
-// Transfers the leadership of a group that no agent reaches to a node that agents do reach.
+// Samples which nodes agents and clients reach, and transfers leadership as cluster/reach_watch.h
+// decides.
 #pragma once
 
 #include <map>
 
 #include "base/metrics/sampler.h"
+#include "coordinator/server/cluster/reach_watch.h"
 #include "coordinator/server/driver/drivers.h"
 #include "coordinator/server/driver/member_queries.h"
 
@@ -19,18 +21,22 @@ class AgentReach {
   };
 
   // `drivers` must outlive this object.
-  AgentReach(const Drivers& drivers, Settings settings)
+  AgentReach(Drivers& drivers, Settings settings)
       : drivers_(drivers), settings_(std::move(settings)) {}
 
  private:
-  void Look();
-  // The voter with the most agents; 0 if no other has any.
-  uint64_t BestReached(Driver& driver) const;
+  // The connections of one round, by node. Null: the node has failed to answer.
+  using Channels = std::map<uint64_t, std::shared_ptr<grpc::Channel>>;
 
-  const Drivers& drivers_;
+  void Look();
+  ReachSample Sample(uint32_t group, const ReachWatch& watch, Channels* channels) const;
+  std::optional<NodeReach> ReachOf(const txlog::Member& member, uint32_t group,
+                                   Channels* channels) const;
+
+  Drivers& drivers_;
   const Settings settings_;
-  std::map<const Driver*, uint64_t> looks_alone_;
-  metrics::Sampler sampler_{[this] { Look(); }, std::chrono::seconds(1)};
+  std::map<uint32_t, ReachWatch> watches_;  // By group.
+  metrics::Sampler sampler_{[this] { Look(); }, kReachRound};
 };
 
 }  // namespace assent::coordinator

@@ -12,6 +12,23 @@ namespace {
 // How long the loop may sleep when no timer is set.
 constexpr std::chrono::hours kIdle{1};
 
+template <typename... Calls>
+bool IsOneOf(const DriverEvent& event) {
+  return (std::holds_alternative<Calls>(event) || ...);
+}
+
+// Counts the calls that a client repeats at the leader; see cluster/reach_watch.h.
+void CountClientCall(const DriverEvent& event, DriverMetrics& metrics) {
+  if (!IsOneOf<BeginCall, BatchCall, CommitCall, RollbackCall, StartJoinCall, FinishJoinCall,
+               AcquireLockCall, ReleaseLockCall, RenewLeaseCall, CheckLockCall, WatchLockCall>(
+          event))
+    return;
+  metrics.client_calls.Add();
+  // A follower may answer these two from its own log.
+  if (metrics.following.value() != 0 && !IsOneOf<CommitCall, RollbackCall>(event))
+    metrics.redirected_calls.Add();
+}
+
 }  // namespace
 
 Driver::Driver(const Limits& limits, const Clock& clock, const Codec& codec,
@@ -59,6 +76,7 @@ void Driver::HandleEach(std::vector<DriverEvent>& events) {
 
   for (DriverEvent& event : events) {
     if (dead_) return;
+    CountClientCall(event, metrics_);
     std::visit(
         [this](auto& e) {
           if constexpr (requires { e.permit; }) {

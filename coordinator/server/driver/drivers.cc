@@ -149,6 +149,16 @@ void Drivers::Add(uint32_t group, Driver& driver) {
   drivers_.at(group).store(&driver, std::memory_order_release);
 }
 
+void Drivers::SetUnreached(std::set<uint64_t> nodes) {
+  MutexLock lock(mutex_);
+  unreached_ = std::move(nodes);
+}
+
+std::set<uint64_t> Drivers::Unreached() {
+  MutexLock lock(mutex_);
+  return unreached_;
+}
+
 void Drivers::Came(uint64_t connection, uint64_t client) {
   MutexLock lock(mutex_);
   clients_.emplace(connection, client);

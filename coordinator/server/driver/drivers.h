@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,6 +61,10 @@ class Drivers final : public OtherGroups {
   void Came(uint64_t connection, uint64_t client) EXCLUDES(mutex_);
   void Went(uint64_t connection) EXCLUDES(mutex_);
 
+  // The nodes that agents or clients seem unable to reach. Balancing gives them no leadership.
+  void SetUnreached(std::set<uint64_t> nodes) EXCLUDES(mutex_);
+  std::set<uint64_t> Unreached() EXCLUDES(mutex_);
+
   // OtherGroups.
   void Pass(const NoteHeard& heard) override;
   const LeftKeys* KeysLeftIn(uint32_t group) const override;
@@ -72,6 +77,7 @@ class Drivers final : public OtherGroups {
   std::atomic<uint32_t> count_ = 1;
   std::atomic<uint32_t> open_ = 1;
   Mutex mutex_;
+  std::set<uint64_t> unreached_ GUARDED_BY(mutex_);
   std::map<uint64_t, uint64_t> clients_ GUARDED_BY(mutex_);  // By connection.
   std::atomic<uint32_t> turn_ = 0;                           // The group whose turn it is.
 };

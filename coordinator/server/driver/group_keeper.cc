@@ -76,7 +76,8 @@ void GroupKeeper::SpreadLeads(const GroupsSeen& groups) {
     --rest_;
     return;
   }
-  const std::optional<LeadMove> move = NextMove(node_id_, groups, members_ == Members::kOwn);
+  const std::optional<LeadMove> move =
+      NextMove(node_id_, groups, members_ == Members::kOwn, drivers_.Unreached());
   calm_ = move ? 0 : std::min(calm_ + 1, kCalm);
   if (calm_ == kCalm) {
     moves_ = 0;

@@ -17,5 +17,11 @@ std::optional<txlog::GroupProgress> MembersOfGroup(Driver& driver);
 
 // The member's own view of group 0.
 Result<v1::GetStatusReply> StatusOfMember(const MemberDialer& dialer, const txlog::Member& member);
+Result<v1::GetStatusReply> StatusOfMember(const std::shared_ptr<grpc::Channel>& channel,
+                                          const txlog::Member& member, uint32_t group);
+
+// This node's own view, which may be incomplete. Nullopt if the driver does not answer.
+std::optional<txlog::GroupProgress> ProgressOfGroup(Driver& driver);
+std::optional<StatusAnswer> StatusOfGroup(Driver& driver);
 
 }  // namespace assent::coordinator

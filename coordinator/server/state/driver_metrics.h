@@ -65,10 +65,12 @@ struct DriverMetrics {
 
   // ---- The node
   metrics::Gauge term;
-  metrics::Gauge leading;         // 1: it leads, and has applied its own term's entry.
-  metrics::Gauge begins;          // 1: leading and accepting transactions. Not exposed.
-  metrics::Gauge leader_reading;  // 1: leader, but still reading the log.
-  metrics::Gauge following;       // 1: follower with a known leader.
+  metrics::Gauge leading;             // 1: it leads, and has applied its own term's entry.
+  metrics::Gauge begins;              // 1: leading and accepting transactions. Not exposed.
+  metrics::Gauge leader_reading;      // 1: leader, but still reading the log.
+  metrics::Gauge following;           // 1: follower with a known leader.
+  metrics::Counter client_calls;      // Those that only a leader serves. Not exposed.
+  metrics::Counter redirected_calls;  // Of client_calls, those referred to a known leader.
   metrics::Gauge agents;
   metrics::GaugesByLabel agents_of;  // Connected agents, by resource.
   std::array<metrics::Counter, 1 + static_cast<size_t>(Code::kUnauthenticated)> agents_refused;

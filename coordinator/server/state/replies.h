@@ -21,6 +21,9 @@ using Answer = std::variant<T, Refusal>;
 template <typename T>
 using Reply = std::function<void(Answer<T>)>;
 
+// The metadata by which a call names its group (admin_service.proto).
+inline constexpr char kGroupHeader[] = "assent-group";
+
 // The group that serves a call without a gtrid. A call declares it as `kScope`.
 enum class Scope : uint8_t {
   kNamedGroup,  // The default: the group that the caller names, or else group 0.

@@ -56,6 +56,7 @@ void Fill(const StatusAnswer& from, v1::GetStatusReply* to) {
     for (const AgentTroubleView& trouble : resource.refused)
       FillTrouble(trouble, one->add_refused());
     for (const std::string& agent : resource.standby_agents) one->add_standby_agents(agent);
+    for (const std::string& address : resource.agent_addresses) one->add_agent_addresses(address);
     one->set_generation(resource.generation);
     one->set_loss(resource.loss);
     one->set_loss_proven(resource.loss_proven);
@@ -68,6 +69,7 @@ void Fill(const StatusAnswer& from, v1::GetStatusReply* to) {
   to->set_catalog_incomplete(from.catalog_incomplete);
   to->set_catalog_awaits_upgrade(from.catalog_awaits_upgrade);
   to->set_last_backup_ms(from.last_backup_ms);
+  to->set_redirected_calls(from.redirected_calls);
   if (from.groups > 1) to->set_groups(from.groups);
 }
 

@@ -1,12 +1,14 @@
 #include "coordinator/server/status/group_status.h"
 
+#include <algorithm>
+#include <cctype>
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include <algorithm>
+#include "base/net/address.h"
 
 namespace assent::coordinator {
 namespace {
@@ -70,6 +72,38 @@ void NoteServers(const Node& node, const AgentRegistry::Link& link,
     (*resources)[name].troubles.push_back({agent, problem});
 }
 
+// Clients pass the address to gRPC, which would also accept a URI or a local socket.
+bool IsTcpAddress(const std::string& address) {
+  constexpr size_t kAddressBytesMax = 259;  // A DNS name and a port.
+  const auto plain = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+           std::string_view(".-_:[]").find(c) != std::string_view::npos;
+  };
+  return address.size() <= kAddressBytesMax && std::ranges::all_of(address, plain) &&
+         !address.starts_with(net::kUnixScheme) && !address.starts_with("unix-abstract:") &&
+         net::CheckDialAddress("client_address", address).ok();
+}
+
+std::vector<std::string> AgentAddresses(const Node& node, const std::string& resource) {
+  constexpr size_t kAddressesMax = 16;
+  std::vector<std::string> addresses;
+  for (const bool first : {true, false}) {
+    for (const LinkId id : node.agents().AnnouncingLinks(resource)) {
+      const AgentRegistry::Link& link = node.agents().links().at(id);
+      const Standing standing = link.StandingOf(resource);
+      const bool takes_branches =
+          standing == Standing::kServing && !node.agents().IsDrained(link, node.now());
+      if (standing == Standing::kRefused || takes_branches != first) continue;
+      const std::string& address = link.hello.client_address;
+      if (addresses.size() < kAddressesMax && IsTcpAddress(address) &&
+          std::ranges::count(addresses, address) == 0) {
+        addresses.push_back(address);
+      }
+    }
+  }
+  return addresses;
+}
+
 std::vector<ResourceStatusView> ResourceStatuses(const Node& node,
                                                  const LiveTransactions& undecided,
                                                  const FinishingTransactions& decided) {
@@ -77,6 +111,7 @@ std::vector<ResourceStatusView> ResourceStatuses(const Node& node,
   for (const auto& [name, entry] : node.Resources()) {
     ResourceStatusView& resource = resources[name];
     resource.agents = node.agents().AgentsOf(name);
+    resource.agent_addresses = AgentAddresses(node, name);
     resource.kind = entry.kind;
     resource.identity = entry.identity;
     resource.server = entry.server;
@@ -125,7 +160,8 @@ StatusAnswer GroupStatus(const Node& node, const LiveTransactions& undecided,
       .groups = node.table().groups(),
       .catalog_incomplete = node.WhyCatalogIncomplete(),
       .catalog_awaits_upgrade = node.WhyCatalogIncomplete().ends_with(kCatalogNotStored),
-      .last_backup_ms = node.table().state().maintenance.last_backup_ms};
+      .last_backup_ms = node.table().state().maintenance.last_backup_ms,
+      .redirected_calls = node.metrics().redirected_calls.value()};
   if (const std::optional<GroupStart>& group = node.table().group()) {
     answer.cluster = group->cluster;
     answer.cluster_uuid = group->cluster_uuid;

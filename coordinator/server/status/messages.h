@@ -43,6 +43,7 @@ struct ResourceStatusView {
   std::string loss{};
   bool loss_proven = false;
   std::string unchecked{};
+  std::vector<std::string> agent_addresses{};
 };
 struct StatusAnswer {
   std::string cluster;
@@ -62,6 +63,7 @@ struct StatusAnswer {
   std::string catalog_incomplete{};
   bool catalog_awaits_upgrade = false;
   uint64_t last_backup_ms = 0;
+  uint64_t redirected_calls = 0;
 };
 struct StatusCall {
   Reply<StatusAnswer> reply;
