@@ -28,11 +28,12 @@ class Agent {
   // TLS file can't be read; the message names it.
   static Result<Agent> Connect(AgentOptions options);
 
-  // AgentOptions::endpoint.
+  // AgentOptions::endpoint; empty for Client::Agents.
   const std::string& endpoint() const;
 
  private:
   friend class AppBranch;
+  friend class Client;
   friend class Transaction;
   friend class internal::Connector;
   explicit Agent(std::shared_ptr<internal::AgentSet> impl) : impl_(std::move(impl)) {}

@@ -47,6 +47,13 @@ struct AgentOptions {
   std::vector<std::string> others;
 };
 
+// For Client::Agents.
+struct LearnedAgentOptions {
+  // Unset: the files of ClientOptions::tls. Each agent's certificate must then name its host.
+  std::optional<TlsOptions> tls = {};
+  std::chrono::milliseconds retry_for{5'000};  // As in AgentOptions.
+};
+
 // A branch that Begin registers: saves the round trip that Open or Enlist costs between agent and
 // coordinator. It belongs to the transaction from then on: Commit can only succeed if it was worked
 // in.

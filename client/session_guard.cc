@@ -26,6 +26,7 @@ BranchCause CauseOfMysqlNumber(int number) {
     case 1614:  // ER_XA_RBDEADLOCK
       return BranchCause::kDeadlock;
     case 1020:  // ER_CHECKREAD
+    case 1412:  // ER_TABLE_DEF_CHANGED
       return BranchCause::kSerialization;
     case 1205:  // ER_LOCK_WAIT_TIMEOUT
     case 3572:  // ER_LOCK_NOWAIT

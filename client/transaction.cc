@@ -43,7 +43,18 @@ Result<Agent> internal::Connector::ConnectAgent(AgentOptions options,
   return Agent(std::make_shared<internal::AgentSet>(std::move(members)));
 }
 
-const std::string& Agent::endpoint() const { return impl_->first().options().endpoint; }
+Result<Agent> Client::Agents(const LearnedAgentOptions& options) const {
+  if (internal::Forked()) return internal::ForkError();
+  TlsOptions tls = options.tls.value_or(impl_->options().tls);
+  if (!options.tls) tls.server_name.clear();  // That is the coordinators' name.
+  auto credentials = internal::MakeCredentials(tls);
+  if (!credentials.ok()) return credentials.status();
+  AgentOptions each{.endpoint = "", .tls = std::move(tls), .retry_for = options.retry_for};
+  return Agent(std::make_shared<internal::AgentSet>(
+      std::make_unique<internal::AgentDirectory>(impl_, std::move(each), *std::move(credentials))));
+}
+
+const std::string& Agent::endpoint() const { return impl_->options().endpoint; }
 
 WorkResult<std::vector<ResultSet>> Branch::Run(std::vector<Statement> statements) {
   return RunTracked(*impl_, statements, /*last=*/false);

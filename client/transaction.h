@@ -183,6 +183,14 @@ class Client {
   // a TLS file can't be read; the message names it.
   static Result<Client> Connect(ClientOptions options);
 
+  // An Agent for every resource. It asks the coordinators for a resource's agents on first use, and
+  // again when none of them can serve. Keep it, as it holds the connections. Its calls can also
+  // fail with:
+  //   NOT_FOUND         the coordinators do not know the resource.
+  //   UNAVAILABLE       none of its agents is connected, or no coordinator answered.
+  //   INVALID_ARGUMENT  its agents advertise no address; use Agent::Connect.
+  Result<Agent> Agents(const LearnedAgentOptions& options = {}) const;
+
   // Begins a transaction, and the sessions among its BeginOptions::branches. Repeated while no
   // coordinator answers or one is at a limit, for ClientOptions::begin_retry_for, no sooner than
   // the coordinator asks. Errors:

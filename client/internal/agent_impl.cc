@@ -42,17 +42,17 @@ Status AgentImpl::CheckSize(const std::string& doing, size_t bytes) const {
                          "; send it in parts");
 }
 
-bool AgentImpl::TryAgain(const Failure& failure, Deadline deadline, Tries* tries) const {
-  if (!failure.answered) tries->unclear = true;
+bool AgentImpl::Tries::Again(const Failure& failure, Deadline deadline, milliseconds retry_for,
+                             ClientClock& clock) {
+  if (!failure.answered) unclear = true;
   if (!IsPassing(failure)) return false;
-  auto now = clock_->Now();
-  if (!tries->give_up_at) {
-    tries->give_up_at =
-        now + std::min<Duration>(options_.retry_for, deadline.FromNow() + kDeadlineSlack);
+  auto now = clock.Now();
+  if (!give_up_at) {
+    give_up_at = now + std::min<Duration>(retry_for, deadline.FromNow() + kDeadlineSlack);
   }
-  milliseconds delay = tries->backoff.Next(failure.retry_delay);
-  if (now + delay >= *tries->give_up_at) return false;
-  clock_->Sleep(delay);
+  milliseconds delay = backoff.Next(failure.retry_delay);
+  if (now + delay >= *give_up_at) return false;
+  clock.Sleep(delay);
   return true;
 }
 

@@ -112,9 +112,14 @@ class AgentImpl {
     bool unclear = false;  // Some try may have had its effect.
     std::optional<MonotonicTime> give_up_at;
     Backoff backoff;
+
+    // True: waited, try again.
+    bool Again(const Failure& failure, Deadline deadline, milliseconds retry_for,
+               ClientClock& clock);
   };
-  // True: waited, try again.
-  bool TryAgain(const Failure& failure, Deadline deadline, Tries* tries) const;
+  bool TryAgain(const Failure& failure, Deadline deadline, Tries* tries) const {
+    return tries->Again(failure, deadline, options_.retry_for, *clock_);
+  }
 
  private:
   const AgentOptions options_;

@@ -24,6 +24,16 @@ bool IsDialled(AgentImpl& agent) {
          rpc::IsDialled(*agent.ByGrpc()->channel, agent.clock().RealTimeout(kConnectWithin));
 }
 
+AgentChoice::Member FirstDialled(AgentChoice& choice, const std::string& resource) {
+  const std::vector<AgentChoice::Member>& members = choice.members();
+  if (members.size() == 1) return members.front();
+  for (const size_t at : choice.Candidates(resource)) {
+    if (IsDialled(*members[at])) return members[at];
+    choice.Avoid(resource, *members[at], Refusal::kNeverSent);
+  }
+  return members.front();
+}
+
 // The highest refusal, with the messages of all.
 Refused Summarize(const RefusedBy& refused) {
   const auto highest =
@@ -48,17 +58,31 @@ void PollUnreachable(const RefusedBy& refused) {
 
 }  // namespace
 
-AgentSet::Member AgentSet::Choose(const std::string& resource) {
-  const std::vector<Member>& members = choice_.members();
-  if (members.size() == 1) return members.front();
-  for (const size_t at : choice_.Candidates(resource)) {
-    if (IsDialled(*members[at])) return members[at];
-    choice_.Avoid(resource, *members[at], Refusal::kNeverSent);
+std::optional<Failure> AgentSet::Locate(FirstCall& call, AgentImpl::Tries* tries) {
+  for (;;) {
+    AgentDirectory::Entry found =
+        directory_ ? directory_->Find(call.resource, call.deadline) : configured_;
+    if (found.ok()) {
+      call.choice = *std::move(found);
+      return std::nullopt;
+    }
+    Failure failure{.status = {found.status().code(), call.doing + ": " + found.status().message()},
+                    .answered = true};
+    if (failure.status.code() == Code::kNotFound) failure.reason = v1::REASON_UNKNOWN_RESOURCE;
+    if (!tries->Again(failure, call.deadline, options().retry_for, directory_->clock()))
+      return failure;
   }
-  return members.front();
 }
 
-std::optional<Failure> AgentSet::Search(FirstCall& call, bool names_gid,
+std::optional<WorkFailure> AgentSet::Choose(FirstCall& call) {
+  AgentImpl::Tries tries;
+  if (auto failure = Locate(call, &tries))
+    return Read({.last = *std::move(failure)}, options().retry_for);
+  call.agent = FirstDialled(*call.choice, call.resource);
+  return std::nullopt;
+}
+
+std::optional<Failure> AgentSet::Search(FirstCall& call, bool names_gid, AgentImpl::Tries* tries,
                                         const std::function<grpc::Status(AgentImpl&)>& attempt) {
   RefusedBy refused;
   const auto is_refused = [&] {
@@ -68,13 +92,13 @@ std::optional<Failure> AgentSet::Search(FirstCall& call, bool names_gid,
         call.tried.value_or(grpc::Status(grpc::UNAVAILABLE, "no connection within the timeout"));
     refused[call.agent.get()] = {
         why, ToFailure(answer, call.doing + " at agent " + call.agent->options().endpoint)};
-    choice_.Avoid(call.resource, *call.agent, why);
+    call.choice->Avoid(call.resource, *call.agent, why);
     return true;
   };
   if (call.tried && !is_refused()) return std::nullopt;
-  for (AgentImpl::Tries tries;;) {
-    for (const size_t at : choice_.Candidates(call.resource)) {
-      call.agent = choice_.members()[at];
+  for (;;) {
+    for (const size_t at : call.choice->Candidates(call.resource)) {
+      call.agent = call.choice->members()[at];
       const auto last = refused.find(call.agent.get());
       if (last != refused.end() && last->second.why == Refusal::kUnknownResource) continue;
       call.tried.reset();
@@ -82,7 +106,15 @@ std::optional<Failure> AgentSet::Search(FirstCall& call, bool names_gid,
       if (!is_refused()) return std::nullopt;
     }
     const Refused highest = Summarize(refused);
-    if (!IsTransient(highest.why) || !first().TryAgain(highest.failure, call.deadline, &tries))
+    if (directory_ && call.deadline.Remaining() > milliseconds(0)) {
+      const AgentDirectory::Entry fresh = directory_->Refresh(call.resource, call.deadline);
+      if (!fresh.ok() || *fresh != call.choice) {
+        refused.clear();
+        if (auto failure = Locate(call, tries)) return failure;
+        continue;
+      }
+    }
+    if (!IsTransient(highest.why) || !call.agent->TryAgain(highest.failure, call.deadline, tries))
       return highest.failure;
     PollUnreachable(refused);
   }
@@ -90,13 +122,13 @@ std::optional<Failure> AgentSet::Search(FirstCall& call, bool names_gid,
 
 bool AgentSet::Note(const FirstCall& call, const grpc::Status& answer) {
   if (answer.ok()) {
-    choice_.Prefer(call.resource, *call.agent);
+    call.choice->Prefer(call.resource, *call.agent);
     return false;
   }
   const Failure failure = ToFailure(answer, "");
   const bool unclear = !failure.answered || IsPassing(failure);
   if (unclear || failure.status.code() == Code::kAborted)
-    choice_.Avoid(call.resource, *call.agent, Refusal::kNone);
+    call.choice->Avoid(call.resource, *call.agent, Refusal::kNone);
   return unclear;
 }
 

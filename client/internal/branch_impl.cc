@@ -284,23 +284,29 @@ WorkResult<std::vector<std::shared_ptr<BranchImpl>>> OpenBranches(
   for (const BranchToOpen& branch : wanted) {
     if (auto error = WhyNotOpen(*transaction, branch)) return *std::move(error);
   }
+  std::vector<FirstCall> firsts;
+  for (const BranchToOpen& branch : wanted) {
+    firsts.push_back({.doing = Doing(*transaction, branch),
+                      .resource = branch.resource,
+                      .deadline = transaction->deadline()});
+    if (auto failure = branch.agents->Choose(firsts.back())) {
+      return FinishOpen(transaction, branch, nullptr, {}, {}, std::move(failure)).error();
+    }
+  }
   std::optional<grpc::CompletionQueue> queue;  // Outlives the calls.
   std::vector<std::unique_ptr<OpenCall>> calls;
-  for (const BranchToOpen& branch : wanted) {
+  for (size_t i = 0; i < wanted.size(); ++i) {
     OpenCall& call = *calls.emplace_back(std::make_unique<OpenCall>());
-    call.agent = branch.agents->Choose(branch.resource);
-    WriteOpen(*transaction, branch, &call.request);
+    call.agent = firsts[i].agent;
+    WriteOpen(*transaction, wanted[i], &call.request);
   }
   TryAll(calls, queue, transaction->deadline());
   // What has to be repeated is repeated one after the other.
   std::optional<WorkError> failed;
   for (size_t i = 0; i < calls.size(); ++i) {
     OpenCall& call = *calls[i];
-    FirstCall first{.doing = Doing(*transaction, wanted[i]),
-                    .resource = wanted[i].resource,
-                    .deadline = transaction->deadline(),
-                    .agent = call.agent,
-                    .tried = call.status};
+    FirstCall& first = firsts[i];
+    first.tried = call.status;
     auto failure = wanted[i].agents->Work(first, &AgentImpl::Stub::Open, call.request, &call.reply);
     auto branch = FinishOpen(transaction, wanted[i], first.agent, call.request, call.reply,
                              std::move(failure));

@@ -261,6 +261,18 @@ grpc::Status Coordinators::Ask(const Node& node, Method<v1::AskRequest, v1::AskR
   return v1::AdminService::NewStub(node.channel)->Ask(&context, request, reply);
 }
 
+// Agents connect to every node, so a follower can list them too, unless it is starting or cut off.
+grpc::Status Coordinators::Ask(const Node& node, Method<v1::GetStatusRequest, v1::GetStatusReply>,
+                               const v1::GetStatusRequest& request, v1::GetStatusReply* reply,
+                               milliseconds wait, std::string*) {
+  grpc::ClientContext context;
+  context.set_deadline(GrpcDeadline(wait));
+  grpc::Status status =
+      v1::AdminService::NewStub(node.channel)->GetStatus(&context, request, reply);
+  if (!status.ok() || reply->leader() || !reply->agents().empty()) return status;
+  return {grpc::StatusCode::UNAVAILABLE, "no agent is connected to this coordinator"};
+}
+
 // A batch without a key can't be resent, so it goes only to a connected node, and has all of its
 // timeout.
 grpc::Status Coordinators::Ask(const Node& node, Method<v1::BatchRequest, v1::BatchReply>,

@@ -94,6 +94,7 @@ inline Group GroupOf(const v1::StartJoinRequest& request) { return GroupOf(reque
 inline Group GroupOf(const v1::FinishJoinRequest& request) { return GroupOf(request.gtrid()); }
 inline Group GroupOf(const v1::BatchRequest&) { return std::nullopt; }
 inline Group GroupOf(const v1::AskRequest&) { return 0; }
+inline Group GroupOf(const v1::GetStatusRequest&) { return 0; }
 // Named locks are those of the first.
 inline Group GroupOf(const v1::AcquireLockRequest&) { return 0; }
 inline Group GroupOf(const v1::ReleaseLockRequest&) { return 0; }
@@ -157,6 +158,7 @@ class Coordinators {
 
   const ClientOptions& options() const { return options_; }
   ClientClock& clock() const { return *clock_; }
+  const std::shared_ptr<ClientClock>& shared_clock() const { return clock_; }
   size_t node_count() EXCLUDES(mutex_);
 
  private:
@@ -196,6 +198,9 @@ class Coordinators {
   static grpc::Status Ask(const Node& node, Method<v1::AskRequest, v1::AskReply>,
                           const v1::AskRequest& request, v1::AskReply* reply, milliseconds wait,
                           std::string*);
+  static grpc::Status Ask(const Node& node, Method<v1::GetStatusRequest, v1::GetStatusReply>,
+                          const v1::GetStatusRequest& request, v1::GetStatusReply* reply,
+                          milliseconds wait, std::string*);
   grpc::Status Ask(const Node& node, Method<v1::BatchRequest, v1::BatchReply>,
                    const v1::BatchRequest& request, v1::BatchReply* reply, milliseconds wait,
                    std::string*);

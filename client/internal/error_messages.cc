@@ -17,6 +17,7 @@ BranchCause TransientCauseIn(std::string_view message) {
       {"deadlock detected", BranchCause::kDeadlock},
       {"Deadlock found when trying to get lock", BranchCause::kDeadlock},
       {"could not serialize access", BranchCause::kSerialization},
+      {"Table definition has changed", BranchCause::kSerialization},
       {"canceling statement due to lock timeout", BranchCause::kLockTimeout},
       {"Lock wait timeout exceeded", BranchCause::kLockTimeout},
       {"server closed the connection unexpectedly", BranchCause::kConnectionLost},

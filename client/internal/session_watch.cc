@@ -112,6 +112,13 @@ void SessionWatch::AdjustBegin(std::vector<std::string>* statements) const {
       statements->push_back(committed);
     }
   }
+  for (const std::string& tag : statements_.tag()) {
+    if (statements_.prepare_tells()) {
+      statements->back() += "; " + tag;
+    } else {
+      statements->push_back(tag);
+    }
+  }
   if (session_.guard() != nullptr) session_.guard()->AdjustBegin(statements);
   if (checks_at_begin_) statements->insert(statements->begin(), statements_.check_primary());
 }

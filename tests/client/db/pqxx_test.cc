@@ -33,6 +33,31 @@ TEST_F(DriversTest, PqxxKeepsSessionCharacteristics) {
   EXPECT_EQ(Send(postgres_, "SHOW transaction_read_only"), "on");
 }
 
+TEST_F(DriversTest, PostgresBranchesAreTaggedUntilTheyEnd) {
+  const std::string tagged =
+      "SELECT concat(count(*), current_setting('idle_in_transaction_session_timeout') <> '0') FROM "
+      "pg_locks WHERE pid = pg_backend_pid() AND relation = 'pg_transform'::regclass";
+  const AppSession plain(static_cast<uint64_t>(postgres_.backendpid()),
+                         [&](const std::string& sql) { Send(postgres_, sql); });
+  for (const BeginOptions& options : {Both(), BeginOptions{.branches = {{"bank_pg", plain}}}}) {
+    Transaction transaction = client_.Begin(options).value();
+    EXPECT_EQ(Send(postgres_, tagged), "1t");
+    EXPECT_THAT(transaction.Commit(), IsCommitted());
+    EXPECT_EQ(Send(postgres_, tagged), "0f");
+  }
+}
+
+TEST_F(DriversTest, LearnedAgentsServeBothDatabases) {
+  const Agent agents = client_.Agents().value();
+  Transaction transaction = client_.Begin().value();
+  for (const char* resource : {"bank_pg", "bank_my"}) {
+    const auto branch = transaction.Open(agents, resource, {.statements = {{.sql = Insert("a")}}});
+    ASSERT_TRUE(branch.ok()) << branch.status().ToString();
+  }
+  EXPECT_THAT(transaction.Commit(), IsCommitted());
+  EXPECT_EQ(Kept(), "a|a");
+}
+
 TEST_F(DriversTest, PqxxRefusesABusyConnection) {
   pqxx::work local(postgres_);
   local.exec(Insert("b"));

@@ -63,6 +63,10 @@ Json ToReply(const JoinResult& result) {
                     result.abort);
 }
 
+struct Retryable : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
 template <typename Returned>
 auto Unwrap(Returned returned) {
   if (!returned.ok()) throw std::runtime_error(returned.status().message());
@@ -194,7 +198,9 @@ class Driver {
       Send(ValueReply(command.contains("resource") ? Work(op, command) : Call(op, command)));
     } catch (const std::exception& error) {
       last_error_ = std::current_exception();
-      Send(ErrorReply("other", error.what()));
+      Json reply = ErrorReply("other", error.what());
+      reply["retryable"] = dynamic_cast<const Retryable*>(&error) != nullptr;
+      Send(reply);
     }
   }
 
@@ -237,7 +243,7 @@ class Driver {
          .retry_for = patience_},
         [&](Transaction& transaction) -> Result<std::string> {
           for (const Json& own : command.at("own"))
-            Unwrap(transaction.Enlist(agents_.at(own), own, connections_.Session(own)));
+            Unwrap(transaction.Enlist(AgentOf(own), own, connections_.Session(own)));
           return Body(transaction);
         });
     transaction_ = nullptr;
@@ -253,16 +259,21 @@ class Driver {
     is_child_ = true;
     Send(ToReply(client_.Run({}, [&](Transaction& transaction) {
       const std::string resource = command.at("resource");
-      return transaction
-          .Open(agents_.at(resource), resource, {.statements = {ToStatement(command)}})
+      return transaction.Open(AgentOf(resource), resource, {.statements = {ToStatement(command)}})
           .status();
     })));
   }
 
+  const Agent& AgentOf(const std::string& resource) const {
+    if (agents_.empty()) return learned_;
+    return agents_.at(agents_.contains(resource) ? resource : kPostgres);
+  }
+
   Branch BranchOf(const std::string& resource) {
     if (!branches_.contains(resource)) {
-      const Agent& agent = agents_.at(agents_.contains(resource) ? resource : kPostgres);
-      branches_.emplace(resource, Unwrap(transaction_->Open(agent, resource)));
+      auto branch = transaction_->Open(AgentOf(resource), resource);
+      if (!branch.ok() && branch.error().retryable()) throw Retryable(branch.status().message());
+      branches_.emplace(resource, Unwrap(std::move(branch)));
     }
     return branches_.at(resource);
   }
@@ -331,6 +342,7 @@ class Driver {
   Client client_;
   Connections connections_;
   std::map<std::string, Agent> agents_;
+  const Agent learned_ = Unwrap(client_.Agents({.retry_for = patience_}));
   Transaction* transaction_ = nullptr;
   std::map<std::string, Branch> branches_;
   std::function<void(const std::string&)> task_;
