@@ -15,9 +15,10 @@ AgentImpl::AgentImpl(AgentOptions options, Credentials credentials,
           MakeRoute(options_.endpoint, options_.tls, credentials_, v1::DIRECT_PURPOSE_BRANCHES)) {}
 
 std::shared_ptr<direct::Calls> AgentImpl::Direct() {
-  std::shared_ptr<direct::Calls> calls = route_ == nullptr ? nullptr : route_->Current();
-  if (calls != nullptr) went_directly_.store(true, std::memory_order_relaxed);
-  return calls;
+  if (route_ == nullptr) return nullptr;
+  // Also if it has ended unused: gRPC's connection has then probably ended too, unnoticed.
+  if (route_->IsDialled()) went_directly_.store(true, std::memory_order_relaxed);
+  return route_->Current();
 }
 
 std::shared_ptr<const AgentImpl::Grpc> AgentImpl::ByGrpc() {
