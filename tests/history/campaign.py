@@ -22,6 +22,7 @@ class Campaign:
         self.workers: List[Worker] = []
         self.may_lose = False
         self.standby_intact = False
+        self.torn_since_backup: Set[str] = set()
 
     def choose(self, variant: str, probability: float = 0.5) -> bool:
         chosen = self.random.random() < probability
@@ -33,12 +34,13 @@ class Campaign:
         """Returns a summary."""
         if self.choose("new backup") or not self.bed.backup.exists():
             self.bed.primary.database.back_up(self.bed.backup)
+            self.torn_since_backup.clear()
         self.warm_up()
         self.may_lose = self.standby_intact = False
         FAULTS[fault](self)
         first_findings = self.resume()
         self.settle()
-        summary = self.check(first_findings)
+        summary = self.check(first_findings, restored=fault == "restore")
         self.repair()
         return summary
 
@@ -78,13 +80,16 @@ class Campaign:
 
         bed.expect("all transactions have ended", settled)
 
-    def check(self, first_findings: Dict[str, str]) -> str:
+    def check(self, first_findings: Dict[str, str], restored: bool) -> str:
         bed = self.bed
         torn = {self.traffic.gtrid_of(entry): entry for entry in bed.differences()}
         listed, findings = bed.torn(), bed.findings()
         unlisted = {gtrid: entry for gtrid, entry in torn.items() if gtrid not in listed}
         assert not unlisted, f"torn, but not listed: {unlisted}; {findings}"
-        intact = [gtrid for gtrid, kind in listed.items() if kind == "lost" and gtrid not in torn]
+        # A backup also lacks later losses. Assent can't know that `repair` has undone them.
+        self.torn_since_backup.update(torn)
+        lost = self.torn_since_backup if restored else set(torn)
+        intact = [gtrid for gtrid, kind in listed.items() if kind == "lost" and gtrid not in lost]
         assert not intact, f"listed as lost, but intact: {intact}; {findings}"
         if torn:
             assert LOSSES & set(first_findings), f"served without a finding: {first_findings}"

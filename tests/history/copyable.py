@@ -295,8 +295,9 @@ class MysqlFamilyDatabase(Database, MysqlFamily):
         with socket.socket(socket.AF_UNIX) as probe:  # PyMySQL leaks a socket that can't connect.
             if error := probe.connect_ex(path):
                 raise pymysql.OperationalError(os.strerror(error))
+        # MySQL's STOP REPLICA waits 60 s for the rest of a partly received transaction.
         return pymysql.connect(unix_socket=path, user="privileged", ssl_disabled=True,
-                               database="bank", autocommit=True, read_timeout=HANG_TIMEOUT)
+                               database="bank", autocommit=True, read_timeout=3 * HANG_TIMEOUT)
 
     def connect_as_application(self, timeout: int = int(HANG_TIMEOUT)) -> Any:
         return pymysql.connect(host=self.machine.address, port=self.port, user="ordinary",

@@ -154,8 +154,16 @@ class Installation(Testbed):
         return self.report("status")["health"]
 
     def findings(self) -> Dict[str, str]:
-        """Messages by code."""
-        return {one["code"]: one["message"] for one in self.health()["findings"]}
+        """Messages by code. Only a leader knows them, so this waits for one."""
+        def from_leader() -> Any:
+            health = self.health()
+            if health["counts_known"]:
+                return health
+            assert health["state"] != "ok", health
+            return None
+
+        health: Any = wait_until("a leader reports the health", from_leader)
+        return {one["code"]: one["message"] for one in health["findings"]}
 
     def wait_for_finding(self, code: str) -> str:
         return str(self.expect(code, lambda: self.findings().get(code)))
