@@ -4,7 +4,7 @@ import signal
 import subprocess
 import unittest
 from contextlib import ExitStack
-from typing import Callable, Set
+from typing import Any, Callable, List, Set
 
 from cluster import HANG_TIMEOUT
 from copyable import PostgresqlDatabase, template
@@ -136,6 +136,10 @@ class PointInTime(Procedure):
 
 
 class StagingClone(Procedure):
+    def foreign_branches(self, bed: Installation) -> List[Any]:
+        return [check for one in bed.report("doctor", "bank")["examinations"]
+                for check in one["checks"] if check["name"] == "branches of other clusters"]
+
     def test_inherited_branch(self) -> None:
         bed = self.install()
         bed.transfer_and_mark()
@@ -147,7 +151,11 @@ class StagingClone(Procedure):
         [locked] = bed.primary.database.entries() - copy.entries()
         staging.transfer_and_mark()
         self.assertIn(gtrid, str(copy.prepared()))
-        copy.roll_back_prepared()
+        self.assertEqual(self.foreign_branches(bed), [])
+        [check] = self.foreign_branches(staging)
+        self.assertIn(gtrid, check["found"])
+        copy.run(check["remedy"].rpartition(", run ")[2])
+        self.assertEqual(self.foreign_branches(staging), [])
         staging.batches.batch(statements(locked), retry_for=HANG_TIMEOUT)
         self.commit_serializable(staging)
         staging.wait_until_healthy()
