@@ -3,6 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/mutant.h"
+
 namespace assent::agent {
 namespace {
 
@@ -87,7 +89,8 @@ std::optional<link::FinishOrder> SessionMonitor::RollbackWithSession(
     return std::nullopt;
   }
   const AbandonedSessions::Holder* holder = watches_[resource->name()].HolderOf(reply.gid);
-  if (holder == nullptr || !holder->app_held) return std::nullopt;
+  if (holder == nullptr || !holder->app_held || MutantOn(Mutant::kAbortForgetsSession))
+    return std::nullopt;
   return link::FinishOrder{.gid = reply.gid,
                            .commit = false,
                            .app_held = AppHeldNews{holder->session, link::Finisher::kAgent,
