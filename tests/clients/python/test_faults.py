@@ -100,6 +100,16 @@ class Faults(WithServers):
                         thread.join(HANG_TIMEOUT)
         self.assertEqual(len(self.coordinator.requests("RenewLease")), 2)
 
+    def test_late_grant_is_requested_again(self) -> None:
+        late = mock.Mock(return_value=common_pb2.AcquireLockReply(token=7, lease_ms=0))
+        self.coordinator.then("AcquireLock", late)
+        with self.client.lock("report", wait=600) as lock:
+            self.assertEqual(lock.token, 1)
+        first, second = self.coordinator.requests("AcquireLock")
+        self.assertEqual((first.confirms_grant, first.owner), (True, second.owner))
+        self.coordinator.then("AcquireLock", late, lambda *_: common_pb2.AcquireLockReply())
+        self.assertRaises(assent.LockNotAvailable, self.client.lock("report").acquire)
+
     def test_cancellation_at_commit(self) -> None:
         own, step = Connection(1), threading.Barrier(2, timeout=HANG_TIMEOUT)
 

@@ -32,14 +32,16 @@ class LockOptions:
 
 
 async def acquire(shared: Shared, options: LockOptions, owner: common_pb2.LockOwner,
-                  transaction_token: str = "") -> common_pb2.AcquireLockReply:
+                  transaction_token: str = "", waited: float = 0) -> common_pb2.AcquireLockReply:
+    wait = max(options.wait - waited, 0)
     request = common_pb2.AcquireLockRequest(name=options.name, owner=owner, shared=options.shared,
-                                            wait_ms=round(1000 * options.wait), label=options.label,
-                                            transaction_token=transaction_token)
+                                            wait_ms=round(1000 * wait), label=options.label,
+                                            transaction_token=transaction_token,
+                                            confirms_grant=bool(owner.client))
     try:
         reply: common_pb2.AcquireLockReply = await shared.coordinators.call(
-            "AcquireLock", request, time.monotonic() + options.wait + shared.patience.begin,
-            is_transient, server_wait=options.wait)
+            "AcquireLock", request, time.monotonic() + wait + shared.patience.begin,
+            is_transient, server_wait=wait)
     except CallFailed as failed:
         failure = failed.failure
         if failure.denied and owner.gtrid:
@@ -94,12 +96,7 @@ class LeasedLock:
         self._pid, self._renewal_failure = os.getpid(), ""
         owner = self._owner = common_pb2.LockOwner(client=secrets.randbits(63) + 1, number=1)
         try:
-            sent = time.monotonic()
-            reply = await acquire(self._shared, self._options, owner)
-            lease = reply.lease_ms / 1000
-            self._expires = sent + lease
-            if left(self._expires) < lease * 0.75:  # The grant came at an unknown time in the wait.
-                self._expires = await self._renew(owner, time.monotonic() + lease)
+            reply = await self._obtain(owner)
             if not self.held:
                 raise self._lost()
         except (AccessDenied, InvalidArgument, LockNotAvailable):
@@ -109,7 +106,19 @@ class LeasedLock:
             await self._release(check=False)  # It may have been granted.
             raise
         self._token = reply.token
-        self._shared.io.spawn(self._keep(owner, lease / 4), daemon=True)
+        self._shared.io.spawn(self._keep(owner, reply.lease_ms / 4000), daemon=True)
+
+    async def _obtain(self, owner: common_pb2.LockOwner) -> common_pb2.AcquireLockReply:
+        """The lease counts from the request, so a grant after a long wait is requested again."""
+        started, waited = time.monotonic(), 0.0
+        while True:
+            reply = await acquire(self._shared, self._options, owner, waited=waited)
+            lease = reply.lease_ms / 1000
+            expires = started + waited + lease
+            if left(expires) > lease * 0.75 or waited > self._options.wait:
+                self._expires = expires
+                return reply
+            waited = time.monotonic() - started
 
     async def _renew(self, owner: common_pb2.LockOwner, give_up_at: float) -> float:
         """Returns the new expiry time, which is counted from before the request; 0 if it fails."""

@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 from assent.v1 import common_pb2 as assent_dot_v1_dot_common__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1e\x61ssent/v1/branch_service.proto\x12\tassent.v1\x1a\x16\x61ssent/v1/common.proto\"U\n\tStatement\x12\x0b\n\x03sql\x18\x01 \x01(\t\x12$\n\nparameters\x18\x02 \x03(\x0b\x32\x10.assent.v1.Value\x12\x15\n\rkeep_on_error\x18\x03 \x01(\x08\"\xc0\x01\n\x0fStatementResult\x12\"\n\x07\x63olumns\x18\x01 \x03(\x0b\x32\x11.assent.v1.Column\x12\x1c\n\x04rows\x18\x02 \x03(\x0b\x32\x0e.assent.v1.Row\x12\x15\n\rrows_affected\x18\x03 \x01(\x04\x12(\n\x05\x65rror\x18\x04 \x01(\x0b\x32\x19.assent.v1.StatementError\x12*\n\x0cmore_results\x18\x05 \x03(\x0b\x32\x14.assent.v1.ResultSet\"M\n\tResultSet\x12\"\n\x07\x63olumns\x18\x01 \x03(\x0b\x32\x11.assent.v1.Column\x12\x1c\n\x04rows\x18\x02 \x03(\x0b\x32\x0e.assent.v1.Row\"$\n\x06\x43olumn\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04type\x18\x02 \x01(\t\"\'\n\x03Row\x12 \n\x06values\x18\x01 \x03(\x0b\x32\x10.assent.v1.Value\"v\n\x0eStatementError\x12%\n\x05\x63\x61use\x18\x01 \x01(\x0e\x32\x16.assent.v1.BranchCause\x12\x15\n\rdatabase_code\x18\x02 \x01(\t\x12\x0f\n\x07message\x18\x03 \x01(\t\x12\x15\n\rbranch_doomed\x18\x04 \x01(\x08\"\xa1\x02\n\x0bOpenRequest\x12\r\n\x05gtrid\x18\x01 \x01(\t\x12\x10\n\x08resource\x18\x02 \x01(\t\x12\x0f\n\x07open_id\x18\x03 \x01(\t\x12,\n\tisolation\x18\x04 \x01(\x0e\x32\x19.assent.v1.IsolationLevel\x12\x11\n\tread_only\x18\x05 \x01(\x08\x12\x17\n\x0flock_timeout_ms\x18\x06 \x01(\r\x12(\n\nstatements\x18\x07 \x03(\x0b\x32\x14.assent.v1.Statement\x12\x0b\n\x03gid\x18\x08 \x01(\t\x12\x14\n\x0cremaining_ms\x18\t \x01(\r\x12\x0f\n\x07prepare\x18\n \x01(\x08\x12\x19\n\x11\x61gent_incarnation\x18\x0b \x01(\x04\x12\r\n\x05token\x18\x0c \x01(\t\"\x86\x01\n\tOpenReply\x12\x0b\n\x03gid\x18\x01 \x01(\t\x12+\n\x07results\x18\x02 \x03(\x0b\x32\x1a.assent.v1.StatementResult\x12\x14\n\x0cremaining_ms\x18\x03 \x01(\r\x12)\n\x07verdict\x18\x04 \x01(\x0b\x32\x18.assent.v1.BranchVerdict\"e\n\x0e\x45xecuteRequest\x12\x0b\n\x03gid\x18\x01 \x01(\t\x12\x0b\n\x03seq\x18\x02 \x01(\x04\x12(\n\nstatements\x18\x03 \x03(\x0b\x32\x14.assent.v1.Statement\x12\x0f\n\x07prepare\x18\x04 \x01(\x08\"f\n\x0c\x45xecuteReply\x12+\n\x07results\x18\x01 \x03(\x0b\x32\x1a.assent.v1.StatementResult\x12)\n\x07verdict\x18\x02 \x01(\x0b\x32\x18.assent.v1.BranchVerdict\"\xc9\x01\n\x0b\x45xecutePart\x12\"\n\x07\x63olumns\x18\x01 \x03(\x0b\x32\x11.assent.v1.Column\x12\x1c\n\x04rows\x18\x02 \x03(\x0b\x32\x0e.assent.v1.Row\x12\x0b\n\x03\x65nd\x18\x03 \x01(\x08\x12\x15\n\rrows_affected\x18\x04 \x01(\x04\x12(\n\x05\x65rror\x18\x05 \x01(\x0b\x32\x19.assent.v1.StatementError\x12*\n\x0cmore_results\x18\x06 \x03(\x0b\x32\x14.assent.v1.ResultSet\"\x93\x01\n\rEnlistRequest\x12\r\n\x05gtrid\x18\x01 \x01(\t\x12\x10\n\x08resource\x18\x02 \x01(\t\x12\x0f\n\x07open_id\x18\x03 \x01(\t\x12$\n\x08\x61pp_held\x18\x04 \x01(\x0b\x32\x12.assent.v1.AppHeld\x12\x0c\n\x04role\x18\x05 \x01(\t\x12\r\n\x05\x61gain\x18\x06 \x01(\t\x12\r\n\x05token\x18\x07 \x01(\t\"o\n\x0b\x45nlistReply\x12\x0b\n\x03gid\x18\x01 \x01(\t\x12/\n\nstatements\x18\x02 \x01(\x0b\x32\x1b.assent.v1.BranchStatements\x12\x14\n\x0cremaining_ms\x18\x03 \x01(\r\x12\x0c\n\x04kind\x18\x04 \x01(\t\"O\n\x0bVoteRequest\x12\x0b\n\x03gid\x18\x01 \x01(\t\x12$\n\x08\x61pp_held\x18\x02 \x01(\x0b\x32\x12.assent.v1.AppHeld\x12\r\n\x05token\x18\x03 \x01(\t\"6\n\tVoteReply\x12)\n\x07verdict\x18\x01 \x01(\x0b\x32\x18.assent.v1.BranchVerdict\"]\n\rBranchVerdict\x12!\n\x06ticket\x18\x01 \x01(\x0b\x32\x11.assent.v1.Ticket\x12)\n\x07refusal\x18\x02 \x01(\x0b\x32\x18.assent.v1.BranchRefusal\"^\n\rBranchRefusal\x12%\n\x05\x63\x61use\x18\x01 \x01(\x0e\x32\x16.assent.v1.BranchCause\x12\x15\n\rdatabase_code\x18\x02 \x01(\t\x12\x0f\n\x07message\x18\x03 \x01(\t*\x9c\x01\n\x0eIsolationLevel\x12\x1f\n\x1bISOLATION_LEVEL_UNSPECIFIED\x10\x00\x12\"\n\x1eISOLATION_LEVEL_READ_COMMITTED\x10\x01\x12#\n\x1fISOLATION_LEVEL_REPEATABLE_READ\x10\x02\x12 \n\x1cISOLATION_LEVEL_SERIALIZABLE\x10\x03\x32\xbc\x02\n\rBranchService\x12\x34\n\x04Open\x12\x16.assent.v1.OpenRequest\x1a\x14.assent.v1.OpenReply\x12=\n\x07\x45xecute\x12\x19.assent.v1.ExecuteRequest\x1a\x17.assent.v1.ExecuteReply\x12\x44\n\rExecuteStream\x12\x19.assent.v1.ExecuteRequest\x1a\x16.assent.v1.ExecutePart0\x01\x12:\n\x06\x45nlist\x12\x18.assent.v1.EnlistRequest\x1a\x16.assent.v1.EnlistReply\x12\x34\n\x04Vote\x12\x16.assent.v1.VoteRequest\x1a\x14.assent.v1.VoteReplyB+\n\tassent.v1Z\x12\x61ssent/v1;assentv1\xaa\x02\tAssent.V1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1e\x61ssent/v1/branch_service.proto\x12\tassent.v1\x1a\x16\x61ssent/v1/common.proto\"u\n\tStatement\x12\x0b\n\x03sql\x18\x01 \x01(\t\x12$\n\nparameters\x18\x02 \x03(\x0b\x32\x10.assent.v1.Value\x12\x15\n\rkeep_on_error\x18\x03 \x01(\x08\x12\x13\n\x06\x65xpect\x18\x04 \x01(\x04H\x00\x88\x01\x01\x42\t\n\x07_expect\"\xc0\x01\n\x0fStatementResult\x12\"\n\x07\x63olumns\x18\x01 \x03(\x0b\x32\x11.assent.v1.Column\x12\x1c\n\x04rows\x18\x02 \x03(\x0b\x32\x0e.assent.v1.Row\x12\x15\n\rrows_affected\x18\x03 \x01(\x04\x12(\n\x05\x65rror\x18\x04 \x01(\x0b\x32\x19.assent.v1.StatementError\x12*\n\x0cmore_results\x18\x05 \x03(\x0b\x32\x14.assent.v1.ResultSet\"M\n\tResultSet\x12\"\n\x07\x63olumns\x18\x01 \x03(\x0b\x32\x11.assent.v1.Column\x12\x1c\n\x04rows\x18\x02 \x03(\x0b\x32\x0e.assent.v1.Row\"$\n\x06\x43olumn\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04type\x18\x02 \x01(\t\"\'\n\x03Row\x12 \n\x06values\x18\x01 \x03(\x0b\x32\x10.assent.v1.Value\"v\n\x0eStatementError\x12%\n\x05\x63\x61use\x18\x01 \x01(\x0e\x32\x16.assent.v1.BranchCause\x12\x15\n\rdatabase_code\x18\x02 \x01(\t\x12\x0f\n\x07message\x18\x03 \x01(\t\x12\x15\n\rbranch_doomed\x18\x04 \x01(\x08\"\xa1\x02\n\x0bOpenRequest\x12\r\n\x05gtrid\x18\x01 \x01(\t\x12\x10\n\x08resource\x18\x02 \x01(\t\x12\x0f\n\x07open_id\x18\x03 \x01(\t\x12,\n\tisolation\x18\x04 \x01(\x0e\x32\x19.assent.v1.IsolationLevel\x12\x11\n\tread_only\x18\x05 \x01(\x08\x12\x17\n\x0flock_timeout_ms\x18\x06 \x01(\r\x12(\n\nstatements\x18\x07 \x03(\x0b\x32\x14.assent.v1.Statement\x12\x0b\n\x03gid\x18\x08 \x01(\t\x12\x14\n\x0cremaining_ms\x18\t \x01(\r\x12\x0f\n\x07prepare\x18\n \x01(\x08\x12\x19\n\x11\x61gent_incarnation\x18\x0b \x01(\x04\x12\r\n\x05token\x18\x0c \x01(\t\"\x86\x01\n\tOpenReply\x12\x0b\n\x03gid\x18\x01 \x01(\t\x12+\n\x07results\x18\x02 \x03(\x0b\x32\x1a.assent.v1.StatementResult\x12\x14\n\x0cremaining_ms\x18\x03 \x01(\r\x12)\n\x07verdict\x18\x04 \x01(\x0b\x32\x18.assent.v1.BranchVerdict\"e\n\x0e\x45xecuteRequest\x12\x0b\n\x03gid\x18\x01 \x01(\t\x12\x0b\n\x03seq\x18\x02 \x01(\x04\x12(\n\nstatements\x18\x03 \x03(\x0b\x32\x14.assent.v1.Statement\x12\x0f\n\x07prepare\x18\x04 \x01(\x08\"f\n\x0c\x45xecuteReply\x12+\n\x07results\x18\x01 \x03(\x0b\x32\x1a.assent.v1.StatementResult\x12)\n\x07verdict\x18\x02 \x01(\x0b\x32\x18.assent.v1.BranchVerdict\"\xc9\x01\n\x0b\x45xecutePart\x12\"\n\x07\x63olumns\x18\x01 \x03(\x0b\x32\x11.assent.v1.Column\x12\x1c\n\x04rows\x18\x02 \x03(\x0b\x32\x0e.assent.v1.Row\x12\x0b\n\x03\x65nd\x18\x03 \x01(\x08\x12\x15\n\rrows_affected\x18\x04 \x01(\x04\x12(\n\x05\x65rror\x18\x05 \x01(\x0b\x32\x19.assent.v1.StatementError\x12*\n\x0cmore_results\x18\x06 \x03(\x0b\x32\x14.assent.v1.ResultSet\"\x93\x01\n\rEnlistRequest\x12\r\n\x05gtrid\x18\x01 \x01(\t\x12\x10\n\x08resource\x18\x02 \x01(\t\x12\x0f\n\x07open_id\x18\x03 \x01(\t\x12$\n\x08\x61pp_held\x18\x04 \x01(\x0b\x32\x12.assent.v1.AppHeld\x12\x0c\n\x04role\x18\x05 \x01(\t\x12\r\n\x05\x61gain\x18\x06 \x01(\t\x12\r\n\x05token\x18\x07 \x01(\t\"o\n\x0b\x45nlistReply\x12\x0b\n\x03gid\x18\x01 \x01(\t\x12/\n\nstatements\x18\x02 \x01(\x0b\x32\x1b.assent.v1.BranchStatements\x12\x14\n\x0cremaining_ms\x18\x03 \x01(\r\x12\x0c\n\x04kind\x18\x04 \x01(\t\"O\n\x0bVoteRequest\x12\x0b\n\x03gid\x18\x01 \x01(\t\x12$\n\x08\x61pp_held\x18\x02 \x01(\x0b\x32\x12.assent.v1.AppHeld\x12\r\n\x05token\x18\x03 \x01(\t\"6\n\tVoteReply\x12)\n\x07verdict\x18\x01 \x01(\x0b\x32\x18.assent.v1.BranchVerdict\"]\n\rBranchVerdict\x12!\n\x06ticket\x18\x01 \x01(\x0b\x32\x11.assent.v1.Ticket\x12)\n\x07refusal\x18\x02 \x01(\x0b\x32\x18.assent.v1.BranchRefusal\"^\n\rBranchRefusal\x12%\n\x05\x63\x61use\x18\x01 \x01(\x0e\x32\x16.assent.v1.BranchCause\x12\x15\n\rdatabase_code\x18\x02 \x01(\t\x12\x0f\n\x07message\x18\x03 \x01(\t*\x9c\x01\n\x0eIsolationLevel\x12\x1f\n\x1bISOLATION_LEVEL_UNSPECIFIED\x10\x00\x12\"\n\x1eISOLATION_LEVEL_READ_COMMITTED\x10\x01\x12#\n\x1fISOLATION_LEVEL_REPEATABLE_READ\x10\x02\x12 \n\x1cISOLATION_LEVEL_SERIALIZABLE\x10\x03\x32\xbc\x02\n\rBranchService\x12\x34\n\x04Open\x12\x16.assent.v1.OpenRequest\x1a\x14.assent.v1.OpenReply\x12=\n\x07\x45xecute\x12\x19.assent.v1.ExecuteRequest\x1a\x17.assent.v1.ExecuteReply\x12\x44\n\rExecuteStream\x12\x19.assent.v1.ExecuteRequest\x1a\x16.assent.v1.ExecutePart0\x01\x12:\n\x06\x45nlist\x12\x18.assent.v1.EnlistRequest\x1a\x16.assent.v1.EnlistReply\x12\x34\n\x04Vote\x12\x16.assent.v1.VoteRequest\x1a\x14.assent.v1.VoteReplyB+\n\tassent.v1Z\x12\x61ssent/v1;assentv1\xaa\x02\tAssent.V1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'assent.v1.branch_service_pb2', globals())
@@ -22,42 +22,42 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'\n\tassent.v1Z\022assent/v1;assentv1\252\002\tAssent.V1'
-  _ISOLATIONLEVEL._serialized_start=2061
-  _ISOLATIONLEVEL._serialized_end=2217
+  _ISOLATIONLEVEL._serialized_start=2093
+  _ISOLATIONLEVEL._serialized_end=2249
   _STATEMENT._serialized_start=69
-  _STATEMENT._serialized_end=154
-  _STATEMENTRESULT._serialized_start=157
-  _STATEMENTRESULT._serialized_end=349
-  _RESULTSET._serialized_start=351
-  _RESULTSET._serialized_end=428
-  _COLUMN._serialized_start=430
-  _COLUMN._serialized_end=466
-  _ROW._serialized_start=468
-  _ROW._serialized_end=507
-  _STATEMENTERROR._serialized_start=509
-  _STATEMENTERROR._serialized_end=627
-  _OPENREQUEST._serialized_start=630
-  _OPENREQUEST._serialized_end=919
-  _OPENREPLY._serialized_start=922
-  _OPENREPLY._serialized_end=1056
-  _EXECUTEREQUEST._serialized_start=1058
-  _EXECUTEREQUEST._serialized_end=1159
-  _EXECUTEREPLY._serialized_start=1161
-  _EXECUTEREPLY._serialized_end=1263
-  _EXECUTEPART._serialized_start=1266
-  _EXECUTEPART._serialized_end=1467
-  _ENLISTREQUEST._serialized_start=1470
-  _ENLISTREQUEST._serialized_end=1617
-  _ENLISTREPLY._serialized_start=1619
-  _ENLISTREPLY._serialized_end=1730
-  _VOTEREQUEST._serialized_start=1732
-  _VOTEREQUEST._serialized_end=1811
-  _VOTEREPLY._serialized_start=1813
-  _VOTEREPLY._serialized_end=1867
-  _BRANCHVERDICT._serialized_start=1869
-  _BRANCHVERDICT._serialized_end=1962
-  _BRANCHREFUSAL._serialized_start=1964
-  _BRANCHREFUSAL._serialized_end=2058
-  _BRANCHSERVICE._serialized_start=2220
-  _BRANCHSERVICE._serialized_end=2536
+  _STATEMENT._serialized_end=186
+  _STATEMENTRESULT._serialized_start=189
+  _STATEMENTRESULT._serialized_end=381
+  _RESULTSET._serialized_start=383
+  _RESULTSET._serialized_end=460
+  _COLUMN._serialized_start=462
+  _COLUMN._serialized_end=498
+  _ROW._serialized_start=500
+  _ROW._serialized_end=539
+  _STATEMENTERROR._serialized_start=541
+  _STATEMENTERROR._serialized_end=659
+  _OPENREQUEST._serialized_start=662
+  _OPENREQUEST._serialized_end=951
+  _OPENREPLY._serialized_start=954
+  _OPENREPLY._serialized_end=1088
+  _EXECUTEREQUEST._serialized_start=1090
+  _EXECUTEREQUEST._serialized_end=1191
+  _EXECUTEREPLY._serialized_start=1193
+  _EXECUTEREPLY._serialized_end=1295
+  _EXECUTEPART._serialized_start=1298
+  _EXECUTEPART._serialized_end=1499
+  _ENLISTREQUEST._serialized_start=1502
+  _ENLISTREQUEST._serialized_end=1649
+  _ENLISTREPLY._serialized_start=1651
+  _ENLISTREPLY._serialized_end=1762
+  _VOTEREQUEST._serialized_start=1764
+  _VOTEREQUEST._serialized_end=1843
+  _VOTEREPLY._serialized_start=1845
+  _VOTEREPLY._serialized_end=1899
+  _BRANCHVERDICT._serialized_start=1901
+  _BRANCHVERDICT._serialized_end=1994
+  _BRANCHREFUSAL._serialized_start=1996
+  _BRANCHREFUSAL._serialized_end=2090
+  _BRANCHSERVICE._serialized_start=2252
+  _BRANCHSERVICE._serialized_end=2568
 # @@protoc_insertion_point(module_scope)

@@ -159,14 +159,16 @@ class Row(_message.Message):
     def __init__(self, values: _Optional[_Iterable[_Union[_common_pb2.Value, _Mapping]]] = ...) -> None: ...
 
 class Statement(_message.Message):
-    __slots__ = ["keep_on_error", "parameters", "sql"]
+    __slots__ = ["expect", "keep_on_error", "parameters", "sql"]
+    EXPECT_FIELD_NUMBER: _ClassVar[int]
     KEEP_ON_ERROR_FIELD_NUMBER: _ClassVar[int]
     PARAMETERS_FIELD_NUMBER: _ClassVar[int]
     SQL_FIELD_NUMBER: _ClassVar[int]
+    expect: int
     keep_on_error: bool
     parameters: _containers.RepeatedCompositeFieldContainer[_common_pb2.Value]
     sql: str
-    def __init__(self, sql: _Optional[str] = ..., parameters: _Optional[_Iterable[_Union[_common_pb2.Value, _Mapping]]] = ..., keep_on_error: bool = ...) -> None: ...
+    def __init__(self, sql: _Optional[str] = ..., parameters: _Optional[_Iterable[_Union[_common_pb2.Value, _Mapping]]] = ..., keep_on_error: bool = ..., expect: _Optional[int] = ...) -> None: ...
 
 class StatementError(_message.Message):
     __slots__ = ["branch_doomed", "cause", "database_code", "message"]

@@ -87,37 +87,41 @@ class AcquireLockReply(_message.Message):
     def __init__(self, token: _Optional[int] = ..., lease_ms: _Optional[int] = ..., holders: _Optional[_Iterable[_Union[LockHolder, _Mapping]]] = ...) -> None: ...
 
 class AcquireLockRequest(_message.Message):
-    __slots__ = ["label", "name", "owner", "shared", "transaction_token", "wait_ms"]
+    __slots__ = ["confirms_grant", "label", "name", "owner", "shared", "transaction_token", "wait_ms"]
+    CONFIRMS_GRANT_FIELD_NUMBER: _ClassVar[int]
     LABEL_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OWNER_FIELD_NUMBER: _ClassVar[int]
     SHARED_FIELD_NUMBER: _ClassVar[int]
     TRANSACTION_TOKEN_FIELD_NUMBER: _ClassVar[int]
     WAIT_MS_FIELD_NUMBER: _ClassVar[int]
+    confirms_grant: bool
     label: str
     name: str
     owner: LockOwner
     shared: bool
     transaction_token: str
     wait_ms: int
-    def __init__(self, name: _Optional[str] = ..., owner: _Optional[_Union[LockOwner, _Mapping]] = ..., shared: bool = ..., wait_ms: _Optional[int] = ..., label: _Optional[str] = ..., transaction_token: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., owner: _Optional[_Union[LockOwner, _Mapping]] = ..., shared: bool = ..., wait_ms: _Optional[int] = ..., label: _Optional[str] = ..., transaction_token: _Optional[str] = ..., confirms_grant: bool = ...) -> None: ...
 
 class AppHeld(_message.Message):
-    __slots__ = ["age_ms", "connection_id", "finisher", "mark", "tells"]
+    __slots__ = ["age_ms", "connection_id", "finisher", "mark", "plans", "tells"]
     AGE_MS_FIELD_NUMBER: _ClassVar[int]
     CONNECTION_ID_FIELD_NUMBER: _ClassVar[int]
     FINISHER_FIELD_NUMBER: _ClassVar[int]
     MARK_FIELD_NUMBER: _ClassVar[int]
+    PLANS_FIELD_NUMBER: _ClassVar[int]
     TELLS_FIELD_NUMBER: _ClassVar[int]
     age_ms: int
     connection_id: str
     finisher: Finisher
     mark: str
+    plans: bool
     tells: bool
-    def __init__(self, connection_id: _Optional[str] = ..., finisher: _Optional[_Union[Finisher, str]] = ..., age_ms: _Optional[int] = ..., mark: _Optional[str] = ..., tells: bool = ...) -> None: ...
+    def __init__(self, connection_id: _Optional[str] = ..., finisher: _Optional[_Union[Finisher, str]] = ..., age_ms: _Optional[int] = ..., mark: _Optional[str] = ..., tells: bool = ..., plans: bool = ...) -> None: ...
 
 class BranchStatements(_message.Message):
-    __slots__ = ["abandon", "begin", "check_primary", "check_writable", "commit", "mark", "one_phase_check", "one_phase_commit", "prepare", "prepare_tells", "rollback", "tag"]
+    __slots__ = ["abandon", "begin", "check_primary", "check_writable", "commit", "mark", "one_phase_check", "one_phase_commit", "prepare", "prepare_tells", "rollback", "steps", "tag"]
     ABANDON_FIELD_NUMBER: _ClassVar[int]
     BEGIN_FIELD_NUMBER: _ClassVar[int]
     CHECK_PRIMARY_FIELD_NUMBER: _ClassVar[int]
@@ -129,6 +133,7 @@ class BranchStatements(_message.Message):
     PREPARE_FIELD_NUMBER: _ClassVar[int]
     PREPARE_TELLS_FIELD_NUMBER: _ClassVar[int]
     ROLLBACK_FIELD_NUMBER: _ClassVar[int]
+    STEPS_FIELD_NUMBER: _ClassVar[int]
     TAG_FIELD_NUMBER: _ClassVar[int]
     abandon: _containers.RepeatedScalarFieldContainer[str]
     begin: _containers.RepeatedScalarFieldContainer[str]
@@ -141,8 +146,47 @@ class BranchStatements(_message.Message):
     prepare: _containers.RepeatedScalarFieldContainer[str]
     prepare_tells: bool
     rollback: str
+    steps: BranchSteps
     tag: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, begin: _Optional[_Iterable[str]] = ..., prepare: _Optional[_Iterable[str]] = ..., abandon: _Optional[_Iterable[str]] = ..., commit: _Optional[str] = ..., rollback: _Optional[str] = ..., mark: _Optional[str] = ..., prepare_tells: bool = ..., check_primary: _Optional[str] = ..., check_writable: _Optional[str] = ..., one_phase_check: _Optional[str] = ..., one_phase_commit: _Optional[str] = ..., tag: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, begin: _Optional[_Iterable[str]] = ..., prepare: _Optional[_Iterable[str]] = ..., abandon: _Optional[_Iterable[str]] = ..., commit: _Optional[str] = ..., rollback: _Optional[str] = ..., mark: _Optional[str] = ..., prepare_tells: bool = ..., check_primary: _Optional[str] = ..., check_writable: _Optional[str] = ..., one_phase_check: _Optional[str] = ..., one_phase_commit: _Optional[str] = ..., tag: _Optional[_Iterable[str]] = ..., steps: _Optional[_Union[BranchSteps, _Mapping]] = ...) -> None: ...
+
+class BranchSteps(_message.Message):
+    __slots__ = ["begin_inside", "commit", "commit_trace", "commit_trap", "ended_token", "marker", "marker_check", "one_phase_check_plan", "other_session_token", "prepare_check_plan", "prepare_unmarked", "release_trap", "rollback", "serializable", "tied_to_session", "trace_check", "trap_token"]
+    BEGIN_INSIDE_FIELD_NUMBER: _ClassVar[int]
+    COMMIT_FIELD_NUMBER: _ClassVar[int]
+    COMMIT_TRACE_FIELD_NUMBER: _ClassVar[int]
+    COMMIT_TRAP_FIELD_NUMBER: _ClassVar[int]
+    ENDED_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    MARKER_CHECK_FIELD_NUMBER: _ClassVar[int]
+    MARKER_FIELD_NUMBER: _ClassVar[int]
+    ONE_PHASE_CHECK_PLAN_FIELD_NUMBER: _ClassVar[int]
+    OTHER_SESSION_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    PREPARE_CHECK_PLAN_FIELD_NUMBER: _ClassVar[int]
+    PREPARE_UNMARKED_FIELD_NUMBER: _ClassVar[int]
+    RELEASE_TRAP_FIELD_NUMBER: _ClassVar[int]
+    ROLLBACK_FIELD_NUMBER: _ClassVar[int]
+    SERIALIZABLE_FIELD_NUMBER: _ClassVar[int]
+    TIED_TO_SESSION_FIELD_NUMBER: _ClassVar[int]
+    TRACE_CHECK_FIELD_NUMBER: _ClassVar[int]
+    TRAP_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    begin_inside: _containers.RepeatedScalarFieldContainer[str]
+    commit: _containers.RepeatedScalarFieldContainer[str]
+    commit_trace: str
+    commit_trap: str
+    ended_token: str
+    marker: str
+    marker_check: str
+    one_phase_check_plan: str
+    other_session_token: str
+    prepare_check_plan: str
+    prepare_unmarked: _containers.RepeatedScalarFieldContainer[str]
+    release_trap: str
+    rollback: _containers.RepeatedScalarFieldContainer[str]
+    serializable: bool
+    tied_to_session: bool
+    trace_check: str
+    trap_token: str
+    def __init__(self, serializable: bool = ..., tied_to_session: bool = ..., commit: _Optional[_Iterable[str]] = ..., rollback: _Optional[_Iterable[str]] = ..., prepare_unmarked: _Optional[_Iterable[str]] = ..., other_session_token: _Optional[str] = ..., begin_inside: _Optional[_Iterable[str]] = ..., marker: _Optional[str] = ..., marker_check: _Optional[str] = ..., ended_token: _Optional[str] = ..., commit_trap: _Optional[str] = ..., trap_token: _Optional[str] = ..., release_trap: _Optional[str] = ..., commit_trace: _Optional[str] = ..., trace_check: _Optional[str] = ..., prepare_check_plan: _Optional[str] = ..., one_phase_check_plan: _Optional[str] = ...) -> None: ...
 
 class ErrorDetail(_message.Message):
     __slots__ = ["gtrid", "leader", "reason", "retry_delay_ms"]
