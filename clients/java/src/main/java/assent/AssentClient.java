@@ -1,14 +1,14 @@
 package assent;
 
-import assent.internal.tx.Bodies;
-import assent.internal.tx.Cluster;
-import assent.internal.tx.JoinUnit;
-import assent.internal.tx.LeasedLock;
-import assent.internal.tx.Queries;
-import assent.internal.tx.RootUnit;
-import assent.internal.tx.Scope;
-import assent.internal.tx.SnapshotUnit;
-import assent.internal.tx.Unit;
+import assent.internal.transaction.Bodies;
+import assent.internal.transaction.Cluster;
+import assent.internal.transaction.JoinUnit;
+import assent.internal.transaction.LeasedLock;
+import assent.internal.transaction.Queries;
+import assent.internal.transaction.RootUnit;
+import assent.internal.transaction.Scope;
+import assent.internal.transaction.SnapshotUnit;
+import assent.internal.transaction.Unit;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

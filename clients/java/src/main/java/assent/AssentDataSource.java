@@ -1,9 +1,9 @@
 package assent;
 
-import assent.internal.Checks;
+import assent.internal.api.ConnectionHandle;
 import assent.internal.branch.ConnectionSource;
-import assent.internal.jdbc.ConnectionHandle;
-import assent.internal.tx.Cluster;
+import assent.internal.transaction.Cluster;
+import assent.internal.values.Checks;
 import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;

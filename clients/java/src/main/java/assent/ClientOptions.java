@@ -1,6 +1,6 @@
 package assent;
 
-import assent.internal.Checks;
+import assent.internal.values.Checks;
 
 /** The settings of an {@link AssentClient}. Each setter returns this object. */
 public final class ClientOptions {

@@ -1,6 +1,6 @@
 package assent;
 
-import assent.internal.Checks;
+import assent.internal.values.Checks;
 import java.time.Duration;
 
 /**

@@ -1,5 +1,2 @@
-/**
- * The implementation; not a stable API. Each subpackage uses only those before it: rpc, sql,
- * branch, tx, jdbc.
- */
+/** The implementation; not a stable API. Each subpackage is a layer; see LayersTest. */
 package assent.internal;

@@ -1,7 +1,8 @@
 package assent.internal.branch;
 
 import assent.BranchCause;
-import assent.internal.Causes;
+import assent.internal.drivers.DatabaseErrors;
+import assent.internal.values.Causes;
 import assent.v1.Common.BranchStatements;
 import java.sql.ResultSet;
 import java.sql.SQLException;

@@ -1,6 +1,7 @@
 package assent.internal.branch;
 
-import assent.internal.Causes;
+import assent.internal.drivers.DatabaseErrors;
+import assent.internal.values.Causes;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;

@@ -4,9 +4,10 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import assent.AbortedException;
 import assent.BranchCause;
-import assent.internal.rpc.Deadlines;
-import assent.internal.sql.Dialect;
-import assent.internal.sql.Screening;
+import assent.internal.drivers.DatabaseErrors;
+import assent.internal.transport.Deadlines;
+import assent.internal.values.Dialect;
+import assent.internal.values.Screening;
 import io.grpc.Deadline;
 import java.sql.SQLException;
 import java.sql.Statement;

@@ -1,6 +1,7 @@
 package assent.internal.branch;
 
-import assent.internal.Background;
+import assent.internal.drivers.DriverConnection;
+import assent.internal.transport.Background;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;

@@ -1,7 +1,8 @@
 package assent.internal.branch;
 
 import assent.BranchCause;
-import assent.internal.Causes;
+import assent.internal.drivers.DatabaseErrors;
+import assent.internal.values.Causes;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

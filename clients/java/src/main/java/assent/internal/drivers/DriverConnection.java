@@ -1,0 +1,116 @@
+package assent.internal.drivers;
+
+import assent.AssentException;
+import assent.InvalidRequestException;
+import assent.internal.values.Dialect;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The driver's own connection, below any pool. This library depends on no driver, so it calls
+ * their extensions by reflection.
+ */
+public final class DriverConnection {
+  private static final String POSTGRESQL = "org.postgresql.core.BaseConnection";
+  private static final String MYSQL = "com.mysql.cj.jdbc.JdbcConnection";
+  /** The type to unwrap, and its method that returns the server's id from the handshake. */
+  private static final List<Map.Entry<String, String>> DRIVERS = List.of(
+      Map.entry(POSTGRESQL, "getBackendPID"),
+      Map.entry("org.mariadb.jdbc.MariaDbConnection", "getServerThreadId"),
+      Map.entry("org.mariadb.jdbc.Connection", "getThreadId"),
+      Map.entry(MYSQL, "getId"));
+
+  /** The extensions of one driver. The last two methods are null except for PostgreSQL. */
+  public record Api(Class<?> type, Method handshakeId, Method transactionState,
+      Method parameter) {}
+
+  private final Api api;
+  private final Connection connection;
+
+  public DriverConnection(Api api, Connection pooled) throws SQLException {
+    this.api = api;
+    this.connection = (Connection) pooled.unwrap(api.type());
+  }
+
+  /** Finds the driver of a connection. */
+  public static Api detect(String resource, Connection pooled) throws SQLException {
+    for (ClassLoader loader : Arrays.asList(pooled.getMetaData().getClass().getClassLoader(),
+        Thread.currentThread().getContextClassLoader(), DriverConnection.class.getClassLoader())) {
+      for (Map.Entry<String, String> driver : DRIVERS) {
+        Api api = load(driver.getKey(), driver.getValue(), loader);
+        if (api != null && pooled.isWrapperFor(api.type())) {
+          return api;
+        }
+      }
+    }
+    throw new InvalidRequestException(resource + ": the JDBC driver '"
+        + pooled.getMetaData().getDriverName() + "' is not supported, or its pool hides it from "
+        + "unwrap(): use pgJDBC, MariaDB Connector/J or MySQL Connector/J");
+  }
+
+  private static Api load(String name, String idMethod, ClassLoader loader) {
+    try {
+      Class<?> type = Class.forName(name, false, loader);
+      boolean postgresql = name.equals(POSTGRESQL);
+      return new Api(type, type.getMethod(idMethod),
+          postgresql ? type.getMethod("getTransactionState") : null,
+          postgresql ? type.getMethod("getParameterStatus", String.class) : null);
+    } catch (ReflectiveOperationException absent) {
+      return null;
+    }
+  }
+
+  public Connection connection() {
+    return connection;
+  }
+
+  public boolean isPostgresql() {
+    return api.transactionState() != null;
+  }
+
+  /**
+   * MySQL Connector/J assumes that no transaction is open in autocommit mode. It may then change
+   * hosts, or reconnect inside a call and run that statement in the new session.
+   */
+  public boolean reconnectsInAutoCommit() {
+    return api.type().getName().equals(MYSQL);
+  }
+
+  /** It changes when the driver reconnects. */
+  public long handshakeId() {
+    return ((Number) invoke(api.handshakeId())).longValue();
+  }
+
+  /** PostgreSQL: whether the server has reported that no transaction is open. */
+  public boolean isIdle() {
+    return invoke(api.transactionState()).toString().equals("IDLE");
+  }
+
+  public Dialect dialect() {
+    if (!isPostgresql()) {
+      return Dialect.MYSQL;
+    }
+    return "off".equals(invoke(api.parameter(), "standard_conforming_strings"))
+        ? Dialect.POSTGRESQL_BACKSLASHES : Dialect.POSTGRESQL;
+  }
+
+  public boolean isClosed() {
+    try {
+      return connection.isClosed();
+    } catch (SQLException e) {
+      return true;
+    }
+  }
+
+  private Object invoke(Method method, Object... arguments) {
+    try {
+      return method.invoke(connection, arguments);
+    } catch (ReflectiveOperationException e) {
+      throw new AssentException("the JDBC driver failed in " + method.getName(), "", false, e);
+    }
+  }
+}

@@ -1,2 +1,0 @@
-/** Calls to coordinators and agents: transports, routing and retries. */
-package assent.internal.rpc;

@@ -1,2 +1,0 @@
-/** SQL text and values. Nothing here does I/O. */
-package assent.internal.sql;

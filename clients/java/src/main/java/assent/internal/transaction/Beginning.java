@@ -1,0 +1,132 @@
+package assent.internal.transaction;
+
+import assent.AlreadyCommittedException;
+import assent.InvalidRequestException;
+import assent.TransactionOptions;
+import assent.UnavailableException;
+import assent.internal.branch.OwnBranch;
+import assent.internal.transport.BegunAhead;
+import assent.internal.transport.CallFailure;
+import assent.internal.transport.Deadlines;
+import assent.internal.transport.Routes;
+import assent.internal.transport.Verb;
+import assent.internal.values.Checks;
+import assent.v1.Common;
+import assent.v1.Common.AppHeld;
+import assent.v1.Common.Finisher;
+import assent.v1.Common.Reason;
+import assent.v1.TransactionServiceOuterClass.BeginReply;
+import assent.v1.TransactionServiceOuterClass.BeginRequest;
+import assent.v1.TransactionServiceOuterClass.CommitReply;
+import assent.v1.TransactionServiceOuterClass.CommitRequest;
+import assent.v1.TransactionServiceOuterClass.Protocol;
+import assent.v1.TransactionServiceOuterClass.TransactionIsolation;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Obtains a transaction: from Begin, or from an earlier Commit that has begun it ahead. */
+final class Beginning {
+  private final Cluster cluster;
+  private final BeginRequest request;
+  /** Equal for interchangeable requests; null if it can't be begun ahead. */
+  private final List<Object> kind;
+  private boolean wantsNext;
+
+  Beginning(Cluster cluster, TransactionOptions options, TransactionIsolation isolation,
+      List<OwnBranch> own, boolean onePhase) {
+    this.cluster = cluster;
+    BeginRequest.Builder builder = BeginRequest.newBuilder().setLabel(options.label())
+        .setTimeoutMs(Deadlines.millis(options.timeout())).setClientKey(options.key())
+        .setClient(cluster.liveness.clientId()).setOnePhase(onePhase).setIsolation(isolation)
+        .setProtocol(switch (options.protocol()) {
+          case TWO_PHASE -> Protocol.PROTOCOL_UNSPECIFIED;
+          case THREE_PHASE -> Protocol.PROTOCOL_THREE_PHASE;
+          case PARALLEL -> Protocol.PROTOCOL_PARALLEL;
+        });
+    List<Object> traits = new ArrayList<>(List.of(options.label(), options.timeout(),
+        options.protocol(), options.resources(), isolation, onePhase));
+    options.resources().forEach(name -> builder.addBranchesBuilder().setResource(name));
+    for (OwnBranch branch : own) {
+      AppHeld held = branch.describe(Finisher.FINISHER_APP, true);
+      builder.addBranchesBuilder().setResource(branch.resource()).setAppHeld(held);
+      traits.addAll(List.of(branch.resource(), held.getConnectionId(), held.getMark()));
+    }
+    request = builder.build();
+    kind = options.key().isEmpty() && !isSnapshot() ? traits : null;
+  }
+
+  private boolean isSnapshot() {
+    return request.getIsolation() == TransactionIsolation.TRANSACTION_ISOLATION_SNAPSHOT;
+  }
+
+  /** If {@code tentative}, returns null as soon as the leader refuses the request. */
+  BeginReply obtain(boolean tentative) {
+    BegunAhead ahead = cluster.coordinators.ahead();
+    BeginReply reply = kind == null ? null : ahead.take(kind);
+    wantsNext = reply != null || kind != null && ahead.recurs(kind);
+    if (reply == null) {
+      reply = call(tentative);
+      if (reply == null) {
+        return null;
+      }
+      reply.getBranchesList().stream().filter(branch -> !branch.getKind().isEmpty())
+          .forEach(branch -> cluster.kinds.put(branch.getResource(), branch.getKind()));
+    }
+    cluster.liveness.attend(cluster.coordinators.leaderOf(reply.getGtrid()));
+    return reply;
+  }
+
+  private BeginReply call(boolean tentative) {
+    Predicate<CallFailure> refused = failure -> tentative && failure.answered()
+        && failure.detail().getReason() != Reason.REASON_NOT_LEADER;
+    BeginReply reply;
+    try {
+      reply = cluster.coordinators.call(Verb.BEGIN, isSnapshot() ? Routes.FIRST_GROUP : null)
+          .unless(refused).send(request, cluster.timeouts.begin());
+    } catch (CallFailure failure) {
+      if (refused.test(failure)) {
+        return null;
+      }
+      if (isSnapshot() && failure.code() == Status.Code.FAILED_PRECONDITION) {
+        throw new UnavailableException(failure.getMessage(), "", true);
+      }
+      throw Failures.notStarted(failure, "");
+    }
+    if (reply.getOutcome() == Common.Outcome.OUTCOME_COMMITTED) {
+      throw new AlreadyCommittedException("transaction " + reply.getGtrid() + " has already "
+          + "committed with the key '" + Checks.shown(request.getClientKey(), 128) + "'",
+          reply.getGtrid());
+    }
+    return reply;
+  }
+
+  /** An older coordinator ignores the fields that it does not know. */
+  void check(BeginReply reply) {
+    if (request.getProtocol() != Protocol.PROTOCOL_UNSPECIFIED
+        && reply.getProtocol() != request.getProtocol()) {
+      throw new InvalidRequestException("the coordinator is too old for " + request.getProtocol()
+          + ": upgrade it, or use two-phase commit");
+    }
+    if (reply.getIsolation() != request.getIsolation()) {
+      throw new InvalidRequestException(
+          "the coordinator is too old for isolation across databases: upgrade it");
+    }
+  }
+
+  /** Adds the next Begin to a Commit, at most once: each attempt would begin another. */
+  void askForNext(CommitRequest.Builder commit) {
+    if (wantsNext && cluster.coordinators.hasTurn(commit.getGtrid())) {
+      commit.setNext(request);
+    }
+    wantsNext = false;
+  }
+
+  void keepNext(CommitReply reply, long sentAt) {
+    if (kind != null) {
+      cluster.coordinators.ahead()
+          .noteCommit(kind, sentAt, reply.hasNext() ? reply.getNext() : null);
+    }
+  }
+}

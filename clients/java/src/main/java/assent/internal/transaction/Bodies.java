@@ -1,0 +1,100 @@
+package assent.internal.transaction;
+
+import assent.AbortedException;
+import assent.AssentException;
+import assent.InvalidRequestException;
+import assent.Result;
+import assent.Work;
+import assent.internal.drivers.DatabaseErrors;
+import assent.internal.transport.Backoff;
+import assent.internal.transport.Deadlines;
+import assent.internal.values.Causes;
+import io.grpc.Deadline;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Runs the application's work in units, and retries it after transient errors. */
+public final class Bodies {
+  private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
+
+  /** The work's value, and the outcome of its transaction. */
+  public record Done<T>(T value, Result result) {}
+
+  private Bodies() {}
+
+  /** Each attempt runs in a new unit. */
+  public static <T, E extends Exception> Done<T> retry(Supplier<RootUnit> units, Work<T, E> work,
+      Duration retryFor) throws E {
+    Deadline giveUp = Deadlines.after(retryFor);
+    Backoff backoff = new Backoff(PAUSE_MAX);
+    while (true) {
+      RootUnit unit = units.get();
+      refuseNesting(unit);
+      try {
+        return new Done<>(runIn(unit, work), unit.result);
+      } catch (Exception error) {
+        if (unit.phase() != Unit.Phase.ABORTED || !isTransient(error, unit)
+            || !backoff.pause(Duration.ZERO, giveUp, true)) {
+          throw error;
+        }
+      }
+    }
+  }
+
+  public static <E extends Exception> String join(JoinUnit unit, Work<String, E> work) throws E {
+    refuseNesting(unit);
+    Optional<String> earlier = unit.register();
+    return earlier.isPresent() ? earlier.get() : runIn(unit, tx -> {
+      String value = work.call(tx);
+      unit.setResult(value);
+      return value;
+    });
+  }
+
+  /** A framework would keep using the outer transaction's sessions. */
+  private static void refuseNesting(Unit inner) {
+    Unit outer = Scope.current();
+    if (outer != null && !outer.hasEnded() && !(inner instanceof SnapshotUnit)) {
+      throw new InvalidRequestException("this thread is already in " + outer + ": use "
+          + "AssentClient.current(), or suspend it with the TransactionManager first");
+    }
+  }
+
+  private static <T, E extends Exception> T runIn(Unit unit, Work<T, E> work) throws E {
+    Unit outer = Scope.current();
+    try {
+      unit.begin();
+      T value;
+      try {
+        value = work.call(unit.transaction());
+        if (Scope.current() != unit) {
+          throw new InvalidRequestException(unit + " was suspended, and was not resumed before "
+              + "its work returned: call TransactionManager.resume");
+        }
+      } catch (Throwable error) {
+        unit.rollBack(error);
+        throw error;
+      }
+      unit.finish();
+      return value;
+    } finally {
+      Scope.swap(outer);
+    }
+  }
+
+  private static boolean isTransient(Exception error, Unit unit) {
+    AssentException ours = Causes.find(error, AssentException.class);
+    if (ours != null) {
+      return ours.retryable();
+    }
+    if (Causes.find(error, SQLException.class) == null) {
+      return false;
+    }
+    // A lost connection counts only if it was enlisted: another one may have committed something.
+    AbortedException failure = unit.own.failure(false);
+    return failure != null && failure.retryable()
+        || DatabaseErrors.isConflict(DatabaseErrors.classify(error));
+  }
+}

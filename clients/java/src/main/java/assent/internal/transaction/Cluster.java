@@ -1,0 +1,77 @@
+package assent.internal.transaction;
+
+import assent.ClientOptions;
+import assent.InvalidRequestException;
+import assent.Timeouts;
+import assent.internal.transport.Agents;
+import assent.internal.transport.Background;
+import assent.internal.transport.Coordinators;
+import assent.internal.transport.Liveness;
+import assent.internal.transport.Reports;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** What all transactions of one client share. */
+public final class Cluster implements AutoCloseable {
+  private static final Duration EXPIRY_INTERVAL = Duration.ofMillis(250);
+
+  final Timeouts timeouts;
+  final Coordinators coordinators;
+  final Agents agents;
+  final Reports reports;
+  final Liveness liveness;
+  final Background background = new Background();
+  final UsageHistory usage = new UsageHistory();
+  /** The kind of each resource's database, once it is known. */
+  final Map<String, String> kinds = new ConcurrentHashMap<>();
+  final Set<Unit> openUnits = ConcurrentHashMap.newKeySet();
+  private final Thread exitHook;
+  private volatile boolean closed;
+
+  public Cluster(ClientOptions options) {
+    timeouts = options.timeouts();
+    coordinators = new Coordinators(options.coordinators(), options.tls(), timeouts.attempt());
+    try {
+      agents = new Agents(options, coordinators);
+    } catch (RuntimeException e) {
+      coordinators.close();
+      throw e;
+    }
+    reports = new Reports(coordinators);
+    liveness = new Liveness(background, () -> !openUnits.isEmpty());
+    background.every(Reports.INTERVAL, () -> reports.sendOlderThan(Reports.INTERVAL));
+    background.every(EXPIRY_INTERVAL, this::expireUnits);
+    exitHook = new Thread(reports::flush, "assent-exit");
+    Runtime.getRuntime().addShutdownHook(exitHook);
+  }
+
+  private void expireUnits() {
+    for (Unit unit : openUnits) {
+      if (unit.deadline().isExpired() && openUnits.remove(unit)) {
+        background.later(Duration.ZERO, unit::expire);
+      }
+    }
+  }
+
+  void checkOpen() {
+    if (closed) {
+      throw new InvalidRequestException("the AssentClient is closed: create another");
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    try {
+      Runtime.getRuntime().removeShutdownHook(exitHook);
+    } catch (IllegalStateException exiting) {
+      Background.LOG.log(System.Logger.Level.DEBUG, "the client is closed during shutdown");
+    }
+    reports.flush();
+    background.close();
+    coordinators.close();
+    agents.close();
+  }
+}

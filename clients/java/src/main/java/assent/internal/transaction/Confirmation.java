@@ -1,0 +1,111 @@
+package assent.internal.transaction;
+
+import assent.HeuristicException;
+import assent.OutcomeUnknownException;
+import assent.Result;
+import assent.internal.branch.OwnBranch;
+import assent.internal.transport.Background;
+import assent.internal.transport.CallFailure;
+import assent.internal.transport.Verb;
+import assent.v1.TransactionServiceOuterClass.Branch;
+import assent.v1.TransactionServiceOuterClass.BranchState;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** After COMMITTED: reports the branches that this process has committed, and awaits the others. */
+final class Confirmation {
+  private final RootUnit unit;
+  private final Cluster cluster;
+  private final Result decided;
+  private final Set<String> committed = new HashSet<>();
+  private final Set<String> missing = new HashSet<>();
+
+  Confirmation(RootUnit unit, Result decided) {
+    this.unit = unit;
+    this.cluster = unit.cluster;
+    this.decided = decided;
+    for (OwnBranch branch : unit.own.all()) {
+      if (branch.finish() == OwnBranch.Finish.COMMITTED) {
+        committed.add(branch.gid());
+      } else if (branch.finish() == OwnBranch.Finish.BRANCH_MISSING) {
+        missing.add(branch.gid());
+      }
+    }
+  }
+
+  Result await(Supplier<Result> commitAgain) {
+    committed.forEach(gid -> cluster.reports.add(decided.gtrid(), gid));
+    Result known = withoutCommitted(decided);
+    if (committed.isEmpty() && missing.isEmpty() || known.pending().isEmpty() && !unit.locking
+        && missing.isEmpty()) {
+      return known;
+    }
+    if (unit.locking || !missing.isEmpty()) { // Its named locks are held until the report arrives.
+      cluster.reports.sendOlderThan(Duration.ZERO);
+    }
+    if (!missing.isEmpty()) {
+      return awaitVerdict(known);
+    }
+    if (known.pending().isEmpty() || committed.size() < unit.own.used().size()
+        || !unit.options.waitApplied()) {
+      return known;
+    }
+    try { // The coordinator did not wait for the agents while it waited for this process.
+      Result later = commitAgain.get();
+      return later.committed() ? withoutCommitted(later) : known;
+    } catch (OutcomeUnknownException e) {
+      return known;
+    }
+  }
+
+  /** A prepared branch was gone. Only its agent can tell whether it was committed. */
+  private Result awaitVerdict(Result known) {
+    try {
+      Result verdict = Replies.of(known.gtrid(), Queries.get(cluster, Verb.GET.ending(),
+          known.gtrid(), cluster.timeouts.commit(), reply -> {
+            Result now = Replies.of(known.gtrid(), reply);
+            return now.committed() && (now.heuristic()
+                || now.pending().stream().noneMatch(one -> missing.contains(one.gid())));
+          }));
+      return withoutCommitted(verdict);
+    } catch (CallFailure failure) {
+      return new Result(
+          known.gtrid(), known.outcome(), false, known.pending(), known.abort(), true);
+    }
+  }
+
+  private Result withoutCommitted(Result result) {
+    List<Result.Pending> pending =
+        result.pending().stream().filter(one -> !committed.contains(one.gid())).toList();
+    boolean done = pending.isEmpty() && !result.pending().isEmpty() && !result.heuristic();
+    return new Result(result.gtrid(), result.outcome(), result.applied() || done, pending,
+        result.abort(), result.heuristic());
+  }
+
+  /** The error for a heuristic outcome. It asks the coordinator for the state of each branch. */
+  static HeuristicException heuristic(Cluster cluster, Result result) {
+    List<Branch> branches = List.of();
+    try {
+      branches = Queries.get(cluster, Verb.GET.ending(), result.gtrid(),
+          cluster.timeouts.rollback(), reply -> !result.committed() || reply.getTransaction()
+              .getBranchesList().stream()
+              .noneMatch(one -> one.getState() == BranchState.BRANCH_STATE_COMMITTING))
+          .getTransaction().getBranchesList();
+    } catch (CallFailure failure) {
+      Background.LOG.log(System.Logger.Level.DEBUG, "the branches are not known", failure);
+    }
+    Set<BranchState> states = branches.stream().map(Branch::getState)
+        .filter(state -> state != BranchState.BRANCH_STATE_READ_ONLY).collect(Collectors.toSet());
+    String detail = branches.stream()
+        .map(one -> "; " + one.getResource() + ": " + one.getState().name()
+            .replace("BRANCH_STATE_", "")).collect(Collectors.joining());
+    return new HeuristicException("transaction " + result.gtrid() + " is " + result.outcome()
+        + ", but a branch was ended outside Assent or can't be confirmed" + detail
+        + ". Do not retry: see `assentctl show " + result.gtrid() + "`", result.gtrid(),
+        states.equals(Set.of(BranchState.BRANCH_STATE_HEURISTIC_ROLLBACK)), null);
+  }
+}

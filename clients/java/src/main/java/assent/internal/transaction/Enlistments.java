@@ -1,0 +1,271 @@
+package assent.internal.transaction;
+
+import assent.AbortedException;
+import assent.AssentException;
+import assent.HeuristicException;
+import assent.InvalidRequestException;
+import assent.Result;
+import assent.internal.branch.ConnectionSource;
+import assent.internal.branch.Lease;
+import assent.internal.branch.OwnBranch;
+import assent.internal.transport.Background;
+import assent.internal.transport.CallFailure;
+import assent.internal.transport.Verb;
+import assent.v1.BranchServiceOuterClass.EnlistReply;
+import assent.v1.BranchServiceOuterClass.EnlistRequest;
+import assent.v1.Common.Ticket;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+
+/** The connections of a unit. A connection is first taken, and its branch begins at first use. */
+public final class Enlistments {
+  private final Unit unit;
+  private final List<OwnBranch> branches = new CopyOnWriteArrayList<>();
+  /** Those that were borrowed ahead, and that the application has not asked for. */
+  private final Set<OwnBranch> spares = ConcurrentHashMap.newKeySet();
+  /** Held while a connection is taken or registered, which includes the deferred Begin. */
+  final ReentrantLock lock = new ReentrantLock();
+  private UsageHistory.Start start;
+  private boolean sealed;
+
+  Enlistments(Unit unit) {
+    this.unit = unit;
+  }
+
+  /** The unit's connection from this source, which is borrowed if necessary. */
+  public OwnBranch connection(ConnectionSource source, ConnectionSource.Login login) {
+    OwnBranch known = find(source, login);
+    return known != null && !spares.contains(known) ? known : locked(() -> {
+      OwnBranch found = find(source, login);
+      if (found != null) {
+        spares.remove(found);
+        return found;
+      }
+      releaseSpares(); // Waiting for a pool while holding them could deadlock.
+      try {
+        return adopt(source.borrow(login), false);
+      } catch (SQLException e) {
+        throw source.unavailable(e);
+      }
+    });
+  }
+
+  /** The branch on a connection that the application has obtained, possibly before this unit. */
+  public OwnBranch branchOn(Lease lease) {
+    OwnBranch known = lease.branch();
+    if (known != null && branches.contains(known)) {
+      return known;
+    }
+    return locked(() -> branches.stream().filter(branch -> branch.lease() == lease).findFirst()
+        .orElseGet(() -> add(OwnBranch.take(lease, false))));
+  }
+
+  /** Begins the branch if it has not begun. The SQL is that of its first statement, or empty. */
+  public void start(OwnBranch branch, String sql) {
+    if (branch.isWorking()) {
+      return;
+    }
+    locked(() -> {
+      if (branch.isWaiting()) {
+        if (unit.gtrid.isEmpty()) {
+          start = UsageHistory.Start.of(branch.lease().source(), sql);
+          unit.cluster.usage.predict(start).forEach(this::borrowAhead);
+          unit.ensureBegun();
+        }
+        begin(branch);
+      }
+      return branch;
+    });
+  }
+
+  private OwnBranch locked(Supplier<OwnBranch> step) {
+    return unit.work(() -> {
+      if (unit instanceof SnapshotUnit) {
+        throw new InvalidRequestException("a snapshot can't use a JDBC connection: read with "
+            + "Transaction.execute");
+      }
+      lock.lock();
+      try {
+        return step.get();
+      } finally {
+        lock.unlock();
+      }
+    });
+  }
+
+  /** A spare is the last choice: it would not see what another connection has written. */
+  private OwnBranch find(ConnectionSource source, ConnectionSource.Login login) {
+    OwnBranch spare = null;
+    for (OwnBranch branch : branches) {
+      if (branch.lease().isFrom(source, login)) {
+        if (!spares.contains(branch)) {
+          return branch;
+        }
+        spare = branch.isWaiting() ? branch : spare;
+      }
+    }
+    return spare;
+  }
+
+  private void borrowAhead(ConnectionSource source) {
+    Lease spare = find(source, null) == null ? source.borrowSpare() : null;
+    try {
+      if (spare != null) {
+        adopt(spare, true);
+      }
+    } catch (AssentException e) { // The transaction may not need it.
+      Background.LOG.log(System.Logger.Level.DEBUG, "a spare connection is unusable", e);
+    }
+  }
+
+  boolean isSpare(OwnBranch branch) {
+    return spares.contains(branch);
+  }
+
+  /** Returns them to their pools. Those that Begin has registered will vote read-only. */
+  void releaseSpares() {
+    if (spares.isEmpty()) {
+      return;
+    }
+    lock.lock();
+    try {
+      spares.forEach(OwnBranch::abandon);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private OwnBranch adopt(Lease borrowed, boolean spare) {
+    try {
+      OwnBranch branch = OwnBranch.take(borrowed, true);
+      if (spare) {
+        spares.add(branch);
+      }
+      return add(branch);
+    } finally {
+      borrowed.releaseQuietly();
+    }
+  }
+
+  private OwnBranch add(OwnBranch branch) {
+    synchronized (this) {
+      if (!sealed) {
+        branches.add(branch);
+        return branch;
+      }
+    }
+    branch.abandon();
+    throw new InvalidRequestException(unit + " has ended and accepts no more work: begin another");
+  }
+
+  /** Registers the branch with its agent, unless Begin has registered it, and begins it. */
+  void begin(OwnBranch branch) {
+    String resource = branch.resource();
+    if (unit.agentWork.uses(resource)) {
+      throw new InvalidRequestException(resource + " has a branch at its agent in this "
+          + "transaction, which a JDBC connection would not see: use only one of the two");
+    }
+    if (branch.gid().isEmpty()) {
+      try {
+        EnlistReply reply = unit.cluster.agents.first(unit.gtrid, resource, Verb.ENLIST,
+            EnlistRequest.newBuilder().setGtrid(unit.gtrid).setToken(unit.token)
+                .setResource(resource).setOpenId(UUID.randomUUID().toString())
+                .setAppHeld(branch.describe(unit.finisher(), false)).build(),
+            unit.deadline).reply();
+        unit.cluster.kinds.put(resource, reply.getKind());
+        branch.register(reply.getGid(), reply.getKind(), reply.getStatements());
+      } catch (CallFailure failure) {
+        throw Failures.atAgent(failure, unit.gtrid, resource);
+      }
+    }
+    branch.begin();
+  }
+
+  List<OwnBranch> all() {
+    return branches;
+  }
+
+  List<OwnBranch> used() {
+    return branches.stream().filter(OwnBranch::isUsed).toList();
+  }
+
+  /** The tickets of sessions that vote for themselves, and of unused branches. */
+  List<Ticket> tickets() {
+    return branches.stream().map(OwnBranch::ticket).filter(Objects::nonNull).toList();
+  }
+
+  /** Null if there is none. With {@code undone}, even one that a savepoint has undone. */
+  AbortedException failure(boolean undone) {
+    for (OwnBranch branch : branches) {
+      AbortedException failure = branch.guard().failure(false);
+      if (failure != null) {
+        return failure;
+      }
+    }
+    return !undone ? null : branches.stream().map(branch -> branch.guard().failure(true))
+        .filter(Objects::nonNull).findFirst().orElse(null);
+  }
+
+  void seal() {
+    synchronized (this) {
+      sealed = true;
+    }
+    branches.forEach(branch -> branch.guard().seal());
+  }
+
+  void prepare() {
+    unit.cluster.background.together(used(), OwnBranch::prepare);
+  }
+
+  /** After the work has succeeded. */
+  void learnUsage() {
+    if (start != null) {
+      unit.cluster.usage.learn(start,
+          used().stream().map(branch -> branch.lease().source()).toList());
+    }
+  }
+
+  void abandon() {
+    seal();
+    // At once, so that an unreachable database does not hold up the release of the others' locks.
+    unit.cluster.background.together(branches, OwnBranch::abandon);
+  }
+
+  /** Ends the prepared branches as the coordinator has decided. */
+  void apply(Result result) {
+    if (result.committed() || result.aborted()) {
+      unit.cluster.background.together(branches.stream().filter(OwnBranch::isPrepared).toList(),
+          result.committed() ? OwnBranch::commit : OwnBranch::rollBack);
+    }
+  }
+
+  /** In reverse order, so that a thread that waits for the first finds the others spare. */
+  void release() {
+    seal();
+    for (int i = branches.size() - 1; i >= 0; i--) {
+      branches.get(i).release();
+    }
+  }
+
+  boolean hasEscaped(Throwable applicationError) {
+    return branches.stream().anyMatch(branch -> branch.hasEscaped(applicationError));
+  }
+
+  void throwIfEscaped(Throwable applicationError) {
+    for (OwnBranch branch : branches) {
+      if (branch.hasEscaped(applicationError)) {
+        throw new HeuristicException(unit + ": COMMIT or ROLLBACK was sent on the driver's "
+            + "connection to " + branch.resource() + ". Data may have been kept there, while the "
+            + "other databases were rolled back: check the data before you retry", unit.gtrid,
+            false, applicationError);
+      }
+    }
+  }
+}

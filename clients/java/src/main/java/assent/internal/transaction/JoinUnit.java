@@ -1,0 +1,200 @@
+package assent.internal.transaction;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import assent.Abort;
+import assent.AbortedException;
+import assent.AssentException;
+import assent.BranchCause;
+import assent.JoinOptions;
+import assent.Result;
+import assent.internal.transport.Background;
+import assent.internal.transport.Backoff;
+import assent.internal.transport.CallFailure;
+import assent.internal.transport.Coordinators;
+import assent.internal.transport.Deadlines;
+import assent.internal.transport.Routes;
+import assent.internal.transport.Verb;
+import assent.internal.values.Checks;
+import assent.v1.Common;
+import assent.v1.Common.Finisher;
+import assent.v1.Common.Reason;
+import assent.v1.TransactionServiceOuterClass.FinishJoinReply;
+import assent.v1.TransactionServiceOuterClass.FinishJoinRequest;
+import assent.v1.TransactionServiceOuterClass.JoinFailure;
+import assent.v1.TransactionServiceOuterClass.RollbackReply;
+import assent.v1.TransactionServiceOuterClass.StartJoinReply;
+import assent.v1.TransactionServiceOuterClass.StartJoinRequest;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.grpc.Deadline;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Work in a transaction that another process began (docs/internals/protocols.md 5.5). */
+public final class JoinUnit extends Unit {
+  private static final int RESULT_BYTES_MAX = 1 << 20;
+  private static final Duration PAUSE_MAX = Duration.ofMillis(500);
+
+  private final JoinOptions options;
+  private final String joinId = UUID.randomUUID().toString();
+  private ByteString stored = ByteString.EMPTY;
+
+  public JoinUnit(Cluster cluster, String context, JoinOptions options) {
+    super(cluster);
+    TransactionContext received = TransactionContext.parse(context);
+    this.options = options;
+    gtrid = received.gtrid();
+    token = received.token();
+  }
+
+  /** Starts the join. Returns the result of an earlier join with its key, if one has finished. */
+  Optional<String> register() {
+    StartJoinReply reply = start();
+    if (!reply.getAlreadyFinished()) {
+      deadline = Deadline.after(reply.getRemainingMs(), MILLISECONDS);
+      return Optional.empty();
+    }
+    if (reply.getResultDropped()) {
+      throw new AssentException("the work with this key has already been done in " + this
+          + ", and its result was too large to store", gtrid, false, null);
+    }
+    return Optional.of(reply.getResult().toStringUtf8());
+  }
+
+  private StartJoinReply start() {
+    StartJoinRequest request = StartJoinRequest.newBuilder().setGtrid(gtrid).setToken(token)
+        .setJoinId(joinId).setKey(options.key()).setFingerprint(options.fingerprint())
+        .setLabel(options.label()).build();
+    Deadline giveUp = Deadlines.after(cluster.timeouts.work());
+    Backoff backoff = new Backoff(PAUSE_MAX);
+    while (true) {
+      try {
+        return call(Verb.START_JOIN).send(request, cluster.timeouts.begin());
+      } catch (CallFailure failure) {
+        if (failure.detail().getReason() == Reason.REASON_NOT_ACTIVE) {
+          throw tooLate(failure.getMessage());
+        }
+        if (failure.code() != Status.Code.ALREADY_EXISTS
+            || !backoff.pause(failure.retryDelay(), giveUp, true)) {
+          throw Failures.notStarted(failure, gtrid);
+        }
+      }
+    }
+  }
+
+  /** Not an abort unless the coordinator says so: an earlier join with the key may have counted. */
+  private AssentException tooLate(String message) {
+    try {
+      Result known = Replies.of(gtrid,
+          Queries.get(cluster, Verb.GET, gtrid, cluster.timeouts.rollback(), reply -> true));
+      if (known.aborted()) {
+        return Failures.aborted(known, null);
+      }
+    } catch (CallFailure failure) {
+      Background.LOG.log(System.Logger.Level.DEBUG, "the outcome is not known", failure);
+    }
+    return new AssentException("the join did not run: " + message, gtrid, false, null);
+  }
+
+  private <Q extends Message, R extends Message> Coordinators.Call<Q, R> call(Verb<Q, R> verb) {
+    return cluster.coordinators.call(verb, Routes.groupOf(gtrid));
+  }
+
+  void setResult(String value) {
+    if (!options.key().isEmpty()) {
+      stored = ByteString.copyFromUtf8(Checks.unicode("the result of a join with a key", value));
+    }
+  }
+
+  @Override
+  void open() {}
+
+  @Override
+  void ensureBegun() {}
+
+  @Override
+  Finisher finisher() {
+    return Finisher.FINISHER_AGENT; // This process does not receive the outcome.
+  }
+
+  @Override
+  void complete() {
+    own.release();
+    boolean dropped = stored.size() > RESULT_BYTES_MAX;
+    try {
+      sendFinish(finishRequest().setResult(dropped ? ByteString.EMPTY : stored)
+          .setResultDropped(dropped), cluster.timeouts.commit());
+    } catch (CallFailure failure) {
+      sendRollback();
+      if (result == null) {
+        throw Failures.unknown(gtrid, failure.getMessage());
+      }
+      if (failure.denied() && result.aborted()) {
+        throw Failures.deniedWork(failure, gtrid, "");
+      }
+    }
+    if (result != null && !result.committed()) {
+      throw result.aborted() ? Failures.aborted(result, null)
+          : Failures.unknown(gtrid, "it has expired");
+    }
+  }
+
+  /** If no coordinator confirms it, the join stays unfinished, which also prevents the commit. */
+  @Override
+  void abort() {
+    try {
+      sendFinish(finishRequest().setFailure(describeFailure()), cluster.timeouts.rollback());
+    } catch (CallFailure failure) {
+      Background.LOG.log(System.Logger.Level.WARNING,
+          this + ": the rollback was not confirmed: " + failure.getMessage());
+      return;
+    }
+    if (result == null) {
+      sendRollback();
+    }
+    if (result != null && result.aborted()) {
+      own.apply(result);
+    }
+  }
+
+  private JoinFailure describeFailure() {
+    JoinFailure.Builder failure = JoinFailure.newBuilder()
+        .setMessage(Checks.shown(Objects.toString(failure(), "marked for rollback"), 1024));
+    AbortedException cause = abortCause();
+    if (cause != null && cause.retryable()) { // The caller should retry.
+      Abort abort = cause.abort();
+      BranchCause inBranch = abort.branchCause() == BranchCause.UNSPECIFIED
+          ? BranchCause.UNAVAILABLE : abort.branchCause();
+      failure.setBranchCause(Common.BranchCause.valueOf("BRANCH_CAUSE_" + inBranch))
+          .setDatabaseCode(abort.databaseCode()).setResource(abort.resource());
+    }
+    return failure.build();
+  }
+
+  private FinishJoinRequest.Builder finishRequest() {
+    return FinishJoinRequest.newBuilder().setGtrid(gtrid).setToken(token).setJoinId(joinId);
+  }
+
+  private void sendFinish(FinishJoinRequest.Builder request, Duration retryFor) throws CallFailure {
+    FinishJoinReply reply = call(Verb.FINISH_JOIN).send(request.build(), retryFor);
+    if (Replies.isSettled(reply.getOutcome())) {
+      noteRollback(Replies.of(gtrid, reply.getOutcome(), reply.getAbort()));
+    }
+  }
+
+  private void sendRollback() {
+    try {
+      RollbackReply reply = call(Verb.ROLLBACK)
+          .until(answer -> Replies.isSettled(answer.getOutcome()))
+          .send(rollbackRequest().build(), cluster.timeouts.rollback());
+      noteRollback(Replies.of(gtrid, reply.getOutcome(), reply.getAbort()));
+    } catch (CallFailure failure) {
+      Background.LOG.log(System.Logger.Level.WARNING,
+          this + ": the rollback was not confirmed: " + failure.getMessage());
+    }
+  }
+}

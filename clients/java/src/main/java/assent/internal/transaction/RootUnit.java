@@ -1,0 +1,206 @@
+package assent.internal.transaction;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import assent.Abort;
+import assent.AbortCause;
+import assent.Outcome;
+import assent.Result;
+import assent.TransactionOptions;
+import assent.internal.branch.ConnectionSource;
+import assent.internal.branch.OwnBranch;
+import assent.internal.transport.Background;
+import assent.internal.transport.CallFailure;
+import assent.internal.transport.Deadlines;
+import assent.v1.Common.Finisher;
+import assent.v1.Common.Ticket;
+import assent.v1.TransactionServiceOuterClass.BeginReply;
+import assent.v1.TransactionServiceOuterClass.CommitReply;
+import assent.v1.TransactionServiceOuterClass.PendingBranch;
+import assent.v1.TransactionServiceOuterClass.RegisteredBranch;
+import assent.v1.TransactionServiceOuterClass.TransactionIsolation;
+import io.grpc.Deadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A transaction that this process began. Its Begin call waits for the first use, if it can. */
+public class RootUnit extends Unit {
+  /** How long a rollback without prepared branches is retried. The deadline also ends it. */
+  private static final Duration LEAVING = Duration.ofSeconds(1);
+
+  final TransactionOptions options;
+  private final List<ConnectionSource> sources;
+  private volatile Ending calls; // Set by Begin.
+  private volatile boolean jta;
+  private OnePhaseCommit onePhase;
+  private List<Ticket> tickets;
+
+  /** The connections of {@code sources} are borrowed before the work starts. */
+  public RootUnit(Cluster cluster, TransactionOptions options, List<ConnectionSource> sources) {
+    super(cluster);
+    this.options = options;
+    this.sources = sources;
+    if (!options.timeout().isZero()) {
+      deadline = Deadlines.after(options.timeout());
+    }
+  }
+
+  /** Begins a transaction that JTA may end. */
+  public void beginForJta() {
+    jta = true;
+    begin();
+  }
+
+  @Override
+  public boolean isDemarcatedByJta() {
+    return jta;
+  }
+
+  @Override
+  Finisher finisher() {
+    return Finisher.FINISHER_APP;
+  }
+
+  TransactionIsolation isolation() {
+    return options.serializable() ? TransactionIsolation.TRANSACTION_ISOLATION_SERIALIZABLE
+        : TransactionIsolation.TRANSACTION_ISOLATION_UNSPECIFIED;
+  }
+
+  @Override
+  void open() {
+    sources.forEach(source -> own.connection(source, null));
+    if (!options.key().isEmpty() || !options.resources().isEmpty()) {
+      ensureBegun();
+    }
+  }
+
+  @Override
+  void ensureBegun() {
+    if (calls != null) {
+      return;
+    }
+    own.lock.lock();
+    try {
+      if (calls == null) {
+        sendBegin();
+      }
+    } finally {
+      own.lock.unlock();
+    }
+  }
+
+  private void sendBegin() {
+    List<OwnBranch> taken = own.all().stream().filter(OwnBranch::isWaiting).toList();
+    // A one-phase gtrid loses presumed abort, so it is requested only where it can be used.
+    boolean mayUseOnePhase = options.onePhase() && !options.serializable()
+        && options.key().isEmpty() && options.resources().isEmpty() && !exported && !locking
+        && taken.size() == 1 && taken.get(0).mayCommitInOnePhase();
+    Beginning beginning = new Beginning(cluster, options, isolation(), taken, mayUseOnePhase);
+    BeginReply reply = beginning.obtain(taken.stream().anyMatch(own::isSpare));
+    if (reply == null) { // A paused resource that the work may never use must not delay it.
+      own.releaseSpares();
+      sendBegin();
+      return;
+    }
+    token = reply.getToken();
+    gtrid = reply.getGtrid();
+    deadline = deadline.minimum(Deadline.after(reply.getRemainingMs(), MILLISECONDS));
+    calls = new Ending(cluster, beginning, reply, options.waitApplied());
+    beginning.check(reply);
+    int planned = options.resources().size();
+    reply.getBranchesList().subList(0, planned).forEach(agentWork::noteRegistered);
+    for (int i = 0; i < taken.size(); i++) {
+      RegisteredBranch branch = reply.getBranches(planned + i);
+      taken.get(i).register(branch.getGid(), branch.getKind(), branch.getStatements());
+    }
+  }
+
+  @Override
+  void prepare() {
+    if (calls == null) {
+      return;
+    }
+    if (!options.key().isEmpty() && own.used().isEmpty() && agentWork.isEmpty()
+        && !own.all().isEmpty()) {
+      own.begin(own.all().get(0)); // The key is logged only if a branch is prepared.
+    }
+    own.learnUsage();
+    List<OwnBranch> used = own.used();
+    if (calls.allowsOnePhase() && used.size() == 1 && agentWork.isEmpty() && !exported && !locking
+        && used.get(0).checkForOnePhase()) {
+      OnePhaseCommit attempt = new OnePhaseCommit(cluster, calls, used.get(0), own.tickets());
+      if (attempt.ask()) {
+        onePhase = attempt;
+        return;
+      }
+    }
+    super.prepare();
+    tickets = new ArrayList<>(own.tickets());
+    tickets.addAll(agentWork.tickets());
+  }
+
+  @Override
+  void complete() {
+    if (calls == null) { // It has done nothing.
+      result = new Result("", Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false);
+      return;
+    }
+    if (onePhase != null) {
+      result = onePhase.commit();
+    } else {
+      result = sendCommit();
+      own.apply(result);
+      if (result.committed()) {
+        result = new Confirmation(this, result).await(this::sendCommit);
+      }
+    }
+    if (result.heuristic()) {
+      throw Confirmation.heuristic(cluster, result);
+    }
+    if (result.aborted()) {
+      throw Failures.aborted(result, onePhase == null ? null : onePhase.failure());
+    }
+    if (!result.committed()) {
+      throw Failures.unknown(gtrid, "it has expired");
+    }
+  }
+
+  private Result sendCommit() {
+    try {
+      CommitReply reply = calls.commit(tickets, commitTimeout(), answer -> false);
+      for (PendingBranch pending : reply.getPendingList()) {
+        for (OwnBranch branch : own.all()) {
+          if (branch.gid().equals(pending.getGid())) {
+            branch.verify(pending.getLaterEvidence());
+          }
+        }
+      }
+      return Replies.of(gtrid, reply);
+    } catch (CallFailure failure) {
+      throw Failures.unknown(gtrid, failure.getMessage());
+    }
+  }
+
+  Duration commitTimeout() {
+    return cluster.timeouts.commit();
+  }
+
+  @Override
+  void abort() {
+    Result reply = Replies.aborted(gtrid, new Abort(AbortCause.CLIENT_ROLLBACK, ""));
+    if (calls != null) {
+      boolean prepared = own.all().stream().anyMatch(OwnBranch::isPrepared);
+      try {
+        reply = calls.rollBack(prepared ? cluster.timeouts.rollback() : LEAVING);
+        own.apply(reply);
+      } catch (CallFailure failure) { // No Commit was sent, so it ends at its deadline.
+        Background.LOG.log(System.Logger.Level.INFO,
+            this + " is left to its deadline: " + failure.getMessage());
+      }
+    }
+    // Without a Commit, an expired outcome can only have been an abort.
+    noteRollback(
+        reply.outcome() == Outcome.EXPIRED ? Replies.aborted(gtrid, reply.abort()) : reply);
+  }
+}

@@ -1,0 +1,29 @@
+package assent.internal.transaction;
+
+/** Associates threads with units. It spans all clients, so that mixing two can be detected. */
+public final class Scope {
+  private static final ThreadLocal<Unit> CURRENT = new ThreadLocal<>();
+
+  private Scope() {}
+
+  /** Null if the thread has none. */
+  public static Unit current() {
+    return CURRENT.get();
+  }
+
+  /** Suspends the thread's unit, and associates the given one, which may be null. */
+  public static Unit swap(Unit unit) {
+    Unit previous = CURRENT.get();
+    if (previous != unit) {
+      if (previous != null) {
+        previous.threads.decrementAndGet();
+        previous.own.releaseSpares(); // An inner transaction may need them.
+      }
+      if (unit != null) {
+        unit.threads.incrementAndGet();
+      }
+      CURRENT.set(unit);
+    }
+    return previous;
+  }
+}

@@ -1,0 +1,387 @@
+package assent.internal.transaction;
+
+import assent.Abort;
+import assent.AbortCause;
+import assent.AbortedException;
+import assent.AssentException;
+import assent.BranchCause;
+import assent.InvalidRequestException;
+import assent.Result;
+import assent.StatementException;
+import assent.Transaction;
+import assent.internal.branch.OwnBranch;
+import assent.internal.drivers.DatabaseErrors;
+import assent.internal.transport.Deadlines;
+import assent.internal.values.Causes;
+import assent.v1.Common.Finisher;
+import assent.v1.TransactionServiceOuterClass.RollbackRequest;
+import io.grpc.Deadline;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * A unit of work in one process: a transaction that it began, or a join. This class decides whether
+ * the work is complete enough to count; the subclasses talk to the coordinator. Several threads may
+ * work in a unit, and one ends it.
+ */
+public abstract class Unit {
+  /** The last three are final. A finished join is UNKNOWN, because its caller decides later. */
+  public enum Phase { ACTIVE, ROLLBACK_ONLY, PREPARING, ROLLING_BACK, COMMITTED, ABORTED, UNKNOWN }
+
+  /** A piece of work. */
+  public interface Operation<T, E extends Exception> {
+    T run() throws E;
+  }
+
+  final Cluster cluster;
+  final Enlistments own = new Enlistments(this);
+  final AgentWork agentWork = new AgentWork(this);
+  /** The number of threads that are associated with it. */
+  final AtomicInteger threads = new AtomicInteger();
+  volatile String gtrid = "";
+  volatile String token = "";
+  volatile Deadline deadline = Deadlines.after(Duration.ofDays(1));
+  volatile Result result;
+  /** Its context may have reached another service. */
+  volatile boolean exported;
+  /** It has requested a named lock. */
+  volatile boolean locking;
+
+  private final Callbacks callbacks = new Callbacks();
+  private final Transaction transaction = new TransactionHandle(this);
+  private final AtomicInteger operations = new AtomicInteger();
+  private final AtomicReference<Throwable> doom = new AtomicReference<>(); // The first failure.
+  private final AtomicReference<Thread> endedBy = new AtomicReference<>();
+  private final ReentrantLock ending = new ReentrantLock(); // Excludes the timeout.
+  private volatile Phase phase = Phase.ACTIVE;
+  private volatile boolean rollbackOnly;
+  private volatile boolean sealed;
+  private boolean abortDone;
+
+  Unit(Cluster cluster) {
+    cluster.checkOpen();
+    this.cluster = cluster;
+  }
+
+  /** Makes the first calls. After a failure the caller must call {@link #rollBack}. */
+  abstract void open();
+
+  /** Obtains the gtrid, if that was left to the first use. */
+  abstract void ensureBegun();
+
+  abstract Finisher finisher();
+
+  /** Prepares the own connections. A failure is thrown, or left in their guards. */
+  void prepare() {
+    own.prepare();
+  }
+
+  /** Ends a unit whose work is prepared. Throws unless the work counts. */
+  abstract void complete();
+
+  /** Ends a unit that has failed. */
+  abstract void abort();
+
+  /** Opens the unit, and associates the thread with it. */
+  public final void begin() {
+    cluster.openUnits.add(this);
+    Scope.swap(this);
+    try {
+      open();
+    } catch (RuntimeException | Error e) {
+      rollBack(e);
+      throw e;
+    }
+  }
+
+  public Transaction transaction() {
+    return transaction;
+  }
+
+  public Callbacks callbacks() {
+    return callbacks;
+  }
+
+  public Enlistments enlistments() {
+    return own;
+  }
+
+  public Deadline deadline() {
+    return deadline;
+  }
+
+  public boolean belongsTo(Cluster other) {
+    return cluster == other;
+  }
+
+  /** Whether JTA may commit it. */
+  public boolean isDemarcatedByJta() {
+    return false;
+  }
+
+  public boolean isSuspended() {
+    return threads.get() == 0;
+  }
+
+  public boolean hasEnded() {
+    return phase.compareTo(Phase.COMMITTED) >= 0;
+  }
+
+  public boolean wasEndedByThisThread() {
+    return endedBy.get() == Thread.currentThread();
+  }
+
+  public Phase phase() {
+    Phase now = phase;
+    return now == Phase.ACTIVE && cannotCommit() ? Phase.ROLLBACK_ONLY : now;
+  }
+
+  private boolean cannotCommit() {
+    return rollbackOnly || doom.get() != null || deadline.isExpired();
+  }
+
+  public void setRollbackOnly() {
+    rollbackOnly = true;
+    if (phase != Phase.ACTIVE && phase != Phase.ROLLING_BACK && phase != Phase.ABORTED) {
+      throw new IllegalStateException(this + " can't be marked for rollback: it is " + phase);
+    }
+  }
+
+  /** Prevents the commit, and further work. */
+  public void fail(Throwable error) {
+    if (!sealed) {
+      doom.compareAndSet(null, error);
+    }
+  }
+
+  /** A failure of the operation prevents the commit, even if the application catches it. */
+  public <T, E extends Exception> T work(Operation<T, E> operation) throws E {
+    operations.incrementAndGet(); // Before the check, so that a commit can't miss it.
+    try {
+      checkOpen();
+      return operation.run();
+    } catch (StatementException undone) {
+      throw undone;
+    } catch (Exception | Error e) {
+      fail(e);
+      throw e;
+    } finally {
+      operations.decrementAndGet();
+    }
+  }
+
+  void checkOpen() {
+    if (!sealed && deadline.isExpired()) {
+      fail(timedOut());
+    }
+    if (doom.get() != null) {
+      throw doomed();
+    }
+    if (sealed) {
+      throw new InvalidRequestException(
+          this + " has ended and accepts no more work: begin another");
+    }
+  }
+
+  private AbortedException timedOut() {
+    return new AbortedException(gtrid,
+        new Abort(AbortCause.DEADLINE_PASSED, "its timeout has expired"), null);
+  }
+
+  /** Commits the transaction, or finishes the join. Throws unless the work counts. */
+  public final void finish() {
+    claimEnd();
+    beforeCompletion();
+    end(() -> {
+      if (prepareOrAbort()) {
+        complete();
+      } else {
+        throw doomed();
+      }
+    });
+  }
+
+  /**
+   * Rolls back, because of the error if it is not null.
+   *
+   * @throws AbortedException if the error is only the effect of a deadlock across databases
+   */
+  public final void rollBack(Throwable error) {
+    claimEnd();
+    rollbackOnly = true;
+    if (error != null) {
+      fail(error);
+    }
+    end(this::abortOnce);
+    // The waiting statement was cancelled, and only the coordinator knows why.
+    if (wasDeadlockVictim()
+        && (DatabaseErrors.wasCancelled(error) || error instanceof AssentException)) {
+      throw Failures.aborted(result, error);
+    }
+  }
+
+  /** Frees the locks of a unit whose deadline has passed. Its owner still has to end it. */
+  final void expire() {
+    if (ending.tryLock()) {
+      try {
+        if (!sealed) {
+          fail(timedOut());
+          abortOnce();
+        }
+      } finally {
+        ending.unlock();
+      }
+    }
+  }
+
+  private void claimEnd() {
+    if (!endedBy.compareAndSet(null, Thread.currentThread())) {
+      throw new IllegalStateException(this + " is ending, or has ended");
+    }
+  }
+
+  private void beforeCompletion() {
+    Unit outer = Scope.swap(this);
+    try {
+      for (Callbacks.Callback next; !cannotCommit() && (next = callbacks.next()) != null;) {
+        next.beforeCompletion().run();
+      }
+    } catch (Exception | Error e) {
+      fail(e);
+    } finally {
+      if (outer != this) {
+        Scope.swap(outer);
+      }
+    }
+  }
+
+  /** Runs a way of ending the unit to its end, whatever interrupts the thread. */
+  private void end(Runnable way) {
+    ending.lock();
+    boolean interrupted = Thread.interrupted();
+    try {
+      way.run();
+    } catch (AbortedException e) {
+      own.throwIfEscaped(doom.get());
+      throw e;
+    } finally {
+      sealed = true;
+      own.release();
+      cluster.openUnits.remove(this);
+      phase = finalPhase();
+      ending.unlock();
+      if (Scope.current() == this) {
+        Scope.swap(null);
+      }
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+      callbacks.afterCompletion(phase);
+    }
+    own.throwIfEscaped(doom.get());
+  }
+
+  private Phase finalPhase() {
+    if (own.hasEscaped(doom.get()) || result != null && result.heuristic()) {
+      return Phase.UNKNOWN;
+    }
+    if (result != null && result.committed()) {
+      return Phase.COMMITTED;
+    }
+    return abortDone && result == null || result != null && result.aborted() ? Phase.ABORTED
+        : Phase.UNKNOWN;
+  }
+
+  private boolean prepareOrAbort() {
+    phase = Phase.PREPARING;
+    if (deadline.isExpired()) {
+      fail(timedOut());
+    }
+    sealed = true;
+    own.seal();
+    try {
+      if (operations.get() > 0) {
+        throw new AbortedException(gtrid, new Abort(AbortCause.CLIENT_ROLLBACK, "",
+            BranchCause.STATEMENT_RUNNING, "", "an operation was still running"), null);
+      }
+      if (!rollbackOnly && doom.get() == null && own.failure(false) == null) {
+        prepare();
+        if (own.failure(false) == null) {
+          return true;
+        }
+      }
+    } catch (RuntimeException | Error e) {
+      doom.compareAndSet(null, e);
+    }
+    phase = Phase.ROLLING_BACK;
+    abortOnce();
+    return false;
+  }
+
+  private void abortOnce() {
+    sealed = true;
+    if (!abortDone) {
+      abortDone = true;
+      if (Scope.current() != this || threads.get() > 1) {
+        own.all().forEach(OwnBranch::closeIfExposed);
+      }
+      own.abandon(); // This may reveal the cause, so it comes first.
+      abort();
+    }
+  }
+
+  /** The first failure; null if the unit was only asked to roll back. */
+  final Throwable failure() {
+    return doom.get() != null ? doom.get() : own.failure(false);
+  }
+
+  /** The failure as an abort; null if it is the application's own. */
+  final AbortedException abortCause() {
+    Throwable first = doom.get();
+    AbortedException inDatabase = own.failure(Causes.find(first, SQLException.class) != null);
+    AbortedException wrapped = Causes.find(first, AbortedException.class);
+    return wrapped != null ? wrapped : inDatabase;
+  }
+
+  private boolean wasDeadlockVictim() {
+    return result != null && (result.abort().cause() == AbortCause.DEADLOCK
+        || result.abort().cause() == AbortCause.SELF_DEADLOCK);
+  }
+
+  /** Stores the result of a rollback, with the local cause if the coordinator knows no better. */
+  final void noteRollback(Result reply) {
+    result = reply;
+    AbortedException cause = abortCause();
+    if (cause != null && reply.aborted() && !wasDeadlockVictim()) {
+      result = Replies.aborted(reply.gtrid(), cause.abort());
+    }
+  }
+
+  private AssentException doomed() {
+    Throwable failure = failure();
+    if (result != null && !result.aborted()) {
+      return Failures.unknown(gtrid, "it was to be rolled back, but it is " + result.outcome());
+    }
+    if (wasDeadlockVictim()) {
+      return Failures.aborted(result, failure);
+    }
+    String why = failure == null ? "it was marked for rollback"
+        : failure instanceof AssentException ? failure.getMessage() : failure.toString();
+    AbortedException cause = abortCause();
+    return new AbortedException(this + " is rolled back: " + why, gtrid,
+        cause == null ? new Abort(AbortCause.CLIENT_ROLLBACK, why) : cause.abort(),
+        cause != null && cause.retryable(), failure);
+  }
+
+  final RollbackRequest.Builder rollbackRequest() {
+    return RollbackRequest.newBuilder().setGtrid(gtrid).setToken(token);
+  }
+
+  @Override
+  public String toString() {
+    return gtrid.isEmpty() ? "the transaction" : "transaction " + gtrid;
+  }
+}

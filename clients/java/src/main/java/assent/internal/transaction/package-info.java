@@ -1,0 +1,2 @@
+/** Transactions and joins, from their start to their outcome. */
+package assent.internal.transaction;

@@ -1,0 +1,116 @@
+package assent.internal.transport;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import assent.v1.Direct.DirectOffer;
+import assent.v1.TransactionServiceOuterClass.ClientAnswer;
+import com.google.protobuf.Message;
+import io.grpc.Deadline;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Duration;
+
+/**
+ * A direct connection (docs/internals/direct-connections.md). It carries one call at a time, so the
+ * calling thread reads its own reply.
+ */
+final class DirectConnection implements AutoCloseable {
+  private static final int HEADER_BYTES = 13;
+  private static final int REPLY_BYTES_MAX = 16 << 20;
+  private static final byte FIRST_BYTE = (byte) 0xA5;
+  private static final byte HELLO = 1;
+  private static final byte PING = 2;
+  private static final byte MESSAGE = 5;
+
+  /** The deadline expired, or the server did not answer a ping. */
+  static final class Silence extends IOException {
+    private static final long serialVersionUID = 1;
+  }
+
+  private final Socket socket = new Socket(java.net.Proxy.NO_PROXY);
+  private InputStream input;
+  private long usedAt;
+
+  void open(Address address, DirectOffer offer, Duration timeout) throws IOException {
+    socket.setTcpNoDelay(true);
+    socket.connect(new InetSocketAddress(address.host(), address.port()),
+        Deadlines.millis(timeout));
+    input = new BufferedInputStream(socket.getInputStream());
+    socket.getOutputStream().write(FIRST_BYTE);
+    exchange(HELLO, offer.toByteArray(), Deadlines.after(timeout));
+  }
+
+  Duration idleTime() {
+    return Duration.ofNanos(System.nanoTime() - usedAt);
+  }
+
+  /** After an exception the connection must be closed, because a late reply may still arrive. */
+  ClientAnswer call(Message request, Deadline deadline) throws IOException {
+    return ClientAnswer.parseFrom(exchange(MESSAGE, request.toByteArray(), deadline));
+  }
+
+  private byte[] exchange(byte kind, byte[] payload, Deadline deadline) throws IOException {
+    usedAt = System.nanoTime();
+    send(kind, payload);
+    while (true) {
+      ByteBuffer header =
+          ByteBuffer.wrap(read(HEADER_BYTES, deadline)).order(ByteOrder.LITTLE_ENDIAN);
+      int size = header.getInt();
+      byte received = header.get();
+      if (size < 0 || size > REPLY_BYTES_MAX || received != kind && received != PING) {
+        throw new IOException("unexpected frame of kind " + received + " and size " + size);
+      }
+      byte[] reply = read(size, deadline);
+      if (received == kind) {
+        return reply;
+      }
+    }
+  }
+
+  private void send(byte kind, byte[] payload) throws IOException {
+    socket.getOutputStream().write(ByteBuffer.allocate(HEADER_BYTES + payload.length)
+        .order(ByteOrder.LITTLE_ENDIAN).putInt(payload.length).put(kind)
+        .putLong(kind == MESSAGE ? 1 : 0).put(payload).array());
+  }
+
+  private byte[] read(int size, Deadline deadline) throws IOException {
+    byte[] bytes = new byte[size];
+    boolean pinged = false;
+    for (int have = 0; have < size;) {
+      long silence = (pinged ? Server.PING_TIMEOUT : Server.PING_AFTER).toMillis();
+      socket.setSoTimeout(
+          (int) Math.max(1, Math.min(silence, deadline.timeRemaining(MILLISECONDS) + 1)));
+      try {
+        int got = input.read(bytes, have, size - have);
+        if (got < 0) {
+          throw new EOFException();
+        }
+        have += got;
+        pinged = false;
+      } catch (SocketTimeoutException e) {
+        if (pinged || deadline.isExpired()) {
+          throw new Silence();
+        }
+        send(PING, new byte[0]);
+        pinged = true;
+      }
+    }
+    return bytes;
+  }
+
+  @Override
+  public void close() {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      Background.LOG.log(System.Logger.Level.DEBUG, "closing a direct connection failed", e);
+    }
+  }
+}

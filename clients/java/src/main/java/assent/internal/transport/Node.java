@@ -1,0 +1,151 @@
+package assent.internal.transport;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+
+import assent.v1.Direct.DirectOffer;
+import assent.v1.Direct.DirectPurpose;
+import assent.v1.Direct.DirectRequest;
+import assent.v1.TransactionServiceOuterClass.CallError;
+import assent.v1.TransactionServiceOuterClass.ClientAnswer;
+import assent.v1.TransactionServiceOuterClass.ClientCall;
+import com.google.protobuf.Message;
+import io.grpc.Deadline;
+import io.grpc.Status;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Deque;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
+
+/** One coordinator. Calls use a pool of direct connections where possible, and otherwise gRPC. */
+final class Node implements AutoCloseable {
+  private static final int CONNECTIONS_MAX = 64;
+  private static final int REQUEST_BYTES_MAX = 8 << 10; // Fits into an empty socket buffer.
+  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration IDLE_MAX = Duration.ofSeconds(30); // Firewalls drop idle ones.
+  private static final int RETRY_SECONDS_MAX = 600;
+
+  private final Server server;
+  private final boolean plainTcp;
+  private final Deque<DirectConnection> idle = new ConcurrentLinkedDeque<>();
+  private final AtomicInteger connections = new AtomicInteger();
+  private final ReentrantLock opening = new ReentrantLock();
+  private volatile boolean answering; // The last gRPC call succeeded, and nothing broke since.
+  private volatile boolean closed;
+  private Deadline nextOpen = Deadlines.after(Duration.ZERO);
+  private int retrySeconds = 1;
+
+  Node(Address address, Dialer dialer) {
+    server = new Server("coordinator", address, dialer);
+    plainTcp = dialer.isPlainTcp(address);
+  }
+
+  Server server() {
+    return server;
+  }
+
+  <Q extends Message, R extends Message> R call(Verb<Q, R> verb, Q request, Deadline deadline)
+      throws CallFailure {
+    if (plainTcp && verb.direct() != null && request.getSerializedSize() <= REQUEST_BYTES_MAX) {
+      R reply = callDirectly(verb, request, deadline);
+      if (reply != null) {
+        return reply;
+      }
+    }
+    try {
+      R reply = server.call(verb, request, deadline);
+      answering = true;
+      return reply;
+    } catch (CallFailure failure) {
+      answering = false;
+      throw failure;
+    }
+  }
+
+  /** Null: use gRPC. Every verb with a direct form may be repeated. */
+  private <Q extends Message, R extends Message> R callDirectly(Verb<Q, R> verb, Q request,
+      Deadline deadline) throws CallFailure {
+    DirectConnection connection = take();
+    if (connection == null) {
+      return null;
+    }
+    ClientCall.Builder call = ClientCall.newBuilder();
+    verb.direct().wrap().accept(call, request);
+    ClientAnswer answer;
+    try {
+      answer = connection.call(call.build(), deadline);
+    } catch (IOException e) {
+      answering = false;
+      drop(connection);
+      dropIdle();
+      if (e instanceof DirectConnection.Silence) {
+        throw new CallFailure(server.describe(verb) + ": the server did not answer",
+            deadline.isExpired() ? Status.Code.DEADLINE_EXCEEDED : Status.Code.UNAVAILABLE);
+      }
+      return null;
+    }
+    idle.push(connection);
+    if (closed) {
+      dropIdle();
+    }
+    if (answer.getAnswerCase() == verb.direct().answer()) {
+      return verb.direct().unwrap().apply(answer);
+    }
+    CallError error = answer.getError();
+    throw new CallFailure(server.describe(verb) + ": " + error.getMessage(),
+        answer.hasError() ? Status.fromCodeValue(error.getCode()).getCode() : Status.Code.UNKNOWN,
+        error.getDetail(), false);
+  }
+
+  private DirectConnection take() {
+    DirectConnection connection;
+    while ((connection = idle.poll()) != null && connection.idleTime().compareTo(IDLE_MAX) > 0) {
+      drop(connection);
+    }
+    if (connection != null || !answering || !opening.tryLock()) {
+      return connection;
+    }
+    try {
+      return connections.get() < CONNECTIONS_MAX && nextOpen.isExpired() ? open() : null;
+    } finally {
+      opening.unlock();
+    }
+  }
+
+  private DirectConnection open() {
+    DirectConnection connection = new DirectConnection();
+    connections.incrementAndGet();
+    try {
+      DirectOffer offer = server.call(Verb.OFFER.ending(), DirectRequest.newBuilder()
+          .setPurpose(DirectPurpose.DIRECT_PURPOSE_TRANSACTIONS).build(),
+          Deadlines.after(OPEN_TIMEOUT));
+      connection.open(server.address(), offer, OPEN_TIMEOUT);
+      retrySeconds = 1;
+      return connection;
+    } catch (CallFailure | IOException e) {
+      drop(connection);
+      nextOpen = Deadline.after(retrySeconds, SECONDS);
+      retrySeconds = Math.min(2 * retrySeconds, RETRY_SECONDS_MAX);
+      return null;
+    }
+  }
+
+  private void drop(DirectConnection connection) {
+    connection.close();
+    connections.decrementAndGet();
+  }
+
+  private void dropIdle() {
+    for (DirectConnection one = idle.poll(); one != null; one = idle.poll()) {
+      drop(one);
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    dropIdle();
+    server.close();
+  }
+}

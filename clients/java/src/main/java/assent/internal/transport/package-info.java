@@ -1,0 +1,2 @@
+/** Calls to coordinators and agents: transports, routing and retries. */
+package assent.internal.transport;

@@ -1,2 +1,0 @@
-/** Transactions and joins, from their start to their outcome. */
-package assent.internal.tx;

@@ -1,0 +1,2 @@
+/** Settings, SQL text and values. Nothing here does I/O. */
+package assent.internal.values;
