@@ -18,7 +18,7 @@ async function acquire(links, name, owner, options, signal, transactionToken) {
         throw (0, errors_js_1.invalid)(`the lock's name is of type ${typeof name}: pass a string`);
     const { waitMs = 0, shared, label } = options;
     (0, options_js_1.checkMs)('waitMs', waitMs, 3_600_000);
-    const { reply, failure } = await links.coordinators.call(messages_js_1.AcquireLock, { name, owner, shared, waitMs, label, transactionToken }, { giveUp: new time_js_1.Deadline(waitMs + links.beginForMs), waitMs, signal }).catch(time_js_1.rethrowInterrupted);
+    const { reply, failure } = await links.coordinators.call(messages_js_1.AcquireLock, { name, owner, shared, waitMs, label, transactionToken, confirmsGrant: !owner.gtrid }, { giveUp: new time_js_1.Deadline(waitMs + links.beginForMs), waitMs, signal }).catch(time_js_1.rethrowInterrupted);
     if (failure && (0, failure_js_1.isDenied)(failure) && owner.gtrid)
         throw (0, failure_js_1.deniedWork)(failure, { gtrid: owner.gtrid });
     if (!reply)
@@ -48,7 +48,24 @@ class NamedLock {
     }
     /** @internal */
     static async acquire(links, name, options) {
-        // Each lock has a lease of its own, so one whose grant or release was lost expires despite other locks.
+        (0, options_js_1.checkOptions)('lock', options, OPTIONS);
+        const wait = new time_js_1.Deadline(options.waitMs ?? 0);
+        for (let request = options;; request = { ...options, waitMs: wait.left }) {
+            const lock = await NamedLock.#request(links, name, request);
+            // The lease counts from the sending of a call, and AcquireLock may have waited for longer than it lasts.
+            const failure = await lock.#renew();
+            if (lock.held)
+                return lock;
+            if (failure?.reason !== 'LOCK_LOST')
+                throw lock.signal.reason;
+            links.locks.delete(lock);
+            if (!request.waitMs)
+                throw lock.signal.reason;
+        }
+    }
+    static async #request(links, name, options) {
+        // Each lock has a lease of its own. A renewal therefore confirms this grant, and a lock whose grant or release was
+        // lost expires despite other locks.
         const owner = { client: (0, node_crypto_1.randomInt)(1, 2 ** 48 - 1), number: 1 };
         // Closing a gRPC channel does not cancel its calls, so `client.close` must take the waiter out of the queue.
         const cancel = new AbortController();
@@ -62,9 +79,6 @@ class NamedLock {
         const token = await acquire(links, name, owner, options, cancel.signal).finally(() => links.locks.delete(waiter));
         const lock = new NamedLock(links, owner, name, token);
         links.locks.add(lock);
-        // The lease counts from the sending of a call, and AcquireLock may have waited for longer than it lasts.
-        await lock.#renew();
-        lock.signal.throwIfAborted();
         return lock;
     }
     /** False once the lock is released or its lease may have expired. It never becomes true again. */
@@ -92,13 +106,14 @@ class NamedLock {
         if (failure)
             this.#end(failure.message);
         if (!reply || !this.held)
-            return;
+            return failure;
         const { left } = this.#lease = new time_js_1.Deadline(reply.leaseMs - (performance.now() - sent));
         this.#timers.forEach(clearTimeout);
         this.#timers = [
             setTimeout(() => { this.#renew().catch(patch_js_1.ignore); }, left / 4).unref(),
             setTimeout(() => { this.#end('its lease has expired'); }, left).unref(),
         ];
+        return undefined;
     }
     #end(why) {
         this.#timers.forEach(clearTimeout);

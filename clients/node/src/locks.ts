@@ -1,7 +1,7 @@
 // Named locks, owned by a transaction or by this process.
 import {randomInt} from 'node:crypto';
 import {AssentError, invalid} from './errors.js';
-import {deniedWork, isDenied, toError} from './failure.js';
+import {deniedWork, isDenied, toError, type Failure} from './failure.js';
 import {ignore} from './guard/patch.js';
 import type {Links} from './links.js';
 import {checkMs, checkOptions, type OptionTypes} from './options.js';
@@ -28,7 +28,7 @@ export async function acquire(links: Links, name: string, owner: Draft<LockOwner
   const {waitMs = 0, shared, label} = options;
   checkMs('waitMs', waitMs, 3_600_000);
   const {reply, failure} = await links.coordinators.call(AcquireLock,
-    {name, owner, shared, waitMs, label, transactionToken},
+    {name, owner, shared, waitMs, label, transactionToken, confirmsGrant: !owner.gtrid},
     {giveUp: new Deadline(waitMs + links.beginForMs), waitMs, signal}).catch(rethrowInterrupted);
   if (failure && isDenied(failure) && owner.gtrid) throw deniedWork(failure, {gtrid: owner.gtrid});
   if (!reply) throw toError(failure, owner.gtrid);
@@ -55,7 +55,22 @@ export class NamedLock {
 
   /** @internal */
   static async acquire(links: Links, name: string, options: LockOptions): Promise<NamedLock> {
-    // Each lock has a lease of its own, so one whose grant or release was lost expires despite other locks.
+    checkOptions('lock', options, OPTIONS);
+    const wait = new Deadline(options.waitMs ?? 0);
+    for (let request = options; ; request = {...options, waitMs: wait.left}) {
+      const lock = await NamedLock.#request(links, name, request);
+      // The lease counts from the sending of a call, and AcquireLock may have waited for longer than it lasts.
+      const failure = await lock.#renew();
+      if (lock.held) return lock;
+      if (failure?.reason !== 'LOCK_LOST') throw lock.signal.reason;
+      links.locks.delete(lock);
+      if (!request.waitMs) throw lock.signal.reason;
+    }
+  }
+
+  static async #request(links: Links, name: string, options: LockOptions): Promise<NamedLock> {
+    // Each lock has a lease of its own. A renewal therefore confirms this grant, and a lock whose grant or release was
+    // lost expires despite other locks.
     const owner = {client: randomInt(1, 2 ** 48 - 1), number: 1};
     // Closing a gRPC channel does not cancel its calls, so `client.close` must take the waiter out of the queue.
     const cancel = new AbortController();
@@ -70,9 +85,6 @@ export class NamedLock {
     const token = await acquire(links, name, owner, options, cancel.signal).finally(() => links.locks.delete(waiter));
     const lock = new NamedLock(links, owner, name, token);
     links.locks.add(lock);
-    // The lease counts from the sending of a call, and AcquireLock may have waited for longer than it lasts.
-    await lock.#renew();
-    lock.signal.throwIfAborted();
     return lock;
   }
 
@@ -95,19 +107,20 @@ export class NamedLock {
     if (failure && failure.reason !== 'LOCK_LOST') throw toError(failure);
   }
 
-  async #renew(): Promise<void> {
+  async #renew(): Promise<Failure | undefined> {
     const {coordinators, beginForMs} = this.#links;
     const sent = performance.now();
     const {reply, failure} = await coordinators.call(RenewLease, {client: this.#owner.client},
       {giveUp: this.#lease ?? new Deadline(beginForMs), signal: this.signal});
     if (failure) this.#end(failure.message);
-    if (!reply || !this.held) return;
+    if (!reply || !this.held) return failure;
     const {left} = this.#lease = new Deadline(reply.leaseMs - (performance.now() - sent));
     this.#timers.forEach(clearTimeout);
     this.#timers = [
       setTimeout(() => { this.#renew().catch(ignore); }, left / 4).unref(),
       setTimeout(() => { this.#end('its lease has expired'); }, left).unref(),
     ];
+    return undefined;
   }
 
   #end(why: string): void {

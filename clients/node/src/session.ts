@@ -47,7 +47,7 @@ export class Session {
   /** For Enlist. */
   describe(finisher: Finisher): AppHeld {
     const ageMs = Math.min(Math.floor(performance.now() - this.since), 2 ** 32 - 1);
-    return {connectionId: this.id, finisher, ageMs, mark: '', tells: false};
+    return {connectionId: this.id, finisher, ageMs, mark: '', tells: false, plans: false};
   }
 
   /** For Begin, whose branches can vote for themselves. */

@@ -134,6 +134,18 @@ test('a lock renews its lease, and reports its loss', {timeout: HANG_TIMEOUT_MS}
   assert.deepEqual([lock.held, lock.signal.reason.code], [false, 'LOCK_LOST']);
 });
 
+test('a lock is returned only after its grant is confirmed, and an expired grant is requested again', async () => {
+  const lost = refuses('FAILED_PRECONDITION', {reason: 'REASON_LOCK_LOST'});
+  const replies = [lost, lost, () => ({leaseMs: 3_600_000})];
+  let token = 0;
+  const {client, nodes: [leader]} =
+    await cluster([{AcquireLock: () => ({token: ++token}), RenewLease: () => replies.shift()()}]);
+  await assert.rejects(client.lock('a'), {code: 'LOCK_LOST'});
+  assert.equal((await client.lock('a', {waitMs: HANG_TIMEOUT_MS})).token, 3n);
+  await client.transaction((tx) => tx.lock('b'));
+  assert.deepEqual(leader.asked('AcquireLock').map(({confirmsGrant}) => confirmsGrant), [true, true, true, false]);
+});
+
 test('closing the client cancels a wait for a lock', {timeout: HANG_TIMEOUT_MS}, async () => {
   const asked = new AbortController();
   const {client} = await cluster([{AcquireLock: () => new Promise(() => { asked.abort(); })}]);

@@ -33,6 +33,7 @@ export interface AppHeld {
     ageMs: number;
     mark: string;
     tells: boolean;
+    plans: boolean;
 }
 export declare const AppHeld: Message<AppHeld>;
 export interface BranchRequest {
@@ -106,6 +107,7 @@ export interface AcquireLockRequest {
     waitMs: number;
     label: string;
     transactionToken: string;
+    confirmsGrant: boolean;
 }
 export declare const AcquireLockRequest: Message<AcquireLockRequest>;
 export interface ReleaseLockRequest {
@@ -161,6 +163,26 @@ export interface ClientCall {
 export declare const ClientCall: Message<ClientCall>;
 export declare const OutcomeNames: readonly ["UNSPECIFIED", "COMMITTED", "ABORTED", "UNKNOWN", "EXPIRED"];
 export type Outcome = (typeof OutcomeNames)[number];
+export interface BranchSteps {
+    serializable: boolean;
+    tiedToSession: boolean;
+    commit: string[];
+    rollback: string[];
+    prepareUnmarked: string[];
+    otherSessionToken: string;
+    beginInside: string[];
+    marker: string;
+    markerCheck: string;
+    endedToken: string;
+    commitTrap: string;
+    trapToken: string;
+    releaseTrap: string;
+    commitTrace: string;
+    traceCheck: string;
+    prepareCheckPlan: string;
+    onePhaseCheckPlan: string;
+}
+export declare const BranchSteps: Message<BranchSteps>;
 export interface BranchStatements {
     begin: string[];
     prepare: string[];
@@ -174,6 +196,7 @@ export interface BranchStatements {
     onePhaseCheck: string;
     onePhaseCommit: string;
     tag: string[];
+    steps?: BranchSteps;
 }
 export declare const BranchStatements: Message<BranchStatements>;
 export interface RegisteredBranch {
@@ -369,6 +392,7 @@ export interface Statement {
     sql: string;
     parameters: Value[];
     keepOnError: boolean;
+    expect?: Integer64;
 }
 export declare const Statement: Message<Statement>;
 export interface OpenRequest {

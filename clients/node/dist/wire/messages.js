@@ -1,8 +1,8 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.ReleaseLockReply = exports.AcquireLockReply = exports.LockHolder = exports.CallError = exports.ReportFinishedReply = exports.GetReply = exports.Transaction = exports.Timing = exports.Moment = exports.MomentKindNames = exports.Branch = exports.BranchStateNames = exports.StateNames = exports.RollbackReply = exports.CommitReply = exports.OnePhaseNames = exports.Abort = exports.AbortCauseNames = exports.PendingBranch = exports.BeginReply = exports.RegisteredBranch = exports.BranchStatements = exports.OutcomeNames = exports.ClientCall = exports.FinishJoinRequest = exports.JoinFailure = exports.BranchCauseNames = exports.StartJoinRequest = exports.RenewLeaseRequest = exports.ReleaseLockRequest = exports.AcquireLockRequest = exports.LockOwner = exports.ReportFinishedRequest = exports.GetRequest = exports.RollbackRequest = exports.CommitRequest = exports.LocalCommitNames = exports.Ticket = exports.AcknowledgementNames = exports.BeginRequest = exports.TransactionIsolationNames = exports.ProtocolNames = exports.BranchRequest = exports.AppHeld = exports.FinisherNames = exports.DirectError = exports.ErrorDetail = exports.ReasonNames = exports.StatusDetails = exports.StatusDetailsAny = void 0;
-exports.AcquireLock = exports.Ask = exports.AskReply = exports.UnaskedResource = exports.AskRequest = exports.GetStatus = exports.GetStatusReply = exports.Check = exports.CheckLevelNames = exports.LogStatus = exports.LogServer = exports.ResourceStatus = exports.AgentTrouble = exports.AgentStatus = exports.GetStatusRequest = exports.Enlist = exports.EnlistReply = exports.EnlistRequest = exports.ExecuteStream = exports.ExecutePart = exports.Execute = exports.ExecuteReply = exports.ExecuteRequest = exports.Open = exports.OpenReply = exports.BranchVerdict = exports.BranchRefusal = exports.StatementResult = exports.ResultSet = exports.StatementError = exports.Row = exports.Column = exports.OpenRequest = exports.Statement = exports.Value = exports.IsolationLevelNames = exports.FinishJoin = exports.StartJoin = exports.Attend = exports.AttendReply = exports.AttendRequest = exports.ReportFinished = exports.Get = exports.Rollback = exports.Commit = exports.Begin = exports.ClientAnswer = exports.FinishJoinReply = exports.StartJoinReply = exports.RenewLeaseReply = void 0;
-exports.Offer = exports.DirectOffer = exports.DirectRequest = exports.DirectPurposeNames = exports.Batch = exports.BatchReply = exports.BatchRequest = exports.BatchStatement = exports.RenewLease = exports.ReleaseLock = void 0;
+exports.AcquireLockReply = exports.LockHolder = exports.CallError = exports.ReportFinishedReply = exports.GetReply = exports.Transaction = exports.Timing = exports.Moment = exports.MomentKindNames = exports.Branch = exports.BranchStateNames = exports.StateNames = exports.RollbackReply = exports.CommitReply = exports.OnePhaseNames = exports.Abort = exports.AbortCauseNames = exports.PendingBranch = exports.BeginReply = exports.RegisteredBranch = exports.BranchStatements = exports.BranchSteps = exports.OutcomeNames = exports.ClientCall = exports.FinishJoinRequest = exports.JoinFailure = exports.BranchCauseNames = exports.StartJoinRequest = exports.RenewLeaseRequest = exports.ReleaseLockRequest = exports.AcquireLockRequest = exports.LockOwner = exports.ReportFinishedRequest = exports.GetRequest = exports.RollbackRequest = exports.CommitRequest = exports.LocalCommitNames = exports.Ticket = exports.AcknowledgementNames = exports.BeginRequest = exports.TransactionIsolationNames = exports.ProtocolNames = exports.BranchRequest = exports.AppHeld = exports.FinisherNames = exports.DirectError = exports.ErrorDetail = exports.ReasonNames = exports.StatusDetails = exports.StatusDetailsAny = void 0;
+exports.Ask = exports.AskReply = exports.UnaskedResource = exports.AskRequest = exports.GetStatus = exports.GetStatusReply = exports.Check = exports.CheckLevelNames = exports.LogStatus = exports.LogServer = exports.ResourceStatus = exports.AgentTrouble = exports.AgentStatus = exports.GetStatusRequest = exports.Enlist = exports.EnlistReply = exports.EnlistRequest = exports.ExecuteStream = exports.ExecutePart = exports.Execute = exports.ExecuteReply = exports.ExecuteRequest = exports.Open = exports.OpenReply = exports.BranchVerdict = exports.BranchRefusal = exports.StatementResult = exports.ResultSet = exports.StatementError = exports.Row = exports.Column = exports.OpenRequest = exports.Statement = exports.Value = exports.IsolationLevelNames = exports.FinishJoin = exports.StartJoin = exports.Attend = exports.AttendReply = exports.AttendRequest = exports.ReportFinished = exports.Get = exports.Rollback = exports.Commit = exports.Begin = exports.ClientAnswer = exports.FinishJoinReply = exports.StartJoinReply = exports.RenewLeaseReply = exports.ReleaseLockReply = void 0;
+exports.Offer = exports.DirectOffer = exports.DirectRequest = exports.DirectPurposeNames = exports.Batch = exports.BatchReply = exports.BatchRequest = exports.BatchStatement = exports.RenewLease = exports.ReleaseLock = exports.AcquireLock = void 0;
 // Made from proto/assent/v1 by tools/make-wire.mjs: change that instead.
 const codec_js_1 = require("./codec.js");
 exports.StatusDetailsAny = new codec_js_1.Message('StatusDetailsAny', [
@@ -49,6 +49,7 @@ exports.AppHeld = new codec_js_1.Message('AppHeld', [
     [3, 'ageMs', 'uint32', 'single'],
     [4, 'mark', 'string', 'single'],
     [5, 'tells', 'bool', 'single'],
+    [6, 'plans', 'bool', 'single'],
 ]);
 exports.BranchRequest = new codec_js_1.Message('BranchRequest', [
     [1, 'resource', 'string', 'single'],
@@ -127,6 +128,7 @@ exports.AcquireLockRequest = new codec_js_1.Message('AcquireLockRequest', [
     [4, 'waitMs', 'uint32', 'single'],
     [5, 'label', 'string', 'single'],
     [6, 'transactionToken', 'string', 'single'],
+    [7, 'confirmsGrant', 'bool', 'single'],
 ]);
 exports.ReleaseLockRequest = new codec_js_1.Message('ReleaseLockRequest', [
     [1, 'name', 'string', 'single'],
@@ -200,6 +202,25 @@ exports.OutcomeNames = [
     'UNKNOWN',
     'EXPIRED',
 ];
+exports.BranchSteps = new codec_js_1.Message('BranchSteps', [
+    [1, 'serializable', 'bool', 'single'],
+    [2, 'tiedToSession', 'bool', 'single'],
+    [3, 'commit', 'string', 'repeated'],
+    [4, 'rollback', 'string', 'repeated'],
+    [5, 'prepareUnmarked', 'string', 'repeated'],
+    [6, 'otherSessionToken', 'string', 'single'],
+    [7, 'beginInside', 'string', 'repeated'],
+    [8, 'marker', 'string', 'single'],
+    [9, 'markerCheck', 'string', 'single'],
+    [10, 'endedToken', 'string', 'single'],
+    [11, 'commitTrap', 'string', 'single'],
+    [12, 'trapToken', 'string', 'single'],
+    [13, 'releaseTrap', 'string', 'single'],
+    [14, 'commitTrace', 'string', 'single'],
+    [15, 'traceCheck', 'string', 'single'],
+    [16, 'prepareCheckPlan', 'string', 'single'],
+    [17, 'onePhaseCheckPlan', 'string', 'single'],
+]);
 exports.BranchStatements = new codec_js_1.Message('BranchStatements', [
     [1, 'begin', 'string', 'repeated'],
     [2, 'prepare', 'string', 'repeated'],
@@ -213,6 +234,7 @@ exports.BranchStatements = new codec_js_1.Message('BranchStatements', [
     [10, 'onePhaseCheck', 'string', 'single'],
     [11, 'onePhaseCommit', 'string', 'single'],
     [12, 'tag', 'string', 'repeated'],
+    [13, 'steps', exports.BranchSteps, 'optional'],
 ]);
 exports.RegisteredBranch = new codec_js_1.Message('RegisteredBranch', [
     [1, 'gid', 'string', 'single'],
@@ -448,6 +470,7 @@ exports.Statement = new codec_js_1.Message('Statement', [
     [1, 'sql', 'string', 'single'],
     [2, 'parameters', exports.Value, 'repeated'],
     [3, 'keepOnError', 'bool', 'single'],
+    [4, 'expect', 'uint64', 'optional'],
 ]);
 exports.OpenRequest = new codec_js_1.Message('OpenRequest', [
     [1, 'gtrid', 'string', 'single'],
