@@ -8,8 +8,8 @@ from typing import Any, Callable, Dict, List, cast
 from unittest.mock import patch
 
 import assent
-from assent._core.io import finish
-from assent._core.transaction import TransactionCore
+from assent._transport.io import finish
+from assent._transaction.transaction import TransactionCore
 from cluster import HANG_TIMEOUT, wait_until
 from list_stores import MARIADB, PG, stores
 from testbed import Testbed, insert, stored_in, unique

@@ -65,7 +65,7 @@ class Switchover(unittest.TestCase):
     def test_mysql_privileged(self) -> None:
         self.there_and_back(Mysql, "privileged")
 
-    @patch("assent._core.own_branch._CHECK_INTERVAL", 3600)
+    @patch("assent._branch.own_branch._CHECK_INTERVAL", 3600)
     def test_a_demotion_seen_on_one_connection_stops_the_others(self) -> None:
         cleanup = self.enterContext(ExitStack())
         ledger, bank = Postgresql(cleanup), Mariadb(cleanup)

@@ -5,14 +5,14 @@
         tx.execute("orders_pg", "UPDATE account SET balance = balance - %s WHERE id = %s", 50, 1)
         tx.execute("stock_my", "UPDATE account SET balance = balance + %s WHERE id = %s", 50, 2)
 """
-from ._core.batch import BatchResult
-from ._core.channels import Tls
-from ._core.handle import current, headers
-from ._core.scope import detached
-from ._core.shared import Patience
-from ._core.parameters import Json
-from ._core.results import Row, Rows
+from ._api.handle import current, headers
+from ._branch.scope import detached
 from ._drivers.session import Session
+from ._transaction.batch import BatchResult
+from ._transaction.shared import Patience
+from ._transport.channels import Tls
+from ._values.parameters import Json
+from ._values.results import Row, Rows
 from .aio import AsyncClient, AsyncSnapshot, AsyncTransaction
 from .client import Client, Snapshot, Transaction
 from .context import HEADER

@@ -4,8 +4,8 @@ import hashlib
 import tempfile
 from typing import IO, Any, Awaitable, Callable, List, MutableMapping, Optional
 
-from ._core.scope import detached
-from ._frameworks import http
+from ._branch.scope import detached
+from ._integrations import http
 from .aio import AsyncClient
 from .context import HEADER
 from .errors import InvalidArgument

@@ -5,22 +5,22 @@ from typing import (Any, Callable, Iterable, Iterator, List, Mapping, Optional, 
                     TypeVar, Union)
 
 from . import context
-from ._core.agent_branch import RowStream, Statement
-from ._core.agents import Addresses
-from ._core.ask import ask
-from ._core.batch import BatchCall, BatchResult
-from ._core.channels import Tls
-from ._core.handle import Batch, Handle, batch_statements, operation
-from ._core.join import JoinCore
-from ._core.locks import LockOptions
-from ._core.shared import Shared, Patience
-from ._core.io import BlockingIo, finish
-from ._core.options import BeginOptions, SessionOptions
-from ._core.placeholders import collect
-from ._core.repeat import repeat
-from ._core.results import Row, Rows
-from ._core.snapshot import SnapshotCore
-from ._core.transaction import TransactionCore
+from ._api.ask import ask
+from ._api.handle import Batch, Handle, batch_statements, operation
+from ._api.repeat import repeat
+from ._branch.agent_branch import RowStream, Statement
+from ._transaction.batch import BatchCall, BatchResult
+from ._transaction.join import JoinCore
+from ._transaction.locks import LockOptions
+from ._transaction.shared import Patience, Shared
+from ._transaction.snapshot import SnapshotCore
+from ._transaction.transaction import TransactionCore
+from ._transport.agents import Addresses
+from ._transport.channels import Tls
+from ._transport.io import BlockingIo, finish
+from ._values.options import BeginOptions, SessionOptions
+from ._values.placeholders import collect
+from ._values.results import Row, Rows
 from .locks import Lock
 from .outcome import Result
 

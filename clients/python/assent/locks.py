@@ -1,6 +1,6 @@
 """Named locks that belong to a client. Client.lock and AsyncClient.lock create them."""
-from ._core.io import finish
-from ._core.locks import LeasedLock
+from ._transaction.locks import LeasedLock
+from ._transport.io import finish
 
 
 class Lock(LeasedLock):

@@ -16,14 +16,14 @@ from sqlalchemy.engine import Engine
 from sqlalchemy.orm import Session
 from sqlalchemy.orm.state import InstanceState
 
-from ._core import scope, threads
-from ._core.guard import guard_of, late_work
-from ._core.own_branch import log
-from ._core.patching import wrap_method
-from ._core.screening import may_write
-from ._core.unit import Unit
-from ._frameworks import alchemy_common as common
-from ._frameworks.alchemy_lease import Checkout, Lease, lease_of
+from ._branch import scope, threads
+from ._branch.guard import guard_of, late_work
+from ._branch.own_branch import log
+from ._branch.patching import wrap_method
+from ._drivers.screening import may_write
+from ._integrations import alchemy_common as common
+from ._integrations.alchemy_lease import Checkout, Lease, lease_of
+from ._transaction.unit import Unit
 from .errors import InvalidArgument
 
 __all__ = ["register"]

@@ -4,8 +4,8 @@ import tempfile
 from http.client import responses
 from typing import IO, Any, Callable, Dict, Iterable, List
 
-from ._core.io import finish
-from ._frameworks import http
+from ._integrations import http
+from ._transport.io import finish
 from .client import Client
 from .errors import InvalidArgument
 

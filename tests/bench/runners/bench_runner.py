@@ -23,8 +23,8 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "clients/python"))
 
 import assent  # noqa: E402
-from assent._core.coordinators import is_transient  # noqa: E402
-from assent._core.io import finish  # noqa: E402
+from assent._transport.coordinators import is_transient  # noqa: E402
+from assent._transport.io import finish  # noqa: E402
 from assent.v1 import common_pb2  # noqa: E402
 from assent.v1 import transaction_service_pb2 as api  # noqa: E402
 

@@ -55,7 +55,7 @@ class Directory(WithServers):
         del self.entry.agent_addresses[:]
         self.coordinator.then("GetStatus", fake.refuse(StatusCode.PERMISSION_DENIED, "no"))
         for _ in range(2):
-            with mock.patch("assent._core.shared.DEFAULT_AGENT", self.other.address):
+            with mock.patch("assent._transaction.shared.DEFAULT_AGENT", self.other.address):
                 with mock.patch.dict(os.environ):
                     os.environ.pop("ASSENT_AGENTS", None)
                     self.client = self.connect(self.coordinator.address, agents=None)

@@ -10,7 +10,7 @@ from unittest import mock
 
 import assent
 import grpc
-from assent._core import attendance
+from assent._transport import attendance
 from assent.v1 import common_pb2
 from fake import Agent, Coordinator, refuse
 from timeouts import HANG_TIMEOUT, PATIENCE

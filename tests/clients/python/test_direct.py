@@ -6,9 +6,9 @@ from typing import Any
 from unittest import mock
 
 import grpc
-from assent._core import direct
-from assent._core.failure import read
-from assent._core.io import BlockingIo, finish
+from assent._transport import direct
+from assent._transport.failure import read
+from assent._transport.io import BlockingIo, finish
 from assent.v1 import common_pb2, direct_pb2
 from assent.v1 import transaction_service_pb2 as api
 from timeouts import HANG_TIMEOUT

@@ -460,7 +460,7 @@ class Repeating(WithServers):
 
 FORKS = """
 import os, sys, assent, timeouts
-assent._core.forks._PROBE_WAIT = timeouts.HANG_TIMEOUT
+assent._transport.forks._PROBE_WAIT = timeouts.HANG_TIMEOUT
 client = assent.Client(sys.argv[1], agents=sys.argv[2])
 
 def work():

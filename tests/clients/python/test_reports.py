@@ -26,5 +26,5 @@ class ReportThread(WithServers):
 
     def test_ends_if_the_coordinator_stays_down(self) -> None:
         self.coordinator.stop()
-        with mock.patch.multiple("assent._core.reports", _RETRIED_FOR=0.5, _TIMEOUT=0.1):
+        with mock.patch.multiple("assent._transaction.reports", _RETRIED_FOR=0.5, _TIMEOUT=0.1):
             self.report_and_join()

@@ -1,7 +1,7 @@
 """Screened SQL is found wherever the server would execute it, and nowhere else."""
 import unittest
 
-from assent._core.screening import MYSQL, POSTGRESQL, commands, why_not_serializable
+from assent._drivers.screening import MYSQL, POSTGRESQL, commands, why_not_serializable
 
 
 class Screening(unittest.TestCase):

@@ -7,10 +7,10 @@ from decimal import Decimal
 from typing import Any, List
 
 import assent
-from assent._core import arrays
-from assent._core.parameters import to_wire
-from assent._core.placeholders import collect, to_native
-from assent._core.results import read_rows
+from assent._values import arrays
+from assent._values.parameters import to_wire
+from assent._values.placeholders import collect, to_native
+from assent._values.results import read_rows
 from assent.v1 import branch_service_pb2 as work
 from assent.v1.common_pb2 import Value
 

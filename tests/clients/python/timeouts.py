@@ -4,7 +4,7 @@ from typing import Any
 from unittest import mock
 
 import assent
-from assent._core import channels
+from assent._transport import channels
 
 HANG_TIMEOUT = 60  # Seconds. Detects a hang; asserts no latency.
 PATIENCE = assent.Patience(one_try=HANG_TIMEOUT, begin=HANG_TIMEOUT, work=HANG_TIMEOUT,
@@ -19,6 +19,7 @@ def _with_long_keepalive(*arguments: Any) -> Any:
 
 
 mock.patch.object(channels, "_options", _with_long_keepalive).start()
-for _name in ("attendance._GOODBYE_TIMEOUT", "coordinators._TRY_MIN", "transaction._LEAVING",
-              "reports._TIMEOUT", "direct._PING_TIMEOUT"):
-    mock.patch(f"assent._core.{_name}", HANG_TIMEOUT).start()
+for _name in ("_transport.attendance._GOODBYE_TIMEOUT", "_transport.coordinators._TRY_MIN",
+              "_transport.direct._PING_TIMEOUT", "_transaction.transaction._LEAVING",
+              "_transaction.reports._TIMEOUT"):
+    mock.patch(f"assent.{_name}", HANG_TIMEOUT).start()

@@ -2,11 +2,11 @@
 from abc import ABC, abstractmethod
 from typing import Any, Callable, Optional, Sequence
 
-from .._core import screening
-from .._core.io import Io
-from .._core.session_state import state_of
+from .._branch.hooks import exempt
+from .._transport.io import Io
 from ..errors import InvalidArgument
-from .hooks import exempt
+from . import screening
+from .session_state import state_of
 
 IN_TRANSACTION = "the connection is already in a transaction: commit it or roll it back first"
 

@@ -7,11 +7,11 @@ from contextlib import suppress
 from operator import attrgetter
 from typing import Any
 
-from .._core import screening
-from .._core.database_errors import is_database_error
-from .._core.io import Io, pause
+from .._branch.hooks import Hooks, exempt
+from .._transport.io import Io, pause
+from . import screening
 from .base import Driver, first_field
-from .hooks import Hooks, exempt
+from .database_errors import is_database_error
 
 _FETCHES = "fetchone fetchmany fetchall"
 _COM_QUERY = 3

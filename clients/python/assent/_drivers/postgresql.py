@@ -7,12 +7,12 @@ from abc import abstractmethod
 from operator import attrgetter
 from typing import Any, List, Sequence, Tuple
 
-from .._core import screening
-from .._core.guard import Guard
-from .._core.io import Io
+from .._branch.guard import Guard
+from .._branch.hooks import Arguments, Hooks, Keywords, control, exempt
+from .._transport.io import Io
 from ..errors import InvalidArgument
+from . import screening
 from .base import Driver, begin_modes, first_field
-from .hooks import Arguments, Hooks, Keywords, control, exempt
 
 _IDLE = 0  # PQTRANS_IDLE
 _LOCKS_ROWS = re.compile(r"\bFOR\s+(?:NO\s+)?(?:KEY\s+)?(?:UPDATE|SHARE)\b", re.I)

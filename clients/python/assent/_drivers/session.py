@@ -1,7 +1,7 @@
 """Connections of other drivers."""
 from typing import Any, Callable, Optional
 
-from .._core.io import Io
+from .._transport.io import Io
 from .base import Driver
 
 

@@ -8,10 +8,10 @@ from django.core.exceptions import BadRequest, RequestDataTooBig
 from django.http import HttpResponse
 from django.http.request import RawPostDataException
 
-from .._core import scope
-from .._core.io import finish
-from .._core.options import truncated
-from .._frameworks import http
+from .._branch import scope
+from .._integrations import http
+from .._transport.io import finish
+from .._values.options import truncated
 from ..errors import Aborted
 from ..outcome import Abort, AbortCause
 from ._config import client, databases, resources

@@ -6,12 +6,12 @@ from typing import Any, Callable, Dict, Iterator, List, TypeVar, overload
 
 from django.db.backends.utils import CursorWrapper
 
-from .._core import scope, threads
-from .._core.guard import guard_of, late_work
-from .._core.patching import returns_coroutine, wrap_method
-from .._core.screening import may_write
-from .._frameworks import django_exposure
-from .._frameworks.django_dormant import dormant_of
+from .._branch import scope, threads
+from .._branch.guard import guard_of, late_work
+from .._branch.patching import returns_coroutine, wrap_method
+from .._drivers.screening import may_write
+from .._integrations import django_exposure
+from .._integrations.django_dormant import dormant_of
 from ..client import Transaction
 from ..context import Carrier
 from ..errors import InvalidArgument

@@ -6,8 +6,8 @@ from unittest import mock
 from urllib.parse import urlsplit
 
 import assent
-from assent._core.agents import Agents
-from assent._core.coordinators import Coordinators
+from assent._transport.agents import Agents
+from assent._transport.coordinators import Coordinators
 from assent.v1 import transaction_service_pb2 as api
 from cluster import wait_until
 from connect import PATIENCE
@@ -31,10 +31,10 @@ class MeteredTest(EntriesTest):
         for connection in (self.pg, self.my):
             execute(connection, "CREATE TABLE IF NOT EXISTS tally (n int)")
         execute(self.pg, "CREATE TABLE IF NOT EXISTS deferred (n int UNIQUE INITIALLY DEFERRED)")
-        for timer in ("begun_ahead._KEPT_FOR", "reports._INTERVAL", "reports._TIMEOUT",
-                      "own_branch._CHECK_INTERVAL", "direct._PING_TIMEOUT",
-                      "coordinators._TRY_MIN"):
-            self.enterContext(mock.patch(f"assent._core.{timer}", 60))
+        for timer in ("_transport.begun_ahead._KEPT_FOR", "_transport.direct._PING_TIMEOUT",
+                      "_transport.coordinators._TRY_MIN", "_branch.own_branch._CHECK_INTERVAL",
+                      "_transaction.reports._INTERVAL", "_transaction.reports._TIMEOUT"):
+            self.enterContext(mock.patch(f"assent.{timer}", 60))
         port = urlsplit(self.cluster.postgresql).port or 0
         self.pg_tap = self.enterContext(closing(Wiretap(port)))
         self.my_tap = self.enterContext(closing(Wiretap(self.cluster.mariadb["port"])))

@@ -6,7 +6,7 @@ import inspect
 from pathlib import Path
 from typing import Set, Tuple
 
-from assent._core import patching
+from assent._branch import patching
 from assent._drivers import mysql, postgresql
 
 MODULES = "MySQLdb.connections aiomysql asyncpg mysql.connector psycopg psycopg2 pymysql".split()

@@ -135,7 +135,7 @@ class Blocking(Transfers):
         self.assert_kept("", "")
 
     def test_idle_client_reports_what_is_left(self) -> None:
-        self.enterContext(mock.patch("assent._core.reports._INTERVAL", 0.01))
+        self.enterContext(mock.patch("assent._transaction.reports._INTERVAL", 0.01))
         name = "assent_transactions_unused_total"
         before = self.servers.metric(name)
         self.transfer(2)

@@ -62,7 +62,7 @@ tls_key_file = "{self.directory}/ca/node1.key"
                         tx.execute("pg", "SELECT 1")
 
     # The last attempt must report the failed handshake, not its own timeout.
-    @mock.patch("assent._core.coordinators._TRY_MIN", HANG_TIMEOUT)
+    @mock.patch("assent._transport.coordinators._TRY_MIN", HANG_TIMEOUT)
     def test_with_and_without_certificate(self) -> None:
         with assent.Client(self.address, tls=self.tls, patience=PATIENCE) as client:
             with client.transaction() as tx:

@@ -1,0 +1,133 @@
+"""What Transaction and AsyncTransaction have in common."""
+import functools
+import inspect
+from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence, TypeVar, Union, cast
+
+from .. import context
+from .._branch import scope
+from .._branch.agent_branch import Statement
+from .._branch.patching import mark_async
+from .._transaction import locks
+from .._transaction.join import JoinCore
+from .._transaction.unit import Unit
+from ..errors import InvalidArgument
+from ..outcome import Result
+from ..v1 import common_pb2
+
+Method = TypeVar("Method", bound=Callable[..., Any])
+Batch = Iterable[Union[str, Sequence[Any]]]
+
+
+def operation(method: Method) -> Method:
+    """The call prevents the commit unless it succeeds: also if its arguments are wrong, or if it is
+    never awaited."""
+    @functools.wraps(method)
+    def blocking(self: "Handle", *args: Any, **kwargs: Any) -> Any:
+        with self._core.working():
+            return method(self, *args, **kwargs)
+
+    @functools.wraps(method)
+    def asynchronous(self: "Handle", *args: Any, **kwargs: Any) -> Any:
+        async def awaited() -> Any:
+            self._core.operations.discard(unawaited)
+            with self._core.working():
+                return await method(self, *args, **kwargs)
+
+        unawaited = object()
+        self._core.operations.add(unawaited)
+        return awaited()
+
+    mark_async(asynchronous)
+    return cast(Method, asynchronous if inspect.iscoroutinefunction(method) else blocking)
+
+
+def batch_statements(batch: Batch) -> List[Statement]:
+    if isinstance(batch, str):
+        raise InvalidArgument(f"statements is the string {batch[:80]!r}: pass a list")
+    statements = []
+    for number, entry in enumerate(batch, 1):
+        fields = (entry,) if isinstance(entry, str) else entry
+        types = (str, (list, tuple, dict), (int, type(None)))
+        if not (isinstance(fields, (list, tuple)) and 1 <= len(fields) <= len(types) and
+                all(map(isinstance, fields, cast(Any, types)))):
+            raise InvalidArgument(f"statement {number} of the batch is {entry!r:.200}: pass sql, "
+                                  "(sql, [parameters]) or (sql, [parameters], expect)")
+        statements.append(Statement(**dict(zip(("sql", "parameters", "expect"), fields))))
+    return statements
+
+
+def current() -> Any:
+    """The Transaction or AsyncTransaction in whose block the caller runs, or None."""
+    unit = scope.current()
+    if unit is not None and unit.sealed:
+        unit.check_open()
+    return unit and unit.public
+
+
+def headers() -> Dict[str, str]:
+    """The headers that pass the current transaction to another service."""
+    transaction: Optional[Handle] = current()
+    if transaction is None:
+        raise InvalidArgument("assent.headers() was called outside a transaction: call it inside "
+                              "the block, or test assent.current() first")
+    return transaction.headers()
+
+
+class Handle:
+    def __init__(self, core: Unit) -> None:
+        self._core = core
+
+    @property
+    def gtrid(self) -> str:
+        """The global transaction ID. Store it before the end if another process may have to ask
+        for the outcome (Client.resolve)."""
+        self._core.identify()
+        return self._core.gtrid
+
+    @property
+    def traceparent(self) -> str:
+        """The W3C Trace Context header for the spans of the work. Empty if none was given."""
+        self._core.identify()
+        return self._core.traceparent
+
+    @property
+    def remaining(self) -> float:
+        """Seconds until the deadline."""
+        self._core.identify()
+        return self._core.remaining
+
+    @property
+    def result(self) -> Optional[Result]:
+        """The outcome, once it is known."""
+        return self._core.result
+
+    def headers(self) -> Dict[str, str]:
+        """The headers that let another service join this transaction (Client.join). With an
+        access policy they contain a secret: don't log them."""
+        self._core.exported = True
+        return {context.HEADER: context.write(self.gtrid, self.remaining, self._core.token)}
+
+    @operation
+    def on_commit(self, callback: Callable[[], Any]) -> None:
+        """Calls `callback` after the global commit; in a join, from a background thread or task.
+        Its exceptions are logged."""
+        if not callable(callback):
+            raise InvalidArgument(f"callback is {callback!r}: pass a function")
+        self._core.callbacks.append(callback)
+
+    @operation
+    def set_result(self, value: Any) -> None:
+        """For a join with a key: stores the JSON value that a retry gets in
+        AlreadyJoined.result."""
+        self._join("set_result").set_result(value)
+
+    def _join(self, method: str) -> JoinCore:
+        if not isinstance(self._core, JoinCore):
+            raise InvalidArgument(f"{method}() applies only to Client.join", gtrid=self._core.gtrid)
+        return self._core
+
+    async def _lock(self, options: locks.LockOptions) -> int:
+        self._core.locking = True
+        await self._core.ensure_gtrid()
+        owner = common_pb2.LockOwner(gtrid=self.gtrid)
+        return (await locks.acquire(self._core.shared, options, owner, self._core.token)).token

@@ -1,0 +1,1 @@
+"""Branches, and the guards of their connections."""

@@ -1,0 +1,90 @@
+"""Tracks which transaction the running code belongs to. Tasks inherit it from their creator, which
+is how work that outlives its transaction is recognized."""
+import asyncio
+import inspect
+import threading
+import weakref
+from contextlib import contextmanager
+from contextvars import ContextVar
+from types import FrameType
+from typing import TYPE_CHECKING, ContextManager, Iterator, Optional, Tuple
+
+if TYPE_CHECKING:
+    from .._transaction.unit import Unit
+
+_units: ContextVar[Tuple["Unit", ...]] = ContextVar("assent_units", default=())
+
+
+def caller() -> object:
+    """The running task, or else the running thread."""
+    loop = asyncio._get_running_loop()
+    return loop and asyncio.current_task(loop) or threading.current_thread()
+
+
+def units() -> Tuple["Unit", ...]:
+    """Innermost first. Includes units that have ended, if the caller has outlived them."""
+    found = _units.get()
+    if not found or len(found) == 1 and found[0].scoped and found[0].stragglers is None:
+        return found
+    return tuple(unit for unit in found
+                 if unit.scoped and (unit.stragglers is None or caller() in unit.stragglers))
+
+
+def current() -> Optional["Unit"]:
+    return next(iter(units()), None)
+
+
+def enter(unit: "Unit") -> None:
+    _units.set((unit, *(one for one in units() if not one.abandoned)))
+
+
+def leave(unit: "Unit") -> None:
+    if unit.scoped or unit in _units.get():  # Otherwise the caller would count as detached.
+        _units.set(tuple(one for one in units() if one is not unit))
+
+
+def tasks_beside(owner: object) -> "weakref.WeakSet[object]":
+    """The unfinished tasks of the owner's event loop, without the owner."""
+    tasks = asyncio.all_tasks(owner.get_loop()) if isinstance(owner, asyncio.Task) else ()
+    return weakref.WeakSet(task for task in tasks if task is not owner)
+
+
+def ends_with_call() -> bool:
+    """Whether the running task or job only enters a block, whose body runs in another context."""
+    running = caller()
+    outermost = None
+    if isinstance(running, asyncio.Task):
+        outermost = getattr(running.get_coro(), "cr_frame", None)
+    else:
+        frame = inspect.currentframe()
+        while frame is not None:
+            if _package(frame) not in ("threading", "concurrent", "anyio") and (
+                    frame.f_globals.get("__name__") != "assent._branch.threads"):
+                outermost = frame
+            frame = frame.f_back
+    return (outermost is not None and _package(outermost) in ("contextlib", "assent") and
+            outermost.f_code.co_name in ("begin", "__enter__", "__aenter__"))
+
+
+def _package(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__")).partition(".")[0]
+
+
+def is_detached() -> bool:
+    """Whether the caller has explicitly left all units."""
+    return _units.get(None) == ()
+
+
+def detached() -> ContextManager[None]:
+    """Code in this block, and tasks created in it, do not belong to the surrounding transaction.
+    A connection that is enlisted stays enlisted."""
+    return within(())
+
+
+@contextmanager
+def within(inherited: Tuple["Unit", ...]) -> Iterator[None]:
+    token = _units.set(inherited)
+    try:
+        yield
+    finally:
+        _units.reset(token)

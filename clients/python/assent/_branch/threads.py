@@ -1,0 +1,64 @@
+"""Follows a transaction into other threads, which do not inherit its context. Their writes would
+otherwise commit independently without any error."""
+import asyncio
+import threading
+import weakref
+from concurrent.futures import Future, ThreadPoolExecutor
+from typing import TYPE_CHECKING, Any, Callable, Optional, Union
+
+from . import scope
+from .patching import wrap_method
+
+if TYPE_CHECKING:
+    from .._transaction.unit import Unit
+
+Job = Union["asyncio.Task[Any]", "Future[None]"]
+
+_started_by: "weakref.WeakKeyDictionary[threading.Thread, Unit]" = weakref.WeakKeyDictionary()
+_local = threading.local()
+
+
+def install_hooks() -> None:
+    wrap_method(ThreadPoolExecutor, "submit", _submit)
+    wrap_method(threading.Thread, "start", _start)
+
+
+def starter() -> Optional["Unit"]:
+    """The unit that started this thread, unless it has succeeded. The thread may be a worker that
+    also serves other callers, so its writes can be refused, but can't be adopted."""
+    unit = _started_by.get(threading.current_thread())
+    return None if unit is None or unit.kept or scope.is_detached() else unit
+
+
+def job() -> Optional[Job]:
+    """The running task, or the running job of an executor if a unit submitted it."""
+    caller = scope.caller()
+    return caller if isinstance(caller, asyncio.Task) else getattr(_local, "job", None)
+
+
+def _submit(original: Any, executor: Any, function: Callable[..., Any], /, *args: Any,
+            **kwargs: Any) -> Any:
+    units = scope.units()
+    if not units:
+        return original(executor, function, *args, **kwargs)
+
+    def run() -> Any:
+        running: "Future[None]" = Future()
+        _local.job = running
+        try:
+            with scope.within(units):
+                return function(*args, **kwargs)
+        finally:
+            _local.job = None
+            running.set_result(None)
+
+    with scope.detached():  # A worker thread that starts here does not belong to the unit.
+        return original(executor, run)
+
+
+def _start(original: Any, thread: threading.Thread, /, *args: Any, **kwargs: Any) -> Any:
+    unit = scope.current()
+    # AnyIO's workers receive the context of each job.
+    if unit is not None and not type(thread).__module__.startswith("anyio."):
+        _started_by[thread] = unit
+    return original(thread, *args, **kwargs)

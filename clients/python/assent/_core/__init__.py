@@ -1,1 +1,0 @@
-"""How the package works, written once for threads and for asyncio (io.py says how)."""

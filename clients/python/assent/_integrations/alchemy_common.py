@@ -1,0 +1,130 @@
+"""What passed connections and registered engines share: the hooks on Connection, and the end of a
+Session."""
+import functools
+from typing import TYPE_CHECKING, Any, Callable, List
+
+from sqlalchemy import event, inspect, util
+from sqlalchemy.engine import Connection, Engine
+from sqlalchemy.engine.default import DefaultDialect
+from sqlalchemy.orm import Session
+
+from .._branch import scope
+from .._branch.guard import guard_of
+from .._branch.patching import wrap_method
+from .alchemy_lease import lease_of, reported
+
+if TYPE_CHECKING:
+    from .._transaction.unit import Unit
+
+
+async def run(unit: "Unit", engine: Any, function: Callable[..., Any], *args: Any) -> Any:
+    """Calls SQLAlchemy's blocking API, also for an asynchronous engine."""
+    if engine.dialect.is_async:
+        return await util.greenlet_spawn(function, *args)
+    return await unit.shared.io.shielded(unit.shared.io.outside(function, *args))
+
+
+def connections_of(session: Any) -> List[Any]:
+    held = getattr(session.get_transaction(), "_connections", None) or {}
+    return [entry[0] for entry in list(held.values())]
+
+
+def pending_binds(session: Any) -> List[Any]:
+    """The engines or connections to which a flush would write."""
+    changed = [*session.new, *session.deleted, *filter(session.is_modified, session.dirty)]
+    return [session.get_bind(mapper) for mapper in {inspect(one).mapper for one in changed}]
+
+
+def prepare_session(session: Any) -> None:
+    """The first half of commit(): the before_commit listeners and the flush."""
+    root = session.get_transaction()
+    if root is not None and not hasattr(root, "assent_prepared"):
+        root._prepare_impl()
+        root.assent_prepared = True
+
+
+def end_session(unit: "Unit", session: Any, kept: bool) -> None:
+    """Updates the session's objects. Its leases send nothing to the database any more."""
+    expire = session.expire_on_commit
+    # The rows of a join can't be reloaded before the caller has committed.
+    session.expire_on_commit = expire and unit.result is not None
+    try:
+        if kept:
+            session.commit()
+        else:
+            session.rollback()
+            session.expire_all()  # Also what an earlier session.commit() accepted.
+    except Exception:
+        session.close()
+        raise
+    finally:
+        session.expire_on_commit = expire
+
+
+def _execute(original: Any, connection: Any, *args: Any, **kwargs: Any) -> Any:
+    lease = lease_of(connection)
+    if lease is None:
+        return original(connection, *args, **kwargs)
+    lease.checkout.enlist()
+    try:
+        with lease.checkout.busy, reported():
+            return original(connection, *args, **kwargs)
+    except Exception as error:  # The driver does not see an error in a parameter's conversion.
+        guard = guard_of(lease.checkout.raw)
+        if guard is not None and not lease.checkout.unit.sealed:
+            guard.record(error)
+        raise
+
+
+def _before_statement(connection: Any, _cursor: Any, sql: str, *_: Any) -> None:
+    lease = lease_of(connection)
+    if lease is not None:
+        lease.before_statement(sql)
+
+
+def _close(original: Any, connection: Any) -> None:
+    lease = lease_of(connection)
+    if lease is not None and not connection._is_autocommit_isolation():
+        lease.close()  # Before the implicit rollback.
+    elif lease is not None:
+        lease.commit()
+    original(connection)
+
+
+def _close_session(original: Any, session: Any) -> None:
+    """close() would silently drop changes that the end of the transaction is expected to write."""
+    for unit in scope.units():
+        for binding in unit.bindings:
+            if hasattr(binding, "has_changes") and binding.has_changes(session):
+                unit.refuse("a Session was closed with uncommitted changes: call commit() or "
+                            "rollback() first, or close it after the transaction")
+    original(session)
+
+
+def _set_characteristics(original: Any, dialect: Any, connection: Any, wanted: Any) -> None:
+    lease = lease_of(connection)
+    if lease is None or not lease.checkout.enlisted:
+        original(dialect, connection, wanted)
+        if lease is not None:
+            lease.checkout.characteristics.update(wanted)
+    elif not dict(wanted).items() <= lease.checkout.characteristics.items():
+        raise lease.checkout.unit.refuse(
+            f"{lease.checkout.resource}: {dict(wanted)} can't be applied after the transaction "
+            "has begun there: set it on the engine")
+
+
+def _hold_session(session: Any, _: Any) -> None:
+    for unit in scope.units():
+        for binding in unit.bindings:
+            if hasattr(binding, "hold"):
+                binding.hold(session)
+
+
+@functools.cache
+def install_hooks() -> None:
+    wrap_method(Connection, "_execute_context", _execute)
+    wrap_method(Connection, "close", _close)
+    wrap_method(DefaultDialect, "_set_connection_characteristics", _set_characteristics)
+    wrap_method(Session, "close", _close_session)
+    event.listen(Session, "after_transaction_create", _hold_session)
+    event.listen(Engine, "before_cursor_execute", _before_statement)

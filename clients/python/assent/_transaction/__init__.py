@@ -1,0 +1,1 @@
+"""Transactions, joins and locks, written once for threads and asyncio (see _transport/io.py)."""

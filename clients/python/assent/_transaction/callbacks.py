@@ -1,0 +1,38 @@
+"""Runs on_commit callbacks once their transaction is known to have committed."""
+from contextlib import suppress
+from typing import Any, Callable, Optional, Sequence
+
+from .._branch.own_branch import log
+from ..errors import AccessDenied
+from ..outcome import Outcome, Result
+from .shared import Shared
+
+Callbacks = Sequence[Callable[[], Any]]
+
+
+async def run(shared: Shared, gtrid: str, result: Optional[Result], remaining: float,
+              callbacks: Callbacks) -> None:
+    """Without a result, as after a join, waits for it in the background."""
+    if result is None:
+        shared.io.spawn(_wait_and_run(shared, gtrid, remaining, callbacks), daemon=False)
+    elif result.committed:
+        for callback in callbacks:
+            try:
+                await shared.io.outside(callback)
+            except Exception:
+                log.exception("transaction %s has committed, but an on_commit callback failed",
+                              gtrid)
+    elif not result.aborted:
+        log.error("transaction %s: %d on_commit callbacks were not run, because the outcome is %s",
+                  gtrid, len(callbacks), result)
+
+
+async def _wait_and_run(shared: Shared, gtrid: str, remaining: float, callbacks: Callbacks) -> None:
+    try:
+        result = await shared.resolve(gtrid, remaining + shared.patience.commit)
+    except AccessDenied as denied:
+        result = Result(gtrid, Outcome.UNKNOWN, why_unknown=str(denied))
+    if result.committed and not result.applied:
+        with suppress(AccessDenied):
+            await shared.wait_applied(gtrid)  # Callbacks expect to see the rows.
+    await run(shared, gtrid, result, 0, callbacks)

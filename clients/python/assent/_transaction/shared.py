@@ -1,0 +1,108 @@
+"""What all transactions of a client share."""
+import os
+import time
+import weakref
+from dataclasses import dataclass
+from typing import Any, Callable, Optional, Sequence, Set, Union
+
+from .._transport.agent_directory import DEFAULT_AGENT, AgentDirectory
+from .._transport.agents import Addresses, Agents
+from .._transport.attendance import Attendance
+from .._transport.channels import Tls
+from .._transport.coordinators import Coordinators, may_ask_again
+from .._transport.failure import CallFailed
+from .._transport.io import Io
+from .._transport.kinds import Kinds
+from .._values import replies
+from ..errors import AccessDenied, InvalidArgument
+from ..outcome import Outcome, Result
+from ..v1 import transaction_service_pb2 as api
+from .open_joins import OpenJoins
+from .reports import Reports
+
+
+@dataclass(frozen=True)
+class Patience:
+    """Timeouts and retry periods, in seconds."""
+
+    # The timeout of one attempt at a coordinator. Commit may take 10 s to prepare and 5 s to apply,
+    # so a value below their sum only causes retries.
+    one_try: float = 20
+    # How long each call is retried while the server is unreachable or at a limit.
+    begin: float = 10
+    work: float = 5
+    commit: float = 30
+    rollback: float = 5
+
+    def check(self) -> None:
+        for name, seconds in vars(self).items():
+            if not 0 < seconds <= 86_400:
+                raise InvalidArgument(f"patience: {name} is {seconds!r}; pass seconds above 0, at "
+                                      "most 86400")
+
+
+def _leave(open_joins: OpenJoins, reports: Reports, attendance: Attendance) -> None:
+    open_joins.finish()
+    reports.close()
+    attendance.leave()
+
+
+class Shared:
+    def __init__(self, io: Io, coordinators: Optional[Union[str, Sequence[str]]],
+                 agents: Optional[Addresses], tls: Optional[Tls],
+                 agent_tls: Optional[Tls], patience: Patience, one_phase: Optional[bool]) -> None:
+        patience.check()
+        self.one_phase = one_phase
+        self.agents_configured = agents is not None or "ASSENT_AGENTS" in os.environ
+        if coordinators is None:
+            coordinators = os.environ.get("ASSENT_COORDINATORS", "127.0.0.1:7400")
+        if agents is None:
+            agents = os.environ.get("ASSENT_AGENTS", ())
+        if isinstance(coordinators, str):
+            coordinators = coordinators.split(",")
+        self.io = io
+        self.closed = False
+        self.warned_of_untracked_joins = False
+        self.patience = patience
+        self.coordinators = Coordinators(io, coordinators, tls, patience.one_try)
+        self.agents = Agents(io, agents, agent_tls, patience.work, AgentDirectory(
+            io, self.coordinators, None if self.agents_configured else DEFAULT_AGENT))
+        self.kinds = Kinds(self.coordinators)
+        self.reports = Reports(self.coordinators)
+        self.undeferred_labels: Set[str] = set()  # See TransactionCore.identify.
+        self.attendance = Attendance(self.coordinators.dial)
+        self.open_joins = OpenJoins(self.coordinators, patience.rollback)
+        # Also when the process ends without a call of `close`.
+        self._leave = weakref.finalize(self, _leave, self.open_joins, self.reports, self.attendance)
+
+    async def outcome(self, gtrid: str) -> Result:
+        """Of this moment; but somebody must answer, and a group may just be choosing its leader."""
+        patience = max(self.patience.one_try, self.patience.begin)
+        return await self._ask(gtrid, patience, lambda reply: True)
+
+    async def resolve(self, gtrid: str, wait: float) -> Result:
+        return await self._ask(gtrid, wait, lambda reply: replies.is_settled(reply.transaction))
+
+    async def wait_applied(self, gtrid: str) -> None:
+        await self._ask(gtrid, self.patience.commit,
+                        lambda reply: not replies.from_get(reply).pending)
+
+    async def _ask(self, gtrid: str, wait: float, settled: Callable[[Any], bool]) -> Result:
+        await self.reports.send_now(gtrid)
+        try:
+            reply = await self.coordinators.call("Get", api.GetRequest(gtrid=gtrid),
+                                                 time.monotonic() + wait, may_ask_again, settled)
+        except CallFailed as failed:
+            if failed.failure.denied:
+                raise AccessDenied(failed.failure.message, gtrid=gtrid) from failed
+            if not may_ask_again(failed.failure):
+                raise InvalidArgument(failed.failure.message, gtrid=gtrid) from failed
+            return Result(gtrid, Outcome.UNKNOWN, why_unknown=failed.failure.message)
+        return replies.from_get(reply)
+
+    async def close(self) -> None:
+        self.closed = True
+        self.open_joins.close()
+        await self.io.outside(self._leave)
+        await self.coordinators.close()
+        await self.agents.close()

@@ -1,0 +1,399 @@
+"""A unit of work in one process: a transaction that the process began, or a join. Decides whether
+the work is complete enough to count. The subclasses talk to the coordinator."""
+import functools
+import os
+import time
+import uuid
+from abc import ABC, abstractmethod
+from contextlib import asynccontextmanager, contextmanager
+from dataclasses import replace
+from typing import (Any, AsyncIterator, Callable, ClassVar, Container, Dict, Iterator, List,
+                    Optional, Protocol, Set)
+
+from .._branch import postgresql_marker, scope
+from .._branch.own_branch import OwnBranch, State, each, log, prepare_all
+from .._branch.patching import restore_wrappers
+from .._drivers.database_errors import classify, is_database_error
+from .._integrations.frameworks import adopt, postpone
+from .._transport.agents import AgentFailed, explain
+from .._transport.backoff import left
+from .._values.options import BeginOptions
+from ..errors import Aborted, AtomicityViolated, Error, InvalidArgument, StatementError
+from ..outcome import Abort, AbortCause, BranchCause, Result
+from ..v1 import branch_service_pb2, common_pb2
+from ..v1.transaction_service_pb2 import RollbackRequest
+from . import callbacks
+from .agent_work import AgentWork
+from .shared import Shared
+
+# The statement that waited was cancelled, and only the coordinator knows why.
+_DEADLOCKS = (AbortCause.DEADLOCK, AbortCause.SELF_DEADLOCK)
+
+
+class Binding(Protocol):
+    """Keeps a framework's own transaction state consistent with the unit."""
+
+    async def flush(self) -> None:
+        """Writes pending changes. Raises if the work must not be committed."""
+
+    async def release(self, kept: bool) -> None:
+        """Called after the branches have ended. `kept`: committed, or finished as a join."""
+
+
+class Unit(ABC):
+    """Several threads or tasks may work in it at once; one of them ends it."""
+
+    finisher: ClassVar["common_pb2.Finisher"]
+    # Integrations that are notified of each unit as it begins.
+    observers: ClassVar[List[Callable[["Unit"], object]]] = []
+    # Each tells whether its integration may enlist connections that no unit was given.
+    enlisters: ClassVar[List[Callable[[], bool]]] = []
+
+    def __init__(self, shared: Shared, options: BeginOptions) -> None:
+        options.check()
+        self.shared = shared
+        self.gtrid = ""
+        self.token = ""  # A secret: it must not appear in messages or logs.
+        self.traceparent = ""
+        self.deadline = time.monotonic()
+        self.result: Optional[Result] = None
+        self.public: Any = None  # The Transaction or AsyncTransaction, while the unit is open.
+        self.owner: object = None  # The task or thread that began it.
+        self.scoped = True
+        self.stragglers: Optional[Container[object]] = None  # If set, only they belong to it.
+        self.sealed = False  # It accepts no more work.
+        self.kept = False  # It has committed, or has finished as a join.
+        self.repeatable = True  # False if it includes work that was done before it began.
+        self.across_retries: Dict[object, Any] = {}  # Shared by the attempts of Client.run.
+        self.own: List[OwnBranch] = []
+        self.deferred = False  # Its Begin call is left to its first use.
+        self.exported = False  # Its context may have reached another service.
+        self.locking = False  # It has requested a named lock.
+        self.bindings: List[Binding] = []
+        self.callbacks: List[Callable[[], Any]] = []
+        self.operations: Set[object] = set()  # Those that have not returned.
+        self.agent_work = AgentWork(self)
+        self._options = options
+        self._begun = False
+        self._enlisting = shared.io.lock()
+        self._in_block = False
+        self._pid = os.getpid()
+        self._doom: Optional[BaseException] = None  # The first failure: it can only roll back.
+
+    @property
+    def remaining(self) -> float:
+        return left(self.deadline)
+
+    @property
+    def isolation(self) -> Optional[str]:
+        """None in a join, which is not told the level."""
+        return self._options.isolation
+
+    @property
+    def abandoned(self) -> bool:
+        return not self._in_block and self.remaining == 0
+
+    @property
+    def may_have_committed(self) -> bool:
+        return bool(self.gtrid) and not (self.result is not None and self.result.aborted)
+
+    @abstractmethod
+    async def _start(self) -> None: ...
+
+    @abstractmethod
+    async def _complete(self) -> None:
+        """Ends a unit whose body has succeeded."""
+
+    @abstractmethod
+    async def _abort(self) -> None:
+        """Ends a unit that has failed."""
+
+    @abstractmethod
+    async def commit(self) -> Result: ...
+
+    @abstractmethod
+    async def rollback(self) -> None: ...
+
+    async def begin(self, public: Any, in_block: bool) -> None:
+        """`in_block`: leave() is certain to be called."""
+        if self._begun:
+            raise InvalidArgument(f"transaction {self.gtrid} has already begun: create another "
+                                  "with Client.transaction", gtrid=self.gtrid)
+        self._begun, self._in_block, self._pid = True, in_block, os.getpid()
+        self.public, self.owner = public, scope.caller()
+        try:
+            restore_wrappers()
+            with scope.detached():
+                await self._start()
+            for observer in self.observers:
+                observer(self)
+        except BaseException as error:
+            await self.leave(error)
+            raise
+        if self.scoped:
+            scope.enter(self)
+
+    async def ensure_gtrid(self) -> None:
+        """Makes the Begin call, if it was deferred."""
+
+    def identify(self) -> None:
+        """ensure_gtrid() for a caller that can't await."""
+
+    async def _take_given(self, may_enlist: bool) -> bool:
+        """Takes `connections`. Returns whether some are not opened before their first use, which
+        is possible only if agents `may_enlist` them."""
+        postponed = False
+        for resource, connection in self._options.connections.items():
+            needed_for_key = bool(self._options.client_key) and not self.own
+            if not needed_for_key and postpone(self, resource, connection, may_enlist):
+                postponed = True
+            else:
+                await self._take(resource, connection, lazily=True)
+        return postponed
+
+    async def _take(self, resource: str, connection: Any, lazily: bool = False) -> OwnBranch:
+        io = self.shared.io
+        try:
+            driver = await adopt(self, connection, lazily and io.blocks)
+            self.check_open()
+            own = OwnBranch(io, resource, driver, self.finisher, self.shared.attendance.client)
+            self.own.append(own)
+            await own.take()
+        except InvalidArgument as error:
+            raise InvalidArgument(f"{resource}: {error}") from error
+        # Errors are better reported before the body, where a connection is certain to be needed.
+        optional = driver.managed or (self.finisher == common_pb2.FINISHER_APP and
+                                      len(self._options.connections) > 1)
+        if lazily and optional and driver.lazy and driver.asynchronous != io.blocks:
+            own.guard.wake = functools.partial(self._wake, own)
+        return own
+
+    async def _wake(self, own: OwnBranch) -> None:
+        with self.working():
+            await self.ensure_gtrid()
+            async with self._enlisting:
+                try:
+                    if own.guard.wake is not None:
+                        await self._begin_branch(own)
+                except BaseException as error:
+                    # The body is running, and its next statement would be outside the branch.
+                    own.guard.seal()
+                    if isinstance(error, Aborted):
+                        own.guard.failure = error
+                    raise
+
+    async def enlist(self, resource: str, connection: Any, role: str = "") -> None:
+        with self.working():
+            own = await self._take(resource, connection)
+            await self.ensure_gtrid()
+            await self._begin_branch(own, role)
+
+    async def _begin_branch(self, own: OwnBranch, role: str = "") -> None:
+        if not own.gid:
+            request = branch_service_pb2.EnlistRequest(
+                gtrid=self.gtrid, resource=own.resource, app_held=own.held,
+                open_id=uuid.uuid4().hex, role=role, token=self.token)
+            try:
+                _, reply = await self.shared.agents.first(own.resource, "Enlist", request,
+                                                          self.deadline)
+            except AgentFailed as failed:
+                raise explain(failed, self.gtrid, own.resource) from failed
+            self.shared.kinds.note(own.resource, reply.kind)
+            self.check_open()
+            own.register(reply)
+        await own.begin(self.gtrid)
+
+    async def _begin_eager_branches(self) -> None:
+        for own in self.own:
+            if own.guard.wake is None:
+                await self._begin_branch(own)
+
+    def has_connection(self, resource: str) -> bool:
+        return resource in self._options.connections or any(
+            own.resource == resource for own in self.own)
+
+    def discarded(self, connection: Any) -> bool:
+        """Whether the branch on this driver connection has closed it."""
+        return any(own.discarded for own in self.own if own.driver.connection is connection)
+
+    def _check_process(self) -> None:
+        if self._pid != os.getpid():
+            raise InvalidArgument(f"transaction {self.gtrid} was begun before a fork and belongs "
+                                  "to the parent process: use Client.join in the child",
+                                  gtrid=self.gtrid)
+
+    def check_open(self) -> None:
+        self._check_process()
+        if not self._begun:
+            raise InvalidArgument("the transaction has not begun: use it in a with statement, or "
+                                  "call begin()")
+        if self._doom is not None:
+            raise self._doomed() from self._doom
+        if self.sealed:
+            raise InvalidArgument(f"transaction {self.gtrid} has ended and accepts no more work: "
+                                  "begin another", gtrid=self.gtrid)
+
+    @contextmanager
+    def working(self) -> Iterator[None]:
+        """A failure in this block prevents the commit, even if the application catches it."""
+        operation = object()
+        self.operations.add(operation)  # Before the check, so that _finish_work can't miss it.
+        try:
+            self.check_open()
+            yield
+        except StatementError:
+            raise  # Only that statement was undone.
+        except BaseException as error:
+            self.fail(error)
+            raise
+        finally:
+            self.operations.discard(operation)
+
+    def fail(self, error: BaseException) -> None:
+        """Prevents the commit."""
+        if self._doom is None and self._begun and not self.sealed:
+            self._doom = error
+
+    def refuse(self, message: str) -> InvalidArgument:
+        """Prevents the commit, and returns the error to raise."""
+        error = InvalidArgument(message, gtrid=self.gtrid)
+        self.fail(error)
+        return error
+
+    def database_failure(self, undone: bool = False) -> Optional[Aborted]:
+        """The failure on an own connection. `undone`: even one that a savepoint has undone."""
+        failures = [own.guard.failure for own in self.own]
+        failures += [own.guard.last_failure for own in self.own if undone]
+        return next((failure for failure in failures if failure is not None), None)
+
+    def _doomed(self) -> Error:
+        doom = self._doom
+        if self.result is not None and self.result.abort.cause in _DEADLOCKS:
+            return self._aborted(self.result)
+        message = f"transaction {self.gtrid} is rolled back, since a call in it failed: {doom}"
+        cause = doom if isinstance(doom, Aborted) else self.database_failure(
+            undone=doom is not None and is_database_error(doom))
+        if cause is not None:
+            return Aborted(message, gtrid=self.gtrid, abort=cause.abort, retryable=cause.retryable)
+        return Aborted(message, gtrid=self.gtrid,
+                       abort=Abort(AbortCause.CLIENT_ROLLBACK, message=str(doom)))
+
+    def _aborted(self, result: Result) -> Aborted:
+        return Aborted(f"transaction {self.gtrid} was aborted, and nothing is kept: "
+                       f"{result.abort}", gtrid=self.gtrid, abort=result.abort)
+
+    def _rollback_request(self) -> RollbackRequest:
+        return RollbackRequest(gtrid=self.gtrid, token=self.token)
+
+    def _explained(self, result: Result) -> Result:
+        """Adds the local cause to the result of a rollback."""
+        cause = self._doom if isinstance(self._doom, Aborted) else self.database_failure()
+        if cause is None or not result.aborted or result.abort.cause in _DEADLOCKS:
+            return result
+        return replace(result, abort=cause.abort)
+
+    async def leave(self, error: Optional[BaseException]) -> None:
+        """The end of a with statement; `error` is what its body raised."""
+        self._in_block = False
+        if error is not None and self._pid != os.getpid():
+            return  # For example, sys.exit() in a forked child.
+        async with self._ending():
+            if self.result is not None:
+                return
+            if error is None:
+                await self._complete()
+                return
+            self.fail(error)
+            self._seal()
+            await self.shared.io.shielded(self._abort())
+            self._raise_deadlock(error)
+
+    def _raise_deadlock(self, error: BaseException) -> None:
+        if self.result is None or self.result.abort.cause not in _DEADLOCKS:
+            return
+        cancelled = classify(error)[1] in ("57014", "1317", "70100")
+        if cancelled or isinstance(error, Error):
+            raise self._aborted(self.result) from error
+
+    @asynccontextmanager
+    async def _ending(self) -> AsyncIterator[None]:
+        """Surrounds each way of ending the unit."""
+        self._check_process()
+        try:
+            yield
+        finally:
+            scope.leave(self)
+            if self.owner not in (None, scope.caller()) and (self.kept or not self._in_block):
+                # Another task's context can't be changed, and the owner's later work must succeed.
+                self.stragglers = scope.tasks_beside(self.owner)
+            if not self._in_block:
+                self.owner = self.public = None
+            if self.bindings or self.callbacks:
+                await self.shared.io.shielded(self._release())
+            self._raise_violation()
+
+    async def _release(self) -> None:
+        with scope.detached():
+            while self.bindings:
+                try:
+                    await self.bindings.pop(0).release(self.kept)
+                except Exception:
+                    log.exception("transaction %s: cleanup failed", self.gtrid)
+            pending, self.callbacks = self.callbacks, []
+            if pending and self._doom is None:
+                await callbacks.run(self.shared, self.gtrid, self.result, self.remaining, pending)
+
+    def _raise_violation(self) -> None:
+        escaped = [own.resource for own in self.own if own.escaped]
+        if escaped and not postgresql_marker.commit_was_refused(self._doom):
+            raise AtomicityViolated(
+                f"transaction {self.gtrid}: COMMIT or ROLLBACK was sent on the connection of "
+                f"{', '.join(escaped)}. Data may have been kept there, while the other databases "
+                "were rolled back: check the data before you retry", gtrid=self.gtrid)
+
+    def _check_complete(self) -> None:
+        failure = self._doom or self.database_failure()
+        if failure is not None:
+            raise failure
+        if self.operations:
+            message = "an operation was still running or was never awaited"
+            raise Aborted(message, abort=Abort(AbortCause.CLIENT_ROLLBACK, message=message,
+                                               branch_cause=BranchCause.STATEMENT_RUNNING))
+
+    async def _finish_work(self) -> None:
+        """Prepares the own connections. If anything has failed, aborts the unit and raises."""
+        try:
+            await self.shared.io.start_scheduled()
+            self._check_complete()
+            for binding in list(self.bindings):
+                await binding.flush()
+            failure = self._seal()
+            self._doom = self._doom or failure
+            self._check_complete()
+            await self.agent_work.settle()
+            await self._prepare()
+        except BaseException as error:
+            self._doom = self._doom or error
+            await self.shared.io.shielded(self._abort())
+            if not isinstance(error, Exception):  # Cancelled or interrupted.
+                raise
+            raise self._doomed() from self._doom
+
+    async def _prepare(self) -> None:
+        await prepare_all(self.shared.io, self.own)
+
+    def _seal(self) -> Optional[Aborted]:
+        self.sealed = True
+        return next(filter(None, [own.guard.seal() for own in self.own]), None)
+
+    async def _abandon_own(self) -> None:
+        self._seal()
+        await each(self.shared.io, OwnBranch.abandon, self.own)
+
+    async def _leave_to_agents(self) -> None:
+        """Also releases the connections that were never used."""
+        for own in self.own:
+            if own.state is State.PREPARED:
+                await own.leave_to_agent()
+            elif own.state is State.TAKEN:
+                await own.abandon()

@@ -1,0 +1,1 @@
+"""Options, parameters and results."""
