@@ -1,4 +1,4 @@
-// Writes src/wire/messages.ts from proto/assent/v1: the calls that this package makes, and the
+// Writes src/generated/messages.ts from proto/assent/v1: the calls that this package makes, and the
 // messages and enumerations that they need.
 import {readFileSync, writeFileSync} from 'node:fs';
 import {fileURLToPath} from 'node:url';
@@ -33,7 +33,7 @@ function load(name, seen = load.seen ??= new Set()) {
 
 const written = new Set();
 const out = [`// Made from proto/assent/v1 by tools/make-wire.mjs: change that instead.
-import {Message, type Integer64, type Method} from './codec.js';
+import {Message, type Integer64, type Method} from '../wire/codec.js';
 `];
 
 // "AbortCause", "ABORT_CAUSE_PRESUMED" -> "PRESUMED".
@@ -105,4 +105,4 @@ for (const [service, calls] of Object.entries(CALLS)) {
 `);
   }
 }
-writeFileSync(fileURLToPath(new URL('../src/wire/messages.ts', import.meta.url)), out.join('\n'));
+writeFileSync(fileURLToPath(new URL('../src/generated/messages.ts', import.meta.url)), out.join('\n'));

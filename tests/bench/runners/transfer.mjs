@@ -18,9 +18,9 @@ const fromPackage = (name) => require(`../../../clients/node/dist/${name}.js`);
 const mysql = require('mysql2/promise');
 const pg = require('pg');
 const {Client} = fromPackage('index');
-const {Coordinators} = fromPackage('coordinators');
-const {Deadline} = fromPackage('time');
-const {Begin, ReportFinished, Rollback} = fromPackage('wire/messages');
+const {Coordinators} = fromPackage('transport/coordinators');
+const {Deadline} = fromPackage('values/time');
+const {Begin, ReportFinished, Rollback} = fromPackage('generated/messages');
 
 /**
  * @typedef {{resource: string, agent: string, url: string, postgres: boolean}} Ledger

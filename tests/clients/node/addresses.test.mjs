@@ -1,7 +1,7 @@
 // Addresses from the environment, and the search for a resource's agent, against scripted servers.
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
-import {AgentDirectory} from '../../../clients/node/dist/agent-directory.js';
+import {AgentDirectory} from '../../../clients/node/dist/transport/agent-directory.js';
 import {Client} from '../../../clients/node/dist/index.mjs';
 import {agent, coordinator, refusal, unreachable} from './servers.mjs';
 import './timeouts.mjs';

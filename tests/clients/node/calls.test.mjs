@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {after, test} from 'node:test';
-import {classify, whyNotSerializable} from '../../../clients/node/dist/guard/sql.js';
+import {classify, whyNotSerializable} from '../../../clients/node/dist/branch/guards/sql.js';
 import {Client} from '../../../clients/node/dist/index.mjs';
 import {agent, coordinator, refusal, unreachable} from './servers.mjs';
 import {HANG_TIMEOUT_MS} from './timeouts.mjs';

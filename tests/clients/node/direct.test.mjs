@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import {EventEmitter} from 'node:events';
 import {test} from 'node:test';
-import {DirectConnection} from '../../../clients/node/dist/direct/connection.js';
-import {FrameReader, KIND, writeFrame} from '../../../clients/node/dist/direct/frames.js';
-import {toFailure} from '../../../clients/node/dist/failure.js';
-import {DirectError} from '../../../clients/node/dist/wire/messages.js';
+import {DirectConnection} from '../../../clients/node/dist/transport/direct/connection.js';
+import {FrameReader, KIND, writeFrame} from '../../../clients/node/dist/transport/direct/frames.js';
+import {toFailure} from '../../../clients/node/dist/transport/failure.js';
+import {DirectError} from '../../../clients/node/dist/generated/messages.js';
 import {HANG_TIMEOUT_MS} from './timeouts.mjs';
 
 function open(t) {

@@ -8,7 +8,7 @@ const node = Object.fromEntries(
     .map((name) => [name, 'readonly']));
 
 export default [
-  {ignores: ['**/dist/', '**/node_modules/', '**/messages.ts', '**/example*.mjs']},
+  {ignores: ['**/dist/', '**/node_modules/', '**/generated/', '**/example*.mjs']},
   js.configs.recommended,
   {rules: {'max-len': ['error', 120], 'no-unused-vars': ['error', {varsIgnorePattern: '^_'}]}},
   {files: ['**/*.mjs'], languageOptions: {globals: node}},

@@ -1,6 +1,6 @@
 // Importing this module extends the deadline of each single call to a coordinator, which the package sets as low as
 // 100 ms and a busy machine may exceed. The options that limit retries, such as commitForMs, still apply.
-import {Channel} from '../../../clients/node/dist/channel.js';
+import {Channel} from '../../../clients/node/dist/transport/channel.js';
 
 /** Detects a hang; asserts no latency. */
 export const HANG_TIMEOUT_MS = 60_000;

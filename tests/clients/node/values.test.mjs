@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 import {decimal} from '../../../clients/node/dist/index.mjs';
-import {toValues} from '../../../clients/node/dist/parameters.js';
-import {readResult} from '../../../clients/node/dist/rows.js';
-import {Begin, Execute} from '../../../clients/node/dist/wire/messages.js';
+import {toValues} from '../../../clients/node/dist/values/parameters.js';
+import {readResult} from '../../../clients/node/dist/values/rows.js';
+import {Begin, Execute} from '../../../clients/node/dist/generated/messages.js';
 
 process.env.TZ = 'Asia/Kolkata';  // +05:30, whatever machine this is.
 

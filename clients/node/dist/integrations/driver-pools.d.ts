@@ -1,4 +1,4 @@
-import { type Method } from '../guard/patch.js';
+import { type Method } from '../values/patch.js';
 import { SharedPool } from './shared-pool.js';
 interface Pooled {
     release: (closed?: boolean) => unknown;

@@ -6,11 +6,11 @@ exports.shareMysqlPool = shareMysqlPool;
 // Pools of the drivers, which Kysely and Drizzle use too. Their query methods check out through the patched method.
 const node_async_hooks_1 = require("node:async_hooks");
 const node_util_1 = require("node:util");
-const borrower_js_1 = require("../guard/borrower.js");
-const drivers_js_1 = require("../guard/drivers.js");
-const handle_js_1 = require("../guard/handle.js");
-const patch_js_1 = require("../guard/patch.js");
-const scope_js_1 = require("../scope.js");
+const borrower_js_1 = require("../drivers/borrower.js");
+const drivers_js_1 = require("../drivers/drivers.js");
+const handle_js_1 = require("../drivers/handle.js");
+const patch_js_1 = require("../values/patch.js");
+const scope_js_1 = require("../values/scope.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 function route(pool, method, shared) {
     // The application may have bound or promisified the method before it was patched.

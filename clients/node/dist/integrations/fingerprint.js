@@ -3,7 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.fingerprintOf = fingerprintOf;
 // A digest of an HTTP request, which detects an idempotency key that is reused for another request.
 const node_crypto_1 = require("node:crypto");
-const errors_js_1 = require("../errors.js");
+const errors_js_1 = require("../values/errors.js");
 const BODY_BYTES_MAX = 1 << 20;
 /** Reads the first bytes of the body, and puts them back for the handler. */
 function peek(request, bytes) {

@@ -1,7 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.HeldResponse = void 0;
-const patch_js_1 = require("../guard/patch.js");
+const patch_js_1 = require("../values/patch.js");
 class HeldResponse {
     response;
     #ended = (0, patch_js_1.deferred)();

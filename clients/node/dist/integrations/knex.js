@@ -2,10 +2,10 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.shareKnex = shareKnex;
 // Knex keeps a pool of its own, behind its client's acquireConnection and releaseConnection.
-const borrower_js_1 = require("../guard/borrower.js");
-const handle_js_1 = require("../guard/handle.js");
-const patch_js_1 = require("../guard/patch.js");
-const scope_js_1 = require("../scope.js");
+const borrower_js_1 = require("../drivers/borrower.js");
+const handle_js_1 = require("../drivers/handle.js");
+const patch_js_1 = require("../values/patch.js");
+const scope_js_1 = require("../values/scope.js");
 const driver_pools_js_1 = require("./driver-pools.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 function shareKnex(client) {

@@ -2,9 +2,9 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.shareSequelize = shareSequelize;
 // Sequelize 6 keeps a pool of its own in its connection manager.
-const handle_js_1 = require("../guard/handle.js");
-const patch_js_1 = require("../guard/patch.js");
-const scope_js_1 = require("../scope.js");
+const handle_js_1 = require("../drivers/handle.js");
+const patch_js_1 = require("../values/patch.js");
+const scope_js_1 = require("../values/scope.js");
 const driver_pools_js_1 = require("./driver-pools.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 function deferCommitHooks(sequelize) {

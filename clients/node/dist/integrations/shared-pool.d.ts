@@ -1,6 +1,6 @@
-import type { EnlistOptions } from '../enlistments.js';
-import type { Links } from '../links.js';
-import type { Transaction } from '../transaction.js';
+import type { Links } from '../branch/links.js';
+import type { EnlistOptions } from '../transaction/enlistments.js';
+import type { Transaction } from '../transaction/transaction.js';
 export interface Lease {
     readonly connection: object;
     /** `closed`: the pool must not lend the connection again. */

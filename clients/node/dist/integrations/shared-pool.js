@@ -1,11 +1,11 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.SharedPool = exports.transactionOf = void 0;
-const errors_js_1 = require("../errors.js");
-const borrower_js_1 = require("../guard/borrower.js");
-const drivers_js_1 = require("../guard/drivers.js");
-const handle_js_1 = require("../guard/handle.js");
-const scope_js_1 = require("../scope.js");
+const borrower_js_1 = require("../drivers/borrower.js");
+const drivers_js_1 = require("../drivers/drivers.js");
+const handle_js_1 = require("../drivers/handle.js");
+const errors_js_1 = require("../values/errors.js");
+const scope_js_1 = require("../values/scope.js");
 const transactions = new WeakMap();
 /** The transaction in which a pool lent this connection, if any. */
 const transactionOf = (connection) => transactions.get(connection);

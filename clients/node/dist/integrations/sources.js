@@ -3,9 +3,9 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.isPoolCluster = exports.takesCallbacks = void 0;
 exports.poolOf = poolOf;
 // Recognizes pools and framework instances by their methods, so that this package imports none of them.
-const errors_js_1 = require("../errors.js");
-const patch_js_1 = require("../guard/patch.js");
-const scope_js_1 = require("../scope.js");
+const errors_js_1 = require("../values/errors.js");
+const patch_js_1 = require("../values/patch.js");
+const scope_js_1 = require("../values/scope.js");
 const driver_pools_js_1 = require("./driver-pools.js");
 const knex_js_1 = require("./knex.js");
 const sequelize_js_1 = require("./sequelize.js");

@@ -2,8 +2,8 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.shareTypeorm = shareTypeorm;
 // TypeORM's driver creates its pools itself, and lends from them through two methods.
-const patch_js_1 = require("../guard/patch.js");
-const scope_js_1 = require("../scope.js");
+const patch_js_1 = require("../values/patch.js");
+const scope_js_1 = require("../values/scope.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 const AFTER_COMMIT = 'AfterTransactionCommit';
 const connectionIn = (obtained) => Array.isArray(obtained) ? obtained[0] : obtained;

@@ -2,11 +2,11 @@
 import {AsyncResource} from 'node:async_hooks';
 import type {EventEmitter} from 'node:events';
 import {promisify} from 'node:util';
-import {CLOSED} from '../guard/borrower.js';
-import {unwrap} from '../guard/drivers.js';
-import {borrowerOf} from '../guard/handle.js';
-import {callBack, ignore, patch, type Callback, type Method} from '../guard/patch.js';
-import {unscoped} from '../scope.js';
+import {CLOSED} from '../drivers/borrower.js';
+import {unwrap} from '../drivers/drivers.js';
+import {borrowerOf} from '../drivers/handle.js';
+import {callBack, ignore, patch, type Callback, type Method} from '../values/patch.js';
+import {unscoped} from '../values/scope.js';
 import {SharedPool} from './shared-pool.js';
 
 interface Pooled { release: (closed?: boolean) => unknown }

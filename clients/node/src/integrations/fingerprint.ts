@@ -1,7 +1,7 @@
 // A digest of an HTTP request, which detects an idempotency key that is reused for another request.
 import {createHash} from 'node:crypto';
 import type {IncomingMessage} from 'node:http';
-import {invalid} from '../errors.js';
+import {invalid} from '../values/errors.js';
 
 const BODY_BYTES_MAX = 1 << 20;
 

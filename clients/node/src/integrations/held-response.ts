@@ -1,6 +1,6 @@
 // Buffers an HTTP response, so that the caller receives it only after the join has finished.
 import type {OutgoingHttpHeader, OutgoingHttpHeaders, ServerResponse} from 'node:http';
-import {deferred, patch} from '../guard/patch.js';
+import {deferred, patch} from '../values/patch.js';
 
 export interface StoredResponse {
   readonly status: number;

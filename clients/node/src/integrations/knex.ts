@@ -1,8 +1,8 @@
 // Knex keeps a pool of its own, behind its client's acquireConnection and releaseConnection.
-import {KNEX_TIMEOUT} from '../guard/borrower.js';
-import {borrowerOf} from '../guard/handle.js';
-import {patch} from '../guard/patch.js';
-import {inLocalCall, unscoped} from '../scope.js';
+import {KNEX_TIMEOUT} from '../drivers/borrower.js';
+import {borrowerOf} from '../drivers/handle.js';
+import {patch} from '../values/patch.js';
+import {inLocalCall, unscoped} from '../values/scope.js';
 import {routeRelease} from './driver-pools.js';
 import {SharedPool} from './shared-pool.js';
 

@@ -2,16 +2,16 @@
 import {AsyncResource} from 'node:async_hooks';
 import type {IncomingMessage, ServerResponse} from 'node:http';
 import {setImmediate as nextTurn} from 'node:timers/promises';
-import {TRANSACTION_HEADER} from '../context.js';
-import {AssentError, type ErrorCode} from '../errors.js';
-import {patch} from '../guard/patch.js';
-import {join} from '../join.js';
-import type {Links} from '../links.js';
-import {checkOptions, type OptionTypes} from '../options.js';
-import {currentTransaction, unscoped} from '../scope.js';
-import {finishesWithin} from '../time.js';
-import type {Connections, Transaction} from '../transaction.js';
-import {warn} from '../warnings.js';
+import {join} from '../api/join.js';
+import type {Links} from '../branch/links.js';
+import type {Connections, Transaction} from '../transaction/transaction.js';
+import {TRANSACTION_HEADER} from '../values/context.js';
+import {AssentError, type ErrorCode} from '../values/errors.js';
+import {checkOptions, type OptionTypes} from '../values/options.js';
+import {patch} from '../values/patch.js';
+import {currentTransaction, unscoped} from '../values/scope.js';
+import {finishesWithin} from '../values/time.js';
+import {warn} from '../values/warnings.js';
 import {fingerprintOf} from './fingerprint.js';
 import {HeldResponse, type StoredResponse} from './held-response.js';
 

@@ -1,7 +1,7 @@
 // Sequelize 6 keeps a pool of its own in its connection manager.
-import {borrowerOf, deriveHandle} from '../guard/handle.js';
-import {patch} from '../guard/patch.js';
-import {inLocalCall} from '../scope.js';
+import {borrowerOf, deriveHandle} from '../drivers/handle.js';
+import {patch} from '../values/patch.js';
+import {inLocalCall} from '../values/scope.js';
 import {routeRelease} from './driver-pools.js';
 import {SharedPool, transactionOf} from './shared-pool.js';
 

@@ -1,13 +1,13 @@
 // The pool wrapper on which all integrations are built. Inside a transaction, every checkout gets a handle of the one
 // enlisted connection; outside, the pool works as usual.
-import type {EnlistOptions} from '../enlistments.js';
-import {invalid} from '../errors.js';
-import {lentOutside, refusing, type Recipient} from '../guard/borrower.js';
-import {driverOf} from '../guard/drivers.js';
-import {makeHandle} from '../guard/handle.js';
-import type {Links} from '../links.js';
-import {findScope, unscoped, type Scope} from '../scope.js';
-import type {Transaction} from '../transaction.js';
+import type {Links} from '../branch/links.js';
+import {lentOutside, refusing, type Recipient} from '../drivers/borrower.js';
+import {driverOf} from '../drivers/drivers.js';
+import {makeHandle} from '../drivers/handle.js';
+import type {EnlistOptions} from '../transaction/enlistments.js';
+import type {Transaction} from '../transaction/transaction.js';
+import {invalid} from '../values/errors.js';
+import {findScope, unscoped, type Scope} from '../values/scope.js';
 
 export interface Lease {
   readonly connection: object;

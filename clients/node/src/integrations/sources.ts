@@ -1,7 +1,7 @@
 // Recognizes pools and framework instances by their methods, so that this package imports none of them.
-import {invalid} from '../errors.js';
-import {can, patch} from '../guard/patch.js';
-import {inLocalCall} from '../scope.js';
+import {invalid} from '../values/errors.js';
+import {can, patch} from '../values/patch.js';
+import {inLocalCall} from '../values/scope.js';
 import {shareMysqlPool, sharePgPool} from './driver-pools.js';
 import {shareKnex} from './knex.js';
 import {shareSequelize} from './sequelize.js';

@@ -1,6 +1,6 @@
 // TypeORM's driver creates its pools itself, and lends from them through two methods.
-import {patch} from '../guard/patch.js';
-import {inLocalCall, unscoped} from '../scope.js';
+import {patch} from '../values/patch.js';
+import {inLocalCall, unscoped} from '../values/scope.js';
 import {SharedPool, transactionOf} from './shared-pool.js';
 
 interface Pooled { release: (closed?: boolean) => void }

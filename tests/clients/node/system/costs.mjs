@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
-import {Channel} from '../../../../clients/node/dist/channel.js';
+import {Channel} from '../../../../clients/node/dist/transport/channel.js';
 import {deploy} from './deployment.mjs';
 import {fail, gate, ignore, insert, MARIADB_URL, observe, POSTGRESQL_URL, test, waitUntil} from './fixture.mjs';
 import {PG_STATUS_QUERY, relayTo} from './relay.mjs';

@@ -1,0 +1,30 @@
+import { type Isolation } from '../branch/agent-branch.js';
+import type { Links } from '../branch/links.js';
+import { type BatchRequest } from '../generated/messages.js';
+import { type BeginOptions } from '../transaction/begin.js';
+import type { BatchStatement } from '../transaction/transaction.js';
+import { type Result } from '../values/rows.js';
+import type { Draft } from '../wire/codec.js';
+export interface ResourceStatement extends BatchStatement {
+    resource: string;
+}
+export interface BatchOptions extends Pick<BeginOptions, 'label' | 'clientKey' | 'timeoutMs' | 'protocol'> {
+    /** In every database. Default: the database's own. */
+    isolation?: Isolation;
+    /** No new attempt starts after this time. Default: 30 s. */
+    retryForMs?: number;
+    /** Once the batch was sent it only cancels the wait, with UnknownOutcomeError. */
+    signal?: AbortSignal;
+}
+export declare class BatchCall {
+    #private;
+    readonly links: Links;
+    readonly request: Draft<BatchRequest>;
+    readonly signal?: AbortSignal | undefined;
+    private constructor();
+    static create(links: Links, statements: readonly ResourceStatement[], options: BatchOptions): Promise<BatchCall>;
+    /** One attempt. Undefined: the key had already been committed. */
+    run<Row>(): Promise<Result<Row>[] | undefined>;
+    /** The error for the whole call, given that of its last attempt. */
+    finalError(error: unknown): unknown;
+}

@@ -1,0 +1,72 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.join = join;
+// Runs a function as a join: work in a caller's transaction that counts whole or not at all.
+const node_path_1 = require("node:path");
+const node_v8_1 = require("node:v8");
+const connections_js_1 = require("../branch/connections.js");
+const fate_js_1 = require("../branch/fate.js");
+const own_branches_js_1 = require("../branch/own-branches.js");
+const join_calls_js_1 = require("../transaction/join-calls.js");
+const transaction_js_1 = require("../transaction/transaction.js");
+const context_js_1 = require("../values/context.js");
+const errors_js_1 = require("../values/errors.js");
+const options_js_1 = require("../values/options.js");
+const time_js_1 = require("../values/time.js");
+const OPTIONS = { connections: 'object', signal: 'object', key: 'string', fingerprint: 'string', label: 'string' };
+const RESULT_BYTES_MAX = 1 << 20;
+function store(value) {
+    try {
+        const result = (0, node_v8_1.serialize)(value);
+        return result.length <= RESULT_BYTES_MAX ? { result } : { resultDropped: true };
+    }
+    catch {
+        return { resultDropped: true };
+    }
+}
+function restore({ result }, gtrid, key = '') {
+    try {
+        return (0, node_v8_1.deserialize)(result); // A dropped result is empty, which fails here.
+    }
+    catch {
+        throw new errors_js_1.AssentError('ALREADY_JOINED', `the join with key ${JSON.stringify(key)} has already finished ` +
+            'successfully, but its result was not stored: return plain data, at most 1 MiB per transaction', { gtrid });
+    }
+}
+async function join(links, context, work, options) {
+    if (typeof work !== 'function')
+        throw (0, errors_js_1.invalid)('misplaced argument: write client.join(context, work, options)');
+    (0, options_js_1.checkOptions)('join', options, OPTIONS);
+    const { connections, signal, key, fingerprint, label = (0, node_path_1.basename)(process.argv[1] ?? 'node').slice(0, 40) } = options;
+    (0, connections_js_1.checkConnections)(connections);
+    if (key === '')
+        throw (0, errors_js_1.invalid)('the idempotency key is empty: pass a key that identifies the request, or none');
+    const { gtrid, remainingMs, token } = (0, context_js_1.readContext)(context);
+    const fate = new fate_js_1.Fate(gtrid, token, new time_js_1.Deadline(remainingMs), 'joined', signal);
+    const calls = new join_calls_js_1.JoinCalls(fate, links);
+    const started = await calls.start({ key: key ?? '', fingerprint, label }).catch((error) => {
+        fate.forgetSignal();
+        return (0, time_js_1.rethrowInterrupted)(error);
+    });
+    if (started?.alreadyFinished) {
+        fate.forgetSignal();
+        return restore(started, gtrid, key);
+    }
+    // The header may be old by the time a retry arrives.
+    if (started?.remainingMs)
+        fate.deadline = new time_js_1.Deadline(Math.min(started.remainingMs, fate.deadline.left));
+    const tx = new transaction_js_1.Transaction(fate, links, new own_branches_js_1.OwnBranches(), started && calls);
+    try {
+        for (const [resource, source] of Object.entries(connections ?? {}))
+            await tx.enlist(resource, source);
+        const result = await tx.runFunction(work);
+        await tx.leave(key ? store(result) : {});
+        return result;
+    }
+    catch (error) {
+        throw await tx.giveUp(error);
+    }
+    finally {
+        await tx.close();
+    }
+}

@@ -1,0 +1,45 @@
+import { type Column, type ResultSet, type Row, type StatementResult } from '../generated/messages.js';
+import type { Fate } from './fate.js';
+import type { Links } from './links.js';
+declare const ISOLATIONS: readonly ["READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"];
+export type Isolation = (typeof ISOLATIONS)[number];
+/** Options of the transaction's branch in one database. */
+export interface BranchOptions {
+    /** Unset: the database's default. */
+    isolation?: Isolation;
+    /** Enforced by the database. The branch needs no prepare or commit. */
+    readOnly?: boolean;
+    /** How long a statement waits for a lock; unset: the agent's default (5 s). */
+    lockTimeoutMs?: number;
+}
+/** A statement with the database's own placeholders: $1, $2 on PostgreSQL, ? on MariaDB and MySQL. */
+export interface Work {
+    readonly sql: string;
+    readonly parameters: readonly unknown[];
+    /** A failure undoes this statement alone, and the transaction lives on. */
+    readonly keepOnError?: boolean | undefined;
+}
+export declare function checkIsolation(isolation: Isolation | undefined): void;
+export declare class AgentBranch {
+    #private;
+    readonly resource: string;
+    readonly options: BranchOptions;
+    readonly fate: Fate;
+    readonly links: Links;
+    readonly nextOpenId: () => string;
+    constructor(resource: string, options: BranchOptions, fate: Fate, links: Links, nextOpenId: () => string);
+    /** Opens it, unless it is. */
+    open(): Promise<void>;
+    /** Runs statements in one call; the first call is Open. `last`: it is the last work here, and the
+     * agent prepares at once. */
+    run(works: readonly Work[], last: boolean): Promise<StatementResult[]>;
+    /** The rows as the database gives them, with their columns. Whoever stops early lets the rest be read
+     * and dropped. It is not repeated: after a lost answer the transaction can only roll back. */
+    stream(work: Work): AsyncGenerator<Part, void, void>;
+}
+export interface Part {
+    readonly columns: readonly Column[];
+    readonly rows: readonly Row[];
+    readonly moreResults: readonly ResultSet[];
+}
+export {};

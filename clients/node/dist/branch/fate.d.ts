@@ -1,0 +1,65 @@
+import type { AbortCause, Ticket } from '../generated/messages.js';
+import type { Obtained } from '../transaction/begin-calls.js';
+import { AbortedError } from '../values/errors.js';
+import { type Abort, type Outcome } from '../values/outcome.js';
+import type { Deadline } from '../values/time.js';
+/** How this process came to the transaction. */
+export type Origin = 'begun' | 'committed-before' | 'joined';
+/** A failure after which the transaction can only roll back. */
+export interface Doom {
+    readonly as: AbortCause;
+    readonly error: unknown;
+}
+/** The error for an abort, in the coordinator's words. */
+export declare function toldAbort(gtrid: string, told: Abort, cause?: unknown): AbortedError;
+export declare class Fate {
+    #private;
+    gtrid: string;
+    deadline: Deadline;
+    readonly origin: Origin;
+    /** Commit or Rollback was called. */
+    ended: boolean;
+    /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
+    rollsBack: boolean;
+    /** Commit was sent: from then on the outcome is the coordinators' to tell. */
+    commitSent: boolean;
+    /** The COMMIT of a one-phase commit may have reached the database. Only evidence can then show an abort. */
+    localCommitSent: boolean;
+    /** Its gtrid is in use, or known to the application, and must not change any more. */
+    pinned: boolean;
+    /** It has an agent's branch or a named lock, or another service may have joined it. */
+    hasOtherWork: boolean;
+    /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
+    enforcesDeadline: boolean;
+    /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
+    escapedIn: string | undefined;
+    /** Once it is known. */
+    final: Outcome | undefined;
+    readonly tickets: Map<string, Ticket>;
+    constructor(gtrid: string, token: string, deadline: Deadline, origin: Origin, signal: AbortSignal | undefined);
+    /** Makes it stand for a transaction that this client has begun. */
+    adopt(obtained: Obtained): void;
+    /** Unset in a join. */
+    get obtained(): Obtained | undefined;
+    /** This client has begun it, and it has a one-phase gtrid. */
+    get onePhase(): boolean;
+    noteOtherWork(): void;
+    mayCommit(): boolean;
+    /** The secret that permits a join; empty without an access policy. */
+    get token(): string;
+    /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
+    get signal(): AbortSignal;
+    stop(reason: unknown): void;
+    forgetSignal(): void;
+    /** The first failure that dooms it is kept. */
+    doom(as: AbortCause, error: unknown): void;
+    expire(hint?: string): void;
+    get doomed(): Doom | undefined;
+    /** Throws, unless the transaction takes work. */
+    checkTakesWork(): void;
+    /** The error for ABORTED. `told`: by a coordinator; without, none has heard of it yet, but Commit was not sent and
+     * will not be. The coordinator knows at most that Rollback was called; what made this
+     * package call it is known here. A refused statement explains more than what came of it there. */
+    abortedError(told: Abort | undefined): AbortedError;
+}
+export declare const messageOf: (error: unknown) => string;

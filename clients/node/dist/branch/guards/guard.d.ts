@@ -1,0 +1,33 @@
+import type { Borrower } from '../../drivers/borrower.js';
+import { AssentError } from '../../values/errors.js';
+import type { LocalCall } from '../../values/scope.js';
+import { type Fate } from '../fate.js';
+import { type BranchSession } from './local-transactions.js';
+export declare class Guard {
+    #private;
+    readonly resource: string;
+    readonly fate: Fate;
+    readonly session: BranchSession;
+    /** For `tx.connections`, and for calls that are made directly on the connection. */
+    readonly main: Borrower;
+    /** A failed statement that no rollback to a savepoint has undone. */
+    failure: AssentError | undefined;
+    /** The last failure, even if it was undone: the application may still throw it. */
+    lastFailure: AssentError | undefined;
+    /** The loss of the connection, which may happen between two statements. */
+    lost: AssentError | undefined;
+    constructor(resource: string, fate: Fate, session: BranchSession);
+    borrow(localCalls: readonly LocalCall[]): Borrower;
+    /** Begins the branch for its first statement, and throws if that may not run. */
+    begin(): Promise<void>;
+    /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
+    drainStream(): Promise<void>;
+    /** Called before the commit: prevents it unless all work has succeeded. */
+    checkComplete(): void;
+    /** Refuses all further work. False: a statement is still running, and the connection must be closed. */
+    stop(): Promise<boolean>;
+    connectionLost(error: unknown): void;
+    get waitsForStream(): boolean;
+    /** The error for a statement that comes too late. */
+    refusal(): unknown;
+}

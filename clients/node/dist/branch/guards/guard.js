@@ -1,0 +1,283 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Guard = void 0;
+const driver_errors_js_1 = require("../../drivers/driver-errors.js");
+const errors_js_1 = require("../../values/errors.js");
+const patch_js_1 = require("../../values/patch.js");
+const time_js_1 = require("../../values/time.js");
+const fate_js_1 = require("../fate.js");
+const local_transactions_js_1 = require("./local-transactions.js");
+const sql_js_1 = require("./sql.js");
+// A local transaction that is idle may be waiting for the very statement that waits for it. After these times a
+// plain read runs anyway, and any other statement fails.
+const READ_WAIT_MS = 100;
+const WRITE_WAIT_MS = 10_000;
+const STREAM_DRAIN_MS = 5000;
+const STOP_WAIT_MS = 1000;
+const CONTROL = new Set(['begin', 'commit', 'rollback', 'set-transaction', 'set-default']);
+const excerpt = (sql) => JSON.stringify(sql.replace(/'.*/s, '...').slice(0, 60));
+class Guard {
+    resource;
+    fate;
+    session;
+    /** For `tx.connections`, and for calls that are made directly on the connection. */
+    main = this.borrow([]);
+    /** A failed statement that no rollback to a savepoint has undone. */
+    failure;
+    /** The last failure, even if it was undone: the application may still throw it. */
+    lastFailure;
+    /** The loss of the connection, which may happen between two statements. */
+    lost;
+    #locals;
+    #queue = [];
+    #running;
+    /** Fails the statement that the driver is running. */
+    #interrupt = patch_js_1.ignore;
+    #timer;
+    #stopped = false;
+    #beginning = false;
+    constructor(resource, fate, session) {
+        this.resource = resource;
+        this.fate = fate;
+        this.session = session;
+        this.#locals = new local_transactions_js_1.LocalTransactions(session);
+    }
+    borrow(localCalls) {
+        const borrower = {
+            localCalls, readOnly: false,
+            submit: (operation) => {
+                this.#queue.push({ operation, borrower, kind: operation.kind ?? (0, sql_js_1.classify)(operation.sql, this.session.postgres) });
+                this.#advance();
+            },
+            release: () => {
+                if (!this.#locals.has(borrower))
+                    return;
+                const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
+                if (!ending) {
+                    this.#abort('a connection was released inside a local transaction: commit it or roll it back first');
+                }
+            },
+            abort: (why) => { this.#abort(why); },
+        };
+        const innermost = localCalls.at(-1);
+        if (innermost)
+            innermost.owner ??= borrower;
+        return borrower;
+    }
+    /** Begins the branch for its first statement, and throws if that may not run. */
+    async begin() {
+        this.#beginning = true;
+        try {
+            if (this.#active)
+                await this.session.begin();
+        }
+        finally {
+            this.#beginning = false;
+        }
+        if (!this.#active)
+            throw this.refusal();
+    }
+    /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
+    async drainStream() {
+        if (this.#running?.call.operation.streams)
+            await (0, time_js_1.finishesWithin)(this.#running.finished, STREAM_DRAIN_MS);
+    }
+    /** Called before the commit: prevents it unless all work has succeeded. */
+    checkComplete() {
+        const unfinished = this.#running?.call ?? this.#queue[0];
+        if (this.failure) {
+            this.fate.doom('BRANCH_VOTED_NO', this.failure);
+        }
+        else if (unfinished) {
+            this.#abort(`${excerpt(unfinished.operation.sql)} was still running at commit: await every statement`);
+        }
+        else if (this.#locals.open) {
+            this.#abort('a local transaction was still open at commit: await its COMMIT or ROLLBACK');
+        }
+    }
+    /** Refuses all further work. False: a statement is still running, and the connection must be closed. */
+    async stop() {
+        this.#stopped = true;
+        this.#advance();
+        if (!this.#running || await (0, time_js_1.finishesWithin)(this.#running.finished, STOP_WAIT_MS))
+            return true;
+        this.#interrupt(this.refusal());
+        return false;
+    }
+    connectionLost(error) {
+        this.lost ??= (0, driver_errors_js_1.driverFailure)('the transaction', error, this.#place);
+        this.#interrupt(error);
+    }
+    get waitsForStream() { return this.#running?.call.operation.streams === true && this.#queue.length > 0; }
+    #advance() {
+        clearTimeout(this.#timer);
+        if (this.#queue.length === 0)
+            return;
+        if (!this.#active) {
+            for (const call of this.#queue.splice(0))
+                this.#reject(call, this.refusal());
+            return;
+        }
+        if (this.#running)
+            return;
+        const call = this.#takeNext();
+        if (!call) {
+            this.#waitForLocal();
+            return;
+        }
+        const finished = this.#run(call).catch((error) => {
+            this.#abort(error);
+            this.#reject(call, this.fate.doomed?.error ?? error);
+        }).then(() => {
+            this.#running = undefined;
+            this.#advance();
+        });
+        this.#running = { call, finished };
+    }
+    /** The first call that may run. Each borrower's calls stay in order. */
+    #takeNext() {
+        const waiting = new Set();
+        const index = this.#queue.findIndex(({ borrower, kind, overdue }) => {
+            const passes = kind === 'protocol' || (overdue === true && !this.failure) || this.#locals.admits(borrower);
+            if (!passes)
+                waiting.add(borrower);
+            return !waiting.has(borrower);
+        });
+        return index < 0 ? undefined : this.#queue.splice(index, 1)[0];
+    }
+    #waitForLocal() {
+        const reads = this.#queue.filter(({ kind, overdue }) => kind === 'read' && !overdue);
+        this.#timer = setTimeout(() => {
+            for (const read of reads)
+                read.overdue = true;
+            if (reads.length === 0) {
+                this.#abort(`${excerpt(this.#queue[0]?.operation.sql ?? '')} timed out waiting for an idle local ` +
+                    "transaction on the same connection: run it through that transaction's object, or after it");
+            }
+            this.#advance();
+        }, reads.length > 0 ? READ_WAIT_MS : Math.min(WRITE_WAIT_MS, this.fate.deadline.left));
+    }
+    async #run(call) {
+        const { operation, borrower, kind } = call;
+        await Promise.resolve(); // #advance records the call as running first.
+        if (kind === 'forbidden') {
+            throw this.#misuse(`${excerpt(operation.sql)} is refused on an enlisted connection because it controls the ` +
+                'transaction: send a plain BEGIN, COMMIT or ROLLBACK as a statement of its own');
+        }
+        const untracked = this.session.serializable && (0, sql_js_1.whyNotSerializable)(operation.sql, this.session.postgres);
+        if (untracked)
+            throw this.#misuse(untracked);
+        if (!this.session.begun || this.#beginning)
+            await this.begin();
+        if (kind === 'write' || kind === 'select')
+            this.#locals.noteWork(borrower);
+        if (this.failure && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {
+            this.#locals.noteWork(borrower);
+            this.#reject(call, new errors_js_1.AssentError('NOT_ACTIVE', 'only a rollback to a savepoint can follow a failed ' +
+                `statement: ${this.failure.message}`, { ...this.#place, cause: this.failure }));
+        }
+        else if (CONTROL.has(kind) && await this.#emulate(call)) {
+            process.nextTick(() => { operation.succeed(); });
+        }
+        else {
+            if (kind === 'write' && borrower.readOnly) {
+                throw this.#misuse(`${excerpt(operation.sql)} is refused in a read-only transaction`);
+            }
+            if (kind === 'select' || kind === 'rollback-to')
+                this.#locals.noteSavepoint(borrower, operation.sql);
+            if (!this.failure) {
+                this.#locals.noteStatement(!this.session.postgres || !kind.startsWith('set'));
+                if (this.#locals.open)
+                    await this.#locals.setSavepoints();
+            }
+            await (operation.keepOnError ? this.#sendUnderSavepoint(call) : this.#send(call));
+        }
+    }
+    async #sendUnderSavepoint(call) {
+        await this.session.run('SAVEPOINT assent_statement');
+        await this.#send(call);
+        if (this.failure)
+            await this.session.run('ROLLBACK TO SAVEPOINT assent_statement');
+        await this.session.run('RELEASE SAVEPOINT assent_statement');
+        this.failure = undefined;
+    }
+    /** Handles transaction control. False: the statement goes to the database. */
+    async #emulate({ operation: { sql }, borrower, kind }) {
+        const { postgres, serializable } = this.session;
+        if (kind === 'commit' || kind === 'rollback') {
+            if (await this.#locals.end(borrower, kind))
+                this.failure = undefined;
+            return true;
+        }
+        const local = kind === 'begin' || (kind === 'set-transaction' && (!postgres || serializable || this.#locals.open));
+        // A framework's connection set-up runs after the branch has begun, too late for a session default to apply.
+        if (local || (kind === 'set-default' && borrower !== this.main)) {
+            await this.#locals.require(borrower, (0, sql_js_1.modesIn)(sql, postgres));
+        }
+        if (kind === 'begin')
+            this.#locals.begin(borrower);
+        return local;
+    }
+    #send({ operation, borrower, kind }) {
+        return new Promise((resolve) => {
+            const done = (error) => {
+                if (this.#interrupt !== interrupt)
+                    return;
+                this.#interrupt = patch_js_1.ignore;
+                if (error) {
+                    this.failure ??= (0, driver_errors_js_1.driverFailure)('a statement', error, this.#place);
+                    this.lastFailure = this.failure;
+                    this.#locals.noteWork(borrower);
+                }
+                else if (kind === 'rollback-to') {
+                    this.failure = undefined;
+                }
+                resolve();
+            };
+            const interrupt = (error) => {
+                done(error);
+                process.nextTick(() => { operation.fail(error); });
+            };
+            this.#interrupt = interrupt;
+            try {
+                operation.start(done);
+            }
+            catch (error) {
+                interrupt(error);
+            }
+        });
+    }
+    /** A framework's ROLLBACK succeeds, since everything is rolled back; an error would hide the one that caused it. */
+    #reject({ operation, borrower, kind }, error) {
+        const cleanup = kind.startsWith('rollback') && this.#locals.has(borrower);
+        process.nextTick(() => { if (cleanup)
+            operation.succeed();
+        else
+            operation.fail(error); });
+    }
+    get #active() { return !this.#stopped && !this.fate.ended && !this.fate.doomed; }
+    /** The error for a statement that comes too late. */
+    refusal() {
+        const { doomed, ended, gtrid, signal } = this.fate;
+        if (signal.aborted && !ended)
+            return signal.reason;
+        return new errors_js_1.AssentError('NOT_ACTIVE', doomed ?
+            `transaction ${gtrid} accepts no more statements: ${(0, fate_js_1.messageOf)(doomed.error)}` :
+            `transaction ${gtrid} has ended, and this statement was not run: await it in the transaction's function, ` +
+                'or use tx.afterCommit() or outside()', { ...this.#place, cause: doomed?.error });
+    }
+    /** Prevents the commit. A string describes a mistake of the application. */
+    #abort(why) {
+        if (!this.#active)
+            return;
+        const misuse = typeof why === 'string' || why instanceof errors_js_1.AssentError;
+        this.fate.doom('BRANCH_VOTED_NO', this.failure ?? this.lost ??
+            (misuse ? this.#misuse(`${this.resource}: ${(0, fate_js_1.messageOf)(why)}`) : (0, driver_errors_js_1.driverFailure)('a savepoint', why, this.#place)));
+        this.#advance();
+    }
+    #misuse(message) {
+        return new errors_js_1.AssentError('INVALID_ARGUMENT', message, { ...this.#place, branchCause: 'MISUSE' });
+    }
+    get #place() { return { gtrid: this.fate.gtrid, resource: this.resource }; }
+}
+exports.Guard = Guard;

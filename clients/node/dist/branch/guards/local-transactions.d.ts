@@ -1,0 +1,36 @@
+import type { Borrower } from '../../drivers/borrower.js';
+import { type Modes } from './sql.js';
+export interface BranchSession {
+    readonly postgres: boolean;
+    /** The isolation level that this client has set, if any. */
+    readonly isolation: string | undefined;
+    /** Across databases. Its level must not change. */
+    readonly serializable: boolean;
+    readonly begun: boolean;
+    begin(): Promise<void>;
+    run(sql: string): Promise<unknown>;
+    /** Only before the first statement. */
+    setIsolation(level: string): Promise<void>;
+}
+export declare class LocalTransactions {
+    #private;
+    readonly session: BranchSession;
+    constructor(session: BranchSession);
+    get open(): boolean;
+    has(borrower: Borrower): boolean;
+    /** Row locks do not separate local transactions on one connection, so they run one at a time. Code that a local
+     * transaction itself calls cannot wait for its end. */
+    admits(borrower: Borrower): boolean;
+    begin(borrower: Borrower): void;
+    noteWork(borrower: Borrower): void;
+    /** Follows a framework's nested transactions, and throws if one would roll back the work of others. */
+    noteSavepoint(borrower: Borrower, sql: string): void;
+    /** `readsData`: the statement fixes the isolation level. */
+    noteStatement(readsData: boolean): void;
+    /** Before a statement: begins the local transactions that have had none. */
+    setSavepoints(): Promise<void>;
+    /** Returns whether it rolled back to a savepoint. */
+    end(borrower: Borrower, how: 'commit' | 'rollback'): Promise<boolean>;
+    /** Provides at least these modes, or throws. */
+    require(borrower: Borrower, { isolation, readOnly }: Modes): Promise<void>;
+}

@@ -1,0 +1,34 @@
+import type { Agents } from '../transport/agents.js';
+import type { Attendance } from '../transport/attendance.js';
+import type { BegunAhead } from '../transport/begun-ahead.js';
+import type { Coordinators } from '../transport/coordinators.js';
+import type { Reports } from '../transport/reports.js';
+import type { DateForm } from '../values/dates.js';
+export interface Links {
+    readonly coordinators: Coordinators;
+    readonly agents: Agents;
+    readonly kinds: Kinds;
+    readonly reports: Reports;
+    readonly ahead: BegunAhead;
+    readonly attendance: Attendance;
+    /** The named locks that this client waits for or has not released. */
+    readonly locks: Set<{
+        release(): Promise<void>;
+    }>;
+    /** Commits that continue after their callers were cancelled. */
+    readonly commits: Set<Promise<unknown>>;
+    /** The resources of `client.attach`. */
+    readonly attached: Set<string>;
+    readonly dates: DateForm;
+    readonly onePhase: boolean | undefined;
+    readonly beginForMs: number;
+    readonly commitForMs: number;
+}
+/** Which kind of database each resource is, as the coordinators have heard of its agent. */
+export declare class Kinds {
+    #private;
+    readonly coordinators: Coordinators;
+    constructor(coordinators: Coordinators);
+    knows(resource: string): boolean;
+    isPostgres(resource: string, gtrid: string): Promise<boolean>;
+}

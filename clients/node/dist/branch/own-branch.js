@@ -1,0 +1,341 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.OwnBranch = void 0;
+// Branches that live on connections of the application's own. The rules that bind an application
+// (docs/internals/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
+// outcome is known.
+const driver_errors_js_1 = require("../drivers/driver-errors.js");
+const session_js_1 = require("../drivers/session.js");
+const agents_js_1 = require("../transport/agents.js");
+const errors_js_1 = require("../values/errors.js");
+const branch_sql_js_1 = require("./branch-sql.js");
+const connections_js_1 = require("./connections.js");
+const guard_js_1 = require("./guards/guard.js");
+const sql_js_1 = require("./guards/sql.js");
+const own_vote_js_1 = require("./own-vote.js");
+const postgres_marks_js_1 = require("./postgres-marks.js");
+// A connection that has passed checkPrimary begins branches without it for this long.
+const CHECK_INTERVAL_MS = 1000;
+let nextCheck = new WeakMap();
+class OwnBranch {
+    fate;
+    resource;
+    branch;
+    held;
+    finisher;
+    modes;
+    state = 'registered';
+    failure;
+    isolation;
+    postgres;
+    guard;
+    vote;
+    #sql;
+    #spoiled = false;
+    #deadlineTimer;
+    #stopping;
+    /** The steps that begin, prepare and abandon the branch never overlap. */
+    #lastStep = Promise.resolve();
+    #onSignal = () => { if (!this.fate.ended)
+        void this.#stopWork(); };
+    constructor(fate, resource, branch, held, finisher, modes = {}) {
+        this.fate = fate;
+        this.resource = resource;
+        this.branch = branch;
+        this.held = held;
+        this.finisher = finisher;
+        this.modes = modes;
+        this.#sql = new branch_sql_js_1.BranchSql(branch, held.driver.family);
+        this.postgres = this.#sql.postgres;
+        const { mark, prepareTells } = this.#sql.given;
+        if (mark)
+            this.vote = new own_vote_js_1.OwnVote(held.session, branch.gid, resource, prepareTells);
+        this.isolation = this.serializable ? 'SERIALIZABLE' : (0, sql_js_1.isolationIn)(modes.isolation ?? held.pool?.isolation ?? '');
+        this.guard = new guard_js_1.Guard(resource, fate, this);
+        fate.signal.addEventListener('abort', this.#onSignal);
+    }
+    get serializable() { return this.#sql.serializable; }
+    get begun() { return this.state !== 'registered'; }
+    /** The database may hold work of it. */
+    get live() { return this.begun && this.state !== 'over'; }
+    /** A closed connection does not count: it may have refused a statement without the guard's knowledge. */
+    get unused() { return !this.begun && this.held.driver.interceptsAll?.() === true; }
+    get ticket() {
+        if (!this.begun)
+            return { gid: this.branch.gid, agentIncarnation: 0, evidence: '', readOnly: true };
+        return this.state === 'prepared' ? this.vote?.ticket : undefined;
+    }
+    run(sql, signal) {
+        return this.held.within(() => this.held.driver.run(sql), this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS, signal);
+    }
+    async setIsolation(level) {
+        this.isolation = level;
+        // An XA transaction cannot change its level. This one is empty, so it is started again.
+        await this.#runAll(this.postgres ? [`SET TRANSACTION ISOLATION LEVEL ${level}`] :
+            [...this.#sql.given.abandon, ...this.#beginStatements()]);
+    }
+    /** For a branch that Begin has registered: begins it now, unless that can wait for its first statement. */
+    async open() {
+        if (!this.held.canBeginLater)
+            return this.#beginOnce();
+        this.held.driver.gate?.close(() => this.guard.begin());
+        this.#admit();
+    }
+    /** A failure prevents the commit, and is thrown. */
+    async begin() {
+        await this.#beginOnce();
+        if (!this.failure)
+            return;
+        this.fate.doom('BRANCH_VOTED_NO', this.failure.error);
+        throw this.failure.error;
+    }
+    prepare(evenIfUnused) {
+        if (evenIfUnused || !this.unused)
+            void this.#beginOnce();
+        return this.#step(() => this.#prepare(this.#sql.prepare()));
+    }
+    abandon() {
+        return this.#step(() => this.#abandon());
+    }
+    /** Returns the session's vote for a one-phase commit, if it can cast one. */
+    async checkAlone() {
+        const { vote } = this;
+        const { onePhaseCheck, onePhaseCommit } = this.#sql.given;
+        if (!onePhaseCheck || !onePhaseCommit || !vote?.verified)
+            return undefined;
+        await this.#step(() => this.run(onePhaseCheck, this.fate.signal).then((rows) => { vote.read(rows); }, (error) => this.#prepareFailed('the check before COMMIT', error, false)));
+        return this.state === 'working' ? vote.ticket : undefined;
+    }
+    /** Sends the local COMMIT, and returns its error. Either way the session leaves the transaction. */
+    async commitAlone() {
+        this.state = 'over';
+        try {
+            await this.run(this.#sql.given.onePhaseCommit);
+        }
+        catch (error) {
+            this.#fail('COMMIT', error);
+            await this.#giveUp();
+            // The database has no evidence while the transaction is in progress.
+            if (this.#stuck)
+                this.held.interrupt();
+        }
+        return this.failure?.error;
+    }
+    #beginOnce() {
+        if (this.begun)
+            return this.#lastStep;
+        this.state = 'working';
+        return this.#step(() => this.#begin());
+    }
+    #step(step) {
+        return this.#lastStep = this.#lastStep.then(() => this.state === 'working' ? step() : undefined);
+    }
+    #beginStatements() {
+        return this.#sql.begin({ isolation: this.isolation, readOnly: this.modes.readOnly });
+    }
+    #admit() {
+        if (this.#deadlineTimer)
+            return;
+        this.held.admit(this.guard);
+        this.#deadlineTimer = setTimeout(() => { this.#expire(); }, this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS).unref();
+    }
+    async #begin() {
+        const { driver, session } = this.held;
+        if (this.serializable && this.modes.readOnly) {
+            this.state = 'over';
+            this.failure = { error: (0, errors_js_1.invalid)(`${this.resource}: a serializable branch writes a row, so it ` +
+                    'cannot be readOnly: omit that option, or use client.snapshot') };
+            return;
+        }
+        let busy = false;
+        try {
+            if (this.#sql.marks && driver.family === 'custom')
+                busy = await (0, postgres_marks_js_1.isInTransaction)((sql) => this.run(sql));
+            if (busy)
+                throw (0, connections_js_1.alreadyInTransaction)(this.resource);
+            await this.#checkPrimary();
+            const { mark } = this.#sql.given;
+            if (mark && mark !== session.markedBy) {
+                await this.run(mark);
+                session.noteMarked(mark);
+            }
+            await this.#runAll(this.#beginStatements());
+            this.#admit();
+            driver.gate?.open();
+        }
+        catch (error) {
+            this.state = 'over';
+            this.#stuck = this.held.pool !== undefined;
+            if (busy || /^(1399|1400|1568)\/|^25P02/.test((0, driver_errors_js_1.codeOf)(error))) {
+                this.failure = { error: (0, connections_js_1.alreadyInTransaction)(this.resource) };
+                return;
+            }
+            this.#fail('begin', error);
+            await this.#runRegardless(this.#sql.given.abandon);
+        }
+    }
+    async #checkPrimary() {
+        const { connection } = this.held.driver;
+        const now = performance.now();
+        if (!this.#sql.given.checkPrimary || now < (nextCheck.get(connection) ?? now))
+            return;
+        await this.run(this.#sql.given.checkPrimary);
+        nextCheck.set(connection, now + CHECK_INTERVAL_MS);
+    }
+    /** PostgreSQL has one error for a read-only server and a read-only transaction. Only the former is transient. */
+    async #explainReadOnly() {
+        const failure = this.guard.lastFailure;
+        if (failure?.sqlState !== '25006' || !this.#sql.given.checkWritable)
+            return;
+        const demoted = await this.run(this.#sql.given.checkWritable).then(() => false, driver_errors_js_1.isNotPrimary);
+        if (demoted)
+            Object.assign(failure, { branchCause: 'NOT_PRIMARY', retryable: true });
+    }
+    async #prepare(texts, votes = true) {
+        let sent = false;
+        try {
+            let rows;
+            for (const [index, sql] of texts.entries()) {
+                // The last statement is the one that prepares. Once it was sent, the agent may see the branch
+                // prepared and vote yes: then only the outcome may end it.
+                sent = index === texts.length - 1;
+                rows = await this.run(sql, this.fate.signal);
+            }
+            this.state = 'prepared';
+            if (votes)
+                this.vote?.read(rows);
+        }
+        catch (error) {
+            if (this.#sql.compound && this.vote?.isMismatch(error))
+                await this.#prepareUnmarked(error);
+            else
+                await this.#prepareFailed('PREPARE', error, sent);
+        }
+    }
+    /** A reset between two transactions removes the mark, and must not cost the second one. The agent votes for it. */
+    async #prepareUnmarked(mismatch) {
+        const { driver, session } = this.held;
+        session.loseMark();
+        const id = await this.run((0, session_js_1.idQuery)(driver)).then(session_js_1.firstValue, () => undefined);
+        if (id === session.id)
+            return this.#prepare(this.#sql.prepareUnmarked(), false);
+        // The agent could not take over a branch that is tied to another session than the registered one.
+        session.forget();
+        await this.#prepareFailed('PREPARE', mismatch, false);
+        Object.assign(this.failure?.error ?? {}, { branchCause: 'CONNECTION_LOST', retryable: true });
+    }
+    async #prepareFailed(verb, error, sent) {
+        const { abandon, rollback } = this.#sql.given;
+        this.#fail(verb, error);
+        this.#noteEscape(error);
+        this.state = sent ? 'unclear' : 'over';
+        // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
+        if (!sent || !abandon.includes(rollback))
+            await this.#giveUp();
+        if (!sent || (0, driver_errors_js_1.codeOf)(error) === '25P02')
+            await this.#check(this.#sql.marks?.checkUndone);
+    }
+    async #abandon() {
+        this.state = 'over';
+        if (!await this.#stopWork())
+            return;
+        if (!this.guard.failure)
+            await this.#check(this.#sql.marks?.checkSame);
+        await this.#giveUp();
+        await this.#check(this.#sql.marks?.checkUndone);
+        await this.#explainReadOnly();
+    }
+    /** No agent ends a statement on this connection, so one that is blocked would outlast the transaction. */
+    #expire() {
+        if (this.fate.ended)
+            return;
+        this.fate.expire(this.guard.waitsForStream ?
+            `: a statement on ${this.resource} waited for a stream on the same connection; read the stream first` : '');
+        void this.#stopWork();
+    }
+    /** False: the connection had to be closed, because a statement kept running. */
+    #stopWork() {
+        return this.#stopping ??= this.guard.stop().then((idle) => {
+            if (idle && !(this.held.pool && (0, driver_errors_js_1.isDriverTimeout)(this.guard.failure?.cause)))
+                return true;
+            this.held.interrupt();
+            return false;
+        });
+    }
+    async #check(sql) {
+        if (sql)
+            await this.run(sql).catch((error) => { this.#noteEscape(error); });
+    }
+    #noteEscape(error) {
+        // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
+        const xaLost = this.held.driver.family === 'custom' && /XAER_RMFAIL.*NON-EXISTING/.test(String(error));
+        const left = this.postgres && this.vote?.isMismatch(error);
+        if (xaLost || left || (0, postgres_marks_js_1.isMarkFailure)(error))
+            this.fate.escapedIn ??= this.resource;
+    }
+    async #runAll(statements) {
+        try {
+            for (const sql of statements)
+                await this.run(sql);
+        }
+        catch (error) {
+            // The branch may keep its locks on the demoted server, where other connections would wait for them.
+            if ((0, driver_errors_js_1.isNotPrimary)(error))
+                nextCheck = new WeakMap();
+            throw error;
+        }
+    }
+    /** Ends it as the outcome says. True: it was committed here. */
+    async finish(outcome) {
+        if (outcome !== 'COMMITTED' && outcome !== 'ABORTED')
+            return false;
+        const { state } = this;
+        if (state !== 'prepared' && state !== 'unclear')
+            return false;
+        this.state = 'over';
+        if (this.finisher !== 'APP' && state === 'prepared') {
+            this.#spoiled = true; // Where the branch is tied to its connection, the agent ends that.
+            return false;
+        }
+        // The compound statement may have failed before its XA END.
+        if (state === 'unclear' && this.#sql.compound)
+            await this.#runRegardless(this.#sql.given.abandon.slice(0, -1));
+        const texts = outcome === 'COMMITTED' ? this.#sql.commit() : this.#sql.rollback();
+        // MySQL detaches a prepared branch, so the agent may roll it back first (XAER_NOTA). The session is clean.
+        const done = await this.#runAll(texts).then(() => true, (error) => outcome === 'ABORTED' && (0, driver_errors_js_1.codeOf)(error).startsWith('1397/'));
+        this.#spoiled ||= !done;
+        return done && outcome === 'COMMITTED';
+    }
+    /** Gives the connection back; or closes it, where the branch may still live on it. */
+    leave() {
+        clearTimeout(this.#deadlineTimer);
+        // A prepared branch of PostgreSQL is tied to no connection.
+        const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.live);
+        const demoted = [this.failure?.error, this.guard.lastFailure].some((error) => error?.branchCause === 'NOT_PRIMARY');
+        if (tied || demoted || this.#stuck)
+            this.held.close();
+        this.held.driver.gate?.refuseWaiting(() => this.guard.refusal());
+        this.held.driver.gate?.open();
+        this.held.release();
+    }
+    // Its work could not be given up.
+    #stuck = false;
+    async #giveUp() {
+        const { abandon } = this.#sql.given;
+        for (const sql of abandon.slice(0, -1))
+            await this.#check(sql);
+        this.#stuck = !await this.#runRegardless(abandon.slice(-1));
+    }
+    /** Whether the last of them succeeded. The agent ends what we could not. */
+    async #runRegardless(statements) {
+        let done = true;
+        for (const sql of statements)
+            done = await this.run(sql).then(() => true, () => false);
+        return done;
+    }
+    #fail(verb, cause) {
+        const place = { gtrid: this.fate.gtrid, resource: this.resource };
+        this.failure = { dooms: 'BRANCH_VOTED_NO', error: (0, driver_errors_js_1.driverFailure)(verb, cause, place) };
+    }
+}
+exports.OwnBranch = OwnBranch;

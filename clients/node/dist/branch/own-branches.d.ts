@@ -1,0 +1,27 @@
+import type { PendingBranch, Ticket } from '../generated/messages.js';
+import type { WorkFailure } from '../transport/work-failure.js';
+import type { AssentError } from '../values/errors.js';
+import type { OutcomeWord } from '../values/outcome.js';
+import type { OwnBranch } from './own-branch.js';
+export declare class OwnBranches {
+    #private;
+    add(branch: OwnBranch): void;
+    /** The failed statement that explains why the function threw. */
+    failureBehind(thrown: unknown, joined: boolean): AssentError | undefined;
+    /** The branch that the application has used, if there is exactly one. */
+    get onlyUsed(): OwnBranch | undefined;
+    /** The votes that need no agent. */
+    get tickets(): Ticket[];
+    /** Notes the sessions that an agent has verified. */
+    verify(pending: readonly PendingBranch[]): void;
+    open(): Promise<WorkFailure | undefined>;
+    /** `keyed`: the transaction has a client key, which the coordinator records only if a branch is prepared. */
+    prepare(keyed: boolean): Promise<WorkFailure | undefined>;
+    abandon(): Promise<void>;
+    /** The gids that were committed here, to be reported; and whether others are left to their agents. */
+    finish(outcome: OutcomeWord): Promise<{
+        committed: string[];
+        failed: boolean;
+    }>;
+    leave(): void;
+}

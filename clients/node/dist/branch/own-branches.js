@@ -1,0 +1,53 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.OwnBranches = void 0;
+// All branches of a transaction on the application's connections. Each step runs on all of them concurrently.
+const driver_errors_js_1 = require("../drivers/driver-errors.js");
+class OwnBranches {
+    #all = [];
+    add(branch) { this.#all.push(branch); }
+    /** The failed statement that explains why the function threw. */
+    failureBehind(thrown, joined) {
+        const guards = this.#all.map(({ guard }) => guard);
+        // In a join, the web framework may have replaced the error with a response.
+        const wasThrown = (error) => (0, driver_errors_js_1.causesOf)(thrown).some((cause) => (0, driver_errors_js_1.isSameError)(cause, error));
+        return guards.find(({ failure }) => failure)?.failure ?? guards.map((guard) => guard.lastFailure)
+            .find((failure) => failure && (wasThrown(failure.cause) || (joined && failure.retryable))) ??
+            guards.find(({ lost }) => lost)?.lost;
+    }
+    /** The branch that the application has used, if there is exactly one. */
+    get onlyUsed() {
+        const used = this.#all.filter(({ unused }) => !unused);
+        return used.length === 1 ? used[0] : undefined;
+    }
+    /** The votes that need no agent. */
+    get tickets() { return this.#all.flatMap(({ ticket }) => ticket ?? []); }
+    /** Notes the sessions that an agent has verified. */
+    verify(pending) {
+        for (const { gid, laterEvidence } of pending) {
+            if (laterEvidence)
+                this.#all.find(({ branch }) => branch.gid === gid)?.vote?.verify(laterEvidence);
+        }
+    }
+    open() { return this.#each((branch) => branch.open()); }
+    /** `keyed`: the transaction has a client key, which the coordinator records only if a branch is prepared. */
+    async prepare(keyed) {
+        const needed = keyed && this.#all.every(({ unused }) => unused) ? this.#all[0] : undefined;
+        return this.#firstFailure() ?? await this.#each((branch) => branch.prepare(branch === needed));
+    }
+    async abandon() { await this.#each((branch) => branch.abandon()); }
+    /** The gids that were committed here, to be reported; and whether others are left to their agents. */
+    async finish(outcome) {
+        const mine = this.#all.filter(({ live, finisher }) => finisher === 'APP' && live);
+        const committed = (await Promise.all(this.#all.map(async (branch) => await branch.finish(outcome) ? [branch.branch.gid] : []))).flat();
+        return { committed, failed: committed.length < mine.length };
+    }
+    leave() { for (const branch of this.#all.splice(0))
+        branch.leave(); }
+    async #each(step) {
+        await Promise.all(this.#all.map(step));
+        return this.#firstFailure();
+    }
+    #firstFailure() { return this.#all.find(({ failure }) => failure)?.failure; }
+}
+exports.OwnBranches = OwnBranches;

@@ -1,0 +1,17 @@
+import type { Place } from '../transport/work-failure.js';
+import { AssentError } from '../values/errors.js';
+/** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
+export declare function codeOf(error: unknown): string;
+/** The error and those that it wraps: Drizzle uses `cause`, TypeORM `driverError`, and Sequelize `original`. */
+export declare function causesOf(error: unknown): unknown[];
+/** `error` is `original`, or mysql2's copy of it. */
+export declare const isSameError: (error: unknown, original: unknown) => boolean;
+/** mysql2's copy of the error for a statement that followed a failure of its transaction. */
+export declare const isCopiedRefusal: (error: unknown) => boolean;
+/** The server is a standby or read-only. */
+export declare const isNotPrimary: (error: unknown) => boolean;
+/** The same work, begun anew, may well succeed. */
+export declare const driverErrorPasses: (error: unknown) => boolean;
+/** The driver has stopped waiting, but the statement may still be running. */
+export declare const isDriverTimeout: (error: unknown) => boolean;
+export declare const driverFailure: (what: string, cause: unknown, place: Place) => AssentError;

@@ -1,0 +1,64 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.borrowerOf = void 0;
+exports.deriveHandle = deriveHandle;
+exports.makeHandle = makeHandle;
+// What a pool lends inside a transaction: a proxy of the enlisted connection that belongs to one borrower.
+const patch_js_1 = require("../values/patch.js");
+const borrower_js_1 = require("./borrower.js");
+const SENDING = new Set(['query', 'execute', 'prepare', 'addCommand', 'batch', 'queryStream',
+    'importFile', 'beginTransaction', 'commit', 'rollback', 'ping', 'reset', 'changeUser']);
+const handles = new WeakMap();
+const borrowerOf = (handle) => handles.get(handle)?.borrower;
+exports.borrowerOf = borrowerOf;
+/** Another handle of the same borrower, whose operations go to `submit`. */
+function deriveHandle(handle, submit) {
+    const found = handles.get(handle);
+    return found ? makeHandle(found.connection, { ...found.borrower, submit }) : handle;
+}
+function makeHandle(connection, borrower) {
+    const release = () => { borrower.release(); };
+    const destroy = (callback) => {
+        borrower.abort(borrower_js_1.CLOSED);
+        return Promise.resolve().then(callback);
+    };
+    // A prepared statement of mysql2 sends its commands to `_connection`.
+    const bindStatement = (callback) => (error, statement) => {
+        callback(error, statement && Object.create(statement, { _connection: { value: handle } }));
+    };
+    // Not shared with other borrowers: the methods that this one replaces, and Sequelize's mark of a checkout.
+    const own = new Map([['uuid', undefined]]);
+    const handle = new Proxy(connection, {
+        set(target, name, value) {
+            // Knex gives up on a statement without telling the driver.
+            if (name === '__knex__disposed' && value?.name === 'KnexTimeoutError') {
+                borrower.abort(borrower_js_1.KNEX_TIMEOUT);
+            }
+            if (!own.has(name) && !(typeof value === 'function' && name in target))
+                return Reflect.set(target, name, value);
+            own.set(name, value);
+            return true;
+        },
+        get(target, name) {
+            if (own.has(name))
+                return own.get(name);
+            if (name === 'release')
+                return release;
+            const value = Reflect.get(target, name);
+            // promise() and the disposers must see the handle as `this`.
+            if (typeof value !== 'function' || typeof name === 'symbol' || /^(constructor|_?promise)$/i.test(name)) {
+                return value;
+            }
+            if (name === 'end' || name === 'destroy' || name === 'close')
+                return destroy;
+            return (...args) => {
+                if (name === 'prepare' && (0, patch_js_1.can)(args, '1'))
+                    args[1] = bindStatement(args[1]);
+                const result = (0, borrower_js_1.callAs)(SENDING.has(name) ? borrower : undefined, () => value.apply(target, args));
+                return result === target ? handle : result;
+            };
+        },
+    });
+    handles.set(handle, { connection, borrower });
+    return handle;
+}

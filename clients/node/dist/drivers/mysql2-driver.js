@@ -1,0 +1,106 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.mysql2Driver = mysql2Driver;
+// Intercepts a connection of mysql2 at addCommand, through which queries, streams and prepared statements of both
+// the promise and the callback API pass.
+const node_async_hooks_1 = require("node:async_hooks");
+const patch_js_1 = require("../values/patch.js");
+const borrower_js_1 = require("./borrower.js");
+const SERVER_STATUS_IN_TRANS = 1;
+function toOperation(connection, command) {
+    const context = new node_async_hooks_1.AsyncResource('assent.query');
+    const { onResult } = command;
+    let finished = patch_js_1.ignore;
+    let replied = false;
+    (0, patch_js_1.patch)(command, 'onResult', (original, args) => {
+        if (replied)
+            return;
+        replied = true;
+        finished(args[0]);
+        context.runInAsyncScope(original, undefined, ...args);
+    });
+    (0, patch_js_1.patch)(command, 'emit', (original, args) => {
+        if (!onResult && (args[0] === 'error' || args[0] === 'end'))
+            finished(args[1]);
+        return context.runInAsyncScope(original, undefined, ...args);
+    });
+    // execute() queues two commands. If the first fails, mysql2 reports that and disables the second in this way.
+    const disabled = () => Object.hasOwn(command, 'start');
+    const reply = (error, result) => {
+        if (disabled())
+            return;
+        if (command.onResult)
+            command.onResult(error, result);
+        else
+            command.emit(error ? 'error' : 'result', error ?? result);
+        command.emit('end');
+    };
+    const sql = command.sql ?? command.statement?.query;
+    const { name } = command.constructor;
+    const harmless = command.query !== undefined || name === 'Ping';
+    return {
+        sql: typeof sql === 'string' ? sql : name,
+        kind: typeof sql === 'string' ? undefined : harmless ? 'protocol' : 'forbidden',
+        streams: !onResult,
+        start: (done) => {
+            finished = done;
+            if (disabled())
+                done();
+            else
+                (0, borrower_js_1.callAs)('unguarded', () => connection.addCommand(command));
+        },
+        succeed: () => { reply(null, { fieldCount: 0, affectedRows: 0, insertId: 0, info: '', warningStatus: 0 }); },
+        fail: reply,
+    };
+}
+function mysql2Driver(connection) {
+    let commands = 0;
+    let idleAfter = -1; // The number of the last command whose reply showed no open transaction.
+    (0, patch_js_1.patch)(connection, 'addCommand', (original, args) => {
+        ++commands;
+        const command = args[0];
+        const recipient = (0, borrower_js_1.recipientFor)(connection);
+        return (0, borrower_js_1.callAs)(undefined, () => {
+            if (!recipient || ['CloseStatement', 'Quit'].includes(command.constructor.name))
+                return original(command);
+            recipient.submit(toOperation(connection, command));
+            return command;
+        });
+    });
+    const { addCommand } = connection;
+    // These throw before there is a command, for example if a parameter is undefined.
+    for (const name of ['query', 'execute']) {
+        (0, patch_js_1.patch)(connection, name, (original, args) => {
+            try {
+                // A closed connection returns nothing, but pool.query() needs the command that it has passed.
+                return original(...args) ?? ((0, patch_js_1.can)(args[0], 'once') ? args[0] : undefined);
+            }
+            catch (error) {
+                (0, borrower_js_1.recipientFor)(connection)?.submit({ sql: name, kind: 'write', start: (done) => { done(error); }, succeed: patch_js_1.ignore, fail: patch_js_1.ignore });
+                throw error;
+            }
+        });
+    }
+    return {
+        connection, family: 'mysql',
+        run: (sql) => new Promise((resolve, reject) => {
+            const number = commands + 1;
+            (0, borrower_js_1.callAs)('unguarded', () => connection.query({ sql, nestTables: false }, (error, result) => {
+                const { serverStatus = SERVER_STATUS_IN_TRANS } = (result ?? {});
+                if (!(serverStatus & SERVER_STATUS_IN_TRANS))
+                    idleAfter = number;
+                if (error)
+                    reject(error);
+                else
+                    resolve(result);
+            }));
+        }),
+        isIdle: () => idleAfter === commands,
+        // mysql2 replaces the method when the connection closes.
+        interceptsAll: () => connection.addCommand === addCommand,
+        close: () => {
+            connection.destroy();
+            connection.stream?.destroy(); // destroy() only half-closes the socket, which a paused stream would keep open.
+        },
+    };
+}

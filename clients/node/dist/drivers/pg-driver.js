@@ -1,0 +1,149 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.pgDriver = pgDriver;
+// Intercepts a client of pg: promises, callbacks, named statements, and submittables such as cursors and streams.
+const node_async_hooks_1 = require("node:async_hooks");
+const node_net_1 = require("node:net");
+const patch_js_1 = require("../values/patch.js");
+const borrower_js_1 = require("./borrower.js");
+const driver_errors_js_1 = require("./driver-errors.js");
+const pg_gate_js_1 = require("./pg-gate.js");
+const CANCEL_REQUEST = 80877102;
+const CANCEL_TIMEOUT_MS = 5000;
+function submittable(client, query, sql, send) {
+    const context = new node_async_hooks_1.AsyncResource('assent.query');
+    let finished = patch_js_1.ignore;
+    for (const name of ['handleError', 'handleReadyForQuery', 'handleDataRow', 'handlePortalSuspended',
+        'handleCommandComplete']) {
+        (0, patch_js_1.patch)(query, name, (original, args) => {
+            if (name === 'handleError')
+                finished(args[0]);
+            if (name === 'handleReadyForQuery')
+                finished();
+            return context.runInAsyncScope(original, undefined, ...args);
+        });
+    }
+    return {
+        sql, streams: true,
+        start: (done) => {
+            finished = done;
+            send(query);
+        },
+        succeed: () => { query.handleReadyForQuery(client.connection); },
+        fail: (error) => { query.handleError(error, client.connection); },
+    };
+}
+const copyValues = (values) => Array.isArray(values) ? values.slice() : values;
+/** The statement is sent later, by when the application may have changed its object. */
+function snapshot(config) {
+    if (typeof config !== 'object' || config === null)
+        return config;
+    const { text, name, values } = config; // Template libraries define these as getters.
+    const copy = Object.assign({}, config, { text, name, values: copyValues(values), callback: undefined });
+    // Making an object a prototype is slow, and a plain one has nothing more to offer.
+    return Object.getPrototypeOf(config) === Object.prototype ? copy : Object.setPrototypeOf(copy, config);
+}
+function submit(client, recipient, send, [config, ...rest]) {
+    const query = (typeof config === 'string' ? { text: config } : config ?? {});
+    const text = query.text ?? query.cursor?.text ?? client.connection?.parsedStatements?.[query.name ?? ''];
+    const sql = typeof text === 'string' ? text : '';
+    const callback = rest.find((argument) => typeof argument === 'function') ?? query.callback;
+    if ((0, patch_js_1.can)(query, 'submit')) {
+        query.callback ??= callback;
+        recipient.submit(submittable(client, query, sql, send));
+        return query;
+    }
+    const { promise, resolve, reject } = (0, patch_js_1.deferred)();
+    let reply = callback ? node_async_hooks_1.AsyncResource.bind(callback) :
+        (error, result) => { if (error)
+            reject(error);
+        else
+            resolve(result); };
+    const replyOnce = (error, result) => {
+        const first = reply;
+        reply = patch_js_1.ignore;
+        first(error, result);
+    };
+    const args = [snapshot(config), ...rest.filter((argument) => typeof argument !== 'function').map(copyValues)];
+    recipient.submit({
+        sql,
+        start: (done) => {
+            const finish = (error, result) => {
+                done(error);
+                replyOnce(error, result);
+            };
+            // `send` may be a wrapper of the application, which supports only the form that the application uses.
+            if (callback)
+                send(...args, finish);
+            else
+                send(...args).then((result) => { finish(null, result); }, finish);
+        },
+        succeed: () => { replyOnce(null, { command: /\w+/.exec(sql)?.[0].toUpperCase(), rowCount: null, rows: [] }); },
+        fail: replyOnce,
+    });
+    return callback ? undefined : promise.catch((error) => {
+        // As pg does: the stack should lead to the application, not to the socket.
+        if (error instanceof Error)
+            Error.captureStackTrace(error);
+        throw error;
+    });
+}
+// A backend that waits for a lock does not notice that its socket was closed, and would keep its other locks.
+function cancel({ host, port, processID, secretKey, connection }) {
+    if (typeof processID !== 'number' || typeof secretKey !== 'number')
+        return;
+    const request = Buffer.alloc(16);
+    [request.length, CANCEL_REQUEST, processID, secretKey].forEach((value, i) => request.writeInt32BE(value, 4 * i));
+    const socket = host.startsWith('/') ? (0, node_net_1.connect)(`${host}/.s.PGSQL.${port}`) :
+        (0, node_net_1.connect)(port, connection?.stream?.remoteAddress ?? host);
+    socket.on('error', patch_js_1.ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
+}
+const firstRows = (result) => (Array.isArray(result) ? result[0] : result)?.rows;
+function pgDriver(client) {
+    let intercepted = 0;
+    const intercept = () => {
+        (0, patch_js_1.patch)(client, 'query', (original, args) => {
+            ++intercepted;
+            const recipient = (0, borrower_js_1.recipientFor)(client);
+            return (0, borrower_js_1.callAs)(undefined, () => recipient ? submit(client, recipient, original, args) : original(...args));
+        });
+    };
+    intercept();
+    let guardedQuery = client.query;
+    const gate = new pg_gate_js_1.PgGate(client);
+    // Older versions of pg do not keep the status.
+    let lastStatus;
+    client.connection?.prependListener?.('readyForQuery', ({ status }) => { lastStatus = status; });
+    const statusNow = () => client.readyForQuery ? client.getTransactionStatus?.() ?? lastStatus : undefined;
+    const run = async (sql) => {
+        if (gate.closed)
+            return firstRows(await gate.pass(sql));
+        const before = intercepted;
+        const result = await (0, borrower_js_1.callAs)('unguarded', () => client.query(sql));
+        // The application has put back a method that it had saved before the connection was first enlisted.
+        if (intercepted === before)
+            intercept();
+        guardedQuery = client.query;
+        return firstRows(result);
+    };
+    return {
+        connection: client, family: 'pg', run, gate,
+        close: () => client.end?.(),
+        cancel: () => { cancel(client); },
+        isIdle: () => statusNow() === 'I',
+        interceptsAll: () => client.query === guardedQuery && gate.works,
+        inTransaction: async () => {
+            const status = statusNow();
+            if (status)
+                return status !== 'I';
+            try {
+                return Boolean((await run('SELECT 1 AS busy WHERE now() <> statement_timestamp()'))?.[0]?.busy);
+            }
+            catch (error) {
+                if ((0, driver_errors_js_1.codeOf)(error) === '25P02')
+                    return true;
+                throw error;
+            }
+        },
+    };
+}

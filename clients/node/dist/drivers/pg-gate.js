@@ -1,0 +1,89 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.PgGate = void 0;
+// Keeps statements in the queue of a client of pg until its branch has begun. The application may have bound `query`
+// before that was intercepted, but every call still passes through the queue.
+const patch_js_1 = require("../values/patch.js");
+class PgGate {
+    #client;
+    #own = new WeakSet();
+    #announced = new WeakSet();
+    #begin;
+    constructor(client) {
+        this.#client = client;
+        (0, patch_js_1.patch)(client, '_pulseQueryQueue', (pulse) => this.closed ? this.#pulseOwn(pulse) : pulse());
+    }
+    /** False if this version of pg has other internals, or if it refuses statements before they reach the queue. */
+    get works() {
+        const client = this.#client;
+        return client._queryable === true && !client._ending && (0, patch_js_1.can)(client, '_pulseQueryQueue') &&
+            (0, patch_js_1.can)(client.constructor, 'Query') && Array.isArray(this.#queue);
+    }
+    get closed() { return this.#begin !== undefined; }
+    close(begin) { this.#begin = begin; }
+    open() {
+        if (!this.closed)
+            return;
+        this.#begin = undefined;
+        if (this.#queue.length > 0)
+            this.#client._pulseQueryQueue();
+    }
+    refuseWaiting(error) {
+        if (this.closed)
+            for (const query of [...this.#queue])
+                this.#refuse(query, error());
+    }
+    /** Runs a statement ahead of those that wait. It avoids `query`, whose wrappers may be waiting for them. */
+    pass(sql) {
+        const client = this.#client;
+        return new Promise((resolve, reject) => {
+            const timeoutMs = client.connectionParameters?.query_timeout;
+            const timer = timeoutMs ? setTimeout(() => { reject(new Error('Query read timeout')); }, timeoutMs) : undefined;
+            const query = new client.constructor.Query(sql, (error, result) => {
+                clearTimeout(timer);
+                if (error)
+                    reject(error);
+                else
+                    resolve(result);
+            });
+            if (!this.works) {
+                query.handleError(new Error('Connection terminated'), client.connection);
+                return;
+            }
+            this.#own.add(query);
+            this.#queue.push(query);
+            client._pulseQueryQueue();
+        });
+    }
+    /** The others return to the queue, where pg fails them after a timeout or the loss of the connection. */
+    #pulseOwn(pulse) {
+        const waiting = [];
+        for (const query of this.#queue.splice(0))
+            (this.#own.has(query) ? this.#queue : waiting).push(query);
+        try {
+            return pulse();
+        }
+        finally {
+            this.#queue.unshift(...waiting);
+            for (const query of waiting)
+                this.#announce(query);
+        }
+    }
+    #announce(query) {
+        if (this.#announced.has(query))
+            return;
+        this.#announced.add(query);
+        this.#begin?.().catch((error) => { if (this.closed)
+            this.#refuse(query, error); })
+            .finally(() => this.#announced.delete(query));
+    }
+    #refuse(query, error) {
+        const index = this.#queue.indexOf(query);
+        if (index < 0)
+            return;
+        this.#queue.splice(index, 1);
+        process.nextTick(() => { query.handleError(error, this.#client.connection); });
+    }
+    get #queue() { return this.#client._queryQueue ?? this.#client.queryQueue; }
+}
+exports.PgGate = PgGate;

@@ -1,0 +1,28 @@
+import type { AppHeld, Finisher } from '../generated/messages.js';
+import type { Driver } from './driver.js';
+/** The first field of a driver's rows, as text. */
+export declare function firstValue(rows: unknown): string;
+export declare const idQuery: ({ family }: Driver) => string;
+export declare class Session {
+    #private;
+    readonly driver: Driver;
+    readonly id: string;
+    readonly since: number;
+    /** Identifies the session in its own votes (docs/internals/protocols.md 5.1). Empty: it does not vote. */
+    mark: string;
+    /** The statement that has set the mark. An upgraded coordinator may send another one. */
+    markedBy: string;
+    /** By the cluster and resource whose agent has verified the session: the evidence for its votes. */
+    readonly evidence: Map<string, string>;
+    private constructor();
+    static known(driver: Driver): Session | undefined;
+    static identify(driver: Driver): Promise<Session>;
+    /** For Enlist. */
+    describe(finisher: Finisher): AppHeld;
+    /** For Begin, whose branches can vote for themselves. */
+    describeVoter(): AppHeld;
+    loseMark(): void;
+    noteMarked(sql: string): void;
+    /** The connection now leads to another session. */
+    forget(): void;
+}

@@ -1,7 +1,0 @@
-import { type BeginOptions } from './begin.js';
-import type { Links } from './links.js';
-import { Transaction } from './transaction.js';
-export type Snapshot = Pick<Transaction, 'gtrid' | 'execute' | 'executeBatch' | 'stream'>;
-export type SnapshotOptions = Pick<BeginOptions, 'label' | 'timeoutMs' | 'signal' | 'traceparent'>;
-/** `work` gets no scope: pools, frameworks and a surrounding transaction do not notice the snapshot. */
-export declare function snapshot<T>(links: Links, resources: readonly string[], work: (view: Snapshot) => T | PromiseLike<T>, options: SnapshotOptions): Promise<T>;

@@ -1,0 +1,48 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.CommitHooks = void 0;
+const messages_js_1 = require("../generated/messages.js");
+const outcome_js_1 = require("../values/outcome.js");
+const scope_js_1 = require("../values/scope.js");
+const time_js_1 = require("../values/time.js");
+const warnings_js_1 = require("../values/warnings.js");
+class CommitHooks {
+    fate;
+    links;
+    #hooks = [];
+    constructor(fate, links) {
+        this.fate = fate;
+        this.links = links;
+    }
+    add(hook) { this.#hooks.push(hook); }
+    async run() {
+        for (const hook of this.#hooks.splice(0)) {
+            await (0, scope_js_1.outside)(hook).catch((error) => {
+                (0, warnings_js_1.warn)(`transaction ${this.fate.gtrid} was committed, but an after-commit hook failed`, error);
+            });
+        }
+    }
+    /** Polls for the outcome in the background, for a process that has not received it. */
+    runWhenCommitted() {
+        if (this.#hooks.length === 0)
+            return;
+        this.#poll().catch((error) => {
+            (0, warnings_js_1.warn)(`the outcome of transaction ${this.fate.gtrid} is not known: its after-commit hooks did not run`, error);
+        });
+    }
+    async #poll() {
+        const { fate: { gtrid, deadline }, links } = this;
+        const giveUp = new time_js_1.Deadline(deadline.left + links.commitForMs);
+        // Hooks may read what was written, so they wait until the databases have applied the commit.
+        const settled = ({ transaction }) => {
+            const known = transaction && (0, outcome_js_1.readTransaction)(transaction);
+            return known !== undefined && known.outcome !== 'UNKNOWN' && (known.pending.length === 0 || giveUp.left === 0);
+        };
+        const { reply, failure } = await links.coordinators.call(messages_js_1.Get, { gtrid }, { giveUp, settled });
+        if (failure)
+            throw new Error(failure.message);
+        if (reply.transaction?.outcome === 'COMMITTED')
+            await this.run();
+    }
+}
+exports.CommitHooks = CommitHooks;

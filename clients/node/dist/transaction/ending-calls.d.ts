@@ -1,0 +1,30 @@
+import { type Fate } from '../branch/fate.js';
+import type { Links } from '../branch/links.js';
+import type { OwnBranches } from '../branch/own-branches.js';
+import { type Acknowledgement, type OnePhase, type Ticket } from '../generated/messages.js';
+import type { Failure } from '../transport/failure.js';
+import { type Outcome } from '../values/outcome.js';
+import { Deadline } from '../values/time.js';
+interface CommitCall {
+    readonly tickets: readonly Ticket[];
+    readonly giveUp: Deadline;
+    readonly acknowledgement?: Acknowledgement;
+    /** Default: NEVER, if the transaction could have committed in one phase. */
+    readonly localCommit?: 'WANTED' | 'SENT';
+    readonly signal?: AbortSignal;
+}
+interface CommitAnswer {
+    readonly outcome: Outcome;
+    readonly onePhase?: OnePhase;
+    readonly failure?: Failure;
+}
+export declare class EndingCalls {
+    #private;
+    readonly fate: Fate;
+    readonly links: Links;
+    readonly own: OwnBranches;
+    constructor(fate: Fate, links: Links, own: OwnBranches);
+    commit(call: CommitCall): Promise<CommitAnswer>;
+    rollback(forMs: number): Promise<Outcome>;
+}
+export {};

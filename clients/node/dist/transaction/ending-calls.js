@@ -1,0 +1,62 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.EndingCalls = void 0;
+// The Commit and Rollback calls of one transaction. They never reject, not even if the client was closed.
+const fate_js_1 = require("../branch/fate.js");
+const messages_js_1 = require("../generated/messages.js");
+const coordinators_js_1 = require("../transport/coordinators.js");
+const outcome_js_1 = require("../values/outcome.js");
+const time_js_1 = require("../values/time.js");
+const FINAL = { WANTED: ['GRANTED', 'DECLINED', 'UNPROVABLE'], SENT: ['UNPROVABLE'] };
+class EndingCalls {
+    fate;
+    links;
+    own;
+    #nextRequested = false;
+    constructor(fate, links, own) {
+        this.fate = fate;
+        this.links = links;
+        this.own = own;
+    }
+    async commit(call) {
+        const { reports } = this.links;
+        const finished = reports.take((0, coordinators_js_1.groupOf)(this.fate.gtrid));
+        const answer = await this.#sendCommit(call, finished)
+            .catch((error) => ({ outcome: (0, outcome_js_1.unknownBecause)((0, fate_js_1.messageOf)(error)) }));
+        if (answer.outcome.why)
+            reports.add(finished);
+        return answer;
+    }
+    async rollback(forMs) {
+        const { fate: { gtrid, token }, links: { coordinators } } = this;
+        try {
+            const { reply, failure } = await coordinators.call(messages_js_1.Rollback, { gtrid, token, localCommit: this.#never }, { giveUp: new time_js_1.Deadline(forMs), settled: outcome_js_1.isSettled });
+            return reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message);
+        }
+        catch (error) {
+            return (0, outcome_js_1.unknownBecause)((0, fate_js_1.messageOf)(error));
+        }
+    }
+    async #sendCommit(call, finished) {
+        const { fate: { gtrid, token, obtained }, links: { ahead, attendance, coordinators } } = this;
+        const { tickets, giveUp, acknowledgement, localCommit = this.#never, signal } = call;
+        const plan = obtained?.again && !this.#nextRequested ? obtained.plan : undefined;
+        const kind = plan?.kind;
+        const since = performance.now();
+        this.#nextRequested = true;
+        const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Commit, { gtrid, acknowledgement, tickets, finished, next: plan?.request(), localCommit, token }, { giveUp, signal, settled: (one) => (0, outcome_js_1.isSettled)(one) || FINAL[localCommit]?.includes(one.onePhase) === true });
+        if (!reply)
+            return { outcome: (0, outcome_js_1.unknownBecause)(failure.message), failure };
+        if (reply.onePhase === 'DECLINED')
+            this.#nextRequested = false;
+        if (reply.next && obtained && kind !== undefined) {
+            const chain = obtained.begun.chain + 1;
+            ahead.keep(kind, { reply: reply.next, since, disruptions: coordinators.disruptions, chain });
+            attendance.attend(endpoint);
+        }
+        this.own.verify(reply.pending);
+        return { outcome: (0, outcome_js_1.readReply)(reply), onePhase: reply.onePhase };
+    }
+    get #never() { return this.fate.onePhase && !this.fate.localCommitSent ? 'NEVER' : 'UNSPECIFIED'; }
+}
+exports.EndingCalls = EndingCalls;

@@ -1,0 +1,31 @@
+import { type Fate } from '../branch/fate.js';
+import type { Links } from '../branch/links.js';
+import type { OwnBranches } from '../branch/own-branches.js';
+import { type Outcome } from '../values/outcome.js';
+import type { JoinCalls, JoinResult } from './join-calls.js';
+export interface CommitOptions {
+    /** When commit returns: once every database has `applied` the decision (it waits at most 5 s for that), or as soon as
+     * the transaction is `decided`. Default: applied. */
+    acknowledge?: 'applied' | 'decided';
+}
+export declare function checkAcknowledge({ acknowledge }: CommitOptions): void;
+export declare class Ending {
+    #private;
+    readonly fate: Fate;
+    readonly links: Links;
+    readonly own: OwnBranches;
+    readonly join?: JoinCalls | undefined;
+    /** `join` is set if the coordinator tracks this join. */
+    constructor(fate: Fate, links: Links, own: OwnBranches, join?: JoinCalls | undefined);
+    /** Calls that come while one is under way share its answer. */
+    commit(options: CommitOptions): Promise<Outcome>;
+    /** Rolls back, whoever calls. */
+    rollback(): Promise<Outcome>;
+    rollbackByCaller(): Promise<void>;
+    giveUp(thrown: unknown): Promise<unknown>;
+    /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
+    causedByTransient(error: unknown): boolean;
+    /** The last step of a joined transaction: what it did may be committed by who began it. */
+    leave(result: JoinResult): Promise<void>;
+    close(): Promise<void>;
+}

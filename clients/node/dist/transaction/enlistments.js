@@ -1,0 +1,174 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Enlistments = void 0;
+exports.checkEnlistOptions = checkEnlistOptions;
+// The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
+const node_crypto_1 = require("node:crypto");
+const agent_branch_js_1 = require("../branch/agent-branch.js");
+const connections_js_1 = require("../branch/connections.js");
+const own_branch_js_1 = require("../branch/own-branch.js");
+const borrower_js_1 = require("../drivers/borrower.js");
+const driver_errors_js_1 = require("../drivers/driver-errors.js");
+const drivers_js_1 = require("../drivers/drivers.js");
+const messages_js_1 = require("../generated/messages.js");
+const sources_js_1 = require("../integrations/sources.js");
+const errors_js_1 = require("../values/errors.js");
+const options_js_1 = require("../values/options.js");
+const scope_js_1 = require("../values/scope.js");
+const time_js_1 = require("../values/time.js");
+const warnings_js_1 = require("../values/warnings.js");
+const begin_again_js_1 = require("./begin-again.js");
+const OPTIONS = { role: 'string', isolation: 'string', readOnly: 'boolean' };
+function checkEnlistOptions(call, options) {
+    (0, options_js_1.checkOptions)(call, options, OPTIONS);
+    (0, agent_branch_js_1.checkIsolation)(options.isolation);
+}
+const warned = new WeakSet();
+class Enlistments {
+    fate;
+    links;
+    own;
+    operations;
+    usesAgent;
+    guards = [];
+    /** By connection: receives the calls that the transaction's function makes directly on it. */
+    recipients = new Map();
+    pools = new Map();
+    /** The application has entered the transaction's scope, or has asked for its connections. */
+    reached = false;
+    /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
+    servesRequest = false;
+    /** The transaction's function has called commit itself and is still running: its connections work as usual. */
+    suspended = false;
+    #lent = new Map();
+    #resources = new Set();
+    #firstRegistration;
+    constructor(fate, links, own, operations, usesAgent) {
+        this.fate = fate;
+        this.links = links;
+        this.own = own;
+        this.operations = operations;
+        this.usesAgent = usesAgent;
+    }
+    has(resource) { return this.#resources.has(resource); }
+    /** What `tx.connections` returns. */
+    get connections() {
+        this.reached = true;
+        const connections = Object.fromEntries(this.#lent);
+        for (const [resource, lent] of this.#lent) {
+            if (!(0, connections_js_1.isFramework)(lent) || (0, scope_js_1.findScope)((one) => one === this))
+                continue;
+            Object.defineProperty(connections, resource, { get: () => { throw (0, connections_js_1.needsScope)(resource); } });
+        }
+        return connections;
+    }
+    /** For `client.begin`. A statement that bypassed the transaction looks like one of another request, so it cannot be
+     * refused. */
+    warnIfUnreached() {
+        const { fate, links } = this;
+        if (this.reached || fate.origin !== 'begun' || warned.has(links))
+            return;
+        if (this.pools.size === 0 && [...links.attached].every(this.usesAgent))
+            return;
+        warned.add(links);
+        (0, warnings_js_1.warn)(`transaction ${fate.gtrid} used neither tx.run(work) nor tx.connections: any statement on a pool or a ` +
+            'framework has committed independently of it');
+    }
+    /** Offers a branch to the application. */
+    add(branch) {
+        const { held, guard, resource } = branch;
+        this.#resources.add(resource);
+        this.#lent.set(resource, held.lend(guard));
+        this.guards.push(guard);
+        this.recipients.set(held.driver.connection, guard.main);
+        if (held.pool && !this.pools.has(held.pool))
+            this.pools.set(held.pool, Promise.resolve(branch));
+    }
+    /** Enlists an attached pool at its first use. */
+    branchOf(pool) {
+        const enlisted = this.pools.get(pool);
+        if (enlisted)
+            return enlisted;
+        const { fate } = this;
+        const attached = pool.attachments.get(this.links);
+        const outer = fate.origin === 'begun' && (0, scope_js_1.findScope)((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
+        if (attached && !outer)
+            return this.#start(attached.resource, pool, pool, attached.options);
+        return this.operations.run('a checkout', () => Promise.reject(outer ? (0, scope_js_1.nestedTransaction)(outer) :
+            (0, errors_js_1.invalid)('this pool is attached to another Client: share one Client, or wrap the call in outside()')));
+    }
+    enlist(resource, source, options) {
+        const pool = (0, sources_js_1.poolOf)(source);
+        const connection = pool ? undefined : (0, drivers_js_1.driverOf)(Object(source))?.connection;
+        // If enlisting fails, the function's statements must not be auto-committed.
+        if (connection && !this.recipients.has(connection))
+            this.recipients.set(connection, this.#notEnlisted(resource));
+        checkEnlistOptions('enlist', options);
+        return this.#start(resource, source, pool, { ...pool?.attachments.get(this.links)?.options, ...options });
+    }
+    #notEnlisted(resource) {
+        return (0, borrower_js_1.refusing)(() => {
+            const error = (0, errors_js_1.invalid)(`the connection for ${resource} is not enlisted: await tx.enlist, and propagate its error`);
+            if (!this.fate.ended)
+                this.fate.doom('CLIENT_ROLLBACK', error);
+            return error;
+        });
+    }
+    #start(resource, source, pool, options) {
+        const branch = this.operations.run(`enlisting ${resource}`, () => this.#enlist(resource, source, options));
+        if (pool && !this.pools.has(pool))
+            this.pools.set(pool, branch);
+        return branch;
+    }
+    async #enlist(resource, source, options) {
+        const { fate } = this;
+        fate.checkTakesWork();
+        if (this.has(resource) || this.usesAgent(resource)) {
+            throw (0, errors_js_1.invalid)(`${resource} already has a branch: two branches in one database don't see each other's ` +
+                'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
+        }
+        this.#resources.add(resource);
+        const held = await connections_js_1.Held.take(resource, source, fate.deadline.left, fate.signal).catch((error) => {
+            const lost = (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.driverErrorPasses);
+            if (lost)
+                fate.doom('BRANCH_VOTED_NO', (0, driver_errors_js_1.driverFailure)('connecting', lost, { gtrid: fate.gtrid, resource }));
+            throw error;
+        });
+        // A joined service does not receive the outcome.
+        const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
+        let branch;
+        try {
+            const registered = await this.#register(resource, held, finisher, options);
+            fate.checkTakesWork();
+            branch = new own_branch_js_1.OwnBranch(fate, resource, registered, held, finisher, options);
+        }
+        catch (error) {
+            held.release();
+            throw error instanceof time_js_1.Interrupted ? error.reason : error;
+        }
+        this.own.add(branch);
+        await branch.begin().finally(() => { this.add(branch); });
+        return branch;
+    }
+    async #register(resource, held, finisher, { role }) {
+        const { fate, links } = this;
+        // Only the agent checks `role`.
+        if (!this.#firstRegistration && !role) {
+            const registered = await (this.#firstRegistration = (0, begin_again_js_1.beginAgain)(fate, resource, held));
+            if (registered)
+                return registered;
+        }
+        await this.#firstRegistration;
+        fate.pinned = true;
+        const { reply, failed } = await links.agents.first(messages_js_1.Enlist, {
+            gtrid: fate.gtrid, resource, openId: (0, node_crypto_1.randomUUID)(), appHeld: held.session.describe(finisher), role,
+            token: fate.token,
+        }, resource, fate);
+        if (failed?.dooms)
+            fate.doom(failed.dooms, failed.error);
+        if (failed)
+            throw failed.error;
+        return reply;
+    }
+}
+exports.Enlistments = Enlistments;

@@ -1,0 +1,85 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.JoinCalls = void 0;
+// StartJoin and FinishJoin: the coordinator commits a transaction only if all its started joins have finished.
+const node_crypto_1 = require("node:crypto");
+const grpc_js_1 = require("@grpc/grpc-js");
+const fate_js_1 = require("../branch/fate.js");
+const messages_js_1 = require("../generated/messages.js");
+const failure_js_1 = require("../transport/failure.js");
+const errors_js_1 = require("../values/errors.js");
+const outcome_js_1 = require("../values/outcome.js");
+const time_js_1 = require("../values/time.js");
+const warnings_js_1 = require("../values/warnings.js");
+const warned = new WeakSet();
+const mayRepeat = (failure) => (0, failure_js_1.mayAskAgain)(failure) && failure.code !== grpc_js_1.status.ALREADY_EXISTS && failure.code !== grpc_js_1.status.NOT_FOUND;
+class JoinCalls {
+    fate;
+    links;
+    #id;
+    constructor(fate, links) {
+        this.fate = fate;
+        this.links = links;
+        this.#id = { gtrid: fate.gtrid, joinId: (0, node_crypto_1.randomUUID)(), token: fate.token };
+    }
+    /** Undefined: the leader is too old to track joins. */
+    async start(request) {
+        const { fate, links } = this;
+        const keyWait = new time_js_1.Deadline(links.agents.retryForMs);
+        for (const backoff = new time_js_1.Backoff();;) {
+            const { reply, failure } = await this.#call(messages_js_1.StartJoin, { ...request, ...this.#id }, links.beginForMs, fate.signal);
+            if (reply)
+                return reply;
+            if (failure.code === grpc_js_1.status.UNIMPLEMENTED && !request.key) {
+                if (!warned.has(links))
+                    (0, warnings_js_1.warn)('the coordinator does not track joins, so a partial join can commit: upgrade it');
+                warned.add(links);
+                return undefined;
+            }
+            if (failure.reason !== 'KEY_IN_USE' || keyWait.left === 0)
+                throw await this.#startError(failure);
+            await (0, time_js_1.sleep)(Math.min(backoff.next(failure.retryDelayMs), keyWait.left), fate.signal);
+        }
+    }
+    finish(result) {
+        return this.#call(messages_js_1.FinishJoin, { ...result, ...this.#id }, this.links.commitForMs);
+    }
+    /** Aborts the transaction. */
+    fail(error, forMs) {
+        const known = error instanceof errors_js_1.AssentError ? error : undefined;
+        return this.#call(messages_js_1.FinishJoin, { ...this.#id, failure: {
+                message: (0, fate_js_1.messageOf)(error).slice(0, 1024), resource: known?.resource,
+                branchCause: known?.branchCause && (0, outcome_js_1.causePasses)(known.branchCause) ? known.branchCause :
+                    known?.retryable ? 'UNAVAILABLE' : undefined,
+                databaseCode: [known?.errno, known?.sqlState].filter(Boolean).join('/'),
+            } }, forMs);
+    }
+    async #call(method, request, forMs, signal) {
+        const { coordinators } = this.links;
+        const patience = { giveUp: new time_js_1.Deadline(forMs), mayRepeat, signal };
+        const first = await coordinators.call(method, request, patience);
+        if (first.failure?.code !== grpc_js_1.status.UNIMPLEMENTED)
+            return first;
+        // An old follower rejects the call without naming the leader. Get finds it.
+        const { failure } = await coordinators.call(messages_js_1.Get, { gtrid: this.fate.gtrid }, patience);
+        return failure ? { failure } : coordinators.call(method, request, patience);
+    }
+    async #startError(failure) {
+        const { code, reason, message } = failure;
+        const { gtrid } = this.fate;
+        if (code === grpc_js_1.status.UNIMPLEMENTED) {
+            return new errors_js_1.AssentError('UNSUPPORTED', 'the coordinator is too old for a join with a key: upgrade it', { gtrid });
+        }
+        if (reason === 'KEY_IN_USE')
+            return new errors_js_1.AssentError('KEY_IN_USE', message, { gtrid, retryable: true });
+        if (code === grpc_js_1.status.INVALID_ARGUMENT && /fingerprint|(another|different) request/.test(message)) {
+            return new errors_js_1.AssentError('KEY_MISMATCH', message, { gtrid });
+        }
+        if (reason !== 'NOT_ACTIVE')
+            return (0, failure_js_1.toError)(failure, gtrid);
+        const { reply } = await this.links.coordinators.call(messages_js_1.Get, { gtrid }, { giveUp: new time_js_1.Deadline(this.links.beginForMs) });
+        const abort = reply?.transaction && (0, outcome_js_1.readTransaction)(reply.transaction).abort;
+        return abort ? this.fate.abortedError(abort) : (0, failure_js_1.toError)(failure, gtrid);
+    }
+}
+exports.JoinCalls = JoinCalls;

@@ -1,0 +1,70 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.OnePhaseCommit = void 0;
+const failure_js_1 = require("../transport/failure.js");
+const errors_js_1 = require("../values/errors.js");
+const outcome_js_1 = require("../values/outcome.js");
+const time_js_1 = require("../values/time.js");
+// Rule 10: only these errors of COMMIT prove that the database has rolled back.
+const REJECTED = /^(23|P0|40001|40P01)/;
+class OnePhaseCommit {
+    fate;
+    links;
+    own;
+    calls;
+    /** The database can no longer tell whether the local COMMIT took effect. */
+    unprovable = false;
+    #tickets = [];
+    constructor(fate, links, own, calls) {
+        this.fate = fate;
+        this.links = links;
+        this.own = own;
+        this.calls = calls;
+    }
+    /** Undefined: nothing was committed. Continue with two phases, or roll back if the transaction is doomed. */
+    async attempt() {
+        const { fate, links, own } = this;
+        const writer = own.onlyUsed;
+        if (!writer || fate.hasOtherWork || !fate.obtained?.plan.allowsOnePhase(writer.held))
+            return undefined;
+        const ticket = fate.mayCommit() ? await writer.checkAlone() : undefined;
+        if (!ticket || !fate.mayCommit())
+            return undefined;
+        this.#tickets = [ticket, ...own.tickets];
+        const { outcome, onePhase, failure } = await this.calls.commit({ localCommit: 'WANTED', tickets: this.#tickets, giveUp: new time_js_1.Deadline(links.commitForMs), signal: fate.signal });
+        if (outcome.outcome === 'ABORTED') {
+            await own.abandon();
+            return outcome;
+        }
+        // A rollback that has started meanwhile sends NEVER, so nothing may be awaited between here and the COMMIT.
+        if (!fate.mayCommit() || onePhase === 'DECLINED')
+            return undefined;
+        if (onePhase === 'GRANTED')
+            return this.#commit(writer);
+        if (failure && (0, failure_js_1.isDenied)(failure))
+            fate.doom('BRANCH_VOTED_NO', (0, failure_js_1.deniedWork)(failure, { gtrid: fate.gtrid }));
+        fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('UNAVAILABLE', `the coordinator did not permit the commit: ${outcome.why ?? outcome.outcome}`, { gtrid: fate.gtrid, retryable: true }));
+        return undefined;
+    }
+    /** Asks for the result of a local COMMIT that may have been sent. */
+    async resolve(forMs) {
+        const { outcome, onePhase } = await this.calls.commit({ localCommit: 'SENT', tickets: this.#tickets, giveUp: new time_js_1.Deadline(forMs) });
+        this.unprovable = outcome.outcome === 'UNKNOWN' && onePhase === 'UNPROVABLE';
+        return this.unprovable ? (0, outcome_js_1.unknownBecause)('the database cannot prove whether its COMMIT took effect') : outcome;
+    }
+    async #commit(writer) {
+        const { fate, links } = this;
+        fate.commitSent = fate.localCommitSent = true;
+        const error = await writer.commitAlone();
+        if (!error) {
+            links.reports.add([writer.branch.gid]);
+            return { ...outcome_js_1.UNKNOWN, outcome: 'COMMITTED', applied: true };
+        }
+        fate.doom('BRANCH_VOTED_NO', error); // Explains an abort, if that is the outcome.
+        if (!REJECTED.test(error.sqlState ?? ''))
+            return this.resolve(links.commitForMs);
+        fate.commitSent = fate.localCommitSent = false;
+        return undefined;
+    }
+}
+exports.OnePhaseCommit = OnePhaseCommit;

@@ -1,0 +1,12 @@
+import type { Fate } from '../branch/fate.js';
+export declare class Operations {
+    #private;
+    readonly fate: Fate;
+    constructor(fate: Fate);
+    run<T>(name: string, work: () => Promise<T>): Promise<T>;
+    stream<T>(name: string, items: AsyncIterable<T>): AsyncGenerator<T, void, void>;
+    /** Waits for calls whose promises were discarded: no further work can depend on them. A call that other code is
+     * waiting for is part of an unfinished task, and is left for `checkComplete`. */
+    drain(): Promise<void>;
+    checkComplete(): void;
+}

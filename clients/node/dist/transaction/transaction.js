@@ -1,0 +1,253 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Transaction = void 0;
+// A global transaction, from Begin to its outcome.
+const node_crypto_1 = require("node:crypto");
+const promises_1 = require("node:timers/promises");
+const agent_branch_js_1 = require("../branch/agent-branch.js");
+const context_js_1 = require("../values/context.js");
+const errors_js_1 = require("../values/errors.js");
+const options_js_1 = require("../values/options.js");
+const rows_js_1 = require("../values/rows.js");
+const scope_js_1 = require("../values/scope.js");
+const commit_hooks_js_1 = require("./commit-hooks.js");
+const ending_js_1 = require("./ending.js");
+const enlistments_js_1 = require("./enlistments.js");
+const locks_js_1 = require("./locks.js");
+const operations_js_1 = require("./operations.js");
+const EXECUTE_OPTIONS = { keepOnError: 'boolean', last: 'boolean', expect: 'number' };
+const STATEMENT_FIELDS = { sql: 'string', parameters: 'any', expect: 'number' };
+const nextTick = () => new Promise((resolve) => { process.nextTick(resolve); });
+/** A transaction across several databases. */
+class Transaction {
+    #branches = new Map();
+    #openId = (0, node_crypto_1.randomUUID)();
+    #opens = 0;
+    #ending;
+    #fate;
+    #links;
+    #operations;
+    #hooks;
+    #runningFunctions = 0;
+    /** @internal */
+    enlistments;
+    /** @internal */
+    constructor(fate, links, own, join) {
+        this.#fate = fate;
+        this.#links = links;
+        this.#ending = new ending_js_1.Ending(fate, links, own, join);
+        this.#operations = new operations_js_1.Operations(fate);
+        this.#hooks = new commit_hooks_js_1.CommitHooks(fate, links);
+        this.enlistments = new enlistments_js_1.Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource));
+    }
+    /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
+    get gtrid() {
+        this.#fate.pinned = true;
+        return this.#fate.gtrid;
+    }
+    /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
+    get traceparent() {
+        const traceparent = this.#fate.obtained?.traceparent ?? '';
+        if (traceparent)
+            this.#fate.pinned = true;
+        return traceparent;
+    }
+    /** A transaction with this `clientKey` has already committed: there is nothing to do. */
+    get alreadyCommitted() { return this.#fate.origin === 'committed-before'; }
+    /** The time left until the transaction times out and is rolled back. */
+    get remainingMs() { return this.#fate.deadline.left; }
+    /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
+     * policy it contains a secret: don't log it. */
+    get context() {
+        this.#fate.noteOtherWork();
+        return (0, context_js_1.writeContext)({ gtrid: this.gtrid, remainingMs: this.remainingMs, token: this.#fate.token });
+    }
+    get headers() { return { [context_js_1.TRANSACTION_HEADER]: this.context }; }
+    /** The enlisted connections by resource, including those checked out from pools. */
+    get connections() {
+        return this.enlistments.connections;
+    }
+    /** Runs one statement, with the database's placeholders: $1, $2 on PostgreSQL, ? on MariaDB and MySQL. If it fails,
+     * the transaction can only roll back. */
+    execute(resource, sql, parameters = [], options = {}, ...extra) {
+        return this.#operations.run(`a statement on ${resource}`, async () => {
+            (0, options_js_1.checkNoMore)('tx.execute(resource, sql, [parameters], options)', extra);
+            (0, options_js_1.checkOptions)('execute', options, EXECUTE_OPTIONS);
+            const [result] = await this.#execute(resource, [{ sql, parameters, expect: options.expect }], options);
+            return result;
+        });
+    }
+    /** Runs several statements in one round trip, in order, and stops at the first that fails. */
+    executeBatch(resource, statements, options = {}) {
+        return this.#operations.run(`a batch on ${resource}`, async () => {
+            (0, options_js_1.checkOptions)('executeBatch', options, { last: 'boolean' });
+            if (!(statements instanceof Array))
+                throw (0, errors_js_1.invalid)('executeBatch: pass an array of {sql, parameters, expect}');
+            for (const statement of statements)
+                (0, options_js_1.checkOptions)('a statement of executeBatch', statement, STATEMENT_FIELDS);
+            return statements.length === 0 ? [] : this.#execute(resource, statements, options);
+        });
+    }
+    /** As execute, for a result of any size: `for await (const row of tx.stream(...))`. */
+    stream(resource, sql, parameters = [], ...extra) {
+        const stream = this.#operations.stream(`a stream on ${resource}`, this.#rows(resource, sql, parameters, extra, (more) => Object.assign(stream, more)));
+        return stream;
+    }
+    /** Opens a branch with options. Call it before the first statement on the resource. */
+    open(resource, options) {
+        return this.#operations.run(`opening ${resource}`, async () => {
+            if (this.#branches.has(resource)) {
+                throw (0, errors_js_1.invalid)(`${resource} is already open in this transaction: call open before the first statement`);
+            }
+            await this.#branch(resource, options).open();
+        });
+    }
+    /** Enlists a connection, or checks one out from a pool, and returns it. */
+    enlist(resource, source, options = {}) {
+        return this.#operations.run(`enlisting ${resource}`, async () => {
+            await this.enlistments.enlist(resource, source, options);
+            return this.enlistments.connections[resource];
+        });
+    }
+    /** Takes a named lock until the transaction has ended in every database, and returns its fencing token. */
+    lock(name, options = {}) {
+        return this.#operations.run('a request for a named lock', async () => {
+            this.#fate.checkTakesWork();
+            this.#fate.noteOtherWork();
+            // The previous transaction holds its locks until its branches are reported.
+            await this.#links.reports.flush();
+            return (0, locks_js_1.acquire)(this.#links, name, { gtrid: this.gtrid }, options, this.#fate.signal, this.#fate.token);
+        });
+    }
+    /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */
+    afterCommit(hook) {
+        if (typeof hook !== 'function')
+            throw (0, errors_js_1.invalid)(`afterCommit: the hook is of type ${typeof hook}; pass a function`);
+        this.#fate.checkTakesWork();
+        this.#hooks.add(hook);
+    }
+    /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
+     * transaction can only roll back. */
+    run(work) {
+        return this.#operations.run('tx.run', () => this.runFunction(work));
+    }
+    /** @internal */
+    async runFunction(work) {
+        this.enlistments.reached = true;
+        ++this.#runningFunctions;
+        try {
+            // A query builder runs when it is awaited, which must happen inside the scope.
+            return await (0, scope_js_1.inScope)(this, this.enlistments, async () => await work(this));
+        }
+        finally {
+            --this.#runningFunctions;
+            this.enlistments.suspended = false;
+        }
+    }
+    /** Prevents the commit, regardless of later calls. */
+    async rollbackOnly(why) {
+        this.#fate.doom('CLIENT_ROLLBACK', new errors_js_1.AssentError('ABORTED', why, { gtrid: this.gtrid }));
+        // Who began it may not hear of it otherwise.
+        if (this.#fate.origin === 'joined')
+            await this.#ending.rollback();
+    }
+    /** Commits in all databases or in none, retrying after lost replies, restarts and leader changes. Throws
+     * AbortedError, or UnknownOutcomeError: in that case call it again, or call `client.outcomeOf`. */
+    async commit(options = {}) {
+        (0, options_js_1.checkOptions)('commit', options, { acknowledge: 'string' });
+        (0, ending_js_1.checkAcknowledge)(options);
+        if (this.#fate.origin !== 'joined')
+            await this.#endWork();
+        const outcome = await this.#ending.commit(options).catch((error) => {
+            if (error instanceof errors_js_1.UnknownOutcomeError)
+                this.#hooks.runWhenCommitted();
+            throw error;
+        });
+        this.enlistments.suspended = this.#runningFunctions > 0;
+        await this.#hooks.run();
+        return outcome;
+    }
+    /** Cancels running calls and rolls back. */
+    async rollback() {
+        this.enlistments.warnIfUnreached();
+        await this.#ending.rollbackByCaller();
+    }
+    /** Rolls back unless commit or rollback was called, and releases the connections. A connection that may still hold a
+     * branch is closed. Never rejects. */
+    async close() { await this.#ending.close(); }
+    /** @internal Commit was sent, whatever came of it. */
+    get commitSent() { return this.#fate.commitSent; }
+    /** @internal The function of the transaction threw: rolls back, and answers what to throw. */
+    giveUp(error) { return this.#ending.giveUp(error); }
+    /** @internal */
+    causedByTransient(error) { return this.#ending.causedByTransient(error); }
+    /** @internal The last step of a joined transaction. */
+    async leave(result) {
+        await this.#endWork();
+        await this.#ending.leave(result).catch((error) => {
+            if (error instanceof errors_js_1.UnknownOutcomeError)
+                this.#hooks.runWhenCommitted();
+            throw error;
+        });
+        this.#hooks.runWhenCommitted();
+    }
+    /** Stops accepting work, and prevents the commit if any has failed or is unfinished. */
+    async #endWork() {
+        if (this.#fate.ended)
+            return;
+        this.enlistments.warnIfUnreached();
+        const { guards } = this.enlistments;
+        await this.#operations.drain();
+        for (const guard of guards)
+            await guard.drainStream();
+        // A framework call that was not awaited reaches its connection only after some microtasks or ticks. The first
+        // check precedes any I/O, so that a running statement cannot finish unnoticed.
+        for (const turn of [nextTick, promises_1.setImmediate]) {
+            await turn();
+            if (this.#fate.signal.aborted)
+                this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
+            for (const guard of guards)
+                guard.checkComplete();
+            this.#operations.checkComplete();
+        }
+        if (this.#fate.enforcesDeadline && this.remainingMs === 0)
+            this.#fate.expire();
+        this.#fate.ended = true;
+    }
+    async #execute(resource, statements, { keepOnError, last = false }) {
+        const results = await this.#branch(resource).run(statements.map(({ sql, parameters = [] }) => ({ sql, parameters, keepOnError })), last);
+        return results.map((result, index) => {
+            const count = result.columns.length > 0 ? result.rows.length : Number(result.rowsAffected);
+            const expected = statements[index]?.expect ?? count;
+            if (count === expected)
+                return (0, rows_js_1.readResult)(result, this.#links.dates);
+            throw new errors_js_1.AssentError('UNEXPECTED_ROW_COUNT', `${resource}: statement ${index + 1} changed or returned ` +
+                `${count} rows, expected ${expected}`, { gtrid: this.gtrid, resource });
+        });
+    }
+    async *#rows(resource, sql, parameters, extra, onMore) {
+        (0, options_js_1.checkNoMore)('tx.stream(resource, sql, [parameters])', extra);
+        let columns, read;
+        for await (const part of this.#branch(resource).stream({ sql, parameters })) {
+            if (part.columns !== columns || !read)
+                read = (0, rows_js_1.rowReader)(columns = part.columns, this.#links.dates);
+            onMore((0, rows_js_1.readMoreResults)(part.moreResults, this.#links.dates));
+            for (const row of part.rows)
+                yield read(row);
+        }
+    }
+    #nextOpenId() { return `${this.#openId}.${++this.#opens}`; }
+    #branch(resource, options = {}) {
+        let branch = this.#branches.get(resource);
+        if (!branch) {
+            if (this.enlistments.has(resource)) {
+                throw (0, errors_js_1.invalid)(`${resource} uses an enlisted connection: use tx.connections.${resource}`);
+            }
+            this.#fate.noteOtherWork();
+            branch = new agent_branch_js_1.AgentBranch(resource, options, this.#fate, this.#links, () => this.#nextOpenId());
+            this.#branches.set(resource, branch);
+        }
+        return branch;
+    }
+}
+exports.Transaction = Transaction;

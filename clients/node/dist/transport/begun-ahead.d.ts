@@ -1,0 +1,27 @@
+import type { BeginReply } from '../generated/messages.js';
+export interface Begun {
+    readonly reply: BeginReply;
+    /** When it was requested. */
+    readonly since: number;
+    /** `Coordinators.disruptions` when it was received. */
+    readonly disruptions: number;
+    /** How many transactions in a row were begun by a Commit, including this one. 0: it is from Begin. */
+    readonly chain: number;
+}
+export declare class BegunAhead {
+    #private;
+    readonly coordinators: {
+        readonly disruptions: number;
+    };
+    readonly discard: (unused: readonly Begun[]) => Promise<unknown>;
+    constructor(coordinators: {
+        readonly disruptions: number;
+    }, discard: (unused: readonly Begun[]) => Promise<unknown>);
+    /** `again`: another transaction of this kind is likely to follow. */
+    take(name: string): {
+        begun: Begun | undefined;
+        again: boolean;
+    };
+    keep(name: string, begun: Begun): void;
+    discardAll(): Promise<void>;
+}

@@ -1,0 +1,68 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.BegunAhead = void 0;
+const patch_js_1 = require("../values/patch.js");
+const scope_js_1 = require("../values/scope.js");
+const KEPT_MS = 250;
+// Two transactions of a kind within this time are probably followed by a third.
+const AGAIN_WITHIN_MS = 1000;
+const KINDS_MAX = 1024;
+class BegunAhead {
+    coordinators;
+    discard;
+    #kinds = new Map();
+    #timer;
+    constructor(coordinators, discard) {
+        this.coordinators = coordinators;
+        this.discard = discard;
+    }
+    /** `again`: another transaction of this kind is likely to follow. */
+    take(name) {
+        const kind = this.#kind(name);
+        const now = performance.now();
+        const again = now - kind.asked < AGAIN_WITHIN_MS;
+        kind.asked = now;
+        const last = kind.waiting.at(-1);
+        return { begun: last && this.#usable(last, now) ? kind.waiting.pop() : undefined, again };
+    }
+    keep(name, begun) {
+        this.#kind(name).waiting.push(begun);
+        this.#sweepLater();
+    }
+    async discardAll() { await this.#sweep(Infinity); }
+    #usable({ since, disruptions }, now) {
+        return now - since < KEPT_MS && disruptions === this.coordinators.disruptions;
+    }
+    #kind(name) {
+        let kind = this.#kinds.get(name);
+        if (kind)
+            return kind;
+        if (this.#kinds.size >= KINDS_MAX) {
+            for (const [idle, { waiting }] of this.#kinds)
+                if (waiting.length === 0)
+                    this.#kinds.delete(idle);
+        }
+        this.#kinds.set(name, kind = { asked: -Infinity, waiting: [] });
+        return kind;
+    }
+    #sweepLater() {
+        this.#timer ??= (0, scope_js_1.unscoped)(() => setTimeout(() => void this.#sweep(performance.now()), KEPT_MS).unref());
+    }
+    async #sweep(now) {
+        clearTimeout(this.#timer);
+        this.#timer = undefined;
+        const unused = [];
+        for (const kind of this.#kinds.values()) {
+            const before = unused.length;
+            for (const begun of kind.waiting.splice(0))
+                (this.#usable(begun, now) ? kind.waiting : unused).push(begun);
+            if (unused.length > before)
+                kind.asked = -Infinity;
+            if (kind.waiting.length > 0)
+                this.#sweepLater();
+        }
+        // If this fails, they end at their deadlines.
+        await this.discard(unused).catch(patch_js_1.ignore);
+    }
+}
+exports.BegunAhead = BegunAhead;

@@ -1,0 +1,53 @@
+import { type ServiceError } from '@grpc/grpc-js';
+import { Deadline } from '../values/time.js';
+import type { Draft, Method } from '../wire/codec.js';
+import { type Failure } from './failure.js';
+import type { TlsOptions } from './tls.js';
+/** Keeps the named locks, opens snapshots, and is the only group of most clusters. */
+export declare const FIRST_GROUP = "0000";
+/** For Begin, which the leader of any group can serve. */
+export declare const ANY_GROUP = "any";
+/** The group of a gtrid or a gid. */
+export declare const groupOf: (id: string) => string;
+export interface Patience<Reply> {
+    readonly giveUp: Deadline;
+    readonly mayRepeat?: (failure: Failure) => boolean;
+    /** Otherwise the answer is asked for again. */
+    readonly settled?: (reply: Reply) => boolean;
+    readonly signal?: AbortSignal | undefined;
+    /** Default: the group of the request's gtrid, or the first. */
+    readonly group?: string;
+    /** How long the server may wait before it replies. */
+    readonly waitMs?: number;
+    /** As CallOptions.headers. */
+    readonly headers?: Map<string, string> | undefined;
+}
+export type Answer<Reply> = {
+    readonly reply: Reply;
+    readonly endpoint: string;
+    readonly failure?: undefined;
+} | {
+    readonly reply?: undefined;
+    readonly endpoint?: undefined;
+    readonly failure: Failure;
+};
+export declare class Coordinators {
+    #private;
+    readonly tls: TlsOptions | undefined;
+    readonly tryTimeoutMs: number;
+    severalGroups: boolean;
+    /** Counts the signs that a leader may have been lost, and its transactions with it. */
+    disruptions: number;
+    constructor(endpoints: readonly string[], tls: TlsOptions | undefined, tryTimeoutMs: number);
+    /** Calls until the answer is settled, a failure may not be repeated, or patience ends; then answers
+     * the last failure. At least one try is made. Rejects with Interrupted alone. */
+    call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, patience: Patience<Reply>): Promise<Answer<Reply>>;
+    noteBegun({ gtrid, groups }: {
+        gtrid: string;
+        groups: number;
+    }, endpoint: string): void;
+    /** The groups that this client has called. */
+    get groups(): string[];
+    close(): void;
+}
+export declare const isServiceError: (error: unknown) => error is ServiceError;

@@ -1,0 +1,60 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.readFailure = readFailure;
+exports.readRefusal = readRefusal;
+// What a failed piece of work means for its transaction: whether the caller may go on, or can only roll
+// back.
+const grpc_js_1 = require("@grpc/grpc-js");
+const errors_js_1 = require("../values/errors.js");
+const outcome_js_1 = require("../values/outcome.js");
+const failure_js_1 = require("./failure.js");
+/** Of a call that was not answered with success in the end. `unclear`: some try may have had its effect,
+ * so nothing short of an answer is harmless. */
+function readFailure(failure, unclear, retriedMs, place) {
+    const harmless = (code) => {
+        const retryable = code === 'UNAVAILABLE' || (code === 'LIMIT' && failure.code === grpc_js_1.status.RESOURCE_EXHAUSTED);
+        return { error: new errors_js_1.AssentError(code, failure.message, { ...place, retryable }) };
+    };
+    const doomed = (dooms, code, why = '') => ({ dooms, error: new errors_js_1.AssentError(code, failure.message + why, { ...place, retryable: true }) });
+    if ((0, failure_js_1.isDenied)(failure))
+        return { dooms: 'BRANCH_VOTED_NO', error: (0, failure_js_1.deniedWork)(failure, place) };
+    if (unclear || !failure.clear) {
+        return doomed('AGENT_UNREACHABLE', 'UNAVAILABLE', ` (no definite reply within ${retriedMs} ms; the request may or may not have been executed)`);
+    }
+    switch (failure.code) {
+        // The doors promise that nothing was done.
+        case grpc_js_1.status.INVALID_ARGUMENT:
+            return harmless(failure.reason === 'LIMIT' ? 'LIMIT' : 'INVALID_ARGUMENT');
+        case grpc_js_1.status.RESOURCE_EXHAUSTED:
+            return harmless('LIMIT');
+        case grpc_js_1.status.UNAVAILABLE:
+            return harmless('UNAVAILABLE');
+        case grpc_js_1.status.NOT_FOUND:
+            if (failure.reason === 'UNKNOWN_RESOURCE')
+                return harmless('UNKNOWN_RESOURCE');
+            return doomed('BRANCH_LOST', 'NOT_ACTIVE');
+        case grpc_js_1.status.FAILED_PRECONDITION:
+            // Without a reason, the resource cannot provide the protocol or the isolation.
+            if (failure.reason !== 'UNSPECIFIED')
+                return doomed('BRANCH_LOST', 'NOT_ACTIVE');
+            return { ...harmless('NOT_ACTIVE'), dooms: 'BRANCH_LOST' };
+        case grpc_js_1.status.ABORTED:
+            return doomed('BRANCH_VOTED_NO', 'UNAVAILABLE');
+        default:
+            return doomed('BRANCH_LOST', 'NOT_ACTIVE');
+    }
+}
+// Without the agent's own frame, since the error says the same: "statement of GID on bank_pg: ERROR:  ... (23505)".
+const plain = (message, code) => {
+    const inner = message.replace(/^statement (?:of assent:\S+?(?: on \w+)?|failed): (?:ERROR: +)?/, '');
+    return code && inner.endsWith(` (${code})`) ? inner.slice(0, -code.length - 3) : inner;
+};
+/** Of a statement that a database refused, or of a branch that votes no. */
+function readRefusal(refusal, place) {
+    const { cause, databaseCode, message } = refusal;
+    const statement = 'branchDoomed' in refusal;
+    const dooms = !statement || refusal.branchDoomed;
+    const said = [cause, databaseCode].filter(Boolean).join(' ');
+    const error = new errors_js_1.StatementError(`${place.resource}${statement ? '' : ' failed to prepare'}: ${said}: ${plain(message, databaseCode)}`, { ...place, branchCause: cause, databaseCode, retryable: (0, outcome_js_1.causePasses)(cause) });
+    return dooms ? { error, dooms: 'BRANCH_VOTED_NO' } : { error };
+}

@@ -1,0 +1,300 @@
+// The client: one for each process, shared by all transactions.
+import {closedConnections, isFramework, needsScope} from '../branch/connections.js';
+import {Kinds, type Links} from '../branch/links.js';
+import {causesOf, driverErrorPasses} from '../drivers/driver-errors.js';
+import {Get, ReportFinished} from '../generated/messages.js';
+import {middleware, type Middleware, type MiddlewareOptions} from '../integrations/middleware.js';
+import {isPoolCluster, poolOf} from '../integrations/sources.js';
+import {discard} from '../transaction/begin-calls.js';
+import {begin, BEGIN_OPTIONS, type BeginOptions} from '../transaction/begin.js';
+import {checkAcknowledge, type CommitOptions} from '../transaction/ending.js';
+import {checkEnlistOptions, type EnlistOptions} from '../transaction/enlistments.js';
+import {NamedLock, type LockOptions} from '../transaction/locks.js';
+import type {Connections, NoConnections, Transaction} from '../transaction/transaction.js';
+import {addressList, defaultAgent} from '../transport/addresses.js';
+import {AgentDirectory} from '../transport/agent-directory.js';
+import {Agents, type AgentAddresses} from '../transport/agents.js';
+import {Attendance} from '../transport/attendance.js';
+import {BegunAhead} from '../transport/begun-ahead.js';
+import {Coordinators} from '../transport/coordinators.js';
+import {REPORT_FOR_MS, Reports} from '../transport/reports.js';
+import {checkTls, type TlsOptions} from '../transport/tls.js';
+import type {DateForm} from '../values/dates.js';
+import {AbortedError, AssentError, AtomicityViolatedError, invalid} from '../values/errors.js';
+import {checkNoMore, checkOptions, type OptionTypes} from '../values/options.js';
+import {readTransaction, UNKNOWN, unknownBecause, wordOf, type Outcome} from '../values/outcome.js';
+import type {AnyRow, Result} from '../values/rows.js';
+import {Deadline, finishesWithin, Interrupted} from '../values/time.js';
+import {ask, type AskOptions, type AskResult} from './ask.js';
+import {BatchCall, type BatchOptions, type ResourceStatement} from './batch.js';
+import {join, type JoinOptions} from './join.js';
+import {repeat, retryDeadline, type Run} from './retries.js';
+import {snapshot, type Snapshot, type SnapshotOptions} from './snapshot.js';
+
+export interface ClientOptions {
+  /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
+  coordinators?: string | readonly string[];
+  /** The agents, `host:port` or `unix:/path`: a list, or an address or array for each resource. The client uses
+   * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
+  agents?: AgentAddresses;
+  /** Default: plaintext. */
+  tls?: TlsOptions;
+  /** How dates and times are returned. Default: `local`, as Date objects. */
+  dates?: DateForm;
+  /** How long Begin is retried while no coordinator responds. Default: 10 s. */
+  beginForMs?: number;
+  /** How long Commit is retried until the outcome is known. Default: 30 s. */
+  commitForMs?: number;
+  /** How long a statement is retried after a lost reply; it never runs twice. Default: 5 s. */
+  executeForMs?: number;
+  /** The default of the transactions' option `onePhase`. */
+  onePhase?: boolean;
+}
+
+export interface TransactionOptions<Own extends Connections = Connections> extends BeginOptions<Own>, CommitOptions {
+  /** The maximum number of attempts. A transient error, such as a deadlock, starts a new transaction. Default: 1. */
+  attempts?: number;
+}
+
+export interface RunOptions<Own extends Connections = Connections> extends BeginOptions<Own>, CommitOptions {
+  /** No new attempt starts after this time. Default: 30 s. */
+  retryForMs?: number;
+}
+
+export interface OutcomeOptions {
+  /** How long to wait for an outcome that is not known yet. Default: 0. */
+  waitMs?: number;
+  signal?: AbortSignal;
+}
+
+// The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
+const TRY_TIMEOUT_MS = 20_000;
+const CLOSE_WAIT_MS = 2000;
+
+const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
+  coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
+  executeForMs: 'any', onePhase: 'boolean',
+};
+const TRANSACTION_OPTIONS: OptionTypes<TransactionOptions> = {...BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string'};
+const RUN_OPTIONS: OptionTypes<RunOptions> = {...BEGIN_OPTIONS, retryForMs: 'any', acknowledge: 'string'};
+
+const abortPasses = (error: unknown): boolean => error instanceof AbortedError && error.retryable;
+
+type Work<Own extends Connections, T> = (tx: Transaction<Own>) => T | PromiseLike<T>;
+
+function splitArguments<Options extends BeginOptions<Own>, Own extends Connections, T>(method: string,
+  first: Options | Work<Own, T>, second: Work<Own, T> | undefined, extra: unknown[]):
+  [Options | undefined, Work<Own, T>] {
+  checkNoMore(`client.${method}(options, work)`, typeof first === 'function' ? [second, ...extra] : extra);
+  if (typeof first === 'function') return [undefined, first];
+  if (typeof second === 'function') return [first, second];
+  throw invalid(`${method}: pass a function that does the work: async (tx) => { ... }`);
+}
+
+export class Client {
+  readonly #links: Links;
+
+  constructor(options: ClientOptions = {}) {
+    checkOptions('Client', options, CLIENT_OPTIONS);
+    const {coordinators: nodes, agents, tls, dates = 'local'} = options;
+    if (!['local', 'utc', 'text'].includes(dates)) {
+      throw invalid(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
+    }
+    const ms = (name: 'beginForMs' | 'commitForMs' | 'executeForMs', byDefault: number): number => {
+      const value = options[name] ?? byDefault;
+      if (value >= 0 && Number.isFinite(value)) return value;
+      throw invalid(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
+    };
+    checkTls(tls);
+    const coordinators = new Coordinators(addressList('coordinators', nodes), tls, TRY_TIMEOUT_MS);
+    const reports = new Reports(coordinators);
+    const ahead = new BegunAhead(coordinators, (unused) => discard(coordinators, unused));
+    this.#links = {
+      coordinators,
+      agents: new Agents(agents, tls, ms('executeForMs', 5000), new AgentDirectory(coordinators, defaultAgent(agents))),
+      kinds: new Kinds(coordinators),
+      reports,
+      ahead,
+      attendance: new Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) =>
+        coordinators.call(ReportFinished, {leaving}, {giveUp: new Deadline(REPORT_FOR_MS), group}))),
+      () => Promise.all([reports.flush(), ahead.discardAll()])),
+      locks: new Set(),
+      commits: new Set(),
+      attached: new Set(),
+      dates,
+      onePhase: options.onePhase,
+      beginForMs: ms('beginForMs', 10_000),
+      commitForMs: ms('commitForMs', 30_000),
+    };
+  }
+
+  /** Runs `work` in a transaction, commits, and returns its result. If `work` throws, the transaction is rolled back
+   * and the error is rethrown. Throws AbortedError after an abort, and UnknownOutcomeError if no outcome arrived.
+   *
+   * If `clientKey` has already been committed, `work` is skipped and the result is undefined. */
+  transaction<T>(work: Work<NoConnections, T>): Promise<T>;
+  transaction<T, Own extends Connections = NoConnections>(
+    options: TransactionOptions<Own> & {clientKey: string}, work: Work<Own, T>): Promise<T | undefined>;
+  transaction<T, Own extends Connections = NoConnections>(
+    options: TransactionOptions<Own>, work: Work<Own, T>): Promise<T>;
+  async transaction<T, Own extends Connections>(first: TransactionOptions<Own> | Work<Own, T>, second?: Work<Own, T>,
+    ...extra: unknown[]): Promise<T | undefined> {
+    const [options = {}, work] = splitArguments('transaction', first, second, extra);
+    checkOptions('transaction', options, TRANSACTION_OPTIONS);
+    checkAcknowledge(options);
+    if (!((options.attempts ?? 1) >= 0)) {
+      throw invalid(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
+    }
+    let left = options.attempts ?? 1;
+    return repeat(() => this.#run(options, work), options.signal, ({passes}) => left-- > 1 && passes);
+  }
+
+  /** As `transaction`, but retries after transient errors for `retryForMs`, which outlasts a database switchover. */
+  run<T>(work: Work<NoConnections, T>): Promise<T>;
+  run<T, Own extends Connections = NoConnections>(
+    options: RunOptions<Own> & {clientKey: string}, work: Work<Own, T>): Promise<T | undefined>;
+  run<T, Own extends Connections = NoConnections>(options: RunOptions<Own>, work: Work<Own, T>): Promise<T>;
+  async run<T, Own extends Connections>(first: RunOptions<Own> | Work<Own, T>, second?: Work<Own, T>,
+    ...extra: unknown[]): Promise<T | undefined> {
+    const [options = {}, work] = splitArguments('run', first, second, extra);
+    checkOptions('run', options, RUN_OPTIONS);
+    checkAcknowledge(options);
+    const {connections = {}} = options;
+    const giveUp = retryDeadline(options);
+    return repeat(() => this.#run(options, work), options.signal, ({error, passes, notBegun}) =>
+      (passes || (notBegun === true && error instanceof AssentError && error.retryable)) && giveUp.left > 0 &&
+      !Object.values<object>(connections).some((source) => closedConnections.has(source)));
+  }
+
+  /** Runs the statements as one transaction, in one call to the coordinator, and returns their results. Retries as
+   * `run` does, but after a lost reply only with `clientKey`. The result is undefined if that key was committed. */
+  batch<Row = AnyRow>(statements: readonly ResourceStatement[], options?: BatchOptions & {clientKey?: undefined}):
+    Promise<Result<Row>[]>;
+  batch<Row = AnyRow>(statements: readonly ResourceStatement[], options: BatchOptions):
+    Promise<Result<Row>[] | undefined>;
+  async batch<Row>(statements: readonly ResourceStatement[], options: BatchOptions = {}, ...extra: unknown[]):
+    Promise<Result<Row>[] | undefined> {
+    checkNoMore('client.batch([statements], options)', extra);
+    const call = await BatchCall.create(this.#links, statements, options);
+    const giveUp = retryDeadline(options);
+    const attempt = (): Promise<Run<Result<Row>[]>> => call.run<Row>().then((result) => ({result}),
+      (error: unknown) => ({error, passes: error instanceof AssentError && error.retryable}));
+    return repeat(attempt, options.signal, ({passes}) => passes && giveUp.left > 0)
+      .catch((error: unknown) => { throw call.finalError(error); });
+  }
+
+  async #run<T, Own extends Connections>(options: TransactionOptions<Own>, work: Work<Own, T>): Promise<Run<T>> {
+    let tx: Transaction<Own> | undefined;
+    try {
+      tx = await begin(this.#links, options);
+      if (tx.alreadyCommitted) return {result: undefined};
+      let result: T;
+      try {
+        result = await tx.runFunction(work);
+      } catch (thrown) {
+        const error = await tx.giveUp(thrown);
+        // A function that has committed by hand must not run again.
+        if (tx.commitSent || error instanceof AtomicityViolatedError) return {error, passes: false};
+        return {error, passes: abortPasses(error) || driverErrorPasses(error) || tx.causedByTransient(error)};
+      }
+      await tx.commit({acknowledge: options.acknowledge});
+      return {result};
+    } catch (error) {
+      // Without a transaction it was a pool that had no connection to lend.
+      return {error, passes: abortPasses(error) || (!tx && causesOf(error).some(driverErrorPasses)), notBegun: !tx};
+    } finally {
+      await tx?.close();
+    }
+  }
+
+  /** Begins a transaction for manual control: call `commit` or `rollback`, and finally `close`. */
+  async begin<Own extends Connections = NoConnections>(options: BeginOptions<Own> = {}, ...extra: never[]):
+    Promise<Transaction<Own>> {
+    checkNoMore('client.begin(options), or client.transaction(options, work)', extra);
+    checkOptions('begin', options, BEGIN_OPTIONS);
+    for (const [resource, source] of Object.entries<object>(options.connections ?? {})) {
+      if (isFramework(source)) throw needsScope(resource);
+    }
+    return begin(this.#links, options);
+  }
+
+  /** Runs `work` on a read-only view of these resources, and returns its result. The view sees each transaction in all
+   * of them or in none, and every one that was acknowledged before. It takes no row locks. */
+  async snapshot<T>(resources: readonly string[], work: (view: Snapshot) => T | PromiseLike<T>,
+    options: SnapshotOptions = {}, ...extra: never[]): Promise<T> {
+    checkNoMore('client.snapshot([resources], work, options)', extra);
+    return snapshot(this.#links, resources, work, options);
+  }
+
+  /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
+   * this has resolved, so that the caller can commit. If `work` throws, the whole transaction is rolled back. */
+  async join<T, Own extends Connections = NoConnections>(context: string | undefined, work: Work<Own, T>,
+    options: JoinOptions<Own> = {}, ...extra: never[]): Promise<T> {
+    checkNoMore('client.join(context, work, options)', extra);
+    return join(this.#links, context, work, options);
+  }
+
+  /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
+   * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
+  attach<Source extends object>(resource: string, source: Source, options: EnlistOptions = {}): Source {
+    checkEnlistOptions('attach', options);
+    if (isPoolCluster(source)) {
+      throw invalid('attach: a pool cluster spans several databases; attach and use one result of cluster.of(name)');
+    }
+    const pool = poolOf(source);
+    if (!pool || typeof resource !== 'string') {
+      throw invalid('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
+        'pool), TypeORM or Sequelize; a single connection belongs in the option connections');
+    }
+    const attached = pool.attachments.get(this.#links)?.resource ?? resource;
+    if (attached !== resource) throw invalid(`this pool is attached as ${attached}: use another one for ${resource}`);
+    pool.attachments.set(this.#links, {resource, options});
+    this.#links.attached.add(resource);
+    return source;
+  }
+
+  /** Express-style middleware: a request with the header `assent-transaction` is handled as a join. */
+  middleware(options: MiddlewareOptions = {}): Middleware { return middleware(this.#links, options); }
+
+  /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
+  async lock(name: string, options: LockOptions = {}, ...extra: never[]): Promise<NamedLock> {
+    checkNoMore('const lock = await client.lock(name, options)', extra);
+    return NamedLock.acquire(this.#links, name, options);
+  }
+
+  /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */
+  ask<Row = AnyRow>(sql: string, options: AskOptions = {}): Promise<AskResult<Row>> {
+    return ask(this.#links, sql, options);
+  }
+
+  /** Returns the outcome of any process's transaction, without changing it. A transaction whose Commit never reached
+   * the coordinator is ABORTED at its deadline. */
+  async outcomeOf(gtrid: string, options: OutcomeOptions = {}): Promise<Outcome> {
+    checkOptions('outcomeOf', options, {waitMs: 'any', signal: 'object'});
+    const {waitMs = 0, signal} = options;
+    const {coordinators, beginForMs, reports} = this.#links;
+    try {
+      await reports.flush();  // The leader learns of a one-phase commit from its report.
+      const {reply, failure} = await coordinators.call(Get, {gtrid}, {
+        // While a group chooses its leader, nobody has the answer.
+        giveUp: new Deadline(Math.max(waitMs, beginForMs)),
+        settled: ({transaction}) => waitMs === 0 || wordOf(transaction?.outcome ?? 'UNKNOWN') !== 'UNKNOWN',
+        signal,
+      });
+      if (!reply) return unknownBecause(failure.message);
+      return reply.transaction ? readTransaction(reply.transaction) : UNKNOWN;
+    } catch (error) {
+      throw error instanceof Interrupted ? error.reason : error;
+    }
+  }
+
+  /** Closes the connections to coordinators and agents. Call it after all transactions have ended. */
+  async close(): Promise<void> {
+    const {agents, attendance, commits, coordinators, locks, reports} = this.#links;
+    await finishesWithin(Promise.allSettled([...commits, ...[...locks].map((lock) => lock.release())]), CLOSE_WAIT_MS);
+    await reports.close();
+    await attendance.leave();
+    agents.close();
+    coordinators.close();
+  }
+}

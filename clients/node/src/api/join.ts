@@ -1,0 +1,81 @@
+// Runs a function as a join: work in a caller's transaction that counts whole or not at all.
+import {basename} from 'node:path';
+import {deserialize, serialize} from 'node:v8';
+import {checkConnections} from '../branch/connections.js';
+import {Fate} from '../branch/fate.js';
+import type {Links} from '../branch/links.js';
+import {OwnBranches} from '../branch/own-branches.js';
+import type {StartJoinReply} from '../generated/messages.js';
+import {JoinCalls, type JoinResult} from '../transaction/join-calls.js';
+import {Transaction, type Connections} from '../transaction/transaction.js';
+import {readContext} from '../values/context.js';
+import {AssentError, invalid} from '../values/errors.js';
+import {checkOptions, type OptionTypes} from '../values/options.js';
+import {Deadline, rethrowInterrupted} from '../values/time.js';
+
+export interface JoinOptions<Own extends Connections = Connections> {
+  connections?: Own;
+  signal?: AbortSignal;
+  /** Idempotency key, at most 256 bytes. If a join of this transaction has finished with the same key, the function
+   * is skipped and a structured clone of the first result is returned. */
+  key?: string;
+  /** A digest of the request, at most 128 bytes. The same key with another fingerprint is refused. */
+  fingerprint?: string;
+  /** Names the join in the cause of an abort; at most 128 bytes. Default: the program's name. */
+  label?: string;
+}
+
+const OPTIONS: OptionTypes<JoinOptions> =
+  {connections: 'object', signal: 'object', key: 'string', fingerprint: 'string', label: 'string'};
+const RESULT_BYTES_MAX = 1 << 20;
+
+function store(value: unknown): JoinResult {
+  try {
+    const result = serialize(value);
+    return result.length <= RESULT_BYTES_MAX ? {result} : {resultDropped: true};
+  } catch {
+    return {resultDropped: true};
+  }
+}
+
+function restore({result}: StartJoinReply, gtrid: string, key = ''): unknown {
+  try {
+    return deserialize(result);  // A dropped result is empty, which fails here.
+  } catch {
+    throw new AssentError('ALREADY_JOINED', `the join with key ${JSON.stringify(key)} has already finished ` +
+      'successfully, but its result was not stored: return plain data, at most 1 MiB per transaction', {gtrid});
+  }
+}
+
+export async function join<T, Own extends Connections>(links: Links, context: unknown,
+  work: (tx: Transaction<Own>) => T | PromiseLike<T>, options: JoinOptions<Own>): Promise<T> {
+  if (typeof work !== 'function') throw invalid('misplaced argument: write client.join(context, work, options)');
+  checkOptions('join', options, OPTIONS);
+  const {connections, signal, key, fingerprint, label = basename(process.argv[1] ?? 'node').slice(0, 40)} = options;
+  checkConnections(connections);
+  if (key === '') throw invalid('the idempotency key is empty: pass a key that identifies the request, or none');
+  const {gtrid, remainingMs, token} = readContext(context);
+  const fate = new Fate(gtrid, token, new Deadline(remainingMs), 'joined', signal);
+  const calls = new JoinCalls(fate, links);
+  const started = await calls.start({key: key ?? '', fingerprint, label}).catch((error: unknown) => {
+    fate.forgetSignal();
+    return rethrowInterrupted(error);
+  });
+  if (started?.alreadyFinished) {
+    fate.forgetSignal();
+    return restore(started, gtrid, key) as T;
+  }
+  // The header may be old by the time a retry arrives.
+  if (started?.remainingMs) fate.deadline = new Deadline(Math.min(started.remainingMs, fate.deadline.left));
+  const tx = new Transaction<Own>(fate, links, new OwnBranches(), started && calls);
+  try {
+    for (const [resource, source] of Object.entries(connections ?? {})) await tx.enlist(resource, source);
+    const result = await tx.runFunction(work);
+    await tx.leave(key ? store(result) : {});
+    return result;
+  } catch (error) {
+    throw await tx.giveUp(error);
+  } finally {
+    await tx.close();
+  }
+}

@@ -1,0 +1,54 @@
+// What all transactions of a client share.
+import {GetStatus} from '../generated/messages.js';
+import type {Agents} from '../transport/agents.js';
+import type {Attendance} from '../transport/attendance.js';
+import type {BegunAhead} from '../transport/begun-ahead.js';
+import type {Coordinators} from '../transport/coordinators.js';
+import {deniedWork, isDenied} from '../transport/failure.js';
+import type {Reports} from '../transport/reports.js';
+import type {DateForm} from '../values/dates.js';
+import {AssentError} from '../values/errors.js';
+import {Deadline} from '../values/time.js';
+
+export interface Links {
+  readonly coordinators: Coordinators;
+  readonly agents: Agents;
+  readonly kinds: Kinds;
+  readonly reports: Reports;
+  readonly ahead: BegunAhead;
+  readonly attendance: Attendance;
+  /** The named locks that this client waits for or has not released. */
+  readonly locks: Set<{release(): Promise<void>}>;
+  /** Commits that continue after their callers were cancelled. */
+  readonly commits: Set<Promise<unknown>>;
+  /** The resources of `client.attach`. */
+  readonly attached: Set<string>;
+  readonly dates: DateForm;
+  readonly onePhase: boolean | undefined;
+  readonly beginForMs: number;
+  readonly commitForMs: number;
+}
+
+/** Which kind of database each resource is, as the coordinators have heard of its agent. */
+export class Kinds {
+  readonly #kinds = new Map<string, string>();
+  constructor(readonly coordinators: Coordinators) {}
+
+  knows(resource: string): boolean { return this.#kinds.has(resource); }
+
+  async isPostgres(resource: string, gtrid: string): Promise<boolean> {
+    if (!this.knows(resource)) {
+      const {reply, failure} = await this.coordinators.call(GetStatus, {}, {
+        giveUp: new Deadline(5000),
+        settled: ({resources}) => resources.some(({name}) => name === resource),
+      });
+      if (!reply) {
+        if (isDenied(failure)) throw deniedWork(failure, {gtrid, resource});
+        throw new AssentError('UNAVAILABLE', `could not get the database kind of ${resource}, which is needed to ` +
+          `encode a Date or an array: ${failure.message}`, {resource, retryable: true});
+      }
+      for (const {name, kind} of reply.resources) this.#kinds.set(name, kind);
+    }
+    return this.#kinds.get(resource) === 'postgresql';
+  }
+}

@@ -1,0 +1,69 @@
+// Decides which transaction a call on a connection belongs to.
+import type {StatementKind} from '../branch/guards/sql.js';
+import {findScope, type LocalCall} from '../values/scope.js';
+
+/** One call of the application on a connection. Exactly one of `start`, `succeed` and `fail` is called, except that
+ * `fail` may follow a `start` that never finishes. */
+export interface Operation {
+  readonly sql: string;
+  /** Unset: derived from `sql`. */
+  readonly kind?: StatementKind | undefined;
+  /** The application may have seen the end of its rows before the driver has finished it. */
+  readonly streams?: boolean;
+  /** It runs under a savepoint of its own, so that a failure undoes only this statement. */
+  readonly keepOnError?: boolean;
+  /** Passes it to the driver, and calls `done` before the application receives the result. */
+  start(done: (error?: unknown) => void): void;
+  /** Reports success without running it. */
+  succeed(): void;
+  fail(error: unknown): void;
+}
+
+export interface Recipient { submit(operation: Operation): void }
+
+/** Fails every call with the error that `refusal` returns. */
+export const refusing = (refusal: () => unknown): Recipient => ({submit: (operation) => {
+  const error = refusal();
+  process.nextTick(() => { operation.fail(error); });
+}});
+
+/** One checkout from a pool. All borrowers of a transaction share its one connection to that database. */
+export interface Borrower extends Recipient {
+  readonly localCalls: readonly LocalCall[];
+  /** Its local transaction is read-only. */
+  readOnly: boolean;
+  release(): void;
+  /** Prevents the commit. */
+  abort(why: string): void;
+}
+
+export const CLOSED = 'the application closed the connection before the transaction ended';
+export const KNEX_TIMEOUT = 'a statement timed out in Knex, and could still have taken effect';
+
+/** The connections that are enlisted, each with the recipient of calls that are made directly on it. */
+export const enlisted = new WeakMap<object, Recipient>();
+
+/** Connections that an attached pool has lent outside a transaction, each with the check against use inside one. */
+export const lentOutside = new WeakMap<object, () => Recipient | undefined>();
+
+type Caller = Recipient | 'unguarded' | undefined;
+let caller: Caller;
+
+/** Attributes the driver calls that `work` makes synchronously. */
+export function callAs<T>(who: Caller, work: () => T): T {
+  const previous = caller;
+  caller = who;
+  try {
+    return work();
+  } finally {
+    caller = previous;
+  }
+}
+
+/** Undefined: the call belongs to no transaction. The scope has priority over the connection's current transaction,
+ * so that late work cannot reach the next one. */
+export function recipientFor(connection: object): Recipient | undefined {
+  if (caller) return caller === 'unguarded' ? undefined : caller;
+  return findScope((one) => one.recipients.has(connection))?.enlistments.recipients.get(connection) ??
+    enlisted.get(connection) ?? lentOutside.get(connection)?.();
+}

@@ -1,0 +1,58 @@
+// What a pool lends inside a transaction: a proxy of the enlisted connection that belongs to one borrower.
+import {can, type Callback, type Method} from '../values/patch.js';
+import {callAs, CLOSED, KNEX_TIMEOUT, type Borrower} from './borrower.js';
+
+const SENDING = new Set<string | symbol>(['query', 'execute', 'prepare', 'addCommand', 'batch', 'queryStream',
+  'importFile', 'beginTransaction', 'commit', 'rollback', 'ping', 'reset', 'changeUser']);
+
+const handles = new WeakMap<object, {readonly connection: object; readonly borrower: Borrower}>();
+
+export const borrowerOf = (handle: unknown): Borrower | undefined => handles.get(handle as object)?.borrower;
+
+/** Another handle of the same borrower, whose operations go to `submit`. */
+export function deriveHandle(handle: object, submit: Borrower['submit']): object {
+  const found = handles.get(handle);
+  return found ? makeHandle(found.connection, {...found.borrower, submit}) : handle;
+}
+
+export function makeHandle(connection: object, borrower: Borrower): object {
+  const release = (): void => { borrower.release(); };
+  const destroy = (callback?: () => void): Promise<void> => {
+    borrower.abort(CLOSED);
+    return Promise.resolve().then(callback);
+  };
+  // A prepared statement of mysql2 sends its commands to `_connection`.
+  const bindStatement = (callback: Callback): Callback => (error, statement) => {
+    callback(error, statement && Object.create(statement, {_connection: {value: handle}}));
+  };
+  // Not shared with other borrowers: the methods that this one replaces, and Sequelize's mark of a checkout.
+  const own = new Map<string | symbol, unknown>([['uuid', undefined]]);
+  const handle: object = new Proxy(connection, {
+    set(target, name, value): boolean {
+      // Knex gives up on a statement without telling the driver.
+      if (name === '__knex__disposed' && (value as Error | undefined)?.name === 'KnexTimeoutError') {
+        borrower.abort(KNEX_TIMEOUT);
+      }
+      if (!own.has(name) && !(typeof value === 'function' && name in target)) return Reflect.set(target, name, value);
+      own.set(name, value);
+      return true;
+    },
+    get(target, name): unknown {
+      if (own.has(name)) return own.get(name);
+      if (name === 'release') return release;
+      const value: unknown = Reflect.get(target, name);
+      // promise() and the disposers must see the handle as `this`.
+      if (typeof value !== 'function' || typeof name === 'symbol' || /^(constructor|_?promise)$/i.test(name)) {
+        return value;
+      }
+      if (name === 'end' || name === 'destroy' || name === 'close') return destroy;
+      return (...args: unknown[]): unknown => {
+        if (name === 'prepare' && can(args, '1')) args[1] = bindStatement(args[1] as Callback);
+        const result = callAs(SENDING.has(name) ? borrower : undefined, () => (value as Method).apply(target, args));
+        return result === target ? handle : result;
+      };
+    },
+  });
+  handles.set(handle, {connection, borrower});
+  return handle;
+}

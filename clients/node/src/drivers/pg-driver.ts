@@ -1,0 +1,170 @@
+// Intercepts a client of pg: promises, callbacks, named statements, and submittables such as cursors and streams.
+import {AsyncResource} from 'node:async_hooks';
+import {connect} from 'node:net';
+import {can, deferred, ignore, patch, type Callback, type Method} from '../values/patch.js';
+import {callAs, recipientFor, type Operation, type Recipient} from './borrower.js';
+import {codeOf} from './driver-errors.js';
+import type {Driver} from './driver.js';
+import {PgGate} from './pg-gate.js';
+
+interface PgResult { readonly rows?: {busy?: unknown}[] }
+
+export interface PgClient {
+  query: (sql: string) => Promise<PgResult | PgResult[]>;
+  end?(): unknown;
+  getTransactionStatus?(): string | null;
+  readonly readyForQuery?: boolean;
+  readonly connection?: {
+    readonly parsedStatements?: Record<string, string>;
+    readonly stream?: {remoteAddress?: string};
+    prependListener?(event: string, listener: (message: {status?: string}) => void): unknown;
+  };
+  readonly host: string;
+  readonly port: number;
+  readonly processID?: unknown;
+  readonly secretKey?: unknown;
+}
+
+interface Query {
+  readonly text?: unknown;
+  readonly name?: string;
+  readonly values?: unknown;
+  readonly cursor?: Query;
+  callback?: Callback | undefined;
+  handleError(error: unknown, connection: unknown): void;
+  handleReadyForQuery(connection: unknown): void;
+}
+
+const CANCEL_REQUEST = 80877102;
+const CANCEL_TIMEOUT_MS = 5000;
+
+function submittable(client: PgClient, query: Query, sql: string, send: Method): Operation {
+  const context = new AsyncResource('assent.query');
+  let finished: (error?: unknown) => void = ignore;
+  for (const name of ['handleError', 'handleReadyForQuery', 'handleDataRow', 'handlePortalSuspended',
+    'handleCommandComplete']) {
+    patch(query, name, (original, args) => {
+      if (name === 'handleError') finished(args[0]);
+      if (name === 'handleReadyForQuery') finished();
+      return context.runInAsyncScope(original, undefined, ...args);
+    });
+  }
+  return {
+    sql, streams: true,
+    start: (done) => {
+      finished = done;
+      send(query);
+    },
+    succeed: () => { query.handleReadyForQuery(client.connection); },
+    fail: (error) => { query.handleError(error, client.connection); },
+  };
+}
+
+const copyValues = (values: unknown): unknown => Array.isArray(values) ? values.slice() : values;
+
+/** The statement is sent later, by when the application may have changed its object. */
+function snapshot(config: unknown): unknown {
+  if (typeof config !== 'object' || config === null) return config;
+  const {text, name, values} = config as Query;  // Template libraries define these as getters.
+  const copy = Object.assign({}, config, {text, name, values: copyValues(values), callback: undefined});
+  // Making an object a prototype is slow, and a plain one has nothing more to offer.
+  return Object.getPrototypeOf(config) === Object.prototype ? copy : Object.setPrototypeOf(copy, config);
+}
+
+function submit(client: PgClient, recipient: Recipient, send: Method, [config, ...rest]: unknown[]): unknown {
+  const query = (typeof config === 'string' ? {text: config} : config ?? {}) as Query;
+  const text = query.text ?? query.cursor?.text ?? client.connection?.parsedStatements?.[query.name ?? ''];
+  const sql = typeof text === 'string' ? text : '';
+  const callback = rest.find((argument) => typeof argument === 'function') as Callback | undefined ?? query.callback;
+  if (can(query, 'submit')) {
+    query.callback ??= callback;
+    recipient.submit(submittable(client, query, sql, send));
+    return query;
+  }
+  const {promise, resolve, reject} = deferred();
+  let reply: Callback = callback ? AsyncResource.bind(callback) :
+    (error, result) => { if (error) reject(error); else resolve(result); };
+  const replyOnce: Callback = (error, result) => {
+    const first = reply;
+    reply = ignore;
+    first(error, result);
+  };
+  const args = [snapshot(config), ...rest.filter((argument) => typeof argument !== 'function').map(copyValues)];
+  recipient.submit({
+    sql,
+    start: (done) => {
+      const finish: Callback = (error, result) => {
+        done(error);
+        replyOnce(error, result);
+      };
+      // `send` may be a wrapper of the application, which supports only the form that the application uses.
+      if (callback) send(...args, finish);
+      else (send(...args) as Promise<unknown>).then((result) => { finish(null, result); }, finish);
+    },
+    succeed: () => { replyOnce(null, {command: /\w+/.exec(sql)?.[0].toUpperCase(), rowCount: null, rows: []}); },
+    fail: replyOnce,
+  });
+  return callback ? undefined : promise.catch((error: unknown) => {
+    // As pg does: the stack should lead to the application, not to the socket.
+    if (error instanceof Error) Error.captureStackTrace(error);
+    throw error;
+  });
+}
+
+// A backend that waits for a lock does not notice that its socket was closed, and would keep its other locks.
+function cancel({host, port, processID, secretKey, connection}: PgClient): void {
+  if (typeof processID !== 'number' || typeof secretKey !== 'number') return;
+  const request = Buffer.alloc(16);
+  [request.length, CANCEL_REQUEST, processID, secretKey].forEach((value, i) => request.writeInt32BE(value, 4 * i));
+  const socket = host.startsWith('/') ? connect(`${host}/.s.PGSQL.${port}`) :
+    connect(port, connection?.stream?.remoteAddress ?? host);
+  socket.on('error', ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
+}
+
+const firstRows = (result: PgResult | PgResult[]): PgResult['rows'] =>
+  (Array.isArray(result) ? result[0] : result)?.rows;
+
+export function pgDriver(client: PgClient): Driver {
+  let intercepted = 0;
+  const intercept = (): void => {
+    patch(client, 'query', (original, args) => {
+      ++intercepted;
+      const recipient = recipientFor(client);
+      return callAs(undefined, () => recipient ? submit(client, recipient, original, args) : original(...args));
+    });
+  };
+  intercept();
+  let guardedQuery = client.query;
+  const gate = new PgGate(client);
+  // Older versions of pg do not keep the status.
+  let lastStatus: string | undefined;
+  client.connection?.prependListener?.('readyForQuery', ({status}) => { lastStatus = status; });
+  const statusNow = (): string | undefined =>
+    client.readyForQuery ? client.getTransactionStatus?.() ?? lastStatus : undefined;
+  const run = async (sql: string): Promise<{busy?: unknown}[] | undefined> => {
+    if (gate.closed) return firstRows(await gate.pass(sql) as PgResult | PgResult[]);
+    const before = intercepted;
+    const result = await callAs('unguarded', () => client.query(sql));
+    // The application has put back a method that it had saved before the connection was first enlisted.
+    if (intercepted === before) intercept();
+    guardedQuery = client.query;
+    return firstRows(result);
+  };
+  return {
+    connection: client, family: 'pg', run, gate,
+    close: () => client.end?.(),
+    cancel: () => { cancel(client); },
+    isIdle: () => statusNow() === 'I',
+    interceptsAll: () => client.query === guardedQuery && gate.works,
+    inTransaction: async () => {
+      const status = statusNow();
+      if (status) return status !== 'I';
+      try {
+        return Boolean((await run('SELECT 1 AS busy WHERE now() <> statement_timestamp()'))?.[0]?.busy);
+      } catch (error) {
+        if (codeOf(error) === '25P02') return true;
+        throw error;
+      }
+    },
+  };
+}

@@ -1,0 +1,68 @@
+// What is known about a connection's database session, so that nothing is asked twice.
+import {randomUUID} from 'node:crypto';
+import type {AppHeld, Finisher} from '../generated/messages.js';
+import type {Driver} from './driver.js';
+
+// A pool that resets its connections removes every mark. After this many losses, the agent votes for the session.
+const LOSSES_MAX = 3;
+
+const sessions = new WeakMap<object, Session>();
+
+/** The first field of a driver's rows, as text. */
+export function firstValue(rows: unknown): string {
+  let value = rows;
+  while (typeof value === 'object' && value && !Buffer.isBuffer(value)) value = Object.values(value)[0];
+  return String(value);
+}
+
+// A bare CONNECTION_ID() is answered by some proxies with a number of their own.
+export const idQuery = ({family}: Driver): string =>
+  family === 'pg' ? 'SELECT pg_backend_pid() AS id' : 'SELECT CONNECTION_ID() + 0 AS id';
+
+export class Session {
+  /** Identifies the session in its own votes (docs/internals/protocols.md 5.1). Empty: it does not vote. */
+  mark: string;
+  /** The statement that has set the mark. An upgraded coordinator may send another one. */
+  markedBy = '';
+  /** By the cluster and resource whose agent has verified the session: the evidence for its votes. */
+  readonly evidence = new Map<string, string>();
+  #losses = 0;
+
+  private constructor(readonly driver: Driver, readonly id: string, readonly since: number) {
+    // An OwnConnection need not return rows, nor accept several statements in one text.
+    this.mark = driver.family === 'custom' ? '' : randomUUID();
+  }
+
+  static known(driver: Driver): Session | undefined { return sessions.get(driver.connection); }
+
+  static async identify(driver: Driver): Promise<Session> {
+    const since = performance.now();
+    const id = driver.family === 'custom' ? String((driver.connection as {connectionId: unknown}).connectionId) :
+      firstValue(await driver.run(idQuery(driver)));
+    const session = new Session(driver, id, since);
+    sessions.set(driver.connection, session);
+    return session;
+  }
+
+  /** For Enlist. */
+  describe(finisher: Finisher): AppHeld {
+    const ageMs = Math.min(Math.floor(performance.now() - this.since), 2 ** 32 - 1);
+    return {connectionId: this.id, finisher, ageMs, mark: '', tells: false, plans: false};
+  }
+
+  /** For Begin, whose branches can vote for themselves. */
+  describeVoter(): AppHeld { return {...this.describe('APP'), mark: this.mark, tells: this.mark !== ''}; }
+
+  loseMark(): void {
+    this.mark = ++this.#losses < LOSSES_MAX ? randomUUID() : '';
+    this.noteMarked('');
+  }
+
+  noteMarked(sql: string): void {
+    this.markedBy = sql;
+    this.evidence.clear();
+  }
+
+  /** The connection now leads to another session. */
+  forget(): void { sessions.delete(this.driver.connection); }
+}

@@ -1,0 +1,55 @@
+// What a transaction asks of Begin.
+import {isFramework, type Held} from '../branch/connections.js';
+import type {Links} from '../branch/links.js';
+import type {BeginRequest, TransactionIsolation} from '../generated/messages.js';
+import {toProtocol} from '../values/protocols.js';
+import type {Draft} from '../wire/codec.js';
+import type {BeginOptions} from './begin.js';
+
+export class BeginPlan {
+  /** `held`: the connections to register, by resource. `snapshotOf`: the resources, if it is a snapshot. */
+  constructor(readonly links: Links, readonly options: BeginOptions, readonly held: ReadonlyMap<string, Held>,
+    readonly snapshotOf?: readonly string[]) {}
+
+  get isolation(): TransactionIsolation {
+    return this.snapshotOf ? 'SNAPSHOT' : this.options.isolation ? 'SERIALIZABLE' : 'UNSPECIFIED';
+  }
+
+  /** gRPC refuses to send what can't be one; the coordinator ignores what is none. */
+  get traceparent(): string | undefined {
+    const {traceparent = ''} = this.options;
+    return /^[!-~]{1,256}$/.test(traceparent) ? traceparent : undefined;
+  }
+
+  /** Equal for plans whose transactions are interchangeable. Undefined: it needs a Begin of its own. */
+  get kind(): string | undefined {
+    const {clientKey, label, timeoutMs, protocol} = this.options;
+    if (clientKey || this.traceparent || this.snapshotOf) return undefined;
+    const parts: unknown[] = [label, timeoutMs && Math.ceil(timeoutMs), protocol, this.#onePhase, this.isolation];
+    for (const [resource, {session}] of this.held) parts.push(resource, session.id, session.mark || session.since);
+    return JSON.stringify(parts);
+  }
+
+  request(): Draft<BeginRequest> {
+    const {label, clientKey, timeoutMs, protocol} = this.options;
+    return {
+      client: this.links.attendance.client, label, clientKey, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
+      protocol: toProtocol(protocol), onePhase: this.#onePhase, isolation: this.isolation,
+      branches: this.snapshotOf?.map((resource) => ({resource})) ??
+        [...this.held].map(([resource, {session}]) => ({resource, appHeld: session.describeVoter()})),
+    };
+  }
+
+  /** Whether the connection comes from an attached source or a framework instance. */
+  isIntegrated({pool, source}: Held): boolean {
+    return pool !== undefined && (pool.attachments.has(this.links) || isFramework(source));
+  }
+
+  allowsOnePhase(held: Held): boolean {
+    const {clientKey, onePhase, isolation} = this.options;
+    if (isolation) return false;  // Only the statements of PREPARE order the commit.
+    return !clientKey && held.driver.family === 'pg' && (onePhase ?? this.links.onePhase ?? this.isIntegrated(held));
+  }
+
+  get #onePhase(): boolean { return [...this.held.values()].some((held) => this.allowsOnePhase(held)); }
+}

@@ -1,0 +1,45 @@
+// Functions that run after the global commit.
+import type {Fate} from '../branch/fate.js';
+import type {Links} from '../branch/links.js';
+import {Get, type GetReply} from '../generated/messages.js';
+import {readTransaction} from '../values/outcome.js';
+import {outside} from '../values/scope.js';
+import {Deadline} from '../values/time.js';
+import {warn} from '../values/warnings.js';
+
+export class CommitHooks {
+  readonly #hooks: (() => unknown)[] = [];
+
+  constructor(readonly fate: Fate, readonly links: Links) {}
+
+  add(hook: () => unknown): void { this.#hooks.push(hook); }
+
+  async run(): Promise<void> {
+    for (const hook of this.#hooks.splice(0)) {
+      await outside(hook).catch((error: unknown) => {
+        warn(`transaction ${this.fate.gtrid} was committed, but an after-commit hook failed`, error);
+      });
+    }
+  }
+
+  /** Polls for the outcome in the background, for a process that has not received it. */
+  runWhenCommitted(): void {
+    if (this.#hooks.length === 0) return;
+    this.#poll().catch((error: unknown) => {
+      warn(`the outcome of transaction ${this.fate.gtrid} is not known: its after-commit hooks did not run`, error);
+    });
+  }
+
+  async #poll(): Promise<void> {
+    const {fate: {gtrid, deadline}, links} = this;
+    const giveUp = new Deadline(deadline.left + links.commitForMs);
+    // Hooks may read what was written, so they wait until the databases have applied the commit.
+    const settled = ({transaction}: GetReply): boolean => {
+      const known = transaction && readTransaction(transaction);
+      return known !== undefined && known.outcome !== 'UNKNOWN' && (known.pending.length === 0 || giveUp.left === 0);
+    };
+    const {reply, failure} = await links.coordinators.call(Get, {gtrid}, {giveUp, settled});
+    if (failure) throw new Error(failure.message);
+    if (reply.transaction?.outcome === 'COMMITTED') await this.run();
+  }
+}

@@ -1,0 +1,77 @@
+// The Commit and Rollback calls of one transaction. They never reject, not even if the client was closed.
+import {messageOf, type Fate} from '../branch/fate.js';
+import type {Links} from '../branch/links.js';
+import type {OwnBranches} from '../branch/own-branches.js';
+import {Commit, Rollback, type Acknowledgement, type LocalCommit, type OnePhase, type Ticket}
+  from '../generated/messages.js';
+import {groupOf} from '../transport/coordinators.js';
+import type {Failure} from '../transport/failure.js';
+import {isSettled, readReply, unknownBecause, type Outcome} from '../values/outcome.js';
+import {Deadline} from '../values/time.js';
+
+interface CommitCall {
+  readonly tickets: readonly Ticket[];
+  readonly giveUp: Deadline;
+  readonly acknowledgement?: Acknowledgement;
+  /** Default: NEVER, if the transaction could have committed in one phase. */
+  readonly localCommit?: 'WANTED' | 'SENT';
+  readonly signal?: AbortSignal;
+}
+
+interface CommitAnswer {
+  readonly outcome: Outcome;
+  readonly onePhase?: OnePhase;
+  readonly failure?: Failure;
+}
+
+const FINAL: Partial<Record<LocalCommit, readonly OnePhase[]>> =
+  {WANTED: ['GRANTED', 'DECLINED', 'UNPROVABLE'], SENT: ['UNPROVABLE']};
+
+export class EndingCalls {
+  #nextRequested = false;
+
+  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches) {}
+
+  async commit(call: CommitCall): Promise<CommitAnswer> {
+    const {reports} = this.links;
+    const finished = reports.take(groupOf(this.fate.gtrid));
+    const answer = await this.#sendCommit(call, finished)
+      .catch((error: unknown): CommitAnswer => ({outcome: unknownBecause(messageOf(error))}));
+    if (answer.outcome.why) reports.add(finished);
+    return answer;
+  }
+
+  async rollback(forMs: number): Promise<Outcome> {
+    const {fate: {gtrid, token}, links: {coordinators}} = this;
+    try {
+      const {reply, failure} = await coordinators.call(Rollback, {gtrid, token, localCommit: this.#never},
+        {giveUp: new Deadline(forMs), settled: isSettled});
+      return reply ? readReply(reply) : unknownBecause(failure.message);
+    } catch (error) {
+      return unknownBecause(messageOf(error));
+    }
+  }
+
+  async #sendCommit(call: CommitCall, finished: string[]): Promise<CommitAnswer> {
+    const {fate: {gtrid, token, obtained}, links: {ahead, attendance, coordinators}} = this;
+    const {tickets, giveUp, acknowledgement, localCommit = this.#never, signal} = call;
+    const plan = obtained?.again && !this.#nextRequested ? obtained.plan : undefined;
+    const kind = plan?.kind;
+    const since = performance.now();
+    this.#nextRequested = true;
+    const {reply, endpoint, failure} = await coordinators.call(Commit,
+      {gtrid, acknowledgement, tickets, finished, next: plan?.request(), localCommit, token},
+      {giveUp, signal, settled: (one) => isSettled(one) || FINAL[localCommit]?.includes(one.onePhase) === true});
+    if (!reply) return {outcome: unknownBecause(failure.message), failure};
+    if (reply.onePhase === 'DECLINED') this.#nextRequested = false;
+    if (reply.next && obtained && kind !== undefined) {
+      const chain = obtained.begun.chain + 1;
+      ahead.keep(kind, {reply: reply.next, since, disruptions: coordinators.disruptions, chain});
+      attendance.attend(endpoint);
+    }
+    this.own.verify(reply.pending);
+    return {outcome: readReply(reply), onePhase: reply.onePhase};
+  }
+
+  get #never(): LocalCommit { return this.fate.onePhase && !this.fate.localCommitSent ? 'NEVER' : 'UNSPECIFIED'; }
+}

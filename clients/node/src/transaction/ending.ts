@@ -1,0 +1,255 @@
+// How a transaction ends: the rules by which Commit or Rollback is sent, and what the caller is told.
+import {messageOf, type Fate} from '../branch/fate.js';
+import type {Links} from '../branch/links.js';
+import type {OwnBranches} from '../branch/own-branches.js';
+import {causesOf, isCopiedRefusal, isSameError} from '../drivers/driver-errors.js';
+import {deniedWork, isDenied} from '../transport/failure.js';
+import {AbortedError, AssentError, AtomicityViolatedError, invalid, UnknownOutcomeError} from '../values/errors.js';
+import {abortPasses, readReply, UNKNOWN, unknownBecause, type Outcome} from '../values/outcome.js';
+import {ignore} from '../values/patch.js';
+import {Deadline, finishesWithin} from '../values/time.js';
+import {warn} from '../values/warnings.js';
+import {EndingCalls} from './ending-calls.js';
+import type {JoinCalls, JoinResult} from './join-calls.js';
+import {OnePhaseCommit} from './one-phase.js';
+
+export interface CommitOptions {
+  /** When commit returns: once every database has `applied` the decision (it waits at most 5 s for that), or as soon as
+   * the transaction is `decided`. Default: applied. */
+  acknowledge?: 'applied' | 'decided';
+}
+
+export function checkAcknowledge({acknowledge}: CommitOptions): void {
+  if (acknowledge && !['applied', 'decided'].includes(acknowledge)) {
+    throw invalid(`acknowledge is ${JSON.stringify(acknowledge)}: pass 'applied' or 'decided'`);
+  }
+}
+
+const ROLLBACK_FOR_MS = 5000;
+
+export class Ending {
+  #committing: Promise<Outcome> | undefined;
+  readonly #calls: EndingCalls;
+  readonly #onePhase: OnePhaseCommit;
+
+  /** `join` is set if the coordinator tracks this join. */
+  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly join?: JoinCalls) {
+    this.#calls = new EndingCalls(fate, links, own);
+    this.#onePhase = new OnePhaseCommit(fate, links, own, this.#calls);
+  }
+
+  /** Calls that come while one is under way share its answer. */
+  async commit(options: CommitOptions): Promise<Outcome> {
+    const {fate, links} = this;
+    const committing: Promise<Outcome> = this.#committing ??= this.#commit(options).finally(() => {
+      this.#committing = undefined;
+      links.commits.delete(committing);
+    });
+    // The signal ends only the wait. The commit continues, because its branches hold locks.
+    if (!fate.signal.aborted && !await finishesWithin(committing, Infinity, fate.signal) && fate.commitSent) {
+      links.commits.add(committing);
+      throw this.#unknown('the caller stopped waiting');
+    }
+    return this.#tell(await committing);
+  }
+
+  /** Rolls back, whoever calls. */
+  async rollback(): Promise<Outcome> {
+    this.fate.ended = true;
+    this.fate.rollsBack = true;
+    if (this.fate.localCommitSent) await this.#committing;
+    const outcome = this.fate.final ?? await this.#rollBack(ROLLBACK_FOR_MS);
+    this.#keep(outcome);
+    return outcome;
+  }
+
+  async rollbackByCaller(): Promise<void> {
+    const {fate} = this;
+    this.#checkOwner();
+    fate.stop(new AssentError('NOT_ACTIVE', 'rollback was called', {gtrid: fate.gtrid}));
+    const {outcome, why} = fate.final ?? await this.rollback();
+    if (this.#violation) throw this.#violation;
+    if (outcome === 'ABORTED' || !fate.commitSent && outcome !== 'COMMITTED') return;
+    if (outcome !== 'COMMITTED') throw this.#unknown(why);
+    throw new AssentError('NOT_ACTIVE', `transaction ${fate.gtrid} can't be rolled back: it has already committed`,
+      {gtrid: fate.gtrid});
+  }
+
+  async giveUp(thrown: unknown): Promise<unknown> {
+    const {fate} = this;
+    const first = fate.doomed?.error;
+    const error = isSameError(thrown, first) ? first : thrown;
+    // By hand, in the function: what that told stands.
+    if (fate.ended) return this.#violation ?? error;
+    const failure = this.own.failureBehind(error, fate.origin === 'joined');
+    if (failure) fate.doom('BRANCH_VOTED_NO', failure);
+    const refused = fate.doomed !== undefined && isCopiedRefusal(error);
+    fate.doom('CLIENT_ROLLBACK', error);
+    fate.ended = true;
+    fate.stop(error);
+    const {abort} = await this.rollback();
+    // The driver reports only a cancelled statement; the coordinator knows why it was cancelled.
+    const cancelled = abort?.reason === 'SELF_DEADLOCK' ||
+      (failure !== undefined && !failure.retryable && abort?.branchCause === 'DEADLOCK');
+    const ours = error instanceof AssentError && error.gtrid === fate.gtrid;
+    return this.#violation ?? (ours || refused || cancelled ? fate.abortedError(abort) : error);
+  }
+
+  /** Whether an error of the application or its framework stems from a transient failure of this transaction. */
+  causedByTransient(error: unknown): boolean {
+    const {doomed, final} = this.fate;
+    if (error instanceof AbortedError) return false;
+    const abort = final?.abort;
+    if (abort && abort.branchCause !== 'UNSPECIFIED' && abortPasses(abort)) return true;  // In a joined service.
+    const first = doomed?.error;
+    if (!(first instanceof AssentError && this.fate.abortedError(abort).retryable)) return false;
+    // After a lost connection, a framework may throw the error of its own cleanup instead.
+    return first.branchCause === 'CONNECTION_LOST' || causesOf(error).some((cause) =>
+      isSameError(cause, first) || isSameError(cause, first.cause) || isCopiedRefusal(cause));
+  }
+
+  /** The last step of a joined transaction: what it did may be committed by who began it. */
+  async leave(result: JoinResult): Promise<void> {
+    const {fate, own, join} = this;
+    await this.#prepare();
+    if (fate.doomed) {
+      const {abort} = await this.rollback();
+      throw this.#violation ?? fate.abortedError(abort);
+    }
+    if (!join) return;
+    const {reply, failure} = await join.finish(result);
+    if (reply && reply.outcome !== 'ABORTED' && reply.outcome !== 'EXPIRED') return;
+    // An unconfirmed FinishJoin may have arrived, so only a confirmed rollback proves that the work does not count.
+    const {outcome, abort} = reply ? readReply(reply) : await this.#calls.rollback(ROLLBACK_FOR_MS);
+    if (outcome === 'COMMITTED') return;
+    if (outcome !== 'ABORTED') throw this.#unknown(`the whole join may commit: ${failure?.message ?? outcome}`);
+    if (failure && isDenied(failure)) fate.doom('BRANCH_VOTED_NO', deniedWork(failure, {gtrid: fate.gtrid}));
+    else if (failure) fate.doom('CLIENT_ROLLBACK', new AssentError('UNAVAILABLE', failure.message, {retryable: true}));
+    await own.finish(outcome);
+    throw fate.abortedError(abort);
+  }
+
+  async close(): Promise<void> {
+    const {fate} = this;
+    if (!fate.ended && fate.origin === 'begun') {
+      fate.stop(new AssentError('NOT_ACTIVE', 'the transaction was closed', {gtrid: fate.gtrid}));
+      await this.rollback();
+      if (this.#violation) warn(this.#violation.message);
+    }
+    if (this.#committing) void this.#committing.catch(ignore).then(() => { this.own.leave(); });
+    else this.own.leave();
+    fate.forgetSignal();
+  }
+
+  async #commit({acknowledge = 'applied'}: CommitOptions): Promise<Outcome> {
+    const {fate, links} = this;
+    if (fate.final) return fate.final;
+    if (fate.origin === 'committed-before') return {...UNKNOWN, outcome: 'COMMITTED'};
+    this.#checkOwner();
+    const alone = fate.onePhase && !fate.commitSent ? await this.#onePhase.attempt() : undefined;
+    const outcome = alone ??
+      await (fate.localCommitSent ? this.#onePhase.resolve(links.commitForMs) : this.#commitInTwoPhases(acknowledge));
+    this.#keep(outcome);
+    return outcome;
+  }
+
+  async #commitInTwoPhases(acknowledge: CommitOptions['acknowledge']): Promise<Outcome> {
+    const {fate, links: {commitForMs}} = this;
+    if (!fate.commitSent) await this.#prepare();
+    fate.rollsBack ||= fate.doomed !== undefined;
+    return fate.rollsBack ? this.#rollBack(commitForMs) : this.#endOwn(acknowledge, new Deadline(commitForMs));
+  }
+
+  async #prepare(): Promise<void> {
+    const {fate, own} = this;
+    fate.ended = true;
+    const failure = fate.mayCommit() ? await own.prepare(Boolean(fate.obtained?.plan.options.clientKey)) : undefined;
+    if (fate.signal.aborted) fate.doom('CLIENT_ROLLBACK', fate.signal.reason);
+    if (failure) fate.doom('BRANCH_VOTED_NO', failure.error);
+  }
+
+  get #violation(): AssentError | undefined {
+    const {gtrid, escapedIn, doomed} = this.fate;
+    return escapedIn === undefined ? undefined : new AtomicityViolatedError(gtrid, escapedIn, doomed?.error);
+  }
+
+  /** Once it is known, the connections are free. */
+  #keep(outcome: Outcome): void {
+    if (outcome.outcome === 'UNKNOWN') return;
+    this.fate.final = outcome;
+    this.own.leave();
+  }
+
+  async #rollBack(forMs: number): Promise<Outcome> {
+    if (this.fate.localCommitSent) return this.#onePhase.resolve(forMs);
+    await this.own.abandon();
+    const outcome = await (this.join ? this.#failJoin(this.join, forMs) : this.#calls.rollback(forMs));
+    await this.own.finish(outcome.outcome);
+    return outcome;
+  }
+
+  /** Never rejects, not even if the client was closed. */
+  async #failJoin(join: JoinCalls, forMs: number): Promise<Outcome> {
+    try {
+      const {reply, failure} = await join.fail(this.#violation ?? this.fate.doomed?.error, forMs);
+      return reply ? readReply(reply) : unknownBecause(failure.message);
+    } catch (error) {
+      return unknownBecause(messageOf(error));
+    }
+  }
+
+  /** Commits, and ends the branches on our own connections. */
+  async #endOwn(acknowledge: CommitOptions['acknowledge'], giveUp: Deadline): Promise<Outcome> {
+    const first = await this.#send(acknowledge, giveUp);
+    const {committed, failed} = await this.own.finish(first.outcome);
+    if (first.outcome !== 'COMMITTED' || committed.length === 0) return first;
+    this.links.reports.add(committed);
+    const withoutOurs = (outcome: Outcome): Outcome => {
+      const pending = outcome.pending.filter(({gid}) => !committed.includes(gid));
+      return {...outcome, pending, applied: outcome.applied || (pending.length === 0 && !outcome.heuristic)};
+    };
+    const told = withoutOurs(first);
+    // The coordinator did not wait for the others while it waited for us. Where one of ours failed it
+    // would not wait either.
+    if (told.applied || told.pending.length === 0 || failed || acknowledge === 'decided') return told;
+    const again = await this.#send(acknowledge, giveUp);
+    return again.outcome === 'COMMITTED' ? withoutOurs(again) : told;
+  }
+
+  async #send(acknowledge: CommitOptions['acknowledge'], giveUp: Deadline): Promise<Outcome> {
+    const {fate, own} = this;
+    fate.commitSent = true;
+    const {outcome} = await this.#calls.commit({
+      acknowledgement: acknowledge === 'decided' ? 'DECIDED' : 'APPLIED',
+      tickets: [...fate.tickets.values(), ...own.tickets], giveUp,
+    });
+    return outcome;
+  }
+
+  #tell(outcome: Outcome): Outcome {
+    const {fate} = this;
+    if (this.#violation) throw this.#violation;
+    if (outcome.outcome === 'COMMITTED') return outcome;
+    if (outcome.outcome === 'ABORTED' || !fate.commitSent) {
+      // The caller's own signal, given before Commit was sent: as fetch and others tell it.
+      if (fate.signal.aborted && fate.doomed?.error === fate.signal.reason) throw fate.signal.reason;
+      throw fate.abortedError(outcome.abort);
+    }
+    throw this.#unknown(outcome.outcome === 'EXPIRED' ?
+      'it has expired; inspect the databases' : outcome.why);
+  }
+
+  #unknown(why = ''): UnknownOutcomeError {
+    const {gtrid, signal} = this.fate;
+    const advice = this.#onePhase.unprovable ? 'check the data' : 'call client.outcomeOf(error.gtrid, {waitMs: 60000})';
+    return new UnknownOutcomeError(`the outcome of transaction ${gtrid} is not known${why && `: ${why}`}. ` +
+      `Do not repeat the work; ${advice}`, gtrid, signal.aborted ? signal.reason : undefined);
+  }
+
+  #checkOwner(): void {
+    const {gtrid, origin} = this.fate;
+    if (origin !== 'joined') return;
+    throw new AssentError('NOT_ACTIVE', `transaction ${gtrid} was joined: only the client that began it can end it; ` +
+      'throw, or call rollbackOnly, to prevent the commit', {gtrid});
+  }
+}

@@ -1,0 +1,178 @@
+// The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
+import {randomUUID} from 'node:crypto';
+import {checkIsolation, type Isolation} from '../branch/agent-branch.js';
+import type {Registered} from '../branch/branch-sql.js';
+import {Held, isFramework, needsScope, type Connectable} from '../branch/connections.js';
+import type {Fate} from '../branch/fate.js';
+import type {Guard} from '../branch/guards/guard.js';
+import type {Links} from '../branch/links.js';
+import {OwnBranch} from '../branch/own-branch.js';
+import type {OwnBranches} from '../branch/own-branches.js';
+import {refusing, type Recipient} from '../drivers/borrower.js';
+import {causesOf, driverErrorPasses, driverFailure} from '../drivers/driver-errors.js';
+import {driverOf} from '../drivers/drivers.js';
+import {Enlist, type Finisher} from '../generated/messages.js';
+import type {SharedPool} from '../integrations/shared-pool.js';
+import {poolOf} from '../integrations/sources.js';
+import {invalid} from '../values/errors.js';
+import {checkOptions, type OptionTypes} from '../values/options.js';
+import {findScope, nestedTransaction} from '../values/scope.js';
+import {Interrupted} from '../values/time.js';
+import {warn} from '../values/warnings.js';
+import {beginAgain} from './begin-again.js';
+import type {Operations} from './operations.js';
+
+export interface EnlistOptions {
+  /** PostgreSQL: the connection's role, if it differs from the agent's. The agent checks
+   * that it can finish that role's prepared transactions. */
+  role?: string;
+  /** Default: the level of the framework or the session. */
+  isolation?: Isolation;
+  /** Enforced by the database. Default: the mode of the session. */
+  readOnly?: boolean;
+}
+
+const OPTIONS: OptionTypes<EnlistOptions> = {role: 'string', isolation: 'string', readOnly: 'boolean'};
+
+export function checkEnlistOptions(call: string, options: EnlistOptions): void {
+  checkOptions(call, options, OPTIONS);
+  checkIsolation(options.isolation);
+}
+
+const warned = new WeakSet<Links>();
+
+export class Enlistments {
+  readonly guards: Guard[] = [];
+  /** By connection: receives the calls that the transaction's function makes directly on it. */
+  readonly recipients = new Map<object, Recipient>();
+  readonly pools = new Map<SharedPool, Promise<OwnBranch>>();
+  /** The application has entered the transaction's scope, or has asked for its connections. */
+  reached = false;
+  /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
+  servesRequest = false;
+  /** The transaction's function has called commit itself and is still running: its connections work as usual. */
+  suspended = false;
+  readonly #lent = new Map<string, object>();
+  readonly #resources = new Set<string>();
+  #firstRegistration: Promise<unknown> | undefined;
+
+  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly operations: Operations,
+    readonly usesAgent: (resource: string) => boolean) {}
+
+  has(resource: string): boolean { return this.#resources.has(resource); }
+
+  /** What `tx.connections` returns. */
+  get connections(): Record<string, object> {
+    this.reached = true;
+    const connections = Object.fromEntries(this.#lent);
+    for (const [resource, lent] of this.#lent) {
+      if (!isFramework(lent) || findScope((one) => one === this)) continue;
+      Object.defineProperty(connections, resource, {get: () => { throw needsScope(resource); }});
+    }
+    return connections;
+  }
+
+  /** For `client.begin`. A statement that bypassed the transaction looks like one of another request, so it cannot be
+   * refused. */
+  warnIfUnreached(): void {
+    const {fate, links} = this;
+    if (this.reached || fate.origin !== 'begun' || warned.has(links)) return;
+    if (this.pools.size === 0 && [...links.attached].every(this.usesAgent)) return;
+    warned.add(links);
+    warn(`transaction ${fate.gtrid} used neither tx.run(work) nor tx.connections: any statement on a pool or a ` +
+      'framework has committed independently of it');
+  }
+
+  /** Offers a branch to the application. */
+  add(branch: OwnBranch): void {
+    const {held, guard, resource} = branch;
+    this.#resources.add(resource);
+    this.#lent.set(resource, held.lend(guard));
+    this.guards.push(guard);
+    this.recipients.set(held.driver.connection, guard.main);
+    if (held.pool && !this.pools.has(held.pool)) this.pools.set(held.pool, Promise.resolve(branch));
+  }
+
+  /** Enlists an attached pool at its first use. */
+  branchOf(pool: SharedPool): Promise<OwnBranch> {
+    const enlisted = this.pools.get(pool);
+    if (enlisted) return enlisted;
+    const {fate} = this;
+    const attached = pool.attachments.get(this.links);
+    const outer = fate.origin === 'begun' && findScope((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
+    if (attached && !outer) return this.#start(attached.resource, pool, pool, attached.options);
+    return this.operations.run('a checkout', () => Promise.reject(outer ? nestedTransaction(outer) :
+      invalid('this pool is attached to another Client: share one Client, or wrap the call in outside()')));
+  }
+
+  enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch> {
+    const pool = poolOf(source);
+    const connection = pool ? undefined : driverOf(Object(source) as object)?.connection;
+    // If enlisting fails, the function's statements must not be auto-committed.
+    if (connection && !this.recipients.has(connection)) this.recipients.set(connection, this.#notEnlisted(resource));
+    checkEnlistOptions('enlist', options);
+    return this.#start(resource, source, pool, {...pool?.attachments.get(this.links)?.options, ...options});
+  }
+
+  #notEnlisted(resource: string): Recipient {
+    return refusing(() => {
+      const error = invalid(`the connection for ${resource} is not enlisted: await tx.enlist, and propagate its error`);
+      if (!this.fate.ended) this.fate.doom('CLIENT_ROLLBACK', error);
+      return error;
+    });
+  }
+
+  #start(resource: string, source: Connectable, pool: SharedPool | undefined, options: EnlistOptions):
+    Promise<OwnBranch> {
+    const branch = this.operations.run(`enlisting ${resource}`, () => this.#enlist(resource, source, options));
+    if (pool && !this.pools.has(pool)) this.pools.set(pool, branch);
+    return branch;
+  }
+
+  async #enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch> {
+    const {fate} = this;
+    fate.checkTakesWork();
+    if (this.has(resource) || this.usesAgent(resource)) {
+      throw invalid(`${resource} already has a branch: two branches in one database don't see each other's ` +
+        'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
+    }
+    this.#resources.add(resource);
+    const held = await Held.take(resource, source, fate.deadline.left, fate.signal).catch((error: unknown) => {
+      const lost = causesOf(error).find(driverErrorPasses);
+      if (lost) fate.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, {gtrid: fate.gtrid, resource}));
+      throw error;
+    });
+    // A joined service does not receive the outcome.
+    const finisher = fate.origin === 'joined' ? 'AGENT' : 'APP';
+    let branch: OwnBranch;
+    try {
+      const registered = await this.#register(resource, held, finisher, options);
+      fate.checkTakesWork();
+      branch = new OwnBranch(fate, resource, registered, held, finisher, options);
+    } catch (error) {
+      held.release();
+      throw error instanceof Interrupted ? error.reason : error;
+    }
+    this.own.add(branch);
+    await branch.begin().finally(() => { this.add(branch); });
+    return branch;
+  }
+
+  async #register(resource: string, held: Held, finisher: Finisher, {role}: EnlistOptions): Promise<Registered> {
+    const {fate, links} = this;
+    // Only the agent checks `role`.
+    if (!this.#firstRegistration && !role) {
+      const registered = await (this.#firstRegistration = beginAgain(fate, resource, held));
+      if (registered) return registered;
+    }
+    await this.#firstRegistration;
+    fate.pinned = true;
+    const {reply, failed} = await links.agents.first(Enlist, {
+      gtrid: fate.gtrid, resource, openId: randomUUID(), appHeld: held.session.describe(finisher), role,
+      token: fate.token,
+    }, resource, fate);
+    if (failed?.dooms) fate.doom(failed.dooms, failed.error);
+    if (failed) throw failed.error;
+    return reply;
+  }
+}

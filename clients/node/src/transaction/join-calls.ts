@@ -1,0 +1,88 @@
+// StartJoin and FinishJoin: the coordinator commits a transaction only if all its started joins have finished.
+import {randomUUID} from 'node:crypto';
+import {status} from '@grpc/grpc-js';
+import {messageOf, type Fate} from '../branch/fate.js';
+import type {Links} from '../branch/links.js';
+import {FinishJoin, Get, StartJoin, type FinishJoinReply, type FinishJoinRequest, type StartJoinReply,
+  type StartJoinRequest} from '../generated/messages.js';
+import type {Answer} from '../transport/coordinators.js';
+import {mayAskAgain, toError, type Failure} from '../transport/failure.js';
+import {AssentError} from '../values/errors.js';
+import {causePasses, readTransaction} from '../values/outcome.js';
+import {Backoff, Deadline, sleep} from '../values/time.js';
+import {warn} from '../values/warnings.js';
+import type {Draft, Method} from '../wire/codec.js';
+
+export type JoinResult = Draft<Pick<FinishJoinRequest, 'result' | 'resultDropped'>>;
+
+const warned = new WeakSet<Links>();
+
+const mayRepeat = (failure: Failure): boolean =>
+  mayAskAgain(failure) && failure.code !== status.ALREADY_EXISTS && failure.code !== status.NOT_FOUND;
+
+export class JoinCalls {
+  readonly #id: {readonly gtrid: string; readonly joinId: string; readonly token: string};
+
+  constructor(readonly fate: Fate, readonly links: Links) {
+    this.#id = {gtrid: fate.gtrid, joinId: randomUUID(), token: fate.token};
+  }
+
+  /** Undefined: the leader is too old to track joins. */
+  async start(request: Draft<StartJoinRequest>): Promise<StartJoinReply | undefined> {
+    const {fate, links} = this;
+    const keyWait = new Deadline(links.agents.retryForMs);
+    for (const backoff = new Backoff(); ;) {
+      const {reply, failure} = await this.#call(StartJoin, {...request, ...this.#id}, links.beginForMs, fate.signal);
+      if (reply) return reply;
+      if (failure.code === status.UNIMPLEMENTED && !request.key) {
+        if (!warned.has(links)) warn('the coordinator does not track joins, so a partial join can commit: upgrade it');
+        warned.add(links);
+        return undefined;
+      }
+      if (failure.reason !== 'KEY_IN_USE' || keyWait.left === 0) throw await this.#startError(failure);
+      await sleep(Math.min(backoff.next(failure.retryDelayMs), keyWait.left), fate.signal);
+    }
+  }
+
+  finish(result: JoinResult): Promise<Answer<FinishJoinReply>> {
+    return this.#call(FinishJoin, {...result, ...this.#id}, this.links.commitForMs);
+  }
+
+  /** Aborts the transaction. */
+  fail(error: unknown, forMs: number): Promise<Answer<FinishJoinReply>> {
+    const known = error instanceof AssentError ? error : undefined;
+    return this.#call(FinishJoin, {...this.#id, failure: {
+      message: messageOf(error).slice(0, 1024), resource: known?.resource,
+      branchCause: known?.branchCause && causePasses(known.branchCause) ? known.branchCause :
+        known?.retryable ? 'UNAVAILABLE' : undefined,
+      databaseCode: [known?.errno, known?.sqlState].filter(Boolean).join('/'),
+    }}, forMs);
+  }
+
+  async #call<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, forMs: number,
+    signal?: AbortSignal): Promise<Answer<Reply>> {
+    const {coordinators} = this.links;
+    const patience = {giveUp: new Deadline(forMs), mayRepeat, signal};
+    const first = await coordinators.call(method, request, patience);
+    if (first.failure?.code !== status.UNIMPLEMENTED) return first;
+    // An old follower rejects the call without naming the leader. Get finds it.
+    const {failure} = await coordinators.call(Get, {gtrid: this.fate.gtrid}, patience);
+    return failure ? {failure} : coordinators.call(method, request, patience);
+  }
+
+  async #startError(failure: Failure): Promise<AssentError> {
+    const {code, reason, message} = failure;
+    const {gtrid} = this.fate;
+    if (code === status.UNIMPLEMENTED) {
+      return new AssentError('UNSUPPORTED', 'the coordinator is too old for a join with a key: upgrade it', {gtrid});
+    }
+    if (reason === 'KEY_IN_USE') return new AssentError('KEY_IN_USE', message, {gtrid, retryable: true});
+    if (code === status.INVALID_ARGUMENT && /fingerprint|(another|different) request/.test(message)) {
+      return new AssentError('KEY_MISMATCH', message, {gtrid});
+    }
+    if (reason !== 'NOT_ACTIVE') return toError(failure, gtrid);
+    const {reply} = await this.links.coordinators.call(Get, {gtrid}, {giveUp: new Deadline(this.links.beginForMs)});
+    const abort = reply?.transaction && readTransaction(reply.transaction).abort;
+    return abort ? this.fate.abortedError(abort) : toError(failure, gtrid);
+  }
+}

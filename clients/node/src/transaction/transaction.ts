@@ -1,0 +1,297 @@
+// A global transaction, from Begin to its outcome.
+import {randomUUID} from 'node:crypto';
+import {setImmediate as nextTurn} from 'node:timers/promises';
+import {AgentBranch, type BranchOptions} from '../branch/agent-branch.js';
+import type {Connectable, Lent} from '../branch/connections.js';
+import type {Fate} from '../branch/fate.js';
+import type {Links} from '../branch/links.js';
+import type {OwnBranches} from '../branch/own-branches.js';
+import {TRANSACTION_HEADER, writeContext} from '../values/context.js';
+import {AssentError, invalid, UnknownOutcomeError} from '../values/errors.js';
+import {checkNoMore, checkOptions, type OptionTypes} from '../values/options.js';
+import type {Outcome} from '../values/outcome.js';
+import type {Parameter} from '../values/parameters.js';
+import {readMoreResults, readResult, rowReader, type AnyRow, type Result, type RowStream} from '../values/rows.js';
+import {inScope} from '../values/scope.js';
+import {CommitHooks} from './commit-hooks.js';
+import {checkAcknowledge, Ending, type CommitOptions} from './ending.js';
+import {Enlistments, type EnlistOptions} from './enlistments.js';
+import type {JoinCalls, JoinResult} from './join-calls.js';
+import {acquire, type LockOptions} from './locks.js';
+import {Operations} from './operations.js';
+
+export type Connections = Readonly<Record<string, Connectable>>;
+export type NoConnections = Readonly<Record<string, never>>;
+
+export interface ExecuteOptions {
+  /** A failure undoes only this statement. Use it for expected errors, such as a duplicate key. */
+  keepOnError?: boolean;
+  /** Prepares the branch after this statement, which saves a round trip at commit. */
+  last?: boolean;
+  /** The number of rows that the statement must change or return. Any other number prevents the commit. */
+  expect?: number;
+}
+
+export interface BatchStatement extends Pick<ExecuteOptions, 'expect'> {
+  sql: string;
+  parameters?: readonly Parameter[];
+}
+
+const EXECUTE_OPTIONS: OptionTypes<ExecuteOptions> = {keepOnError: 'boolean', last: 'boolean', expect: 'number'};
+const STATEMENT_FIELDS: OptionTypes<BatchStatement> = {sql: 'string', parameters: 'any', expect: 'number'};
+
+const nextTick = (): Promise<void> => new Promise((resolve) => { process.nextTick(resolve); });
+
+/** A transaction across several databases. */
+export class Transaction<Own extends Connections = Connections> {
+  readonly #branches = new Map<string, AgentBranch>();
+  readonly #openId = randomUUID();
+  #opens = 0;
+  readonly #ending: Ending;
+
+  readonly #fate: Fate;
+  readonly #links: Links;
+  readonly #operations: Operations;
+  readonly #hooks: CommitHooks;
+  #runningFunctions = 0;
+  /** @internal */
+  readonly enlistments: Enlistments;
+
+  /** @internal */
+  constructor(fate: Fate, links: Links, own: OwnBranches, join?: JoinCalls) {
+    this.#fate = fate;
+    this.#links = links;
+    this.#ending = new Ending(fate, links, own, join);
+    this.#operations = new Operations(fate);
+    this.#hooks = new CommitHooks(fate, links);
+    this.enlistments = new Enlistments(fate, links, own, this.#operations, (resource) => this.#branches.has(resource));
+  }
+
+  /** The global transaction ID. Store it before the commit if another process may have to query the outcome. */
+  get gtrid(): string {
+    this.#fate.pinned = true;
+    return this.#fate.gtrid;
+  }
+
+  /** The W3C Trace Context header for child spans. Empty if the transaction began without one. */
+  get traceparent(): string {
+    const traceparent = this.#fate.obtained?.traceparent ?? '';
+    if (traceparent) this.#fate.pinned = true;
+    return traceparent;
+  }
+
+  /** A transaction with this `clientKey` has already committed: there is nothing to do. */
+  get alreadyCommitted(): boolean { return this.#fate.origin === 'committed-before'; }
+
+  /** The time left until the transaction times out and is rolled back. */
+  get remainingMs(): number { return this.#fate.deadline.left; }
+
+  /** The value of the header `assent-transaction`, which a called service passes to `client.join`. With an access
+   * policy it contains a secret: don't log it. */
+  get context(): string {
+    this.#fate.noteOtherWork();
+    return writeContext({gtrid: this.gtrid, remainingMs: this.remainingMs, token: this.#fate.token});
+  }
+  get headers(): {readonly [TRANSACTION_HEADER]: string} { return {[TRANSACTION_HEADER]: this.context}; }
+
+  /** The enlisted connections by resource, including those checked out from pools. */
+  get connections(): {readonly [Resource in keyof Own]: Lent<Own[Resource]>} {
+    return this.enlistments.connections as never;
+  }
+
+  /** Runs one statement, with the database's placeholders: $1, $2 on PostgreSQL, ? on MariaDB and MySQL. If it fails,
+   * the transaction can only roll back. */
+  execute<Row = AnyRow>(resource: string, sql: string, parameters: readonly Parameter[] = [],
+    options: ExecuteOptions = {}, ...extra: never[]): Promise<Result<Row>> {
+    return this.#operations.run(`a statement on ${resource}`, async () => {
+      checkNoMore('tx.execute(resource, sql, [parameters], options)', extra);
+      checkOptions('execute', options, EXECUTE_OPTIONS);
+      const [result] = await this.#execute<Row>(resource, [{sql, parameters, expect: options.expect}], options);
+      return result as Result<Row>;
+    });
+  }
+
+  /** Runs several statements in one round trip, in order, and stops at the first that fails. */
+  executeBatch<Row = AnyRow>(resource: string, statements: readonly BatchStatement[],
+    options: Pick<ExecuteOptions, 'last'> = {}): Promise<Result<Row>[]> {
+    return this.#operations.run(`a batch on ${resource}`, async () => {
+      checkOptions('executeBatch', options, {last: 'boolean'});
+      if (!(statements instanceof Array)) throw invalid('executeBatch: pass an array of {sql, parameters, expect}');
+      for (const statement of statements) checkOptions('a statement of executeBatch', statement, STATEMENT_FIELDS);
+      return statements.length === 0 ? [] : this.#execute<Row>(resource, statements, options);
+    });
+  }
+
+  /** As execute, for a result of any size: `for await (const row of tx.stream(...))`. */
+  stream<Row = AnyRow>(resource: string, sql: string, parameters: readonly Parameter[] = [], ...extra: never[]):
+    RowStream<Row> {
+    const stream: RowStream<Row> = this.#operations.stream(`a stream on ${resource}`,
+      this.#rows<Row>(resource, sql, parameters, extra, (more) => Object.assign(stream, more)));
+    return stream;
+  }
+
+  /** Opens a branch with options. Call it before the first statement on the resource. */
+  open(resource: string, options: BranchOptions): Promise<void> {
+    return this.#operations.run(`opening ${resource}`, async () => {
+      if (this.#branches.has(resource)) {
+        throw invalid(`${resource} is already open in this transaction: call open before the first statement`);
+      }
+      await this.#branch(resource, options).open();
+    });
+  }
+
+  /** Enlists a connection, or checks one out from a pool, and returns it. */
+  enlist<Source extends Connectable>(resource: string, source: Source, options: EnlistOptions = {}):
+    Promise<Lent<Source>> {
+    return this.#operations.run(`enlisting ${resource}`, async () => {
+      await this.enlistments.enlist(resource, source, options);
+      return this.enlistments.connections[resource] as Lent<Source>;
+    });
+  }
+
+  /** Takes a named lock until the transaction has ended in every database, and returns its fencing token. */
+  lock(name: string, options: LockOptions = {}): Promise<bigint> {
+    return this.#operations.run('a request for a named lock', async () => {
+      this.#fate.checkTakesWork();
+      this.#fate.noteOtherWork();
+      // The previous transaction holds its locks until its branches are reported.
+      await this.#links.reports.flush();
+      return acquire(this.#links, name, {gtrid: this.gtrid}, options, this.#fate.signal, this.#fate.token);
+    });
+  }
+
+  /** Runs `hook` after the global commit, outside the transaction. An error of the hook becomes a process warning. */
+  afterCommit(hook: () => unknown): void {
+    if (typeof hook !== 'function') throw invalid(`afterCommit: the hook is of type ${typeof hook}; pass a function`);
+    this.#fate.checkTakesWork();
+    this.#hooks.add(hook);
+  }
+
+  /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
+   * transaction can only roll back. */
+  run<T>(work: (tx: this) => T | PromiseLike<T>): Promise<T> {
+    return this.#operations.run('tx.run', () => this.runFunction(work));
+  }
+
+  /** @internal */
+  async runFunction<T>(work: (tx: this) => T | PromiseLike<T>): Promise<T> {
+    this.enlistments.reached = true;
+    ++this.#runningFunctions;
+    try {
+      // A query builder runs when it is awaited, which must happen inside the scope.
+      return await inScope(this, this.enlistments, async () => await work(this));
+    } finally {
+      --this.#runningFunctions;
+      this.enlistments.suspended = false;
+    }
+  }
+
+  /** Prevents the commit, regardless of later calls. */
+  async rollbackOnly(why: string): Promise<void> {
+    this.#fate.doom('CLIENT_ROLLBACK', new AssentError('ABORTED', why, {gtrid: this.gtrid}));
+    // Who began it may not hear of it otherwise.
+    if (this.#fate.origin === 'joined') await this.#ending.rollback();
+  }
+
+  /** Commits in all databases or in none, retrying after lost replies, restarts and leader changes. Throws
+   * AbortedError, or UnknownOutcomeError: in that case call it again, or call `client.outcomeOf`. */
+  async commit(options: CommitOptions = {}): Promise<Outcome> {
+    checkOptions('commit', options, {acknowledge: 'string'});
+    checkAcknowledge(options);
+    if (this.#fate.origin !== 'joined') await this.#endWork();
+    const outcome = await this.#ending.commit(options).catch((error: unknown) => {
+      if (error instanceof UnknownOutcomeError) this.#hooks.runWhenCommitted();
+      throw error;
+    });
+    this.enlistments.suspended = this.#runningFunctions > 0;
+    await this.#hooks.run();
+    return outcome;
+  }
+
+  /** Cancels running calls and rolls back. */
+  async rollback(): Promise<void> {
+    this.enlistments.warnIfUnreached();
+    await this.#ending.rollbackByCaller();
+  }
+
+  /** Rolls back unless commit or rollback was called, and releases the connections. A connection that may still hold a
+   * branch is closed. Never rejects. */
+  async close(): Promise<void> { await this.#ending.close(); }
+
+  /** @internal Commit was sent, whatever came of it. */
+  get commitSent(): boolean { return this.#fate.commitSent; }
+
+  /** @internal The function of the transaction threw: rolls back, and answers what to throw. */
+  giveUp(error: unknown): Promise<unknown> { return this.#ending.giveUp(error); }
+
+  /** @internal */
+  causedByTransient(error: unknown): boolean { return this.#ending.causedByTransient(error); }
+
+  /** @internal The last step of a joined transaction. */
+  async leave(result: JoinResult): Promise<void> {
+    await this.#endWork();
+    await this.#ending.leave(result).catch((error: unknown) => {
+      if (error instanceof UnknownOutcomeError) this.#hooks.runWhenCommitted();
+      throw error;
+    });
+    this.#hooks.runWhenCommitted();
+  }
+
+  /** Stops accepting work, and prevents the commit if any has failed or is unfinished. */
+  async #endWork(): Promise<void> {
+    if (this.#fate.ended) return;
+    this.enlistments.warnIfUnreached();
+    const {guards} = this.enlistments;
+    await this.#operations.drain();
+    for (const guard of guards) await guard.drainStream();
+    // A framework call that was not awaited reaches its connection only after some microtasks or ticks. The first
+    // check precedes any I/O, so that a running statement cannot finish unnoticed.
+    for (const turn of [nextTick, nextTurn]) {
+      await turn();
+      if (this.#fate.signal.aborted) this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
+      for (const guard of guards) guard.checkComplete();
+      this.#operations.checkComplete();
+    }
+    if (this.#fate.enforcesDeadline && this.remainingMs === 0) this.#fate.expire();
+    this.#fate.ended = true;
+  }
+
+  async #execute<Row>(resource: string, statements: readonly BatchStatement[],
+    {keepOnError, last = false}: ExecuteOptions): Promise<Result<Row>[]> {
+    const results = await this.#branch(resource).run(
+      statements.map(({sql, parameters = []}) => ({sql, parameters, keepOnError})), last);
+    return results.map((result, index) => {
+      const count = result.columns.length > 0 ? result.rows.length : Number(result.rowsAffected);
+      const expected = statements[index]?.expect ?? count;
+      if (count === expected) return readResult(result, this.#links.dates);
+      throw new AssentError('UNEXPECTED_ROW_COUNT', `${resource}: statement ${index + 1} changed or returned ` +
+        `${count} rows, expected ${expected}`, {gtrid: this.gtrid, resource});
+    });
+  }
+
+  async* #rows<Row>(resource: string, sql: string, parameters: readonly Parameter[], extra: readonly unknown[],
+    onMore: (more: Pick<Result, 'moreResults'>) => void): AsyncGenerator<Row, void, void> {
+    checkNoMore('tx.stream(resource, sql, [parameters])', extra);
+    let columns, read;
+    for await (const part of this.#branch(resource).stream({sql, parameters})) {
+      if (part.columns !== columns || !read) read = rowReader(columns = part.columns, this.#links.dates);
+      onMore(readMoreResults(part.moreResults, this.#links.dates));
+      for (const row of part.rows) yield read(row) as Row;
+    }
+  }
+
+  #nextOpenId(): string { return `${this.#openId}.${++this.#opens}`; }
+
+  #branch(resource: string, options: BranchOptions = {}): AgentBranch {
+    let branch = this.#branches.get(resource);
+    if (!branch) {
+      if (this.enlistments.has(resource)) {
+        throw invalid(`${resource} uses an enlisted connection: use tx.connections.${resource}`);
+      }
+      this.#fate.noteOtherWork();
+      branch = new AgentBranch(resource, options, this.#fate, this.#links, () => this.#nextOpenId());
+      this.#branches.set(resource, branch);
+    }
+    return branch;
+  }
+}

@@ -1,0 +1,172 @@
+// The agents beside the databases, and calls to them that are repeated under the same id or number.
+import {status} from '@grpc/grpc-js';
+import type {Fate} from '../branch/fate.js';
+import {AssentError} from '../values/errors.js';
+import {Backoff, Deadline, finishesWithin, sleep} from '../values/time.js';
+import type {Draft, Method} from '../wire/codec.js';
+import {addressList} from './addresses.js';
+import {AgentChoice, isTransient, Refusal, refusalOf} from './agent-choice.js';
+import {LOOKUP_INTERVAL_MS, type AgentDirectory, type Candidates} from './agent-directory.js';
+import {Channel, checkEndpoint, encode} from './channel.js';
+import {isServiceError} from './coordinators.js';
+import {isPassing, serviceError, toFailure, type Failure} from './failure.js';
+import type {TlsOptions} from './tls.js';
+import {readFailure, type WorkFailure} from './work-failure.js';
+
+// The agent ends a branch at the deadline and says so: calls give it time to.
+export const DEADLINE_SLACK_MS = 2000;
+// An agent takes 16 MiB in one message, wrapping included.
+const REQUEST_BYTES_MAX = (16 << 20) - (64 << 10);
+const CONNECT_TIMEOUT_MS = 5000;
+const NOT_CONNECTED = serviceError(status.UNAVAILABLE, 'no connection within the timeout');
+
+interface Refused {
+  readonly refusal: Refusal;
+  readonly failure: Failure;
+}
+
+export type Worked<Reply> =
+  | {readonly reply: Reply; readonly failed?: undefined}
+  | {readonly reply?: undefined; readonly failed: WorkFailure; readonly refused?: Refused};
+
+export class Agent {
+  /** Set while a connection is being made. */
+  #connectBy: Deadline | undefined;
+
+  constructor(readonly channel: Channel, readonly retryForMs: number, readonly avoid: () => void) {}
+
+  /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
+   * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
+  async work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string,
+    fate: Fate, hasOthers = false): Promise<Worked<Reply>> {
+    const bytes = encode(method, request);
+    const place = {gtrid: fate.gtrid, resource};
+    const tooLarge = sizeProblem(bytes);
+    if (tooLarge) return {failed: {error: new AssentError('LIMIT', `${resource}: ${tooLarge}`, place)}};
+    const backoff = new Backoff();
+    let unclear = false;
+    let giveUp: Deadline | undefined;
+    for (;;) {
+      let failure: Failure;
+      try {
+        await this.#connect(fate);
+        const timeoutMs = fate.deadline.left + DEADLINE_SLACK_MS;
+        return {reply: await this.channel.call(method, bytes, {timeoutMs, signal: fate.signal})};
+      } catch (error) {
+        if (!isServiceError(error)) throw error;
+        failure = toFailure(error, `${method.name} on ${resource} at agent ${this.channel.endpoint}`);
+      }
+      const refusal = refusalOf(failure);
+      if (hasOthers && !unclear && refusal) {
+        return {failed: readFailure(failure, false, 0, place), refused: {refusal, failure}};
+      }
+      unclear ||= !failure.clear || (hasOthers && isPassing(failure));
+      if (unclear || failure.code === status.ABORTED) this.avoid();
+      giveUp ??= new Deadline(Math.min(this.retryForMs, fate.deadline.left + DEADLINE_SLACK_MS));
+      const pause = backoff.next(failure.retryDelayMs);
+      if (!isPassing(failure) || pause >= giveUp.left) {
+        return {failed: readFailure(failure, unclear, this.retryForMs, place)};
+      }
+      await sleep(pause, fate.signal);
+    }
+  }
+
+  /** grpc-js has no connect timeout: a call to a silent host would wait until its deadline. */
+  async #connect({deadline, signal}: Fate): Promise<void> {
+    if (this.channel.isConnecting) {
+      this.#connectBy ??= new Deadline(CONNECT_TIMEOUT_MS);
+      const dialled = this.channel.dialled(Math.min(this.#connectBy.left, deadline.left + DEADLINE_SLACK_MS));
+      if (await finishesWithin(dialled, Infinity, signal) && !await dialled) throw NOT_CONNECTED;
+    }
+    this.#connectBy = undefined;
+  }
+}
+
+/** gRPC would only say so after the sending, and then nobody could tell what was done. */
+export const sizeProblem = (bytes: Uint8Array): string | undefined =>
+  bytes.length <= REQUEST_BYTES_MAX ? undefined :
+    `a request of ${bytes.length} bytes exceeds the limit of ${REQUEST_BYTES_MAX}; send it in parts`;
+
+/** The agents of each resource, or a list of agents: an array, or a string with commas. */
+export type AgentAddresses = string | readonly string[] | Readonly<Record<string, string | readonly string[]>>;
+
+const isList = (addresses: AgentAddresses | undefined): addresses is string | readonly string[] | undefined =>
+  typeof addresses !== 'object' || Array.isArray(addresses);
+
+function resourceAgents(resource: string, given: unknown): string[] {
+  const list: unknown[] = Array.isArray(given) && given.length > 0 ? given : [given];
+  return list.map((address) => {
+    checkEndpoint(`agents.${resource}`, address);
+    return address;
+  });
+}
+
+export class Agents {
+  readonly #byAddress = new Map<string, Agent>();
+  readonly #choice: AgentChoice;
+
+  constructor(addresses: AgentAddresses | undefined, readonly tls: TlsOptions | undefined,
+    readonly retryForMs: number, readonly directory: AgentDirectory) {
+    const byResource = isList(addresses) ? [] : Object.entries(addresses);
+    this.#choice = new AgentChoice(new Map(byResource.map(([name, given]) => [name, resourceAgents(name, given)])),
+      isList(addresses) ? addressList('agents', addresses) : []);
+  }
+
+  /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
+  async first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate):
+    Promise<Worked<Reply> & {readonly agent?: Agent}> {
+    const configured = this.#choice.isConfigured(resource);
+    const refused = new Map<string, Refused>();
+    const started = performance.now();
+    let since = -Infinity;
+    let giveUp: Deadline | undefined;
+    for (const backoff = new Backoff(); ;) {
+      const {addresses, missing}: Candidates =
+        configured ? {addresses: this.#choice.candidates(resource)} : await this.#learn(resource, since, fate);
+      for (const address of addresses) {
+        if (refused.has(address)) continue;
+        const agent = this.#at(address);
+        const worked = await agent.work(method, request, resource, fate, !configured || addresses.length > 1);
+        if (!worked.failed) this.#choice.prefer(resource, address);
+        if (!worked.failed || !worked.refused) return {...worked, agent};
+        refused.set(address, worked.refused);
+      }
+      if (since === -Infinity) {  // A new lookup may name other agents.
+        since = started;
+        continue;
+      }
+      const ranked = addresses.flatMap((address) => refused.get(address) ?? []);
+      if (missing) ranked.push({refusal: refusalOf(missing) ?? Refusal.UnknownResource, failure: missing});
+      const {refusal, failure} = ranked.sort((a, b) => b.refusal - a.refusal)[0] as Refused;
+      giveUp ??= new Deadline(Math.min(this.retryForMs, fate.deadline.left + DEADLINE_SLACK_MS));
+      const pause = backoff.next(failure.retryDelayMs);
+      if (!isTransient(refusal) || pause >= giveUp.left) {
+        const message = ranked.map((one) => one.failure.message).join('; ');
+        return {failed: readFailure({...failure, message}, false, 0, {gtrid: fate.gtrid, resource})};
+      }
+      await sleep(pause, fate.signal);
+      since = performance.now() - LOOKUP_INTERVAL_MS;
+      for (const [address, one] of refused) if (one.refusal !== Refusal.UnknownResource) refused.delete(address);
+    }
+  }
+
+  close(): void {
+    this.directory.close();
+    for (const {channel} of this.#byAddress.values()) channel.close();
+  }
+
+  async #learn(resource: string, since: number, fate: Fate): Promise<Candidates> {
+    await this.directory.update(since, fate);
+    const {addresses, missing} = this.directory.find(resource);
+    return {addresses: this.#choice.learn(resource, addresses), missing};
+  }
+
+  #at(address: string): Agent {
+    const agent = this.#byAddress.get(address) ?? new Agent(new Channel(address, this.tls), this.retryForMs, () => {
+      this.#choice.avoid(address);
+      this.directory.expire();
+    });
+    this.#byAddress.set(address, agent);
+    return agent;
+  }
+}

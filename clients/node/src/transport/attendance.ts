@@ -1,0 +1,141 @@
+// Lets the coordinator notice when this process dies, so that what it has not committed is rolled back after seconds:
+// a call that stays open there. It has a connection of its own, since one of gRPC's would keep the process alive.
+import {randomInt} from 'node:crypto';
+import {connect, type ClientHttp2Session, type IncomingHttpHeaders} from 'node:http2';
+import {connect as connectTo} from 'node:net';
+import {unescape} from 'node:querystring';
+import {connect as connectTls} from 'node:tls';
+import {status} from '@grpc/grpc-js';
+import {Attend} from '../generated/messages.js';
+import {warn} from '../values/warnings.js';
+import {hostOf, socketOptions, type TlsOptions} from './tls.js';
+
+const AGAIN_AFTER_MS = 1000;
+// A host that froze says nothing, not even that the connection broke.
+const ASKED_EVERY_MS = 1500;
+// Nodes that may lead; a dead one is asked until others have taken its place here.
+const PLACES_MAX = 8;
+
+const UNIX = 'unix:';
+
+function dial(endpoint: string, tls: TlsOptions | undefined): ClientHttp2Session {
+  if (endpoint.startsWith(UNIX)) {
+    return connect('http://localhost', {createConnection: () => connectTo(endpoint.slice(UNIX.length))});
+  }
+  if (!tls) return connect(`http://${endpoint}`);
+  // Given the TLS options themselves, http2 of Node.js 18 replaces an empty server name with the IP address.
+  return connect(`https://${endpoint}`, {createConnection: ({port}) => connectTls(
+    {...socketOptions(endpoint, tls), host: hostOf(endpoint), port: Number(port || 443), ALPNProtocols: ['h2']})});
+}
+
+// gRPC puts five bytes before a message: not compressed, and its length.
+function framed(message: Buffer): Buffer {
+  const head = Buffer.alloc(5);
+  head.writeUInt32BE(message.length, 1);
+  return Buffer.concat([head, message]);
+}
+
+// At one coordinator.
+class Place {
+  #session: ClientHttp2Session | undefined;
+  #again: NodeJS.Timeout | undefined;
+  #attends = false;
+  #warned = false;
+  /** The coordinator is older than this call. */
+  useless = false;
+
+  constructor(readonly endpoint: string, readonly client: number, readonly tls: TlsOptions | undefined) {}
+
+  attend(): void {
+    if (this.#attends || this.useless) return;
+    this.#attends = true;
+    this.#call();
+  }
+
+  stop(): void {
+    this.#attends = false;
+    clearTimeout(this.#again);
+    const session = this.#session;
+    this.#session = undefined;
+    session?.destroy();
+  }
+
+  #call(): void {
+    const session = dial(this.endpoint, this.tls);
+    this.#session = session;
+    session.on('error', () => { /* The call ends with it. */ });
+    session.unref();
+    let answered: IncomingHttpHeaders = {};
+    const call = session.request({':method': 'POST', ':path': Attend.path, 'content-type': 'application/grpc',
+      te: 'trailers'});
+    const hear = (headers: IncomingHttpHeaders): void => { answered = {...answered, ...headers}; };
+    call.on('response', hear).on('trailers', hear).on('error', () => { /* 'close' follows. */ });
+    let silent = false;
+    const giveUp = (): void => { if (silent || session.connecting) session.destroy(); };
+    const asking = setInterval(() => {
+      // If this process was busy, the answer has come meanwhile and is read first.
+      if (silent || session.connecting) setImmediate(giveUp);
+      else silent = session.ping(() => { silent = false; });
+    }, ASKED_EVERY_MS).unref();
+    call.on('close', () => {
+      clearInterval(asking);
+      session.destroy();
+      if (session === this.#session) this.#ended(answered);
+    });
+    call.resume();
+    call.end(framed(Attend.request.encode({client: this.client})));
+  }
+
+  #ended({'grpc-status': code, 'grpc-message': message = 'access denied'}: IncomingHttpHeaders): void {
+    this.#session = undefined;
+    if (code === String(status.PERMISSION_DENIED) && !this.#warned) {
+      this.#warned = true;
+      warn(`Attend at coordinator ${this.endpoint}: ${unescape(String(message))}`);
+    }
+    if (code === undefined) {
+      this.#again = setTimeout(() => { this.#call(); }, AGAIN_AFTER_MS).unref();
+    } else {
+      this.#attends = false;  // Denied, or not the leader: wait for the next Begin.
+      this.useless = code === String(status.UNIMPLEMENTED);
+    }
+  }
+}
+
+// Clients that attend: they say goodbye when the process has nothing left to do.
+const attending = new Set<Attendance>();
+const leaveAll = (): void => { for (const one of attending) void one.leave(); };
+
+/** Several coordinators lead where there are several groups of them. */
+export class Attendance {
+  /** Goes with each Begin. */
+  readonly client = randomInt(1, 2 ** 48 - 1);
+  readonly #places = new Map<string, Place>();  // By endpoint, the one that was used last at the end.
+
+  /** `goodbye` tells the coordinators that this client leaves its transactions to others. `flush` precedes it. */
+  constructor(readonly tls: TlsOptions | undefined, readonly goodbye: (client: number) => Promise<unknown>,
+    readonly flush: () => Promise<unknown>) {}
+
+  /** A transaction was begun there. */
+  attend(endpoint: string): void {
+    const place = this.#places.get(endpoint) ?? new Place(endpoint, this.client, this.tls);
+    this.#places.delete(endpoint);
+    this.#places.set(endpoint, place);
+    for (const [oldest, one] of this.#places) {
+      if (this.#places.size <= PLACES_MAX) break;
+      one.stop();
+      this.#places.delete(oldest);
+    }
+    if (attending.size === 0) process.on('beforeExit', leaveAll);
+    attending.add(this);
+    place.attend();
+  }
+
+  async leave(): Promise<void> {
+    if (!attending.delete(this)) return;
+    if (attending.size === 0) process.off('beforeExit', leaveAll);
+    await this.flush();
+    if (![...this.#places.values()].every((one) => one.useless)) await this.goodbye(this.client);
+    for (const one of this.#places.values()) one.stop();
+    this.#places.clear();
+  }
+}

@@ -1,0 +1,62 @@
+// The TLS settings of connections to coordinators and agents.
+import {isIP} from 'node:net';
+import {checkServerIdentity, type ConnectionOptions} from 'node:tls';
+import {credentials, type ChannelCredentials, type ChannelOptions} from '@grpc/grpc-js';
+import {invalid} from '../values/errors.js';
+import {checkOptions} from '../values/options.js';
+import {patch} from '../values/patch.js';
+
+/** PEM text, or the bytes of a PEM file: `ca: readFileSync('ca.pem')`. */
+export interface TlsOptions {
+  /** The CA certificates that verify the server. */
+  ca: string | Uint8Array;
+  /** The client's certificate and private key. */
+  cert?: string | Uint8Array;
+  key?: string | Uint8Array;
+  /** The name to verify in the server's certificate. Default: the host of its address. */
+  servername?: string;
+}
+
+const bytesOf = (pem: string | Uint8Array | undefined): Buffer | undefined =>
+  pem === undefined ? pem : Buffer.from(pem);
+
+/** The host of `host:port`, without the brackets of an IPv6 address. */
+export const hostOf = (endpoint: string): string => endpoint.replace(/^\[|\]?:\d+$/g, '');
+
+export function checkTls(tls: TlsOptions | undefined): void {
+  if (!tls) return;
+  checkOptions('tls', tls, {ca: 'any', cert: 'any', key: 'any', servername: 'string'});
+  for (const name of ['ca', 'cert', 'key'] as const) {
+    if (bytesOf(tls[name])?.includes('-----BEGIN ') ?? name !== 'ca') continue;
+    throw invalid(`tls.${name} is not PEM text: pass the content of the file, such as readFileSync('${name}.pem')`);
+  }
+  if (!tls.cert !== !tls.key) throw invalid(`tls.${tls.cert ? 'key' : 'cert'} is missing: pass both or neither`);
+}
+
+/** For Node's own TLS sockets. SNI must not carry an IP address. */
+export function socketOptions(endpoint: string, tls: TlsOptions): ConnectionOptions {
+  const name = tls.servername || hostOf(endpoint);
+  return {
+    ca: bytesOf(tls.ca), cert: bytesOf(tls.cert), key: bytesOf(tls.key), servername: isIP(name) ? '' : name,
+    checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
+  };
+}
+
+// gRPC has no option to omit SNI, and a made-up name makes the server log an error. If these internals differ, only
+// Node's warning DEP0123 remains.
+function omitAddressFromSni(secure: ChannelCredentials): void {
+  patch(secure, '_createSecureConnector', (original, args) => {
+    const connector = original(...args) as {connectionOptions?: ConnectionOptions};
+    const {connectionOptions: options} = connector;
+    if (options?.servername && isIP(options.servername)) options.servername = '';
+    return connector;
+  });
+}
+
+/** For a gRPC channel. A Unix socket uses no TLS. */
+export function channelSecurity(endpoint: string, tls: TlsOptions | undefined): [ChannelCredentials, ChannelOptions] {
+  if (!tls || endpoint.startsWith('unix:')) return [credentials.createInsecure(), {}];
+  const secure = credentials.createSsl(bytesOf(tls.ca), bytesOf(tls.key), bytesOf(tls.cert));
+  omitAddressFromSni(secure);
+  return [secure, tls.servername ? {'grpc.ssl_target_name_override': tls.servername} : {}];
+}

@@ -1,0 +1,73 @@
+// What a failed piece of work means for its transaction: whether the caller may go on, or can only roll
+// back.
+import {status} from '@grpc/grpc-js';
+import type {AbortCause, BranchRefusal, StatementError as StatementErrorMessage} from '../generated/messages.js';
+import {AssentError, StatementError, type ErrorCode} from '../values/errors.js';
+import {causePasses} from '../values/outcome.js';
+import {deniedWork, isDenied, type Failure} from './failure.js';
+
+export interface WorkFailure {
+  readonly error: AssentError;
+  /** Set: the transaction can only roll back, and a commit will name this. */
+  readonly dooms?: AbortCause;
+}
+
+/** Where it happened, for the error. */
+export interface Place {
+  readonly gtrid: string;
+  readonly resource: string;
+}
+
+/** Of a call that was not answered with success in the end. `unclear`: some try may have had its effect,
+ * so nothing short of an answer is harmless. */
+export function readFailure(failure: Failure, unclear: boolean, retriedMs: number, place: Place): WorkFailure {
+  const harmless = (code: ErrorCode): WorkFailure => {
+    const retryable = code === 'UNAVAILABLE' || (code === 'LIMIT' && failure.code === status.RESOURCE_EXHAUSTED);
+    return {error: new AssentError(code, failure.message, {...place, retryable})};
+  };
+  const doomed = (dooms: AbortCause, code: ErrorCode, why = ''): WorkFailure =>
+    ({dooms, error: new AssentError(code, failure.message + why, {...place, retryable: true})});
+  if (isDenied(failure)) return {dooms: 'BRANCH_VOTED_NO', error: deniedWork(failure, place)};
+  if (unclear || !failure.clear) {
+    return doomed('AGENT_UNREACHABLE', 'UNAVAILABLE',
+      ` (no definite reply within ${retriedMs} ms; the request may or may not have been executed)`);
+  }
+  switch (failure.code) {
+    // The doors promise that nothing was done.
+    case status.INVALID_ARGUMENT:
+      return harmless(failure.reason === 'LIMIT' ? 'LIMIT' : 'INVALID_ARGUMENT');
+    case status.RESOURCE_EXHAUSTED:
+      return harmless('LIMIT');
+    case status.UNAVAILABLE:
+      return harmless('UNAVAILABLE');
+    case status.NOT_FOUND:
+      if (failure.reason === 'UNKNOWN_RESOURCE') return harmless('UNKNOWN_RESOURCE');
+      return doomed('BRANCH_LOST', 'NOT_ACTIVE');
+    case status.FAILED_PRECONDITION:
+      // Without a reason, the resource cannot provide the protocol or the isolation.
+      if (failure.reason !== 'UNSPECIFIED') return doomed('BRANCH_LOST', 'NOT_ACTIVE');
+      return {...harmless('NOT_ACTIVE'), dooms: 'BRANCH_LOST'};
+    case status.ABORTED:
+      return doomed('BRANCH_VOTED_NO', 'UNAVAILABLE');
+    default:
+      return doomed('BRANCH_LOST', 'NOT_ACTIVE');
+  }
+}
+
+// Without the agent's own frame, since the error says the same: "statement of GID on bank_pg: ERROR:  ... (23505)".
+const plain = (message: string, code: string): string => {
+  const inner = message.replace(/^statement (?:of assent:\S+?(?: on \w+)?|failed): (?:ERROR: +)?/, '');
+  return code && inner.endsWith(` (${code})`) ? inner.slice(0, -code.length - 3) : inner;
+};
+
+/** Of a statement that a database refused, or of a branch that votes no. */
+export function readRefusal(refusal: StatementErrorMessage | BranchRefusal, place: Place): WorkFailure {
+  const {cause, databaseCode, message} = refusal;
+  const statement = 'branchDoomed' in refusal;
+  const dooms = !statement || refusal.branchDoomed;
+  const said = [cause, databaseCode].filter(Boolean).join(' ');
+  const error = new StatementError(
+    `${place.resource}${statement ? '' : ' failed to prepare'}: ${said}: ${plain(message, databaseCode)}`,
+    {...place, branchCause: cause, databaseCode, retryable: causePasses(cause)});
+  return dooms ? {error, dooms: 'BRANCH_VOTED_NO'} : {error};
+}

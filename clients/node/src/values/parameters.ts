@@ -1,0 +1,102 @@
+// Parameters of statements: JavaScript's values as the protocol has them. They travel beside the SQL
+// and never become a part of it.
+import type {Value} from '../generated/messages.js';
+import type {Draft} from '../wire/codec.js';
+import {writeDate, type DateForm} from './dates.js';
+import {Decimal} from './decimal.js';
+import {invalid} from './errors.js';
+
+/** A statement parameter: null, true, 7, 12.5, 7n, 'text', bytes, a Date, a decimal (also from decimal.js, big.js or
+ * bignumber.js), a plain object for a JSON column, or on PostgreSQL an array. */
+export type Parameter = null | boolean | number | bigint | string | Uint8Array | Date | Decimal |
+  {toFixed(): string} | readonly unknown[] | object;
+
+/** What the form of a parameter depends on. */
+export interface ParameterForm {
+  readonly postgres: boolean;
+  readonly dates: DateForm;
+}
+
+const INT64_MAX = 2n ** 63n - 1n;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
+/** Whether some parameter is written in another way on PostgreSQL than on MariaDB and MySQL. */
+export const needKind = (parameters: readonly unknown[]): boolean =>
+  parameters.some((value) => value instanceof Date || Array.isArray(value));
+
+export const toValues = (parameters: readonly unknown[], form: ParameterForm): Draft<Value>[] =>
+  parameters.map((value, index) => toValue(value, `parameter ${index + 1}`, form));
+
+const isPlainObject = (value: object): boolean => {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === null || prototype === Object.prototype;
+};
+
+// `name` begins the message of an error.
+function toValue(value: unknown, name: string, form: ParameterForm): Draft<Value> {
+  switch (typeof value) {
+    case 'boolean': return {boolean: value};
+    case 'bigint': return value <= INT64_MAX && value >= -INT64_MAX - 1n ? {integer: value} : exact(String(value));
+    case 'number': return fromNumber(value, name);
+    case 'string':
+      if (LONE_SURROGATE.test(value)) {
+        throw invalid(`${name} contains a lone surrogate, which is invalid in UTF-8: ` +
+          'split strings between code points, or pass bytes');
+      }
+      return {text: value};
+    case 'object': return value === null ? {} : fromObject(value, name, form);
+    case 'undefined':
+      throw invalid(`${name} is undefined: pass null for NULL`);
+    default:
+      throw invalid(`${name} is a ${typeof value}, which no database can store`);
+  }
+}
+
+const exact = (digits: string): Draft<Value> => ({text: digits, decimal: true});
+
+function fromNumber(value: number, name: string): Draft<Value> {
+  if (Number.isSafeInteger(value)) return {integer: value};
+  if (Number.isInteger(value) && Math.abs(value) < 2 ** 63) {
+    throw invalid(`${name} is ${value}, which exceeds the safe integer range: pass a bigint, ` +
+      `such as BigInt('${BigInt(value)}')`);
+  }
+  // Exactly the digits that people see; else MariaDB and MySQL would compute with floating point.
+  const digits = String(value);
+  return /^-?[\d.]+$/.test(digits) ? exact(digits) : {real: value};
+}
+
+function fromObject(value: object, name: string, form: ParameterForm): Draft<Value> {
+  if (value instanceof Uint8Array) return {blob: value as Buffer};
+  if (value instanceof Date) {
+    if (Number.isNaN(value.getTime())) throw invalid(`${name} is an invalid Date`);
+    return {text: writeDate(value, form.dates, form.postgres)};
+  }
+  if (value instanceof Decimal) return exact(value.digits);
+  if ('toFixed' in value) return exact((value as {toFixed(): string}).toFixed());
+  if (Array.isArray(value)) {
+    if (form.postgres) return {text: toArrayText(value, name, form)};
+    throw invalid(`${name} is an array, which MariaDB and MySQL do not support: write one ? for each element, ` +
+      'or pass JSON.stringify(value) for a JSON column');
+  }
+  if (!isPlainObject(value)) {
+    throw invalid(`${name} is a ${value.constructor.name}, which no database can store: pass its text, ` +
+      'its bytes or a plain object');
+  }
+  try {
+    return {text: JSON.stringify(value)};
+  } catch (error) {
+    throw invalid(`${name} can't be written as JSON: ${error instanceof Error ? error.message : ''}`);
+  }
+}
+
+// PostgreSQL's own form of an array: {"a","b",NULL}.
+function toArrayText(array: readonly unknown[], name: string, form: ParameterForm): string {
+  const items = array.map((item, index) => {
+    if (Array.isArray(item)) return toArrayText(item, name, form);
+    const value = toValue(item, `${name}[${index}]`, form);
+    const text = value.blob ? `\\x${Buffer.from(value.blob).toString('hex')}` :
+      value.text ?? value.boolean ?? value.integer ?? value.real;
+    return text === undefined ? 'NULL' : `"${String(text).replace(/["\\]/g, '\\$&')}"`;
+  });
+  return `{${items.join(',')}}`;
+}
