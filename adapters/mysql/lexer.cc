@@ -68,7 +68,7 @@ size_t Lexer::LengthOfQuoted() const {
   const char quote = rest_[0];
   size_t at = 1;
   while (at < rest_.size()) {
-    if (rest_[at] == '\\' && quote != '`') {
+    if (backslash_escapes_ && rest_[at] == '\\' && quote != '`') {
       at += 2;
     } else if (rest_[at] != quote) {
       ++at;
@@ -78,7 +78,7 @@ size_t Lexer::LengthOfQuoted() const {
       return at + 1;
     }
   }
-  return rest_.size();
+  return std::string_view::npos;
 }
 
 Token Lexer::Next() {
@@ -96,6 +96,7 @@ Token Lexer::Next() {
   } else if (c == '\'' || c == '"' || c == '`') {
     token.kind = c == '`' ? Token::Kind::kName : Token::Kind::kText;
     length = LengthOfQuoted();
+    token.unterminated = length == std::string_view::npos;
   } else if (c == '?') {
     token.kind = Token::Kind::kPlaceholder;
   } else {
@@ -107,7 +108,7 @@ Token Lexer::Next() {
     }
   }
   token.text = rest_.substr(0, length);
-  rest_.remove_prefix(length);
+  rest_.remove_prefix(token.text.size());
   return token;
 }
 

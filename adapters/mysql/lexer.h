@@ -21,6 +21,7 @@ struct Token {
   };
   Kind kind = Kind::kEnd;
   std::string_view text;
+  bool unterminated = false;  // The closing quote is missing.
 
   bool Is(std::string_view sign) const { return kind == Kind::kSign && text == sign; }
   // Whether it is this keyword, which is given in upper case.
@@ -31,7 +32,8 @@ std::string UpperCase(std::string_view text);
 
 class Lexer {
  public:
-  explicit Lexer(std::string_view sql) : rest_(sql) {}
+  explicit Lexer(std::string_view sql, bool backslash_escapes = true)
+      : rest_(sql), backslash_escapes_(backslash_escapes) {}
   Token Next();
   // What has not been read.
   std::string_view rest() const { return rest_; }
@@ -39,9 +41,10 @@ class Lexer {
  private:
   void SkipBlank();
   size_t LengthOfNumber() const;
-  size_t LengthOfQuoted() const;
+  size_t LengthOfQuoted() const;  // npos if the closing quote is missing.
 
   std::string_view rest_;
+  bool backslash_escapes_;
   bool in_executable_comment_ = false;
 };
 

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cctype>
 #include <initializer_list>
+#include <utility>
 #include <vector>
 
+#include "adapters/common/backslash_modes.h"
 #include "adapters/common/text.h"
 #include "adapters/mysql/lexer.h"
 
@@ -69,6 +71,26 @@ std::optional<Refusal> ScreenSet(std::string_view sql) {
     if (auto refusal = ScreenAssignment(UpperCase(lexer.Next().text), &lexer)) return refusal;
   }
   return std::nullopt;
+}
+
+// Refuses the statement if `matches` returns true for one of its tokens. Each backslash mode gets a
+// fresh copy of `matches`.
+template <typename Matches>
+std::optional<Refusal> ScreenTokens(std::string_view sql, std::string_view why, Matches matches) {
+  const auto scan_in = [&](bool backslash_escapes) {
+    SqlScan scan;
+    Matches matches_next = matches;
+    Lexer lexer(sql, backslash_escapes);
+    for (Token token = lexer.Next(); token.kind != Token::Kind::kEnd; token = lexer.Next()) {
+      if (matches_next(token)) scan.refusal = why;
+      // MariaDB reads \N as NULL.
+      if (token.unterminated || (token.Is("\\") && !lexer.rest().starts_with('N')))
+        scan.malformed = true;
+    }
+    return scan;
+  };
+  if (RefusalInEitherMode(sql, scan_in).empty()) return std::nullopt;
+  return Refusal{.why = std::string(why)};
 }
 
 }  // namespace
@@ -142,29 +164,25 @@ std::optional<Refusal> ScreenReader(std::string_view sql) {
 }
 
 std::optional<Refusal> ScreenSnapshot(std::string_view sql) {
-  Lexer lexer(sql);
-  for (Token before, token = lexer.Next(); token.kind != Token::Kind::kEnd;
-       before = token, token = lexer.Next()) {
-    if ((before.IsWord("FOR") && (token.IsWord("SHARE") || token.IsWord("UPDATE"))) ||
-        (before.IsWord("LOCK") && token.IsWord("IN"))) {
-      return Refusal{.why = "a locking read would bypass the snapshot: remove the locking clause"};
-    }
-  }
+  const auto locks = [last = Token()](const Token& token) mutable {
+    const Token before = std::exchange(last, token);
+    return (before.IsWord("FOR") && (token.IsWord("SHARE") || token.IsWord("UPDATE"))) ||
+           (before.IsWord("LOCK") && token.IsWord("IN"));
+  };
+  constexpr std::string_view kWhy =
+      "a locking read would bypass the snapshot: remove the locking clause";
+  if (auto refusal = ScreenTokens(sql, kWhy, locks)) return refusal;
   return ScreenReader(sql);
 }
 
 std::optional<Refusal> ScreenFullText(std::string_view sql) {
-  Lexer lexer(sql);
-  bool match = false;
-  for (Token token = lexer.Next(); token.kind != Token::Kind::kEnd; token = lexer.Next()) {
+  constexpr std::string_view kWhy =
+      "a full-text search is not isolated: search outside this transaction, "
+      "then read the rows by key";
+  return ScreenTokens(sql, kWhy, [match = false](const Token& token) mutable {
     match = match || token.IsWord("MATCH");
-    if (match && token.IsWord("AGAINST")) {
-      return Refusal{.why =
-                         "a full-text search is not isolated: search outside this transaction, "
-                         "then read the rows by key"};
-    }
-  }
-  return std::nullopt;
+    return match && token.IsWord("AGAINST");
+  });
 }
 
 }  // namespace assent::adapters::mysql

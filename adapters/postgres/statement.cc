@@ -4,6 +4,7 @@
 #include <cctype>
 #include <utility>
 
+#include "adapters/common/backslash_modes.h"
 #include "adapters/common/text.h"
 
 namespace assent::adapters::postgres {
@@ -50,27 +51,91 @@ bool HasWord(std::string_view text, std::string_view word) {
   return false;
 }
 
-// The position after the string or identifier whose opening quote is at `at`.
-size_t SkipQuoted(std::string_view sql, size_t at, bool backslashes) {
+struct SqlToken {
+  enum class Kind { kWord, kString, kDollarString, kOther, kMalformed };
+  Kind kind = Kind::kOther;
+  std::string text;  // A word in lower case, or the value of a string.
+  size_t end = 0;
+};
+
+// The string or identifier whose opening quote is at `at`. Numeric escapes are not decoded.
+SqlToken QuotedToken(std::string_view sql, size_t at, bool backslashes) {
   const char quote = sql[at];
+  std::string text;
   while (++at < sql.size()) {
-    if (backslashes && sql[at] == '\\') {
-      ++at;
-    } else if (sql[at] == quote && (++at == sql.size() || sql[at] != quote)) {
-      return at;
+    if (backslashes && sql[at] == '\\' && at + 1 < sql.size()) {
+      const size_t control = std::string_view("nrtf").find(sql[++at]);
+      text += control == sql.npos ? sql[at] : "\n\r\t\f"[control];
+    } else if (sql[at] != quote || (++at < sql.size() && sql[at] == quote)) {
+      text += sql[at];
+    } else if (quote == '"') {
+      return {SqlToken::Kind::kWord, std::move(text), at};
+    } else {
+      // A string continues if a line break separates it from the next one.
+      const size_t next = std::min(sql.find_first_not_of(" \t\r\n", at), sql.size());
+      const bool line_break = sql.substr(at, next - at).find_first_of("\r\n") != sql.npos;
+      if (!line_break || !sql.substr(next).starts_with(quote))
+        return {SqlToken::Kind::kString, std::move(text), at};
+      at = next;
     }
   }
-  return sql.size();
+  return {SqlToken::Kind::kMalformed, "", sql.size()};
 }
 
-// The same for a '$', which may also begin a parameter or continue an identifier.
-size_t SkipDollarQuoted(std::string_view sql, size_t at) {
+// The dollar-quoted string or the parameter at `at`.
+SqlToken DollarToken(std::string_view sql, size_t at) {
   size_t end = at + 1;
-  while (end < sql.size() && IsWordByte(sql[end])) ++end;
-  if (end == sql.size() || sql[end] != '$' || (at > 0 && IsWordByte(sql[at - 1]))) return end;
-  const std::string_view tag = sql.substr(at, end + 1 - at);
-  const size_t close = sql.find(tag, end + 1);
-  return close == sql.npos ? sql.size() : close + tag.size();
+  while (end < sql.size() && sql[end] != '$' && IsNameByte(sql[end])) ++end;
+  if (end == sql.size() || sql[end] != '$') return {SqlToken::Kind::kOther, "", end};
+  const std::string_view tag = sql.substr(at, ++end - at);
+  const size_t close = sql.find(tag, end);
+  if (close == sql.npos) return {SqlToken::Kind::kMalformed, "", sql.size()};
+  return {SqlToken::Kind::kDollarString, std::string(sql.substr(end, close - end)),
+          close + tag.size()};
+}
+
+SqlToken TokenAt(std::string_view sql, size_t at, bool backslashes) {
+  const char first = sql[at];
+  if (first == '$') return DollarToken(sql, at);
+  if (first == '\'' || first == '"') return QuotedToken(sql, at, backslashes && first == '\'');
+  if (IsOneOf(sql.substr(at, 2), {"E'", "e'"})) return QuotedToken(sql, at + 1, true);
+  if (first == '\\') return {SqlToken::Kind::kMalformed, "", at + 1};
+  if (!IsNameByte(first)) return {SqlToken::Kind::kOther, "", at + 1};
+  size_t end = at;
+  while (end < sql.size() && IsNameByte(sql[end])) ++end;
+  return {SqlToken::Kind::kWord, AsciiLowercase(sql.substr(at, end - at)), end};
+}
+
+// The string of DO is code. So may be a dollar-quoted string within it, as an argument of EXECUTE.
+SqlScan ScanForUntrackedReads(std::string_view sql, bool backslashes, int depth) {
+  constexpr int kDepthMax = 8;
+  if (depth > kDepthMax) return {.refusal = "the strings in this DO block are nested too deeply"};
+  const bool block = FirstWord(sql) == "DO";
+  SqlScan scan;
+  bool on_conflict = false;
+  std::string before;
+  for (size_t at = SkipToWord(sql, 0); at < sql.size();) {
+    SqlToken token = TokenAt(sql, at, backslashes);
+    at = SkipToWord(sql, token.end);
+    scan.malformed = scan.malformed || token.kind == SqlToken::Kind::kMalformed;
+    const bool code = (token.kind == SqlToken::Kind::kString && block) ||
+                      (token.kind == SqlToken::Kind::kDollarString && (block || depth > 0));
+    if (code && scan.refusal.empty())
+      scan.refusal = ScanForUntrackedReads(token.text, backslashes, depth + 1).refusal;
+    std::string word = token.kind == SqlToken::Kind::kWord ? std::move(token.text) : "";
+    on_conflict = on_conflict || (before == "on" && word == "conflict");
+    if (on_conflict && before == "do" && word == "nothing") {
+      scan.refusal =
+          "ON CONFLICT DO NOTHING is not serializable, because it does not lock the existing row: "
+          "use ON CONFLICT (key) DO UPDATE SET key = EXCLUDED.key WHERE false";
+    }
+    const bool called = sql.substr(token.end, at - token.end).find('(') != sql.npos;
+    if (called && IsOneOf(word, {"lo_get", "lo_open", "lo_export"}))
+      scan.refusal =
+          "reading a large object is not serializable: use a bytea column, or a snapshot";
+    before = std::move(word);
+  }
+  return scan;
 }
 
 }  // namespace
@@ -114,31 +179,8 @@ std::string WhyRefused(std::string_view sql) {
 }
 
 std::string WhyNotSerializable(std::string_view sql) {
-  const bool block = FirstWord(sql) == "DO";  // Its dollar-quoted text is code.
-  bool on_conflict = false;
-  std::string before;
-  for (size_t at = SkipToWord(sql, 0); at < sql.size(); at = SkipToWord(sql, at)) {
-    const size_t begin = at;
-    while (at < sql.size() && IsWordByte(sql[at])) ++at;
-    std::string word = AsciiLowercase(sql.substr(begin, at - begin));
-    if (word.empty() && sql[at] == '$' && !block) {
-      at = SkipDollarQuoted(sql, at);
-    } else if (word.empty()) {
-      const bool quoted = sql[at] == '\'' || sql[at] == '"';
-      at = quoted ? SkipQuoted(sql, at, before == "e" && sql[at] == '\'') : at + 1;
-    }
-    on_conflict = on_conflict || (before == "on" && word == "conflict");
-    if (on_conflict && before == "do" && word == "nothing") {
-      return "ON CONFLICT DO NOTHING is not serializable, because it does not lock the existing "
-             "row: "
-             "use ON CONFLICT (key) DO UPDATE SET key = EXCLUDED.key WHERE false";
-    }
-    const bool called = sql.substr(at, SkipToWord(sql, at) - at).find('(') != sql.npos;
-    if (called && (word == "lo_get" || word == "lo_open" || word == "lo_export"))
-      return "reading a large object is not serializable: use a bytea column, or a snapshot";
-    before = std::move(word);
-  }
-  return "";
+  return std::string(RefusalInEitherMode(
+      sql, [sql](bool backslashes) { return ScanForUntrackedReads(sql, backslashes, 0); }));
 }
 
 bool MayScanTidRange(std::string_view sql) {
