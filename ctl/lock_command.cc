@@ -97,6 +97,7 @@ class Holder {
     request_.set_name(arguments.name);
     request_.mutable_owner()->set_client(SystemRandom64() >> 11 | 1);
     request_.set_shared(arguments.shared);
+    request_.set_confirms_grant(true);  // With one lock per client, a renewal confirms it.
     request_.set_wait_ms(static_cast<uint32_t>(arguments.wait.count()));
     char host[65] = {};
     (void)gethostname(host, sizeof(host) - 1);

@@ -58,6 +58,7 @@ Result<v1::AcquireLockReply> AcquireLock(Coordinators& coordinators, const std::
   request.set_shared(options.shared);
   request.set_wait_ms(static_cast<uint32_t>(options.wait.count()));
   request.set_label(options.label);
+  request.set_confirms_grant(request.owner().client() != 0);
   v1::AcquireLockReply reply;
   const MonotonicTime give_up_at =
       coordinators.clock().Now() + options.wait + coordinators.options().begin_retry_for;
@@ -78,24 +79,29 @@ Result<std::unique_ptr<HeldLock>> HeldLock::Take(std::shared_ptr<Coordinators> c
   release.mutable_owner()->set_number(coordinators->NextLock());
   MonotonicTime sent = coordinators->clock().Now();
   auto acquired = AcquireLock(*coordinators, name, release.owner(), options);
+  // After a long wait the grant may have expired. A renewal would not show that, because another
+  // lock may have started a new lease.
+  const MonotonicTime wait_until = sent + options.wait;
+  for (bool last = false; acquired.ok() && !last;) {
+    const MonotonicTime now = coordinators->clock().Now();
+    if (now - sent <= milliseconds(acquired->lease_ms()) / 4) break;
+    LockOptions again = options;
+    last = now >= wait_until;
+    again.wait = last ? milliseconds(0) : std::chrono::floor<milliseconds>(wait_until - now);
+    sent = now;
+    acquired = AcquireLock(*coordinators, name, release.owner(), again);
+  }
+  if (acquired.ok() && coordinators->clock().Now() - sent >= milliseconds(acquired->lease_ms())) {
+    acquired = FailedPrecondition("the lease of lock '" + name +
+                                  "' expired before the grant arrived: try again");
+  }
   if (!acquired.ok()) {
     // It may have been granted to us all the same, by a leader whose answer was lost. Of what was
     // refused for the request itself there is nothing to give back.
     if (acquired.status().code() != Code::kInvalidArgument) (void)GiveBack(*coordinators, release);
     return acquired.status();
   }
-  Duration lasts = milliseconds(acquired->lease_ms());
-  // The lease began when the lock was granted. All that is known after a long wait is that this was
-  // later than the call.
-  if (coordinators->clock().Now() - sent > lasts / 4) {
-    sent = coordinators->clock().Now();
-    const auto renewed = coordinators->RenewLease();
-    if (!renewed.ok()) {
-      (void)GiveBack(*coordinators, release);
-      return renewed.status();
-    }
-    lasts = *renewed;
-  }
+  const Duration lasts = milliseconds(acquired->lease_ms());
   const Lease::Number lease = coordinators->lease().Kept(sent, lasts);
   std::unique_ptr<HeldLock> lock(
       new HeldLock(coordinators, std::move(release), acquired->token(), lease));

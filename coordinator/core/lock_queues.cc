@@ -10,6 +10,7 @@ namespace assent::coordinator {
 namespace {
 
 constexpr std::chrono::seconds kRetry{1};
+constexpr std::chrono::seconds kConfirmTimeout{2};
 // A new leader may not have heard of the last renewals at the one before, which can go on answering
 // until it notices that it leads no more.
 constexpr std::chrono::milliseconds kTakeOver{500};
@@ -38,13 +39,14 @@ void LockQueues::Acquire(Call call, Wish wish, MonotonicTime until, MonotonicTim
         const bool abandoned = one.proposed && one.calls.empty();
         return one.waiter.wish.owner == owner && !abandoned;
       });
+  const Asked asked{call, until, wish.confirms_grant ? now : MonotonicTime::max()};
   if (found == queue.waiters.end()) {
-    queue.waiters.push_back({.waiter = {std::move(wish), now, call}, .calls = {{call, until}}});
+    queue.waiters.push_back({.waiter = {std::move(wish), now, call}, .calls = {asked}});
   } else if (found->waiter.wish.shared && !wish.shared) {
     answers_.push_back({.call = call, .result = Result::kShared});
     return;
   } else {
-    found->calls.push_back({call, until});
+    found->calls.push_back(asked);
   }
   due_.insert({{until, call}, name});
   Go(name, &queue);
@@ -157,7 +159,7 @@ void LockQueues::Applied(const std::vector<LockChange>& own, const std::vector<s
     const bool holds = change.owner.client != 0 && !leases_.contains(change.owner.client) &&
                        !IsEnding(change.owner) &&
                        locks_.FindHolder(change.name, change.owner) != nullptr;
-    if (holds) Keep(change.owner.client, now + lease_);
+    if (holds) KeepAfterGrant(change.owner.client, {}, now);
   }
   for (const std::string& name : names) {
     const auto found = queues_.find(name);
@@ -183,7 +185,7 @@ void LockQueues::Settle(const std::string& name, Queue* queue, MonotonicTime now
       it = it->calls.empty() ? queue->waiters.erase(it) : std::next(it);
       continue;
     }
-    if (owner.client != 0) Keep(owner.client, now + lease_);
+    if (owner.client != 0) KeepAfterGrant(owner.client, it->calls, now);
     // Whoever asked for it has given up meanwhile.
     if (it->calls.empty() && !it->held) queue->leavers.push_back({.owner = owner, .calls = {}});
     for (const Asked& asked : it->calls) Say(asked, name, Result::kHeld, holder->token);
@@ -328,6 +330,16 @@ void LockQueues::RearmTimeouts(const InQueue& waiter) {
 void LockQueues::HasEnded(const LockOwner& owner) {
   const auto found = ending_.find(owner.client);
   if (found != ending_.end() && --found->second == 0) ending_.erase(found);
+}
+
+// A waiter may have frozen since its call, and must not cost the next one a whole lease.
+void LockQueues::KeepAfterGrant(uint64_t client, const std::vector<Asked>& calls,
+                                MonotonicTime now) {
+  MonotonicTime until = now + std::min<Duration>(lease_, kConfirmTimeout);
+  for (const Asked& asked : calls)
+    until = std::max(until, std::min(asked.lease_from, now) + lease_);
+  const auto lease = leases_.find(client);
+  if (lease == leases_.end() || lease->second < until) Keep(client, until);
 }
 
 void LockQueues::Keep(uint64_t client, MonotonicTime until) {

@@ -49,6 +49,7 @@ class LockQueues {
     LockOwner owner;
     bool shared = false;
     std::string label = {};
+    bool confirms_grant = false;  // As in assent.v1.AcquireLockRequest.
   };
   struct Waiter {
     Wish wish;
@@ -115,6 +116,8 @@ class LockQueues {
   struct Asked {
     Call call = 0;
     MonotonicTime until{};
+    // The latest time from which the caller counts its lease. max(): from the grant.
+    MonotonicTime lease_from = MonotonicTime::max();
   };
   struct InQueue {
     Waiter waiter;
@@ -147,6 +150,7 @@ class LockQueues {
   bool IsBlocked(const Queue& queue, const InQueue& waiter) const;
   void RearmTimeouts(const InQueue& waiter);
   void EraseIfIdle(const std::string& name);
+  void KeepAfterGrant(uint64_t client, const std::vector<Asked>& calls, MonotonicTime now);
   void Keep(uint64_t client, MonotonicTime until);
   // What it holds is its own only until the record that takes it away, which is on its way.
   bool IsEnding(const LockOwner& owner) const { return ending_.contains(owner.client); }

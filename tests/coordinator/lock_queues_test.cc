@@ -311,6 +311,26 @@ TEST_F(Locks, WhoeverHasOneAndAsksAgainDoesNotWaitBehindOthers) {
   EXPECT_EQ(Heard(again)->token, 1u);
 }
 
+TEST_F(Locks, AnUnconfirmedGrantExpiresSoonButNotBeforeItsCallerExpects) {
+  const auto confirming = [this](uint64_t client) {
+    queues_.Acquire(++call_, {.name = "a", .owner = Client(client), .confirms_grant = true},
+                    now_ + seconds(600), now_);
+    Settle();
+  };
+  const auto holds_for = [this](uint64_t client) {
+    const MonotonicTime start = now_;
+    for (; locks_.FindHolder("a", Client(client)) != nullptr; Settle()) Pass(seconds(1));
+    return now_ - start;
+  };
+  for (const uint64_t client : {1, 2, 3}) confirming(client);
+  Acquire("a", Client(4), seconds(600));
+  EXPECT_EQ(holds_for(1), kLease);
+  EXPECT_EQ(holds_for(2), seconds(2));
+  confirming(3);
+  EXPECT_EQ(holds_for(3), kLease);
+  EXPECT_EQ(holds_for(4), kLease) << "an older client counts from the grant";
+}
+
 TEST_F(Locks, AGrantThatTheEndOfTheLeaseOvertakesIsGivenAnew) {
   Acquire("mine", Client(1));
   Acquire("b", Client(2));

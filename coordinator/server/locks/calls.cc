@@ -98,7 +98,8 @@ Result<AcquireLockCall> FromProto(const v1::AcquireLockRequest& request) {
                          .shared = request.shared(),
                          .wait = std::chrono::milliseconds(request.wait_ms()),
                          .label = request.label(),
-                         .token = request.transaction_token()};
+                         .token = request.transaction_token(),
+                         .confirms_grant = request.confirms_grant()};
 }
 
 Result<ReleaseLockCall> FromProto(const v1::ReleaseLockRequest& request) {

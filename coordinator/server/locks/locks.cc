@@ -122,7 +122,8 @@ void Locks::Acquire(AcquireLockCall& call) {
                   {.name = std::move(call.name),
                    .owner = std::move(call.owner),
                    .shared = call.shared,
-                   .label = std::move(call.label)},
+                   .label = std::move(call.label),
+                   .confirms_grant = call.confirms_grant},
                   node_.now() + call.wait, node_.now());
 }
 

@@ -27,6 +27,7 @@ struct AcquireLockCall {
   uint64_t caller = 0;  // See LockCallerGone. 0: the call cannot be cancelled.
   std::string token{};  // Of the transaction.
   access::Permit permit{};
+  bool confirms_grant = false;
 };
 
 struct ReleaseLockAnswer {};
