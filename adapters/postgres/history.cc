@@ -147,11 +147,12 @@ Status HistoryCheck::ProbeAll(const history::Query& query, const ServerFacts& se
   const auto prepared = ColumnAsSet(
       connection_, "SELECT gid FROM pg_prepared_xacts WHERE database = current_database()");
   if (!prepared.ok()) return prepared.status();
-  const auto uncommitted = ColumnAsSet(
-      connection_, "SELECT x FROM unnest('{" + xids +
-                       "}'::xid8[]) x WHERE CASE WHEN x < (SELECT pg_snapshot_xmax("
-                       "pg_current_snapshot())) THEN pg_xact_status(x) = 'aborted' ELSE true END");
-  if (!uncommitted.ok()) return uncommitted.status();
+  const auto statuses = ColumnAsSet(
+      connection_,
+      "SELECT concat(x, ' ', CASE WHEN x < (SELECT pg_snapshot_xmax(pg_current_snapshot()))"
+      " THEN pg_xact_status(x) ELSE 'future' END) FROM unnest('{" +
+          xids + "}'::xid8[]) x");
+  if (!statuses.ok()) return statuses.status();
   for (const history::Probe& probe : query.probes) {
     const auto vote = ParseEvidence(probe.evidence);
     const auto gid = ParseGid(probe.gid);
@@ -162,12 +163,14 @@ Status HistoryCheck::ProbeAll(const history::Query& query, const ServerFacts& se
       presence = Presence::kPrepared;
     } else if (!report->same_database || (vote && vote->identity != server.identity)) {
       continue;
+    } else if (vote && statuses->contains(std::to_string(vote->xid) + " aborted")) {
+      presence = Presence::kRolledBack;
     } else if (inherited || ForkedAfter(server, probe.position)) {
       presence = Presence::kReceived;
       // Its xid is then valid here, although another agent may have voted and committed.
       if (gid.ok()) positions_.Listed(*gid, server.timeline);
     } else if (vote && gid.ok() &&
-               (uncommitted->contains(std::to_string(vote->xid)) ||
+               (statuses->contains(std::to_string(vote->xid) + " future") ||
                 positions_.Has(server, *gid, *vote) == Reached::kNo)) {
       presence = Presence::kMissing;
     }

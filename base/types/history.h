@@ -68,6 +68,7 @@ enum class Presence : uint8_t {
   kPrepared = 1,
   kReceived = 2,  // The server has replicated this position from its predecessor.
   kMissing = 3,
+  kRolledBack = 4,  // Its transaction id is aborted, even if the server has received its PREPARE.
 };
 
 struct Query {

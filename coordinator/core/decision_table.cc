@@ -88,7 +88,7 @@ ApplyAnswer DecisionTable::On(Term term, const QuorumBegin& record) {
   const ApplyAnswer answer = WhyNot(term, record.gtrid, record.client_key);
   if (answer != ApplyAnswer::kAccepted) return answer;
   state_.begun.emplace(record.gtrid, Begun{.begin = record});
-  if (!record.client_key.empty()) begun_keys_.insert(record.client_key);
+  if (!record.client_key.empty()) begun_keys_.emplace(record.client_key, record.gtrid);
   return ApplyAnswer::kAccepted;
 }
 
@@ -271,6 +271,7 @@ ApplyAnswer DecisionTable::On(Term, const Heuristic& record) {
     return ApplyAnswer::kAlreadyDecided;
   }
   known.push_back(record);
+  state_.histories.NoteHeuristic(record.gid);
   return ApplyAnswer::kAccepted;
 }
 
@@ -377,7 +378,7 @@ void DecisionTable::Restore(State state) {
   begun_keys_.clear();
   for (const auto& [gtrid, begun] : state_.begun) {
     const std::string& key = begun.begin.client_key;
-    if (!begun.aborted && !key.empty()) begun_keys_.insert(key);
+    if (!begun.aborted && !key.empty()) begun_keys_.emplace(key, gtrid);
   }
   keys_by_age_.clear();
   for (const auto& [name, key] : state_.keys) keys_by_age_.emplace_back(key.tick, name);

@@ -213,6 +213,7 @@ class DecisionTable {
   // The heuristic outcomes on record that no unfinished commit of this gtrid lists, or null.
   const std::vector<Heuristic>* FindStrays(const Gtrid& gtrid) const;
 
+  const std::map<std::string, Gtrid>& begun_keys() const { return begun_keys_; }
   // Searches only the recent keys.
   const Key* FindKey(const std::string& client_key) const;
   // The committed transaction that a Begin of `service` with this key repeats (scoped_key.h).
@@ -278,7 +279,7 @@ class DecisionTable {
   State state_;
   // The keys of state_, oldest first; made anew by Restore.
   std::deque<std::pair<uint64_t, std::string>> keys_by_age_;
-  std::set<std::string> begun_keys_;  // Of three-phase commits that may still commit.
+  std::map<std::string, Gtrid> begun_keys_;  // Of three-phase commits that may still commit.
 };
 
 }  // namespace assent::coordinator

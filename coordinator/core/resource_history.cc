@@ -117,6 +117,14 @@ void Histories::Add(const Decision& decision) {
   }
 }
 
+void Histories::NoteHeuristic(const Gid& gid) {
+  const auto found = of.find(gid.bqual.resource);
+  if (found == of.end()) return;
+  std::deque<RecentBranch>& recent = found->second.recent;
+  const auto branch = std::ranges::find(recent, gid, &RecentBranch::gid);
+  if (branch != recent.end()) branch->evidence.clear();
+}
+
 bool Histories::Apply(const HistoryChange& change) {
   const ResourceHistory* known = Find(change.resource);
   const bool current = known != nullptr && known->generation.number == change.generation.number;

@@ -120,6 +120,8 @@ struct Histories {
   const ResourceHistory* Find(const std::string& resource) const;
   const Loss* FindLoss(const std::string& resource) const;
   void Add(const Decision& decision);
+  // The end of this branch is reported already, so no later check must report it again.
+  void NoteHeuristic(const Gid& gid);
   // Returns false if the record is outdated.
   bool Apply(const HistoryChange& change);
   void Remove(const std::string& resource);

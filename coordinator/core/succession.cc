@@ -20,6 +20,10 @@ Presence PresenceAt(const history::Report& report, size_t index) {
   return index < report.presence.size() ? report.presence[index] : Presence::kUnknown;
 }
 
+bool IsLost(Presence presence) {
+  return presence == Presence::kMissing || presence == Presence::kRolledBack;
+}
+
 LoggedMark RowOf(const history::Report& report) {
   return report.row ? LoggedMark{*report.row, report.row->number != 0} : LoggedMark{};
 }
@@ -90,7 +94,7 @@ HistoryChange MarkWritten(const ResourceHistory& history, const ServerCheck& che
     const Presence presence = PresenceAt(report, i);
     if (presence == Presence::kPrepared) continue;
     if (presence == Presence::kReceived && history.generation.positions_count) continue;
-    if (presence == Presence::kMissing) {
+    if (IsLost(presence)) {
       change.loss.Add(gtrid, Torn::kLost);
       change.loss.proven = true;
     } else if (!SurvivesRestart(history, number)) {
@@ -147,8 +151,13 @@ std::optional<Torn> Successor::Judge(size_t probe) const {
   if (presence == Presence::kPrepared) {
     return check_.ended[probe] && !IsRestart() ? std::optional(Torn::kRecommitted) : std::nullopt;
   }
-  if (number <= held_.row.branches && !history_.IsLate(number)) return std::nullopt;
-  if (presence == Presence::kMissing) return Torn::kLost;
+  if (number <= held_.row.branches && !history_.IsLate(number)) {
+    // A mark proves only the PREPARE. A branch of an earlier run may be a reported loss.
+    const bool undone = presence == Presence::kRolledBack &&
+                        history_.Branch(number).stamp.run == history_.generation.run;
+    return undone ? std::optional(Torn::kLost) : std::nullopt;
+  }
+  if (IsLost(presence)) return Torn::kLost;
   if (presence == Presence::kReceived && IsNear() && !IsSameServer()) return std::nullopt;
   if (IsRestart() && SurvivesRestart(history_, number)) return std::nullopt;
   return Torn::kUnproven;

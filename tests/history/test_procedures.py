@@ -103,7 +103,7 @@ class PointInTime(Procedure):
         bed.transfer()
         bed.wait_for_finding("commits_lost")
         self.assertEqual(len(bed.differences()), len(later) + 1)
-        self.assertLessEqual(later, set(bed.torn()))  # A mark may cover the unwanted branch.
+        self.assertLessEqual({unwanted, *later}, set(bed.torn()))
         bed.ledger.database.run(*(f"DELETE FROM entries WHERE id = '{entry}'"
                                   for entry in bed.differences()))
         bed.clear()
@@ -121,6 +121,28 @@ class PointInTime(Procedure):
         bed.primary.agent.stop(signal.SIGTERM)
         database.recover_to_before(bed.backup, xid)
         self.finish_recovery(unwanted, later)
+
+    def test_postgresql_branch_that_a_mark_covers(self) -> None:
+        bed = self.install(finish_grace_ms=60_000)
+        database = bed.primary.database
+        assert isinstance(database, PostgresqlDatabase)
+        database.back_up(bed.backup)
+        bed.transfer_and_mark()
+        begun = bed.begin("", branches=[{"resource": "bank",
+                                         "app_held": {"finisher": "FINISHER_APP"}}])
+        steps, work = begun.branches[0].statements, dict(statements("unwanted"))
+        bed.open("", begun, "ledger", work["ledger"])
+        database.run("SET ROLE ordinary", *steps.begin, work["bank"], *steps.prepare)
+        self.assertEqual(bed.commit("", begun), "COMMITTED")
+        bed.expect("a mark covers the prepared branch", lambda: len(database.entries()) <
+                   database.value(f"SELECT SUM(branches) FROM {database.mark_table}"))
+        database.run(steps.commit)
+        bed.node.call("", "ReportFinished", gids=[begun.branches[0].gid])
+        bed.expect("it has ended", lambda: not bed.report("list")["transactions"])
+        xid = database.value("SELECT xmin FROM entries WHERE id = 'unwanted'")
+        bed.primary.agent.stop(signal.SIGTERM)
+        database.recover_to_before(bed.backup, xid)
+        self.finish_recovery(begun.gtrid, set())
 
     def test_mariadb_snapshot(self) -> None:
         self.kind = "mariadb"
