@@ -60,6 +60,26 @@ Vote VoteOf(v1::BranchVote::Vote vote) {
   }
 }
 
+void FillSteps(adapters::BranchSteps from, v1::BranchSteps* to) {
+  to->set_serializable(from.serializable);
+  to->set_tied_to_session(from.tied_to_session);
+  for (std::string& sql : from.commit) to->add_commit(std::move(sql));
+  for (std::string& sql : from.rollback) to->add_rollback(std::move(sql));
+  for (std::string& sql : from.prepare_unmarked) to->add_prepare_unmarked(std::move(sql));
+  for (std::string& sql : from.begin_inside) to->add_begin_inside(std::move(sql));
+  to->set_other_session_token(std::move(from.other_session_token));
+  to->set_marker(std::move(from.marker));
+  to->set_marker_check(std::move(from.marker_check));
+  to->set_ended_token(std::move(from.ended_token));
+  to->set_commit_trap(std::move(from.commit_trap));
+  to->set_trap_token(std::move(from.trap_token));
+  to->set_release_trap(std::move(from.release_trap));
+  to->set_commit_trace(std::move(from.commit_trace));
+  to->set_trace_check(std::move(from.trace_check));
+  to->set_prepare_check_plan(std::move(from.prepare_check_plan));
+  to->set_one_phase_check_plan(std::move(from.one_phase_check_plan));
+}
+
 }  // namespace
 
 void Fill(adapters::BranchStatements from, v1::BranchStatements* to) {
@@ -75,6 +95,7 @@ void Fill(adapters::BranchStatements from, v1::BranchStatements* to) {
   to->set_one_phase_check(std::move(from.one_phase_check));
   to->set_one_phase_commit(std::move(from.one_phase_commit));
   for (std::string& sql : from.tag) to->add_tag(std::move(sql));
+  FillSteps(std::move(from.steps), to->mutable_steps());
 }
 
 void Fill(const AppHeldNews& from, v1::AppHeld* to) {

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "adapters/common/branch_statements.h"
 #include "adapters/common/commit_order.h"
 #include "adapters/common/finishable.h"
 #include "adapters/common/xid.h"
@@ -55,8 +56,12 @@ BranchStatements XaStatements(const Gid& gid) {
 }
 
 // The mark in these errors tells the application that its session is at fault, and not the work.
+std::string OtherSessionToken(const SessionMark& mark) {
+  return Concat({"session ", mark.text, " was reset"});
+}
+
 std::string OtherSession(const SessionMark& mark) {
-  return Concat({"session ", mark.text, " was reset, reconnected or rolled back"});
+  return OtherSessionToken(mark) + ", reconnected or rolled back";
 }
 
 // PREPARE TRANSACTION alone proves little: in a failed transaction it answers as if all were well,
@@ -67,6 +72,7 @@ std::string OtherSession(const SessionMark& mark) {
 // (set_config with NULL returns that default, even if the session has overridden it).
 void PostgresVotesItself(const Gid& gid, const SessionMark& mark, BranchStatements* to) {
   const std::string id = PostgresLiteral(gid);
+  to->steps.other_session_token = OtherSessionToken(mark);
   to->mark = Concat({"SELECT set_config('assent.mark', '", mark.text, "', false)"});
   to->begin.front() += Concat({"; SET LOCAL assent.gid = ", id});
   constexpr std::string_view kTell =
@@ -122,6 +128,7 @@ std::string LaterMariadbEvidence(const std::string& evidence) {
 // Prepares only on the session that was marked, since the branch is tied to it and whoever ends it
 // later has to know it; and not on a server that is the primary no longer.
 void MariadbVotesItself(const Gid& /*gid*/, const SessionMark& mark, BranchStatements* to) {
+  to->steps.other_session_token = OtherSessionToken(mark);
   to->mark = Concat({"SET @assent_mark = '", mark.text, "'"});
   std::string checked = Concat({"BEGIN NOT ATOMIC IF NOT (@assent_mark <=> '", mark.text,
                                 "' AND CONNECTION_ID() = ", mark.connection_id,
@@ -146,6 +153,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .remembers_ended = true,
      .session_id_sql = "SELECT pg_backend_pid()",
      .statements = PostgresStatements,
+     .add_steps = AddPostgresSteps,
      .order_commit = OrderOnPostgres,
      .require_finishable = RequireFinishableOnPostgres,
      .vote_itself = PostgresVotesItself,
@@ -167,6 +175,7 @@ constexpr std::array<Kind, 3> kKinds{{
      // A bare CONNECTION_ID() is answered by ProxySQL itself.
      .session_id_sql = "SELECT CONNECTION_ID() + 0",
      .statements = XaStatements,
+     .add_steps = AddXaSteps,
      .order_commit = OrderOnInnodb,
      .vote_itself = MariadbVotesItself,
      .later_evidence = LaterMariadbEvidence,
@@ -176,6 +185,7 @@ constexpr std::array<Kind, 3> kKinds{{
      .product = "MySQL",
      .session_id_sql = "SELECT CONNECTION_ID() + 0",
      .statements = XaStatements,
+     .add_steps = AddXaSteps,
      .order_commit = OrderOnInnodb,
      .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER CONVERT XID;", gid); }},
 }};

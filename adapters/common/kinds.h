@@ -12,6 +12,27 @@
 
 namespace assent::adapters {
 
+// As assent.v1.BranchSteps.
+struct BranchSteps {
+  bool serializable = false;
+  bool tied_to_session = false;
+  std::vector<std::string> commit;
+  std::vector<std::string> rollback;
+  std::vector<std::string> prepare_unmarked;
+  std::vector<std::string> begin_inside;
+  std::string other_session_token;
+  std::string marker;
+  std::string marker_check;
+  std::string ended_token;
+  std::string commit_trap;
+  std::string trap_token;
+  std::string release_trap;
+  std::string commit_trace;
+  std::string trace_check;
+  std::string prepare_check_plan;
+  std::string one_phase_check_plan;
+};
+
 // The SQL of each step of a branch that an application holds on a session of its own
 // (docs/internals/protocols.md 5); as assent.v1.BranchStatements. Gids hold nothing that needs
 // quoting.
@@ -31,6 +52,7 @@ struct BranchStatements {
   std::string one_phase_check{};
   std::string one_phase_commit{};
   std::vector<std::string> tag{};  // After `begin`.
+  BranchSteps steps{};
 };
 
 // By what the session of an application is known that votes for itself. Nothing in it needs
@@ -59,6 +81,8 @@ struct Kind {
   std::string_view session_id_sql;  // How a session learns what the server calls it.
 
   BranchStatements (*statements)(const Gid& gid) = nullptr;
+  // Derives BranchStatements::steps, after all of the functions below.
+  void (*add_steps)(const Gid& gid, BranchStatements* to) = nullptr;
   // Changes them for a serializable transaction, before any of the functions below.
   void (*order_commit)(const Gid& gid, BranchStatements* to) = nullptr;
   // Makes `prepare` fail before it prepares a branch that an agent with this user and this

@@ -33,6 +33,19 @@ TEST(RecalledVoteTest, WaitsForAPrepareThatIsUnderWay) {
   EXPECT_TRUE(RecalledVote(RuleGid(), &branch, /*restarted=*/false, scan));
 }
 
+TEST(RecalledVoteTest, ARestartedAgentVotesByItsListing) {
+  RecoveryScan scan({});
+  scan.Listed({{RuleGid(1), "evidence"}}, {}, false, [](const Gid&) { return Known{}; });
+  const auto votes_yes = [&](uint64_t seq) {
+    const auto cast = RecalledVote(RuleGid(seq), nullptr, /*restarted=*/true, scan);
+    return cast && cast->vote == Vote::kYes;
+  };
+  EXPECT_TRUE(votes_yes(1));
+  EXPECT_FALSE(votes_yes(2));
+  const ScopedMutant bug(Mutant::kParallelForgetsVote);
+  EXPECT_FALSE(votes_yes(1));
+}
+
 TEST(RollbackProofTest, WithholdsTheReportUntilTheLatestLeaderAnswers) {
   RollbackProof proof;
   EXPECT_FALSE(proof.asked());

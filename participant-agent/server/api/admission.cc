@@ -24,6 +24,11 @@ Status CheckStatements(const google::protobuf::RepeatedPtrField<v1::Statement>& 
   }
   for (const v1::Statement& statement : statements) {
     if (statement.sql().empty()) return InvalidArgument("a statement has no sql");
+    if (statement.has_expect() && statement.keep_on_error()) {
+      return InvalidArgument(
+          "a statement has both expect and keep_on_error: remove one, since a missed expect fails "
+          "the branch");
+    }
     if (statement.sql().size() > kSqlBytesMax) {
       return InvalidArgument("a statement has " + std::to_string(statement.sql().size()) +
                              " bytes of sql: the limit is " + std::to_string(kSqlBytesMax));
@@ -121,6 +126,9 @@ Status CheckStream(const v1::ExecuteRequest& request) {
         "prepare is not supported on a stream: prepare with a later Execute, which may have no "
         "statements");
   }
+  if (request.statements(0).has_expect()) {
+    return InvalidArgument("expect is not supported on a stream: count the rows, or use Execute");
+  }
   return CheckExecute(request);
 }
 
@@ -148,6 +156,24 @@ Status CheckEnlist(const v1::EnlistRequest& request) {
   return Ok();
 }
 
+template <typename Request>
+Work WorkOf(const Request& request) {
+  Work work{.statements = FromProto(request.statements()), .prepare = request.prepare()};
+  std::string bytes;
+  size_t index = 0;
+  for (const v1::Statement& statement : request.statements()) {
+    bytes = std::to_string(work.digest);
+    statement.AppendToString(&bytes);
+    work.digest = std::hash<std::string>()(bytes);
+    if (statement.has_expect()) {
+      work.expected_rows.resize(index);
+      work.expected_rows.emplace_back(statement.expect());
+    }
+    ++index;
+  }
+  return work;
+}
+
 Result<Event> EventOf(OpenCall& call) {
   const auto& request = call.request;
   if (Status status = CheckOpen(request); !status.ok()) return status;
@@ -166,18 +192,17 @@ Result<Event> EventOf(OpenCall& call) {
   if (request.lock_timeout_ms() > 0) {
     asked.start.lock_timeout = std::chrono::milliseconds(request.lock_timeout_ms());
   }
-  asked.work = {.statements = FromProto(request.statements()), .prepare = request.prepare()};
+  asked.work = WorkOf(request);
   return Event(std::move(asked));
 }
 
 Result<Event> EventOf(ExecuteCall& call) {
   const auto& request = call.request;
   if (Status status = CheckExecute(request); !status.ok()) return status;
-  return Event(ExecuteAsked{
-      .gid = *ParseGid(request.gid()),
-      .seq = request.seq(),
-      .work = {.statements = FromProto(request.statements()), .prepare = request.prepare()},
-      .reply = std::move(call.reply)});
+  return Event(ExecuteAsked{.gid = *ParseGid(request.gid()),
+                            .seq = request.seq(),
+                            .work = WorkOf(request),
+                            .reply = std::move(call.reply)});
 }
 
 Result<Event> EventOf(StreamCall& call) {

@@ -30,6 +30,17 @@ adapters::WorkError NoMemory() {
           .detail = std::string(kNoResultMemory)};
 }
 
+std::optional<adapters::WorkError> MissedExpectation(const Work& work, size_t index,
+                                                     const adapters::ResultSet* result) {
+  if (result == nullptr || index >= work.expected_rows.size()) return std::nullopt;
+  const uint64_t rows = result->columns.empty() ? result->rows_affected : result->rows.size();
+  const uint64_t wanted = work.expected_rows[index].value_or(rows);
+  if (rows == wanted) return std::nullopt;
+  return adapters::WorkError{
+      .cause = adapters::Cause::kStatementFailed,
+      .detail = "expected " + std::to_string(wanted) + " row(s), got " + std::to_string(rows)};
+}
+
 // Records the outcome of a failed statement.
 void Failed(const adapters::WorkError& error, bool dooms, WorkDone* done) {
   done->worked.error = StatementError{
@@ -131,7 +142,9 @@ std::optional<adapters::WorkError> SessionThread::Begin(const StartTask& task) {
     // Whether a read-only branch is on the primary at all is known once it has begun.
     const bool read_only = task.options.read_only;
     NoteLent({.session = this, .id = read_only ? "" : session_->SessionId(), .gid = task.gid});
-    session_->Announce(task.work.statements, task.work.prepare);
+    // An announced PREPARE would run before the row counts are checked.
+    if (task.work.expected_rows.empty())
+      session_->Announce(task.work.statements, task.work.prepare);
     auto error = session_->Start(task.gid, task.options);
     if (!error.has_value()) {
       if (read_only) NoteLent({.session = this, .id = session_->SessionId(), .gid = task.gid});
@@ -143,8 +156,8 @@ std::optional<adapters::WorkError> SessionThread::Begin(const StartTask& task) {
   }
 }
 
-bool SessionThread::RunStatements(const std::vector<adapters::Statement>& statements,
-                                  WorkDone* done) {
+bool SessionThread::RunStatements(const Work& work, WorkDone* done) {
+  const std::vector<adapters::Statement>& statements = work.statements;
   if (statements.empty()) return true;
   auto results = std::make_shared<Results>();
   size_t& bytes = done->worked.results_bytes;
@@ -152,6 +165,10 @@ bool SessionThread::RunStatements(const std::vector<adapters::Statement>& statem
   bool all_succeeded = true;
   for (const adapters::Statement& statement : statements) {
     auto answer = session_->Execute(statement.sql, statement.parameters, statement.keep_on_error);
+    if (auto missed = MissedExpectation(work, results->statements.size(),
+                                        std::get_if<adapters::ResultSet>(&answer))) {
+      answer = *std::move(missed);
+    }
     bool changed = false;  // An error implies the change was undone, which takes a full rollback.
     if (auto* rows = std::get_if<adapters::ResultSet>(&answer)) {
       changed = rows->rows_affected > 0;
@@ -242,7 +259,7 @@ void SessionThread::Perform(const StartTask& task) {
     done.session_lost = session_ == nullptr;
     succeeded = false;
   } else {
-    succeeded = RunStatements(task.work.statements, &done);
+    succeeded = RunStatements(task.work, &done);
   }
   SetRunning(std::nullopt);  // A prepare is not interrupted.
   if (done.session_lost) CloseSession();
@@ -253,7 +270,7 @@ void SessionThread::Perform(const StartTask& task) {
 void SessionThread::Perform(const RunTask& task) {
   WorkDone done{.gid = task.gid};
   SetRunning(task.gid);
-  const bool succeeded = RunStatements(task.work.statements, &done);
+  const bool succeeded = RunStatements(task.work, &done);
   SetRunning(std::nullopt);
   if (done.session_lost) CloseSession();
   if (task.work.prepare && succeeded) done.prepared = Prepare();

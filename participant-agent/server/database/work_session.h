@@ -46,7 +46,7 @@ class SessionThread final : public Session {
   std::optional<adapters::WorkError> Connect() EXCLUDES(mutex_);
   std::optional<adapters::WorkError> Begin(const StartTask& task);
   // False: not all succeeded.
-  bool RunStatements(const std::vector<adapters::Statement>& statements, WorkDone* done);
+  bool RunStatements(const Work& work, WorkDone* done);
   void RunStreamed(const StreamTask& task, WorkDone* done);
   PrepareAnswered Prepare() EXCLUDES(mutex_);
   void CloseSession() EXCLUDES(mutex_, lent_mutex_);

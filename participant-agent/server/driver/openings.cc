@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/common/branch_statements.h"
 #include "link/isolation.h"
 #include "participant-agent/server/state/refusals.h"
 
@@ -57,6 +58,11 @@ void Openings::On(OpenAsked& event) {
     Opening& known = it->second;
     if (auto error = WhyNotOpener(event.by.permit, known.opener)) return refuse(*error);
     if (known.enlisting.has_value()) return refuse(KeyIsTaken("an Enlist"));
+    if (known.digest != event.work.digest ||
+        (!event.gid && known.resource->name() != event.resource)) {
+      return refuse(DifferentRequest(event.gid ? "gid" : "open_id",
+                                     "open another branch with a new open_id, or use Execute"));
+    }
     if (!known.answer.has_value()) {
       known.waiting.push_back(std::move(event.reply));
     } else if (known.results_dropped) {
@@ -93,6 +99,7 @@ void Openings::On(OpenAsked& event) {
   opening.session = session;
   opening.opener = event.by.permit.identity();
   opening.start = event.start;
+  opening.digest = event.work.digest;
   opening.work = std::move(event.work);
   opening.waiting.push_back(std::move(event.reply));
   if (event.gid.has_value()) {
@@ -110,6 +117,10 @@ void Openings::On(EnlistAsked& event) {
     if (auto error = WhyNotOpener(event.by.permit, it->second.opener)) return refuse(*error);
     std::optional<Opening::Enlisting>& known = it->second.enlisting;
     if (!known.has_value()) return refuse(KeyIsTaken("an Open"));
+    if (it->second.resource->name() != event.resource || known->again != event.again ||
+        known->app_held.connection_id != event.app_held.connection_id) {
+      return refuse(DifferentRequest("open_id", "use a unique open_id for each branch"));
+    }
     if (known->answer.has_value()) return event.reply(*known->answer);
     known->waiting.push_back(std::move(event.reply));
     return;
@@ -250,6 +261,11 @@ void Openings::Refuse(const std::string& key, const CallError& error) {
   openings_.erase(it);
 }
 
+uint64_t Openings::DigestOf(const LiveBranch& live) const {
+  const auto opening = openings_.find(live.open_key);
+  return opening == openings_.end() ? 0 : opening->second.digest;
+}
+
 std::optional<Worked> Openings::Replay(const LiveBranch& live) const {
   auto opening = openings_.find(live.open_key);
   if (opening == openings_.end() || !opening->second.answer.has_value() ||
@@ -340,18 +356,17 @@ void Openings::Enlisted(const Gid& gid, Opening& opening, Duration remaining) {
   branches_.Add(gid, *opening.resource, nullptr, opening.key, remaining);
   Opening::Enlisting& enlisting = *opening.enlisting;
   branches_.Enlist(gid, enlisting.app_held);
-  const adapters::Kind& kind = opening.resource->kind();
-  enlisting.answer = EnlistAnswer{.gid = gid,
-                                  .remaining = remaining,
-                                  .kind = std::string(kind.name),
-                                  .statements = kind.statements(gid)};
-  if (kind.tag != nullptr) enlisting.answer->statements.tag = kind.tag(remaining);
-  if (opening.start.ordered) kind.order_commit(gid, &enlisting.answer->statements);
   const Resource& resource = *opening.resource;
-  if (kind.require_finishable != nullptr && resource.report().has_value()) {
-    kind.require_finishable(resource.options().user, resource.report()->identity,
-                            &enlisting.answer->statements);
+  adapters::BranchTerms terms{.remaining = remaining, .serializable = opening.start.ordered};
+  if (resource.report().has_value()) {
+    terms.agent_user = resource.options().user;
+    terms.identity = resource.report()->identity;
   }
+  enlisting.answer =
+      EnlistAnswer{.gid = gid,
+                   .remaining = remaining,
+                   .kind = std::string(resource.kind().name),
+                   .statements = adapters::StatementsFor(resource.kind(), gid, terms)};
   for (const auto& reply : std::exchange(enlisting.waiting, {})) reply(*enlisting.answer);
 }
 

@@ -32,6 +32,8 @@ class Openings {
   // Answers the Open whose first statements have run, and stores the reply for retries.
   void Complete(const LiveBranch& live, WorkDone& done);
   void Refuse(const std::string& key, const CallError& error);
+  // Work::digest of the Open.
+  uint64_t DigestOf(const LiveBranch& live) const;
   // The stored results of the Open, unless they were dropped.
   std::optional<Worked> Replay(const LiveBranch& live) const;
   void DropLargeReply(const LiveBranch& live);
@@ -49,6 +51,7 @@ class Openings {
     MonotonicTime registers_until;
     adapters::StartOptions start;
     Work work;
+    uint64_t digest = 0;  // Of `work`, which moves to the branch.
     access::IdentityPtr opener;
     std::vector<Reply<OpenAnswer>> waiting;
     std::optional<OpenAnswer> answer;

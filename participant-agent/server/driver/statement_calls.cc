@@ -39,6 +39,11 @@ void StatementCalls::On(ExecuteAsked& event) {
   if (auto error = WhyDenied(event.permit, *live)) return event.reply(*error);
   Calls& calls = CallsOf(event.gid, *live);
   const WorkSequence::Verdict verdict = calls.sequence.Asked(event.seq);
+  if (event.seq == calls.sequence.last() && event.work.digest != calls.digest &&
+      calls.stream == nullptr && !calls.streamed) {
+    return event.reply(DifferentRequest("seq " + std::to_string(event.seq),
+                                        "send it with seq " + std::to_string(event.seq + 1)));
+  }
   if (verdict == WorkSequence::Verdict::kReplay) {
     if (auto worked = Replay(*live, calls)) {
       return event.reply(ExecuteAnswer{.worked = *std::move(worked)});
@@ -50,6 +55,8 @@ void StatementCalls::On(ExecuteAsked& event) {
   }
   if (auto error = WhyNotNext(*live, calls, event.seq)) return event.reply(*error);
   calls.sequence.Began(event.seq);
+  calls.digest = event.work.digest;
+  calls.streamed = false;
   if (IsPreparedLater(event.gid)) event.work.prepare = false;
   const WorkBegan began{.prepares = event.work.prepare};
   branches_.Run(event.gid, began, RunTask{.gid = event.gid, .work = std::move(event.work)});
@@ -139,7 +146,10 @@ void StatementCalls::FailAll(const CallError& error) {
 
 StatementCalls::Calls& StatementCalls::CallsOf(const Gid& gid, const LiveBranch& live) {
   const auto [it, added] = calls_.try_emplace(gid);
-  if (added && live.started_with_work) it->second.sequence.Began(1);
+  if (added && live.started_with_work) {
+    it->second.sequence.Began(1);
+    it->second.digest = openings_.DigestOf(live);
+  }
   return it->second;
 }
 

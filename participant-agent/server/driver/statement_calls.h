@@ -28,6 +28,7 @@ class StatementCalls {
  private:
   struct Calls {
     WorkSequence sequence;
+    uint64_t digest = 0;                        // Of the last Work.
     std::vector<Reply<ExecuteAnswer>> waiting;  // For the running seq.
     std::shared_ptr<RowStream> stream;          // Set if that seq is an ExecuteStream.
     std::optional<Verdict> verdict;

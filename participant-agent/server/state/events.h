@@ -56,6 +56,8 @@ using Reply = std::function<void(Answer<T>)>;
 struct Work {
   std::vector<adapters::Statement> statements;
   bool prepare = false;
+  std::vector<std::optional<uint64_t>> expected_rows{};  // By statement. May be shorter.
+  uint64_t digest = 0;  // Of the statements and parameters. A retry has the same one.
 };
 
 // The error of a failed statement.

@@ -48,6 +48,11 @@ inline CallError NoLeader() {
           .retry_delay_ms = 200};
 }
 
+inline CallError DifferentRequest(const std::string& id, const std::string& remedy) {
+  return SequenceGap(
+      id + " was already used for a different request, so this one was not run: " + remedy);
+}
+
 inline CallError KeyIsTaken(const std::string& by) {
   return InvalidCall("open_id is already used by " + by +
                      " of this transaction: use a unique open_id for each branch");

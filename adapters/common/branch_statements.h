@@ -1,0 +1,32 @@
+// Assembles the SQL that an application runs for a branch on its own connection.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "adapters/common/kinds.h"
+
+namespace assent::adapters {
+
+struct BranchTerms {
+  std::chrono::nanoseconds remaining{};
+  bool serializable = false;
+  bool one_phase = false;
+  // As in assent.v1.AppHeld.
+  std::optional<SessionMark> mark{};
+  bool tells = false;
+  bool plans = false;
+  // Of the agent that has to finish the branch. Empty: unknown.
+  std::string agent_user{};
+  std::string identity{};
+};
+
+// Released clients parse every field but `steps`, so those texts must not change.
+BranchStatements StatementsFor(const Kind& kind, const Gid& gid, const BranchTerms& terms);
+
+// The values of Kind::add_steps.
+void AddPostgresSteps(const Gid& gid, BranchStatements* to);
+void AddXaSteps(const Gid& gid, BranchStatements* to);
+
+}  // namespace assent::adapters
