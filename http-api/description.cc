@@ -5,6 +5,7 @@
 
 #include "base/config/options.h"
 #include "http-api/json.h"
+#include "http-api/proto_comments.h"
 
 namespace assent::http_api {
 namespace {
@@ -29,9 +30,9 @@ class Schemas {
     for (int i = 0; i < message.field_count(); ++i) {
       const FieldDescriptor* field = message.field(i);
       if (std::find(without.begin(), without.end(), field) != without.end()) continue;
-      properties[std::string(field->name())] = OfField(*field);
+      properties[std::string(field->name())] = Described(OfField(*field), *field);
     }
-    Json schema = {{"type", "object"}, {"properties", properties}};
+    Json schema = Described({{"type", "object"}, {"properties", properties}}, message);
     if (IsRow(message)) schema = OfField(*message.field(0));
     if (IsValue(message)) {
       schema = {{"description",
@@ -44,6 +45,14 @@ class Schemas {
   Json OfField(const FieldDescriptor& field) {
     Json one = OfElement(field);
     return field.is_repeated() ? Json{{"type", "array"}, {"items", one}} : one;
+  }
+
+  // OpenAPI 3.0 allows nothing beside a reference; its target has a description.
+  template <typename Source>
+  Json Described(Json object, const Source& source) const {
+    const std::string comment = comments_.Of(source);
+    if (!comment.empty() && !object.contains("$ref")) object["description"] = comment;
+    return object;
   }
 
   Json all() const { return all_; }
@@ -82,14 +91,16 @@ class Schemas {
     return Json::object();
   }
 
+  ProtoComments comments_;
   Json all_ = Json::object();
 };
 
 Json Parameter(const char* where, Schemas& schemas, const FieldDescriptor& field) {
-  return {{"name", field.name()},
-          {"in", where},
-          {"required", std::string(where) == "path"},
-          {"schema", schemas.OfField(field)}};
+  return schemas.Described({{"name", field.name()},
+                            {"in", where},
+                            {"required", std::string(where) == "path"},
+                            {"schema", schemas.OfField(field)}},
+                           field);
 }
 
 Json Operation(const Call& call, Schemas& schemas) {
@@ -120,7 +131,7 @@ Json Operation(const Call& call, Schemas& schemas) {
       schemas.Of(*call.method->output_type());
   responses["default"] = {{"description", "Error, as problem details (RFC 9457)"}};
   responses["default"]["content"][kProblemType]["schema"] = Reference(kProblemName);
-  return operation;
+  return schemas.Described(std::move(operation), *call.method);
 }
 
 }  // namespace

@@ -2,9 +2,9 @@
 //
 //  - A Value (a parameter or a column value) is a bare scalar: null, true, 42, "text". Binary data
 //    is {"blob": "BASE64"}.
-//  - No digit is lost. A parameter such as 12.50 is an exact decimal; only one with an exponent,
-//    1.25e1, is floating point, as in SQL. In a row, an integer beyond 2^53 is a string, since many
-//    JSON parsers would round it.
+//  - No digit is lost. A parameter such as 12.50 or 1.25e1 is an exact decimal, unless its
+//    exponent is beyond the range of DECIMAL. In a row, an integer beyond 2^53 is a string, since
+//    many JSON parsers would round it.
 //  - 64-bit integers are numbers, except for ids (IsId), which are strings.
 //  - Enum names omit their type prefix: "COMMITTED". Input may include it.
 //  - Input is strict: invalid JSON, "yes" for a boolean and duplicate fields are errors.

@@ -84,6 +84,18 @@ class Reader final : public nlohmann::json_sax<nlohmann::json> {
     return true;
   }
   bool end_object() override {
+    const Place& at = places_.back();
+    const Descriptor& type = *at.message->GetDescriptor();
+    const auto is_kind = [](const FieldDescriptor* one) {
+      return one->containing_oneof() != nullptr;
+    };
+    if (IsValue(type) &&
+        (std::ranges::count_if(at.given, is_kind) != 1 ||
+         !at.message->GetReflection()->HasOneof(*at.message, type.oneof_decl(0)))) {
+      return Fail(Where(places_.size() - 1) +
+                  " is an object without exactly one value: write null for NULL, and a JSON "
+                  "document as a string");
+    }
     places_.pop_back();
     if (!places_.empty()) ++places_.back().index;
     return true;

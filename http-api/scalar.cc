@@ -1,10 +1,13 @@
 #include "http-api/scalar.h"
 
 #include <absl/strings/escaping.h>
+#include <absl/strings/numbers.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <utility>
 
 #include "assent/v1/common.pb.h"
@@ -42,7 +45,30 @@ const google::protobuf::EnumValueDescriptor* FindValue(const google::protobuf::E
   return nullptr;
 }
 
-// A parameter as it is written in SQL: 12.50 is exact, 1.25e1 is not.
+// A JSON number in plain digits; nullopt if it has an exponent and MySQL's DECIMAL can't hold it.
+std::optional<std::string> WithoutExponent(const std::string& number) {
+  constexpr int64_t kPrecisionMax = 65;
+  constexpr int64_t kScaleMax = 30;
+  const size_t mark = number.find_first_of("eE");
+  if (mark == std::string::npos) return number;
+  int32_t exponent = 0;
+  if (!absl::SimpleAtoi(number.substr(mark + 1), &exponent)) return std::nullopt;
+  const std::string sign = number.starts_with('-') ? "-" : "";
+  std::string digits = number.substr(sign.size(), mark - sign.size());
+  const size_t point = std::min(digits.find('.'), digits.size());
+  digits.erase(point, 1);
+  digits.erase(digits.find_last_not_of('0') + 1);
+  if (digits.empty()) return "0";
+  const int64_t whole = static_cast<int64_t>(point) + exponent;
+  const int64_t scale = std::max<int64_t>(std::ssize(digits) - whole, 0);
+  if (scale > kScaleMax || whole + scale > kPrecisionMax) return std::nullopt;
+  if (whole <= 0) return sign + "0." + std::string(static_cast<size_t>(-whole), '0') + digits;
+  digits.resize(static_cast<size_t>(whole + scale), '0');
+  if (scale > 0) digits.insert(static_cast<size_t>(whole), ".");
+  return sign + digits;
+}
+
+// JSON encoders choose the notation, so 5.0e-5 is as exact as 0.00005.
 void SetValue(const Scalar& scalar, v1::Value* value) {
   int64_t whole = 0;
   switch (scalar.kind) {
@@ -57,10 +83,11 @@ void SetValue(const Scalar& scalar, v1::Value* value) {
     case Scalar::Kind::kNumber:
       break;
   }
-  if (Parse(scalar, &whole)) {
+  const std::optional<std::string> plain = WithoutExponent(scalar.text);
+  if (plain && Parse({scalar.kind, *plain}, &whole)) {
     value->set_integer(whole);
-  } else if (scalar.text.find_first_of("eE") == std::string::npos) {
-    value->set_text(scalar.text);
+  } else if (plain) {
+    value->set_text(*plain);
     value->set_decimal(true);
   } else {
     value->set_real(

@@ -61,6 +61,15 @@ void CollectReferences(const Json& json, std::set<std::string>* all) {
   for (const Json& inner : json) CollectReferences(inner, all);
 }
 
+TEST(DescriptionTest, HasTheCommentsOfTheProtocol) {
+  const Json schemas = DocumentOf(Programs().front())["components"]["schemas"];
+  const auto text = [&](const char* message, const char* field) {
+    return schemas.at(message).at("properties").at(field).value("description", "");
+  };
+  EXPECT_NE(text("BatchStatement", "expect").find("exactly this many rows"), std::string::npos);
+  EXPECT_NE(text("CommitReply", "outcome").find("EXPIRED: "), std::string::npos);
+}
+
 TEST(DescriptionTest, IsValidByTheSchemaOfOpenApi) {
   for (const Program& program : Programs()) {
     test_support::TempDir dir;
