@@ -175,9 +175,6 @@ namespace assent {
   X(kOrderedReadsUnlocked, "ordered_reads_unlocked")                                               \
   X(kBarrierSkipsDrain, "barrier_skips_drain")                                                     \
   /* Parallel commit: 5.7. */                                                                      \
-  X(kParallelUnstaged, "parallel_unstaged")                                                        \
-  X(kParallelAbortUnlogged, "parallel_abort_unlogged")                                             \
-  X(kParallelEarlyWithReader, "parallel_early_with_reader")                                        \
   X(kParallelForgetsVote, "parallel_forgets_vote")                                                 \
   X(kParallelUnfenced, "parallel_unfenced")                                                        \
   /* One-phase commit: 5.6. */                                                                     \

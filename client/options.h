@@ -76,8 +76,7 @@ enum class Protocol : uint8_t {
   // The coordinators need three_phase = true for it,
   // and the agents voter_listen.
   kThreePhase,
-  // Two-phase commit that writes the log while the branches prepare. It shortens only a Commit with
-  // Acknowledgement::kDecided, and supports only agent-held branches.
+  // Deprecated: the same as kTwoPhase, except with coordinators of an older version.
   kParallel,
 };
 

@@ -1,7 +1,7 @@
 // What every commit protocol has in common, from Begin to the last vote: the life of one global
 // transaction at the leader that issued it (docs/internals/protocols.md 1.2 and 4.1). Branches are
 // registered until Commit arrives; then each is prepared and votes. What follows is the protocol's
-// own: two_phase.h, three_phase.h, parallel_commit.h.
+// own: two_phase.h, three_phase.h, stage_recovery.h.
 //
 // Pure: told what happened, it answers what must happen next. It cannot wait, fail to send, or look
 // at the time.
@@ -110,7 +110,7 @@ struct ProposalInDoubt {};
 // An entry or snapshot of a later term was applied here, and our record was not among those before.
 struct LaterTermApplied {};
 
-// Three-phase and parallel commit: the decision table has seen the record of its voters; one of
+// Three-phase commit: the decision table has seen the record of its voters; one of
 // them has answered; some have not for a while.
 struct BeginApplied {
   bool accepted = false;
@@ -151,7 +151,7 @@ enum class RegistrationRefusal {
   kTooManyBranches,  // kBranchesMax.
   kTooManyAttempts,  // kAttemptsMax.
   kUnknownBranch,    // `again` names no branch of this transaction and resource.
-  kAppHeld,          // In a three-phase or parallel commit.
+  kAppHeld,          // In a three-phase commit.
 };
 struct RefuseRegistration {
   RegistrationId id;
@@ -168,12 +168,9 @@ struct SendAbort {
   Gid gid;
   std::optional<AppHeld> app_held;
 };
-// Three-phase and parallel commit: log the voters, or the abort of a transaction with such a
-// record.
+// Log the voters of a three-phase commit, or the abort of a transaction with QBEGIN or STAGE.
 struct ProposeBegin {};
 struct ProposeAbort {};
-// Parallel commit: tell the clients that wait only for the decision. Branches must not commit yet.
-struct AnnounceCommit {};
 // The answer is VoterAnswered. Voters are numbered as the branches are; behind them, where their
 // number is even, stands the group.
 struct AskVoter {
@@ -193,9 +190,8 @@ struct Settle {
   bool one_phase = false;  // The database decided, so no phase two follows.
 };
 
-using Action =
-    std::variant<AcknowledgeRegistration, RefuseRegistration, SendPrepare, ProposeCommit, SendAbort,
-                 ProposeBegin, ProposeAbort, AnnounceCommit, AskVoter, Settle>;
+using Action = std::variant<AcknowledgeRegistration, RefuseRegistration, SendPrepare, ProposeCommit,
+                            SendAbort, ProposeBegin, ProposeAbort, AskVoter, Settle>;
 
 // ---- The core ---------------------------------------------------------------------------------
 
@@ -249,8 +245,6 @@ class CommitProtocol {
   virtual bool TakesTickets() const { return true; }
   // Every branch that wrote has voted yes: `decision` lists them, and at least one.
   virtual std::vector<Action> Decide(Decision decision) = 0;
-  // Every branch has voted read-only.
-  virtual std::vector<Action> DecideReadOnly();
   // As Settle::to_end.
   virtual std::optional<Decision> ToEnd() const { return std::nullopt; }
   // What happens to this protocol alone, such as the fate of what Decide has proposed.
@@ -259,7 +253,7 @@ class CommitProtocol {
   static bool MayVote(const Branch& branch, uint64_t agent_incarnation);
   void set_phase(Phase phase) { phase_ = phase; }
   void set_branches(std::vector<Branch> branches) { branches_ = std::move(branches); }
-  virtual std::vector<Action> Abort(AbortReason reason);
+  std::vector<Action> Abort(AbortReason reason);
 
  private:
   std::vector<Action> On(const RegisterAtBegin& event);
@@ -283,6 +277,7 @@ class CommitProtocol {
   std::vector<Action> RegisterAgain(const Register& event);
   void Count(const Ticket& ticket);
   std::vector<Action> DecideIfAllVoted();
+  std::vector<Action> DecideReadOnly();
   // Once the commit record is on its way to the log, nothing but the log can abort.
   bool MayStillAbort() const;
 

@@ -19,7 +19,6 @@ enum class LogFeature : uint8_t {
   kPolicy,
   kOnePhase,
   kKeyArchive,
-  kParallel,
   kHistory
 };
 
@@ -37,8 +36,6 @@ constexpr uint32_t MinimumRecordSet(LogFeature feature) {
     case LogFeature::kOnePhase:
     case LogFeature::kKeyArchive:
       return 4;
-    case LogFeature::kParallel:
-      return 5;
     case LogFeature::kHistory:
       break;
   }

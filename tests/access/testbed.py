@@ -83,7 +83,7 @@ class Daemon:
             "http_listen": bed.new_address(), "api_listen": bed.new_address(),
             **(bed.tls_options(name) if bed.tls else {}), **options}
         self._bed = bed
-        self._program = program
+        self.program = BIN / program
         self._process: Optional[subprocess.Popen[bytes]] = None
         bed.callback(self.stop)
 
@@ -92,7 +92,7 @@ class Daemon:
         config.write_text(toml(self.options) + self.tables)
         with self.log.open("ab") as log:
             return subprocess.Popen(
-                [*self.wrapper, *_LAUNCHER, BIN / self._program, "--config", config, *flags],
+                [*self.wrapper, *_LAUNCHER, self.program, "--config", config, *flags],
                 stdout=log, stderr=log, env=self._bed.environment)
 
     def initialize(self, *flags: str) -> None:

@@ -74,11 +74,6 @@ Result<std::unique_ptr<Worker>> MakeAgentLate(const House& house, int64_t accoun
       std::make_unique<AgentHeldWorker>(house, account, client::Protocol::kTwoPhase));
 }
 
-Result<std::unique_ptr<Worker>> MakeParallel(const House& house, int64_t account) {
-  return std::unique_ptr<Worker>(
-      std::make_unique<AgentHeldWorker>(house, account, client::Protocol::kParallel));
-}
-
 Result<std::unique_ptr<Worker>> MakeThreePhase(const House& house, int64_t account) {
   return std::unique_ptr<Worker>(
       std::make_unique<AgentHeldWorker>(house, account, client::Protocol::kThreePhase));

@@ -77,7 +77,6 @@ std::optional<std::chrono::microseconds> ParseDelay(const std::string& ms) {
 int Transfer(const Arguments& arguments) {
   TransferOptions options;
   for (const Mode& mode : Modes()) {
-    if (mode.name == "parallel" && !arguments.witness) continue;
     // What is fetched from elsewhere is measured only for those who ask for it.
     if (arguments.modes.empty() && !mode.external) options.modes.push_back(mode);
   }
@@ -206,7 +205,7 @@ int main(int argc, char** argv) {
       .Between(1, 60);
   transfer.Add("seconds", &arguments.seconds, "Duration of one measurement").Between(1, 3600);
   transfer.Add("rounds", &arguments.rounds, "Rounds; the median is reported").Between(1, 100);
-  transfer.Add("witness", &arguments.witness, "Use a witness table, which mode parallel needs");
+  transfer.Add("witness", &arguments.witness, "Use a witness table");
   transfer.Add("coordinators", &arguments.coordinators, "Number of coordinator nodes")
       .Between(1, 5);
   transfer

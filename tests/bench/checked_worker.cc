@@ -1,7 +1,6 @@
 // A transfer with the statements of self-voting sessions and the bare log of raw-logged. With the
 // guards, it is what app-held would cost if libassent and assentd only sent the statements, passed
-// one message and forced one record. With parallel commit, that record is written during the
-// prepares, and the votes follow in a message that needs no fsync.
+// one message and forced one record.
 #include <memory>
 #include <string>
 #include <utility>
@@ -33,8 +32,6 @@ class CheckedWorker final : public Worker {
     return Ok();
   }
 
-  void CommitInParallel(net::Fd votes) { votes_ = std::move(votes); }
-
   Status MarkSessions() {
     Name(0);
     return Each([](const BranchStatements& of) { return of.mark; });
@@ -50,18 +47,13 @@ class CheckedWorker final : public Worker {
     status = sessions_.Work(id, account_);
     if (!status.ok()) return status;
     calls_.End(Call::kWork);
-    char record = static_cast<char>(BareLog::Ask::kRecord);
-    if (votes_.valid() && !SendByte(log_, record)) return Unavailable("the baseline log is gone");
-
     status = Each([](const BranchStatements& of) {
       return of.prepare.size() == 1 ? of.prepare[0] : of.prepare[0] + "; " + of.prepare[1];
     });
     if (!status.ok()) return status;
     calls_.End(Call::kPrepare);
 
-    status = votes_.valid() ? BareLog::Call(votes_, BareLog::Ask::kEcho) : BareLog::Record(log_);
-    if (votes_.valid() && !ReceiveByte(log_, &record))
-      return Unavailable("the baseline log is gone");
+    status = BareLog::Record(log_);
     if (!status.ok()) return status;
     calls_.End(Call::kCommit);
 
@@ -105,7 +97,6 @@ class CheckedWorker final : public Worker {
   Sessions sessions_;
   const int64_t account_;
   const net::Fd log_;
-  net::Fd votes_;
   std::vector<GuardedSql> guards_;
   const std::string mark_ = RandomUuid();
   std::vector<BranchStatements> statements_;  // Of this transfer; MariaDB's are the last.
@@ -127,14 +118,6 @@ Result<std::unique_ptr<Worker>> MakeRawGuarded(const House& house, int64_t accou
   auto worker = MakeRawChecked(house, account);
   if (!worker.ok()) return worker;
   if (Status added = static_cast<CheckedWorker&>(**worker).AddGuards(); !added.ok()) return added;
-  return worker;
-}
-
-Result<std::unique_ptr<Worker>> MakeRawParallel(const House& house, int64_t account) {
-  auto votes = house.bare_log->ConnectEcho();
-  if (!votes.ok()) return votes.status();
-  auto worker = MakeRawGuarded(house, account);
-  if (worker.ok()) static_cast<CheckedWorker&>(**worker).CommitInParallel(*std::move(votes));
   return worker;
 }
 

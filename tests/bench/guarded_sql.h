@@ -23,6 +23,9 @@ class GuardedSql {
     adapters::FindKind("postgresql")
         ->require_finishable(identity_.substr(0, identity_.find(' ')), identity_, statements);
     statements->begin.front() += "; SET assent.committed = '" + ToString(gid) + "'";
+    for (const std::string& sql : adapters::FindKind("postgresql")->tag(std::chrono::minutes(1))) {
+      statements->begin.front() += "; " + sql;
+    }
   }
 
  private:

@@ -60,14 +60,12 @@ Result<std::unique_ptr<Worker>> MakeRawLogged(const House& house, int64_t accoun
 Result<std::unique_ptr<Worker>> MakeRawChecked(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawRelayed(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawGuarded(const House& house, int64_t account);
-Result<std::unique_ptr<Worker>> MakeRawParallel(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawLocal(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeRawOnePhase(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeOneWriter(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeOnePhase(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAppHeld(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAgentHeld(const House& house, int64_t account);
-Result<std::unique_ptr<Worker>> MakeParallel(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeAgentLate(const House& house, int64_t account);
 Result<std::unique_ptr<Worker>> MakeThreePhase(const House& house, int64_t account);
 

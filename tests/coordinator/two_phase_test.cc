@@ -220,7 +220,6 @@ class Player {
   }
   static std::string Say(const ProposeBegin&) { return "propose the voters"; }
   static std::string Say(const ProposeAbort&) { return "propose the abort"; }
-  static std::string Say(const AnnounceCommit&) { return "announce commit"; }
   std::string Say(const AskVoter& a) {
     const bool group = a.voter == core_->branches().size();
     std::string line =

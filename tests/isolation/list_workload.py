@@ -16,7 +16,7 @@ from list_cluster import ListCluster, Recorded
 from list_stores import DRIVER_ERRORS, LOCK_TIMEOUT, PG, RESOURCES, stores
 from testbed import Daemon
 
-STYLES = ("2pc", "3pc", "parallel", "own", "snapshot")
+STYLES = ("2pc", "3pc", "own", "snapshot")
 _WEIGHTS = (2, 2, 2, 2, 1)
 _THREADS = 6
 _PROGRESS_EVERY = 10_000

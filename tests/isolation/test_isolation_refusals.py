@@ -1,6 +1,7 @@
 """Servers that lack isolation, and callers that lack a grant."""
 import os
 import unittest
+from pathlib import Path
 from contextlib import closing
 from typing import Any, List
 
@@ -36,7 +37,7 @@ def wait_until_clean() -> None:
 
 
 def downgrade(daemon: Daemon) -> None:
-    daemon._program = os.path.abspath(f"{_RELEASED}/{daemon._program}")
+    daemon.program = Path(f"{_RELEASED}/{daemon.program.name}").absolute()
 
 
 @unittest.skipUnless(_RELEASED, "ASSENT_RELEASED_BIN names no released programs")

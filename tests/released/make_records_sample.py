@@ -38,16 +38,9 @@ class History:
         text = policy(GRANTS)
         self.expected["policy"] = {"text": text, "version": self.bed.apply(text)}
 
-    def begin_one_phase(self) -> Any:
-        session = {"finisher": "FINISHER_APP", "connection_id": "1", "mark": "m", "tells": True}
-        branches = [{"resource": "bank_pg", "app_held": session}]
-        while not (begun := self.bed.begin("shop", one_phase=True, branches=branches)).one_phase:
-            self.bed.node.call("shop", "Rollback", gtrid=begun.gtrid)
-        return begun
-
     def run_one_phase(self) -> None:
         """Commits, an abort, and a transaction whose outcome is never logged."""
-        unreported = self.begin_one_phase()
+        unreported = self.bed.begin_one_phase()
         self.expected["unreported"] = {"gtrid": unreported.gtrid, "token": unreported.token}
         connection = psycopg2.connect(host=HOST, port=databases()["bank_pg"].port, user="ordinary",
                                       dbname="bank")
@@ -58,7 +51,7 @@ class History:
                     connection.cursor().execute(insert(unique()))
                 self.expected["outcomes"][tx.gtrid] = "COMMITTED"
         assert self.proposals("decision") < 5, "the commits used two phases"
-        aborted, batches = self.begin_one_phase(), self.proposals("one_phase_end")
+        aborted, batches = self.bed.begin_one_phase(), self.proposals("one_phase_end")
         assert self.bed.commit("shop", aborted, local_commit="LOCAL_COMMIT_NEVER") == "ABORTED"
         self.expected["outcomes"][aborted.gtrid] = "ABORTED"
         wait_until("ONE-PHASE-END is logged", lambda: self.proposals("one_phase_end") > batches)

@@ -63,6 +63,13 @@ class SampleCluster(Testbed):
         self.node.start()
         retry(lambda: self.leader().call("root", "List"))
 
+    def begin_one_phase(self) -> Any:
+        session = {"finisher": "FINISHER_APP", "connection_id": "1", "mark": "m", "tells": True}
+        branches = [{"resource": "bank_pg", "app_held": session}]
+        while not (begun := self.begin("shop", one_phase=True, branches=branches)).one_phase:
+            self.node.call("shop", "Rollback", gtrid=begun.gtrid)
+        return begun
+
     def transaction(self, gtrid: str) -> Any:
         return self.node.call("root", "Get", gtrid=gtrid).transaction
 

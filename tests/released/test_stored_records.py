@@ -123,6 +123,15 @@ class Shared:
     class Raft(Records):
         engine = "raft"
 
+        def test_operator_gives_up_a_vote_that_never_arrives(self) -> None:
+            bed, gtrid = self.bed, self.expected["staged"]["all-prepared"]["gtrid"]
+            bed.load(self.sample)
+            bed.start_node()
+            resolve = ("root", "resolve", gtrid, "--rollback", "--yes", "--reason", "lost")
+            self.assertIn("may have received COMMITTED", bed.ctl(*resolve, exits=[1]))
+            self.assertIn("abort is proposed", bed.ctl(*resolve, "--known-outcome", exits=[0, 3]))
+            wait_until("the abort is logged", lambda: bed.outcome(gtrid) == "ABORTED")
+
         def test_offline_backup_is_restored(self) -> None:
             backup = self.sample / "offline.backup"
             subprocess.check_output([BIN / "assentd", "backup", self.sample / "node1", backup],

@@ -64,11 +64,11 @@ TEST_F(BatchTest, ReturnsResultsInTheOrderOfTheStatements) {
   }
 }
 
-TEST_F(BatchTest, ParallelCommitIsRefusedWithoutAWitnessTable) {
+TEST_F(BatchTest, TheParallelOptionNeedsNoWitnessTable) {
   const BatchResult result =
       InsertAnd("unwitnessed", {}, {.protocol = client::Protocol::kParallel});
-  EXPECT_THAT(result.ToString(), HasSubstr("needs witness = true"));
-  EXPECT_EQ(Copies("unwitnessed"), 0);
+  EXPECT_TRUE(result.committed()) << result.ToString();
+  EXPECT_EQ(Copies("unwitnessed"), 2);
 }
 
 TEST_F(BatchTest, AFailureNamesItsStatementAndKeepsNothing) {

@@ -427,10 +427,8 @@ TEST_F(CostTest, EndIsLazy) {
   EXPECT_LE(cost["log forced write"], kTransactions + cost["record end"]);
 }
 
-// STAGE is the only addition.
-TEST_F(CostTest, AParallelCommit) {
-  const Cost stage = {{"record quorum_begin", 1}, {"log forced write", 1}};
-  ExpectEachCosts(Registration(1) + Committed(1, 0) + stage, [&] {
+TEST_F(CostTest, TheParallelOptionRunsTwoPhases) {
+  ExpectEachCosts(Registration(1) + Committed(1, 0), [&] {
     client::Transaction transaction = Begin({.protocol = client::Protocol::kParallel});
     ASSERT_TRUE(InsertInPostgres(transaction, NextId()).ok());
     Commit(transaction);

@@ -80,8 +80,7 @@ TEST_F(IsolationTest, LocallySerializableBranchesAllowWriteSkew) {
 
 TEST_F(IsolationTest, WriteSkewAbortsWithEveryProtocol) {
   using client::Protocol;
-  for (const Protocol protocol :
-       {Protocol::kTwoPhase, Protocol::kThreePhase, Protocol::kParallel}) {
+  for (const Protocol protocol : {Protocol::kTwoPhase, Protocol::kThreePhase}) {
     for (const bool planned_reader : {false, true}) {
       client::BeginOptions options{.protocol = protocol,
                                    .isolation = TransactionIsolation::kSerializable};

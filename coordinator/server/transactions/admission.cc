@@ -49,17 +49,16 @@ std::optional<Refusal> WhyNotBranch(Node& node, const BranchAsked& asked) {
   return std::nullopt;
 }
 
-// Additional requirements for a branch of a three-phase or parallel commit.
-std::optional<Refusal> WhyNotVoter(const Node& node, const BranchAsked& asked, Mode mode) {
+// Additional requirements for a branch of a three-phase commit.
+std::optional<Refusal> WhyNotVoter(const Node& node, const BranchAsked& asked) {
   if (asked.app_held) {
     return Refusal{InvalidArgument("resource " + asked.resource +
-                                   (mode == Mode::kQuorum ? ": a three-phase" : ": a parallel") +
-                                   " commit does not support app-held branches: let "
+                                   ": a three-phase commit does not support app-held branches: let "
                                    "its agent hold the branch, or begin with two-phase commit")};
   }
   for (const auto& [id, link] : node.agents().links()) {
     if (!link.Serves(asked.resource)) continue;
-    if (auto refusal = WhyNotVoter(link, asked.resource, mode)) return refusal;
+    if (auto refusal = WhyNotVoter(link, asked.resource)) return refusal;
   }
   return std::nullopt;
 }
@@ -128,14 +127,7 @@ std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& reso
   return std::nullopt;
 }
 
-std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::string& resource,
-                                   Mode mode) {
-  if (mode == Mode::kParallel) {
-    if (link.hello.recalls_votes) return std::nullopt;
-    return Refusal{FailedPrecondition(
-        "agent " + link.hello.agent_id + " of resource " + resource +
-        " is too old for parallel commit: upgrade it, or begin with two-phase commit")};
-  }
+std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::string& resource) {
   if (!link.hello.voter_address.empty()) return std::nullopt;
   return Refusal{FailedPrecondition(
       "agent " + link.hello.agent_id + " of resource " + resource +
@@ -157,12 +149,6 @@ std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const Begin
         "protocol THREE_PHASE: three_phase is false on this coordinator; set it on every node of "
         "the group, or begin with two-phase commit")};
   }
-  if (call.mode == Mode::kParallel && !node.Has(LogFeature::kParallel)) {
-    // Reported as a limit, because a new group raises its record set within moments.
-    return Refusal{ResourceExhausted("protocol PARALLEL needs record set 5: upgrade every "
-                                     "coordinator and retry, or begin with two-phase commit"),
-                   Reason::kLimit, kFullRetryMs};
-  }
   if (call.branches.size() > kBranchesMax) {
     return Refusal{InvalidArgument("branches has " + std::to_string(call.branches.size()) +
                                    " entries, at most " + std::to_string(kBranchesMax) +
@@ -170,8 +156,8 @@ std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const Begin
   }
   for (const BranchAsked& asked : call.branches) {
     if (auto refusal = WhyNotBranch(node, asked)) return refusal;
-    if (call.mode == Mode::kTwoPhase) continue;
-    if (auto refusal = WhyNotVoter(node, asked, call.mode)) return refusal;
+    if (call.mode != Mode::kQuorum) continue;
+    if (auto refusal = WhyNotVoter(node, asked)) return refusal;
   }
   if (call.client_key.empty()) return std::nullopt;
   return WhyNotKey(node, live, call);

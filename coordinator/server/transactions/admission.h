@@ -23,7 +23,6 @@ std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const Begin
 std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& resource,
                                        const AgentRegistry::Link* link);
 // The same for a branch of a three-phase commit that this agent holds.
-std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::string& resource,
-                                   Mode mode);
+std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::string& resource);
 
 }  // namespace assent::coordinator

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "adapters/common/branch_statements.h"
 #include "adapters/common/kinds.h"
 #include "coordinator/core/scoped_key.h"
 #include "link/wire.h"
@@ -118,22 +119,18 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
       continue;
     }
     if (const adapters::Kind* kind = adapters::FindKind(branch.kind)) {
-      adapters::BranchStatements statements = kind->statements(*branch.gid);
-      if (from.isolation == GlobalIsolation::kSerializable)
-        kind->order_commit(*branch.gid, &statements);
       const SessionMark& mark = branch.mark;
-      if (!mark.text.empty() && !mark.connection_id.empty() && kind->vote_itself != nullptr &&
-          (mark.tells || !kind->vote_needs_answer)) {
-        kind->vote_itself(*branch.gid, {mark.text, mark.connection_id}, &statements);
+      adapters::BranchTerms terms{.remaining = from.remaining,
+                                  .serializable = from.isolation == GlobalIsolation::kSerializable,
+                                  .one_phase = from.one_phase,
+                                  .tells = mark.tells,
+                                  .plans = mark.plans,
+                                  .agent_user = branch.served.user,
+                                  .identity = branch.served.identity};
+      if (!mark.text.empty() && !mark.connection_id.empty()) {
+        terms.mark = {mark.text, mark.connection_id};
       }
-      if (kind->require_finishable != nullptr && !branch.served.user.empty()) {
-        kind->require_finishable(branch.served.user, branch.served.identity, &statements);
-      }
-      if (from.one_phase && statements.prepare_tells && kind->commit_in_one_phase != nullptr) {
-        kind->commit_in_one_phase(*branch.gid, &statements);
-      }
-      if (kind->tag != nullptr) statements.tag = kind->tag(from.remaining);
-      link::Fill(std::move(statements), one->mutable_statements());
+      link::Fill(adapters::StatementsFor(*kind, *branch.gid, terms), one->mutable_statements());
     }
   }
 }
@@ -203,7 +200,8 @@ Result<std::vector<BranchAsked>> ReadBranches(
                              mark.substr(0, kMarkBytesMax) + "' must be at most " +
                              std::to_string(kMarkBytesMax) + " letters, digits and '-'");
     }
-    asked.back().mark = {mark, one.app_held().connection_id(), one.app_held().tells()};
+    asked.back().mark = {mark, one.app_held().connection_id(), one.app_held().tells(),
+                         one.app_held().plans()};
   }
   return asked;
 }

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/log/log.h"
 #include "coordinator/core/commit_protocol.h"
+#include "coordinator/core/scoped_key.h"
 #include "coordinator/server/transactions/log_time.h"
 #include "coordinator/server/transactions/transaction_views.h"
 
@@ -46,6 +47,15 @@ void FinishingTransactions::BeginDecided(const Decision& voters, bool commit, bo
     RecordIn(voters.gtrid, node_.limits().end_delay);
   }
   Start(transaction, {}, std::move(origin));
+}
+
+std::optional<Gtrid> FinishingTransactions::UnloggedCommitWith(const std::string& client_key,
+                                                               const std::string& service) const {
+  if (client_key.empty()) return std::nullopt;
+  const Gtrid* user = FindRepeated(node_.table().begun_keys(), client_key, service);
+  const Transaction* decided = user == nullptr ? nullptr : Find(*user);
+  if (decided == nullptr || !decided->core.commits()) return std::nullopt;
+  return *user;
 }
 
 void FinishingTransactions::Start(Transaction& transaction, const std::vector<Heuristic>& known,

@@ -77,6 +77,9 @@ class FinishingTransactions {
   // Null if it is not here.
   const Transaction* Find(const Gtrid& gtrid) const;
   const std::unordered_map<Gtrid, Transaction>& all() const { return all_; }
+  // As DecisionTable::CommittedWith, for a three-phase commit whose DECIDE-C is not applied yet.
+  std::optional<Gtrid> UnloggedCommitWith(const std::string& client_key,
+                                          const std::string& service) const;
   CommitAnswer AnswerOf(const Transaction& transaction) const;
   std::string WaitsFor(const Transaction& transaction, const PhaseTwo::Branch& branch) const;
   // Handles a repeated Commit for a finishing transaction.

@@ -7,7 +7,7 @@
 #include "base/log/log.h"
 #include "base/mutant.h"
 #include "coordinator/core/one_phase.h"
-#include "coordinator/core/parallel_commit.h"
+#include "coordinator/core/stage_recovery.h"
 #include "coordinator/core/three_phase.h"
 #include "coordinator/core/two_phase.h"
 #include "coordinator/server/transactions/admission.h"
@@ -42,8 +42,7 @@ std::string WhyRefused(RegistrationRefusal why, const Gtrid& gtrid) {
              "attempt";
     case RegistrationRefusal::kAppHeld:
       return "transaction " + ToString(gtrid) +
-             " is a three-phase or parallel commit, which does not support app-held branches: open "
-             "the branch "
+             " is a three-phase commit, which does not support app-held branches: open the branch "
              "at its agent, or begin with two-phase commit";
   }
   return "";
@@ -86,6 +85,9 @@ bool LiveTransactions::IsUndecided(const Gtrid& gtrid) const {
 // ---- Client calls -------------------------------------------------------------------------------
 
 void LiveTransactions::Begin(BeginCall& call) {
+  if (const auto known = finishing_.UnloggedCommitWith(call.client_key, call.service)) {
+    return call.reply(BeginAnswer{.gtrid = *known, .committed_before = true, .mode = call.mode});
+  }
   if (auto refusal = WhyNotBegin(node_, {all_.size(), client_keys_, shares_}, call)) {
     call.reply(*std::move(refusal));
     return;
@@ -137,8 +139,6 @@ BeginAnswer LiveTransactions::Make(BeginCall& call, bool ahead) {
                    .isolation = call.isolation};
   if (call.mode == Mode::kQuorum) {
     live.core = std::make_unique<ThreePhase>(gtrid, call.client_key);
-  } else if (call.mode == Mode::kParallel) {
-    live.core = std::make_unique<ParallelCommit>(gtrid, call.client_key);
   } else if (one_phase) {
     live.core = std::make_unique<OnePhase>(gtrid);
   } else {
@@ -344,7 +344,7 @@ void LiveTransactions::Perform(Transaction& live, const SendPrepare& action, Lin
 // A disconnected agent gets the request if it reconnects in time.
 void LiveTransactions::TellPrepare(Transaction& live, const CommitProtocol::Branch& branch) {
   BranchHolder& holder = live.holders[branch.gid.bqual.branch];
-  if (live.core->mode() == Mode::kParallel && branch.gid.gtrid.epoch < node_.term()) {
+  if (live.core->mode() == Mode::kParallel) {
     AgentRegistry::Link* agent = node_.agents().FindAgent(holder.agent_id);
     if (agent == nullptr || !agent->hello.recalls_votes) return;
     return agent->gathered.prepares.push_back(
@@ -403,17 +403,6 @@ void LiveTransactions::Perform(Transaction& live, const SendAbort& action, LinkI
                                        .app_held = node_.NewsOf(action.app_held),
                                        .deadlock = deadlock});
   }
-}
-
-void LiveTransactions::Perform(Transaction& live, const AnnounceCommit&, LinkId) {
-  CommitAnswer answer{.outcome = Outcome::kCommitted};
-  for (const CommitProtocol::Branch& branch : live.core->branches()) {
-    answer.pending.push_back({branch.gid, "the decision is being logged"});
-  }
-  std::erase_if(live.committers, [&](const CommitWaiter& waiter) {
-    if (!waiter.for_applied) waiter.Say(answer);
-    return !waiter.for_applied;
-  });
 }
 
 void LiveTransactions::Perform(Transaction& live, const Settle& action, LinkId) {
@@ -549,8 +538,8 @@ std::optional<Refusal> LiveTransactions::WhyNotHeldBy(const AgentRegistry::Link&
                         ": name every resource when you take it, and read through the agents")};
   }
   auto it = all_.find(asked.gtrid);
-  if (it == all_.end() || it->second.core->mode() == Mode::kTwoPhase) return std::nullopt;
-  return WhyNotVoter(link, asked.resource, it->second.core->mode());
+  if (it == all_.end() || it->second.core->mode() != Mode::kQuorum) return std::nullopt;
+  return WhyNotVoter(link, asked.resource);
 }
 
 void LiveTransactions::ResumeWith(AgentRegistry::Link& link) {
@@ -720,7 +709,7 @@ void LiveTransactions::Resume(const DecisionTable::Begun& begun) {
   }
   Transaction live{.times = {.begun = node_.now() - AgeOfLogTime(node_, begun.begin.at_ms)}};
   if (begun.begin.IsStage()) {
-    live.core = std::make_unique<ParallelCommit>(begun.begin);
+    live.core = std::make_unique<StageRecovery>(begun.begin);
   } else {
     live.core = std::make_unique<ThreePhase>(begun.begin, node_.term());
   }

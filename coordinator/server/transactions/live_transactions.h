@@ -42,7 +42,7 @@ class LiveTransactions {
     uint64_t process = 0;               // The client id of ClientCame; 0 if unknown.
     bool knows_deadlock = false;        // The client supports AbortCause::kDeadlock.
     GlobalIsolation isolation{};
-    // ---- Of a three-phase or parallel commit ----
+    // ---- Of a three-phase commit or a STAGE record ----
     std::optional<TimerQueue::Id> ask_timer;
     Duration ask_again{};
     std::optional<quorum::Request> group_asked{};  // Proposed, but not yet applied.
@@ -111,7 +111,7 @@ class LiveTransactions {
   // be.
   void SettleOlderThan(Term term);
 
-  // ---- Three-phase and parallel commits ----
+  // ---- Three-phase commits and STAGE records ----
   // Resumes one begun by an earlier leader: queries its voters, or sends them the abort.
   void Resume(const DecisionTable::Begun& begun);
   void VoterReplied(const link::VoterReplied& reply);
@@ -132,7 +132,6 @@ class LiveTransactions {
   void Perform(Transaction& live, const SendAbort& action, LinkId from);
   void Perform(Transaction& live, const ProposeBegin& action, LinkId from);
   void Perform(Transaction& live, const ProposeAbort& action, LinkId from);
-  static void Perform(Transaction& live, const AnnounceCommit& action, LinkId from);
   void Perform(Transaction& live, const AskVoter& action, LinkId from);
   void Perform(Transaction& live, const Settle& action, LinkId from);
 

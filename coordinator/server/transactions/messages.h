@@ -22,6 +22,7 @@ struct SessionMark {
   std::string text;  // Empty: its agent votes.
   std::string connection_id{};
   bool tells = false;
+  bool plans = false;
 };
 
 struct BranchAsked {
@@ -56,7 +57,8 @@ struct BeginCall {
   std::string label;
   std::vector<BranchAsked> branches{};
   std::vector<Gid> finished{};  // As in ReportCall.
-  Mode mode = Mode::kTwoPhase;  // Or kQuorum or kParallel.
+  // kParallel runs as kTwoPhase. The answer repeats it, because released clients require that.
+  Mode mode = Mode::kTwoPhase;
   Reply<BeginAnswer> reply{};
   std::optional<TraceContext> caller{};
   MonotonicTime came{};   // When the call reached this process.

@@ -106,7 +106,7 @@ TransactionView ViewOf(const Node& node, const LiveTransactions::Transaction& li
   if (const Ticket* writer = live.core->granted()) {
     view.progress = "the application commits it in one phase on " + writer->gid.bqual.resource;
   }
-  if (live.core->mode() == Mode::kParallel && live.core->gtrid().epoch < node.term()) {
+  if (live.core->mode() == Mode::kParallel) {
     view.progress =
         "an earlier leader staged it; the agent of each PREPARING branch must repeat its vote";
   }

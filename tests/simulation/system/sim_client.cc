@@ -162,7 +162,7 @@ bool SimClient::UseSpare() {
   if (!spare_) return false;
   const Spare spare = *std::exchange(spare_, std::nullopt);
   const bool same = now_.key.empty() && !now_.named_at_begin &&
-                    now_.three_phase == (spare.begun.mode == world_.habits.voter_mode);
+                    now_.three_phase == (spare.begun.mode == Mode::kQuorum);
   if (same && !calm_ && world_.timeline.now() < spare.since + kSpareKeptFor) {
     now_.begun_ahead = true;
     Begun(spare.begun);
@@ -182,7 +182,7 @@ void SimClient::GiveBack(const Gtrid& gtrid) {
 void SimClient::Begin() {
   if (UseSpare()) return;
   coordinator::BeginCall call{.client_key = now_.key};
-  if (now_.three_phase) call.mode = world_.habits.voter_mode;
+  if (now_.three_phase) call.mode = Mode::kQuorum;
   if (now_.named_at_begin) {
     for (const Branch& branch : now_.branches) {
       coordinator::BranchAsked asked{.resource = branch.agent->resource()};
@@ -246,7 +246,7 @@ void SimClient::Commit() {
   }
   if (!calm_ && world_.timeline.Chance(300)) {
     call.next = coordinator::BeginCall{.client_key = ""};
-    if (now_.three_phase) call.next->mode = world_.habits.voter_mode;
+    if (now_.three_phase) call.next->mode = Mode::kQuorum;
   }
   if (!calm_ && world_.timeline.Chance(50)) {
     // A report of what is not its own to end says nothing.

@@ -1,7 +1,7 @@
 // assent-sim --seeds A..B [--minutes M] [--jobs N] [--trace]: one story for each seed, until M
 // minutes have passed. A failure prints the seed, what went wrong and the last steps, and replays
 // exactly: --seeds N..N --trace prints every step. From seed 1000000000 on there are several
-// groups, from 1500000000 on one-phase commits, from 1750000000 on parallel commits, from
+// groups, from 1500000000 on one-phase commits, from 1600000000 on histories, from
 // 2000000000 on joins, from 3000000000 on absent branches, from 4000000000 on restores.
 #include <sys/wait.h>
 #include <unistd.h>

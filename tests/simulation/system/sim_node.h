@@ -34,9 +34,8 @@ struct Habits {
   unsigned asks_any_agent = 0;  // Of commits that take long: whoever can see a branch is asked.
   unsigned shared_keys = 0;     // Of client keys: others use them at the same time.
   unsigned three_phase = 300;   // Of transactions.
-  Mode voter_mode = Mode::kQuorum;  // Their protocol.
-  unsigned keyed = 300;             // Of transactions: they have a client key.
-  unsigned app_finishes = 500;      // Of app-held branches: the application commits them.
+  unsigned keyed = 300;         // Of transactions: they have a client key.
+  unsigned app_finishes = 500;  // Of app-held branches: the application commits them.
   Micros shared_for = 3 * kSecond;  // Then all go on to the next key.
 };
 

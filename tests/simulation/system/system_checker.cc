@@ -375,7 +375,6 @@ void SystemChecker::CheckVote(const Gid& gid) {
   auto said = yes_.find(gid);
   auto holder = holders_.find(gid);
   if (said == yes_.end()) return Wrong("AC3: decided without a YES: " + Short(gid));
-  if (gid.bqual.mode == Mode::kParallel) return;  // A later incarnation may recall the vote.
   if (holder != holders_.end() && !said->second.contains(holder->second)) {
     Wrong("AC3: decided without the YES of its holder: " + Short(gid));
   }
@@ -570,9 +569,6 @@ void SystemChecker::OnEnded(const Gid& gid, bool committed) {
   ended_[gid] = committed;
   if (destroyed_) return CheckAtomic(gid, committed, "the database");
   if (IsThreePhase(gid.gtrid)) {
-    if (gid.bqual.mode == Mode::kParallel && committed && !Lists(gid)) {
-      Wrong("5.7: committed before DECIDE-C: " + Short(gid));
-    }
     return OnOutcome(gid.gtrid, committed, "the database of " + Short(gid));
   }
   if (committed && !Lists(gid)) Wrong("AC1: committed and not decided: " + Short(gid));

@@ -158,7 +158,6 @@ class SystemChecker {
   void DecideByVoters(const coordinator::Decision& decision);
   // A three-phase commit has ended so, as far as somebody has seen: never otherwise.
   void OnOutcome(const Gtrid& gtrid, bool committed, const std::string& who);
-  // Also true for a parallel commit: its outcome, too, can precede its record.
   bool IsThreePhase(const Gtrid& gtrid) const { return three_phase_.contains(gtrid); }
   // Itself, and of group 0 all others too.
   std::vector<const SystemChecker*> All() const;

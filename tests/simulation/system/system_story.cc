@@ -52,7 +52,7 @@ SystemStory::SystemStory(uint64_t seed, Tracing tracing, const coordinator::Code
       loses_evidence_(has_restores_ && seed % 2 == 1),
       makes_points_(!has_restores_ && seed % (seed >= kWithGroups ? 3 : 5) == 0),
       takes_locks_(seed >= kWithGroups ? seed % 3 == 1 && seed < kWithAbsences : seed % 7 == 3),
-      has_histories_(seed >= kWithHistories && seed < kWithParallel),
+      has_histories_(seed >= kWithHistories && seed < kWithJoins),
       has_one_phase_(seed >= kWithOnePhase && seed < kWithJoins),
       has_groups_(has_one_phase_       ? seed % 5 == 0
                   : seed >= kWithJoins ? seed % 7 == 0 && !has_restores_
@@ -64,12 +64,6 @@ SystemStory::SystemStory(uint64_t seed, Tracing tracing, const coordinator::Code
       lock_user_(world_, operator_, nodes_, seed) {
   SetLogLevel(LogLevel::kError);
   Draw();
-  if (has_one_phase_ && seed >= kWithParallel) {
-    world_.habits.three_phase = 800;
-    world_.habits.voter_mode = Mode::kParallel;
-    faults_.insert(faults_.end(), {Fault{&SystemStory::CrashNode}, &SystemStory::CrashAgent,
-                                   &SystemStory::CutLeaderOff});
-  }
   Build();
 }
 

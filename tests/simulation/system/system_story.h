@@ -34,8 +34,6 @@ class SystemStory {
   static constexpr uint64_t kWithOnePhase = 1'500'000'000;
   // Within that range, from this seed until the next, agents check their databases' histories.
   static constexpr uint64_t kWithHistories = 1'600'000'000;
-  // Within that range, from this seed on, parallel commit takes the place of three-phase commit.
-  static constexpr uint64_t kWithParallel = 1'750'000'000;
   // From this seed on services join transactions, and every seventh seed has several groups.
   static constexpr uint64_t kWithJoins = 2'000'000'000;
   // From this seed on, in place of joins, databases can't tell how a branch ended and have two or
