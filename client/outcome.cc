@@ -1,5 +1,7 @@
 #include "client/outcome.h"
 
+#include "base/types/database_errors.h"
+
 namespace assent::client {
 
 std::string_view OutcomeName(Outcome outcome) {
@@ -97,31 +99,7 @@ std::string_view BranchCauseName(BranchCause cause) {
 }
 
 bool IsRetryable(BranchCause cause) {
-  switch (cause) {
-    case BranchCause::kDeadlock:
-    case BranchCause::kSerialization:
-    case BranchCause::kLockTimeout:
-    case BranchCause::kPreparedLimit:
-    case BranchCause::kConnectionLost:
-    case BranchCause::kUnavailable:
-    case BranchCause::kNotPrimary:
-    case BranchCause::kUnknownBranch:
-      return true;
-    case BranchCause::kUnspecified:
-    case BranchCause::kStatementFailed:
-    case BranchCause::kTransactionFailed:
-    case BranchCause::kReadOnlyViolation:
-    case BranchCause::kNotPreparable:
-    case BranchCause::kDuplicateGid:
-    case BranchCause::kPermission:
-    case BranchCause::kConfiguration:
-    case BranchCause::kMisuse:
-    case BranchCause::kStatementRunning:
-    case BranchCause::kNotPrepared:
-    case BranchCause::kWrongDatabase:
-      return false;
-  }
-  return false;
+  return database_errors::IsRetryable(static_cast<branch::Cause>(cause));
 }
 
 bool Abort::retryable() const {

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "base/mutant.h"
+#include "base/types/database_errors.h"
 
 namespace assent::client::internal {
 
@@ -22,7 +23,8 @@ inline bool MayVoteItself(bool prepared) {
 // Whether this SQLSTATE proves that a one-phase COMMIT rolled back. Other errors may follow a
 // commit.
 inline bool IsCommitRejected(std::string_view code) {
-  return code.starts_with("23") || code.starts_with("P0") || code == "40001" || code == "40P01";
+  return database_errors::Has(database_errors::Condition::kCommitRejected,
+                              database_errors::Phase::kCommit, code, "");
 }
 
 // Whether Commit may be sent. `failed`: a session did not prepare, or nobody knows.

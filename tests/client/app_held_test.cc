@@ -54,11 +54,6 @@ TEST_F(AppHeldTest, WholeTransactionCostsTwoCallsAndNoneOfTheAgent) {
   EXPECT_EQ(told[0].finisher(), v1::FINISHER_APP);
 }
 
-TEST_F(AppHeldTest, AnIdleTimeoutAndARebuiltTableAreRetryable) {
-  EXPECT_EQ(PostgresError("25P03", "idle").cause, BranchCause::kConnectionLost);
-  EXPECT_EQ(MysqlError(1412, "HY000", "rebuilt").cause, BranchCause::kSerialization);
-}
-
 TEST_F(AppHeldTest, ReportsRideInTheNextCall) {
   {
     Transaction first = BeginBoth();

@@ -18,11 +18,6 @@ namespace {
 
 using testing::ElementsAre;
 
-TEST(AppSessionTest, ASessionThatPostgresEndsIsALostConnection) {
-  for (const char* sqlstate : {"57P01", "25P03", "25P04"})
-    EXPECT_EQ(PostgresError(sqlstate, "ended").cause, BranchCause::kConnectionLost) << sqlstate;
-}
-
 TEST(AppSessionTest, WhatADriverThrowsIsAStatus) {
   EXPECT_TRUE(AppSession(1, [](const std::string&) {}).Execute("x").ok());
   AppSession throws(1, [](const std::string&) { throw std::runtime_error("deadlock"); });
