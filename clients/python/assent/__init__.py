@@ -8,6 +8,7 @@
 from ._api.handle import current, headers
 from ._branch.scope import detached
 from ._drivers.session import Session
+from ._integrations import frameworks as _frameworks
 from ._transaction.batch import BatchResult
 from ._transaction.shared import Patience
 from ._transport.channels import Tls
@@ -31,6 +32,8 @@ __all__ = [
     "Snapshot", "StatementError", "Tls", "Transaction", "Unavailable", "current", "detached",
     "headers",
 ]
+
+_frameworks.install()
 
 # Tracebacks show the public names, such as assent.Aborted.
 for _name in __all__:

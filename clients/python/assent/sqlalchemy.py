@@ -18,12 +18,14 @@ from sqlalchemy.orm.state import InstanceState
 
 from ._branch import scope, threads
 from ._branch.guard import guard_of, late_work
-from ._branch.own_branch import log
 from ._branch.patching import wrap_method
 from ._drivers.screening import may_write
 from ._integrations import alchemy_common as common
 from ._integrations.alchemy_lease import Checkout, Lease, lease_of
+from ._transaction import running
 from ._transaction.unit import Unit
+from ._values import private
+from ._values.log import log
 from .errors import InvalidArgument
 
 __all__ = ["register"]
@@ -138,7 +140,7 @@ def _engines_of(unit: Unit) -> _Engines:
 
 def _raw_connection(original: Any, engine: Any, *args: Any, **kwargs: Any) -> Any:
     connect = functools.partial(original, engine, *args, **kwargs)
-    unit, resource = scope.current(), _resources.get(engine.dialect)
+    unit, resource = running.unit(), _resources.get(engine.dialect)
     if unit is None or resource is None:
         return connect()
     if unit.sealed:
@@ -154,7 +156,7 @@ async def _get_raw_connection(original: Any, connection: Any) -> Any:
 
 
 def _note_session(session: Any, _: Any) -> None:
-    unit = scope.current()
+    unit = running.unit()
     earlier = _earlier.setdefault(scope.caller(), weakref.WeakSet())
     if unit is None:
         earlier.add(session)
@@ -165,7 +167,7 @@ def _note_session(session: Any, _: Any) -> None:
 
 def _note_change(original: Any, target: Any, /, *args: Any, **kwargs: Any) -> Any:
     """Finds a session that another task or thread has begun. No event reports these changes."""
-    if scope.units():
+    if running.units():
         session = target if isinstance(target, Session) else target.session
         if session is not None:
             _note_session(session, None)
@@ -182,11 +184,11 @@ def _observe(unit: Unit) -> None:
 
 
 def _refuse_escape(connection: Any, _cursor: Any, sql: str, *_: Any) -> None:
-    unit = scope.current() or threads.starter()
+    unit = running.unit() or running.starter()
     if unit is None or lease_of(connection) or guard_of(connection.connection.driver_connection):
         return
     resource = _resources.get(connection.dialect, "")
-    if resource and scope.current() is None:
+    if resource and running.unit() is None:
         raise unit.refuse(f"{resource}: a thread that the transaction started is not part of it: "
                           "use a ThreadPoolExecutor, or start it inside `with assent.detached():`")
     if resource:
@@ -205,7 +207,7 @@ def _install_hooks() -> None:
     common.install_hooks()
     threads.install_hooks()
     wrap_method(Engine, "raw_connection", _raw_connection)
-    wrap_method(InstanceState, "_modified_event", _note_change)
+    wrap_method(InstanceState, private.ALCHEMY_MODIFIED.name, _note_change)
     wrap_method(Session, "delete", _note_change)
     event.listen(Engine, "before_cursor_execute", _refuse_escape)
     event.listen(Session, "after_transaction_create", _note_session)

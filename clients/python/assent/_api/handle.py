@@ -4,12 +4,11 @@ import inspect
 from typing import Any, Callable, Dict, Iterable, List, Optional, Sequence, TypeVar, Union, cast
 
 from .. import context
-from .._branch import scope
 from .._branch.agent_branch import Statement
-from .._branch.patching import mark_async
-from .._transaction import locks
+from .._transaction import locks, running
 from .._transaction.join import JoinCore
 from .._transaction.unit import Unit
+from .._values import private
 from ..errors import InvalidArgument
 from ..outcome import Result
 from ..v1 import common_pb2
@@ -37,7 +36,7 @@ def operation(method: Method) -> Method:
         self._core.operations.add(unawaited)
         return awaited()
 
-    mark_async(asynchronous)
+    private.mark_async(asynchronous)
     return cast(Method, asynchronous if inspect.iscoroutinefunction(method) else blocking)
 
 
@@ -58,7 +57,7 @@ def batch_statements(batch: Batch) -> List[Statement]:
 
 def current() -> Any:
     """The Transaction or AsyncTransaction in whose block the caller runs, or None."""
-    unit = scope.current()
+    unit = running.unit()
     if unit is not None and unit.sealed:
         unit.check_open()
     return unit and unit.public

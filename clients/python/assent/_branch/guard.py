@@ -2,18 +2,14 @@
 import os
 import threading
 import weakref
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, List, Optional, Set, Tuple
+from typing import Any, Callable, Coroutine, Dict, List, Optional, Set, Tuple
 
+from .._drivers.base import Driver
 from .._drivers.database_errors import branch_failure, from_driver
 from .._drivers.screening import (Command, Verb, commands, is_plain, why_not_serializable,
                                   without_isolation)
 from ..errors import Aborted, Error, InvalidArgument
 from ..outcome import BranchCause
-from . import scope, threads
-
-if TYPE_CHECKING:
-    from .._drivers.base import Driver
-    from .._transaction.unit import Unit
 
 _lock = threading.RLock()  # Never held during I/O.
 os.register_at_fork(before=_lock.acquire, after_in_parent=_lock.release,
@@ -25,27 +21,6 @@ def guard_of(connection: Any) -> Optional["Guard"]:
     return _active.get(id(connection))
 
 
-def inherited_guards() -> List["Guard"]:
-    """Those of the units that the caller belongs to, innermost first."""
-    return [own.guard for unit in (*scope.units(), threads.starter()) if unit for own in unit.own]
-
-
-def refuse_late_work(connection: Any) -> None:
-    """Raises if the caller belongs to a transaction that has finished with this connection."""
-    guard = _innermost_guard(scope.units(), connection) or _innermost_guard(
-        (threads.starter(),), connection)
-    if guard is not None and guard.sealed and scope.caller() not in guard.borrowers:
-        raise late_work(guard.resource)
-
-
-def _innermost_guard(units: Tuple[Optional["Unit"], ...], connection: Any) -> Optional["Guard"]:
-    for unit in units:
-        for own in unit.own if unit else ():
-            if own.driver.connection is connection and not own.driver.recycled():
-                return own.guard
-    return None
-
-
 def late_work(resource: str) -> InvalidArgument:
     return InvalidArgument(f"{resource}: this call belongs to a transaction that has ended. Wait "
                            "for all tasks and threads before the end of the block, or start "
@@ -55,7 +30,7 @@ def late_work(resource: str) -> InvalidArgument:
 class Guard:
     """Lasts for one branch. The methods of the driver report to it (see hooks.py)."""
 
-    def __init__(self, resource: str, driver: "Driver") -> None:
+    def __init__(self, resource: str, driver: Driver) -> None:
         self.resource = resource
         self.driver = driver
         self.started = False

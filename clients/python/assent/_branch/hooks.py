@@ -2,38 +2,19 @@
 is not enlisted pass through unchanged."""
 import functools
 import sys
-from contextvars import ContextVar
-from typing import Any, Callable, Dict, Iterator, List, Optional, Tuple
+from typing import Any, Callable, Dict, Iterator, Optional, Tuple
 
+from .._drivers.exemption import exempt, exempted
 from .._drivers.session_state import note_reset
 from .._transport.io import finish
-from .guard import Guard, guard_of, refuse_late_work
+from .guard import Guard, guard_of
 from .patching import is_async, unguardable, wrap_method
+from .stragglers import refuse_late_work
 
 Arguments = Tuple[Any, ...]
 Keywords = Dict[str, Any]
 
-# A list, so that a task which inherits the value loses the exemption when the call returns.
-_exempt: ContextVar[List[Any]] = ContextVar("assent_exempt", default=[])
 _SQL_KEYWORDS = ("query", "sql", "operation", "command", "statement", "statements")
-
-
-class exempt:
-    """For Assent's own statements, and for calls that a guarded method makes internally."""
-
-    def __init__(self, connection: Any) -> None:
-        self._holder = [connection]
-
-    def __enter__(self) -> None:
-        self._token = _exempt.set(self._holder)
-
-    def __exit__(self, *_: object) -> None:
-        self._holder.clear()
-        _exempt.reset(self._token)
-
-
-def is_exempt(connection: Any) -> bool:
-    return connection in _exempt.get()
 
 
 def _invoke(guard: Guard, sql: str, rewritable: bool, asynchronous: bool,
@@ -110,7 +91,7 @@ class Hooks:
                handler: Callable[[Guard, Any, Any, Arguments, Keywords], Any]) -> "Hooks":
         def around(original: Any, target: Any, /, *args: Any, **kwargs: Any) -> Any:
             connection = self._connection_of(target)
-            if connection in _exempt.get():
+            if connection in exempted.get():
                 return original(target, *args, **kwargs)
             refuse_late_work(connection)
             guard = guard_of(connection)
@@ -181,7 +162,7 @@ class Hooks:
     def first_use(self, names: str) -> "Hooks":
         """Methods through which every request passes, even one that has bypassed other hooks."""
         def around(original: Any, connection: Any, /, *args: Any, **kwargs: Any) -> Any:
-            guard = None if connection in _exempt.get() else guard_of(connection)
+            guard = None if connection in exempted.get() else guard_of(connection)
             if guard is None or guard.started:
                 return original(connection, *args, **kwargs)
             return _invoke(guard, "", False, is_async(original),
@@ -192,7 +173,7 @@ class Hooks:
     def pings(self, names: str) -> "Hooks":
         """Methods whose argument turns silent reconnection on or off."""
         def around(original: Any, connection: Any, /, *args: Any) -> Any:
-            if connection not in _exempt.get():
+            if connection not in exempted.get():
                 refuse_late_work(connection)
                 if guard := guard_of(connection):
                     return _invoke(guard, "", False, False, lambda _: original(connection))
@@ -205,7 +186,7 @@ class Hooks:
     def results(self, names: str) -> "Hooks":
         """Methods that may report the failure of an earlier statement."""
         def around(original: Any, target: Any, /, *args: Any, **kwargs: Any) -> Any:
-            guard = None if _exempt.get() else guard_of(self._connection_of(target))
+            guard = None if exempted.get() else guard_of(self._connection_of(target))
             if guard is None or guard.sealed or guard.wake:
                 return original(target, *args, **kwargs)
             return _invoke(guard, "", False, is_async(original),

@@ -1,7 +1,6 @@
 """An app-held branch. Implements the application's rules in docs/internals/protocols.md 5: a branch
 that may be prepared is never ended before the outcome is known."""
 import enum
-import logging
 import time
 from contextlib import suppress
 from dataclasses import replace
@@ -10,20 +9,19 @@ from weakref import WeakKeyDictionary
 
 from .._drivers.base import IN_TRANSACTION, Driver
 from .._drivers.database_errors import CONFLICTS, classify, from_driver
+from .._drivers.exemption import exempt
 from .._drivers.screening import without_isolation
 from .._transport.backoff import left
 from .._transport.io import Io
+from .._values.log import log
 from ..errors import Aborted, InvalidArgument
 from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import common_pb2
-from . import pools, postgresql_marker, threads
+from . import driver_hooks, pools, postgresql_marker, threads
 from .guard import Guard
-from .hooks import exempt
 from .own_vote import OwnVote
 
 T = TypeVar("T")
-
-log = logging.getLogger("assent")
 
 _SERIALIZABLE = "ISOLATION LEVEL SERIALIZABLE"
 # The error numbers and states of XA START and SET TRANSACTION inside a transaction.
@@ -67,6 +65,7 @@ class OwnBranch:
         self._xa_checks: List[str] = []
 
     async def take(self) -> None:
+        driver_hooks.install_hooks(self.driver.package)
         threads.install_hooks()
         pools.install_hooks()
         async with self._starting:

@@ -2,12 +2,12 @@
 that they already have, so a proxy object would not see their calls."""
 import asyncio
 import functools
-import gc
 import inspect
 import os
 import threading
 from typing import Any, Callable, Dict, Tuple
 
+from .._values import private
 from ..errors import InvalidArgument
 
 _lock = threading.RLock()
@@ -17,8 +17,7 @@ _wrapped: Dict[Tuple[type, str], Tuple[Any, Callable[..., Any]]] = {}  # The wra
 
 
 def unguardable(what: str, why: object) -> InvalidArgument:
-    return InvalidArgument(f"Assent can't intercept {what} ({why}): use a tested version of that "
-                           "library on CPython, or describe the connection with assent.Session")
+    return private.unsupported(what, f"Assent can't intercept {what} ({why})")
 
 
 def wrap_method(cls: type, name: str, around: Callable[..., Any]) -> None:
@@ -53,7 +52,7 @@ def _install(cls: type, name: str, around: Callable[..., Any]) -> None:
         return around(original, *args, **kwargs)
 
     if is_async(original):
-        mark_async(method)
+        private.mark_async(method)
     set_attribute(cls, name, method)
     _wrapped[cls, name] = method, around
 
@@ -65,7 +64,7 @@ def set_attribute(cls: type, name: str, value: Any) -> None:
         try:
             setattr(cls, name, value)
         except TypeError:
-            _set_on_extension_type(cls, name, value)
+            private.set_on_extension_type(cls, name, value)
     except Exception as error:
         raise unguardable(what, error) from error
     if getattr(cls, name) is not value:
@@ -77,27 +76,8 @@ def is_async(function: Callable[..., Any]) -> bool:
     return inspect.iscoroutinefunction(inspect.unwrap(function))
 
 
-def mark_async(function: Any) -> None:
-    """Lets introspection recognize a plain function that returns a coroutine."""
-    if hasattr(inspect, "markcoroutinefunction"):
-        inspect.markcoroutinefunction(function)
-    else:
-        function._is_coroutine = vars(asyncio.coroutines)["_is_coroutine"]
-
-
 def returns_coroutine(function: Any) -> bool:
     """Also recognizes a marked function. Before Python 3.12, only asyncio knows the mark."""
     if hasattr(inspect, "markcoroutinefunction"):
         return inspect.iscoroutinefunction(function)
     return asyncio.iscoroutinefunction(function)
-
-
-def _set_on_extension_type(cls: type, name: str, method: Any) -> None:
-    """For psycopg2, whose C types reject setattr and offer no hook for commit() or rollback().
-    Does what an extension module would do: updates tp_dict and calls PyType_Modified."""
-    import ctypes  # Optional in some builds of Python, and only needed here.
-
-    modified = ctypes.PYFUNCTYPE(None, ctypes.py_object)(("PyType_Modified", ctypes.pythonapi))
-    attributes, = gc.get_referents(vars(cls))
-    attributes[name] = method
-    modified(cls)

@@ -4,17 +4,19 @@ import sys
 from operator import attrgetter
 from typing import Any, Callable
 
+from .._values import private
 from . import scope
-from .guard import inherited_guards
 from .patching import is_async, wrap_method
+from .stragglers import inherited_guards
 
 # Module, class, method, and the attribute of its result that is the driver's connection.
 # For asyncpg, see Driver.recycled.
-_CHECKOUTS = (("psycopg2.pool", "AbstractConnectionPool", "_getconn", ""),
+_CHECKOUTS = (("psycopg2.pool", "AbstractConnectionPool", private.PSYCOPG2_ACQUIRE.name, ""),
               ("psycopg_pool", "ConnectionPool", "getconn", ""),
               ("psycopg_pool", "AsyncConnectionPool", "getconn", ""),
-              ("aiomysql", "Pool", "_acquire", ""),
-              ("mysql.connector.pooling", "MySQLConnectionPool", "get_connection", "_cnx"),
+              ("aiomysql", "Pool", private.AIOMYSQL_ACQUIRE.name, ""),
+              ("mysql.connector.pooling", "MySQLConnectionPool", "get_connection",
+               private.CONNECTOR_PROXIED.name),
               ("sqlalchemy.pool", "Pool", "connect", "driver_connection"))
 
 

@@ -4,24 +4,41 @@ import asyncio
 import inspect
 import threading
 import weakref
+from abc import ABC, abstractmethod
 from contextlib import contextmanager
 from contextvars import ContextVar
 from types import FrameType
-from typing import TYPE_CHECKING, ContextManager, Iterator, Optional, Tuple
+from typing import Container, ContextManager, Iterator, List, Optional, Tuple
 
-if TYPE_CHECKING:
-    from .._transaction.unit import Unit
+from .._values import private
+from .guard import Guard
 
-_units: ContextVar[Tuple["Unit", ...]] = ContextVar("assent_units", default=())
+
+class Scope(ABC):
+    """What guards need to know of a transaction or join."""
+
+    def __init__(self) -> None:
+        self.guards: List[Guard] = []
+        self.scoped = True
+        self.stragglers: Optional[Container[object]] = None  # If set, only they belong to it.
+        self.kept = False  # It has committed, or has finished as a join.
+
+    @property
+    @abstractmethod
+    def abandoned(self) -> bool:
+        """Whether its deadline has passed, and no block will end it."""
+
+
+_units: ContextVar[Tuple[Scope, ...]] = ContextVar("assent_units", default=())
 
 
 def caller() -> object:
     """The running task, or else the running thread."""
-    loop = asyncio._get_running_loop()
+    loop = private.running_loop()
     return loop and asyncio.current_task(loop) or threading.current_thread()
 
 
-def units() -> Tuple["Unit", ...]:
+def units() -> Tuple[Scope, ...]:
     """Innermost first. Includes units that have ended, if the caller has outlived them."""
     found = _units.get()
     if not found or len(found) == 1 and found[0].scoped and found[0].stragglers is None:
@@ -30,15 +47,15 @@ def units() -> Tuple["Unit", ...]:
                  if unit.scoped and (unit.stragglers is None or caller() in unit.stragglers))
 
 
-def current() -> Optional["Unit"]:
+def current() -> Optional[Scope]:
     return next(iter(units()), None)
 
 
-def enter(unit: "Unit") -> None:
+def enter(unit: Scope) -> None:
     _units.set((unit, *(one for one in units() if not one.abandoned)))
 
 
-def leave(unit: "Unit") -> None:
+def leave(unit: Scope) -> None:
     if unit.scoped or unit in _units.get():  # Otherwise the caller would count as detached.
         _units.set(tuple(one for one in units() if one is not unit))
 
@@ -82,7 +99,7 @@ def detached() -> ContextManager[None]:
 
 
 @contextmanager
-def within(inherited: Tuple["Unit", ...]) -> Iterator[None]:
+def within(inherited: Tuple[Scope, ...]) -> Iterator[None]:
     token = _units.set(inherited)
     try:
         yield

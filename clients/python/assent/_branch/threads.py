@@ -2,19 +2,16 @@
 otherwise commit independently without any error."""
 import asyncio
 import threading
-import weakref
 from concurrent.futures import Future, ThreadPoolExecutor
-from typing import TYPE_CHECKING, Any, Callable, Optional, Union
+from typing import Any, Callable, Optional, Union
+from weakref import WeakKeyDictionary
 
 from . import scope
 from .patching import wrap_method
 
-if TYPE_CHECKING:
-    from .._transaction.unit import Unit
-
 Job = Union["asyncio.Task[Any]", "Future[None]"]
 
-_started_by: "weakref.WeakKeyDictionary[threading.Thread, Unit]" = weakref.WeakKeyDictionary()
+_started_by: "WeakKeyDictionary[threading.Thread, scope.Scope]" = WeakKeyDictionary()
 _local = threading.local()
 
 
@@ -23,7 +20,7 @@ def install_hooks() -> None:
     wrap_method(threading.Thread, "start", _start)
 
 
-def starter() -> Optional["Unit"]:
+def starter() -> Optional[scope.Scope]:
     """The unit that started this thread, unless it has succeeded. The thread may be a worker that
     also serves other callers, so its writes can be refused, but can't be adopted."""
     unit = _started_by.get(threading.current_thread())

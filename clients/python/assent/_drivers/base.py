@@ -2,10 +2,10 @@
 from abc import ABC, abstractmethod
 from typing import Any, Callable, Optional, Sequence
 
-from .._branch.hooks import exempt
 from .._transport.io import Io
 from ..errors import InvalidArgument
 from . import screening
+from .exemption import exempt
 from .session_state import state_of
 
 IN_TRANSACTION = "the connection is already in a transaction: commit it or roll it back first"
@@ -29,6 +29,7 @@ def first_field(row: Any) -> Any:
 class Driver(ABC):
     """Adapts one connection for one branch."""
 
+    package = ""  # The module of the driver, if Assent can intercept its calls.
     asynchronous = False
     multi_statement = False  # execute() accepts several statements in one string.
     interruptible = False  # terminate() is safe while a call is running.

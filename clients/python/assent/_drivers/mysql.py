@@ -1,19 +1,17 @@
 """PyMySQL, mysqlclient, mysql-connector and aiomysql. The server applies the session's isolation
 level to an XA branch, and refuses XA START inside a transaction."""
-import functools
 import sys
 from abc import abstractmethod
 from contextlib import suppress
-from operator import attrgetter
 from typing import Any
 
-from .._branch.hooks import Hooks, exempt
 from .._transport.io import Io, pause
+from .._values import private
 from . import screening
 from .base import Driver, first_field
 from .database_errors import is_database_error
+from .exemption import exempt
 
-_FETCHES = "fetchone fetchmany fetchall"
 _COM_QUERY = 3
 _IN_TRANSACTION = 1  # SERVER_STATUS_IN_TRANS
 
@@ -21,7 +19,7 @@ _IN_TRANSACTION = 1  # SERVER_STATUS_IN_TRANS
 class Mysql(Driver):
     def __init__(self, connection: Any, package: str) -> None:
         super().__init__(connection)
-        hook_mysql(package)
+        self.package = package
 
     async def take(self, io: Io) -> int:
         # XA START is to refuse such a connection before the body runs.
@@ -53,8 +51,8 @@ class Mysql(Driver):
         with suppress(Exception):  # Both drivers raise if it is closed already.
             self.connection.close()
         # The owner or its pool will close it again, which must not fail.
-        if hasattr(self.connection, "_closed"):
-            self.connection._closed = False
+        if private.PYMYSQL_CLOSED.find(self.connection) is not None:
+            private.PYMYSQL_CLOSED.set(self.connection, False)
         elif not self.asynchronous:
             self.connection.close = lambda: None
 
@@ -96,10 +94,10 @@ class PyMysql(_Pausing):
     lazy = True
 
     def _send(self, sql: str) -> None:
-        self.connection._execute_command(_COM_QUERY, sql)
+        private.PYMYSQL_SEND.get(self.connection)(_COM_QUERY, sql)
 
     def _receive(self) -> None:
-        self.connection._read_query_result()
+        private.PYMYSQL_RECEIVE.get(self.connection)()
 
 
 class Mysqlclient(_Pausing):
@@ -120,7 +118,7 @@ class Mysqlclient(_Pausing):
 
 class MysqlConnector(Mysql):
     def __init__(self, connection: Any) -> None:
-        super().__init__(getattr(connection, "_cnx", connection), "mysql.connector")
+        super().__init__(private.CONNECTOR_PROXIED.find(connection, connection), "mysql.connector")
         self._pooled = self.connection is not connection
 
     def _handshake(self) -> object:
@@ -147,55 +145,3 @@ class Aiomysql(Mysql):
         async with self.connection.cursor() as cursor:
             await cursor.execute(sql)
             return list(await cursor.fetchall()) if cursor.description else None
-
-
-def _hook_cursor(cursor: Hooks) -> None:
-    (cursor.statements("execute", rewritable=True).statements("executemany")
-     .operations("callproc").results("nextset?"))
-
-
-@functools.cache
-def hook_mysql(package: str) -> None:
-    if package == "mysql.connector":
-        _hook_connector()
-        return
-    module = "connection" if package == "aiomysql" else "connections"
-    connection = (Hooks(f"{package}.{module}.Connection").statements("query", rewritable=True)
-                  .control("begin commit rollback").results("next_result")
-                  .forbidden("connect? _connect? change_user?"))
-    owner = attrgetter("connection")
-    if package == "MySQLdb":
-        (connection.statements("send_query").pings("ping")
-         .results("read_query_result store_result use_result discard_result?"))
-        _hook_cursor(Hooks("MySQLdb.cursors.BaseCursor", owner).results("close"))
-        Hooks("MySQLdb.cursors.CursorUseResultMixIn", owner).results(_FETCHES)
-    else:
-        connection.operations("ping").first_use("_execute_command")
-        _hook_cursor(Hooks(f"{package}.cursors.Cursor", owner))
-        Hooks(f"{package}.cursors.SSCursor", owner).results(f"{_FETCHES} scroll close read_next?")
-
-
-def _hook_connector() -> None:
-    def begin(consistent_snapshot: bool = False, isolation_level: str = "",
-              readonly: bool = False) -> str:
-        return " ".join(["START TRANSACTION", "WITH CONSISTENT SNAPSHOT" * consistent_snapshot,
-                         isolation_level or "", "READ ONLY" if readonly else ""])
-
-    def owner(cursor: Any) -> Any:
-        try:  # The cursor may hold a weak proxy.
-            return (getattr(cursor, "_connection", None) or cursor._cnx).cursor.__self__
-        except (AttributeError, ReferenceError):
-            return None
-
-    for name in ("connection.MySQLConnection", "connection_cext.CMySQLConnection"):
-        if f"mysql.connector.{name}".rpartition(".")[0] not in sys.modules:
-            continue  # The C extension is optional.
-        (Hooks(f"mysql.connector.{name}").statements("cmd_query", rewritable=True)
-         .statements("info_query cmd_stmt_prepare").streams("cmd_query_iter?")
-         .operations("cursor cmd_stmt_execute").control("commit rollback")
-         .control("start_transaction", begin).results("get_rows next_result?")
-         .forbidden("connect reconnect reset_session cmd_reset_connection? cmd_change_user"))
-    for module in ("mysql.connector.cursor", "mysql.connector.cursor_cext"):
-        for name, cls in getattr(sys.modules.get(module), "__dict__", {}).items():
-            if isinstance(cls, type) and cls.__module__ == module and "execute" in vars(cls):
-                _hook_cursor(Hooks(f"{module}.{name}", owner))

@@ -1,18 +1,16 @@
 """psycopg2, psycopg 3 and asyncpg."""
-import functools
 import itertools
 import re
 import sys
 from abc import abstractmethod
-from operator import attrgetter
 from typing import Any, List, Sequence, Tuple
 
-from .._branch.guard import Guard
-from .._branch.hooks import Arguments, Hooks, Keywords, control, exempt
 from .._transport.io import Io
+from .._values import private
 from ..errors import InvalidArgument
 from . import screening
 from .base import Driver, begin_modes, first_field
+from .exemption import exempt
 
 _IDLE = 0  # PQTRANS_IDLE
 _LOCKS_ROWS = re.compile(r"\bFOR\s+(?:NO\s+)?(?:KEY\s+)?(?:UPDATE|SHARE)\b", re.I)
@@ -84,9 +82,7 @@ class _Libpq(Driver):
 
 
 class Psycopg2(_Libpq):
-    def __init__(self, connection: Any) -> None:
-        super().__init__(connection)
-        hook_psycopg2()
+    package = "psycopg2"
 
     def _configured_modes(self) -> str:
         return begin_modes(_PSYCOPG2_LEVELS.get(self.connection.isolation_level),
@@ -138,9 +134,7 @@ class Psycopg2(_Libpq):
 
 
 class Psycopg(_Libpq):
-    def __init__(self, connection: Any) -> None:
-        super().__init__(connection)
-        hook_psycopg()
+    package = "psycopg"
 
     def _configured_modes(self) -> str:
         level = self.connection.isolation_level
@@ -156,7 +150,7 @@ class Psycopg(_Libpq):
 
     def before_statement(self, cursor: Any, sql: str) -> None:
         if getattr(cursor, "withhold", False):  # Django asks for it in autocommit mode.
-            cursor._withhold = False
+            private.PSYCOPG_WITH_HOLD.set(cursor, False)
             self._named_cursors.append(cursor)
 
     def text(self, query: Any) -> str:
@@ -179,19 +173,19 @@ class AsyncPsycopg(Psycopg):
 
 
 class Asyncpg(Driver):
+    package = "asyncpg"
     asynchronous = multi_statement = interruptible = tells = True
 
     def __init__(self, connection: Any) -> None:
-        super().__init__(getattr(connection, "_con", connection))  # A pool hands out proxies.
+        super().__init__(private.ASYNCPG_PROXIED.find(connection, connection))
         if self.connection is None:
             raise InvalidArgument("the connection has been released to its pool: acquire one")
-        self._releases = self.connection._pool_release_ctr
-        _hook_asyncpg()
+        self._releases = private.ASYNCPG_RELEASES.get(self.connection)
 
     async def take(self, io: Io) -> int:
         self.require_idle(not self.closed() and not self.connection.is_in_transaction())
         # With an outer transaction on record, transaction() uses savepoints and cursors work.
-        self.connection._top_xact = self.connection.transaction()
+        private.ASYNCPG_TRANSACTION.set(self.connection, self.connection.transaction())
         return int(self.connection.get_server_pid())
 
     async def execute(self, sql: str) -> None:
@@ -210,7 +204,7 @@ class Asyncpg(Driver):
             return ""  # After PREPARE, a pooler may have switched to another session.
 
     async def give_back(self, io: Io) -> None:
-        self.connection._top_xact = None
+        private.ASYNCPG_TRANSACTION.set(self.connection, None)
         self.require_idle(not self.connection.is_in_transaction())
 
     def terminate(self) -> None:
@@ -220,54 +214,8 @@ class Asyncpg(Driver):
         return bool(self.connection.is_closed())
 
     def recycled(self) -> bool:
-        return bool(self.connection._pool_release_ctr != self._releases)
+        return bool(private.ASYNCPG_RELEASES.get(self.connection) != self._releases)
 
     def dialect(self) -> screening.Dialect:
         settings = None if self.closed() else self.connection.get_settings()
         return _dialect(getattr(settings, "standard_conforming_strings", ""))
-
-
-@functools.cache
-def hook_psycopg2() -> None:
-    def enter(guard: Guard, _original: Any, connection: Any, *_: Any) -> Any:
-        control(guard, "BEGIN")
-        return connection
-
-    (Hooks("psycopg2.extensions.connection").control("commit rollback").custom("__enter__", enter)
-     .control("__exit__", lambda failed, *_: "ROLLBACK" if failed else "COMMIT")
-     .forbidden("reset tpc_begin"))
-    (Hooks("psycopg2.extensions.cursor", attrgetter("connection"))
-     .statements("execute", rewritable=True).statements("executemany copy_expert")
-     .functions("callproc").operations("copy_from copy_to"))
-
-
-@functools.cache
-def hook_psycopg() -> None:
-    for prefix in ("psycopg.", "psycopg.Async"):
-        # transaction() sends its savepoints through _exec_command.
-        (Hooks(prefix + "Connection").control("commit rollback").forbidden("tpc_begin?")
-         .statements("execute", rewritable=True).statements("_exec_command"))
-        (Hooks(prefix + "Cursor", attrgetter("connection"))
-         .statements("execute", rewritable=True).statements("executemany stream copy"))
-        Hooks(prefix + "ServerCursor", attrgetter("connection")).statements("execute")
-
-
-@functools.cache
-def _hook_asyncpg() -> None:
-    async def start(guard: Guard, original: Any, nested: Any, _args: Arguments,
-                    _kwargs: Keywords) -> None:
-        try:
-            await original(nested)
-        except Exception as error:
-            guard.record(error)
-            raise
-        if nested._readonly:  # asyncpg ignores this for a savepoint. It ends with the savepoint.
-            await guard.driver.execute("SET TRANSACTION READ ONLY")
-
-    owner = attrgetter("_connection")
-    (Hooks("asyncpg.Connection").statements("execute fetch fetchrow fetchval", rewritable=True)
-     .statements("executemany fetchmany? prepare cursor copy_from_query")
-     .operations("copy_from_table copy_to_table copy_records_to_table").forbidden("reset"))
-    Hooks("asyncpg.prepared_stmt.PreparedStatement", owner).operations(
-        "fetch fetchrow fetchval fetchmany? executemany cursor", attrgetter("_query"))
-    Hooks("asyncpg.transaction.Transaction", owner).custom("start", start)

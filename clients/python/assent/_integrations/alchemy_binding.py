@@ -1,38 +1,38 @@
 """A SQLAlchemy Connection or Session that was passed in `connections` or to enlist()."""
 import functools
-from typing import TYPE_CHECKING, Any, List, Optional, Set
+from typing import Any, List, Optional, Set
 
+from sqlalchemy import orm
 from sqlalchemy.engine import Connection, Engine
 from sqlalchemy.exc import UnboundExecutionError
 from sqlalchemy.orm import Session
-from sqlalchemy.orm.session import _sessions
 
 from .._drivers.base import IN_TRANSACTION, Driver
+from .._transaction.unit import Unit
 from .._transport.io import AsyncIo
+from .._values import private
 from ..errors import InvalidArgument
 from . import alchemy_common as common
 from .alchemy_lease import Checkout, Lease, lease_of
-
-if TYPE_CHECKING:
-    from .._transaction.unit import Unit
 
 _REGISTER = "call assent.sqlalchemy.register(engine, resource) for each engine instead"
 
 
 def _all_sessions() -> List[Any]:
-    return [session for session in (ref() for ref in _sessions.valuerefs()) if session is not None]
+    references = private.ALCHEMY_SESSIONS.get(orm.session).valuerefs()
+    return [session for session in (ref() for ref in references) if session is not None]
 
 
 def _connection_above(raw: Any) -> Any:
     for session in _all_sessions():
         for connection in common.connections_of(session):
-            pooled = connection._dbapi_connection
+            pooled = private.ALCHEMY_POOLED.get(connection)
             if getattr(pooled, "dbapi_connection", None) and pooled.driver_connection is raw:
                 return connection
     return None
 
 
-async def adopt(unit: "Unit", given: Any) -> Optional[Driver]:
+async def adopt(unit: Unit, given: Any) -> Optional[Driver]:
     """Returns None if `given` has nothing to do with SQLAlchemy."""
     if hasattr(given, "session_factory"):  # A scoped session.
         given = given()
@@ -58,7 +58,7 @@ async def adopt(unit: "Unit", given: Any) -> Optional[Driver]:
 class PassedConnection:
     """The Connection's own transaction is the global one, so rollback() prevents the commit."""
 
-    def __init__(self, unit: "Unit", given: Any) -> None:
+    def __init__(self, unit: Unit, given: Any) -> None:
         self._unit = unit
         self._session = given if isinstance(given, Session) else None
         connection = self._connection = given if self._session is None else self._connect(given)
@@ -73,7 +73,7 @@ class PassedConnection:
         self.checkout.enlisted = True
         self._close_requested = False
         self._held: Set[Any] = set()
-        connection._dbapi_connection = Lease(self.checkout, savepoints=False)
+        private.ALCHEMY_POOLED.set(connection, Lease(self.checkout, savepoints=False))
         # After commit(), a Session would close its Connection and take another from the pool.
         connection.close = self._defer_close
         self._owners = [one for one in _all_sessions() if connection in common.connections_of(one)]
@@ -103,7 +103,7 @@ class PassedConnection:
         return bind
 
     def _uses_connection(self, session: Any) -> bool:
-        binds = getattr(session, "binds", None) or getattr(session, "_Session__binds", {})
+        binds = getattr(session, "binds", None) or private.ALCHEMY_BINDS.find(session, {})
         return session in self._owners or self._connection in (
             session.bind, *binds.values(), *common.connections_of(session))
 
@@ -137,7 +137,7 @@ class PassedConnection:
             for session in self._owners:
                 vars(session).pop("get_bind", None)
             del connection.close
-            connection._dbapi_connection = self.checkout.pooled
+            private.ALCHEMY_POOLED.set(connection, self.checkout.pooled)
             if not usable:
                 connection.invalidate()
             if self._close_requested:
@@ -150,6 +150,6 @@ class PassedConnection:
         elif root is not None:
             # Ending the session's transaction would close a Connection that the caller still has.
             if not kept:
-                root._restore_snapshot()
-            root._new.clear()
-            root._deleted.clear()
+                private.ALCHEMY_RESTORE.get(root)()
+            private.ALCHEMY_NEW.get(root).clear()
+            private.ALCHEMY_DELETED.get(root).clear()

@@ -1,23 +1,22 @@
 """What passed connections and registered engines share: the hooks on Connection, and the end of a
 Session."""
 import functools
-from typing import TYPE_CHECKING, Any, Callable, List
+from typing import Any, Callable, List
 
 from sqlalchemy import event, inspect, util
 from sqlalchemy.engine import Connection, Engine
 from sqlalchemy.engine.default import DefaultDialect
 from sqlalchemy.orm import Session
 
-from .._branch import scope
 from .._branch.guard import guard_of
 from .._branch.patching import wrap_method
+from .._transaction import running
+from .._transaction.unit import Unit
+from .._values import private
 from .alchemy_lease import lease_of, reported
 
-if TYPE_CHECKING:
-    from .._transaction.unit import Unit
 
-
-async def run(unit: "Unit", engine: Any, function: Callable[..., Any], *args: Any) -> Any:
+async def run(unit: Unit, engine: Any, function: Callable[..., Any], *args: Any) -> Any:
     """Calls SQLAlchemy's blocking API, also for an asynchronous engine."""
     if engine.dialect.is_async:
         return await util.greenlet_spawn(function, *args)
@@ -25,7 +24,8 @@ async def run(unit: "Unit", engine: Any, function: Callable[..., Any], *args: An
 
 
 def connections_of(session: Any) -> List[Any]:
-    held = getattr(session.get_transaction(), "_connections", None) or {}
+    root = session.get_transaction()
+    held = root and private.ALCHEMY_CONNECTIONS.get(root) or {}
     return [entry[0] for entry in list(held.values())]
 
 
@@ -39,11 +39,11 @@ def prepare_session(session: Any) -> None:
     """The first half of commit(): the before_commit listeners and the flush."""
     root = session.get_transaction()
     if root is not None and not hasattr(root, "assent_prepared"):
-        root._prepare_impl()
+        private.ALCHEMY_PREPARE.get(root)()
         root.assent_prepared = True
 
 
-def end_session(unit: "Unit", session: Any, kept: bool) -> None:
+def end_session(unit: Unit, session: Any, kept: bool) -> None:
     """Updates the session's objects. Its leases send nothing to the database any more."""
     expire = session.expire_on_commit
     # The rows of a join can't be reloaded before the caller has committed.
@@ -84,7 +84,7 @@ def _before_statement(connection: Any, _cursor: Any, sql: str, *_: Any) -> None:
 
 def _close(original: Any, connection: Any) -> None:
     lease = lease_of(connection)
-    if lease is not None and not connection._is_autocommit_isolation():
+    if lease is not None and not private.ALCHEMY_AUTOCOMMITS.get(connection)():
         lease.close()  # Before the implicit rollback.
     elif lease is not None:
         lease.commit()
@@ -93,7 +93,7 @@ def _close(original: Any, connection: Any) -> None:
 
 def _close_session(original: Any, session: Any) -> None:
     """close() would silently drop changes that the end of the transaction is expected to write."""
-    for unit in scope.units():
+    for unit in running.units():
         for binding in unit.bindings:
             if hasattr(binding, "has_changes") and binding.has_changes(session):
                 unit.refuse("a Session was closed with uncommitted changes: call commit() or "
@@ -114,7 +114,7 @@ def _set_characteristics(original: Any, dialect: Any, connection: Any, wanted: A
 
 
 def _hold_session(session: Any, _: Any) -> None:
-    for unit in scope.units():
+    for unit in running.units():
         for binding in unit.bindings:
             if hasattr(binding, "hold"):
                 binding.hold(session)
@@ -122,9 +122,10 @@ def _hold_session(session: Any, _: Any) -> None:
 
 @functools.cache
 def install_hooks() -> None:
-    wrap_method(Connection, "_execute_context", _execute)
+    private.require("sqlalchemy")
+    wrap_method(Connection, private.ALCHEMY_EXECUTE.name, _execute)
     wrap_method(Connection, "close", _close)
-    wrap_method(DefaultDialect, "_set_connection_characteristics", _set_characteristics)
+    wrap_method(DefaultDialect, private.ALCHEMY_CHARACTERISTICS.name, _set_characteristics)
     wrap_method(Session, "close", _close_session)
     event.listen(Session, "after_transaction_create", _hold_session)
     event.listen(Engine, "before_cursor_execute", _before_statement)

@@ -2,11 +2,10 @@
 connections would not see each other's changes, and would wait for each other's locks."""
 import asyncio
 import itertools
-import sys
 import threading
 from contextlib import contextmanager, nullcontext, suppress
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, Dict, Iterator, Optional, Set
+from typing import Any, Dict, Iterator, Optional, Set
 
 from sqlalchemy import util
 
@@ -15,10 +14,9 @@ from .._branch.guard import guard_of, late_work
 from .._drivers import screening
 from .._drivers.base import Driver, begin_modes
 from .._drivers.detection import driver_of
+from .._transaction.unit import Unit
 from .._transport.io import AsyncIo, finish
-
-if TYPE_CHECKING:
-    from .._transaction.unit import Unit
+from .._values import private
 
 _await = getattr(util, "await_", None) or util.await_only
 _savepoint_numbers = itertools.count()
@@ -39,7 +37,7 @@ def reported() -> Iterator[None]:
 class Checkout:
     """A pooled connection that the unit holds until it ends."""
 
-    def __init__(self, unit: "Unit", resource: str, engine: Any, pooled: Any) -> None:
+    def __init__(self, unit: Unit, resource: str, engine: Any, pooled: Any) -> None:
         self.unit = unit
         self.resource = resource
         self.engine = engine
@@ -98,7 +96,7 @@ class Checkout:
         owner = self.unit.owner
         if not (isinstance(self.unit.shared.io, AsyncIo) and isinstance(owner, asyncio.Task)):
             finish(self._enlist_once())
-        elif asyncio._get_running_loop() is owner.get_loop():
+        elif private.running_loop() is owner.get_loop():
             raise self.unit.refuse(f"{self.resource}: a blocking Engine was used in the event "
                                    "loop: use an AsyncEngine, or asyncio.to_thread")
         else:
@@ -149,9 +147,11 @@ class Lease:
         self._nested: Dict[str, int] = {}  # The writes of other leases, at each begin_nested().
 
     def __getattr__(self, name: str) -> Any:
+        if name == private.ALCHEMY_CLOSE.name:
+            return lambda **_: self.close()
         value = getattr(self.checkout.pooled, name)
         # SQLAlchemy itself needs the driver's connection before the branch begins, to set modes.
-        caller = sys._getframe(1).f_globals.get("__name__", "")
+        caller = private.frame_at(1).f_globals.get("__name__", "")
         if name not in _POOL_ATTRIBUTES and not caller.startswith(("sqlalchemy.", "assent.")):
             if not (self in self.checkout.exposed or self.checkout.unit.sealed):
                 self.expose()
@@ -230,9 +230,6 @@ class Lease:
             self._fail("a session or connection was closed with uncommitted changes: call commit() "
                        "or rollback() first, or close it after the transaction")
 
-    def _close_special(self, transaction_reset: bool = False) -> None:
-        self.close()
-
     def invalidate(self, *_args: Any, **_kwargs: Any) -> None:
         self.checkout.invalid = True
         self._fail("its connection was invalidated")
@@ -246,5 +243,5 @@ class Lease:
 
 
 def lease_of(connection: Any) -> Optional[Lease]:
-    pooled = connection._dbapi_connection
+    pooled = private.ALCHEMY_POOLED.get(connection)
     return pooled if isinstance(pooled, Lease) else None

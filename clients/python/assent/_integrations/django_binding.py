@@ -1,8 +1,7 @@
 """Makes Django treat an Assent transaction as its outermost atomic block."""
 import functools
-import sys
 import threading
-from typing import TYPE_CHECKING, Any, Callable, Dict
+from typing import Any, Callable, Dict
 
 from django.conf import settings
 from django.db import DEFAULT_DB_ALIAS, connection, connections, transaction
@@ -13,14 +12,13 @@ from .._branch import scope
 from .._branch.guard import guard_of, late_work
 from .._drivers.base import Driver
 from .._drivers.detection import driver_of
+from .._transaction.unit import Unit
 from .._transport.io import BACKGROUND_THREAD, finish
+from .._values import private
 from ..errors import Aborted
 from ..outcome import Abort, AbortCause
 from . import django_exposure
 from .django_dormant import Dormant, dormant_of
-
-if TYPE_CHECKING:
-    from .._transaction.unit import Unit
 
 
 class _SupportsIgnoreConflicts:
@@ -28,7 +26,7 @@ class _SupportsIgnoreConflicts:
     refuses ON CONFLICT DO NOTHING. Other callers get that refusal, because it names the remedy."""
 
     def __get__(self, features: Any, _owner: object = None) -> bool:
-        if sys._getframe(1).f_code.co_name != "_get_add_plan":
+        if private.frame_at(1).f_code.co_name != private.DJANGO_ADD_PLAN.name:
             return True
         wrapper = features.connection
         # Reading `connection` begins a dormant branch. Only then does a join know its level.
@@ -49,7 +47,7 @@ def _wrapper_of(given: Any) -> Any:
     return wrapper
 
 
-def postpone(unit: "Unit", resource: str, given: Any) -> bool:
+def postpone(unit: Unit, resource: str, given: Any) -> bool:
     wrapper = _wrapper_of(given)
     if wrapper is None or wrapper.connection is not None or wrapper.in_atomic_block:
         return False
@@ -58,7 +56,7 @@ def postpone(unit: "Unit", resource: str, given: Any) -> bool:
     return True
 
 
-def adopt(unit: "Unit", given: Any, lazily: bool) -> Driver:
+def adopt(unit: Unit, given: Any, lazily: bool) -> Driver:
     """Accepts Django's connection, the driver's connection beneath it, or any other."""
     wrapper = _wrapper_of(given)
     if wrapper is None:
@@ -90,7 +88,7 @@ class DjangoBinding:
     """Inside an atomic block Django uses savepoints, defers on_commit, refuses commit() and
     rollback(), and does not reconnect. It adds itself to the unit's bindings."""
 
-    def __init__(self, unit: "Unit", wrapper: Any) -> None:
+    def __init__(self, unit: Unit, wrapper: Any) -> None:
         self.wrapper = wrapper
         self._unit = unit
         self._connection = wrapper.connection

@@ -1,7 +1,9 @@
 """Notices the first use of a Django database, and sends it nothing until then."""
-from typing import Any, Callable, List, Optional
+from typing import Any, Callable, Dict, List, Optional
 
 from django.db.backends.base.base import BaseDatabaseWrapper
+
+from .._values import private
 
 _ATTRIBUTE = "_assent_dormant"
 
@@ -18,15 +20,19 @@ class Dormant:
 
     def start(self) -> None:
         self._connection = self._attributes.pop("connection")
-        self._attributes.update(
-            {_ATTRIBUTE: self}, get_autocommit=lambda: False, _savepoint=self.savepoints.append,
-            _savepoint_commit=self._release, _savepoint_rollback=self._roll_back_to)
+        self._attributes[_ATTRIBUTE] = self
+        self._attributes.update(self._overrides())
+
+    def _overrides(self) -> Dict[str, Any]:
+        return {"get_autocommit": lambda: False,
+                private.DJANGO_SAVEPOINT.name: self.savepoints.append,
+                private.DJANGO_RELEASE.name: self._release,
+                private.DJANGO_ROLLBACK_TO.name: self._roll_back_to}
 
     def stop(self) -> None:
         if self._attributes.pop(_ATTRIBUTE, None):
             self._attributes.setdefault("connection", self._connection)
-            for name in ("get_autocommit", "_savepoint", "_savepoint_commit",
-                         "_savepoint_rollback"):
+            for name in self._overrides():
                 del self._attributes[name]
 
     def _release(self, savepoint: str) -> None:

@@ -2,22 +2,22 @@
 The branch of such a connection can't wait for its first use."""
 import functools
 import importlib
-import sys
 from contextlib import suppress
 from typing import Any
 from weakref import WeakValueDictionary
 
 from django.db.backends.base.base import BaseDatabaseWrapper
 
+from .._branch import driver_hooks
 from .._branch.guard import guard_of, late_work
-from .._branch.hooks import is_exempt
 from .._branch.patching import set_attribute, wrap_method
 from .._drivers.base import Driver
 from .._drivers.detection import driver_of
-from .._drivers.mysql import hook_mysql
-from .._drivers.postgresql import Psycopg, hook_psycopg, hook_psycopg2
+from .._drivers.exemption import is_exempt
+from .._drivers.postgresql import Psycopg
 from .._drivers.session_state import state_of
 from .._transport.io import finish
+from .._values import private
 from ..errors import InvalidArgument
 
 _LIBRARIES = ("psycopg.", "psycopg_pool.", "django.db.", "assent.")
@@ -83,7 +83,7 @@ class _Pgconn:
             pgconn = self._slot.__get__(holder) if self._slot else vars(holder)[self._name]
         except KeyError:
             raise AttributeError(self._name) from None
-        caller = sys._getframe(1)
+        caller = private.frame_at(1)
         # Django's cursor forwards attributes for the application.
         if (not caller.f_globals.get("__name__", "").startswith(_LIBRARIES) or
                 caller.f_code.co_name == "__getattr__"):
@@ -93,11 +93,11 @@ class _Pgconn:
 
 
 def _watch_psycopg(module: Any) -> None:
-    hook_psycopg()
+    driver_hooks.install_hooks("psycopg")
     # Connection is last: a connection is in _owners only if every attribute is watched.
     for holder, name in (("ConnectionInfo", "pgconn"), ("Transaction", "pgconn"),
-                         ("Pipeline", "pgconn"), ("Cursor", "_pgconn"), ("Copy", "_pgconn"),
-                         ("Connection", "pgconn")):
+                         ("Pipeline", "pgconn"), ("Cursor", private.PSYCOPG_HANDLE.name),
+                         ("Copy", private.PSYCOPG_HANDLE.name), ("Connection", "pgconn")):
         cls = getattr(module, holder, None)
         slot = getattr(cls, name, None)
         if cls is not None and not isinstance(slot, _Pgconn):
@@ -109,7 +109,7 @@ def _watch_psycopg(module: Any) -> None:
 
 
 def _watch_psycopg2(module: Any) -> None:
-    hook_psycopg2()
+    driver_hooks.install_hooks("psycopg2")
     cls = module.extensions.connection
     wrap_method(cls, "get_native_connection", _exposing)
     set_attribute(cls, "pgconn_ptr", property(functools.partial(_exposing, cls.pgconn_ptr.__get__)))
@@ -117,12 +117,12 @@ def _watch_psycopg2(module: Any) -> None:
 
 def _watch_mysqlclient(module: Any) -> None:
     importlib.import_module("MySQLdb.connections")  # The driver imports it only in connect().
-    hook_mysql("MySQLdb")
-    cls = module._mysql.connection
+    driver_hooks.install_hooks("MySQLdb")
+    cls = private.MYSQLDB_EXTENSION.get(module).connection
     for name in ("query", "send_query"):
         wrap_method(cls, name, _using)
-    if hasattr(cls, "_get_native_connection"):
-        wrap_method(cls, "_get_native_connection", _exposing)
+    if hasattr(cls, private.MYSQLDB_HANDLE.name):
+        wrap_method(cls, private.MYSQLDB_HANDLE.name, _exposing)
 
 
 @functools.cache
@@ -149,4 +149,5 @@ def _connect(original: Any, wrapper: Any, *args: Any, **kwargs: Any) -> Any:
 
 
 def install_hooks() -> None:
+    private.require("django")
     wrap_method(BaseDatabaseWrapper, "connect", _connect)

@@ -1,7 +1,7 @@
 """The statements that a unit runs through agents."""
 import uuid
 import weakref
-from typing import TYPE_CHECKING, Dict, List, Optional, Sequence
+from typing import Dict, List, Optional, Protocol, Sequence
 
 from .._branch.agent_branch import AgentBranch, Place, RowStream, Statement
 from .._values.options import SessionOptions
@@ -10,17 +10,26 @@ from ..errors import Aborted, InvalidArgument
 from ..outcome import Abort, AbortCause
 from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
+from .shared import Shared
 
-if TYPE_CHECKING:
-    from .unit import Unit
+
+class _Unit(Protocol):
+    shared: Shared
+    gtrid: str
+    token: str
+    deadline: float
+
+    async def ensure_gtrid(self) -> None: ...
+
+    def has_connection(self, resource: str) -> bool: ...
 
 
 class AgentWork:
-    def __init__(self, unit: "Unit") -> None:
+    def __init__(self, unit: _Unit) -> None:
         self.registered: Dict[str, api.RegisteredBranch] = {}  # By Begin.
         self.default_options = SessionOptions()
         # A reference cycle would keep the unit's connections open until garbage collection.
-        self._unit: "Unit" = weakref.proxy(unit)
+        self._unit: _Unit = weakref.proxy(unit)
         self._branches: Dict[str, AgentBranch] = {}
 
     @property

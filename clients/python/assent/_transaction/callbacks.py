@@ -2,7 +2,7 @@
 from contextlib import suppress
 from typing import Any, Callable, Optional, Sequence
 
-from .._branch.own_branch import log
+from .._values.log import log
 from ..errors import AccessDenied
 from ..outcome import Outcome, Result
 from .shared import Shared

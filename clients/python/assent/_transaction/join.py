@@ -11,12 +11,13 @@ from typing import Any, Callable, Mapping, Optional
 from grpc import StatusCode
 
 from .. import context
-from .._branch.own_branch import OwnBranch, each, log
+from .._branch.own_branch import OwnBranch, each
 from .._drivers.connect_errors import is_connect_failure
 from .._transport.backoff import Backoff, left
 from .._transport.coordinators import is_transient, may_ask_again
 from .._transport.failure import CallFailed, Failure, denied_work
 from .._values import replies
+from .._values.log import log
 from .._values.options import BeginOptions, check_text, truncated
 from ..errors import (Aborted, AccessDenied, AlreadyCommitted, AlreadyJoined, Error,
                       InvalidArgument, JoinTooLate, KeyInUse, KeyMismatch, OutcomeUnknown,

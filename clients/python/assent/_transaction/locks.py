@@ -6,10 +6,10 @@ from dataclasses import dataclass
 
 from grpc import StatusCode
 
-from .._branch.own_branch import log
 from .._transport.backoff import left
 from .._transport.coordinators import is_transient
 from .._transport.failure import CallFailed, denied_work
+from .._values.log import log
 from .._values.options import check_text
 from ..errors import AccessDenied, InvalidArgument, LockLost, LockNotAvailable, Unavailable
 from ..outcome import Abort, AbortCause, BranchCause

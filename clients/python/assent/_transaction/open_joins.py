@@ -2,26 +2,32 @@
 the client is connected, so a client that leaves without a sign of failure finishes them."""
 import asyncio
 import functools
-import inspect
 import os
 import sys
 import threading
 import weakref
-from typing import TYPE_CHECKING, Any, Dict, Optional
+from typing import Any, Dict, List, Optional, Protocol, Set
 
 from .._branch import scope
+from .._branch.guard import Guard
 from .._transport.backoff import left
 from .._transport.coordinators import Coordinators
+from .._values import private
 from ..v1 import transaction_service_pb2 as api
 
-if TYPE_CHECKING:
-    from .unit import Unit
-
-_EXIT_STATUSES = {"multiprocessing.process._bootstrap": "exitcode",
-                  "multiprocessing.popen_fork._launch": "code",
-                  "multiprocessing.forkserver.main": "code"}
-
 _failed_threads: "weakref.WeakSet[threading.Thread]" = weakref.WeakSet()
+
+
+class _Unit(Protocol):
+    gtrid: str
+    token: str
+    deadline: float
+    sealed: bool
+    operations: Set[object]
+    guards: List[Guard]
+
+    @property
+    def shared(self) -> object: ...
 
 
 def _is_failure(error: Optional[BaseException]) -> bool:
@@ -48,26 +54,15 @@ def _watch_failures() -> None:
     setattr(sys, "exit", exiting)
 
 
-def _multiprocessing_failed() -> bool:
-    """multiprocessing catches the exception of a child, and keeps only a local variable."""
-    frame = inspect.currentframe()
-    while frame is not None:
-        status = _EXIT_STATUSES.get(f"{frame.f_globals.get('__name__')}.{frame.f_code.co_name}")
-        if status:
-            return bool(frame.f_locals.get(status))
-        frame = frame.f_back
-    return False
-
-
 def _process_failed() -> bool:
     return (threading.main_thread() in _failed_threads or _is_failure(sys.exc_info()[1]) or
-            _multiprocessing_failed())
+            private.multiprocessing_failed())
 
 
 class _Join:
     """Does not keep the unit alive, nor with it the client."""
 
-    def __init__(self, unit: "Unit") -> None:
+    def __init__(self, unit: _Unit) -> None:
         self.gtrid, self.token, self.deadline = unit.gtrid, unit.token, unit.deadline
         self._unit = weakref.ref(unit)
         self._owner = scope.caller()
@@ -81,12 +76,13 @@ class _Join:
             return False
         if isinstance(owner, asyncio.Task):
             # exception() would suppress asyncio's report of an exception that nobody retrieves.
-            failed, running = owner.cancelled() or _is_failure(owner._exception), not owner.done()
+            failed = owner.cancelled() or _is_failure(private.TASK_EXCEPTION.get(owner))
+            running = not owner.done()
         else:
             failed, running = owner in _failed_threads, owner in threading.enumerate()
         if unit is not None:
             unit.sealed = True
-            if unit.operations or unit.own or running and owner is not scope.caller():
+            if unit.operations or unit.guards or running and owner is not scope.caller():
                 return False
         return not failed and getattr(sys, "last_value", None) is self._uncaught
 
@@ -100,7 +96,7 @@ class OpenJoins:
         self._prune_at = 1
         self._pid = 0
 
-    def add(self, join_id: str, unit: "Unit") -> None:
+    def add(self, join_id: str, unit: _Unit) -> None:
         _watch_failures()
         util = sys.modules.get("multiprocessing.util")
         if util is not None and self._pid != os.getpid():  # Its children skip atexit.

@@ -6,11 +6,12 @@ from contextlib import suppress
 from typing import List, Optional, Set
 
 from .._branch import scope
-from .._branch.own_branch import OwnBranch, State, each, log
+from .._branch.own_branch import OwnBranch, State, each
 from .._transport.coordinators import Coordinators
 from .._transport.failure import CallFailed
 from .._transport.io import finish
 from .._values import replies
+from .._values.log import log
 from .._values.options import DEFAULT_TIMEOUT, PROTOCOLS, BeginOptions
 from ..errors import AlreadyCommitted, Error, InvalidArgument, OutcomeUnknown
 from ..outcome import Abort, AbortCause, Outcome, Result

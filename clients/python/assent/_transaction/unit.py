@@ -4,19 +4,20 @@ import functools
 import os
 import time
 import uuid
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import replace
-from typing import (Any, AsyncIterator, Callable, ClassVar, Container, Dict, Iterator, List,
-                    Optional, Protocol, Set)
+from typing import (Any, AsyncIterator, Callable, ClassVar, Dict, Iterator, List, Optional,
+                    Protocol, Set)
 
 from .._branch import postgresql_marker, scope
-from .._branch.own_branch import OwnBranch, State, each, log, prepare_all
+from .._branch.own_branch import OwnBranch, State, each, prepare_all
 from .._branch.patching import restore_wrappers
+from .._drivers.base import Driver
 from .._drivers.database_errors import classify, is_database_error
-from .._integrations.frameworks import adopt, postpone
 from .._transport.agents import AgentFailed, explain
 from .._transport.backoff import left
+from .._values.log import log
 from .._values.options import BeginOptions
 from ..errors import Aborted, AtomicityViolated, Error, InvalidArgument, StatementError
 from ..outcome import Abort, AbortCause, BranchCause, Result
@@ -40,16 +41,29 @@ class Binding(Protocol):
         """Called after the branches have ended. `kept`: committed, or finished as a join."""
 
 
-class Unit(ABC):
+class Frameworks(Protocol):
+    """Recognizes the connections that a framework manages."""
+
+    def postpone(self, unit: "Unit", resource: str, given: Any, may_enlist: bool) -> bool:
+        """Whether a framework will open the connection, and enlist it, at its first use."""
+
+    async def adopt(self, unit: "Unit", given: Any, lazily: bool) -> Driver:
+        """Binds the framework above `given`, if any, to the unit. Returns the connection's driver.
+        `lazily`: the branch may wait for the first use of the connection."""
+
+
+class Unit(scope.Scope):
     """Several threads or tasks may work in it at once; one of them ends it."""
 
     finisher: ClassVar["common_pb2.Finisher"]
+    frameworks: ClassVar[Frameworks]  # Set when the package is imported.
     # Integrations that are notified of each unit as it begins.
     observers: ClassVar[List[Callable[["Unit"], object]]] = []
     # Each tells whether its integration may enlist connections that no unit was given.
     enlisters: ClassVar[List[Callable[[], bool]]] = []
 
     def __init__(self, shared: Shared, options: BeginOptions) -> None:
+        super().__init__()
         options.check()
         self.shared = shared
         self.gtrid = ""
@@ -59,10 +73,7 @@ class Unit(ABC):
         self.result: Optional[Result] = None
         self.public: Any = None  # The Transaction or AsyncTransaction, while the unit is open.
         self.owner: object = None  # The task or thread that began it.
-        self.scoped = True
-        self.stragglers: Optional[Container[object]] = None  # If set, only they belong to it.
         self.sealed = False  # It accepts no more work.
-        self.kept = False  # It has committed, or has finished as a join.
         self.repeatable = True  # False if it includes work that was done before it began.
         self.across_retries: Dict[object, Any] = {}  # Shared by the attempts of Client.run.
         self.own: List[OwnBranch] = []
@@ -145,7 +156,8 @@ class Unit(ABC):
         postponed = False
         for resource, connection in self._options.connections.items():
             needed_for_key = bool(self._options.client_key) and not self.own
-            if not needed_for_key and postpone(self, resource, connection, may_enlist):
+            if not needed_for_key and self.frameworks.postpone(self, resource, connection,
+                                                               may_enlist):
                 postponed = True
             else:
                 await self._take(resource, connection, lazily=True)
@@ -154,10 +166,11 @@ class Unit(ABC):
     async def _take(self, resource: str, connection: Any, lazily: bool = False) -> OwnBranch:
         io = self.shared.io
         try:
-            driver = await adopt(self, connection, lazily and io.blocks)
+            driver = await self.frameworks.adopt(self, connection, lazily and io.blocks)
             self.check_open()
             own = OwnBranch(io, resource, driver, self.finisher, self.shared.attendance.client)
             self.own.append(own)
+            self.guards.append(own.guard)
             await own.take()
         except InvalidArgument as error:
             raise InvalidArgument(f"{resource}: {error}") from error

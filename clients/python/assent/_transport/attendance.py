@@ -9,7 +9,7 @@ from typing import Any, Callable, Dict, List, Optional
 import grpc
 from grpc import StatusCode
 
-from .._branch.own_branch import log
+from .._values.log import log
 from ..v1 import transaction_service_pb2 as api
 from .channels import Server
 from .failure import read

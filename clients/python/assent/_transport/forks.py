@@ -7,6 +7,7 @@ from typing import Any, Callable, Optional
 
 import grpc
 
+from .._values import private
 from ..errors import Unavailable
 
 _PROBE_DEADLINE = 0.1
@@ -56,8 +57,7 @@ def _calls_return(blocking_channel: Callable[[], Any]) -> bool:
 def _before_fork() -> None:
     global _asyncio_poller_owner
     # grpc.aio has one polling thread per process, and does not restart it in a child.
-    if any(getattr(getattr(thread, "_target", None), "__name__", "") == "_poll_wrapper"
-           for thread in threading.enumerate()):
+    if any(map(private.is_grpc_aio_poller, threading.enumerate())):
         _asyncio_poller_owner = os.getpid()
 
 

@@ -8,9 +8,10 @@ from django.core.exceptions import BadRequest, RequestDataTooBig
 from django.http import HttpResponse
 from django.http.request import RawPostDataException
 
-from .._branch import scope
 from .._integrations import http
+from .._transaction import running
 from .._transport.io import finish
+from .._values import private
 from .._values.options import truncated
 from ..errors import Aborted
 from ..outcome import Abort, AbortCause
@@ -23,7 +24,7 @@ class _View:
 
     def __init__(self) -> None:
         self.stack = ExitStack()
-        self.unit: Any = scope.current()
+        self.unit: Any = running.unit()
         self.rolled_back = False
 
     def watch(self, database: Any) -> None:
@@ -82,7 +83,7 @@ class Middleware:
 
     def process_view(self, request: Any, function: Any, *_: Any) -> None:
         view = request._assent_view
-        exempt = getattr(function, "_non_atomic_requests", ())
+        exempt = private.DJANGO_NON_ATOMIC.find(function, ())
         atomic_databases = [one for one in databases(None).values()
                             if one.settings_dict["ATOMIC_REQUESTS"] and one.alias not in exempt]
         if atomic_databases and view.unit is None:

@@ -6,12 +6,14 @@ from typing import Any, Callable, Dict, Iterator, List, TypeVar, overload
 
 from django.db.backends.utils import CursorWrapper
 
-from .._branch import scope, threads
+from .._branch import threads
 from .._branch.guard import guard_of, late_work
 from .._branch.patching import returns_coroutine, wrap_method
 from .._drivers.screening import may_write
 from .._integrations import django_exposure
 from .._integrations.django_dormant import dormant_of
+from .._transaction import running
+from .._values import private
 from ..client import Transaction
 from ..context import Carrier
 from ..errors import InvalidArgument
@@ -22,7 +24,7 @@ Function = TypeVar("Function", bound=Callable[..., Any])
 
 
 def _refuse_escape(original: Any, cursor: Any, sql: Any, *args: Any, **kwargs: Any) -> Any:
-    unit, database = scope.current() or threads.starter(), cursor.db
+    unit, database = running.unit() or running.starter(), cursor.db
     resource = database.settings_dict.get(RESOURCE, "")
     if (unit is None or resource is None or guard_of(database.connection) is not None or
             not may_write(str(sql), database.vendor == "postgresql")):
@@ -55,7 +57,7 @@ def _idle_databases(using: Aliases) -> Dict[str, Any]:
 
 @contextmanager
 def _block(using: Aliases, options: Dict[str, Any]) -> Iterator[Transaction]:
-    unit = scope.current()
+    unit = running.unit()
     if unit is None or unit.sealed:
         with client().transaction(connections=_idle_databases(using), **options) as tx:
             yield tx
@@ -99,8 +101,8 @@ class Atomic:
                                   "decorate a plain function, and call it with sync_to_async")
         wrapped = self._block()(function)
         # On a view, it takes the place of ATOMIC_REQUESTS.
-        exempt = {*getattr(function, "_non_atomic_requests", ()), *resources()}
-        setattr(wrapped, "_non_atomic_requests", exempt)
+        exempt = {*private.DJANGO_NON_ATOMIC.find(function, ()), *resources()}
+        setattr(wrapped, private.DJANGO_NON_ATOMIC.name, exempt)
         return wrapped
 
 
@@ -127,7 +129,7 @@ def run(work: Callable[[Transaction], T], *, using: Aliases = None, retry_for: f
         **options: Any) -> T:
     """Calls work(tx) as in atomic(), and retries after transient errors as Client.run does. Inside
     another Assent transaction, only that transaction can be retried."""
-    unit = scope.current()
+    unit = running.unit()
     if unit is not None and not unit.sealed:
         with _block(using, options) as tx:
             return work(tx)

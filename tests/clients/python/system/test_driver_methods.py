@@ -6,8 +6,7 @@ import inspect
 from pathlib import Path
 from typing import Set, Tuple
 
-from assent._branch import patching
-from assent._drivers import mysql, postgresql
+from assent._branch import driver_hooks, patching
 
 MODULES = "MySQLdb.connections aiomysql asyncpg mysql.connector psycopg psycopg2 pymysql".split()
 
@@ -15,11 +14,8 @@ MODULES = "MySQLdb.connections aiomysql asyncpg mysql.connector psycopg psycopg2
 def unhooked_methods() -> Set[Tuple[str, str]]:
     """The package and the name of each, for the classes that have any hook."""
     packages = {importlib.import_module(name).__name__.partition(".")[0] for name in MODULES}
-    for name in ("MySQLdb", "aiomysql", "mysql.connector", "pymysql"):
-        mysql.hook_mysql(name)
-    postgresql.hook_psycopg()
-    postgresql.hook_psycopg2()
-    postgresql._hook_asyncpg()
+    for name in MODULES:
+        driver_hooks.install_hooks(name.removesuffix(".connections"))
     wrappers = [wrapper for wrapper, _ in patching._wrapped.values()]
     classes = {cls: cls.__module__.partition(".")[0] for cls, _ in patching._wrapped
                if "Pool" not in cls.__name__}
