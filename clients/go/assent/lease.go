@@ -32,28 +32,40 @@ func (c *Client) Lock(ctx context.Context, name string, options LockOptions) (*L
 		return nil, err
 	}
 	l := &Lock{client: c, name: name, owner: &pb.LockOwner{Client: randomID(), Number: 1}}
-	sent := time.Now()
-	reply, failure := c.acquire(ctx, name, options, l.owner, "")
-	if failure != nil {
-		if rpc.Inconclusive(failure) && !failure.NeverSent {
-			l.sendRelease(abortWaitMax) // It may have been granted.
-		}
-		return nil, callError("", failure)
+	reply, sent, err := l.awaitGrant(ctx, options)
+	if err != nil {
+		return nil, err
 	}
 	if reply.Token == 0 {
 		return nil, notAvailable(name, options, reply)
 	}
 	lease := timing.FromMs(reply.LeaseMs)
 	l.token, l.expires = reply.Token, sent.Add(lease)
-	l.ctx, l.cancel = context.WithCancel(c.background)
-	if time.Since(sent) > lease/4 { // The lease began at an unknown time during the wait.
-		l.expires = time.Now().Add(lease) // No one can see this before the renewal has confirmed it.
-		if !l.renew() {
-			return nil, l.Release()
-		}
+	if l.ctx, l.cancel = context.WithCancel(c.background); !l.Held() {
+		return nil, l.Release()
 	}
 	go l.keep(lease / 4)
 	return l, nil
+}
+
+// awaitGrant returns the last reply, and when its request was sent: the lease counts from then. It repeats a
+// request that has waited long, because the leader soon revokes such a grant unless it is confirmed.
+func (l *Lock) awaitGrant(ctx context.Context, options LockOptions) (*pb.AcquireLockReply, time.Time, error) {
+	waitEnds := time.Now().Add(options.Wait)
+	for granted := false; ; granted = true {
+		sent := time.Now()
+		reply, failure := l.client.acquire(ctx, l.name, options, l.owner, "")
+		if failure != nil {
+			if granted || rpc.Inconclusive(failure) && !failure.NeverSent {
+				l.sendRelease(abortWaitMax) // It may be held.
+			}
+			return nil, sent, callError("", failure)
+		}
+		if reply.Token == 0 || time.Since(sent) <= timing.FromMs(reply.LeaseMs)/4 || granted && options.Wait == 0 {
+			return reply, sent, nil
+		}
+		options.Wait = timing.Left(waitEnds)
+	}
 }
 
 // Token returns the fencing token, which is higher than that of every earlier grant. A paused process cannot

@@ -60,7 +60,7 @@ func (o LockOptions) check(name string) error {
 func (c *Client) acquire(ctx context.Context, name string, o LockOptions, owner *pb.LockOwner, token string) (
 	*pb.AcquireLockReply, *rpc.Failure) {
 	request := &pb.AcquireLockRequest{Name: name, Owner: owner, Shared: o.Shared, WaitMs: timing.ToMs(o.Wait),
-		Label: o.Label, TransactionToken: token}
+		Label: o.Label, TransactionToken: token, ConfirmsGrant: owner.Client != 0}
 	reply, waitEnds := &pb.AcquireLockReply{}, time.Now().Add(o.Wait)
 	return reply, c.coordinators.Do(ctx, rpc.Call{Method: "LockService/AcquireLock", Request: request, Reply: reply,
 		Group: rpc.FirstGroup, RetryFor: o.Wait + c.config.Timeouts.Begin, ServerWait: o.Wait,

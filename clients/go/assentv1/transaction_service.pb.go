@@ -102,8 +102,7 @@ const (
 	// A quorum of the agents decides, even without a coordinator. FAILED_PRECONDITION if an agent or
 	// the group is not configured for it. App-held branches are not supported.
 	Protocol_PROTOCOL_THREE_PHASE Protocol = 2
-	// Two-phase commit that writes the log while the branches prepare. It shortens only a Commit with
-	// ACKNOWLEDGEMENT_DECIDED. App-held branches are not supported.
+	// Deprecated: the same as TWO_PHASE. Older coordinators write the log while the branches prepare.
 	Protocol_PROTOCOL_PARALLEL Protocol = 3
 )
 
