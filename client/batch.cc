@@ -1,4 +1,5 @@
 // Client::Batch: a whole transaction in one call.
+#include "base/rpc/traceparent.h"
 #include "client/internal/convert.h"
 #include "client/internal/text_check.h"
 #include "client/internal/transaction_impl.h"
@@ -91,9 +92,10 @@ BatchResult Client::Batch(const std::vector<BatchStatement>& statements,
   };
   for (internal::Backoff backoff;;) {
     v1::BatchReply reply;
+    std::string traceparent = rpc::SendableTraceparent(options.traceparent);
     const internal::Failure failure = impl_->Call<v1::BatchRequest, v1::BatchReply>(
         "Batch", nullptr, *request, &reply, {give_up_at, may_resend},
-        [](const v1::BatchReply&) { return true; });
+        [](const v1::BatchReply&) { return true; }, &traceparent);
     if (!failure.status.ok())
       return FailedBatch(failure.status, !lost && failure.answered &&
                                              failure.status.code() != Code::kAlreadyExists);

@@ -3,6 +3,7 @@
 
 #include "base/rpc/traceparent.h"
 #include "client/assent.h"
+#include "client/internal/begin_request.h"
 #include "client/internal/connector.h"
 #include "client/internal/convert.h"
 #include "client/internal/coordinators.h"
@@ -157,7 +158,7 @@ Result<Transaction> Client::BeginWithCause(BeginOptions options, BranchCause* se
   const bool three_phase = options.protocol == Protocol::kThreePhase;
   std::string traceparent = rpc::SendableTraceparent(options.traceparent);
   // One that was begun ahead belongs to no span.
-  std::string kind = traceparent.empty() ? internal::BegunAhead::KindOf(options) : "";
+  std::string kind = traceparent.empty() ? internal::BeginKind(options) : "";
   internal::BegunAhead::Asked asked = impl_->AskAhead(kind, impl_->clock().Now());
   v1::BeginReply reply;
   if (asked.begun) {

@@ -34,6 +34,12 @@ struct ClientOptions {
   // How long the destructor of an unfinished Transaction tries to roll it back. Failing that, the
   // coordinator does so at the transaction's deadline.
   std::chrono::milliseconds destructor_timeout{1'000};
+  // For Client::Agents: "ADDRESS" or "RESOURCE=ADDRESS". The coordinators name the agents of a
+  // resource to which no entry applies.
+  std::vector<std::string> agents = {};
+
+  // Reads ASSENT_COORDINATORS, ASSENT_AGENTS and ASSENT_TLS_*. INVALID_ARGUMENT names the variable.
+  static Result<ClientOptions> FromEnvironment();
 };
 
 struct AgentOptions {
@@ -155,6 +161,7 @@ struct BatchOptions {
   Isolation isolation = Isolation::kDefault;
   // How long transient failures are retried.
   std::chrono::milliseconds retry_for{30'000};
+  std::string traceparent = {};  // As in BeginOptions.
 };
 
 struct OpenOptions {

@@ -113,8 +113,8 @@ struct [[nodiscard]] CommitResult {
   bool heuristic = false;
   // With kUnknown: why, for logs.
   Status why_unknown;
-  // The transaction does not commit, but a connection of the application left its branch, so data
-  // may have been kept. `abort` names the resource. Do not retry; inspect that database.
+  // A connection of the application left its branch, or its prepared branch was lost, so a part of
+  // the data may have been kept. `abort` names the resource. Do not retry; inspect the databases.
   bool atomicity_violated = false;
 
   bool committed() const { return outcome == Outcome::kCommitted; }

@@ -41,6 +41,15 @@ class SessionGuard {
   // Add to the statements that begin and prepare the branch.
   virtual void AdjustBegin(std::vector<std::string>*) const {}
   virtual void AdjustPrepare(std::vector<std::string>*) const {}
+  // Whether the server must refuse a COMMIT of the application. Execute then receives texts with
+  // several statements.
+  virtual bool needs_commit_trap() const { return false; }
+
+  // These steps of the branch have succeeded. Begun may fail like Admit.
+  virtual std::optional<WorkError> Begun() { return std::nullopt; }
+  virtual void Prepared() {}
+  virtual void Ended() {}
+
   // Whether the branch reads from a snapshot that was taken when it began.
   virtual bool has_snapshot() const { return false; }
 };

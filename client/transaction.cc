@@ -5,6 +5,7 @@
 
 #include "client/internal/branch_impl.h"
 #include "client/internal/connector.h"
+#include "client/internal/enlist.h"
 #include "client/internal/transaction_impl.h"
 
 namespace assent::client {
@@ -45,6 +46,8 @@ Result<Agent> internal::Connector::ConnectAgent(AgentOptions options,
 
 Result<Agent> Client::Agents(const LearnedAgentOptions& options) const {
   if (internal::Forked()) return internal::ForkError();
+  if (Status valid = internal::CheckAgentEntries(impl_->options().agents); !valid.ok())
+    return valid;
   TlsOptions tls = options.tls.value_or(impl_->options().tls);
   if (!options.tls) tls.server_name.clear();  // That is the coordinators' name.
   auto credentials = internal::MakeCredentials(tls);

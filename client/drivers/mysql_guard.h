@@ -127,18 +127,23 @@ class MysqlGuard final : public SessionGuard {
   std::string Execute(const std::string& text) override {
     const std::lock_guard lock(mutex_);
     Send(text);
-    if (text.starts_with("XA START")) {
-      attached_ = true;
-      failure_count_ = ReadFailureCount();
-      branch_ = ++branches_;
-    } else if (text.find("XA COMMIT") != std::string::npos ||
-               text.find("XA ROLLBACK") != std::string::npos) {
-      // On MariaDB it is part of a compound statement.
-      attached_ = false;
-    } else if (text.starts_with("XA PREPARE")) {
-      prepared_ = true;
-    }
     return {};
+  }
+
+  std::optional<WorkError> Begun() override {
+    const std::lock_guard lock(mutex_);
+    attached_ = true;
+    failure_count_ = ReadFailureCount();
+    branch_ = ++branches_;
+    return std::nullopt;
+  }
+  void Prepared() override {
+    const std::lock_guard lock(mutex_);
+    prepared_ = true;
+  }
+  void Ended() override {
+    const std::lock_guard lock(mutex_);
+    attached_ = false;
   }
 
   std::optional<WorkError> Classify(const std::exception& error) const override {

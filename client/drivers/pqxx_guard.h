@@ -3,6 +3,7 @@
 // rejects writes that follow the end of the branch.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstdint>
@@ -89,7 +90,15 @@ class PqxxGuard final : public SessionGuard {
 #endif
   }
 
-  uint64_t backend_pid() const { return static_cast<uint64_t>(connection_.backendpid()); }
+  // A pooler invents the process ID of the login message.
+  uint64_t backend_pid() const {
+    try {
+      return PqxxWork(connection_).exec("SELECT pg_catalog.pg_backend_pid()")[0][0].as<uint64_t>();
+    } catch (const std::exception&) {
+      return static_cast<uint64_t>(
+          std::max(connection_.backendpid(), 0));  // Admit reports the error.
+    }
+  }
 
   pqxx::dbtransaction& work() {
     if (!working_) {
@@ -156,15 +165,10 @@ class PqxxGuard final : public SessionGuard {
              : options_.isolation == Isolation::kRepeatableRead ? "REPEATABLE READ"
                                                                 : "READ COMMITTED";
     }
-    sql +=
-        "; " + options_.before_snapshot +
-        "\n; DECLARE assent_guard CURSOR WITH HOLD FOR SELECT concat('COMMIT is not allowed on a "
-        "connection that is enlisted in Assent: use the PqxxSession in place of pqxx::work')::int";
+    sql += "; " + options_.before_snapshot + "\n";
   }
 
-  void AdjustPrepare(std::vector<std::string>* statements) const override {
-    statements->back().insert(0, "CLOSE assent_guard; ");
-  }
+  bool needs_commit_trap() const override { return true; }
 
   std::optional<WorkError> Seal() override {
     working_ = false;

@@ -4,9 +4,31 @@
 #include <utility>
 #include <vector>
 
+#include "base/ids.h"
 #include "client/internal/coordinators.h"
 
 namespace assent::client::internal {
+namespace {
+
+// The resource, if the entry names one, and the address.
+std::pair<std::optional<std::string>, std::string> SplitAgentEntry(const std::string& entry) {
+  const size_t equals = entry.starts_with("unix:") ? std::string::npos : entry.find('=');
+  if (equals == std::string::npos) return {std::nullopt, entry};
+  return {entry.substr(0, equals), entry.substr(equals + 1)};
+}
+
+}  // namespace
+
+Status CheckAgentEntries(const std::vector<std::string>& entries) {
+  for (const std::string& entry : entries) {
+    const auto [resource, address] = SplitAgentEntry(entry);
+    if (resource && !IsResourceName(*resource)) {
+      return InvalidArgument("agent '" + entry + "' must be ADDRESS or RESOURCE=ADDRESS");
+    }
+    if (Status valid = CheckEndpoint(address, /*unix_allowed=*/true); !valid.ok()) return valid;
+  }
+  return Ok();
+}
 
 AgentDirectory::AgentDirectory(std::shared_ptr<Coordinators> coordinators, AgentOptions options,
                                Credentials credentials)
@@ -22,12 +44,36 @@ std::shared_ptr<AgentChoice> AgentDirectory::Cached(const std::string& resource)
   return found == choices_.end() ? nullptr : found->second;
 }
 
+AgentChoice::Member AgentDirectory::Dial(const std::string& address) const {
+  AgentOptions options = options_;
+  options.endpoint = address;
+  return ShareUntilFork(
+      std::make_unique<AgentImpl>(std::move(options), credentials_, coordinators_->shared_clock()));
+}
+
+std::shared_ptr<AgentChoice> AgentDirectory::Configured(const std::string& resource) {
+  std::vector<std::string> addresses;
+  for (const std::string& entry : coordinators_->options().agents) {
+    const auto [name, address] = SplitAgentEntry(entry);
+    if (name.value_or(resource) == resource) addresses.push_back(address);
+  }
+  if (addresses.empty()) return nullptr;
+  MutexLock lock(mutex_);
+  std::shared_ptr<AgentChoice>& choice = choices_[resource];
+  if (choice != nullptr) return choice;
+  std::vector<AgentChoice::Member> members;
+  members.reserve(addresses.size());
+  for (const std::string& address : addresses) members.push_back(Dial(address));
+  return choice = std::make_shared<AgentChoice>(std::move(members));
+}
+
 AgentDirectory::Entry AgentDirectory::Find(const std::string& resource, Deadline deadline) {
   if (auto known = Cached(resource)) return known;
   return Refresh(resource, deadline);
 }
 
 AgentDirectory::Entry AgentDirectory::Refresh(const std::string& resource, Deadline deadline) {
+  if (auto configured = Configured(resource)) return configured;
   MutexLock lookup(lookup_mutex_);
   if (!looked_up_ || clock().Now() >= *looked_up_ + kLookupInterval) LookUp(deadline);
   const std::shared_ptr<AgentChoice> known = Cached(resource);
@@ -70,12 +116,7 @@ AgentDirectory::Entry AgentDirectory::Connect(const v1::ResourceStatus& resource
   for (const std::string& address : resource.agent_addresses()) {
     if (!CheckEndpoint(address, /*unix_allowed=*/false).ok()) continue;
     AgentChoice::Member& member = connected[address];
-    if (member == nullptr) {
-      AgentOptions options = options_;
-      options.endpoint = address;
-      member = ShareUntilFork(std::make_unique<AgentImpl>(std::move(options), credentials_,
-                                                          coordinators_->shared_clock()));
-    }
+    if (member == nullptr) member = Dial(address);
     members.push_back(member);
   }
   if (known && std::ranges::is_permutation(members, known->members())) return known;

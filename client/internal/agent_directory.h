@@ -17,6 +17,9 @@ namespace assent::client::internal {
 
 class Coordinators;
 
+// Of ClientOptions::agents.
+Status CheckAgentEntries(const std::vector<std::string>& entries);
+
 // Thread-safe.
 class AgentDirectory {
  public:
@@ -40,6 +43,9 @@ class AgentDirectory {
  private:
   // Null if no agent is known.
   std::shared_ptr<AgentChoice> Cached(const std::string& resource) EXCLUDES(mutex_);
+  // Null if no entry of ClientOptions::agents applies.
+  std::shared_ptr<AgentChoice> Configured(const std::string& resource) EXCLUDES(mutex_);
+  AgentChoice::Member Dial(const std::string& address) const;
   void LookUp(Deadline deadline) REQUIRES(lookup_mutex_);
   // Reuses the connections of `known`, which may be null.
   Entry Connect(const v1::ResourceStatus& resource,

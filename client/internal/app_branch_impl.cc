@@ -4,14 +4,12 @@
 
 #include "base/random.h"
 #include "client/internal/app_core.h"
-#include "client/internal/error_messages.h"
-#include "client/internal/results.h"
-#include "client/internal/text_check.h"
-#include "client/internal/transaction_impl.h"
 
 namespace assent::client::internal {
 namespace {
 
+using database_errors::Condition;
+using database_errors::Phase;
 using State = AppBranchImpl::State;
 
 // After so many lost marks a session's branches are looked up by its agent, like any other's.
@@ -37,9 +35,13 @@ std::vector<SessionEnd> RunEach(SessionThreads& threads, const AppBranches& bran
 
 }  // namespace
 
-WorkFailure AppBranchImpl::Failed(const char* verb, const Status& status) const {
-  return Failed(verb, session_.last_error().value_or(WorkError{
-                          .status = status, .cause = TransientCauseIn(status.message())}));
+WorkFailure AppBranchImpl::Failed(const char* verb, Phase phase, const Status& status) const {
+  WorkError error = session_.last_error().value_or(WorkError{.status = status});
+  const auto cause = database_errors::CauseOf(phase, error.database_code, status.message());
+  if (!error.database_code.empty() || database_errors::IsRetryable(cause)) {
+    error.cause = static_cast<BranchCause>(cause);
+  }
+  return Failed(verb, error);
 }
 
 WorkFailure AppBranchImpl::Failed(const char* verb, const WorkError& error) const {
@@ -47,9 +49,7 @@ WorkFailure AppBranchImpl::Failed(const char* verb, const WorkError& error) cons
                                Aborted(std::string(verb) + " of app-held branch " + gid() +
                                        " on its own session: " + error.status.message()));
   failure.error.resource = resource();
-  // Drivers report a missing commit order guard as a constraint violation.
-  const bool unguarded = Mentions(error.status.message(), "assent_guard_missing");
-  failure.error.cause = unguarded ? BranchCause::kSerialization : error.cause;
+  failure.error.cause = error.cause;
   failure.error.database_code = error.database_code;
   return failure;
 }
@@ -130,14 +130,14 @@ std::optional<v1::Ticket> AppBranchImpl::CheckForOnePhase() {
 
 Outcome AppBranchImpl::CommitInOnePhase() {
   std::vector<std::string> commit = {identity_.statements.one_phase_commit()};
-  if (session_.guard() != nullptr) session_.guard()->AdjustPrepare(&commit);
+  watch_.AdjustEnd(&commit);
   const Status status = session_.Execute(commit.back());
   Outcome outcome = Outcome::kCommitted;
   if (!status.ok()) {
-    failure_ = Failed("COMMIT", status);
+    failure_ = Failed("COMMIT", Phase::kCommit, status);
     outcome =
         IsCommitRejected(failure_->error.database_code) ? Outcome::kAborted : Outcome::kUnknown;
-    RunRegardless(AbandonStep());
+    watch_.SendAbandon();
   }
   Over();
   return outcome;
@@ -164,37 +164,30 @@ std::optional<v1::Ticket> AppBranchImpl::OwnTicket() const {
 // A branch that ends on a demoted server stays prepared on the new primary, and its second end
 // stops replication.
 SessionStep AppBranchImpl::FinishStep(bool commit) const {
-  SessionStep step{session_,
-                   {commit ? identity_.statements.commit() : identity_.statements.rollback()}};
-  if (state_ == State::kPrepared) watch_.CheckBeforeLast(&step.statements);
-  // A session that prepares with a compound statement can also save this round trip.
-  const auto& prepare = identity_.statements.prepare();
-  if (step.statements.size() == 2 && prepare.size() == 1 &&
-      prepare[0].starts_with("BEGIN NOT ATOMIC ")) {
-    step.statements = {"BEGIN NOT ATOMIC " + step.statements[0] + "; " + step.statements[1] +
-                       "; END"};
-  }
-  return step;
+  const v1::BranchStatements& statements = identity_.statements;
+  if (state_ != State::kPrepared)
+    return {session_, {commit ? statements.commit() : statements.rollback()}};
+  return Step(commit ? statements.steps().commit() : statements.steps().rollback());
+}
+
+void AppBranchImpl::FinishEnded(const SessionEnd& end) {
+  missing_ = watch_.Has(Condition::kBranchMissing, Phase::kFinish, end.status) ||
+             watch_.Has(Condition::kPreparedRolledBack, Phase::kFinish, end.status);
+  watch_.FinishEnded(end.status);
 }
 
 void AppBranchImpl::BeginEnded(const SessionEnd& end) {
   watch_.NoteDemotion(end.status);
   if (!identity_.statements.mark().empty()) session_.vote().marked = end.status.ok();
   if (end.status.ok()) {
-    watch_.Begun();
+    if (auto error = watch_.Begun()) failure_ = Failed("Begin", *error);
   } else {
-    failure_ = Failed("Begin", end.status);
+    failure_ = Failed("Begin", Phase::kStatement, end.status);
   }
 }
 
-bool AppBranchImpl::AbandonEndsPrepared() const {
-  const auto& abandon = identity_.statements.abandon();
-  return std::find(abandon.begin(), abandon.end(), identity_.statements.rollback()) !=
-         abandon.end();
-}
-
 void AppBranchImpl::PrepareEnded(const SessionEnd& end) {
-  if (!end.status.ok()) failure_ = Failed("PREPARE", end.status);
+  if (!end.status.ok()) failure_ = Failed("PREPARE", Phase::kPrepare, end.status);
   watch_.PrepareEnded(end);
   if (end.status.ok()) {
     state_ = State::kPrepared;
@@ -217,15 +210,15 @@ void AppBranchImpl::PrepareEnded(const SessionEnd& end) {
   // the agent may see it and vote yes: then only the outcome may end it.
   state_ = sent ? State::kUnclear : State::kOver;
   // Where abandoning leaves alone what is prepared, it frees the session from what is not.
-  if (MayGiveUp(sent, AbandonEndsPrepared())) watch_.Abandon();
+  if (MayGiveUp(sent, identity_.statements.steps().tied_to_session())) watch_.Abandon();
   if (auto error = escape()) failure_->error = *std::move(error);
   if (!sent) Release();
 }
 
 // Where one statement prepares, it may have failed before it ended the session's work.
-void AppBranchImpl::LeaveUnprepared() const {
+void AppBranchImpl::LeaveUnprepared() {
   if (state_ == State::kUnclear && !identity_.statements.mark().empty()) {
-    RunRegardless(AbandonStep());
+    watch_.SendAbandon();
   }
 }
 
@@ -332,75 +325,6 @@ void ToProto(const AppSession& session, Finisher finisher, v1::AppHeld* out) {
   if (mark.empty()) return;
   out->set_mark(mark.data(), mark.size());
   out->set_tells(session.tells());
-}
-
-WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transaction,
-                                                        const BranchToEnlist& wanted) {
-  if (Status status = transaction.TakesWork(); !status.ok()) {
-    return WorkError{
-        .status = status, .resource = wanted.resource, .doomed = status.code() == Code::kAborted};
-  }
-  const Status text = CheckUtf8({{"resource", wanted.resource}, {"role", wanted.options.role}});
-  if (!text.ok()) return WorkError{.status = text, .resource = wanted.resource};
-  const Finisher finisher =
-      wanted.options.finisher.value_or(transaction.joined() ? Finisher::kAgent : Finisher::kApp);
-  v1::EnlistRequest request;
-  request.set_token(transaction.token());
-  request.set_gtrid(transaction.gtrid());
-  request.set_resource(wanted.resource);
-  request.set_open_id(transaction.NextOpenId());
-  ToProto(wanted.session, finisher, request.mutable_app_held());
-  request.set_role(wanted.options.role);
-  request.set_again(wanted.options.again);
-  const std::string doing =
-      "Enlist of resource '" + wanted.resource + "' for " + transaction.gtrid();
-  v1::EnlistReply reply;
-  FirstCall call{.doing = doing, .resource = wanted.resource, .deadline = transaction.deadline()};
-  auto failure = wanted.agents->Work(call, &AgentImpl::Stub::Enlist, request, &reply);
-  // The transaction may have ended on another thread, and nothing would roll this session back.
-  if (Status status = transaction.TakesWork(); !failure && !status.ok()) {
-    failure = Doomed(AbortCause::kClientRollback, status);
-  }
-  if (!failure) {
-    auto branch = std::make_shared<AppBranchImpl>(
-        AppBranchImpl::Identity{reply.gid(), wanted.resource, reply.kind(), reply.statements(),
-                                /*enlisted=*/true},
-        wanted.session, finisher);
-    transaction.Hold(branch, wanted.options.again);
-    failure = BeginAll(transaction.threads(), {branch});
-    if (!failure) return branch;
-  }
-  failure->error.resource = wanted.resource;
-  if (failure->error.doomed) transaction.Doom(failure->as, failure->error);
-  return failure->error;
-}
-
-WorkStatus VoteOn(TransactionImpl& transaction, AppBranchImpl& branch, AgentSet& agents) {
-  if (branch.state() != State::kPrepared && branch.state() != State::kUnclear) {
-    return WorkError{.status = FailedPrecondition("branch " + branch.gid() +
-                                                  " is not prepared: call Prepare before Vote"),
-                     .resource = branch.resource()};
-  }
-  v1::VoteRequest request;
-  request.set_token(transaction.token());
-  request.set_gid(branch.gid());
-  ToProto(branch.session(), branch.finisher(), request.mutable_app_held());
-  const std::string doing = "Vote on branch " + branch.gid();
-  v1::VoteReply reply;
-  FirstCall call{.doing = doing, .resource = branch.resource(), .deadline = transaction.deadline()};
-  auto failed = agents.Call(call, &AgentImpl::Stub::Vote, request, &reply);
-  // It only looks, so that no failure of the call does any harm.
-  if (failed) return WorkError{.status = failed->last.status, .resource = branch.resource()};
-  if (auto refusal = ReadRefusal(reply.verdict(), doing)) {
-    refusal->error.resource = branch.resource();
-    branch.VotedNo(*refusal);
-    return refusal->error;
-  }
-  if (reply.verdict().has_ticket()) {
-    branch.VotedYes();
-    transaction.KeepTicket(reply.verdict().ticket());
-  }
-  return Done{};
 }
 
 }  // namespace assent::client::internal

@@ -12,7 +12,7 @@
 
 #include "assent/v1/common.pb.h"
 #include "client/app_session.h"
-#include "client/internal/agent_set.h"
+#include "client/internal/legacy_steps.h"
 #include "client/internal/session_watch.h"
 #include "client/internal/sessions.h"
 #include "client/internal/work_failure.h"
@@ -20,8 +20,6 @@
 #include "client/outcome.h"
 
 namespace assent::client::internal {
-
-class TransactionImpl;
 
 // Not thread-safe: used by one thread at a time, as the session is.
 class AppBranchImpl {
@@ -42,7 +40,9 @@ class AppBranchImpl {
   };
 
   AppBranchImpl(Identity identity, AppSession session, Finisher finisher)
-      : identity_(std::move(identity)), session_(std::move(session)), finisher_(finisher) {}
+      : identity_(std::move(identity)), session_(std::move(session)), finisher_(finisher) {
+    AddLegacySteps(session_.vote().mark, &identity_.statements);
+  }
 
   const std::string& gid() const { return identity_.gid; }
   const std::string& resource() const { return identity_.resource; }
@@ -56,7 +56,6 @@ class AppBranchImpl {
 
   SessionStep BeginStep() const;
   SessionStep PrepareStep() const;
-  SessionStep AbandonStep() const { return Step(identity_.statements.abandon()); }
   SessionStep FinishStep(bool commit) const;
 
   // The error to report if the connection left the branch.
@@ -75,13 +74,15 @@ class AppBranchImpl {
 
   void BeginEnded(const SessionEnd& end);
   void PrepareEnded(const SessionEnd& end);
-  void FinishEnded(const SessionEnd& end) { watch_.NoteDemotion(end.status); }
+  void FinishEnded(const SessionEnd& end);
+  // The database no longer had the prepared branch when the session finished it.
+  bool missing() const { return missing_; }
   bool demoted() const { return watch_.demoted(); }
   // The agent saw it prepared, or did not.
   void VotedYes();
   void VotedNo(WorkFailure failure) { failure_ = std::move(failure); }
   // It was rolled back: frees a session whose branch was not prepared after all.
-  void LeaveUnprepared() const;
+  void LeaveUnprepared();
   void Over() {
     state_ = State::kOver;
     Release();
@@ -101,10 +102,8 @@ class AppBranchImpl {
   SessionStep Step(const Statements& statements) const {
     return {session_, {statements.begin(), statements.end()}};
   }
-  WorkFailure Failed(const char* verb, const Status& status) const;
+  WorkFailure Failed(const char* verb, database_errors::Phase phase, const Status& status) const;
   WorkFailure Failed(const char* verb, const WorkError& error) const;
-  // Whether abandoning would also roll back what is prepared already.
-  bool AbandonEndsPrepared() const;
   // What goes into the evidence, if the session is the one that was marked.
   std::optional<std::string> Told() const;
   // The ticket with the evidence of this session, if that is known.
@@ -112,11 +111,12 @@ class AppBranchImpl {
   // The session may be another one by now: its agent has to look again.
   void LoseMark() const;
 
-  const Identity identity_;
+  Identity identity_;
   const AppSession session_;
   const Finisher finisher_;
   SessionWatch watch_{session_, identity_.statements};
   State state_ = State::kWorking;
+  bool missing_ = false;
   std::string told_;  // By the statements that prepared it.
   std::optional<WorkFailure> failure_;
 };
@@ -147,17 +147,5 @@ FinishEnd FinishAll(SessionThreads& threads, const AppBranches& branches, Outcom
 // With which the session is to vote for itself; it is given one if need be. Empty: it does not.
 std::string_view MarkOf(const AppSession& session);
 void ToProto(const AppSession& session, Finisher finisher, v1::AppHeld* out);
-
-struct BranchToEnlist {
-  std::shared_ptr<AgentSet> agents;  // Shared with the Agent.
-  std::string resource;
-  AppSession session;
-  EnlistOptions options;
-};
-
-WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transaction,
-                                                        const BranchToEnlist& wanted);
-
-WorkStatus VoteOn(TransactionImpl& transaction, AppBranchImpl& branch, AgentSet& agents);
 
 }  // namespace assent::client::internal

@@ -15,8 +15,6 @@
 
 namespace assent::client::internal {
 
-v1::BeginRequest ToProto(const BeginOptions& options);
-
 // Thread-safe.
 class BegunAhead {
  public:
@@ -31,7 +29,7 @@ class BegunAhead {
     // The last one like it was asked for a moment ago, so that another will be soon.
     bool again = false;
   };
-  // Begin was called. `kind`: see KindOf.
+  // Begin was called. `kind`: see BeginKind.
   Asked Ask(const std::string& kind, MonotonicTime now) EXCLUDES(mutex_);
   // The answer that a Commit brought along, which was sent at `since`: it may have taken long.
   void Keep(const std::string& kind, v1::BeginReply begun, MonotonicTime since) EXCLUDES(mutex_);
@@ -42,9 +40,6 @@ class BegunAhead {
   // The coordinator that began them may lead no more: none is handed out any more, and all are to
   // be given back, since one that is about to hand the lead over waits for them.
   void Clear() EXCLUDES(mutex_);
-
-  // What two requests have in common if one's answer serves the other. Empty: none does.
-  static std::string KindOf(const BeginOptions& options);
 
  private:
   struct Waiting {

@@ -277,7 +277,7 @@ grpc::Status Coordinators::Ask(const Node& node, Method<v1::GetStatusRequest, v1
 // timeout.
 grpc::Status Coordinators::Ask(const Node& node, Method<v1::BatchRequest, v1::BatchReply>,
                                const v1::BatchRequest& request, v1::BatchReply* reply,
-                               milliseconds /*wait*/, std::string*) {
+                               milliseconds /*wait*/, std::string* traceparent) {
   constexpr uint32_t kDefaultTimeoutMs = 60'000;
   if (node.channel->GetState(true) != GRPC_CHANNEL_READY &&
       !node.channel->WaitForConnected(GrpcDeadline(clock_->RealTimeout(kDialPatience)))) {
@@ -289,6 +289,7 @@ grpc::Status Coordinators::Ask(const Node& node, Method<v1::BatchRequest, v1::Ba
   const milliseconds timeout(request.timeout_ms() == 0 ? kDefaultTimeoutMs : request.timeout_ms());
   grpc::ClientContext context;
   context.set_deadline(GrpcDeadline(clock_->RealTimeout(timeout + options_.try_timeout)));
+  if (!traceparent->empty()) context.AddMetadata("traceparent", *traceparent);
   const grpc::Status status =
       v1::BatchService::NewStub(node.channel)->Batch(&context, request, reply);
   groups_ = std::max(groups_.load(), reply->groups());

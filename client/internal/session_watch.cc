@@ -44,13 +44,6 @@ std::optional<WorkError> CallGuard(SessionGuard* guard,
 
 }  // namespace
 
-SessionWatch::SessionWatch(const AppSession& session, const v1::BranchStatements& statements)
-    : session_(session), statements_(statements) {
-  constexpr std::string_view kCommit = "COMMIT PREPARED ";
-  if (statements.commit().starts_with(kCommit))
-    gid_literal_ = statements.commit().substr(kCommit.size());
-}
-
 SessionWatch::~SessionWatch() {
   if (!Forked()) Release();
 }
@@ -101,41 +94,54 @@ void SessionWatch::Unclaim() {
   claims.connections.erase(std::exchange(claimed_, nullptr));
 }
 
-// assent.gid ends with the transaction. assent.committed outlives it only if it commits.
 void SessionWatch::AdjustBegin(std::vector<std::string>* statements) const {
-  if (postgres()) {
-    const std::string committed = "SET assent.committed = " + gid_literal_;
-    if (statements_.prepare_tells()) {  // The coordinator's text sets and checks assent.gid.
-      statements->back() += "; " + committed;
-    } else {  // This driver may accept only one statement at a time.
-      statements->push_back("SET LOCAL assent.gid = " + gid_literal_);
-      statements->push_back(committed);
-    }
-  }
-  for (const std::string& tag : statements_.tag()) {
+  const auto add = [&](const std::string& sql) {
+    if (sql.empty()) return;
     if (statements_.prepare_tells()) {
-      statements->back() += "; " + tag;
-    } else {
-      statements->push_back(tag);
+      statements->back().append("; ").append(sql);
+    } else {  // This driver may accept only one statement at a time.
+      statements->push_back(sql);
     }
-  }
+  };
+  add(steps().marker());
+  add(steps().commit_trace());
+  for (const std::string& tag : statements_.tag()) add(tag);
   if (session_.guard() != nullptr) session_.guard()->AdjustBegin(statements);
+  if (has_trap()) statements->back().append("; ").append(steps().commit_trap());
   if (checks_at_begin_) statements->insert(statements->begin(), statements_.check_primary());
 }
 
-void SessionWatch::AdjustPrepare(std::vector<std::string>* statements) const {
-  if (postgres() && !statements_.prepare_tells()) {
-    statements->insert(statements->begin(), FailIf("gid", "IS DISTINCT FROM"));
-  }
+void SessionWatch::AdjustEnd(std::vector<std::string>* statements) const {
   if (session_.guard() != nullptr) session_.guard()->AdjustPrepare(statements);
-  // A single statement contains the check.
-  if (statements->size() > 1) CheckBeforeLast(statements);
+  if (has_trap()) statements->back().insert(0, steps().release_trap() + "; ");
 }
 
-// A PostgreSQL session does not survive a demotion.
-void SessionWatch::CheckBeforeLast(std::vector<std::string>* statements) const {
-  if (postgres() || statements_.check_primary().empty()) return;
-  statements->insert(statements->end() - 1, statements_.check_primary());
+void SessionWatch::AdjustPrepare(std::vector<std::string>* statements) const {
+  const bool marked = !statements_.mark().empty();  // Then `prepare` contains the checks.
+  if (!marked && !steps().marker_check().empty()) {
+    statements->insert(statements->begin(), steps().marker_check());
+  }
+  AdjustEnd(statements);
+  if (!marked && steps().tied_to_session() && !statements_.check_primary().empty()) {
+    statements->insert(statements->end() - 1, statements_.check_primary());
+  }
+}
+
+std::optional<WorkError> SessionWatch::Begun() {
+  in_branch_ = true;
+  return CallGuard(session_.guard(), &SessionGuard::Begun);
+}
+
+void SessionWatch::FinishEnded(const Status& status) {
+  NoteDemotion(status);
+  if (status.ok() && session_.guard() != nullptr) session_.guard()->Ended();
+}
+
+bool SessionWatch::Has(database_errors::Condition condition, database_errors::Phase phase,
+                       const Status& status) const {
+  if (status.ok()) return false;
+  const std::string code = session_.last_error().value_or(WorkError{}).database_code;
+  return database_errors::Has(condition, phase, code, status.message());
 }
 
 void SessionWatch::NoteDemotion(const Status& status) {
@@ -148,32 +154,31 @@ void SessionWatch::Check(const std::string& sql) {
   if (!sql.empty()) NoteDemotion(session_.Execute(sql));
 }
 
-// The server assembles the error's text, because some drivers quote the query in every error.
-std::string SessionWatch::FailIf(const char* setting, const char* comparison) const {
-  return std::string("SELECT (CASE WHEN current_setting('assent.") + setting + "', true) " +
-         comparison + " " + gid_literal_ +
-         " THEN concat('assent: branch', ' was left') ELSE '0' END)::int";
-}
-
 void SessionWatch::Inspect(const Status& status) {
-  // NON-EXISTING is the XA state that a failed XA END names, in every language.
-  if (Mentions(status.message(), postgres() ? "assent: branch was left" : "NON-EXISTING"))
-    escaped_ = true;
+  const std::string& token = steps().ended_token();
+  escaped_ |= token.empty() ? Has(database_errors::Condition::kBranchLeft,
+                                  database_errors::Phase::kStatement, status)
+                            : Mentions(status.message(), token);
 }
 
 void SessionWatch::PrepareEnded(const SessionEnd& end) {
   NoteDemotion(end.status);
   in_branch_ = false;
-  if (session_.guard() == nullptr) Unclaim();
+  if (session_.guard() == nullptr) {
+    Unclaim();
+  } else if (end.status.ok()) {
+    session_.guard()->Prepared();
+  }
   check_committed_ = !end.status.ok() && end.failed == 0;
   if (!check_committed_) return;
   Inspect(end.status);
   // The check of a session that votes for itself names the mark. A quoted query does so after `'`.
   const std::string& message = end.status.message();
-  const std::string text = "session " + session_.vote().mark + " was reset";
-  for (size_t at = message.find(text); at != std::string::npos; at = message.find(text, at + 1)) {
+  const std::string& text = steps().other_session_token();
+  for (size_t at = message.find(text); !text.empty() && at != std::string::npos;
+       at = message.find(text, at + 1)) {
     if (at > 0 && message[at - 1] == '\'') continue;
-    if (postgres()) {
+    if (!steps().tied_to_session()) {
       escaped_ = true;
     } else {
       Inspect(session_.Execute(statements_.abandon(0)));  // XA END
@@ -187,16 +192,23 @@ void SessionWatch::PrepareEnded(const SessionEnd& end) {
   }
 }
 
-void SessionWatch::Abandon() {
-  (void)Seal();
-  if (postgres() && in_branch_) Inspect(session_.Execute(FailIf("gid", "IS DISTINCT FROM")));
+void SessionWatch::SendAbandon() {
+  Status status;
   for (const std::string& statement : statements_.abandon()) {
-    const Status status = session_.Execute(statement);
+    status = session_.Execute(statement);
     if (std::exchange(in_branch_, false)) Inspect(status);
   }
+  if (status.ok() && session_.guard() != nullptr) session_.guard()->Ended();
+}
+
+void SessionWatch::Abandon() {
+  (void)Seal();
+  if (in_branch_ && !steps().marker_check().empty())
+    Inspect(session_.Execute(steps().marker_check()));
+  SendAbandon();
   // A failed transaction answers no query, so this one has to follow the ROLLBACK.
-  if (postgres() && std::exchange(check_committed_, false) && !escaped_) {
-    Inspect(session_.Execute(FailIf("committed", "=")));
+  if (!steps().trace_check().empty() && std::exchange(check_committed_, false) && !escaped_) {
+    Inspect(session_.Execute(steps().trace_check()));
   }
 }
 

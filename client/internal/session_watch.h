@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "assent/v1/common.pb.h"
+#include "base/types/database_errors.h"
 #include "client/app_session.h"
 #include "client/internal/sessions.h"
 
@@ -15,7 +16,8 @@ namespace assent::client::internal {
 // Not thread-safe. The constructor's arguments outlive it.
 class SessionWatch {
  public:
-  SessionWatch(const AppSession& session, const v1::BranchStatements& statements);
+  SessionWatch(const AppSession& session, const v1::BranchStatements& statements)
+      : session_(session), statements_(statements) {}
   ~SessionWatch();
   SessionWatch(const SessionWatch&) = delete;
   SessionWatch& operator=(const SessionWatch&) = delete;
@@ -27,13 +29,19 @@ class SessionWatch {
 
   void AdjustBegin(std::vector<std::string>* statements) const;
   void AdjustPrepare(std::vector<std::string>* statements) const;
-  void Begun() { in_branch_ = true; }
+  // The part of AdjustPrepare that also applies to a one-phase commit.
+  void AdjustEnd(std::vector<std::string>* statements) const;
+  std::optional<WorkError> Begun();
+  void FinishEnded(const Status& status);
   void PrepareEnded(const SessionEnd& end);
   // Rolls back work that is not prepared.
   void Abandon();
+  // The same without the checks.
+  void SendAbandon();
+  // Classifies the status of the session's last statement.
+  bool Has(database_errors::Condition condition, database_errors::Phase phase,
+           const Status& status) const;
 
-  // Keeps the last statement from running on a demoted server.
-  void CheckBeforeLast(std::vector<std::string>* statements) const;
   // Runs one of the checks of BranchStatements.
   void Check(const std::string& sql);
   void NoteDemotion(const Status& status);
@@ -44,15 +52,15 @@ class SessionWatch {
   bool escaped() const { return escaped_; }
 
  private:
-  bool postgres() const { return !gid_literal_.empty(); }
-  // A PostgreSQL query that fails if `setting <comparison> gid`.
-  std::string FailIf(const char* setting, const char* comparison) const;
+  const v1::BranchSteps& steps() const { return statements_.steps(); }
+  bool has_trap() const {
+    return session_.guard() != nullptr && session_.guard()->needs_commit_trap();
+  }
   void Inspect(const Status& status);
   void Unclaim();
 
   const AppSession& session_;
   const v1::BranchStatements& statements_;
-  std::string gid_literal_;  // PostgreSQL only.
   const void* claimed_ = nullptr;
   bool admitted_ = false;
   bool sealed_ = false;

@@ -63,8 +63,4 @@ std::vector<SessionEnd> RunAtOnce(SessionThreads& threads, const std::vector<Ses
   return ends;
 }
 
-void RunRegardless(const SessionStep& step) {
-  for (const std::string& statement : step.statements) (void)step.session.Execute(statement);
-}
-
 }  // namespace assent::client::internal

@@ -28,7 +28,4 @@ struct SessionEnd {
 // the last of a step are taken to be quick.
 std::vector<SessionEnd> RunAtOnce(SessionThreads& threads, const std::vector<SessionStep>& steps);
 
-// Runs all of them, whatever the others answer: for giving work up, where any may be in vain.
-void RunRegardless(const SessionStep& step);
-
 }  // namespace assent::client::internal

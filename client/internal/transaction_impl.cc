@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "base/random.h"
+#include "client/internal/begin_request.h"
 #include "client/internal/convert.h"
 #include "client/internal/held_lock.h"
+#include "client/internal/verdict.h"
 
 namespace assent::client::internal {
 namespace {
@@ -305,7 +307,11 @@ CommitResult TransactionImpl::Rollback(milliseconds retry_for) {
 
 void TransactionImpl::Abandon() {
   if (Forked()) return;
-  if (EndDecided({.ack = Acknowledgement::kDecided})) return;
+  if (const auto ended =
+          EndDecided({Acknowledgement::kDecided, coordinators_->options().destructor_timeout})) {
+    if (!ended->committed()) std::fprintf(stderr, "libassent: %s\n", ended->ToString().c_str());
+    return;
+  }
   bool roll_back = joined() ? AbandonJoin() : !already_committed();
   {
     MutexLock lock(mutex_);
@@ -349,10 +355,12 @@ CommitResult TransactionImpl::EndByRollback(milliseconds retry_for) {
 
 CommitResult TransactionImpl::EndOwn(CommitResult result, Acknowledgement ack,
                                      MonotonicTime give_up_at) {
-  FinishEnd end = FinishAll(threads(), held(), result.outcome);
+  const AppBranches own = held();
+  FinishEnd end = FinishAll(threads(), own, result.outcome);
+  for (const std::string& gid : end.committed) coordinators_->reports().Add(gid);
+  result = AwaitVerdict(*coordinators_, gtrid_, own, std::move(result), {give_up_at, MayAskAgain});
   if (!result.committed() || end.committed.empty()) return result;
   NoteCommitted(end.committed, &result);
-  for (const std::string& gid : end.committed) coordinators_->reports().Add(gid);
   // The coordinator did not wait for the others while it waited for us. Where one of ours failed it
   // would not wait either.
   if (result.applied || result.pending.empty() || !end.failed.ok() ||

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/mutex.h"
 #include "base/status.h"
+#include "client/internal/agent_impl.h"
 #include "client/internal/app_branch_impl.h"
 #include "client/internal/coordinators.h"
 #include "client/internal/fork.h"

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <thread>
 
+#include "client/internal/begin_request.h"
 #include "client/internal/finished_reports.h"
 #include "tests/client/fixture.h"
 
@@ -24,7 +25,7 @@ class BegunAheadTest : public ClientTest {
     reply.set_gtrid(gtrid);
     return reply;
   }
-  static std::string KindOf(const BeginOptions& options) { return BegunAhead::KindOf(options); }
+  static std::string KindOf(const BeginOptions& options) { return internal::BeginKind(options); }
   // Empty: none was begun.
   std::string Take(const BeginOptions& options, MonotonicTime now) {
     const BegunAhead::Asked asked = ahead_.Ask(KindOf(options), now);

@@ -34,8 +34,8 @@ class FakeLockService final : public v1::TransactionService::Service {
   void Answer(const v1::ClientCall& call, v1::ClientAnswer* answer) {
     answer->set_id(call.id());
     if (call.has_acquire_lock()) {
-      clock_.Advance(grant_delay.load());
-      answer->mutable_acquire_lock()->set_token(1);
+      clock_.Advance(grant_delay.exchange({}));
+      answer->mutable_acquire_lock()->set_token(++grants_);
       answer->mutable_acquire_lock()->set_lease_ms(kLockLease.count());
     } else if (call.has_renew_lease() && renewal_fails) {
       // INTERNAL is not retried, so no backoff advances the clock.
@@ -47,6 +47,7 @@ class FakeLockService final : public v1::TransactionService::Service {
   }
 
   ManualClientClock& clock_;
+  std::atomic<uint64_t> grants_ = 0;
 };
 
 class LockLeaseTest : public ClientTest {
@@ -71,10 +72,10 @@ TEST_F(LockLeaseTest, LeaseCountsFromWhenTheRequestWasSent) {
   ExpectExpiryAfter(kLockLease * 3 / 4, lock);
 }
 
-TEST_F(LockLeaseTest, SlowGrantIsRenewedBeforeLockReturns) {
+TEST_F(LockLeaseTest, SlowGrantIsRequestedAgainBeforeLockReturns) {
   service_.grant_delay = kLockLease / 4 + milliseconds(1);
   const NamedLock lock = holder_.Lock("a").value();
-  EXPECT_EQ(service_.renewals, 1);
+  EXPECT_EQ(lock.token(), 2u);
   ExpectExpiryAfter(kLockLease, lock);
 }
 

@@ -98,12 +98,5 @@ TEST(RunAtOnceTest, FailureStopsItsOwnSessionAndNoOther) {
   }
 }
 
-TEST(RunRegardlessTest, RunsAll) {
-  FakeSession session;
-  session.Fail("a");
-  RunRegardless({session.Blocking(), {"a", "b"}});
-  EXPECT_THAT(session.ran(), ElementsAre("a", "b"));
-}
-
 }  // namespace
 }  // namespace assent::client::internal

@@ -76,6 +76,7 @@ auto Unwrap(Returned returned) {
 Statement ToStatement(const Json& command) {
   Statement statement{.sql = command.at("sql")};
   if (command.contains("expect")) statement.expect = command.at("expect").get<uint64_t>();
+  if (command.contains("decimal")) statement.parameters = {Decimal{command.at("decimal")}};
   return statement;
 }
 
@@ -132,6 +133,13 @@ class Connections {
     return Query(work, text);
   }
 
+  Json RunWith(const std::string& resource, const std::string& text,
+               const std::string& parameter) const {
+    if (resource != kPostgres) std::abort();
+    const pqxx::result rows = pg_->exec_params(text, parameter);
+    return rows.empty() ? Json() : Json(rows[0][0].c_str());
+  }
+
   void EndLocally(const std::string& resource, bool commit) const {
     if (resource == kPostgres) return commit ? pg_->commit() : pg_->abort();
     return commit ? my_->commit() : my_->rollback();
@@ -170,20 +178,29 @@ class Connections {
   MysqlSession my_{*mariadb_};
 };
 
+ClientOptions OptionsOf(const Json& command) {
+  ClientOptions options{.endpoints = command.at("coordinators")};
+  if (options.endpoints.empty()) options = Unwrap(ClientOptions::FromEnvironment());
+  if (const auto tls = command.find("tls"); tls != command.end()) {
+    options.tls = {tls->at("ca_file"), tls->at("cert_file"), tls->at("key_file"), ""};
+  }
+  options.try_timeout = options.begin_retry_for = options.destructor_timeout = kPatience;
+  return options;
+}
+
 // Lives from one `connect` to the next.
 class Driver {
  public:
   explicit Driver(const Json& command)
       : patience_(command.at("work_ms").get<int>()),
-        client_(Unwrap(Client::Connect({.endpoints = command.at("coordinators"),
-                                        .try_timeout = kPatience,
-                                        .begin_retry_for = kPatience,
-                                        .destructor_timeout = kPatience}))),
+        options_(OptionsOf(command)),
+        client_(Unwrap(Client::Connect(options_))),
         connections_(command) {
     for (const auto& agent : command.at("agents").items()) {
       const auto addresses = agent.value().get<std::vector<std::string>>();
       agents_.emplace(agent.key(),
                       Unwrap(Agent::Connect({.endpoint = addresses.at(0),
+                                             .tls = options_.tls,
                                              .retry_for = patience_,
                                              .others = {addresses.begin() + 1, addresses.end()}})));
     }
@@ -192,7 +209,8 @@ class Driver {
   void Serve(const Json& command) {
     try {
       const std::string op = command.at("op");
-      if (op == "transaction") return Send(Transact(command));
+      if (op == "run_batch") return Send(Batch(command));
+      if (op == "transaction" || op == "snapshot") return Send(Transact(command));
       if (op == "join") return Send(Join(command));
       if (op == "fork") return Fork(command);
       Send(ValueReply(command.contains("resource") ? Work(op, command) : Call(op, command)));
@@ -205,10 +223,11 @@ class Driver {
   }
 
  private:
-  std::string Body(Transaction& transaction) {
+  std::string Body(Transaction& transaction, bool one_phase = false) {
     transaction_ = &transaction;
     branches_.clear();
-    Send({{"gtrid", transaction.gtrid()}, {"context", transaction.context().ToString()}});
+    Send({{"gtrid", transaction.gtrid()},
+          {"context", one_phase ? "" : transaction.context().ToString()}});
     while (!is_child_) {
       const Json command = Receive();
       if (command.at("op") == "return") return command.at("value");
@@ -220,11 +239,21 @@ class Driver {
   }
 
   Json Transact(const Json& command) {
-    BeginOptions options{.client_key = command.value("key", "")};
-    for (const Json& resource : command.at("own"))
+    BeginOptions options{.client_key = command.value("key", ""),
+                         .traceparent = command.value("traceparent", ""),
+                         .one_phase = command.value("one_phase", false)};
+    if (command.value("protocol", "") == "3pc") options.protocol = Protocol::kThreePhase;
+    if (command.value("protocol", "") == "parallel") options.protocol = Protocol::kParallel;
+    if (command.value("serializable", false))
+      options.isolation = TransactionIsolation::kSerializable;
+    for (const Json& resource : command.value("resources", Json::array())) {
+      options.isolation = TransactionIsolation::kSnapshot;
+      options.branches.push_back({.resource = resource});
+    }
+    for (const Json& resource : command.value("own", Json::array()))
       options.branches.push_back({resource, connections_.Session(resource)});
-    const auto body = [this](Transaction& transaction) {
-      Body(transaction);
+    const auto body = [&](Transaction& transaction) {
+      Body(transaction, options.one_phase);
       return Ok();
     };
     const RunResult result = client_.Run(
@@ -232,6 +261,18 @@ class Driver {
     if (is_child_) std::exit(0);  // NOLINT(concurrency-mt-unsafe): exit handlers are under test.
     transaction_ = nullptr;
     return ToReply(result);
+  }
+
+  Json Batch(const Json& command) {
+    std::vector<BatchStatement> statements;
+    for (const Json& one : command.at("statements"))
+      statements.push_back({one.at("resource"), ToStatement(one)});
+    const BatchResult result = client_.Batch(
+        statements,
+        {.client_key = command.value("key", ""), .traceparent = command.value("traceparent", "")});
+    Json reply = ToReply(result);
+    for (const ResultSet& one : result.results) reply["value"].push_back(one.rows_affected);
+    return reply;
   }
 
   Json Join(const Json& command) {
@@ -282,6 +323,8 @@ class Driver {
   Json Work(const std::string& op, const Json& command) {
     const std::string resource = command.at("resource");
     const std::string text = command.value("sql", "");
+    if (command.contains("parameters"))
+      return connections_.RunWith(resource, text, command.at("parameters").at(0));
     if (op == "query") return connections_.Run(resource, text, transaction_ != nullptr);
     if (op == "result_sets") return ResultSets(BranchOf(resource), text, command.at("way"));
     Json value;
@@ -339,6 +382,7 @@ class Driver {
   }
 
   const std::chrono::milliseconds patience_;
+  const ClientOptions options_;
   Client client_;
   Connections connections_;
   std::map<std::string, Agent> agents_;
@@ -358,8 +402,12 @@ void ServeAll() {
     if (driver && command.at("op") != "connect") {
       driver->Serve(command);
     } else {
-      driver = std::make_unique<Driver>(command);
-      Send(ValueReply());
+      try {
+        driver = std::make_unique<Driver>(command);
+        Send(ValueReply());
+      } catch (const std::exception& error) {
+        Send(ErrorReply("other", error.what()));
+      }
     }
   }
 }

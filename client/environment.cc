@@ -1,0 +1,65 @@
+// ClientOptions::FromEnvironment (docs/internals/clients.md, section 6).
+#include <cstdlib>
+#include <fstream>
+#include <sstream>
+
+#include "client/internal/agent_directory.h"
+#include "client/internal/rpc.h"
+#include "client/options.h"
+
+namespace assent::client {
+namespace {
+
+std::string ReadVariable(const char* name) {
+  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): libassent sets none.
+  return value == nullptr ? "" : value;
+}
+
+std::vector<std::string> ReadEntries(const char* name) {
+  std::vector<std::string> entries;
+  std::istringstream list(ReadVariable(name));
+  for (std::string entry; std::getline(list >> std::ws, entry, ',');) {
+    entry.erase(entry.find_last_not_of(" \t\r\n") + 1);
+    if (!entry.empty()) entries.push_back(entry);
+  }
+  return entries;
+}
+
+Status ReadTls(TlsOptions* tls) {
+  for (const auto& [name, file] : {std::pair{"ASSENT_TLS_CA_FILE", &tls->ca_file},
+                                   {"ASSENT_TLS_CERT_FILE", &tls->cert_file},
+                                   {"ASSENT_TLS_KEY_FILE", &tls->key_file}}) {
+    *file = ReadVariable(name);
+    if (!file->empty() && !std::ifstream(*file)) {
+      return InvalidArgument(std::string(name) + " is '" + *file + "', which cannot be read");
+    }
+  }
+  tls->server_name = ReadVariable("ASSENT_TLS_SERVER_NAME");
+  if (tls->cert_file.empty() != tls->key_file.empty()) {
+    return InvalidArgument("set both ASSENT_TLS_CERT_FILE and ASSENT_TLS_KEY_FILE, or neither");
+  }
+  if (tls->ca_file.empty() && !(tls->cert_file.empty() && tls->server_name.empty())) {
+    return InvalidArgument("ASSENT_TLS_CA_FILE is missing: set it, or no other TLS variable");
+  }
+  return Ok();
+}
+
+}  // namespace
+
+Result<ClientOptions> ClientOptions::FromEnvironment() {
+  ClientOptions options{.agents = ReadEntries("ASSENT_AGENTS")};
+  if (Status agents = internal::CheckAgentEntries(options.agents); !agents.ok()) {
+    return InvalidArgument("ASSENT_AGENTS: " + agents.message());
+  }
+  std::vector<std::string> endpoints = ReadEntries("ASSENT_COORDINATORS");
+  if (endpoints.empty()) return options;
+  for (const std::string& endpoint : endpoints) {
+    const Status valid = internal::CheckEndpoint(endpoint, /*unix_allowed=*/true);
+    if (!valid.ok()) return InvalidArgument("ASSENT_COORDINATORS: " + valid.message());
+  }
+  options.endpoints = std::move(endpoints);
+  if (Status tls = ReadTls(&options.tls); !tls.ok()) return tls;
+  return options;
+}
+
+}  // namespace assent::client
