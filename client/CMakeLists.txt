@@ -2,12 +2,16 @@
 # only; gRPC and protobuf stay behind client/internal.
 set(client_sources
   app_session.cc ask.cc batch.cc client.cc context.cc environment.cc join.cc lock.cc outcome.cc run.cc session_guard.cc transaction.cc value.cc
-  internal/body.cc internal/fork.cc internal/join_calls.cc internal/local_commit.cc internal/session_watch.cc internal/text_check.cc
-  internal/transaction_join.cc internal/transaction_operations.cc
-  internal/agent_choice.cc internal/agent_directory.cc internal/agent_impl.cc internal/agent_set.cc internal/app_branch_impl.cc internal/begun_ahead.cc internal/branch_impl.cc
-  internal/call_stream.cc internal/convert.cc internal/begin_request.cc internal/enlist.cc internal/legacy_steps.cc internal/verdict.cc
-  internal/coordinators.cc internal/error_messages.cc internal/finished_reports.cc internal/goodbye.cc internal/held_lock.cc internal/results.cc internal/rpc.cc
-  internal/session_threads.cc internal/sessions.cc internal/transaction_impl.cc internal/work_failure.cc)
+  internal/branch/app_branch_impl.cc internal/branch/legacy_steps.cc internal/branch/local_commit.cc
+  internal/branch/session_watch.cc internal/drivers/sessions.cc internal/transaction/begin_request.cc internal/transaction/body.cc
+  internal/transaction/branch_impl.cc internal/transaction/enlist.cc internal/transaction/held_lock.cc
+  internal/transaction/join_calls.cc internal/transaction/transaction_impl.cc internal/transaction/transaction_join.cc
+  internal/transaction/transaction_operations.cc internal/transaction/verdict.cc internal/transport/agent_choice.cc
+  internal/transport/agent_directory.cc internal/transport/agent_impl.cc internal/transport/agent_set.cc
+  internal/transport/begun_ahead.cc internal/transport/call_stream.cc internal/transport/coordinators.cc
+  internal/transport/finished_reports.cc internal/transport/goodbye.cc internal/transport/results.cc internal/transport/rpc.cc
+  internal/transport/work_failure.cc internal/values/convert.cc internal/values/error_messages.cc internal/values/fork.cc
+  internal/values/session_threads.cc internal/values/text_check.cc)
 add_subdirectory(library)
 if(ASSENT_CLIENT_ONLY)
   return()

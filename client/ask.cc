@@ -1,7 +1,7 @@
 // Client::Ask: one query on several databases.
-#include "client/internal/convert.h"
-#include "client/internal/coordinators.h"
-#include "client/internal/text_check.h"
+#include "client/internal/transport/coordinators.h"
+#include "client/internal/values/convert.h"
+#include "client/internal/values/text_check.h"
 #include "client/transaction.h"
 
 namespace assent::client {

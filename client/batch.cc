@@ -1,8 +1,8 @@
 // Client::Batch: a whole transaction in one call.
 #include "base/rpc/traceparent.h"
-#include "client/internal/convert.h"
-#include "client/internal/text_check.h"
-#include "client/internal/transaction_impl.h"
+#include "client/internal/transaction/transaction_impl.h"
+#include "client/internal/values/convert.h"
+#include "client/internal/values/text_check.h"
 #include "client/transaction.h"
 
 namespace assent::client {

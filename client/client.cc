@@ -3,12 +3,12 @@
 
 #include "base/rpc/traceparent.h"
 #include "client/assent.h"
-#include "client/internal/begin_request.h"
-#include "client/internal/connector.h"
-#include "client/internal/convert.h"
-#include "client/internal/coordinators.h"
-#include "client/internal/text_check.h"
-#include "client/internal/transaction_impl.h"
+#include "client/internal/api/connector.h"
+#include "client/internal/transaction/begin_request.h"
+#include "client/internal/transaction/transaction_impl.h"
+#include "client/internal/transport/coordinators.h"
+#include "client/internal/values/convert.h"
+#include "client/internal/values/text_check.h"
 
 namespace assent::client {
 namespace {

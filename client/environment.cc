@@ -3,8 +3,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "client/internal/agent_directory.h"
-#include "client/internal/rpc.h"
+#include "client/internal/transport/agent_directory.h"
+#include "client/internal/transport/rpc.h"
 #include "client/options.h"
 
 namespace assent::client {

@@ -1,8 +1,8 @@
 #include "client/join.h"
 
-#include "client/internal/body.h"
-#include "client/internal/fork.h"
-#include "client/internal/transaction_impl.h"
+#include "client/internal/transaction/body.h"
+#include "client/internal/transaction/transaction_impl.h"
+#include "client/internal/values/fork.h"
 
 namespace assent::client {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "client/internal/held_lock.h"
+#include "client/internal/transaction/held_lock.h"
 #include "client/transaction.h"
 
 namespace assent::client {

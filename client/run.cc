@@ -1,7 +1,7 @@
 // Client::Run: retries a whole transaction after a transient abort.
-#include "client/internal/body.h"
-#include "client/internal/error_messages.h"
-#include "client/internal/transaction_impl.h"
+#include "client/internal/transaction/body.h"
+#include "client/internal/transaction/transaction_impl.h"
+#include "client/internal/values/error_messages.h"
 #include "client/transaction.h"
 
 namespace assent::client {

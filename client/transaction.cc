@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/internal/branch_impl.h"
-#include "client/internal/connector.h"
-#include "client/internal/enlist.h"
-#include "client/internal/transaction_impl.h"
+#include "client/internal/api/connector.h"
+#include "client/internal/transaction/branch_impl.h"
+#include "client/internal/transaction/enlist.h"
+#include "client/internal/transaction/transaction_impl.h"
 
 namespace assent::client {
 namespace {

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "base/mutant.h"
-#include "client/internal/finished_reports.h"
+#include "client/internal/transport/finished_reports.h"
 #include "tests/client/fake_session.h"
 #include "tests/client/fixture.h"
 

@@ -1,12 +1,12 @@
 // Transactions that a Commit begins for what comes next: which Begin they serve, and how they end
 // when none comes.
-#include "client/internal/begun_ahead.h"
+#include "client/internal/transport/begun_ahead.h"
 
 #include <atomic>
 #include <thread>
 
-#include "client/internal/begin_request.h"
-#include "client/internal/finished_reports.h"
+#include "client/internal/transaction/begin_request.h"
+#include "client/internal/transport/finished_reports.h"
 #include "tests/client/fixture.h"
 
 namespace assent::client {

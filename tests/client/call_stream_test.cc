@@ -1,5 +1,5 @@
 // The stream that carries the calls of all threads: who hears which answer, and what its end means.
-#include "client/internal/call_stream.h"
+#include "client/internal/transport/call_stream.h"
 
 #include <grpcpp/support/server_interceptor.h>
 #include <gtest/gtest.h>

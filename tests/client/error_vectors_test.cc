@@ -1,7 +1,7 @@
 // libassent classifies the errors of drivers as the other clients do.
 #include <gtest/gtest.h>
 
-#include "client/internal/error_messages.h"
+#include "client/internal/values/error_messages.h"
 #include "client/session_guard.h"
 #include "tests/support/client_vectors.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "client/assent.h"
-#include "client/internal/connector.h"
+#include "client/internal/api/connector.h"
 #include "tests/client/fake_agent.h"
 #include "tests/client/fake_coordinator.h"
 #include "tests/client/fake_services.h"

@@ -1,6 +1,6 @@
 // Client::Agents: agents whose addresses come from the coordinators.
 #include "assent/v1/admin_service.grpc.pb.h"
-#include "client/internal/agent_directory.h"
+#include "client/internal/transport/agent_directory.h"
 #include "tests/client/fake_session.h"
 #include "tests/client/fixture.h"
 

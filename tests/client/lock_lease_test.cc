@@ -2,7 +2,7 @@
 #include <atomic>
 #include <chrono>
 
-#include "client/internal/finished_reports.h"
+#include "client/internal/transport/finished_reports.h"
 #include "tests/client/fixture.h"
 
 namespace assent::client {

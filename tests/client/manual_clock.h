@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "client/internal/client_clock.h"
+#include "client/internal/values/client_clock.h"
 #include "tests/support/wait.h"
 
 namespace assent::client {

@@ -1,5 +1,5 @@
 // Steps on several sessions at the same time, and what drivers throw.
-#include "client/internal/sessions.h"
+#include "client/internal/drivers/sessions.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

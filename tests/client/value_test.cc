@@ -8,7 +8,7 @@
 
 #include "assent/v1/common.pb.h"
 #include "client/assent.h"
-#include "client/internal/convert.h"
+#include "client/internal/values/convert.h"
 #include "tests/support/paths.h"
 
 namespace assent::client {

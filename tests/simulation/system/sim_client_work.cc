@@ -1,7 +1,7 @@
 // How an application works in its branches, until it knows that their work stands.
 #include <utility>
 
-#include "client/internal/app_core.h"
+#include "client/internal/branch/app_core.h"
 #include "tests/simulation/system/sim_client.h"
 
 namespace assent::simulation {

@@ -1,0 +1,330 @@
+#include "client/internal/branch/app_branch_impl.h"
+
+#include <algorithm>
+
+#include "base/random.h"
+#include "client/internal/branch/app_core.h"
+
+namespace assent::client::internal {
+namespace {
+
+using database_errors::Condition;
+using database_errors::Phase;
+using State = AppBranchImpl::State;
+
+// After so many lost marks a session's branches are looked up by its agent, like any other's.
+constexpr int kLossesMax = 3;
+
+AppBranches Those(const AppBranches& branches, State state) {
+  AppBranches those;
+  for (const auto& branch : branches) {
+    if (branch->state() == state) those.push_back(branch);
+  }
+  return those;
+}
+
+// Runs one step of each at the same time.
+template <typename MakeStep>
+std::vector<SessionEnd> RunEach(SessionThreads& threads, const AppBranches& branches,
+                                MakeStep make_step) {
+  std::vector<SessionStep> steps;
+  steps.reserve(branches.size());
+  for (const auto& branch : branches) steps.push_back(make_step(*branch));
+  return RunAtOnce(threads, steps);
+}
+
+}  // namespace
+
+WorkFailure AppBranchImpl::Failed(const char* verb, Phase phase, const Status& status) const {
+  WorkError error = session_.last_error().value_or(WorkError{.status = status});
+  const auto cause = database_errors::CauseOf(phase, error.database_code, status.message());
+  if (!error.database_code.empty() || database_errors::IsRetryable(cause)) {
+    error.cause = static_cast<BranchCause>(cause);
+  }
+  return Failed(verb, error);
+}
+
+WorkFailure AppBranchImpl::Failed(const char* verb, const WorkError& error) const {
+  WorkFailure failure = Doomed(AbortCause::kBranchVotedNo,
+                               Aborted(std::string(verb) + " of app-held branch " + gid() +
+                                       " on its own session: " + error.status.message()));
+  failure.error.resource = resource();
+  failure.error.cause = error.cause;
+  failure.error.database_code = error.database_code;
+  return failure;
+}
+
+std::optional<WorkError> AppBranchImpl::escape() const {
+  if (!watch_.escaped()) return std::nullopt;
+  return WorkError{
+      .status = DataLoss("the connection to '" + resource() + "' left branch " + gid() +
+                         " through a local COMMIT or ROLLBACK, a reset or a reconnect, so data may "
+                         "have been kept in that database; inspect it before you retry"),
+      .resource = resource(),
+      .cause = BranchCause::kMisuse,
+      .doomed = true};
+}
+
+void AppBranchImpl::Admit() {
+  if (auto refusal = watch_.Admit()) failure_ = Failed("Begin", *refusal);
+}
+
+void AppBranchImpl::Seal() {
+  if (auto error = watch_.Seal()) failure_ = Failed("Work", *error);
+}
+
+// ---- Its session votes for itself ---------------------------------------------------------------
+
+SessionStep AppBranchImpl::BeginStep() const {
+  SessionStep step = Step(identity_.statements.begin());
+  watch_.AdjustBegin(&step.statements);
+  const std::string& mark = identity_.statements.mark();
+  if (!mark.empty() && !session_.vote().marked)
+    step.statements.insert(step.statements.begin(), mark);
+  return step;
+}
+
+SessionStep AppBranchImpl::PrepareStep() const {
+  SessionStep step = Step(identity_.statements.prepare());
+  watch_.AdjustPrepare(&step.statements);
+  if (!identity_.statements.prepare_tells() || !session_.can_start()) return step;
+  std::string text;  // One round trip.
+  for (const std::string& statement : step.statements) {
+    text += (text.empty() ? "" : "; ") + statement;
+  }
+  step.statements = {std::move(text)};
+  return step;
+}
+
+std::optional<std::string> AppBranchImpl::Told() const {
+  if (!identity_.statements.prepare_tells()) return std::string();
+  const std::string start = session_.vote().mark + " ";
+  // A session that has lost its mark tells an empty one.
+  if (session_.vote().mark.empty() || !told_.starts_with(start)) return std::nullopt;
+  return told_.substr(start.size());
+}
+
+void AppBranchImpl::Vouched(const std::string& later_evidence) {
+  if (!identity_.statements.mark().empty() && Told()) session_.vote().evidence = later_evidence;
+}
+
+void AppBranchImpl::LoseMark() const { session_.vote() = {.lost = session_.vote().lost + 1}; }
+
+std::optional<v1::Ticket> AppBranchImpl::OwnVote() const {
+  return MayVoteItself(state_ == State::kPrepared) ? OwnTicket() : std::nullopt;
+}
+
+std::optional<v1::Ticket> AppBranchImpl::CheckForOnePhase() {
+  const std::string& check = identity_.statements.one_phase_check();
+  if (check.empty() || session_.vote().evidence.empty() || state_ != State::kWorking)
+    return std::nullopt;
+  if (!failure_) Seal();
+  if (failure_) return std::nullopt;
+  const Status checked = session_.Execute(check, &told_);
+  if (!checked.ok()) {
+    PrepareEnded({checked, 0});  // It fails like the first statement of PrepareStep.
+    return std::nullopt;
+  }
+  return OwnTicket();
+}
+
+Outcome AppBranchImpl::CommitInOnePhase() {
+  std::vector<std::string> commit = {identity_.statements.one_phase_commit()};
+  watch_.AdjustEnd(&commit);
+  const Status status = session_.Execute(commit.back());
+  Outcome outcome = Outcome::kCommitted;
+  if (!status.ok()) {
+    failure_ = Failed("COMMIT", Phase::kCommit, status);
+    outcome =
+        IsCommitRejected(failure_->error.database_code) ? Outcome::kAborted : Outcome::kUnknown;
+    watch_.SendAbandon();
+  }
+  Over();
+  return outcome;
+}
+
+std::optional<v1::Ticket> AppBranchImpl::OwnTicket() const {
+  // The evidence says that the application ends what is missing later.
+  if (finisher_ != Finisher::kApp) return std::nullopt;
+  std::string evidence = session_.vote().evidence;
+  const std::optional<std::string> told = Told();
+  if (identity_.statements.mark().empty() || evidence.empty() || !told) return std::nullopt;
+  constexpr std::string_view kPlace = "{}";
+  if (const size_t place = evidence.find(kPlace); place != std::string::npos) {
+    evidence.replace(place, kPlace.size(), *told);
+  }
+  v1::Ticket ticket;
+  ticket.set_gid(gid());
+  ticket.set_evidence(std::move(evidence));
+  return ticket;
+}
+
+// -------------------------------------------------------------------------------------------------
+
+// A branch that ends on a demoted server stays prepared on the new primary, and its second end
+// stops replication.
+SessionStep AppBranchImpl::FinishStep(bool commit) const {
+  const v1::BranchStatements& statements = identity_.statements;
+  if (state_ != State::kPrepared)
+    return {session_, {commit ? statements.commit() : statements.rollback()}};
+  return Step(commit ? statements.steps().commit() : statements.steps().rollback());
+}
+
+void AppBranchImpl::FinishEnded(const SessionEnd& end) {
+  missing_ = watch_.Has(Condition::kBranchMissing, Phase::kFinish, end.status) ||
+             watch_.Has(Condition::kPreparedRolledBack, Phase::kFinish, end.status);
+  watch_.FinishEnded(end.status);
+}
+
+void AppBranchImpl::BeginEnded(const SessionEnd& end) {
+  watch_.NoteDemotion(end.status);
+  if (!identity_.statements.mark().empty()) session_.vote().marked = end.status.ok();
+  if (end.status.ok()) {
+    if (auto error = watch_.Begun()) failure_ = Failed("Begin", *error);
+  } else {
+    failure_ = Failed("Begin", Phase::kStatement, end.status);
+  }
+}
+
+void AppBranchImpl::PrepareEnded(const SessionEnd& end) {
+  if (!end.status.ok()) failure_ = Failed("PREPARE", Phase::kPrepare, end.status);
+  watch_.PrepareEnded(end);
+  if (end.status.ok()) {
+    state_ = State::kPrepared;
+    told_ = end.told;
+    if (!Told()) LoseMark();
+    return;
+  }
+  if (demoted()) {
+    failure_->error.cause = BranchCause::kNotPrimary;
+  } else if (!identity_.statements.mark().empty() &&
+             end.status.message().find(session_.vote().mark) != std::string::npos) {
+    failure_->error.cause = BranchCause::kConnectionLost;
+    // It would cost a transaction each time. (PostgreSQL can tell the others, and aborts only those
+    // whose work is gone.)
+    if (!identity_.statements.prepare_tells()) session_.vote().lost = kLossesMax;
+    LoseMark();
+  }
+  const bool sent = end.failed + 1 == PrepareStep().statements.size();
+  // The last statement is the one that prepares. If it was sent, the branch may be prepared, and
+  // the agent may see it and vote yes: then only the outcome may end it.
+  state_ = sent ? State::kUnclear : State::kOver;
+  // Where abandoning leaves alone what is prepared, it frees the session from what is not.
+  if (MayGiveUp(sent, identity_.statements.steps().tied_to_session())) watch_.Abandon();
+  if (auto error = escape()) failure_->error = *std::move(error);
+  if (!sent) Release();
+}
+
+// Where one statement prepares, it may have failed before it ended the session's work.
+void AppBranchImpl::LeaveUnprepared() {
+  if (state_ == State::kUnclear && !identity_.statements.mark().empty()) {
+    watch_.SendAbandon();
+  }
+}
+
+void AppBranchImpl::VotedYes() {
+  state_ = State::kPrepared;
+  failure_.reset();
+}
+
+std::optional<WorkFailure> FirstFailure(const AppBranches& branches) {
+  for (const auto& branch : branches) {
+    if (branch->failure()) return branch->failure();
+  }
+  return std::nullopt;
+}
+
+std::optional<WorkError> FirstEscape(const AppBranches& branches) {
+  for (const auto& branch : branches) {
+    if (auto error = branch->escape()) return error;
+  }
+  return std::nullopt;
+}
+
+std::optional<WorkFailure> BeginAll(SessionThreads& threads, const AppBranches& branches) {
+  for (const auto& branch : branches) branch->Admit();
+  if (auto refusal = FirstFailure(branches)) {
+    // No ROLLBACK: a refused connection's transaction belongs to someone else.
+    for (const auto& branch : branches) branch->Over();
+    return refusal;
+  }
+  std::vector<SessionEnd> ends =
+      RunEach(threads, branches, [](const AppBranchImpl& branch) { return branch.BeginStep(); });
+  for (size_t i = 0; i < branches.size(); ++i) branches[i]->BeginEnded(ends[i]);
+  return FirstFailure(branches);
+}
+
+std::optional<WorkFailure> PrepareAll(SessionThreads& threads, const AppBranches& branches) {
+  if (auto failure = FirstFailure(branches)) return failure;
+  const AppBranches working = Those(branches, State::kWorking);
+  for (const auto& branch : working) branch->Seal();
+  if (auto failure = FirstFailure(working)) return failure;
+  std::vector<SessionEnd> ends =
+      RunEach(threads, working, [](const AppBranchImpl& branch) { return branch.PrepareStep(); });
+  for (size_t i = 0; i < working.size(); ++i) working[i]->PrepareEnded(ends[i]);
+  std::optional<WorkFailure> failure = FirstFailure(working);
+  return MayCommit(failure.has_value()) ? std::nullopt : failure;
+}
+
+bool AbandonAll(const AppBranches& branches, bool write_refused) {
+  const AppBranches working = Those(branches, State::kWorking);
+  for (const auto& branch : working) branch->Abandon(write_refused);
+  return !working.empty();
+}
+
+FinishEnd FinishAll(SessionThreads& threads, const AppBranches& branches, Outcome outcome) {
+  FinishEnd finish;
+  if (outcome != Outcome::kCommitted && outcome != Outcome::kAborted) return finish;
+  AppBranches own;
+  for (const auto& branch : branches) {
+    const State state = branch->state();
+    const bool prepared = state == State::kPrepared || state == State::kUnclear;
+    // Begin asks no agent, so the agent may lack the privileges to roll this branch back.
+    const bool unchecked = outcome == Outcome::kAborted && !branch->enlisted();
+    // After a failed PREPARE the session is still ours to clean, whoever finishes.
+    if (prepared &&
+        (branch->finisher() == Finisher::kApp || state == State::kUnclear || unchecked)) {
+      own.push_back(branch);
+    } else if (prepared) {
+      branch->Over();
+    }
+  }
+  const bool commit = outcome == Outcome::kCommitted;
+  std::vector<SessionEnd> ends = RunEach(
+      threads, own, [commit](const AppBranchImpl& branch) { return branch.FinishStep(commit); });
+  for (size_t i = 0; i < own.size(); ++i) {
+    own[i]->FinishEnded(ends[i]);
+    if (!commit) own[i]->LeaveUnprepared();
+    own[i]->Over();
+    if (!ends[i].status.ok()) {
+      if (finish.failed.ok()) {
+        finish.failed = Status(ends[i].status.code(), "the session of branch " + own[i]->gid() +
+                                                          " could not end it, so the agent will: " +
+                                                          ends[i].status.message());
+      }
+    } else if (commit) {
+      finish.committed.push_back(own[i]->gid());
+    }
+  }
+  return finish;
+}
+
+std::string_view MarkOf(const AppSession& session) {
+  // Pools that reset a connection each time take its mark away each time.
+  if (session.vote().lost >= kLossesMax) return {};
+  std::string& mark = session.vote().mark;
+  if (mark.empty()) mark = RandomUuid();
+  return mark;
+}
+
+void ToProto(const AppSession& session, Finisher finisher, v1::AppHeld* out) {
+  if (session.connection_id() != 0) out->set_connection_id(std::to_string(session.connection_id()));
+  out->set_finisher(finisher == Finisher::kApp ? v1::FINISHER_APP : v1::FINISHER_AGENT);
+  out->set_age_ms(static_cast<uint32_t>(std::clamp<int64_t>(session.age().count(), 0, UINT32_MAX)));
+  const std::string_view mark = MarkOf(session);
+  if (mark.empty()) return;
+  out->set_mark(mark.data(), mark.size());
+  out->set_tells(session.tells());
+}
+
+}  // namespace assent::client::internal

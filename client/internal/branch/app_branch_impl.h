@@ -1,0 +1,151 @@
+// Branches that the application holds: what is run on their sessions, and when. The rules of
+// docs/internals/protocols.md 5 that bind the application are kept here: a branch that may be
+// prepared is never ended before the outcome is known.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "assent/v1/common.pb.h"
+#include "client/app_session.h"
+#include "client/internal/branch/legacy_steps.h"
+#include "client/internal/branch/session_watch.h"
+#include "client/internal/drivers/sessions.h"
+#include "client/internal/transport/work_failure.h"
+#include "client/options.h"
+#include "client/outcome.h"
+
+namespace assent::client::internal {
+
+// Not thread-safe: used by one thread at a time, as the session is.
+class AppBranchImpl {
+ public:
+  enum class State : uint8_t {
+    kWorking,   // PREPARE was not sent: the work may be given up at will.
+    kPrepared,  // As far as the session can tell.
+    kUnclear,   // PREPARE was sent and failed: it may have had its effect.
+    kOver,      // The session is free of it, as far as we could see to it.
+  };
+
+  struct Identity {
+    std::string gid;
+    std::string resource;
+    std::string kind;
+    v1::BranchStatements statements;
+    bool enlisted = false;  // Through an agent, which has checked that it can finish the branch.
+  };
+
+  AppBranchImpl(Identity identity, AppSession session, Finisher finisher)
+      : identity_(std::move(identity)), session_(std::move(session)), finisher_(finisher) {
+    AddLegacySteps(session_.vote().mark, &identity_.statements);
+  }
+
+  const std::string& gid() const { return identity_.gid; }
+  const std::string& resource() const { return identity_.resource; }
+  const std::string& kind() const { return identity_.kind; }
+  const AppSession& session() const { return session_; }
+  Finisher finisher() const { return finisher_; }
+  bool enlisted() const { return identity_.enlisted; }
+  State state() const { return state_; }
+  // Why it can't be committed, if it can't.
+  const std::optional<WorkFailure>& failure() const { return failure_; }
+
+  SessionStep BeginStep() const;
+  SessionStep PrepareStep() const;
+  SessionStep FinishStep(bool commit) const;
+
+  // The error to report if the connection left the branch.
+  std::optional<WorkError> escape() const;
+
+  // Both set failure() if the connection or its work is refused.
+  void Admit();
+  void Seal();
+  // Rolls back work that is not prepared. `write_refused`: by a read-only transaction.
+  void Abandon(bool write_refused) {
+    watch_.Abandon();
+    if (write_refused) watch_.Check(identity_.statements.check_writable());
+    Over();
+  }
+  void Release() { watch_.Release(); }
+
+  void BeginEnded(const SessionEnd& end);
+  void PrepareEnded(const SessionEnd& end);
+  void FinishEnded(const SessionEnd& end);
+  // The database no longer had the prepared branch when the session finished it.
+  bool missing() const { return missing_; }
+  bool demoted() const { return watch_.demoted(); }
+  // The agent saw it prepared, or did not.
+  void VotedYes();
+  void VotedNo(WorkFailure failure) { failure_ = std::move(failure); }
+  // It was rolled back: frees a session whose branch was not prepared after all.
+  void LeaveUnprepared();
+  void Over() {
+    state_ = State::kOver;
+    Release();
+  }
+
+  // The vote of its own session; nothing if its agent has to look.
+  std::optional<v1::Ticket> OwnVote() const;
+  // Ends the work without preparing it. Returns the session's vote if it can commit in one phase.
+  std::optional<v1::Ticket> CheckForOnePhase();
+  // Ends the branch. Unless it returns kCommitted, failure() has the error.
+  Outcome CommitInOnePhase();
+  // The agent has looked: how the session votes for itself in later branches.
+  void Vouched(const std::string& later_evidence);
+
+ private:
+  template <typename Statements>
+  SessionStep Step(const Statements& statements) const {
+    return {session_, {statements.begin(), statements.end()}};
+  }
+  WorkFailure Failed(const char* verb, database_errors::Phase phase, const Status& status) const;
+  WorkFailure Failed(const char* verb, const WorkError& error) const;
+  // What goes into the evidence, if the session is the one that was marked.
+  std::optional<std::string> Told() const;
+  // The ticket with the evidence of this session, if that is known.
+  std::optional<v1::Ticket> OwnTicket() const;
+  // The session may be another one by now: its agent has to look again.
+  void LoseMark() const;
+
+  Identity identity_;
+  const AppSession session_;
+  const Finisher finisher_;
+  SessionWatch watch_{session_, identity_.statements};
+  State state_ = State::kWorking;
+  bool missing_ = false;
+  std::string told_;  // By the statements that prepared it.
+  std::optional<WorkFailure> failure_;
+};
+
+using AppBranches = std::vector<std::shared_ptr<AppBranchImpl>>;  // Shared with their handles.
+
+// Why not all of them can be committed, if so.
+std::optional<WorkFailure> FirstFailure(const AppBranches& branches);
+
+std::optional<WorkError> FirstEscape(const AppBranches& branches);
+
+// Begins those sessions at the same time. The first failure.
+std::optional<WorkFailure> BeginAll(SessionThreads& threads, const AppBranches& branches);
+
+// Prepares those that are at work, at the same time. The first failure, also an earlier one's.
+std::optional<WorkFailure> PrepareAll(SessionThreads& threads, const AppBranches& branches);
+
+// Gives up the work of those that are at work. False: there was none.
+bool AbandonAll(const AppBranches& branches, bool write_refused = false);
+
+// Ends them as the outcome says. Nothing is done for kUnknown and kExpired.
+struct FinishEnd {
+  std::vector<std::string> committed;  // The gids that we committed, to be reported.
+  Status failed;                       // The first of those that are left to the agent, or OK.
+};
+FinishEnd FinishAll(SessionThreads& threads, const AppBranches& branches, Outcome outcome);
+
+// With which the session is to vote for itself; it is given one if need be. Empty: it does not.
+std::string_view MarkOf(const AppSession& session);
+void ToProto(const AppSession& session, Finisher finisher, v1::AppHeld* out);
+
+}  // namespace assent::client::internal

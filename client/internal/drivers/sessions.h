@@ -1,0 +1,31 @@
+// Runs steps on several sessions of the application at the same time.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "client/app_session.h"
+#include "client/internal/values/session_threads.h"
+
+namespace assent::client::internal {
+
+// Statements for one session, in order, stopping at the first that fails.
+struct SessionStep {
+  AppSession session;
+  std::vector<std::string> statements;
+};
+
+struct SessionEnd {
+  Status status;       // Of the statement that failed, or OK.
+  size_t failed = 0;   // Its index.
+  std::string told{};  // The first answer that any of them gave.
+};
+
+// One end for each step. Sessions that can start without waiting need no thread, and one of those
+// that can't needs none either: each other one gets one of `threads`. The statements before
+// the last of a step are taken to be quick.
+std::vector<SessionEnd> RunAtOnce(SessionThreads& threads, const std::vector<SessionStep>& steps);
+
+}  // namespace assent::client::internal

@@ -1,0 +1,21 @@
+// The calls to an agent about an app-held branch.
+#pragma once
+
+#include "client/internal/transaction/transaction_impl.h"
+#include "client/internal/transport/agent_set.h"
+
+namespace assent::client::internal {
+
+struct BranchToEnlist {
+  std::shared_ptr<AgentSet> agents;  // Shared with the Agent.
+  std::string resource;
+  AppSession session;
+  EnlistOptions options;
+};
+
+WorkResult<std::shared_ptr<AppBranchImpl>> EnlistBranch(TransactionImpl& transaction,
+                                                        const BranchToEnlist& wanted);
+
+WorkStatus VoteOn(TransactionImpl& transaction, AppBranchImpl& branch, AgentSet& agents);
+
+}  // namespace assent::client::internal

@@ -1,0 +1,148 @@
+#include "client/internal/transaction/join_calls.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <string_view>
+
+#include "base/random.h"
+#include "client/internal/transport/work_failure.h"
+#include "client/internal/values/convert.h"
+#include "client/internal/values/text_check.h"
+
+namespace assent::client::internal {
+namespace {
+
+constexpr size_t kJoinResultBytesMax = 1 << 20;
+constexpr size_t kJoinLabelBytesMax = 128;
+constexpr size_t kJoinMessageBytesMax = 1024;
+
+// Protobuf rejects a string that is not UTF-8, and a driver's message may have any encoding.
+std::string AsciiPrefix(std::string_view text, size_t bytes) {
+  std::string ascii(text.substr(0, bytes));
+  std::ranges::replace_if(
+      ascii, [](unsigned char c) { return c > 127; }, '?');
+  return ascii;
+}
+
+void WarnOfOldLeader() {
+  static std::atomic<bool> warned = false;
+  if (warned.exchange(true)) return;
+  std::fputs(
+      "libassent: the coordinator does not track joins, so a caller can commit part of this "
+      "service's work; upgrade the coordinators\n",
+      stderr);
+}
+
+}  // namespace
+
+JoinCalls::JoinCalls(Coordinators& coordinators, const TransactionContext& context,
+                     const JoinOptions& options, bool open_ended)
+    : coordinators_(coordinators), retry_for_(options.retry_for) {
+  start_.set_gtrid(context.gtrid());
+  start_.set_token(context.token());
+  start_.set_join_id(RandomUuid());
+  start_.set_key(options.key);
+  start_.set_fingerprint(options.fingerprint);
+  start_.set_label(options.label.empty()
+                       ? AsciiPrefix(program_invocation_short_name, kJoinLabelBytesMax)
+                       : options.label);
+  if (open_ended) start_.set_open_ended_client(coordinators.client());
+}
+
+JoinCalls::~JoinCalls() {
+  if (open_ended() && state_ == State::kRegistered) coordinators_.open().Ended();
+}
+
+template <typename Request, typename Reply>
+Failure JoinCalls::CallLeader(const char* verb, Coordinators::Method<Request, Reply> method,
+                              const Request& request, Reply* reply, MonotonicTime give_up_at) {
+  const Coordinators::Patience patience{give_up_at, IsPassing};
+  const auto call = [&] {
+    return coordinators_.Call<Request, Reply>(verb, method, request, reply, patience,
+                                              [](const Reply&) { return true; });
+  };
+  Failure failure = call();
+  if (failure.status.code() != Code::kUnimplemented) return failure;
+  // An old follower does not redirect a call that it does not know, but it redirects Get.
+  v1::GetRequest get;
+  get.set_gtrid(start_.gtrid());
+  v1::GetReply ignored;
+  failure = coordinators_.Call<v1::GetRequest, v1::GetReply>(
+      "Get", &Coordinators::Stub::Get, get, &ignored, patience,
+      [](const v1::GetReply&) { return true; });
+  return failure.status.ok() ? call() : failure;
+}
+
+Result<v1::StartJoinReply> JoinCalls::Start() {
+  MutexLock lock(mutex_);
+  v1::StartJoinReply reply;
+  if (started()) return reply;
+  Status text = CheckUtf8({{"gtrid", start_.gtrid()},
+                           {"key", start_.key()},
+                           {"label", start_.label()},
+                           {"fingerprint", start_.fingerprint()}});
+  if (!text.ok()) return text;
+  ClientClock& clock = coordinators_.clock();
+  const MonotonicTime give_up_at = clock.Now() + retry_for_;
+  for (Backoff backoff;;) {
+    const Failure failure =
+        CallLeader("StartJoin", &Coordinators::Stub::StartJoin, start_, &reply, give_up_at);
+    if (failure.status.ok()) break;
+    if (failure.status.code() == Code::kUnimplemented) {
+      if (!start_.key().empty()) {
+        return Unimplemented("the leader is too old for the join key '" + start_.key() +
+                             "': upgrade the coordinators");
+      }
+      WarnOfOldLeader();
+      state_ = State::kUntracked;
+      return reply;
+    }
+    const milliseconds pause = backoff.Next(failure.retry_delay);
+    if (failure.status.code() != Code::kAlreadyExists || clock.Now() + pause >= give_up_at)
+      return failure.status;
+    clock.Sleep(pause);
+  }
+  state_ = State::kRegistered;
+  if (open_ended()) coordinators_.NoteBegun();  // Keeps the connection to the leader open.
+  return reply;
+}
+
+Result<CommitResult> JoinCalls::Finish(const std::string& result, milliseconds retry_for) {
+  v1::FinishJoinRequest request;
+  if (result.size() > kJoinResultBytesMax) {
+    request.set_result_dropped(true);
+  } else if (!start_.key().empty()) {
+    request.set_result(result);
+  }
+  return SendFinish(std::move(request), retry_for);
+}
+
+std::optional<CommitResult> JoinCalls::Fail(const WorkError& error, milliseconds retry_for) {
+  v1::FinishJoinRequest request;
+  v1::JoinFailure& failure = *request.mutable_failure();
+  failure.set_message(AsciiPrefix(error.status.message(), kJoinMessageBytesMax));
+  if (IsRetryable(error.cause)) failure.set_branch_cause(static_cast<v1::BranchCause>(error.cause));
+  failure.set_database_code(error.database_code);
+  failure.set_resource(AsciiPrefix(error.resource, kJoinLabelBytesMax));
+  Result<CommitResult> result = SendFinish(std::move(request), retry_for);
+  if (!result.ok() || result->unknown()) return std::nullopt;
+  return *std::move(result);
+}
+
+Result<CommitResult> JoinCalls::SendFinish(v1::FinishJoinRequest request, milliseconds retry_for) {
+  CommitResult result;
+  if (state_ != State::kRegistered) return result;
+  request.set_gtrid(start_.gtrid());
+  request.set_token(start_.token());
+  request.set_join_id(start_.join_id());
+  v1::FinishJoinReply reply;
+  const Failure failure = CallLeader("FinishJoin", &Coordinators::Stub::FinishJoin, request, &reply,
+                                     coordinators_.clock().Now() + retry_for);
+  if (!failure.status.ok()) return failure.status;
+  result.outcome = FromProto(reply.outcome());
+  if (result.aborted()) result.abort = FromProto(reply.abort());
+  return result;
+}
+
+}  // namespace assent::client::internal

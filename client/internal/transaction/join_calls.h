@@ -1,0 +1,57 @@
+// The StartJoin and FinishJoin calls of one join.
+#pragma once
+
+#include <atomic>
+#include <exception>
+#include <optional>
+#include <string>
+
+#include "base/mutex.h"
+#include "client/context.h"
+#include "client/internal/transport/coordinators.h"
+#include "client/options.h"
+#include "client/outcome.h"
+
+namespace assent::client::internal {
+
+// Thread-safe. `coordinators` outlives it.
+class JoinCalls {
+ public:
+  JoinCalls(Coordinators& coordinators, const TransactionContext& context,
+            const JoinOptions& options, bool open_ended);
+  ~JoinCalls();
+
+  // Errors as of Client::StartJoin. After a success, further calls send nothing.
+  Result<v1::StartJoinReply> Start() EXCLUDES(mutex_);
+  // Returns the transaction's outcome so far, or an error if no coordinator confirmed the call.
+  Result<CommitResult> Finish(const std::string& result, milliseconds retry_for);
+  // Aborts the transaction. Nothing: no outcome was received, and Rollback must be sent instead.
+  std::optional<CommitResult> Fail(const WorkError& error, milliseconds retry_for);
+
+  bool open_ended() const { return start_.open_ended_client() != 0; }
+  bool started() const { return state_ != State::kNew; }
+  // Whether an exception is propagating that was not when the join was created.
+  bool unwinding() const { return std::uncaught_exceptions() > exceptions_; }
+  milliseconds retry_for() const { return retry_for_; }
+
+ private:
+  enum class State : uint8_t {
+    kNew,
+    kRegistered,
+    kUntracked,  // The leader is too old to know joins.
+  };
+
+  template <typename Request, typename Reply>
+  Failure CallLeader(const char* verb, Coordinators::Method<Request, Reply> method,
+                     const Request& request, Reply* reply, MonotonicTime give_up_at);
+  Result<CommitResult> SendFinish(v1::FinishJoinRequest request, milliseconds retry_for);
+
+  Coordinators& coordinators_;
+  const milliseconds retry_for_;
+  const int exceptions_ = std::uncaught_exceptions();
+  v1::StartJoinRequest start_;
+  Mutex mutex_;  // Held during Start.
+  std::atomic<State> state_ = State::kNew;
+};
+
+}  // namespace assent::client::internal

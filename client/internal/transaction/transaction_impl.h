@@ -1,0 +1,224 @@
+// The state of one transaction, shared by the Transaction and its branches. The rules of safety of
+// the library live here: when Commit may be sent at all.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/mutex.h"
+#include "base/status.h"
+#include "client/internal/branch/app_branch_impl.h"
+#include "client/internal/branch/local_commit.h"
+#include "client/internal/transaction/join_calls.h"
+#include "client/internal/transport/agent_impl.h"
+#include "client/internal/transport/coordinators.h"
+#include "client/internal/values/fork.h"
+#include "client/join.h"
+#include "client/lock.h"
+#include "client/options.h"
+#include "client/outcome.h"
+
+namespace assent::client::internal {
+
+// An agent-held branch that Begin registered.
+struct RegisteredBranch {
+  std::string resource;
+  std::string gid;
+  uint64_t agent_incarnation = 0;  // Of the agent that may open it.
+};
+
+// One call of the application that does work.
+struct Operation {
+  // Unless the transaction is strict, a later success in the same scope replaces a refused call.
+  // The scope is a branch's gid, or empty for calls that open branches.
+  std::string scope;
+  bool may_fail = false;
+};
+
+// Thread-safe, but for the sessions of the application, which one thread at a time may use.
+class TransactionImpl {
+ public:
+  // How this process came to it.
+  enum class Origin : uint8_t {
+    kBegun,
+    kCommittedBefore,  // Begin found its client key committed.
+    kJoined,           // Another process began it, and ends it.
+  };
+
+  TransactionImpl(std::shared_ptr<Coordinators> coordinators, std::string gtrid,
+                  MonotonicTime deadline, Origin origin, std::string traceparent = {})
+      : coordinators_(std::move(coordinators)),
+        gtrid_(std::move(gtrid)),
+        deadline_(deadline),
+        origin_(origin),
+        traceparent_(std::move(traceparent)),
+        open_(origin == Origin::kBegun) {
+    if (open_) coordinators_->NoteBegun();
+  }
+  ~TransactionImpl() {
+    if (join_ && join_->open_ended() && !Forked()) FinishOpenEnded();
+    if (open_) coordinators_->open().Left(deadline_);
+  }
+  TransactionImpl(const TransactionImpl&) = delete;
+  TransactionImpl& operator=(const TransactionImpl&) = delete;
+
+  const std::string& gtrid() const { return gtrid_; }
+  const std::string& token() const { return token_; }
+  const std::string& traceparent() const { return traceparent_; }
+  Deadline deadline() const { return {coordinators_->clock(), deadline_}; }
+  bool already_committed() const { return origin_ == Origin::kCommittedBefore; }
+  bool joined() const { return origin_ == Origin::kJoined; }
+  SessionThreads& threads() const { return coordinators_->session_threads(); }
+
+  // FAILED_PRECONDITION once Commit or Rollback was called; ABORTED when roll-back-only.
+  Status TakesWork() EXCLUDES(mutex_);
+
+  // These three are called before the transaction is handed out.
+  void SetToken(std::string token) { token_ = std::move(token); }
+  void SetJoin(std::unique_ptr<JoinCalls> join) { join_ = std::move(join); }
+  void SetStrict() { strict_ = true; }
+  bool strict() const { return strict_; }
+  LocalCommit& local_commit() { return local_commit_; }
+
+  // Runs `work`, which returns a WorkResult, and records its failure.
+  template <typename Work>
+  auto Track(const Operation& operation, Work work) -> decltype(work()) {
+    if (Forked()) return WorkError{.status = ForkError()};
+    local_commit_.RuleOut();
+    struct Running {
+      std::atomic<int>& count;
+      ~Running() { --count; }
+    } const running{running_};
+    std::optional<WorkError> error = StartOperation();
+    if (!error) {
+      auto result = work();
+      if (result.ok()) {
+        EndOperation(operation, nullptr);
+        return result;
+      }
+      error = result.error();
+    }
+    EndOperation(operation, &*error);
+    return *std::move(error);
+  }
+  // Refuses further work, and dooms the transaction if the work is incomplete.
+  void CloseWork() EXCLUDES(mutex_);
+  // See JoinedWork::Finish.
+  JoinResult FinishJoin(const std::string& result) EXCLUDES(mutex_);
+
+  // See Transaction::Lock.
+  Result<uint64_t> Lock(const std::string& name, const LockOptions& options);
+
+  // An id for the next Open or Enlist, unique among all processes that work for this transaction.
+  std::string NextOpenId() EXCLUDES(mutex_);
+
+  // The agent-held branches that Begin registered and nobody has opened yet.
+  void AddRegistered(RegisteredBranch branch) EXCLUDES(mutex_);
+  std::optional<RegisteredBranch> TakeRegistered(const std::string& resource) EXCLUDES(mutex_);
+
+  // Commit is to begin another one like it.
+  struct Next {
+    BeginOptions options;
+    std::string kind;  // As of BegunAhead.
+  };
+  void ExpectNext(Next next) EXCLUDES(mutex_);
+
+  // A vote, to be handed in with Commit.
+  void KeepTicket(v1::Ticket ticket) EXCLUDES(mutex_);
+
+  // Takes an app-held branch in. It replaces the one with the gid `again`, if we hold that: its
+  // vote is void by now, so its session is cleaned.
+  void Hold(std::shared_ptr<AppBranchImpl> branch, const std::string& again = {}) EXCLUDES(mutex_);
+  AppBranches held() EXCLUDES(mutex_);
+  std::optional<WorkFailure> Prepare(const AppBranches& branches);
+  // Ends those of a joined transaction.
+  Status Finish(const AppBranches& branches, Outcome outcome) EXCLUDES(mutex_);
+
+  // Makes the transaction roll-back-only. The first reason is kept: `as` is the cause that Commit
+  // will name.
+  void Doom(AbortCause as, const WorkError& error) EXCLUDES(mutex_);
+  std::optional<WorkError> failure() EXCLUDES(mutex_);
+  // See Transaction::RollbackOnly.
+  void RollbackOnly(std::string why) EXCLUDES(mutex_);
+
+  CommitResult Commit(const CommitOptions& options) EXCLUDES(mutex_);
+  CommitResult Decide(milliseconds retry_for) EXCLUDES(mutex_);
+  CommitResult Rollback(milliseconds retry_for) EXCLUDES(mutex_);
+  // See Transaction's destructor.
+  void Abandon() EXCLUDES(mutex_);
+
+ private:
+  struct DoomReason {
+    AbortCause as;
+    WorkError error;
+  };
+
+  // Counts the operation as running, and starts an open-ended join.
+  std::optional<WorkError> StartOperation() EXCLUDES(mutex_);
+  void EndOperation(const Operation& operation, WorkError* error) EXCLUDES(mutex_);
+  void DoomIfIncomplete() REQUIRES(mutex_);
+
+  // Whether the join has failed, and the transaction must be aborted.
+  bool AbandonJoin() EXCLUDES(mutex_);
+  void FinishOpenEnded() EXCLUDES(mutex_);
+  // Aborts the transaction of a failed open-ended join, and corrects `error` if that is too late.
+  void ExplainLateWork(WorkError* error) EXCLUDES(mutex_);
+  // Fails the join, or sends Rollback.
+  CommitResult SendAbort(milliseconds retry_for) EXCLUDES(mutex_);
+  // Hands back the connections whose branches this process will not finish.
+  void ReleaseSessions() EXCLUDES(mutex_);
+
+  // What holds for a result that no coordinator has to be asked for.
+  std::optional<CommitResult> Settled() REQUIRES(mutex_);
+  // Prepares our own branches. Nothing: Commit may be sent. Otherwise the transaction has ended
+  // without, now or before.
+  std::optional<CommitResult> PrepareToCommit(milliseconds retry_for) EXCLUDES(mutex_);
+  // Does what Decide has left of a commit. Nothing if it has left nothing.
+  std::optional<CommitResult> EndDecided(const CommitOptions& options) EXCLUDES(mutex_);
+  CommitResult SendCommit(Acknowledgement ack, MonotonicTime give_up_at,
+                          v1::OnePhase* one_phase = nullptr) EXCLUDES(mutex_);
+  CommitResult SendRollback(milliseconds retry_for);
+  // Gives up the sessions' work and sends Rollback; then rolls back what is prepared.
+  CommitResult EndByRollback(milliseconds retry_for) EXCLUDES(mutex_);
+  // Ends our own branches, and asks once more for the others.
+  CommitResult EndOwn(CommitResult result, Acknowledgement ack, MonotonicTime give_up_at);
+  CommitResult Keep(CommitResult result) EXCLUDES(mutex_);
+
+  const std::shared_ptr<Coordinators> coordinators_;  // Shared with every transaction of a client.
+  const std::string gtrid_;
+  const MonotonicTime deadline_;
+  const Origin origin_;
+  const std::string traceparent_;
+  std::unique_ptr<JoinCalls> join_;  // Set exactly if joined().
+  std::string token_;
+  bool strict_ = false;
+  LocalCommit local_commit_;
+  std::atomic<int> running_ = 0;
+
+  Mutex mutex_;
+  std::map<std::string, DoomReason> refused_ GUARDED_BY(mutex_);  // By Operation::scope.
+  bool ended_ GUARDED_BY(mutex_) = false;       // Commit, Decide or Rollback was called.
+  bool rolls_back_ GUARDED_BY(mutex_) = false;  // Rollback was called, or had to be sent.
+  std::optional<DoomReason> doom_ GUARDED_BY(mutex_);
+  std::optional<CommitResult> decided_ GUARDED_BY(mutex_);  // Committed; ours are still to end.
+  std::optional<CommitResult> final_ GUARDED_BY(mutex_);
+  bool open_ GUARDED_BY(mutex_);  // Begun here, and the outcome is not known.
+  std::vector<RegisteredBranch> registered_ GUARDED_BY(mutex_);
+  std::vector<v1::Ticket> tickets_ GUARDED_BY(mutex_);
+  std::optional<Next> next_ GUARDED_BY(mutex_);
+  AppBranches held_ GUARDED_BY(mutex_);
+  std::string open_id_prefix_ GUARDED_BY(mutex_);
+  uint64_t opens_ GUARDED_BY(mutex_) = 0;
+};
+
+// Failures after which asking for the outcome again can't help: the request itself is at fault.
+bool MayAskAgain(const Failure& failure);
+
+}  // namespace assent::client::internal
