@@ -1,4 +1,4 @@
-// What the error numbers of MySQL and MariaDB mean to us. Pure: tables, no connection.
+// Classifies the errors of MySQL and MariaDB according to proto/database_errors.toml.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 
 namespace assent::adapters::mysql {
 
-// The numbers that callers ask about by name; errors.cc knows the rest.
+// The numbers that callers ask about by name.
 inline constexpr int kErNoSuchThread = 1094;
 inline constexpr int kErKillDenied = 1095;
 inline constexpr int kErTableAccessDenied = 1142;
@@ -24,6 +24,7 @@ inline constexpr int kErXaRecoverPrivilege = 1401;  // MySQL: XA RECOVER without
 inline constexpr int kErTooManyPrepared = 1461;
 inline constexpr int kErPrepareAgain = 1615;
 inline constexpr int kErNoSuchQuery = 1957;  // MariaDB.
+inline constexpr int kErLockNowait = 3572;   // MySQL.
 
 enum class Flavour { kMysql, kMariadb };
 
@@ -51,6 +52,9 @@ bool MeansConnectionLost(const SqlError& error);
 
 // The server as a whole is read-only, as opposed to the transaction.
 bool MeansReadOnlyServer(const SqlError& error);
+
+// The statement gave up waiting for a lock.
+bool MeansLockWaitExpired(const SqlError& error);
 
 // The server has rolled back the whole branch, not only the statement. With
 // innodb_rollback_on_timeout a lock time-out does that too.

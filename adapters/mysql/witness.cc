@@ -66,7 +66,7 @@ std::variant<Ending, SqlError> AskWitness(Connection& connection, const ConnectO
   if (!written && !options.witness) return Ending::kUnknown;
   auto answer = connection.Query(WitnessQuery(connection, TableIn(options.database), Text(gid)));
   if (auto* error = std::get_if<SqlError>(&answer)) {
-    if (CauseOf(*error) == Cause::kLockTimeout) return Ending::kNotYet;
+    if (MeansLockWaitExpired(*error) || error->number == kErLockNowait) return Ending::kNotYet;
     if (error->number == kErNoSuchTable) return Ending::kUnknown;
     return std::move(*error);
   }

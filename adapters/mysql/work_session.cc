@@ -144,12 +144,11 @@ std::optional<WorkError> MysqlWorkSession::RetireIfDemoted() {
 
 WorkError MysqlWorkSession::ErrorOf(const SqlError& error, const std::string& what) {
   WorkError work = ToWorkError(error, what);
-  if (error.message.find(kGuardMissing) != std::string::npos) work.cause = Cause::kSerialization;
   if (read_only_ || !MeansReadOnlyServer(error)) return work;
   // A prepared branch is not rolled back here, which would write to the old primary's binary log.
   // The recovery scan ends it on the new primary.
   connection_->MarkLost();
-  work.cause = Cause::kNotPrimary;
+  work.cause = CauseOf(error);
   work.session_lost = true;
   return work;
 }

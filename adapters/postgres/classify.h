@@ -1,4 +1,4 @@
-// What PostgreSQL's codes and messages mean to us. Pure: tables, no connection.
+// Classifies PostgreSQL's errors according to proto/database_errors.toml.
 #pragma once
 
 #include <string_view>
@@ -11,10 +11,10 @@ namespace assent::adapters::postgres {
 bool EndsSession(std::string_view code);
 
 // A statement of the branch, BEGIN, or COMMIT of a branch that only read.
-Cause CauseOfStatement(std::string_view code);
+Cause CauseOfStatement(std::string_view code, std::string_view message);
 
 // PREPARE TRANSACTION.
-Cause CauseOfPrepare(std::string_view code);
+Cause CauseOfPrepare(std::string_view code, std::string_view message);
 
 // The SQLSTATE in what libpq says of a refused connection, where the server gave one and libpq was
 // asked to be verbose ("FATAL:  28P01: ..."). Servers translate the rest.

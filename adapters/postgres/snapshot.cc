@@ -15,7 +15,8 @@ namespace assent::adapters::postgres {
 namespace {
 
 WorkError ErrorOf(const Failure& failure) {
-  return {.cause = failure.lost ? Cause::kConnectionLost : CauseOfStatement(failure.code),
+  return {.cause = failure.lost ? Cause::kConnectionLost
+                                : CauseOfStatement(failure.code, failure.message),
           .code = failure.code,
           .detail = failure.message,
           .session_lost = failure.lost};

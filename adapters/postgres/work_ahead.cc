@@ -95,7 +95,7 @@ PrepareAnswer PostgresWorkSession::PrepareAhead() {
     if (auto* failure = std::get_if<Failure>(&answer)) {
       const Failure why = std::move(*failure);
       ahead_->prepare = false;
-      return No(Error(CauseOfPrepare(why.code), why, what));
+      return No(Error(CauseOfPrepare(why.code, why.message), why, what));
     }
     const PgResult& result = std::get<PgResult>(answer);
     if (result.columns() > 0) vote = VoteOf(result);

@@ -86,7 +86,6 @@ WorkError PostgresWorkSession::Misuse(const std::string& detail) const {
 
 WorkError PostgresWorkSession::Error(Cause cause, const Failure& failure,
                                      const std::string& what) const {
-  if (failure.message.find(kGuardMissing) != std::string::npos) cause = Cause::kSerialization;
   return {.cause = failure.lost ? Cause::kConnectionLost : cause,
           .code = failure.code,
           .detail = what + " on " + resource_ + ": " + failure.Text(),
@@ -148,12 +147,12 @@ std::optional<WorkError> PostgresWorkSession::Start(const Gid& gid, const StartO
   }
   announced_ = nullptr;
   if (failure && (failure->code == Freshness::kDefaultsChanged ||
-                  CauseOfStatement(failure->code) == Cause::kPermission)) {
+                  CauseOfStatement(failure->code, failure->message) == Cause::kPermission)) {
     return Retire(Outdated("the defaults of its role, database or server have changed"));
   }
   if (failure) {
     Clean();
-    WorkError error = Error(CauseOfStatement(failure->code), *failure, what);
+    WorkError error = Error(CauseOfStatement(failure->code, failure->message), *failure, what);
     error.session_lost = connection_->lost();
     error.unclear = ahead && error.session_lost;
     return error;
@@ -255,7 +254,7 @@ bool PostgresWorkSession::UndoToSavepoint() {
 WorkError PostgresWorkSession::Failed(const Failure& failure, const std::string& what,
                                       bool marked) {
   const bool kept = marked && !failure.lost && UndoToSavepoint();
-  WorkError error = Error(CauseOfStatement(failure.code), failure, what);
+  WorkError error = Error(CauseOfStatement(failure.code, failure.message), failure, what);
   if (error.cause == Cause::kReadOnlyViolation && !read_only_ && freshness_.database_read_only()) {
     error.cause = Cause::kNotPrimary;
     error = Retire(std::move(error));
@@ -372,7 +371,7 @@ std::optional<PrepareAnswer> PostgresWorkSession::RefuseIfWritable() {
   const auto answer =
       connection_->Run("SELECT pg_catalog.pg_current_xact_id_if_assigned() IS NULL");
   if (const auto* failure = std::get_if<Failure>(&answer))
-    return No(Error(CauseOfStatement(failure->code), *failure, what));
+    return No(Error(CauseOfStatement(failure->code, failure->message), *failure, what));
   if (std::get<PgResult>(answer).IsTrue(0, 0)) return std::nullopt;
   return No({.cause = Cause::kPermission,
              .detail = what + " on " + resource_ +
@@ -399,14 +398,14 @@ std::optional<PrepareAnswer> PostgresWorkSession::TryReadOnly() {
     if (changes->IsTrue(0, 1)) answer = connection_->Run(kAskForLocks);
   }
   if (auto* failure = std::get_if<Failure>(&answer)) {
-    return No(Error(CauseOfStatement(failure->code), *failure, what));
+    return No(Error(CauseOfStatement(failure->code, failure->message), *failure, what));
   }
   if (!std::get<PgResult>(answer).IsTrue(0, 0)) return std::nullopt;
   // COMMIT and not ROLLBACK: under SERIALIZABLE what was read counts only if COMMIT succeeds.
   pipeline_.Forget();
   answer = connection_->Run("COMMIT; " + forget_);
   if (auto* failure = std::get_if<Failure>(&answer)) {
-    return No(Error(CauseOfStatement(failure->code), *failure, what));
+    return No(Error(CauseOfStatement(failure->code, failure->message), *failure, what));
   }
   freshness_.NoteReset(std::get<PgResult>(answer));
   gid_.reset();
@@ -438,7 +437,8 @@ PrepareAnswer PostgresWorkSession::PrepareWriter() {
     }
     // If the session is lost, it is not known. That is what session_lost says, and the recovery
     // scan will find out.
-    return No(Error(CauseOfPrepare(answers.failure->code), *answers.failure, what));
+    return No(Error(CauseOfPrepare(answers.failure->code, answers.failure->message),
+                    *answers.failure, what));
   }
   // A session that could not be cleaned (a cancel that came late, say) must not carry another
   // branch; its vote stands.

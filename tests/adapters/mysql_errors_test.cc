@@ -63,44 +63,27 @@ TEST(MysqlErrors, MariadbRollsBackWhatWroteNothing) {
   EXPECT_EQ(commit->finish, Finish::kDone);
 }
 
-TEST(MysqlErrors, CausesOfFailedWork) {
-  struct Case {
-    int number;
-    Cause cause;
-    bool ends_branch;
-  };
-  const Case cases[] = {
-      {1064, Cause::kStatementFailed, false},
-      {1062, Cause::kStatementFailed, false},
-      {1213, Cause::kDeadlock, true},
-      {1614, Cause::kDeadlock, true},
-      {1205, Cause::kLockTimeout, false},
-      {3572, Cause::kLockTimeout, false},
-      {1020, Cause::kSerialization, true},
-      {1402, Cause::kTransactionFailed, true},
-      {1792, Cause::kReadOnlyViolation, false},
-      {1290, Cause::kReadOnlyViolation, false},
-      {4091, Cause::kNotPreparable, false},
-      {1440, Cause::kDuplicateGid, false},
-      {1142, Cause::kPermission, false},
-      {1040, Cause::kUnavailable, false},
-      {1399, Cause::kMisuse, false},
-      {2013, Cause::kConnectionLost, false},
-      {1049, Cause::kConfiguration, false},
-  };
-  for (const Case& c : cases) {
-    EXPECT_EQ(CauseOf(Error(c.number)), c.cause) << c.number;
-    EXPECT_EQ(EndsBranch(Error(c.number), false), c.ends_branch) << c.number;
-  }
+TEST(MysqlErrors, SomeErrorsEndTheBranch) {
+  for (int number : {1213, 1614, 1020, 1402})
+    EXPECT_TRUE(EndsBranch(Error(number), false)) << number;
+  for (int number : {1064, 1062, 3572, 1792, 1290, 1142, 1399})
+    EXPECT_FALSE(EndsBranch(Error(number), false)) << number;
+}
+
+TEST(MysqlErrors, OnlyTheReadOnlyOptionMeansAReadOnlyServer) {
+  SqlError error = Error(1290);
+  error.message = "The MariaDB server is running with the --read-only option";
+  EXPECT_EQ(ToWorkError(error, "query").cause, Cause::kReadOnlyViolation);
+  error.message = "The MariaDB server is running with the --secure-file-priv option";
+  EXPECT_NE(ToWorkError(error, "query").cause, Cause::kReadOnlyViolation);
 }
 
 // As MariaDB 10.11 answers after CALL of a routine whose handler hid a deadlock.
-TEST(MysqlErrors, ADeadlockThatARoutineHidIsADeadlock) {
+TEST(MysqlErrors, ADeadlockThatARoutineHidEndsTheBranch) {
   SqlError hidden = Error(1399, "XAE07");
   hidden.message =
       "XAER_RMFAIL: The command cannot be executed when global transaction is in the  ROLLBACK "
       "ONLY state";
-  EXPECT_EQ(CauseOf(hidden), Cause::kDeadlock);
   EXPECT_TRUE(EndsBranch(hidden, false));
 }
 

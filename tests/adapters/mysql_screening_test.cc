@@ -15,21 +15,15 @@ TEST(MysqlScreening, AReaderMayOnlyQuery) {
     EXPECT_FALSE(ScreenReader(sql).has_value()) << sql;
 }
 
+TEST(MysqlScreening, ASnapshotRefusesLockingReadsInBothBackslashModes) {
+  EXPECT_TRUE(ScreenSnapshot(R"(SELECT 'C:\' FROM t LOCK IN SHARE MODE)"));
+  EXPECT_TRUE(ScreenSnapshot(R"(SELECT 'O\'Brien' FROM t FOR UPDATE)"));
+  EXPECT_FALSE(ScreenSnapshot(R"(SELECT 'it\'s due for update')"));
+}
+
+// vectors_test.cc covers explicit transaction control.
 TEST(MysqlScreening, RefusesWhatWouldEndOrNestTheTransaction) {
-  for (const char* sql : {"COMMIT",
-                          "commit work",
-                          "  Begin",
-                          "START TRANSACTION",
-                          "ROLLBACK",
-                          "ROLLBACK WORK",
-                          "XA END 'a'",
-                          "/* hi */ COMMIT",
-                          "-- x\nCOMMIT",
-                          "# x\n COMMIT",
-                          "/*!50700 COMMIT */",
-                          "/*M! XA END 'a' */",
-                          "/*!*/COMMIT",
-                          "LOCK TABLES t READ",
+  for (const char* sql : {"LOCK TABLES t READ",
                           "UNLOCK TABLES",
                           "CREATE TABLE t(i int)",
                           "CREATE OR REPLACE TABLE t(i int)",

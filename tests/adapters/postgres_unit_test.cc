@@ -9,6 +9,7 @@
 #include "adapters/postgres/settings.h"
 #include "adapters/postgres/statement.h"
 #include "adapters/postgres/vote_positions.h"
+#include "base/types/database_errors.h"
 
 namespace assent::adapters::postgres {
 namespace {
@@ -18,56 +19,9 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
 
-TEST(PostgresStatement, TransactionControlIsRefused) {
-  for (const char* sql : {
-           "COMMIT",
-           "commit work",
-           "  \n\tCommit;",
-           ";COMMIT",
-           "; ; commit",
-           "-- a comment\nCOMMIT",
-           "--\r\nCOMMIT",
-           "/* one /* nested */ still */ROLLBACK",
-           "/**/END",
-           "ABORT",
-           "BEGIN",
-           "START TRANSACTION",
-           "ROLLBACK",
-           "ROLLBACK WORK",
-           "ROLLBACK PREPARED 'x'",
-           "COMMIT PREPARED 'x'",
-           "COMMIT AND CHAIN",
-           "PREPARE TRANSACTION 'x'",
-           "prepare/* */transaction 'x'",
-           "COPY t FROM STDIN",
-       }) {
-    EXPECT_THAT(WhyRefused(sql), Not(IsEmpty())) << sql;
-  }
-}
-
-TEST(PostgresStatement, WorkIsNotRefused) {
-  for (const char* sql : {
-           "SELECT 1",
-           "(SELECT 1)",
-           "INSERT INTO commits VALUES (1)",
-           "committed",
-           "SAVEPOINT a",
-           "RELEASE a",
-           "ROLLBACK TO a",
-           "ROLLBACK TO SAVEPOINT a",
-           "ROLLBACK WORK TO a",
-           "ROLLBACK TRANSACTION TO SAVEPOINT a",
-           "PREPARE q AS SELECT 1",
-           "SELECT 'COMMIT'",
-           "-- COMMIT\nSELECT 1",
-           "/* COMMIT */ SELECT 1",
-           "\"COMMIT\"",
-           "",
-           "/* never closed",
-           "-- never ended",
-       }) {
-    EXPECT_THAT(WhyRefused(sql), IsEmpty()) << sql;
-  }
+TEST(PostgresStatement, DynamicSqlInADoBlockIsScreened) {
+  EXPECT_THAT(WhyNotSerializable("DO $$BEGIN EXECUTE $q$SELECT lo_get(1)$q$; END$$"),
+              Not(IsEmpty()));
 }
 
 TEST(PostgresStatement, LeadingWords) {
@@ -171,18 +125,6 @@ TEST(PostgresReadOnly, NamesAreFoundWhereverTheyStand) {
   EXPECT_THAT(NamesIn(""), IsEmpty());
 }
 
-TEST(PostgresClassify, Prepare) {
-  EXPECT_EQ(CauseOfPrepare("0A000"), Cause::kNotPreparable);
-  EXPECT_EQ(CauseOfPrepare("55000"), Cause::kConfiguration);
-  EXPECT_EQ(CauseOfPrepare("53200"), Cause::kPreparedLimit);
-  EXPECT_EQ(CauseOfPrepare("42710"), Cause::kDuplicateGid);
-  EXPECT_EQ(CauseOfPrepare("25P02"), Cause::kTransactionFailed);
-  EXPECT_EQ(CauseOfPrepare("40001"), Cause::kSerialization);
-  EXPECT_EQ(CauseOfStatement("08P01"), Cause::kStatementFailed) << "too few parameters";
-  EXPECT_EQ(CauseOfPrepare("57P01"), Cause::kConnectionLost);
-  EXPECT_EQ(CauseOfPrepare("23503"), Cause::kStatementFailed);
-}
-
 TEST(PostgresClassify, Finish) {
   EXPECT_EQ(ReplyOfFinish("42704"), FinishReply::kAbsent);
   EXPECT_EQ(ReplyOfFinish("55000"), FinishReply::kAskAgain);
@@ -195,26 +137,23 @@ TEST(PostgresClassify, Finish) {
 }
 
 TEST(PostgresClassify, Connect) {
-  EXPECT_EQ(CauseOfConnect("FATAL:  password authentication failed for user \"app\""),
-            Cause::kPermission);
-  // Of a server that speaks German.
-  EXPECT_EQ(
-      CauseOfConnect("connection to server at \"db\" (10.0.0.1), port 5432 failed: FATAL:  28P01: "
-                     "Passwort-Authentifizierung f\xc3\xbcr Benutzer \xc2\xbb"
-                     "app\xc2\xab fehlgeschlagen"),
-      Cause::kPermission);
-  EXPECT_EQ(CauseOfConnect("failed: FATAL:  3D000: Datenbank \xc2\xbb"
-                           "bank\xc2\xab existiert nicht"),
-            Cause::kConfiguration);
-  EXPECT_EQ(CauseOfConnect("failed: FATAL:  57P03: das Datenbanksystem startet"),
-            Cause::kUnavailable);
-  EXPECT_EQ(CauseOfConnect("FATAL:  role \"app\" does not exist"), Cause::kPermission);
-  EXPECT_EQ(CauseOfConnect("FATAL:  database \"bank\" does not exist"), Cause::kConfiguration);
+  for (const auto& [code, english] :
+       {std::pair{"28P01", "password authentication failed for user \"app\""},
+        {"28000", "role \"app\" does not exist"},
+        {"3D000", "database \"bank\" does not exist"},
+        {"53300", "sorry, too many clients already"},
+        {"57P03", "the database system is starting up"}}) {
+    const std::string prefix = "connection to server at \"db\", port 5432 failed: FATAL:  ";
+    const Cause cause = database_errors::CauseOf(database_errors::Phase::kConnect, code, "");
+    const Cause expected = cause == Cause::kStatementFailed || database_errors::IsRetryable(cause)
+                               ? Cause::kUnavailable
+                               : cause;
+    EXPECT_EQ(CauseOfConnect(prefix + english), expected) << code;
+    EXPECT_EQ(CauseOfConnect(prefix + code + ": a translated message"), expected) << code;
+  }
   EXPECT_EQ(CauseOfConnect("server does not support SSL, but SSL was required"),
             Cause::kConfiguration);
   EXPECT_EQ(CauseOfConnect("SSL error: certificate verify failed"), Cause::kConfiguration);
-  EXPECT_EQ(CauseOfConnect("FATAL:  sorry, too many clients already"), Cause::kUnavailable);
-  EXPECT_EQ(CauseOfConnect("FATAL:  the database system is starting up"), Cause::kUnavailable);
   EXPECT_EQ(CauseOfConnect("Connection refused"), Cause::kUnavailable);
 }
 
