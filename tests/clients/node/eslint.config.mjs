@@ -21,4 +21,14 @@ export default [
       '@typescript-eslint/restrict-template-expressions': ['error', {allowNumber: true}],
     },
   },
+  {
+    files: ['clients/node/src/**/*.ts'],
+    ignores: ['**/library-internals.ts'],
+    rules: {
+      'no-restricted-syntax': ['error', {
+        selector: 'Identifier[name=/^_+[a-z]/], Literal[value=/^_+[a-z]/]',
+        message: "Another library's private member belongs in values/library-internals.ts.",
+      }],
+    },
+  },
 ];

@@ -1,8 +1,8 @@
-import { type Isolation } from '../branch/agent-branch.js';
 import type { Links } from '../branch/links.js';
 import { type BatchRequest } from '../generated/messages.js';
-import { type BeginOptions } from '../transaction/begin.js';
+import type { BeginOptions } from '../transaction/begin-options.js';
 import type { BatchStatement } from '../transaction/transaction.js';
+import { type Isolation } from '../values/options.js';
 import { type Result } from '../values/rows.js';
 import type { Draft } from '../wire/codec.js';
 export interface ResourceStatement extends BatchStatement {

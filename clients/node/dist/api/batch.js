@@ -3,7 +3,6 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.BatchCall = void 0;
 // A whole transaction in one call to the coordinator.
 const grpc_js_1 = require("@grpc/grpc-js");
-const agent_branch_js_1 = require("../branch/agent-branch.js");
 const fate_js_1 = require("../branch/fate.js");
 const messages_js_1 = require("../generated/messages.js");
 const begin_calls_js_1 = require("../transaction/begin-calls.js");
@@ -62,7 +61,7 @@ class BatchCall {
         (0, options_js_1.checkOptions)('batch', options, OPTIONS);
         (0, begin_js_1.checkBegin)(options);
         const { clientKey, label, timeoutMs, protocol, isolation, signal } = options;
-        (0, agent_branch_js_1.checkIsolation)(isolation);
+        (0, options_js_1.checkIsolation)(isolation);
         if (!(statements instanceof Array) || statements.length === 0) {
             throw (0, errors_js_1.invalid)('batch: pass an array of one or more {resource, sql, parameters, expect}');
         }
@@ -87,7 +86,7 @@ class BatchCall {
     finalError(error) {
         if (!this.#lost || error instanceof errors_js_1.UnknownOutcomeError)
             return error;
-        return this.#unknown(`an unanswered attempt may still commit, and its retry failed: ${(0, fate_js_1.messageOf)(error)}`);
+        return this.#unknown(`an unanswered attempt may still commit, and its retry failed: ${(0, errors_js_1.messageOf)(error)}`);
     }
     async #send() {
         const { links: { coordinators, beginForMs, commitForMs }, request, signal } = this;
@@ -103,7 +102,7 @@ class BatchCall {
             return passes && !isTooLarge(failure) && (resolveBy ?? beginBy).left > 0;
         };
         const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Batch, request, { giveUp: new time_js_1.Deadline(Infinity), waitMs, mayRepeat, signal, group: coordinators_js_1.ANY_GROUP })
-            .catch((error) => { throw this.#unknown((0, fate_js_1.messageOf)(error)); });
+            .catch((error) => { throw this.#unknown((0, errors_js_1.messageOf)(error)); });
         if (reply) {
             coordinators.noteBegun(reply, endpoint);
             return reply;
@@ -120,7 +119,7 @@ class BatchCall {
     /** All statements have succeeded, and then the leader has changed. */
     #commit(gtrid) {
         const { links: { coordinators, commitForMs }, signal } = this;
-        return coordinators.call(messages_js_1.Commit, { gtrid }, { giveUp: new time_js_1.Deadline(commitForMs), settled: outcome_js_1.isSettled, signal }).then(({ reply, failure }) => reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message), (error) => (0, outcome_js_1.unknownBecause)((0, fate_js_1.messageOf)(error)));
+        return coordinators.call(messages_js_1.Commit, { gtrid }, { giveUp: new time_js_1.Deadline(commitForMs), settled: outcome_js_1.isSettled, signal }).then(({ reply, failure }) => reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message), (error) => (0, outcome_js_1.unknownBecause)((0, errors_js_1.messageOf)(error)));
     }
     #unknown(why, gtrid = '') {
         const advice = this.request.clientKey ? 'Repeat it with the same clientKey' :

@@ -1,37 +1,14 @@
-import { type Middleware, type MiddlewareOptions } from '../integrations/middleware.js';
-import { type BeginOptions } from '../transaction/begin.js';
+import { type Connections, type NoConnections } from '../branch/connections.js';
+import { type BeginOptions } from '../transaction/begin-options.js';
 import { type CommitOptions } from '../transaction/ending.js';
-import { type EnlistOptions } from '../transaction/enlistments.js';
 import { NamedLock, type LockOptions } from '../transaction/locks.js';
-import type { Connections, NoConnections, Transaction } from '../transaction/transaction.js';
-import { type AgentAddresses } from '../transport/agents.js';
-import { type TlsOptions } from '../transport/tls.js';
-import type { DateForm } from '../values/dates.js';
+import type { Transaction } from '../transaction/transaction.js';
 import { type Outcome } from '../values/outcome.js';
 import type { AnyRow, Result } from '../values/rows.js';
 import { type AskOptions, type AskResult } from './ask.js';
 import { type BatchOptions, type ResourceStatement } from './batch.js';
 import { type JoinOptions } from './join.js';
 import { type Snapshot, type SnapshotOptions } from './snapshot.js';
-export interface ClientOptions {
-    /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
-    coordinators?: string | readonly string[];
-    /** The agents, `host:port` or `unix:/path`: a list, or an address or array for each resource. The client uses
-     * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
-    agents?: AgentAddresses;
-    /** Default: plaintext. */
-    tls?: TlsOptions;
-    /** How dates and times are returned. Default: `local`, as Date objects. */
-    dates?: DateForm;
-    /** How long Begin is retried while no coordinator responds. Default: 10 s. */
-    beginForMs?: number;
-    /** How long Commit is retried until the outcome is known. Default: 30 s. */
-    commitForMs?: number;
-    /** How long a statement is retried after a lost reply; it never runs twice. Default: 5 s. */
-    executeForMs?: number;
-    /** The default of the transactions' option `onePhase`. */
-    onePhase?: boolean;
-}
 export interface TransactionOptions<Own extends Connections = Connections> extends BeginOptions<Own>, CommitOptions {
     /** The maximum number of attempts. A transient error, such as a deadlock, starts a new transaction. Default: 1. */
     attempts?: number;
@@ -46,9 +23,8 @@ export interface OutcomeOptions {
     signal?: AbortSignal;
 }
 type Work<Own extends Connections, T> = (tx: Transaction<Own>) => T | PromiseLike<T>;
-export declare class Client {
+export declare abstract class CoreClient {
     #private;
-    constructor(options?: ClientOptions);
     /** Runs `work` in a transaction, commits, and returns its result. If `work` throws, the transaction is rolled back
      * and the error is rethrown. Throws AbortedError after an abort, and UnknownOutcomeError if no outcome arrived.
      *
@@ -78,11 +54,6 @@ export declare class Client {
     /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
      * this has resolved, so that the caller can commit. If `work` throws, the whole transaction is rolled back. */
     join<T, Own extends Connections = NoConnections>(context: string | undefined, work: Work<Own, T>, options?: JoinOptions<Own>, ...extra: never[]): Promise<T>;
-    /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
-     * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
-    attach<Source extends object>(resource: string, source: Source, options?: EnlistOptions): Source;
-    /** Express-style middleware: a request with the header `assent-transaction` is handled as a join. */
-    middleware(options?: MiddlewareOptions): Middleware;
     /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
     lock(name: string, options?: LockOptions, ...extra: never[]): Promise<NamedLock>;
     /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */

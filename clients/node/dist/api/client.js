@@ -1,26 +1,15 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.Client = void 0;
+exports.CoreClient = void 0;
 // The client: one for each process, shared by all transactions.
 const connections_js_1 = require("../branch/connections.js");
-const links_js_1 = require("../branch/links.js");
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const messages_js_1 = require("../generated/messages.js");
-const middleware_js_1 = require("../integrations/middleware.js");
-const sources_js_1 = require("../integrations/sources.js");
-const begin_calls_js_1 = require("../transaction/begin-calls.js");
+const begin_options_js_1 = require("../transaction/begin-options.js");
 const begin_js_1 = require("../transaction/begin.js");
 const ending_js_1 = require("../transaction/ending.js");
-const enlistments_js_1 = require("../transaction/enlistments.js");
 const locks_js_1 = require("../transaction/locks.js");
-const addresses_js_1 = require("../transport/addresses.js");
-const agent_directory_js_1 = require("../transport/agent-directory.js");
-const agents_js_1 = require("../transport/agents.js");
-const attendance_js_1 = require("../transport/attendance.js");
-const begun_ahead_js_1 = require("../transport/begun-ahead.js");
-const coordinators_js_1 = require("../transport/coordinators.js");
-const reports_js_1 = require("../transport/reports.js");
-const tls_js_1 = require("../transport/tls.js");
+const retries_js_1 = require("../transaction/retries.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const outcome_js_1 = require("../values/outcome.js");
@@ -28,17 +17,10 @@ const time_js_1 = require("../values/time.js");
 const ask_js_1 = require("./ask.js");
 const batch_js_1 = require("./batch.js");
 const join_js_1 = require("./join.js");
-const retries_js_1 = require("./retries.js");
 const snapshot_js_1 = require("./snapshot.js");
-// The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
-const TRY_TIMEOUT_MS = 20_000;
 const CLOSE_WAIT_MS = 2000;
-const CLIENT_OPTIONS = {
-    coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
-    executeForMs: 'any', onePhase: 'boolean',
-};
-const TRANSACTION_OPTIONS = { ...begin_js_1.BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string' };
-const RUN_OPTIONS = { ...begin_js_1.BEGIN_OPTIONS, retryForMs: 'any', acknowledge: 'string' };
+const TRANSACTION_OPTIONS = { ...begin_options_js_1.BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string' };
+const RUN_OPTIONS = { ...begin_options_js_1.BEGIN_OPTIONS, retryForMs: 'any', acknowledge: 'string' };
 const abortPasses = (error) => error instanceof errors_js_1.AbortedError && error.retryable;
 function splitArguments(method, first, second, extra) {
     (0, options_js_1.checkNoMore)(`client.${method}(options, work)`, typeof first === 'function' ? [second, ...extra] : extra);
@@ -48,40 +30,10 @@ function splitArguments(method, first, second, extra) {
         return [first, second];
     throw (0, errors_js_1.invalid)(`${method}: pass a function that does the work: async (tx) => { ... }`);
 }
-class Client {
+class CoreClient {
     #links;
-    constructor(options = {}) {
-        (0, options_js_1.checkOptions)('Client', options, CLIENT_OPTIONS);
-        const { coordinators: nodes, agents, tls, dates = 'local' } = options;
-        if (!['local', 'utc', 'text'].includes(dates)) {
-            throw (0, errors_js_1.invalid)(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
-        }
-        const ms = (name, byDefault) => {
-            const value = options[name] ?? byDefault;
-            if (value >= 0 && Number.isFinite(value))
-                return value;
-            throw (0, errors_js_1.invalid)(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
-        };
-        (0, tls_js_1.checkTls)(tls);
-        const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.addressList)('coordinators', nodes), tls, TRY_TIMEOUT_MS);
-        const reports = new reports_js_1.Reports(coordinators);
-        const ahead = new begun_ahead_js_1.BegunAhead(coordinators, (unused) => (0, begin_calls_js_1.discard)(coordinators, unused));
-        this.#links = {
-            coordinators,
-            agents: new agents_js_1.Agents(agents, tls, ms('executeForMs', 5000), new agent_directory_js_1.AgentDirectory(coordinators, (0, addresses_js_1.defaultAgent)(agents))),
-            kinds: new links_js_1.Kinds(coordinators),
-            reports,
-            ahead,
-            attendance: new attendance_js_1.Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) => coordinators.call(messages_js_1.ReportFinished, { leaving }, { giveUp: new time_js_1.Deadline(reports_js_1.REPORT_FOR_MS), group }))), () => Promise.all([reports.flush(), ahead.discardAll()])),
-            locks: new Set(),
-            commits: new Set(),
-            attached: new Set(),
-            dates,
-            onePhase: options.onePhase,
-            beginForMs: ms('beginForMs', 10_000),
-            commitForMs: ms('commitForMs', 30_000),
-        };
-    }
+    /** @internal */
+    constructor(links) { this.#links = links; }
     async transaction(first, second, ...extra) {
         const [options = {}, work] = splitArguments('transaction', first, second, extra);
         (0, options_js_1.checkOptions)('transaction', options, TRANSACTION_OPTIONS);
@@ -140,9 +92,9 @@ class Client {
     /** Begins a transaction for manual control: call `commit` or `rollback`, and finally `close`. */
     async begin(options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('client.begin(options), or client.transaction(options, work)', extra);
-        (0, options_js_1.checkOptions)('begin', options, begin_js_1.BEGIN_OPTIONS);
+        (0, options_js_1.checkOptions)('begin', options, begin_options_js_1.BEGIN_OPTIONS);
         for (const [resource, source] of Object.entries(options.connections ?? {})) {
-            if ((0, connections_js_1.isFramework)(source))
+            if ((0, connections_js_1.isFramework)(source, this.#links.poolOf(source)))
                 throw (0, connections_js_1.needsScope)(resource);
         }
         return (0, begin_js_1.begin)(this.#links, options);
@@ -159,27 +111,6 @@ class Client {
         (0, options_js_1.checkNoMore)('client.join(context, work, options)', extra);
         return (0, join_js_1.join)(this.#links, context, work, options);
     }
-    /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
-     * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
-    attach(resource, source, options = {}) {
-        (0, enlistments_js_1.checkEnlistOptions)('attach', options);
-        if ((0, sources_js_1.isPoolCluster)(source)) {
-            throw (0, errors_js_1.invalid)('attach: a pool cluster spans several databases; attach and use one result of cluster.of(name)');
-        }
-        const pool = (0, sources_js_1.poolOf)(source);
-        if (!pool || typeof resource !== 'string') {
-            throw (0, errors_js_1.invalid)('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
-                'pool), TypeORM or Sequelize; a single connection belongs in the option connections');
-        }
-        const attached = pool.attachments.get(this.#links)?.resource ?? resource;
-        if (attached !== resource)
-            throw (0, errors_js_1.invalid)(`this pool is attached as ${attached}: use another one for ${resource}`);
-        pool.attachments.set(this.#links, { resource, options });
-        this.#links.attached.add(resource);
-        return source;
-    }
-    /** Express-style middleware: a request with the header `assent-transaction` is handled as a join. */
-    middleware(options = {}) { return (0, middleware_js_1.middleware)(this.#links, options); }
     /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
     async lock(name, options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('const lock = await client.lock(name, options)', extra);
@@ -221,4 +152,4 @@ class Client {
         coordinators.close();
     }
 }
-exports.Client = Client;
+exports.CoreClient = CoreClient;

@@ -1,5 +1,6 @@
+import { type Connections } from '../branch/connections.js';
 import type { Links } from '../branch/links.js';
-import { Transaction, type Connections } from '../transaction/transaction.js';
+import { Transaction } from '../transaction/transaction.js';
 export interface JoinOptions<Own extends Connections = Connections> {
     connections?: Own;
     signal?: AbortSignal;

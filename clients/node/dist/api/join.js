@@ -5,9 +5,9 @@ exports.join = join;
 const node_path_1 = require("node:path");
 const node_v8_1 = require("node:v8");
 const connections_js_1 = require("../branch/connections.js");
-const fate_js_1 = require("../branch/fate.js");
 const own_branches_js_1 = require("../branch/own-branches.js");
 const join_calls_js_1 = require("../transaction/join-calls.js");
+const state_js_1 = require("../transaction/state.js");
 const transaction_js_1 = require("../transaction/transaction.js");
 const context_js_1 = require("../values/context.js");
 const errors_js_1 = require("../values/errors.js");
@@ -42,7 +42,7 @@ async function join(links, context, work, options) {
     if (key === '')
         throw (0, errors_js_1.invalid)('the idempotency key is empty: pass a key that identifies the request, or none');
     const { gtrid, remainingMs, token } = (0, context_js_1.readContext)(context);
-    const fate = new fate_js_1.Fate(gtrid, token, new time_js_1.Deadline(remainingMs), 'joined', signal);
+    const fate = new state_js_1.State(gtrid, token, new time_js_1.Deadline(remainingMs), 'joined', signal);
     const calls = new join_calls_js_1.JoinCalls(fate, links);
     const started = await calls.start({ key: key ?? '', fingerprint, label }).catch((error) => {
         fate.forgetSignal();

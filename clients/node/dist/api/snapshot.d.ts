@@ -1,5 +1,5 @@
 import type { Links } from '../branch/links.js';
-import { type BeginOptions } from '../transaction/begin.js';
+import { type BeginOptions } from '../transaction/begin-options.js';
 import { Transaction } from '../transaction/transaction.js';
 export type Snapshot = Pick<Transaction, 'gtrid' | 'execute' | 'executeBatch' | 'stream'>;
 export type SnapshotOptions = Pick<BeginOptions, 'label' | 'timeoutMs' | 'signal' | 'traceparent'>;

@@ -3,11 +3,12 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.snapshot = snapshot;
 // A read-only transaction that sees the same global transactions in all its databases.
 const node_util_1 = require("node:util");
-const fate_js_1 = require("../branch/fate.js");
 const own_branches_js_1 = require("../branch/own-branches.js");
 const begin_calls_js_1 = require("../transaction/begin-calls.js");
+const begin_options_js_1 = require("../transaction/begin-options.js");
 const begin_plan_js_1 = require("../transaction/begin-plan.js");
 const begin_js_1 = require("../transaction/begin.js");
+const state_js_1 = require("../transaction/state.js");
 const transaction_js_1 = require("../transaction/transaction.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
@@ -22,7 +23,7 @@ function check(resources, work, options) {
     if (typeof work !== 'function')
         throw (0, errors_js_1.invalid)('snapshot: write client.snapshot([resources], work, options)');
     (0, options_js_1.checkOptions)('snapshot', options, OPTIONS);
-    (0, begin_js_1.checkBeginValues)(options);
+    (0, begin_options_js_1.checkBeginValues)(options);
 }
 /** `work` gets no scope: pools, frameworks and a surrounding transaction do not notice the snapshot. */
 async function snapshot(links, resources, work, options) {
@@ -33,7 +34,7 @@ async function snapshot(links, resources, work, options) {
     const obtained = await (0, begin_calls_js_1.obtain)(new begin_plan_js_1.BeginPlan(links, options, new Map(), resources), links.beginForMs, signal)
         .catch((error) => { throw error instanceof time_js_1.Interrupted ? error.reason : error; });
     const { gtrid, token, isolation } = obtained.begun.reply;
-    const fate = new fate_js_1.Fate(gtrid, token, new time_js_1.Deadline(obtained.remainingMs), 'begun', signal);
+    const fate = new state_js_1.State(gtrid, token, new time_js_1.Deadline(obtained.remainingMs), 'begun', signal);
     fate.adopt(obtained);
     const tx = new transaction_js_1.Transaction(fate, { ...links, commitForMs: Math.min(links.commitForMs, END_FOR_MS) }, new own_branches_js_1.OwnBranches());
     tx.enlistments.reached = true;

@@ -1,8 +1,7 @@
 import { type Column, type ResultSet, type Row, type StatementResult } from '../generated/messages.js';
+import { type Isolation } from '../values/options.js';
 import type { Fate } from './fate.js';
 import type { Links } from './links.js';
-declare const ISOLATIONS: readonly ["READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"];
-export type Isolation = (typeof ISOLATIONS)[number];
 /** Options of the transaction's branch in one database. */
 export interface BranchOptions {
     /** Unset: the database's default. */
@@ -19,7 +18,6 @@ export interface Work {
     /** A failure undoes this statement alone, and the transaction lives on. */
     readonly keepOnError?: boolean | undefined;
 }
-export declare function checkIsolation(isolation: Isolation | undefined): void;
 export declare class AgentBranch {
     #private;
     readonly resource: string;
@@ -42,4 +40,3 @@ export interface Part {
     readonly rows: readonly Row[];
     readonly moreResults: readonly ResultSet[];
 }
-export {};

@@ -1,7 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.AgentBranch = void 0;
-exports.checkIsolation = checkIsolation;
 // Work in one database on a session that its agent holds. Calls run one after another, in the order in
 // which they were made.
 const messages_js_1 = require("../generated/messages.js");
@@ -14,17 +13,11 @@ const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const parameters_js_1 = require("../values/parameters.js");
 const time_js_1 = require("../values/time.js");
-const ISOLATIONS = ['READ_COMMITTED', 'REPEATABLE_READ', 'SERIALIZABLE'];
 const OPTIONS = { isolation: 'string', readOnly: 'boolean', lockTimeoutMs: 'any' };
-function checkIsolation(isolation) {
-    if (isolation && !ISOLATIONS.includes(isolation)) {
-        throw (0, errors_js_1.invalid)(`isolation is ${JSON.stringify(isolation)}: pass one of ${ISOLATIONS.join(', ')}`);
-    }
-}
 function check(options) {
     (0, options_js_1.checkOptions)('open', options, OPTIONS);
     const { isolation, lockTimeoutMs = 0 } = options;
-    checkIsolation(isolation);
+    (0, options_js_1.checkIsolation)(isolation);
     if (!(lockTimeoutMs >= 0 && lockTimeoutMs < 2 ** 32)) {
         throw (0, errors_js_1.invalid)(`lockTimeoutMs is ${lockTimeoutMs}: pass milliseconds, such as 2000`);
     }
@@ -168,7 +161,7 @@ class AgentBranch {
         return { sql, parameters: (0, parameters_js_1.toValues)(parameters, { postgres, dates }), keepOnError };
     }
     async #open(statements, prepare) {
-        const { isolation, readOnly = this.fate.obtained?.plan.isolation === 'SNAPSHOT', lockTimeoutMs } = this.options;
+        const { isolation, readOnly = this.fate.isSnapshot, lockTimeoutMs } = this.options;
         const reply = await this.#call(messages_js_1.Open, {
             gtrid: this.fate.gtrid, resource: this.resource, openId: this.nextOpenId(), token: this.fate.token,
             isolation, readOnly, lockTimeoutMs, statements, prepare,

@@ -1,8 +1,8 @@
 import type { Driver } from '../drivers/driver.js';
 import { Session } from '../drivers/session.js';
-import type { SharedPool } from '../integrations/shared-pool.js';
 import { AssentError } from '../values/errors.js';
 import type { Guard } from './guards/guard.js';
+import type { Pool } from './pool.js';
 /** A connection of a driver other than pg and mysql2. */
 export interface OwnConnection {
     /** The result of `SELECT pg_backend_pid()` or `SELECT CONNECTION_ID() + 0` on this connection. */
@@ -15,6 +15,8 @@ export interface OwnConnection {
 /** A connection or a pool of pg or mysql2, an instance of Knex, Drizzle, TypeORM or Sequelize, or an
  * OwnConnection. */
 export type Connectable = object;
+export type Connections = Readonly<Record<string, Connectable>>;
+export type NoConnections = Readonly<Record<string, never>>;
 /** A pool's connection type. Connections and framework instances keep their own type. */
 export type Lent<Source> = Source extends {
     totalCount: number;
@@ -28,7 +30,7 @@ export type Lent<Source> = Source extends {
 export declare const closedConnections: WeakSet<object>;
 export declare const alreadyInTransaction: (resource: string) => AssentError;
 /** A framework instance finds its transaction only through the scope of a function. */
-export declare const isFramework: (source: Connectable) => boolean;
+export declare const isFramework: (source: Connectable, pool: Pool | undefined) => boolean;
 export declare const needsScope: (resource: string) => AssentError;
 export declare function checkConnections(connections: object | undefined): void;
 /** A connection for the time of one transaction. */
@@ -36,7 +38,7 @@ export declare class Held {
     #private;
     readonly source: Connectable;
     readonly driver: Driver;
-    readonly pool: SharedPool | undefined;
+    readonly pool: Pool | undefined;
     private lease;
     /** Set by `take`. */
     session: Session;
@@ -44,7 +46,7 @@ export declare class Held {
     /** Whether the branch can begin at its first statement. A single connection that may be in a transaction is refused
      * at once. */
     get canBeginLater(): boolean;
-    static take(resource: string, source: Connectable, waitMs: number, signal?: AbortSignal): Promise<Held>;
+    static take(resource: string, source: Connectable, pool: Pool | undefined, waitMs: number, signal?: AbortSignal): Promise<Held>;
     /** Returns what the application works with. */
     lend(guard: Guard): object;
     /** From now on, calls that are made directly on the connection go to its guard. */

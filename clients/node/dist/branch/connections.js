@@ -6,9 +6,9 @@ const borrower_js_1 = require("../drivers/borrower.js");
 const drivers_js_1 = require("../drivers/drivers.js");
 const handle_js_1 = require("../drivers/handle.js");
 const session_js_1 = require("../drivers/session.js");
-const sources_js_1 = require("../integrations/sources.js");
 const agents_js_1 = require("../transport/agents.js");
 const errors_js_1 = require("../values/errors.js");
+const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
@@ -27,7 +27,7 @@ async function leaseFrom(pool, resource, waitMs, signal) {
         'or list the pools in the option connections, which checks out in a fixed order', { resource, retryable: true });
 }
 /** A framework instance finds its transaction only through the scope of a function. */
-const isFramework = (source) => (0, sources_js_1.poolOf)(source) !== undefined && !('totalCount' in source) && !(0, patch_js_1.can)(source, 'getConnection');
+const isFramework = (source, pool) => pool !== undefined && !('totalCount' in source) && !(0, patch_js_1.can)(source, 'getConnection');
 exports.isFramework = isFramework;
 const needsScope = (resource) => (0, errors_js_1.invalid)(`the framework instance for ${resource} would ` +
     'commit independently here: use client.transaction, or client.attach and tx.run(work)');
@@ -79,15 +79,20 @@ class Held {
         return (pool !== undefined || (driver.family === 'mysql' && driver.isIdle?.() === true)) &&
             driver.interceptsAll?.() === true;
     }
-    static async take(resource, source, waitMs, signal) {
-        const pool = (0, sources_js_1.poolOf)(source);
+    static async take(resource, source, pool, waitMs, signal) {
         const lease = pool && await leaseFrom(pool, resource, waitMs, signal);
         const connection = Object(lease?.connection ?? source);
         if ((0, handle_js_1.borrowerOf)((0, drivers_js_1.unwrap)(connection)) || borrower_js_1.enlisted.has((0, drivers_js_1.unwrap)(connection)))
             throw (0, exports.alreadyInTransaction)(resource);
-        const driver = (0, drivers_js_1.driverOf)(connection);
+        let driver;
+        try {
+            driver = (0, drivers_js_1.driverOf)(connection);
+        }
+        finally {
+            if (!driver)
+                await lease?.release(false);
+        }
         if (!driver) {
-            await lease?.release(false);
             throw (0, errors_js_1.invalid)(`the connection for ${resource} is not from pg or mysql2: ` +
                 'pass one of their connections or pools, a framework instance that uses them, or {connectionId, run, close}');
         }
@@ -115,7 +120,7 @@ class Held {
         if (!('totalCount' in source) && !(0, patch_js_1.can)(source, 'getConnection'))
             return source;
         const handle = (0, handle_js_1.makeHandle)(connection, guard.main);
-        return (0, sources_js_1.takesCallbacks)(source) ? handle : handle.promise?.() ?? handle;
+        return (0, library_internals_js_1.takesCallbacks)(source) ? handle : handle.promise?.() ?? handle;
     }
     /** From now on, calls that are made directly on the connection go to its guard. */
     admit(guard) {

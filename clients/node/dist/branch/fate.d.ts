@@ -1,7 +1,6 @@
 import type { AbortCause, Ticket } from '../generated/messages.js';
-import type { Obtained } from '../transaction/begin-calls.js';
 import { AbortedError } from '../values/errors.js';
-import { type Abort, type Outcome } from '../values/outcome.js';
+import { type Abort } from '../values/outcome.js';
 import type { Deadline } from '../values/time.js';
 /** How this process came to the transaction. */
 export type Origin = 'begun' | 'committed-before' | 'joined';
@@ -19,34 +18,14 @@ export declare class Fate {
     readonly origin: Origin;
     /** Commit or Rollback was called. */
     ended: boolean;
-    /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
-    rollsBack: boolean;
-    /** Commit was sent: from then on the outcome is the coordinators' to tell. */
-    commitSent: boolean;
-    /** The COMMIT of a one-phase commit may have reached the database. Only evidence can then show an abort. */
-    localCommitSent: boolean;
-    /** Its gtrid is in use, or known to the application, and must not change any more. */
-    pinned: boolean;
-    /** It has an agent's branch or a named lock, or another service may have joined it. */
-    hasOtherWork: boolean;
-    /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
-    enforcesDeadline: boolean;
+    isSnapshot: boolean;
     /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn: string | undefined;
-    /** Once it is known. */
-    final: Outcome | undefined;
     readonly tickets: Map<string, Ticket>;
     constructor(gtrid: string, token: string, deadline: Deadline, origin: Origin, signal: AbortSignal | undefined);
-    /** Makes it stand for a transaction that this client has begun. */
-    adopt(obtained: Obtained): void;
-    /** Unset in a join. */
-    get obtained(): Obtained | undefined;
-    /** This client has begun it, and it has a one-phase gtrid. */
-    get onePhase(): boolean;
-    noteOtherWork(): void;
-    mayCommit(): boolean;
     /** The secret that permits a join; empty without an access policy. */
     get token(): string;
+    protected identify(gtrid: string, token: string): void;
     /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
     get signal(): AbortSignal;
     stop(reason: unknown): void;
@@ -62,4 +41,3 @@ export declare class Fate {
      * package call it is known here. A refused statement explains more than what came of it there. */
     abortedError(told: Abort | undefined): AbortedError;
 }
-export declare const messageOf: (error: unknown) => string;

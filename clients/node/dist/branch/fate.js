@@ -1,9 +1,8 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.messageOf = exports.Fate = void 0;
+exports.Fate = void 0;
 exports.toldAbort = toldAbort;
-// What holds for one transaction in this process: whether it takes work, and whether Commit may be sent
-// at all.
+// The state of a transaction that its branches share: whether it accepts work, and why it cannot commit.
 const node_events_1 = require("node:events");
 const errors_js_1 = require("../values/errors.js");
 const outcome_js_1 = require("../values/outcome.js");
@@ -27,27 +26,13 @@ class Fate {
     origin;
     /** Commit or Rollback was called. */
     ended = false;
-    /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
-    rollsBack = false;
-    /** Commit was sent: from then on the outcome is the coordinators' to tell. */
-    commitSent = false;
-    /** The COMMIT of a one-phase commit may have reached the database. Only evidence can then show an abort. */
-    localCommitSent = false;
-    /** Its gtrid is in use, or known to the application, and must not change any more. */
-    pinned = false;
-    /** It has an agent's branch or a named lock, or another service may have joined it. */
-    hasOtherWork = false;
-    /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
-    enforcesDeadline = false;
+    isSnapshot = false;
     /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn;
-    /** Once it is known. */
-    final;
     tickets = new Map();
     #doom;
-    // These two are private, so that console.log does not show the token.
+    // Private, so that console.log does not show it.
     #token;
-    #obtained;
     #stop = new AbortController();
     #signal;
     #forward = () => { this.stop(this.#signal?.reason); };
@@ -67,23 +52,12 @@ class Fate {
         else
             signal.addEventListener('abort', this.#forward, { once: true });
     }
-    /** Makes it stand for a transaction that this client has begun. */
-    adopt(obtained) {
-        const { reply: { gtrid, token, branches }, chain } = obtained.begun;
-        this.enforcesDeadline = chain > 0 || this.#obtained !== undefined;
-        this.#obtained = obtained;
-        this.gtrid = gtrid;
-        this.#token = token;
-        this.pinned = branches.length > 0;
-    }
-    /** Unset in a join. */
-    get obtained() { return this.#obtained; }
-    /** This client has begun it, and it has a one-phase gtrid. */
-    get onePhase() { return this.#obtained?.begun.reply.onePhase === true; }
-    noteOtherWork() { this.pinned = this.hasOtherWork = true; }
-    mayCommit() { return !this.rollsBack && !this.#doom && !this.signal.aborted; }
     /** The secret that permits a join; empty without an access policy. */
     get token() { return this.#token; }
+    identify(gtrid, token) {
+        this.gtrid = gtrid;
+        this.#token = token;
+    }
     /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
     get signal() { return this.#stop.signal; }
     stop(reason) { this.#stop.abort(reason); }
@@ -107,7 +81,7 @@ class Fate {
         }
         if (this.#doom) {
             throw new errors_js_1.AssentError('NOT_ACTIVE', `transaction ${gtrid} can only roll back now: ` +
-                (0, exports.messageOf)(this.#doom.error), { gtrid, cause: this.#doom.error });
+                (0, errors_js_1.messageOf)(this.#doom.error), { gtrid, cause: this.#doom.error });
         }
     }
     /** The error for ABORTED. `told`: by a coordinator; without, none has heard of it yet, but Commit was not sent and
@@ -122,7 +96,7 @@ class Fate {
             return toldAbort(this.gtrid, told, doom?.error);
         const error = doom?.error instanceof errors_js_1.AssentError ? doom.error : undefined;
         return new errors_js_1.AbortedError(`transaction ${this.gtrid} ${told ? 'was' : 'will be'} rolled back: ` +
-            (doom ? (0, exports.messageOf)(doom.error) : 'rollback was called'), doom?.as ?? 'CLIENT_ROLLBACK', {
+            (doom ? (0, errors_js_1.messageOf)(doom.error) : 'rollback was called'), doom?.as ?? 'CLIENT_ROLLBACK', {
             gtrid: this.gtrid,
             resource: error?.resource,
             branchCause: error?.branchCause,
@@ -133,5 +107,3 @@ class Fate {
     }
 }
 exports.Fate = Fate;
-const messageOf = (error) => error instanceof Error ? error.message : String(error);
-exports.messageOf = messageOf;

@@ -4,6 +4,7 @@ import type { BegunAhead } from '../transport/begun-ahead.js';
 import type { Coordinators } from '../transport/coordinators.js';
 import type { Reports } from '../transport/reports.js';
 import type { DateForm } from '../values/dates.js';
+import type { PoolOf } from './pool.js';
 export interface Links {
     readonly coordinators: Coordinators;
     readonly agents: Agents;
@@ -19,6 +20,7 @@ export interface Links {
     readonly commits: Set<Promise<unknown>>;
     /** The resources of `client.attach`. */
     readonly attached: Set<string>;
+    readonly poolOf: PoolOf;
     readonly dates: DateForm;
     readonly onePhase: boolean | undefined;
     readonly beginForMs: number;

@@ -7,11 +7,11 @@ exports.isInTransaction = isInTransaction;
 // OwnConnection need not return rows.
 const node_util_1 = require("node:util");
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
-const fate_js_1 = require("./fate.js");
+const errors_js_1 = require("../values/errors.js");
 const SIGNAL = 'assent: unexpected transaction state';
 const failIf = (setting, comparison) => `SELECT CAST(CASE WHEN coalesce(current_setting('assent.${setting}', true), '') ${comparison} ` +
     `THEN '${SIGNAL}' ELSE '0' END AS integer)`;
-const isMarkFailure = (error) => (0, driver_errors_js_1.causesOf)(error).some((cause) => (0, fate_js_1.messageOf)(cause).includes(SIGNAL));
+const isMarkFailure = (error) => (0, driver_errors_js_1.causesOf)(error).some((cause) => (0, errors_js_1.messageOf)(cause).includes(SIGNAL));
 exports.isMarkFailure = isMarkFailure;
 class PostgresMarks {
     gid;

@@ -1,5 +1,5 @@
-import type { StatementKind } from '../branch/guards/sql.js';
 import { type LocalCall } from '../values/scope.js';
+export type StatementKind = 'begin' | 'commit' | 'rollback' | 'rollback-to' | 'set-transaction' | 'set-default' | 'forbidden' | 'setting' | 'read' | 'select' | 'write' | 'protocol';
 /** One call of the application on a connection. Exactly one of `start`, `succeed` and `fail` is called, except that
  * `fail` may follow a `start` that never finishes. */
 export interface Operation {

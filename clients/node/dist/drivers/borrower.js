@@ -3,6 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.lentOutside = exports.enlisted = exports.KNEX_TIMEOUT = exports.CLOSED = exports.refusing = void 0;
 exports.callAs = callAs;
 exports.recipientFor = recipientFor;
+// Decides which transaction a call on a connection belongs to.
 const scope_js_1 = require("../values/scope.js");
 /** Fails every call with the error that `refusal` returns. */
 const refusing = (refusal) => ({ submit: (operation) => {

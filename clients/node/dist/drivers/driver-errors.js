@@ -3,8 +3,6 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.driverFailure = exports.isDriverTimeout = exports.driverErrorPasses = exports.isNotPrimary = exports.isCopiedRefusal = exports.isSameError = void 0;
 exports.codeOf = codeOf;
 exports.causesOf = causesOf;
-// What errors of pg and mysql2 say.
-const fate_js_1 = require("../branch/fate.js");
 const errors_js_1 = require("../values/errors.js");
 /** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
 function codeOf(error) {
@@ -53,7 +51,7 @@ const driverErrorPasses = (error) => isGuardMissing(error) ||
     (error instanceof Error && (BROKEN.test(error.message) || NOT_PRIMARY.test(codeOf(error) + error.message)));
 exports.driverErrorPasses = driverErrorPasses;
 /** The driver has stopped waiting, but the statement may still be running. */
-const isDriverTimeout = (error) => /^Query (read|inactivity) timeout$/.test((0, fate_js_1.messageOf)(error));
+const isDriverTimeout = (error) => /^Query (read|inactivity) timeout$/.test((0, errors_js_1.messageOf)(error));
 exports.isDriverTimeout = isDriverTimeout;
 function branchCauseOf(error) {
     const code = codeOf(error);
@@ -69,7 +67,7 @@ function branchCauseOf(error) {
         return 'LOCK_TIMEOUT';
     return /^(\d+\/)?40...$|^(1020|1412)\//.test(code) ? 'SERIALIZATION' : 'CONNECTION_LOST';
 }
-const driverFailure = (what, cause, place) => new errors_js_1.AssentError('STATEMENT_FAILED', `${place.resource}: ${what} failed on your connection: ${(0, fate_js_1.messageOf)(cause)}`, {
+const driverFailure = (what, cause, place) => new errors_js_1.AssentError('STATEMENT_FAILED', `${place.resource}: ${what} failed on your connection: ${(0, errors_js_1.messageOf)(cause)}`, {
     ...place, branchCause: branchCauseOf(cause), databaseCode: codeOf(cause), retryable: (0, exports.driverErrorPasses)(cause),
     cause
 });

@@ -4,6 +4,7 @@ exports.borrowerOf = void 0;
 exports.deriveHandle = deriveHandle;
 exports.makeHandle = makeHandle;
 // What a pool lends inside a transaction: a proxy of the enlisted connection that belongs to one borrower.
+const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const borrower_js_1 = require("./borrower.js");
 const SENDING = new Set(['query', 'execute', 'prepare', 'addCommand', 'batch', 'queryStream',
@@ -22,16 +23,15 @@ function makeHandle(connection, borrower) {
         borrower.abort(borrower_js_1.CLOSED);
         return Promise.resolve().then(callback);
     };
-    // A prepared statement of mysql2 sends its commands to `_connection`.
     const bindStatement = (callback) => (error, statement) => {
-        callback(error, statement && Object.create(statement, { _connection: { value: handle } }));
+        callback(error, statement && (0, library_internals_js_1.statementOn)(statement, handle));
     };
     // Not shared with other borrowers: the methods that this one replaces, and Sequelize's mark of a checkout.
     const own = new Map([['uuid', undefined]]);
     const handle = new Proxy(connection, {
         set(target, name, value) {
             // Knex gives up on a statement without telling the driver.
-            if (name === '__knex__disposed' && value?.name === 'KnexTimeoutError') {
+            if (name === library_internals_js_1.KNEX_DISPOSED && value?.name === 'KnexTimeoutError') {
                 borrower.abort(borrower_js_1.KNEX_TIMEOUT);
             }
             if (!own.has(name) && !(typeof value === 'function' && name in target))

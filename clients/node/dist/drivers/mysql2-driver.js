@@ -4,67 +4,65 @@ exports.mysql2Driver = mysql2Driver;
 // Intercepts a connection of mysql2 at addCommand, through which queries, streams and prepared statements of both
 // the promise and the callback API pass.
 const node_async_hooks_1 = require("node:async_hooks");
+const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const borrower_js_1 = require("./borrower.js");
 const SERVER_STATUS_IN_TRANS = 1;
 function toOperation(connection, command) {
     const context = new node_async_hooks_1.AsyncResource('assent.query');
-    const { onResult } = command;
+    const { emitter, sql, harmless } = command;
+    const streams = !command.callback;
     let finished = patch_js_1.ignore;
     let replied = false;
-    (0, patch_js_1.patch)(command, 'onResult', (original, args) => {
+    command.wrapCallback((original, args) => {
         if (replied)
             return;
         replied = true;
         finished(args[0]);
         context.runInAsyncScope(original, undefined, ...args);
     });
-    (0, patch_js_1.patch)(command, 'emit', (original, args) => {
-        if (!onResult && (args[0] === 'error' || args[0] === 'end'))
+    (0, patch_js_1.patch)(emitter, 'emit', (original, args) => {
+        if (streams && (args[0] === 'error' || args[0] === 'end'))
             finished(args[1]);
         return context.runInAsyncScope(original, undefined, ...args);
     });
-    // execute() queues two commands. If the first fails, mysql2 reports that and disables the second in this way.
-    const disabled = () => Object.hasOwn(command, 'start');
     const reply = (error, result) => {
-        if (disabled())
+        if (command.disabled)
             return;
-        if (command.onResult)
-            command.onResult(error, result);
+        if (command.callback)
+            command.callback(error, result);
         else
-            command.emit(error ? 'error' : 'result', error ?? result);
-        command.emit('end');
+            emitter.emit(error ? 'error' : 'result', error ?? result);
+        emitter.emit('end');
     };
-    const sql = command.sql ?? command.statement?.query;
-    const { name } = command.constructor;
-    const harmless = command.query !== undefined || name === 'Ping';
     return {
-        sql: typeof sql === 'string' ? sql : name,
+        sql: typeof sql === 'string' ? sql : harmless ? 'prepare() or ping()' : 'changeUser() or reset()',
         kind: typeof sql === 'string' ? undefined : harmless ? 'protocol' : 'forbidden',
-        streams: !onResult,
+        streams,
         start: (done) => {
             finished = done;
-            if (disabled())
+            if (command.disabled)
                 done();
             else
-                (0, borrower_js_1.callAs)('unguarded', () => connection.addCommand(command));
+                (0, borrower_js_1.callAs)('unguarded', () => connection.addCommand(emitter));
         },
         succeed: () => { reply(null, { fieldCount: 0, affectedRows: 0, insertId: 0, info: '', warningStatus: 0 }); },
         fail: reply,
     };
 }
 function mysql2Driver(connection) {
+    (0, library_internals_js_1.checkSupported)('mysql2', connection);
     let commands = 0;
     let idleAfter = -1; // The number of the last command whose reply showed no open transaction.
     (0, patch_js_1.patch)(connection, 'addCommand', (original, args) => {
         ++commands;
-        const command = args[0];
+        const command = new library_internals_js_1.Mysql2Command(args[0]);
         const recipient = (0, borrower_js_1.recipientFor)(connection);
         return (0, borrower_js_1.callAs)(undefined, () => {
-            if (!recipient || ['CloseStatement', 'Quit'].includes(command.constructor.name))
-                return original(command);
+            if (!recipient || command.closes)
+                return original(command.emitter);
             recipient.submit(toOperation(connection, command));
-            return command;
+            return command.emitter;
         });
     });
     const { addCommand } = connection;

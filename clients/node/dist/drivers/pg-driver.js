@@ -4,6 +4,7 @@ exports.pgDriver = pgDriver;
 // Intercepts a client of pg: promises, callbacks, named statements, and submittables such as cursors and streams.
 const node_async_hooks_1 = require("node:async_hooks");
 const node_net_1 = require("node:net");
+const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const borrower_js_1 = require("./borrower.js");
 const driver_errors_js_1 = require("./driver-errors.js");
@@ -45,7 +46,7 @@ function snapshot(config) {
 }
 function submit(client, recipient, send, [config, ...rest]) {
     const query = (typeof config === 'string' ? { text: config } : config ?? {});
-    const text = query.text ?? query.cursor?.text ?? client.connection?.parsedStatements?.[query.name ?? ''];
+    const text = query.text ?? query.cursor?.text ?? client.textOf(query.name ?? '');
     const sql = typeof text === 'string' ? text : '';
     const callback = rest.find((argument) => typeof argument === 'function') ?? query.callback;
     if ((0, patch_js_1.can)(query, 'submit')) {
@@ -89,32 +90,32 @@ function submit(client, recipient, send, [config, ...rest]) {
     });
 }
 // A backend that waits for a lock does not notice that its socket was closed, and would keep its other locks.
-function cancel({ host, port, processID, secretKey, connection }) {
+function cancel({ host, port }, { cancelKey: { processID, secretKey, address } }) {
     if (typeof processID !== 'number' || typeof secretKey !== 'number')
         return;
     const request = Buffer.alloc(16);
     [request.length, CANCEL_REQUEST, processID, secretKey].forEach((value, i) => request.writeInt32BE(value, 4 * i));
-    const socket = host.startsWith('/') ? (0, node_net_1.connect)(`${host}/.s.PGSQL.${port}`) :
-        (0, node_net_1.connect)(port, connection?.stream?.remoteAddress ?? host);
+    const socket = host.startsWith('/') ? (0, node_net_1.connect)(`${host}/.s.PGSQL.${port}`) : (0, node_net_1.connect)(port, address ?? host);
     socket.on('error', patch_js_1.ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
 }
 const firstRows = (result) => (Array.isArray(result) ? result[0] : result)?.rows;
 function pgDriver(client) {
+    const internals = new library_internals_js_1.PgInternals(client);
     let intercepted = 0;
     const intercept = () => {
         (0, patch_js_1.patch)(client, 'query', (original, args) => {
             ++intercepted;
             const recipient = (0, borrower_js_1.recipientFor)(client);
-            return (0, borrower_js_1.callAs)(undefined, () => recipient ? submit(client, recipient, original, args) : original(...args));
+            return (0, borrower_js_1.callAs)(undefined, () => recipient ? submit(internals, recipient, original, args) : original(...args));
         });
     };
     intercept();
     let guardedQuery = client.query;
-    const gate = new pg_gate_js_1.PgGate(client);
+    const gate = new pg_gate_js_1.PgGate(internals);
     // Older versions of pg do not keep the status.
     let lastStatus;
-    client.connection?.prependListener?.('readyForQuery', ({ status }) => { lastStatus = status; });
-    const statusNow = () => client.readyForQuery ? client.getTransactionStatus?.() ?? lastStatus : undefined;
+    internals.onMessage('readyForQuery', ({ status }) => { lastStatus = status; });
+    const statusNow = () => internals.ready ? client.getTransactionStatus?.() ?? lastStatus : undefined;
     const run = async (sql) => {
         if (gate.closed)
             return firstRows(await gate.pass(sql));
@@ -129,9 +130,9 @@ function pgDriver(client) {
     return {
         connection: client, family: 'pg', run, gate,
         close: () => client.end?.(),
-        cancel: () => { cancel(client); },
+        cancel: () => { cancel(client, internals); },
         isIdle: () => statusNow() === 'I',
-        interceptsAll: () => client.query === guardedQuery && gate.works,
+        interceptsAll: () => client.query === guardedQuery && internals.queueWorks,
         inTransaction: async () => {
             const status = statusNow();
             if (status)

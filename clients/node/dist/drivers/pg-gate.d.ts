@@ -1,9 +1,8 @@
+import type { PgInternals } from '../values/library-internals.js';
 import type { Gate } from './driver.js';
 export declare class PgGate implements Gate {
     #private;
-    constructor(client: object);
-    /** False if this version of pg has other internals, or if it refuses statements before they reach the queue. */
-    get works(): boolean;
+    constructor(client: PgInternals);
     get closed(): boolean;
     close(begin: () => Promise<void>): void;
     open(): void;

@@ -1,9 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.PgGate = void 0;
-// Keeps statements in the queue of a client of pg until its branch has begun. The application may have bound `query`
-// before that was intercepted, but every call still passes through the queue.
-const patch_js_1 = require("../values/patch.js");
 class PgGate {
     #client;
     #own = new WeakSet();
@@ -11,13 +8,7 @@ class PgGate {
     #begin;
     constructor(client) {
         this.#client = client;
-        (0, patch_js_1.patch)(client, '_pulseQueryQueue', (pulse) => this.closed ? this.#pulseOwn(pulse) : pulse());
-    }
-    /** False if this version of pg has other internals, or if it refuses statements before they reach the queue. */
-    get works() {
-        const client = this.#client;
-        return client._queryable === true && !client._ending && (0, patch_js_1.can)(client, '_pulseQueryQueue') &&
-            (0, patch_js_1.can)(client.constructor, 'Query') && Array.isArray(this.#queue);
+        client.wrapPulse((pulse) => this.closed ? this.#pulseOwn(pulse) : pulse());
     }
     get closed() { return this.#begin !== undefined; }
     close(begin) { this.#begin = begin; }
@@ -26,7 +17,7 @@ class PgGate {
             return;
         this.#begin = undefined;
         if (this.#queue.length > 0)
-            this.#client._pulseQueryQueue();
+            this.#client.pulse();
     }
     refuseWaiting(error) {
         if (this.closed)
@@ -37,22 +28,22 @@ class PgGate {
     pass(sql) {
         const client = this.#client;
         return new Promise((resolve, reject) => {
-            const timeoutMs = client.connectionParameters?.query_timeout;
+            const timeoutMs = client.queryTimeoutMs;
             const timer = timeoutMs ? setTimeout(() => { reject(new Error('Query read timeout')); }, timeoutMs) : undefined;
-            const query = new client.constructor.Query(sql, (error, result) => {
+            const query = client.newQuery(sql, (error, result) => {
                 clearTimeout(timer);
                 if (error)
                     reject(error);
                 else
                     resolve(result);
             });
-            if (!this.works) {
+            if (!client.queueWorks) {
                 query.handleError(new Error('Connection terminated'), client.connection);
                 return;
             }
             this.#own.add(query);
             this.#queue.push(query);
-            client._pulseQueryQueue();
+            client.pulse();
         });
     }
     /** The others return to the queue, where pg fails them after a timeout or the loss of the connection. */
@@ -84,6 +75,6 @@ class PgGate {
         this.#queue.splice(index, 1);
         process.nextTick(() => { query.handleError(error, this.#client.connection); });
     }
-    get #queue() { return this.#client._queryQueue ?? this.#client.queryQueue; }
+    get #queue() { return this.#client.queue; }
 }
 exports.PgGate = PgGate;

@@ -9,6 +9,7 @@ const node_util_1 = require("node:util");
 const borrower_js_1 = require("../drivers/borrower.js");
 const drivers_js_1 = require("../drivers/drivers.js");
 const handle_js_1 = require("../drivers/handle.js");
+const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
 const shared_pool_js_1 = require("./shared-pool.js");
@@ -57,7 +58,7 @@ function sharePgPool(pool) {
 // intercepts the call. release() would then leave it open forever.
 function releaseToMysqlPool(connection) {
     const core = (0, drivers_js_1.unwrap)(connection);
-    if (core._pool === null)
+    if ((0, library_internals_js_1.hasLeftPool)(core))
         core.destroy();
     else
         connection.release();

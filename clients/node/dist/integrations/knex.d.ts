@@ -1,7 +1,8 @@
+import { KNEX_DISPOSED } from '../values/library-internals.js';
 import { SharedPool } from './shared-pool.js';
 export interface KnexClient {
     acquireConnection(): Promise<{
-        __knex__disposed?: unknown;
+        [KNEX_DISPOSED]?: unknown;
     }>;
     releaseConnection(connection: object): unknown;
 }

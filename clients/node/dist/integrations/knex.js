@@ -4,17 +4,19 @@ exports.shareKnex = shareKnex;
 // Knex keeps a pool of its own, behind its client's acquireConnection and releaseConnection.
 const borrower_js_1 = require("../drivers/borrower.js");
 const handle_js_1 = require("../drivers/handle.js");
+const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
 const driver_pools_js_1 = require("./driver-pools.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 function shareKnex(client) {
+    (0, library_internals_js_1.checkSupported)('Knex', client);
     const shared = new shared_pool_js_1.SharedPool(async () => {
         const connection = await client.acquireConnection();
         return { connection, release: (closed) => {
                 // Knex logs this mark as a warning. It recognizes a closed connection of mysql2 without it.
                 if (closed && !('threadId' in connection))
-                    connection.__knex__disposed = 'closed by Assent';
+                    connection[library_internals_js_1.KNEX_DISPOSED] = 'closed by Assent';
                 return client.releaseConnection(connection);
             } };
     });

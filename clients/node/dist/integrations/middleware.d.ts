@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Connections } from '../branch/connections.js';
 import type { Links } from '../branch/links.js';
-import type { Connections } from '../transaction/transaction.js';
 export interface MiddlewareOptions {
     /** Whether a status below 500 fails the join, and so aborts the transaction. Default: 400 and above. */
     failsOn?: (status: number) => boolean;

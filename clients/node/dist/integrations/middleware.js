@@ -5,6 +5,7 @@ exports.middleware = middleware;
 const node_async_hooks_1 = require("node:async_hooks");
 const promises_1 = require("node:timers/promises");
 const join_js_1 = require("../api/join.js");
+const transaction_js_1 = require("../transaction/transaction.js");
 const context_js_1 = require("../values/context.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
@@ -49,7 +50,7 @@ function onDestroyedByHandler({ socket }, tx, listener) {
         return;
     watchedSockets.add(socket);
     (0, patch_js_1.patch)(socket, 'destroy', (original, args) => {
-        const current = (0, scope_js_1.currentTransaction)();
+        const current = (0, transaction_js_1.currentTransaction)();
         if (current)
             destroyListeners.get(current)?.();
         return original(...args);

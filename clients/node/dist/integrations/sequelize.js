@@ -3,6 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.shareSequelize = shareSequelize;
 // Sequelize 6 keeps a pool of its own in its connection manager.
 const handle_js_1 = require("../drivers/handle.js");
+const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
 const driver_pools_js_1 = require("./driver-pools.js");
@@ -13,10 +14,10 @@ function deferCommitHooks(sequelize) {
         const tx = (0, shared_pool_js_1.transactionOf)(local.connection);
         if (!tx)
             return original(...args);
-        const hooks = local._afterCommitHooks.splice(0).map((hook) => () => hook.call(local, local));
+        const hooks = (0, library_internals_js_1.commitHooksOf)(local).splice(0).map((hook) => () => hook.call(local, local));
         const result = await original(...args);
         if (local.parent)
-            local.parent._afterCommitHooks.push(...hooks);
+            (0, library_internals_js_1.commitHooksOf)(local.parent).push(...hooks);
         else
             for (const hook of hooks)
                 tx.afterCommit(hook);
@@ -38,6 +39,7 @@ function insertUnderSavepoint(sequelize) {
     });
 }
 function shareSequelize(sequelize) {
+    (0, library_internals_js_1.checkSupported)('Sequelize', sequelize);
     const manager = sequelize.connectionManager;
     const shared = new shared_pool_js_1.SharedPool(async () => {
         const connection = await manager.getConnection({ type: 'write', useMaster: true });

@@ -1,23 +1,12 @@
-import type { Links } from '../branch/links.js';
-import type { EnlistOptions } from '../transaction/enlistments.js';
+import type { Lease, Pool } from '../branch/pool.js';
 import type { Transaction } from '../transaction/transaction.js';
-export interface Lease {
-    readonly connection: object;
-    /** `closed`: the pool must not lend the connection again. */
-    release(closed: boolean): unknown;
-}
 /** The transaction in which a pool lent this connection, if any. */
 export declare const transactionOf: (connection: unknown) => Transaction | undefined;
-export declare class SharedPool {
+export declare class SharedPool implements Pool {
     #private;
     readonly lease: () => Promise<Lease>;
     readonly isolation?: string | undefined;
-    /** Set by `client.attach`, for each client: its transactions enlist the pool at first use. */
-    readonly attachments: Map<Links, {
-        readonly resource: string;
-        readonly options: EnlistOptions;
-    }>;
-    /** `lease` checks out a real connection. `isolation` is the default that the framework is configured with. */
+    readonly attachments: Pool['attachments'];
     constructor(lease: () => Promise<Lease>, isolation?: string | undefined);
     /** Returns a handle inside a transaction, and undefined outside. */
     borrow(): Promise<object> | undefined;

@@ -13,9 +13,7 @@ exports.transactionOf = transactionOf;
 class SharedPool {
     lease;
     isolation;
-    /** Set by `client.attach`, for each client: its transactions enlist the pool at first use. */
     attachments = new Map();
-    /** `lease` checks out a real connection. `isolation` is the default that the framework is configured with. */
     constructor(lease, isolation) {
         this.lease = lease;
         this.isolation = isolation;

@@ -1,9 +1,10 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.isPoolCluster = exports.takesCallbacks = void 0;
+exports.isPoolCluster = void 0;
 exports.poolOf = poolOf;
 // Recognizes pools and framework instances by their methods, so that this package imports none of them.
 const errors_js_1 = require("../values/errors.js");
+const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
 const driver_pools_js_1 = require("./driver-pools.js");
@@ -12,9 +13,6 @@ const sequelize_js_1 = require("./sequelize.js");
 const shared_pool_js_1 = require("./shared-pool.js");
 const typeorm_js_1 = require("./typeorm.js");
 const pools = new WeakMap();
-/** A pool of mysql2's callback API, or a namespace of its pool cluster. */
-const takesCallbacks = (pool) => (0, patch_js_1.can)(pool, 'promise') || '_cluster' in pool;
-exports.takesCallbacks = takesCallbacks;
 /** The namespace behind a result of `of()` in mysql2/promise. Older releases wrap it in the class of a cluster. */
 function namespaceOf(source) {
     const { poolNamespace, poolCluster } = source;
@@ -24,16 +22,16 @@ const isPoolCluster = (source) => (0, patch_js_1.can)(source, 'getConnection', '
 exports.isPoolCluster = isPoolCluster;
 function share(source) {
     const { client, driver, pool, $client, transacting } = source;
-    if ((0, patch_js_1.can)(client, 'acquireConnection'))
+    if ((0, patch_js_1.can)(client, 'queryCompiler'))
         return poolOf(client);
-    if ((0, patch_js_1.can)(source, 'acquireConnection', 'queryBuilder')) {
+    if ((0, patch_js_1.can)(source, 'queryCompiler', 'queryBuilder')) {
         if (transacting)
             throw (0, errors_js_1.invalid)('this Knex object is already in a transaction: pass the Knex instance');
         return (0, knex_js_1.shareKnex)(source);
     }
     if ((0, patch_js_1.can)(source, 'getQueryInterface'))
         return (0, sequelize_js_1.shareSequelize)(source);
-    if ((0, patch_js_1.can)(driver, 'obtainMasterConnection'))
+    if (driver && (0, patch_js_1.can)(source, 'createQueryRunner'))
         return (0, typeorm_js_1.shareTypeorm)(source);
     if ((0, patch_js_1.can)(source, 'selectFrom'))
         throw (0, errors_js_1.invalid)('Kysely does not expose its pool: pass the pool that its dialect uses');
@@ -50,7 +48,7 @@ function share(source) {
         throw (0, errors_js_1.invalid)('query() on a pool of the package mariadb cannot be guarded: pass a pool of mysql2');
     }
     if ((0, patch_js_1.can)(source, 'getConnection'))
-        return (0, driver_pools_js_1.shareMysqlPool)(source, (0, exports.takesCallbacks)(source));
+        return (0, driver_pools_js_1.shareMysqlPool)(source, (0, library_internals_js_1.takesCallbacks)(source));
     return 'totalCount' in source && (0, patch_js_1.can)(source, 'connect') ? (0, driver_pools_js_1.sharePgPool)(source) : undefined;
 }
 /** Undefined if `source` is neither a pool nor a framework instance. */

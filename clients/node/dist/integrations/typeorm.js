@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.shareTypeorm = shareTypeorm;
 // TypeORM's driver creates its pools itself, and lends from them through two methods.
+const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
 const shared_pool_js_1 = require("./shared-pool.js");
@@ -23,6 +24,7 @@ function deferCommitEvent(source, runner) {
     return runner;
 }
 function shareTypeorm(source) {
+    (0, library_internals_js_1.checkSupported)('TypeORM', source);
     const { driver, options } = source;
     const shared = new shared_pool_js_1.SharedPool(async () => {
         const connection = connectionIn(await driver.obtainMasterConnection());

@@ -2,7 +2,7 @@ import { type Held } from '../branch/connections.js';
 import type { Links } from '../branch/links.js';
 import type { BeginRequest, TransactionIsolation } from '../generated/messages.js';
 import type { Draft } from '../wire/codec.js';
-import type { BeginOptions } from './begin.js';
+import type { BeginOptions } from './begin-options.js';
 export declare class BeginPlan {
     #private;
     readonly links: Links;

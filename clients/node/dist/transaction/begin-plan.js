@@ -45,7 +45,7 @@ class BeginPlan {
     }
     /** Whether the connection comes from an attached source or a framework instance. */
     isIntegrated({ pool, source }) {
-        return pool !== undefined && (pool.attachments.has(this.links) || (0, connections_js_1.isFramework)(source));
+        return pool !== undefined && (pool.attachments.has(this.links) || (0, connections_js_1.isFramework)(source, pool));
     }
     allowsOnePhase(held) {
         const { clientKey, onePhase, isolation } = this.options;

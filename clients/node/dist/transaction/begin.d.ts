@@ -1,31 +1,7 @@
+import { type Connections } from '../branch/connections.js';
 import type { Links } from '../branch/links.js';
-import { Transaction, type Connections } from './transaction.js';
-export interface BeginOptions<Own extends Connections = Connections> {
-    /** Shown by assentctl; at most 128 bytes. */
-    label?: string;
-    /** An idempotency key, such as `transfer-4711`; at most 128 bytes. For an hour after the commit, a transaction with
-     * the same key does nothing and is `alreadyCommitted`. */
-    clientKey?: string;
-    /** The transaction is rolled back unless commit is called within this time. Default: 60 s; at most 1 h. */
-    timeoutMs?: number;
-    /** Cancels the work and rolls back. After Commit was sent it only cancels the wait, with UnknownOutcomeError; the
-     * commit continues in the background. */
-    signal?: AbortSignal;
-    /** `3pc`: a majority of the agents decides, even without coordinators. `parallel`: the log is written while the
-     * branches prepare. Both exclude `connections`. Default: 2pc. */
-    protocol?: '2pc' | '3pc' | 'parallel';
-    /** Connections or pools to enlist, by resource; see `tx.connections`. */
-    connections?: Own;
-    /** The W3C Trace Context header of the parent span. */
-    traceparent?: string;
-    /** Commits without PREPARE if one connection of pg does all the work. Some crashes then leave the outcome unknown
-     * permanently. Default: the Client's option; without that, true only for attached sources and framework instances. */
-    onePhase?: boolean;
-    /** Committed transactions of this level are equivalent to a serial order over all databases. It applies to every
-     * branch and join. A conflict aborts the transaction, so use `client.run`. */
-    isolation?: 'serializable' | 'SERIALIZABLE';
-}
+import { type BeginOptions } from './begin-options.js';
+import { Transaction } from './transaction.js';
 export declare const NO_ISOLATION = "the coordinator is too old for isolation across databases: upgrade it";
-export declare function checkBeginValues(options: Omit<BeginOptions, 'isolation'>): void;
 export declare function checkBegin(options: Omit<BeginOptions, 'isolation'>): void;
 export declare function begin<Own extends Connections>(links: Links, options: BeginOptions<Own>): Promise<Transaction<Own>>;

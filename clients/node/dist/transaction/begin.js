@@ -1,12 +1,10 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.NO_ISOLATION = exports.BEGIN_OPTIONS = void 0;
-exports.checkBeginValues = checkBeginValues;
+exports.NO_ISOLATION = void 0;
 exports.checkBegin = checkBegin;
 exports.begin = begin;
 // How a transaction begins, and the connections of one's own with it.
 const connections_js_1 = require("../branch/connections.js");
-const fate_js_1 = require("../branch/fate.js");
 const own_branch_js_1 = require("../branch/own-branch.js");
 const own_branches_js_1 = require("../branch/own-branches.js");
 const errors_js_1 = require("../values/errors.js");
@@ -14,47 +12,25 @@ const protocols_js_1 = require("../values/protocols.js");
 const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
 const begin_calls_js_1 = require("./begin-calls.js");
+const begin_options_js_1 = require("./begin-options.js");
 const begin_plan_js_1 = require("./begin-plan.js");
+const state_js_1 = require("./state.js");
 const transaction_js_1 = require("./transaction.js");
-/** @internal */
-exports.BEGIN_OPTIONS = {
-    label: 'string', clientKey: 'string', timeoutMs: 'any', signal: 'object', protocol: 'string', connections: 'object',
-    traceparent: 'any', onePhase: 'boolean', isolation: 'string',
-};
 exports.NO_ISOLATION = 'the coordinator is too old for isolation across databases: upgrade it';
-const NAME_BYTES_MAX = 128;
-const TIMEOUT_MAX_MS = 3_600_000;
-function checkBeginValues(options) {
-    const { label, clientKey, timeoutMs = 0, protocol = '2pc', connections = {} } = options;
-    (0, connections_js_1.checkConnections)(connections);
-    for (const [name, text = ''] of Object.entries({ label, clientKey })) {
-        const bytes = Buffer.byteLength(text);
-        if (bytes > NAME_BYTES_MAX)
-            throw (0, errors_js_1.invalid)(`${name} has ${bytes} bytes: at most ${NAME_BYTES_MAX} are allowed`);
-    }
-    if (!(timeoutMs >= 0 && timeoutMs <= TIMEOUT_MAX_MS)) {
-        throw (0, errors_js_1.invalid)(`timeoutMs is ${timeoutMs}: pass milliseconds, at most 3600000 (1 h), or omit it for 60 s`);
-    }
-    if (!(0, protocols_js_1.isProtocol)(protocol)) {
-        throw (0, errors_js_1.invalid)(`protocol is ${JSON.stringify(protocol)}: pass '2pc', '3pc' or 'parallel'`);
-    }
-    if (protocol !== '2pc' && Object.keys(connections).length > 0) {
-        throw (0, errors_js_1.invalid)(`protocol '${protocol}' does not support the option connections: use tx.execute, or '2pc'`);
-    }
-}
 function checkBegin(options) {
-    checkBeginValues(options);
+    (0, begin_options_js_1.checkBeginValues)(options);
     const request = (0, scope_js_1.findScope)(({ fate, servesRequest }) => servesRequest && !fate.ended);
     if (request)
         throw (0, scope_js_1.nestedTransaction)(request);
 }
-async function takeAll(connections, signal) {
+async function takeAll(links, connections, signal) {
     const taken = new Map();
     try {
         // One after the other and in a fixed order: transactions that hold one connection and wait for the other
         // would otherwise wait for each other.
         for (const resource of Object.keys(connections).sort()) {
-            taken.set(resource, await connections_js_1.Held.take(resource, connections[resource], Infinity, signal));
+            const source = connections[resource];
+            taken.set(resource, await connections_js_1.Held.take(resource, source, links.poolOf(source), Infinity, signal));
         }
         return taken;
     }
@@ -72,7 +48,7 @@ async function begin(links, options) {
             'level of one branch, and client.snapshot reads consistently');
     }
     signal?.throwIfAborted();
-    const held = await takeAll(connections, signal);
+    const held = await takeAll(links, connections, signal);
     let obtained;
     try {
         obtained = await (0, begin_calls_js_1.obtain)(new begin_plan_js_1.BeginPlan(links, { ...options }, held), links.beginForMs, signal);
@@ -84,7 +60,7 @@ async function begin(links, options) {
     }
     const { reply } = obtained.begun;
     const committed = reply.outcome === 'COMMITTED';
-    const fate = new fate_js_1.Fate(reply.gtrid, reply.token, new time_js_1.Deadline(obtained.remainingMs), committed ? 'committed-before' : 'begun', signal);
+    const fate = new state_js_1.State(reply.gtrid, reply.token, new time_js_1.Deadline(obtained.remainingMs), committed ? 'committed-before' : 'begun', signal);
     fate.adopt(obtained);
     const own = new own_branches_js_1.OwnBranches();
     const transaction = new transaction_js_1.Transaction(fate, links, own);

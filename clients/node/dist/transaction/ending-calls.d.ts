@@ -1,10 +1,10 @@
-import { type Fate } from '../branch/fate.js';
 import type { Links } from '../branch/links.js';
 import type { OwnBranches } from '../branch/own-branches.js';
 import { type Acknowledgement, type OnePhase, type Ticket } from '../generated/messages.js';
 import type { Failure } from '../transport/failure.js';
 import { type Outcome } from '../values/outcome.js';
 import { Deadline } from '../values/time.js';
+import type { State } from './state.js';
 interface CommitCall {
     readonly tickets: readonly Ticket[];
     readonly giveUp: Deadline;
@@ -20,10 +20,10 @@ interface CommitAnswer {
 }
 export declare class EndingCalls {
     #private;
-    readonly fate: Fate;
+    readonly fate: State;
     readonly links: Links;
     readonly own: OwnBranches;
-    constructor(fate: Fate, links: Links, own: OwnBranches);
+    constructor(fate: State, links: Links, own: OwnBranches);
     commit(call: CommitCall): Promise<CommitAnswer>;
     rollback(forMs: number): Promise<Outcome>;
 }

@@ -1,10 +1,9 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.EndingCalls = void 0;
-// The Commit and Rollback calls of one transaction. They never reject, not even if the client was closed.
-const fate_js_1 = require("../branch/fate.js");
 const messages_js_1 = require("../generated/messages.js");
 const coordinators_js_1 = require("../transport/coordinators.js");
+const errors_js_1 = require("../values/errors.js");
 const outcome_js_1 = require("../values/outcome.js");
 const time_js_1 = require("../values/time.js");
 const FINAL = { WANTED: ['GRANTED', 'DECLINED', 'UNPROVABLE'], SENT: ['UNPROVABLE'] };
@@ -22,7 +21,7 @@ class EndingCalls {
         const { reports } = this.links;
         const finished = reports.take((0, coordinators_js_1.groupOf)(this.fate.gtrid));
         const answer = await this.#sendCommit(call, finished)
-            .catch((error) => ({ outcome: (0, outcome_js_1.unknownBecause)((0, fate_js_1.messageOf)(error)) }));
+            .catch((error) => ({ outcome: (0, outcome_js_1.unknownBecause)((0, errors_js_1.messageOf)(error)) }));
         if (answer.outcome.why)
             reports.add(finished);
         return answer;
@@ -34,7 +33,7 @@ class EndingCalls {
             return reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message);
         }
         catch (error) {
-            return (0, outcome_js_1.unknownBecause)((0, fate_js_1.messageOf)(error));
+            return (0, outcome_js_1.unknownBecause)((0, errors_js_1.messageOf)(error));
         }
     }
     async #sendCommit(call, finished) {

@@ -1,8 +1,8 @@
-import { type Fate } from '../branch/fate.js';
 import type { Links } from '../branch/links.js';
 import type { OwnBranches } from '../branch/own-branches.js';
 import { type Outcome } from '../values/outcome.js';
 import type { JoinCalls, JoinResult } from './join-calls.js';
+import type { State } from './state.js';
 export interface CommitOptions {
     /** When commit returns: once every database has `applied` the decision (it waits at most 5 s for that), or as soon as
      * the transaction is `decided`. Default: applied. */
@@ -11,12 +11,12 @@ export interface CommitOptions {
 export declare function checkAcknowledge({ acknowledge }: CommitOptions): void;
 export declare class Ending {
     #private;
-    readonly fate: Fate;
+    readonly fate: State;
     readonly links: Links;
     readonly own: OwnBranches;
     readonly join?: JoinCalls | undefined;
     /** `join` is set if the coordinator tracks this join. */
-    constructor(fate: Fate, links: Links, own: OwnBranches, join?: JoinCalls | undefined);
+    constructor(fate: State, links: Links, own: OwnBranches, join?: JoinCalls | undefined);
     /** Calls that come while one is under way share its answer. */
     commit(options: CommitOptions): Promise<Outcome>;
     /** Rolls back, whoever calls. */

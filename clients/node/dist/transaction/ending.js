@@ -2,8 +2,6 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Ending = void 0;
 exports.checkAcknowledge = checkAcknowledge;
-// How a transaction ends: the rules by which Commit or Rollback is sent, and what the caller is told.
-const fate_js_1 = require("../branch/fate.js");
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const failure_js_1 = require("../transport/failure.js");
 const errors_js_1 = require("../values/errors.js");
@@ -203,7 +201,7 @@ class Ending {
             return reply ? (0, outcome_js_1.readReply)(reply) : (0, outcome_js_1.unknownBecause)(failure.message);
         }
         catch (error) {
-            return (0, outcome_js_1.unknownBecause)((0, fate_js_1.messageOf)(error));
+            return (0, outcome_js_1.unknownBecause)((0, errors_js_1.messageOf)(error));
         }
     }
     /** Commits, and ends the branches on our own connections. */

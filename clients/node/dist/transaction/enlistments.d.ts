@@ -1,26 +1,16 @@
-import { type Isolation } from '../branch/agent-branch.js';
 import { type Connectable } from '../branch/connections.js';
-import type { Fate } from '../branch/fate.js';
 import type { Guard } from '../branch/guards/guard.js';
 import type { Links } from '../branch/links.js';
 import { OwnBranch } from '../branch/own-branch.js';
 import type { OwnBranches } from '../branch/own-branches.js';
+import type { EnlistOptions, Pool } from '../branch/pool.js';
 import { type Recipient } from '../drivers/borrower.js';
-import type { SharedPool } from '../integrations/shared-pool.js';
 import type { Operations } from './operations.js';
-export interface EnlistOptions {
-    /** PostgreSQL: the connection's role, if it differs from the agent's. The agent checks
-     * that it can finish that role's prepared transactions. */
-    role?: string;
-    /** Default: the level of the framework or the session. */
-    isolation?: Isolation;
-    /** Enforced by the database. Default: the mode of the session. */
-    readOnly?: boolean;
-}
+import type { State } from './state.js';
 export declare function checkEnlistOptions(call: string, options: EnlistOptions): void;
 export declare class Enlistments {
     #private;
-    readonly fate: Fate;
+    readonly fate: State;
     readonly links: Links;
     readonly own: OwnBranches;
     readonly operations: Operations;
@@ -28,14 +18,14 @@ export declare class Enlistments {
     readonly guards: Guard[];
     /** By connection: receives the calls that the transaction's function makes directly on it. */
     readonly recipients: Map<object, Recipient>;
-    readonly pools: Map<SharedPool, Promise<OwnBranch>>;
+    readonly pools: Map<Pool, Promise<OwnBranch>>;
     /** The application has entered the transaction's scope, or has asked for its connections. */
     reached: boolean;
     /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
     servesRequest: boolean;
     /** The transaction's function has called commit itself and is still running: its connections work as usual. */
     suspended: boolean;
-    constructor(fate: Fate, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean);
+    constructor(fate: State, links: Links, own: OwnBranches, operations: Operations, usesAgent: (resource: string) => boolean);
     has(resource: string): boolean;
     /** What `tx.connections` returns. */
     get connections(): Record<string, object>;
@@ -45,6 +35,6 @@ export declare class Enlistments {
     /** Offers a branch to the application. */
     add(branch: OwnBranch): void;
     /** Enlists an attached pool at its first use. */
-    branchOf(pool: SharedPool): Promise<OwnBranch>;
+    branchOf(pool: Pool): Promise<OwnBranch>;
     enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch>;
 }

@@ -4,14 +4,12 @@ exports.Enlistments = void 0;
 exports.checkEnlistOptions = checkEnlistOptions;
 // The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
 const node_crypto_1 = require("node:crypto");
-const agent_branch_js_1 = require("../branch/agent-branch.js");
 const connections_js_1 = require("../branch/connections.js");
 const own_branch_js_1 = require("../branch/own-branch.js");
 const borrower_js_1 = require("../drivers/borrower.js");
 const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const drivers_js_1 = require("../drivers/drivers.js");
 const messages_js_1 = require("../generated/messages.js");
-const sources_js_1 = require("../integrations/sources.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const scope_js_1 = require("../values/scope.js");
@@ -21,7 +19,7 @@ const begin_again_js_1 = require("./begin-again.js");
 const OPTIONS = { role: 'string', isolation: 'string', readOnly: 'boolean' };
 function checkEnlistOptions(call, options) {
     (0, options_js_1.checkOptions)(call, options, OPTIONS);
-    (0, agent_branch_js_1.checkIsolation)(options.isolation);
+    (0, options_js_1.checkIsolation)(options.isolation);
 }
 const warned = new WeakSet();
 class Enlistments {
@@ -56,7 +54,7 @@ class Enlistments {
         this.reached = true;
         const connections = Object.fromEntries(this.#lent);
         for (const [resource, lent] of this.#lent) {
-            if (!(0, connections_js_1.isFramework)(lent) || (0, scope_js_1.findScope)((one) => one === this))
+            if (!(0, connections_js_1.isFramework)(lent, this.links.poolOf(lent)) || (0, scope_js_1.findScope)((one) => one === this))
                 continue;
             Object.defineProperty(connections, resource, { get: () => { throw (0, connections_js_1.needsScope)(resource); } });
         }
@@ -91,14 +89,15 @@ class Enlistments {
             return enlisted;
         const { fate } = this;
         const attached = pool.attachments.get(this.links);
-        const outer = fate.origin === 'begun' && (0, scope_js_1.findScope)((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
+        const outer = fate.origin === 'begun' &&
+            (0, scope_js_1.findScope)((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
         if (attached && !outer)
             return this.#start(attached.resource, pool, pool, attached.options);
         return this.operations.run('a checkout', () => Promise.reject(outer ? (0, scope_js_1.nestedTransaction)(outer) :
             (0, errors_js_1.invalid)('this pool is attached to another Client: share one Client, or wrap the call in outside()')));
     }
     enlist(resource, source, options) {
-        const pool = (0, sources_js_1.poolOf)(source);
+        const pool = this.links.poolOf(source);
         const connection = pool ? undefined : (0, drivers_js_1.driverOf)(Object(source))?.connection;
         // If enlisting fails, the function's statements must not be auto-committed.
         if (connection && !this.recipients.has(connection))
@@ -115,12 +114,12 @@ class Enlistments {
         });
     }
     #start(resource, source, pool, options) {
-        const branch = this.operations.run(`enlisting ${resource}`, () => this.#enlist(resource, source, options));
+        const branch = this.operations.run(`enlisting ${resource}`, () => this.#enlist(resource, source, pool, options));
         if (pool && !this.pools.has(pool))
             this.pools.set(pool, branch);
         return branch;
     }
-    async #enlist(resource, source, options) {
+    async #enlist(resource, source, pool, options) {
         const { fate } = this;
         fate.checkTakesWork();
         if (this.has(resource) || this.usesAgent(resource)) {
@@ -128,7 +127,7 @@ class Enlistments {
                 'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
         }
         this.#resources.add(resource);
-        const held = await connections_js_1.Held.take(resource, source, fate.deadline.left, fate.signal).catch((error) => {
+        const held = await connections_js_1.Held.take(resource, source, pool, fate.deadline.left, fate.signal).catch((error) => {
             const lost = (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.driverErrorPasses);
             if (lost)
                 fate.doom('BRANCH_VOTED_NO', (0, driver_errors_js_1.driverFailure)('connecting', lost, { gtrid: fate.gtrid, resource }));

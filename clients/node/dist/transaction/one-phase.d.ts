@@ -1,17 +1,17 @@
-import type { Fate } from '../branch/fate.js';
 import type { Links } from '../branch/links.js';
 import type { OwnBranches } from '../branch/own-branches.js';
 import { type Outcome } from '../values/outcome.js';
 import type { EndingCalls } from './ending-calls.js';
+import type { State } from './state.js';
 export declare class OnePhaseCommit {
     #private;
-    readonly fate: Fate;
+    readonly fate: State;
     readonly links: Links;
     readonly own: OwnBranches;
     readonly calls: EndingCalls;
     /** The database can no longer tell whether the local COMMIT took effect. */
     unprovable: boolean;
-    constructor(fate: Fate, links: Links, own: OwnBranches, calls: EndingCalls);
+    constructor(fate: State, links: Links, own: OwnBranches, calls: EndingCalls);
     /** Undefined: nothing was committed. Continue with two phases, or roll back if the transaction is doomed. */
     attempt(): Promise<Outcome | undefined>;
     /** Asks for the result of a local COMMIT that may have been sent. */

@@ -1,14 +1,12 @@
 import { type BranchOptions } from '../branch/agent-branch.js';
-import type { Connectable, Lent } from '../branch/connections.js';
+import type { Connectable, Connections, Lent } from '../branch/connections.js';
+import type { EnlistOptions } from '../branch/pool.js';
 import { TRANSACTION_HEADER } from '../values/context.js';
 import type { Outcome } from '../values/outcome.js';
 import type { Parameter } from '../values/parameters.js';
 import { type AnyRow, type Result, type RowStream } from '../values/rows.js';
 import { type CommitOptions } from './ending.js';
-import { type EnlistOptions } from './enlistments.js';
 import { type LockOptions } from './locks.js';
-export type Connections = Readonly<Record<string, Connectable>>;
-export type NoConnections = Readonly<Record<string, never>>;
 export interface ExecuteOptions {
     /** A failure undoes only this statement. Use it for expected errors, such as a duplicate key. */
     keepOnError?: boolean;
@@ -71,3 +69,5 @@ export declare class Transaction<Own extends Connections = Connections> {
      * branch is closed. Never rejects. */
     close(): Promise<void>;
 }
+/** The transaction or join whose function is running, if any. */
+export declare const currentTransaction: () => Transaction | undefined;

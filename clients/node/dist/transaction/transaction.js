@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.Transaction = void 0;
+exports.currentTransaction = exports.Transaction = void 0;
 // A global transaction, from Begin to its outcome.
 const node_crypto_1 = require("node:crypto");
 const promises_1 = require("node:timers/promises");
@@ -251,3 +251,6 @@ class Transaction {
     }
 }
 exports.Transaction = Transaction;
+/** The transaction or join whose function is running, if any. */
+const currentTransaction = () => (0, scope_js_1.currentScope)()?.tx;
+exports.currentTransaction = currentTransaction;

@@ -1,6 +1,6 @@
-import type { Fate } from '../branch/fate.js';
 import { type Coordinators } from './coordinators.js';
 import { type Failure } from './failure.js';
+import type { Caller } from './work-failure.js';
 export declare const LOOKUP_INTERVAL_MS = 250;
 export interface Candidates {
     readonly addresses: readonly string[];
@@ -16,6 +16,6 @@ export declare class AgentDirectory {
     expire(): void;
     close(): void;
     /** Asks the transaction's leader, unless a lookup has ended after `since`. Rejects with Interrupted alone. */
-    update(since: number, { gtrid, deadline, signal }: Fate): Promise<void>;
+    update(since: number, { gtrid, deadline, signal }: Caller): Promise<void>;
     find(resource: string): Candidates;
 }

@@ -1,11 +1,10 @@
-import type { Fate } from '../branch/fate.js';
 import type { Draft, Method } from '../wire/codec.js';
 import { Refusal } from './agent-choice.js';
 import { type AgentDirectory } from './agent-directory.js';
 import { Channel } from './channel.js';
 import { type Failure } from './failure.js';
 import type { TlsOptions } from './tls.js';
-import { type WorkFailure } from './work-failure.js';
+import { type Caller, type WorkFailure } from './work-failure.js';
 export declare const DEADLINE_SLACK_MS = 2000;
 interface Refused {
     readonly refusal: Refusal;
@@ -27,7 +26,7 @@ export declare class Agent {
     constructor(channel: Channel, retryForMs: number, avoid: () => void);
     /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
      * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
-    work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate, hasOthers?: boolean): Promise<Worked<Reply>>;
+    work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, caller: Caller, hasOthers?: boolean): Promise<Worked<Reply>>;
 }
 /** gRPC would only say so after the sending, and then nobody could tell what was done. */
 export declare const sizeProblem: (bytes: Uint8Array) => string | undefined;
@@ -40,7 +39,7 @@ export declare class Agents {
     readonly directory: AgentDirectory;
     constructor(addresses: AgentAddresses | undefined, tls: TlsOptions | undefined, retryForMs: number, directory: AgentDirectory);
     /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
-    first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate): Promise<Worked<Reply> & {
+    first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, caller: Caller): Promise<Worked<Reply> & {
         readonly agent?: Agent;
     }>;
     close(): void;

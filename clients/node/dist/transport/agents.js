@@ -31,9 +31,9 @@ class Agent {
     }
     /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
      * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
-    async work(method, request, resource, fate, hasOthers = false) {
+    async work(method, request, resource, caller, hasOthers = false) {
         const bytes = (0, channel_js_1.encode)(method, request);
-        const place = { gtrid: fate.gtrid, resource };
+        const place = { gtrid: caller.gtrid, resource };
         const tooLarge = (0, exports.sizeProblem)(bytes);
         if (tooLarge)
             return { failed: { error: new errors_js_1.AssentError('LIMIT', `${resource}: ${tooLarge}`, place) } };
@@ -43,9 +43,9 @@ class Agent {
         for (;;) {
             let failure;
             try {
-                await this.#connect(fate);
-                const timeoutMs = fate.deadline.left + exports.DEADLINE_SLACK_MS;
-                return { reply: await this.channel.call(method, bytes, { timeoutMs, signal: fate.signal }) };
+                await this.#connect(caller);
+                const timeoutMs = caller.deadline.left + exports.DEADLINE_SLACK_MS;
+                return { reply: await this.channel.call(method, bytes, { timeoutMs, signal: caller.signal }) };
             }
             catch (error) {
                 if (!(0, coordinators_js_1.isServiceError)(error))
@@ -59,12 +59,12 @@ class Agent {
             unclear ||= !failure.clear || (hasOthers && (0, failure_js_1.isPassing)(failure));
             if (unclear || failure.code === grpc_js_1.status.ABORTED)
                 this.avoid();
-            giveUp ??= new time_js_1.Deadline(Math.min(this.retryForMs, fate.deadline.left + exports.DEADLINE_SLACK_MS));
+            giveUp ??= new time_js_1.Deadline(Math.min(this.retryForMs, caller.deadline.left + exports.DEADLINE_SLACK_MS));
             const pause = backoff.next(failure.retryDelayMs);
             if (!(0, failure_js_1.isPassing)(failure) || pause >= giveUp.left) {
                 return { failed: (0, work_failure_js_1.readFailure)(failure, unclear, this.retryForMs, place) };
             }
-            await (0, time_js_1.sleep)(pause, fate.signal);
+            await (0, time_js_1.sleep)(pause, caller.signal);
         }
     }
     /** grpc-js has no connect timeout: a call to a silent host would wait until its deadline. */
@@ -105,19 +105,19 @@ class Agents {
         this.#choice = new agent_choice_js_1.AgentChoice(new Map(byResource.map(([name, given]) => [name, resourceAgents(name, given)])), isList(addresses) ? (0, addresses_js_1.addressList)('agents', addresses) : []);
     }
     /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
-    async first(method, request, resource, fate) {
+    async first(method, request, resource, caller) {
         const configured = this.#choice.isConfigured(resource);
         const refused = new Map();
         const started = performance.now();
         let since = -Infinity;
         let giveUp;
         for (const backoff = new time_js_1.Backoff();;) {
-            const { addresses, missing } = configured ? { addresses: this.#choice.candidates(resource) } : await this.#learn(resource, since, fate);
+            const { addresses, missing } = configured ? { addresses: this.#choice.candidates(resource) } : await this.#learn(resource, since, caller);
             for (const address of addresses) {
                 if (refused.has(address))
                     continue;
                 const agent = this.#at(address);
-                const worked = await agent.work(method, request, resource, fate, !configured || addresses.length > 1);
+                const worked = await agent.work(method, request, resource, caller, !configured || addresses.length > 1);
                 if (!worked.failed)
                     this.#choice.prefer(resource, address);
                 if (!worked.failed || !worked.refused)
@@ -132,13 +132,13 @@ class Agents {
             if (missing)
                 ranked.push({ refusal: (0, agent_choice_js_1.refusalOf)(missing) ?? agent_choice_js_1.Refusal.UnknownResource, failure: missing });
             const { refusal, failure } = ranked.sort((a, b) => b.refusal - a.refusal)[0];
-            giveUp ??= new time_js_1.Deadline(Math.min(this.retryForMs, fate.deadline.left + exports.DEADLINE_SLACK_MS));
+            giveUp ??= new time_js_1.Deadline(Math.min(this.retryForMs, caller.deadline.left + exports.DEADLINE_SLACK_MS));
             const pause = backoff.next(failure.retryDelayMs);
             if (!(0, agent_choice_js_1.isTransient)(refusal) || pause >= giveUp.left) {
                 const message = ranked.map((one) => one.failure.message).join('; ');
-                return { failed: (0, work_failure_js_1.readFailure)({ ...failure, message }, false, 0, { gtrid: fate.gtrid, resource }) };
+                return { failed: (0, work_failure_js_1.readFailure)({ ...failure, message }, false, 0, { gtrid: caller.gtrid, resource }) };
             }
-            await (0, time_js_1.sleep)(pause, fate.signal);
+            await (0, time_js_1.sleep)(pause, caller.signal);
             since = performance.now() - agent_directory_js_1.LOOKUP_INTERVAL_MS;
             for (const [address, one] of refused)
                 if (one.refusal !== agent_choice_js_1.Refusal.UnknownResource)
@@ -150,8 +150,8 @@ class Agents {
         for (const { channel } of this.#byAddress.values())
             channel.close();
     }
-    async #learn(resource, since, fate) {
-        await this.directory.update(since, fate);
+    async #learn(resource, since, caller) {
+        await this.directory.update(since, caller);
         const { addresses, missing } = this.directory.find(resource);
         return { addresses: this.#choice.learn(resource, addresses), missing };
     }

@@ -9,8 +9,8 @@ const node_net_1 = require("node:net");
 const node_tls_1 = require("node:tls");
 const grpc_js_1 = require("@grpc/grpc-js");
 const errors_js_1 = require("../values/errors.js");
+const library_internals_js_1 = require("../values/library-internals.js");
 const options_js_1 = require("../values/options.js");
-const patch_js_1 = require("../values/patch.js");
 const bytesOf = (pem) => pem === undefined ? pem : Buffer.from(pem);
 /** The host of `host:port`, without the brackets of an IPv6 address. */
 const hostOf = (endpoint) => endpoint.replace(/^\[|\]?:\d+$/g, '');
@@ -35,15 +35,12 @@ function socketOptions(endpoint, tls) {
         checkServerIdentity: (_, certificate) => (0, node_tls_1.checkServerIdentity)(name, certificate),
     };
 }
-// gRPC has no option to omit SNI, and a made-up name makes the server log an error. If these internals differ, only
+// gRPC has no option to omit SNI, and a made-up name makes the server log an error. If this has no effect, only
 // Node's warning DEP0123 remains.
 function omitAddressFromSni(secure) {
-    (0, patch_js_1.patch)(secure, '_createSecureConnector', (original, args) => {
-        const connector = original(...args);
-        const { connectionOptions: options } = connector;
-        if (options?.servername && (0, node_net_1.isIP)(options.servername))
+    (0, library_internals_js_1.editTlsOptions)(secure, (options) => {
+        if (options.servername && (0, node_net_1.isIP)(options.servername))
             options.servername = '';
-        return connector;
     });
 }
 /** For a gRPC channel. A Unix socket uses no TLS. */

@@ -1,10 +1,17 @@
 import type { AbortCause, BranchRefusal, StatementError as StatementErrorMessage } from '../generated/messages.js';
 import { AssentError } from '../values/errors.js';
+import type { Deadline } from '../values/time.js';
 import { type Failure } from './failure.js';
 export interface WorkFailure {
     readonly error: AssentError;
     /** Set: the transaction can only roll back, and a commit will name this. */
     readonly dooms?: AbortCause;
+}
+/** The transaction for which an agent is called. */
+export interface Caller {
+    readonly gtrid: string;
+    readonly deadline: Deadline;
+    readonly signal: AbortSignal;
 }
 /** Where it happened, for the error. */
 export interface Place {

@@ -17,7 +17,7 @@ export type ErrorCode =
  | 'KEY_MISMATCH'
 /** A join with this key has finished, but its result was not stored. */
  | 'ALREADY_JOINED'
-/** The coordinator is too old for this call. */
+/** The coordinator is too old for this call, or the version of a library is not supported. */
  | 'UNSUPPORTED'
 /** Another owner holds the named lock. */
  | 'LOCK_HELD'
@@ -95,3 +95,4 @@ export declare class AtomicityViolatedError extends AssentError {
 }
 export declare const isAccessDenied: (error: unknown) => boolean;
 export declare const invalid: (message: string) => AssentError;
+export declare const messageOf: (error: unknown) => string;

@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.invalid = exports.isAccessDenied = exports.AtomicityViolatedError = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
+exports.messageOf = exports.invalid = exports.isAccessDenied = exports.AtomicityViolatedError = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
 /** The base of all errors of this package. */
 class AssentError extends Error {
     name = 'AssentError';
@@ -68,3 +68,5 @@ const isAccessDenied = (error) => error instanceof AssentError && error.code ===
 exports.isAccessDenied = isAccessDenied;
 const invalid = (message) => new AssentError('INVALID_ARGUMENT', message);
 exports.invalid = invalid;
+const messageOf = (error) => error instanceof Error ? error.message : String(error);
+exports.messageOf = messageOf;

@@ -3,6 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.checkOptions = checkOptions;
 exports.checkNoMore = checkNoMore;
 exports.checkMs = checkMs;
+exports.checkIsolation = checkIsolation;
 // Refuses unknown options: a misspelled idempotency key that is ignored would let the work run twice.
 const node_util_1 = require("node:util");
 const errors_js_1 = require("./errors.js");
@@ -31,5 +32,11 @@ function checkNoMore(usage, extra) {
 function checkMs(name, value, max) {
     if (!(Number.isInteger(value) && value >= 0 && value <= max)) {
         throw (0, errors_js_1.invalid)(`${name} is ${value}: pass whole milliseconds, at most ${max}`);
+    }
+}
+const ISOLATIONS = ['READ_COMMITTED', 'REPEATABLE_READ', 'SERIALIZABLE'];
+function checkIsolation(isolation) {
+    if (isolation && !ISOLATIONS.includes(isolation)) {
+        throw (0, errors_js_1.invalid)(`isolation is ${JSON.stringify(isolation)}: pass one of ${ISOLATIONS.join(', ')}`);
     }
 }

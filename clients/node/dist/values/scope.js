@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.currentTransaction = exports.outside = exports.unscoped = exports.nestedTransaction = exports.inScope = void 0;
+exports.currentScope = exports.outside = exports.unscoped = exports.nestedTransaction = exports.inScope = void 0;
 exports.inLocalCall = inLocalCall;
 exports.findScope = findScope;
 // Tracks the transaction that the running code belongs to, across promises, timers and callbacks.
@@ -29,6 +29,5 @@ exports.unscoped = unscoped;
 /** Runs `work` outside the current transaction: its statements use other connections and commit independently. */
 const outside = (work) => (0, exports.unscoped)(async () => await work());
 exports.outside = outside;
-/** The transaction or join whose function is running, if any. */
-const currentTransaction = () => storage.getStore()?.tx;
-exports.currentTransaction = currentTransaction;
+const currentScope = () => storage.getStore();
+exports.currentScope = currentScope;

@@ -1,18 +1,18 @@
 // A whole transaction in one call to the coordinator.
 import {status} from '@grpc/grpc-js';
-import {checkIsolation, type Isolation} from '../branch/agent-branch.js';
-import {messageOf, toldAbort} from '../branch/fate.js';
+import {toldAbort} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
 import {Batch, Commit, type BatchReply, type BatchRequest, type BatchStatement as StatementMessage}
   from '../generated/messages.js';
 import {beginError} from '../transaction/begin-calls.js';
-import {checkBegin, type BeginOptions} from '../transaction/begin.js';
+import type {BeginOptions} from '../transaction/begin-options.js';
+import {checkBegin} from '../transaction/begin.js';
 import type {BatchStatement} from '../transaction/transaction.js';
 import {ANY_GROUP} from '../transport/coordinators.js';
 import {mayAskAgain, mayBeginAgain, type Failure} from '../transport/failure.js';
 import {readRefusal} from '../transport/work-failure.js';
-import {AbortedError, AssentError, invalid, UnknownOutcomeError} from '../values/errors.js';
-import {checkOptions, type OptionTypes} from '../values/options.js';
+import {AbortedError, AssentError, invalid, messageOf, UnknownOutcomeError} from '../values/errors.js';
+import {checkIsolation, checkOptions, type Isolation, type OptionTypes} from '../values/options.js';
 import {isSettled, readReply, unknownBecause, type Abort, type Outcome} from '../values/outcome.js';
 import {needKind, toValues} from '../values/parameters.js';
 import {toProtocol} from '../values/protocols.js';

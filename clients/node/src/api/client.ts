@@ -1,25 +1,15 @@
 // The client: one for each process, shared by all transactions.
-import {closedConnections, isFramework, needsScope} from '../branch/connections.js';
-import {Kinds, type Links} from '../branch/links.js';
+import {closedConnections, isFramework, needsScope, type Connections, type NoConnections}
+  from '../branch/connections.js';
+import type {Links} from '../branch/links.js';
 import {causesOf, driverErrorPasses} from '../drivers/driver-errors.js';
-import {Get, ReportFinished} from '../generated/messages.js';
-import {middleware, type Middleware, type MiddlewareOptions} from '../integrations/middleware.js';
-import {isPoolCluster, poolOf} from '../integrations/sources.js';
-import {discard} from '../transaction/begin-calls.js';
-import {begin, BEGIN_OPTIONS, type BeginOptions} from '../transaction/begin.js';
+import {Get} from '../generated/messages.js';
+import {BEGIN_OPTIONS, type BeginOptions} from '../transaction/begin-options.js';
+import {begin} from '../transaction/begin.js';
 import {checkAcknowledge, type CommitOptions} from '../transaction/ending.js';
-import {checkEnlistOptions, type EnlistOptions} from '../transaction/enlistments.js';
 import {NamedLock, type LockOptions} from '../transaction/locks.js';
-import type {Connections, NoConnections, Transaction} from '../transaction/transaction.js';
-import {addressList, defaultAgent} from '../transport/addresses.js';
-import {AgentDirectory} from '../transport/agent-directory.js';
-import {Agents, type AgentAddresses} from '../transport/agents.js';
-import {Attendance} from '../transport/attendance.js';
-import {BegunAhead} from '../transport/begun-ahead.js';
-import {Coordinators} from '../transport/coordinators.js';
-import {REPORT_FOR_MS, Reports} from '../transport/reports.js';
-import {checkTls, type TlsOptions} from '../transport/tls.js';
-import type {DateForm} from '../values/dates.js';
+import {repeat, retryDeadline, type Run} from '../transaction/retries.js';
+import type {Transaction} from '../transaction/transaction.js';
 import {AbortedError, AssentError, AtomicityViolatedError, invalid} from '../values/errors.js';
 import {checkNoMore, checkOptions, type OptionTypes} from '../values/options.js';
 import {readTransaction, UNKNOWN, unknownBecause, wordOf, type Outcome} from '../values/outcome.js';
@@ -28,28 +18,7 @@ import {Deadline, finishesWithin, Interrupted} from '../values/time.js';
 import {ask, type AskOptions, type AskResult} from './ask.js';
 import {BatchCall, type BatchOptions, type ResourceStatement} from './batch.js';
 import {join, type JoinOptions} from './join.js';
-import {repeat, retryDeadline, type Run} from './retries.js';
 import {snapshot, type Snapshot, type SnapshotOptions} from './snapshot.js';
-
-export interface ClientOptions {
-  /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
-  coordinators?: string | readonly string[];
-  /** The agents, `host:port` or `unix:/path`: a list, or an address or array for each resource. The client uses
-   * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
-  agents?: AgentAddresses;
-  /** Default: plaintext. */
-  tls?: TlsOptions;
-  /** How dates and times are returned. Default: `local`, as Date objects. */
-  dates?: DateForm;
-  /** How long Begin is retried while no coordinator responds. Default: 10 s. */
-  beginForMs?: number;
-  /** How long Commit is retried until the outcome is known. Default: 30 s. */
-  commitForMs?: number;
-  /** How long a statement is retried after a lost reply; it never runs twice. Default: 5 s. */
-  executeForMs?: number;
-  /** The default of the transactions' option `onePhase`. */
-  onePhase?: boolean;
-}
 
 export interface TransactionOptions<Own extends Connections = Connections> extends BeginOptions<Own>, CommitOptions {
   /** The maximum number of attempts. A transient error, such as a deadlock, starts a new transaction. Default: 1. */
@@ -67,14 +36,8 @@ export interface OutcomeOptions {
   signal?: AbortSignal;
 }
 
-// The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
-const TRY_TIMEOUT_MS = 20_000;
 const CLOSE_WAIT_MS = 2000;
 
-const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
-  coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
-  executeForMs: 'any', onePhase: 'boolean',
-};
 const TRANSACTION_OPTIONS: OptionTypes<TransactionOptions> = {...BEGIN_OPTIONS, attempts: 'any', acknowledge: 'string'};
 const RUN_OPTIONS: OptionTypes<RunOptions> = {...BEGIN_OPTIONS, retryForMs: 'any', acknowledge: 'string'};
 
@@ -91,42 +54,11 @@ function splitArguments<Options extends BeginOptions<Own>, Own extends Connectio
   throw invalid(`${method}: pass a function that does the work: async (tx) => { ... }`);
 }
 
-export class Client {
+export abstract class CoreClient {
   readonly #links: Links;
 
-  constructor(options: ClientOptions = {}) {
-    checkOptions('Client', options, CLIENT_OPTIONS);
-    const {coordinators: nodes, agents, tls, dates = 'local'} = options;
-    if (!['local', 'utc', 'text'].includes(dates)) {
-      throw invalid(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
-    }
-    const ms = (name: 'beginForMs' | 'commitForMs' | 'executeForMs', byDefault: number): number => {
-      const value = options[name] ?? byDefault;
-      if (value >= 0 && Number.isFinite(value)) return value;
-      throw invalid(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
-    };
-    checkTls(tls);
-    const coordinators = new Coordinators(addressList('coordinators', nodes), tls, TRY_TIMEOUT_MS);
-    const reports = new Reports(coordinators);
-    const ahead = new BegunAhead(coordinators, (unused) => discard(coordinators, unused));
-    this.#links = {
-      coordinators,
-      agents: new Agents(agents, tls, ms('executeForMs', 5000), new AgentDirectory(coordinators, defaultAgent(agents))),
-      kinds: new Kinds(coordinators),
-      reports,
-      ahead,
-      attendance: new Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) =>
-        coordinators.call(ReportFinished, {leaving}, {giveUp: new Deadline(REPORT_FOR_MS), group}))),
-      () => Promise.all([reports.flush(), ahead.discardAll()])),
-      locks: new Set(),
-      commits: new Set(),
-      attached: new Set(),
-      dates,
-      onePhase: options.onePhase,
-      beginForMs: ms('beginForMs', 10_000),
-      commitForMs: ms('commitForMs', 30_000),
-    };
-  }
+  /** @internal */
+  protected constructor(links: Links) { this.#links = links; }
 
   /** Runs `work` in a transaction, commits, and returns its result. If `work` throws, the transaction is rolled back
    * and the error is rethrown. Throws AbortedError after an abort, and UnknownOutcomeError if no outcome arrived.
@@ -213,7 +145,7 @@ export class Client {
     checkNoMore('client.begin(options), or client.transaction(options, work)', extra);
     checkOptions('begin', options, BEGIN_OPTIONS);
     for (const [resource, source] of Object.entries<object>(options.connections ?? {})) {
-      if (isFramework(source)) throw needsScope(resource);
+      if (isFramework(source, this.#links.poolOf(source))) throw needsScope(resource);
     }
     return begin(this.#links, options);
   }
@@ -233,28 +165,6 @@ export class Client {
     checkNoMore('client.join(context, work, options)', extra);
     return join(this.#links, context, work, options);
   }
-
-  /** Makes a pool of pg or mysql2, or an instance of Knex, Drizzle, TypeORM or Sequelize, take part in every
-   * transaction and join of this client that uses it. For Kysely, pass the dialect's pool. Returns `source`. */
-  attach<Source extends object>(resource: string, source: Source, options: EnlistOptions = {}): Source {
-    checkEnlistOptions('attach', options);
-    if (isPoolCluster(source)) {
-      throw invalid('attach: a pool cluster spans several databases; attach and use one result of cluster.of(name)');
-    }
-    const pool = poolOf(source);
-    if (!pool || typeof resource !== 'string') {
-      throw invalid('attach: pass a resource name, and a pool of pg or mysql2 or an instance of Knex, Drizzle (on a ' +
-        'pool), TypeORM or Sequelize; a single connection belongs in the option connections');
-    }
-    const attached = pool.attachments.get(this.#links)?.resource ?? resource;
-    if (attached !== resource) throw invalid(`this pool is attached as ${attached}: use another one for ${resource}`);
-    pool.attachments.set(this.#links, {resource, options});
-    this.#links.attached.add(resource);
-    return source;
-  }
-
-  /** Express-style middleware: a request with the header `assent-transaction` is handled as a join. */
-  middleware(options: MiddlewareOptions = {}): Middleware { return middleware(this.#links, options); }
 
   /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
   async lock(name: string, options: LockOptions = {}, ...extra: never[]): Promise<NamedLock> {

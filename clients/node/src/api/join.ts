@@ -1,13 +1,13 @@
 // Runs a function as a join: work in a caller's transaction that counts whole or not at all.
 import {basename} from 'node:path';
 import {deserialize, serialize} from 'node:v8';
-import {checkConnections} from '../branch/connections.js';
-import {Fate} from '../branch/fate.js';
+import {checkConnections, type Connections} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
 import {OwnBranches} from '../branch/own-branches.js';
 import type {StartJoinReply} from '../generated/messages.js';
 import {JoinCalls, type JoinResult} from '../transaction/join-calls.js';
-import {Transaction, type Connections} from '../transaction/transaction.js';
+import {State} from '../transaction/state.js';
+import {Transaction} from '../transaction/transaction.js';
 import {readContext} from '../values/context.js';
 import {AssentError, invalid} from '../values/errors.js';
 import {checkOptions, type OptionTypes} from '../values/options.js';
@@ -55,7 +55,7 @@ export async function join<T, Own extends Connections>(links: Links, context: un
   checkConnections(connections);
   if (key === '') throw invalid('the idempotency key is empty: pass a key that identifies the request, or none');
   const {gtrid, remainingMs, token} = readContext(context);
-  const fate = new Fate(gtrid, token, new Deadline(remainingMs), 'joined', signal);
+  const fate = new State(gtrid, token, new Deadline(remainingMs), 'joined', signal);
   const calls = new JoinCalls(fate, links);
   const started = await calls.start({key: key ?? '', fingerprint, label}).catch((error: unknown) => {
     fate.forgetSignal();

@@ -1,11 +1,12 @@
 // A read-only transaction that sees the same global transactions in all its databases.
 import {inspect} from 'node:util';
-import {Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
 import {OwnBranches} from '../branch/own-branches.js';
 import {obtain} from '../transaction/begin-calls.js';
+import {checkBeginValues, type BeginOptions} from '../transaction/begin-options.js';
 import {BeginPlan} from '../transaction/begin-plan.js';
-import {checkBeginValues, NO_ISOLATION, type BeginOptions} from '../transaction/begin.js';
+import {NO_ISOLATION} from '../transaction/begin.js';
+import {State} from '../transaction/state.js';
 import {Transaction} from '../transaction/transaction.js';
 import {invalid} from '../values/errors.js';
 import {checkOptions, type OptionTypes} from '../values/options.js';
@@ -37,7 +38,7 @@ export async function snapshot<T>(links: Links, resources: readonly string[],
   const obtained = await obtain(new BeginPlan(links, options, new Map(), resources), links.beginForMs, signal)
     .catch((error: unknown) => { throw error instanceof Interrupted ? error.reason : error; });
   const {gtrid, token, isolation} = obtained.begun.reply;
-  const fate = new Fate(gtrid, token, new Deadline(obtained.remainingMs), 'begun', signal);
+  const fate = new State(gtrid, token, new Deadline(obtained.remainingMs), 'begun', signal);
   fate.adopt(obtained);
   const tx = new Transaction(fate, {...links, commitForMs: Math.min(links.commitForMs, END_FOR_MS)}, new OwnBranches());
   tx.enlistments.reached = true;

@@ -8,15 +8,12 @@ import {isServiceError} from '../transport/coordinators.js';
 import {toFailure} from '../transport/failure.js';
 import {readFailure, readRefusal, type WorkFailure} from '../transport/work-failure.js';
 import {AssentError, invalid} from '../values/errors.js';
-import {checkOptions, type OptionTypes} from '../values/options.js';
+import {checkIsolation, checkOptions, type Isolation, type OptionTypes} from '../values/options.js';
 import {needKind, toValues} from '../values/parameters.js';
 import {Interrupted} from '../values/time.js';
 import type {Draft, Method} from '../wire/codec.js';
 import type {Fate} from './fate.js';
 import type {Links} from './links.js';
-
-const ISOLATIONS = ['READ_COMMITTED', 'REPEATABLE_READ', 'SERIALIZABLE'] as const;
-export type Isolation = (typeof ISOLATIONS)[number];
 
 /** Options of the transaction's branch in one database. */
 export interface BranchOptions {
@@ -37,12 +34,6 @@ export interface Work {
 }
 
 const OPTIONS: OptionTypes<BranchOptions> = {isolation: 'string', readOnly: 'boolean', lockTimeoutMs: 'any'};
-
-export function checkIsolation(isolation: Isolation | undefined): void {
-  if (isolation && !ISOLATIONS.includes(isolation)) {
-    throw invalid(`isolation is ${JSON.stringify(isolation)}: pass one of ${ISOLATIONS.join(', ')}`);
-  }
-}
 
 function check(options: BranchOptions): void {
   checkOptions('open', options, OPTIONS);
@@ -170,7 +161,7 @@ export class AgentBranch {
   }
 
   async #open(statements: Draft<Statement>[], prepare: boolean): Promise<Answered> {
-    const {isolation, readOnly = this.fate.obtained?.plan.isolation === 'SNAPSHOT', lockTimeoutMs} = this.options;
+    const {isolation, readOnly = this.fate.isSnapshot, lockTimeoutMs} = this.options;
     const reply = await this.#call(Open, {
       gtrid: this.fate.gtrid, resource: this.resource, openId: this.nextOpenId(), token: this.fate.token,
       isolation, readOnly, lockTimeoutMs, statements, prepare,

@@ -6,15 +6,15 @@ import type {Driver} from '../drivers/driver.js';
 import {driverOf, unwrap} from '../drivers/drivers.js';
 import {borrowerOf, makeHandle} from '../drivers/handle.js';
 import {Session} from '../drivers/session.js';
-import type {Lease, SharedPool} from '../integrations/shared-pool.js';
-import {poolOf, takesCallbacks} from '../integrations/sources.js';
 import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import {AssentError, invalid} from '../values/errors.js';
+import {takesCallbacks} from '../values/library-internals.js';
 import {can, ignore} from '../values/patch.js';
 import {outside} from '../values/scope.js';
 import {finishesWithin} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 import type {Guard} from './guards/guard.js';
+import type {Lease, Pool} from './pool.js';
 
 /** A connection of a driver other than pg and mysql2. */
 export interface OwnConnection {
@@ -29,6 +29,8 @@ export interface OwnConnection {
 /** A connection or a pool of pg or mysql2, an instance of Knex, Drizzle, TypeORM or Sequelize, or an
  * OwnConnection. */
 export type Connectable = object;
+export type Connections = Readonly<Record<string, Connectable>>;
+export type NoConnections = Readonly<Record<string, never>>;
 
 /** A pool's connection type. Connections and framework instances keep their own type. */
 export type Lent<Source> =
@@ -46,7 +48,7 @@ export const closedConnections = new WeakSet();
 export const alreadyInTransaction = (resource: string): AssentError =>
   invalid(`the connection for ${resource} is already in a transaction: end that one first, or pass a pool`);
 
-async function leaseFrom(pool: SharedPool, resource: string, waitMs: number, signal?: AbortSignal): Promise<Lease> {
+async function leaseFrom(pool: Pool, resource: string, waitMs: number, signal?: AbortSignal): Promise<Lease> {
   const lease = outside(pool.lease);
   if (await finishesWithin(lease, waitMs, signal)) return lease;
   outside(async () => (await lease).release(false)).catch(ignore);
@@ -56,8 +58,8 @@ async function leaseFrom(pool: SharedPool, resource: string, waitMs: number, sig
 }
 
 /** A framework instance finds its transaction only through the scope of a function. */
-export const isFramework = (source: Connectable): boolean =>
-  poolOf(source) !== undefined && !('totalCount' in source) && !can(source, 'getConnection');
+export const isFramework = (source: Connectable, pool: Pool | undefined): boolean =>
+  pool !== undefined && !('totalCount' in source) && !can(source, 'getConnection');
 
 export const needsScope = (resource: string): AssentError => invalid(`the framework instance for ${resource} would ` +
   'commit independently here: use client.transaction, or client.attach and tx.run(work)');
@@ -88,7 +90,7 @@ export class Held {
   readonly #refuseEarly = refusing(() =>
     this.#usedEarly = invalid('a statement arrived while its connection was being enlisted: await the enlisting call'));
 
-  private constructor(readonly source: Connectable, readonly driver: Driver, readonly pool: SharedPool | undefined,
+  private constructor(readonly source: Connectable, readonly driver: Driver, readonly pool: Pool | undefined,
     private lease: Lease | undefined) {
     enlisted.set(driver.connection, this.#refuseEarly);
     this.#emitter?.on('error', this.#onError);
@@ -106,14 +108,18 @@ export class Held {
       driver.interceptsAll?.() === true;
   }
 
-  static async take(resource: string, source: Connectable, waitMs: number, signal?: AbortSignal): Promise<Held> {
-    const pool = poolOf(source);
+  static async take(resource: string, source: Connectable, pool: Pool | undefined, waitMs: number,
+    signal?: AbortSignal): Promise<Held> {
     const lease = pool && await leaseFrom(pool, resource, waitMs, signal);
     const connection = Object(lease?.connection ?? source) as object;
     if (borrowerOf(unwrap(connection)) || enlisted.has(unwrap(connection))) throw alreadyInTransaction(resource);
-    const driver = driverOf(connection);
+    let driver: Driver | undefined;
+    try {
+      driver = driverOf(connection);
+    } finally {
+      if (!driver) await lease?.release(false);
+    }
     if (!driver) {
-      await lease?.release(false);
       throw invalid(`the connection for ${resource} is not from pg or mysql2: ` +
         'pass one of their connections or pools, a framework instance that uses them, or {connectionId, run, close}');
     }

@@ -1,10 +1,8 @@
-// What holds for one transaction in this process: whether it takes work, and whether Commit may be sent
-// at all.
+// The state of a transaction that its branches share: whether it accepts work, and why it cannot commit.
 import {setMaxListeners} from 'node:events';
 import type {AbortCause, Ticket} from '../generated/messages.js';
-import type {Obtained} from '../transaction/begin-calls.js';
-import {AbortedError, AssentError, isAccessDenied} from '../values/errors.js';
-import {abortPasses, type Abort, type Outcome} from '../values/outcome.js';
+import {AbortedError, AssentError, isAccessDenied, messageOf} from '../values/errors.js';
+import {abortPasses, type Abort} from '../values/outcome.js';
 import type {Deadline} from '../values/time.js';
 
 /** How this process came to the transaction. */
@@ -38,27 +36,13 @@ export function toldAbort(gtrid: string, told: Abort, cause?: unknown): AbortedE
 export class Fate {
   /** Commit or Rollback was called. */
   ended = false;
-  /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
-  rollsBack = false;
-  /** Commit was sent: from then on the outcome is the coordinators' to tell. */
-  commitSent = false;
-  /** The COMMIT of a one-phase commit may have reached the database. Only evidence can then show an abort. */
-  localCommitSent = false;
-  /** Its gtrid is in use, or known to the application, and must not change any more. */
-  pinned = false;
-  /** It has an agent's branch or a named lock, or another service may have joined it. */
-  hasOtherWork = false;
-  /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
-  enforcesDeadline = false;
+  isSnapshot = false;
   /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
   escapedIn: string | undefined;
-  /** Once it is known. */
-  final: Outcome | undefined;
   readonly tickets = new Map<string, Ticket>();
   #doom: Doom | undefined;
-  // These two are private, so that console.log does not show the token.
+  // Private, so that console.log does not show it.
   #token: string;
-  #obtained: Obtained | undefined;
   readonly #stop = new AbortController();
   readonly #signal: AbortSignal | undefined;
   readonly #forward = (): void => { this.stop(this.#signal?.reason); };
@@ -75,28 +59,13 @@ export class Fate {
     else signal.addEventListener('abort', this.#forward, {once: true});
   }
 
-  /** Makes it stand for a transaction that this client has begun. */
-  adopt(obtained: Obtained): void {
-    const {reply: {gtrid, token, branches}, chain} = obtained.begun;
-    this.enforcesDeadline = chain > 0 || this.#obtained !== undefined;
-    this.#obtained = obtained;
-    this.gtrid = gtrid;
-    this.#token = token;
-    this.pinned = branches.length > 0;
-  }
-
-  /** Unset in a join. */
-  get obtained(): Obtained | undefined { return this.#obtained; }
-
-  /** This client has begun it, and it has a one-phase gtrid. */
-  get onePhase(): boolean { return this.#obtained?.begun.reply.onePhase === true; }
-
-  noteOtherWork(): void { this.pinned = this.hasOtherWork = true; }
-
-  mayCommit(): boolean { return !this.rollsBack && !this.#doom && !this.signal.aborted; }
-
   /** The secret that permits a join; empty without an access policy. */
   get token(): string { return this.#token; }
+
+  protected identify(gtrid: string, token: string): void {
+    this.gtrid = gtrid;
+    this.#token = token;
+  }
 
   /** Ends what is under way: given by the caller's signal, or when the transaction is given up. */
   get signal(): AbortSignal { return this.#stop.signal; }
@@ -150,5 +119,3 @@ export class Fate {
       });
   }
 }
-
-export const messageOf = (error: unknown): string => error instanceof Error ? error.message : String(error);

@@ -9,6 +9,7 @@ import type {Reports} from '../transport/reports.js';
 import type {DateForm} from '../values/dates.js';
 import {AssentError} from '../values/errors.js';
 import {Deadline} from '../values/time.js';
+import type {PoolOf} from './pool.js';
 
 export interface Links {
   readonly coordinators: Coordinators;
@@ -23,6 +24,7 @@ export interface Links {
   readonly commits: Set<Promise<unknown>>;
   /** The resources of `client.attach`. */
   readonly attached: Set<string>;
+  readonly poolOf: PoolOf;
   readonly dates: DateForm;
   readonly onePhase: boolean | undefined;
   readonly beginForMs: number;

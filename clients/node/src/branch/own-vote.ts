@@ -2,7 +2,7 @@
 import {causesOf} from '../drivers/driver-errors.js';
 import {firstValue, type Session} from '../drivers/session.js';
 import type {Ticket} from '../generated/messages.js';
-import {messageOf} from './fate.js';
+import {messageOf} from '../values/errors.js';
 
 export class OwnVote {
   readonly #mark: string;

@@ -3,7 +3,7 @@
 // OwnConnection need not return rows.
 import {inspect} from 'node:util';
 import {causesOf} from '../drivers/driver-errors.js';
-import {messageOf} from './fate.js';
+import {messageOf} from '../values/errors.js';
 
 const SIGNAL = 'assent: unexpected transaction state';
 

@@ -1,6 +1,17 @@
 // Decides which transaction a call on a connection belongs to.
-import type {StatementKind} from '../branch/guards/sql.js';
-import {findScope, type LocalCall} from '../values/scope.js';
+import {findScope, type LocalCall, type ScopeOwner} from '../values/scope.js';
+
+export type StatementKind =
+  | 'begin' | 'commit' | 'rollback'
+  | 'rollback-to'  // ROLLBACK TO SAVEPOINT.
+  | 'set-transaction'
+  | 'set-default'  // Sets the isolation level or access mode of the session's later transactions.
+  | 'forbidden'  // Ends the transaction, and has no savepoint equivalent.
+  | 'setting'  // Any other SET.
+  | 'read'  // Known to have no side effect.
+  | 'select'  // A query that may lock rows or call a function.
+  | 'write'
+  | 'protocol';  // A command that runs no SQL, such as a ping.
 
 /** One call of the application on a connection. Exactly one of `start`, `succeed` and `fail` is called, except that
  * `fail` may follow a `start` that never finishes. */
@@ -60,10 +71,12 @@ export function callAs<T>(who: Caller, work: () => T): T {
   }
 }
 
+interface Routes extends ScopeOwner { readonly recipients: ReadonlyMap<object, Recipient> }
+
 /** Undefined: the call belongs to no transaction. The scope has priority over the connection's current transaction,
  * so that late work cannot reach the next one. */
 export function recipientFor(connection: object): Recipient | undefined {
   if (caller) return caller === 'unguarded' ? undefined : caller;
-  return findScope((one) => one.recipients.has(connection))?.enlistments.recipients.get(connection) ??
+  return findScope<Routes>((one) => one.recipients.has(connection))?.enlistments.recipients.get(connection) ??
     enlisted.get(connection) ?? lentOutside.get(connection)?.();
 }

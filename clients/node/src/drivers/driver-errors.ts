@@ -1,8 +1,7 @@
 // What errors of pg and mysql2 say.
-import {messageOf} from '../branch/fate.js';
 import type {BranchCause} from '../generated/messages.js';
 import type {Place} from '../transport/work-failure.js';
-import {AssentError} from '../values/errors.js';
+import {AssentError, messageOf} from '../values/errors.js';
 
 /** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
 export function codeOf(error: unknown): string {

@@ -1,4 +1,5 @@
 // Recognizes a connection's driver by its methods.
+import {isPackageMysql} from '../values/library-internals.js';
 import {can} from '../values/patch.js';
 import type {Driver} from './driver.js';
 import {borrowerOf} from './handle.js';
@@ -8,12 +9,14 @@ import {customDriver, mariadbDriver, type MariadbConnection} from './promise-dri
 
 const drivers = new WeakMap<object, Driver | undefined>();
 
+const isMysql2 = (connection: object): boolean =>
+  can(connection, 'addCommand') || can(connection, 'unprepare', 'promise');
+
 function create(connection: object): Driver | undefined {
   if ('connectionId' in connection && can(connection, 'run', 'close')) return customDriver(connection as never);
-  if (can(connection, 'addCommand')) return mysql2Driver(connection as Mysql2Connection);
+  if (isMysql2(connection)) return mysql2Driver(connection as Mysql2Connection);
   if ('threadId' in connection) {
-    // `_protocol` identifies the package mysql, which has no promises.
-    const usable = can(connection, 'query', 'destroy') && !('_protocol' in connection);
+    const usable = can(connection, 'query', 'destroy') && !isPackageMysql(connection);
     return usable ? mariadbDriver(connection as object as MariadbConnection) : undefined;
   }
   const usable = can(connection, 'query', 'end') || can(connection, 'query', 'release');
@@ -23,7 +26,7 @@ function create(connection: object): Driver | undefined {
 /** The connection inside a promise wrapper of mysql2; any other connection is returned as it is. */
 export function unwrap(given: object): object {
   const {connection} = given as {connection?: object};
-  return connection && can(connection, 'addCommand') ? connection : given;
+  return connection && isMysql2(connection) ? connection : given;
 }
 
 export function driverOf(given: object): Driver | undefined {

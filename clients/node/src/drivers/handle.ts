@@ -1,4 +1,5 @@
 // What a pool lends inside a transaction: a proxy of the enlisted connection that belongs to one borrower.
+import {KNEX_DISPOSED, statementOn} from '../values/library-internals.js';
 import {can, type Callback, type Method} from '../values/patch.js';
 import {callAs, CLOSED, KNEX_TIMEOUT, type Borrower} from './borrower.js';
 
@@ -21,16 +22,15 @@ export function makeHandle(connection: object, borrower: Borrower): object {
     borrower.abort(CLOSED);
     return Promise.resolve().then(callback);
   };
-  // A prepared statement of mysql2 sends its commands to `_connection`.
   const bindStatement = (callback: Callback): Callback => (error, statement) => {
-    callback(error, statement && Object.create(statement, {_connection: {value: handle}}));
+    callback(error, statement && statementOn(statement, handle));
   };
   // Not shared with other borrowers: the methods that this one replaces, and Sequelize's mark of a checkout.
   const own = new Map<string | symbol, unknown>([['uuid', undefined]]);
   const handle: object = new Proxy(connection, {
     set(target, name, value): boolean {
       // Knex gives up on a statement without telling the driver.
-      if (name === '__knex__disposed' && (value as Error | undefined)?.name === 'KnexTimeoutError') {
+      if (name === KNEX_DISPOSED && (value as Error | undefined)?.name === 'KnexTimeoutError') {
         borrower.abort(KNEX_TIMEOUT);
       }
       if (!own.has(name) && !(typeof value === 'function' && name in target)) return Reflect.set(target, name, value);

@@ -2,20 +2,13 @@
 // the promise and the callback API pass.
 import {AsyncResource} from 'node:async_hooks';
 import type {EventEmitter} from 'node:events';
-import {can, ignore, patch, type Callback} from '../values/patch.js';
+import {checkSupported, Mysql2Command} from '../values/library-internals.js';
+import {can, ignore, patch} from '../values/patch.js';
 import {callAs, recipientFor, type Operation} from './borrower.js';
 import type {Driver} from './driver.js';
 
-interface Command extends EventEmitter {
-  readonly sql?: unknown;
-  /** Of a command that prepares a statement. */
-  readonly query?: string;
-  readonly statement?: {readonly query: string};
-  onResult?: Callback;
-}
-
 export interface Mysql2Connection {
-  addCommand: (command: Command) => unknown;
+  addCommand: (command: EventEmitter) => unknown;
   query(options: object, callback: (error: Error | null, result: unknown) => void): unknown;
   destroy(): void;
   readonly stream?: {destroy(): void};
@@ -23,40 +16,36 @@ export interface Mysql2Connection {
 
 const SERVER_STATUS_IN_TRANS = 1;
 
-function toOperation(connection: Mysql2Connection, command: Command): Operation {
+function toOperation(connection: Mysql2Connection, command: Mysql2Command): Operation {
   const context = new AsyncResource('assent.query');
-  const {onResult} = command;
+  const {emitter, sql, harmless} = command;
+  const streams = !command.callback;
   let finished: (error?: unknown) => void = ignore;
   let replied = false;
-  patch(command, 'onResult', (original, args) => {
+  command.wrapCallback((original, args) => {
     if (replied) return;
     replied = true;
     finished(args[0]);
     context.runInAsyncScope(original, undefined, ...args);
   });
-  patch(command, 'emit', (original, args) => {
-    if (!onResult && (args[0] === 'error' || args[0] === 'end')) finished(args[1]);
+  patch(emitter, 'emit', (original, args) => {
+    if (streams && (args[0] === 'error' || args[0] === 'end')) finished(args[1]);
     return context.runInAsyncScope(original, undefined, ...args);
   });
-  // execute() queues two commands. If the first fails, mysql2 reports that and disables the second in this way.
-  const disabled = (): boolean => Object.hasOwn(command, 'start');
   const reply = (error: unknown, result?: object): void => {
-    if (disabled()) return;
-    if (command.onResult) command.onResult(error, result);
-    else command.emit(error ? 'error' : 'result', error ?? result);
-    command.emit('end');
+    if (command.disabled) return;
+    if (command.callback) command.callback(error, result);
+    else emitter.emit(error ? 'error' : 'result', error ?? result);
+    emitter.emit('end');
   };
-  const sql = command.sql ?? command.statement?.query;
-  const {name} = command.constructor;
-  const harmless = command.query !== undefined || name === 'Ping';
   return {
-    sql: typeof sql === 'string' ? sql : name,
+    sql: typeof sql === 'string' ? sql : harmless ? 'prepare() or ping()' : 'changeUser() or reset()',
     kind: typeof sql === 'string' ? undefined : harmless ? 'protocol' : 'forbidden',
-    streams: !onResult,
+    streams,
     start: (done) => {
       finished = done;
-      if (disabled()) done();
-      else callAs('unguarded', () => connection.addCommand(command));
+      if (command.disabled) done();
+      else callAs('unguarded', () => connection.addCommand(emitter));
     },
     succeed: () => { reply(null, {fieldCount: 0, affectedRows: 0, insertId: 0, info: '', warningStatus: 0}); },
     fail: reply,
@@ -64,16 +53,17 @@ function toOperation(connection: Mysql2Connection, command: Command): Operation 
 }
 
 export function mysql2Driver(connection: Mysql2Connection): Driver {
+  checkSupported('mysql2', connection);
   let commands = 0;
   let idleAfter = -1;  // The number of the last command whose reply showed no open transaction.
   patch(connection, 'addCommand', (original, args) => {
     ++commands;
-    const command = args[0] as Command;
+    const command = new Mysql2Command(args[0] as EventEmitter);
     const recipient = recipientFor(connection);
     return callAs(undefined, () => {
-      if (!recipient || ['CloseStatement', 'Quit'].includes(command.constructor.name)) return original(command);
+      if (!recipient || command.closes) return original(command.emitter);
       recipient.submit(toOperation(connection, command));
-      return command;
+      return command.emitter;
     });
   });
   const {addCommand} = connection;

@@ -1,6 +1,7 @@
 // Intercepts a client of pg: promises, callbacks, named statements, and submittables such as cursors and streams.
 import {AsyncResource} from 'node:async_hooks';
 import {connect} from 'node:net';
+import {PgInternals} from '../values/library-internals.js';
 import {can, deferred, ignore, patch, type Callback, type Method} from '../values/patch.js';
 import {callAs, recipientFor, type Operation, type Recipient} from './borrower.js';
 import {codeOf} from './driver-errors.js';
@@ -13,16 +14,8 @@ export interface PgClient {
   query: (sql: string) => Promise<PgResult | PgResult[]>;
   end?(): unknown;
   getTransactionStatus?(): string | null;
-  readonly readyForQuery?: boolean;
-  readonly connection?: {
-    readonly parsedStatements?: Record<string, string>;
-    readonly stream?: {remoteAddress?: string};
-    prependListener?(event: string, listener: (message: {status?: string}) => void): unknown;
-  };
   readonly host: string;
   readonly port: number;
-  readonly processID?: unknown;
-  readonly secretKey?: unknown;
 }
 
 interface Query {
@@ -38,7 +31,7 @@ interface Query {
 const CANCEL_REQUEST = 80877102;
 const CANCEL_TIMEOUT_MS = 5000;
 
-function submittable(client: PgClient, query: Query, sql: string, send: Method): Operation {
+function submittable(client: PgInternals, query: Query, sql: string, send: Method): Operation {
   const context = new AsyncResource('assent.query');
   let finished: (error?: unknown) => void = ignore;
   for (const name of ['handleError', 'handleReadyForQuery', 'handleDataRow', 'handlePortalSuspended',
@@ -71,9 +64,9 @@ function snapshot(config: unknown): unknown {
   return Object.getPrototypeOf(config) === Object.prototype ? copy : Object.setPrototypeOf(copy, config);
 }
 
-function submit(client: PgClient, recipient: Recipient, send: Method, [config, ...rest]: unknown[]): unknown {
+function submit(client: PgInternals, recipient: Recipient, send: Method, [config, ...rest]: unknown[]): unknown {
   const query = (typeof config === 'string' ? {text: config} : config ?? {}) as Query;
-  const text = query.text ?? query.cursor?.text ?? client.connection?.parsedStatements?.[query.name ?? ''];
+  const text = query.text ?? query.cursor?.text ?? client.textOf(query.name ?? '');
   const sql = typeof text === 'string' ? text : '';
   const callback = rest.find((argument) => typeof argument === 'function') as Callback | undefined ?? query.callback;
   if (can(query, 'submit')) {
@@ -112,12 +105,11 @@ function submit(client: PgClient, recipient: Recipient, send: Method, [config, .
 }
 
 // A backend that waits for a lock does not notice that its socket was closed, and would keep its other locks.
-function cancel({host, port, processID, secretKey, connection}: PgClient): void {
+function cancel({host, port}: PgClient, {cancelKey: {processID, secretKey, address}}: PgInternals): void {
   if (typeof processID !== 'number' || typeof secretKey !== 'number') return;
   const request = Buffer.alloc(16);
   [request.length, CANCEL_REQUEST, processID, secretKey].forEach((value, i) => request.writeInt32BE(value, 4 * i));
-  const socket = host.startsWith('/') ? connect(`${host}/.s.PGSQL.${port}`) :
-    connect(port, connection?.stream?.remoteAddress ?? host);
+  const socket = host.startsWith('/') ? connect(`${host}/.s.PGSQL.${port}`) : connect(port, address ?? host);
   socket.on('error', ignore).setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy()).resume().write(request);
 }
 
@@ -125,22 +117,23 @@ const firstRows = (result: PgResult | PgResult[]): PgResult['rows'] =>
   (Array.isArray(result) ? result[0] : result)?.rows;
 
 export function pgDriver(client: PgClient): Driver {
+  const internals = new PgInternals(client);
   let intercepted = 0;
   const intercept = (): void => {
     patch(client, 'query', (original, args) => {
       ++intercepted;
       const recipient = recipientFor(client);
-      return callAs(undefined, () => recipient ? submit(client, recipient, original, args) : original(...args));
+      return callAs(undefined, () => recipient ? submit(internals, recipient, original, args) : original(...args));
     });
   };
   intercept();
   let guardedQuery = client.query;
-  const gate = new PgGate(client);
+  const gate = new PgGate(internals);
   // Older versions of pg do not keep the status.
   let lastStatus: string | undefined;
-  client.connection?.prependListener?.('readyForQuery', ({status}) => { lastStatus = status; });
+  internals.onMessage('readyForQuery', ({status}) => { lastStatus = status; });
   const statusNow = (): string | undefined =>
-    client.readyForQuery ? client.getTransactionStatus?.() ?? lastStatus : undefined;
+    internals.ready ? client.getTransactionStatus?.() ?? lastStatus : undefined;
   const run = async (sql: string): Promise<{busy?: unknown}[] | undefined> => {
     if (gate.closed) return firstRows(await gate.pass(sql) as PgResult | PgResult[]);
     const before = intercepted;
@@ -153,9 +146,9 @@ export function pgDriver(client: PgClient): Driver {
   return {
     connection: client, family: 'pg', run, gate,
     close: () => client.end?.(),
-    cancel: () => { cancel(client); },
+    cancel: () => { cancel(client, internals); },
     isIdle: () => statusNow() === 'I',
-    interceptsAll: () => client.query === guardedQuery && gate.works,
+    interceptsAll: () => client.query === guardedQuery && internals.queueWorks,
     inTransaction: async () => {
       const status = statusNow();
       if (status) return status !== 'I';

@@ -5,6 +5,7 @@ import {promisify} from 'node:util';
 import {CLOSED} from '../drivers/borrower.js';
 import {unwrap} from '../drivers/drivers.js';
 import {borrowerOf} from '../drivers/handle.js';
+import {hasLeftPool} from '../values/library-internals.js';
 import {callBack, ignore, patch, type Callback, type Method} from '../values/patch.js';
 import {unscoped} from '../values/scope.js';
 import {SharedPool} from './shared-pool.js';
@@ -53,8 +54,8 @@ export function sharePgPool(pool: {connect(): Promise<Pooled>}): SharedPool {
 // In older releases of mysql2, destroy() of the promise API removes the connection from its pool before the handle
 // intercepts the call. release() would then leave it open forever.
 function releaseToMysqlPool(connection: Pooled): void {
-  const core = unwrap(connection) as {readonly _pool?: unknown; destroy(): void};
-  if (core._pool === null) core.destroy();
+  const core = unwrap(connection) as {destroy(): void};
+  if (hasLeftPool(core)) core.destroy();
   else connection.release();
 }
 

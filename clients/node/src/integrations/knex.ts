@@ -1,22 +1,24 @@
 // Knex keeps a pool of its own, behind its client's acquireConnection and releaseConnection.
 import {KNEX_TIMEOUT} from '../drivers/borrower.js';
 import {borrowerOf} from '../drivers/handle.js';
+import {checkSupported, KNEX_DISPOSED} from '../values/library-internals.js';
 import {patch} from '../values/patch.js';
 import {inLocalCall, unscoped} from '../values/scope.js';
 import {routeRelease} from './driver-pools.js';
 import {SharedPool} from './shared-pool.js';
 
 export interface KnexClient {
-  acquireConnection(): Promise<{__knex__disposed?: unknown}>;
+  acquireConnection(): Promise<{[KNEX_DISPOSED]?: unknown}>;
   releaseConnection(connection: object): unknown;
 }
 
 export function shareKnex(client: KnexClient): SharedPool {
+  checkSupported('Knex', client);
   const shared = new SharedPool(async () => {
     const connection = await client.acquireConnection();
     return {connection, release: (closed) => {
       // Knex logs this mark as a warning. It recognizes a closed connection of mysql2 without it.
-      if (closed && !('threadId' in connection)) connection.__knex__disposed = 'closed by Assent';
+      if (closed && !('threadId' in connection)) connection[KNEX_DISPOSED] = 'closed by Assent';
       return client.releaseConnection(connection);
     }};
   });

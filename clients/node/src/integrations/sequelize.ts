@@ -1,5 +1,6 @@
 // Sequelize 6 keeps a pool of its own in its connection manager.
 import {borrowerOf, deriveHandle} from '../drivers/handle.js';
+import {checkSupported, commitHooksOf} from '../values/library-internals.js';
 import {patch} from '../values/patch.js';
 import {inLocalCall} from '../values/scope.js';
 import {routeRelease} from './driver-pools.js';
@@ -8,7 +9,6 @@ import {SharedPool, transactionOf} from './shared-pool.js';
 interface LocalTransaction {
   readonly connection?: object;
   readonly parent?: LocalTransaction;
-  readonly _afterCommitHooks: ((transaction: LocalTransaction) => unknown)[];
 }
 
 export interface Sequelize {
@@ -26,9 +26,9 @@ function deferCommitHooks(sequelize: Sequelize): void {
     const local = args[0] as LocalTransaction;
     const tx = transactionOf(local.connection);
     if (!tx) return original(...args);
-    const hooks = local._afterCommitHooks.splice(0).map((hook) => () => hook.call(local, local));
+    const hooks = commitHooksOf(local).splice(0).map((hook) => () => hook.call(local, local));
     const result = await original(...args);
-    if (local.parent) local.parent._afterCommitHooks.push(...hooks);
+    if (local.parent) commitHooksOf(local.parent).push(...hooks);
     else for (const hook of hooks) tx.afterCommit(hook);
     return result;
   });
@@ -49,6 +49,7 @@ function insertUnderSavepoint(sequelize: Sequelize): void {
 }
 
 export function shareSequelize(sequelize: Sequelize): SharedPool {
+  checkSupported('Sequelize', sequelize);
   const manager = sequelize.connectionManager;
   const shared = new SharedPool(async () => {
     const connection = await manager.getConnection({type: 'write', useMaster: true});

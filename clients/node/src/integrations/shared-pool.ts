@@ -1,30 +1,22 @@
 // The pool wrapper on which all integrations are built. Inside a transaction, every checkout gets a handle of the one
 // enlisted connection; outside, the pool works as usual.
-import type {Links} from '../branch/links.js';
+import type {Lease, Pool} from '../branch/pool.js';
 import {lentOutside, refusing, type Recipient} from '../drivers/borrower.js';
 import {driverOf} from '../drivers/drivers.js';
 import {makeHandle} from '../drivers/handle.js';
-import type {EnlistOptions} from '../transaction/enlistments.js';
+import type {Enlistments} from '../transaction/enlistments.js';
 import type {Transaction} from '../transaction/transaction.js';
 import {invalid} from '../values/errors.js';
 import {findScope, unscoped, type Scope} from '../values/scope.js';
-
-export interface Lease {
-  readonly connection: object;
-  /** `closed`: the pool must not lend the connection again. */
-  release(closed: boolean): unknown;
-}
 
 const transactions = new WeakMap<object, Transaction>();
 
 /** The transaction in which a pool lent this connection, if any. */
 export const transactionOf = (connection: unknown): Transaction | undefined => transactions.get(connection as object);
 
-export class SharedPool {
-  /** Set by `client.attach`, for each client: its transactions enlist the pool at first use. */
-  readonly attachments = new Map<Links, {readonly resource: string; readonly options: EnlistOptions}>();
+export class SharedPool implements Pool {
+  readonly attachments: Pool['attachments'] = new Map();
 
-  /** `lease` checks out a real connection. `isolation` is the default that the framework is configured with. */
   constructor(readonly lease: () => Promise<Lease>, readonly isolation?: string) {}
 
   /** Returns a handle inside a transaction, and undefined outside. */
@@ -32,7 +24,7 @@ export class SharedPool {
     const scope = this.#scope();
     return scope?.enlistments.branchOf(this).then(({held, guard}) => {
       const handle = makeHandle(held.driver.connection, guard.borrow(scope.localCalls));
-      transactions.set(handle, scope.tx);
+      transactions.set(handle, scope.tx as Transaction);
       return handle;
     });
   }
@@ -61,8 +53,8 @@ export class SharedPool {
   };
 
   /** The transaction of another client is found too, so that it can refuse the pool. */
-  #scope(): Scope | undefined {
-    return findScope((one) => one.pools.has(this) || (this.attachments.size > 0 &&
+  #scope(): Scope<Enlistments> | undefined {
+    return findScope<Enlistments>((one) => one.pools.has(this) || (this.attachments.size > 0 &&
       (this.attachments.has(one.links) || !one.fate.ended)));
   }
 }

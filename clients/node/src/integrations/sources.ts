@@ -1,5 +1,6 @@
 // Recognizes pools and framework instances by their methods, so that this package imports none of them.
 import {invalid} from '../values/errors.js';
+import {takesCallbacks} from '../values/library-internals.js';
 import {can, patch} from '../values/patch.js';
 import {inLocalCall} from '../values/scope.js';
 import {shareMysqlPool, sharePgPool} from './driver-pools.js';
@@ -9,9 +10,6 @@ import {SharedPool} from './shared-pool.js';
 import {shareTypeorm} from './typeorm.js';
 
 const pools = new WeakMap<object, SharedPool | undefined>();
-
-/** A pool of mysql2's callback API, or a namespace of its pool cluster. */
-export const takesCallbacks = (pool: object): boolean => can(pool, 'promise') || '_cluster' in pool;
 
 /** The namespace behind a result of `of()` in mysql2/promise. Older releases wrap it in the class of a cluster. */
 function namespaceOf(source: unknown): object | undefined {
@@ -23,13 +21,13 @@ export const isPoolCluster = (source: unknown): boolean => can(source, 'getConne
 
 function share(source: object): SharedPool | undefined {
   const {client, driver, pool, $client, transacting} = source as Record<string, object | undefined>;
-  if (can(client, 'acquireConnection')) return poolOf(client);
-  if (can(source, 'acquireConnection', 'queryBuilder')) {
+  if (can(client, 'queryCompiler')) return poolOf(client);
+  if (can(source, 'queryCompiler', 'queryBuilder')) {
     if (transacting) throw invalid('this Knex object is already in a transaction: pass the Knex instance');
     return shareKnex(source as never);
   }
   if (can(source, 'getQueryInterface')) return shareSequelize(source as never);
-  if (can(driver, 'obtainMasterConnection')) return shareTypeorm(source as never);
+  if (driver && can(source, 'createQueryRunner')) return shareTypeorm(source as never);
   if (can(source, 'selectFrom')) throw invalid('Kysely does not expose its pool: pass the pool that its dialect uses');
   if ($client) {  // Drizzle.
     patch(source, 'transaction', (original, args) => inLocalCall(() => original(...args)));

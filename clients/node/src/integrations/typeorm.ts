@@ -1,4 +1,5 @@
 // TypeORM's driver creates its pools itself, and lends from them through two methods.
+import {checkSupported} from '../values/library-internals.js';
 import {patch} from '../values/patch.js';
 import {inLocalCall, unscoped} from '../values/scope.js';
 import {SharedPool, transactionOf} from './shared-pool.js';
@@ -42,6 +43,7 @@ function deferCommitEvent(source: DataSource, runner: QueryRunner): QueryRunner 
 }
 
 export function shareTypeorm(source: DataSource): SharedPool {
+  checkSupported('TypeORM', source);
   const {driver, options} = source;
   const shared = new SharedPool(async () => {
     const connection = connectionIn(await driver.obtainMasterConnection());

@@ -3,17 +3,17 @@
 // seen yet is exchanged for one that names the connection. Under load both are begun ahead, and this costs no call.
 import type {Registered} from '../branch/branch-sql.js';
 import type {Held} from '../branch/connections.js';
-import type {Fate} from '../branch/fate.js';
 import {ignore} from '../values/patch.js';
 import {obtain, type Obtained} from './begin-calls.js';
 import {BeginPlan} from './begin-plan.js';
+import type {State} from './state.js';
 
 // The coordinator's deadline may be later than the client's by this much.
 const LATE_MAX_MS = 1000;
 // A transaction loses the time that it waits for its next user, which matters if its timeout is shorter than this.
 const REUSE_MIN_MS = 10_000;
 
-const isUntouched = (fate: Fate): boolean => !fate.pinned && !fate.ended && !fate.doomed && fate.deadline.left > 0;
+const isUntouched = (fate: State): boolean => !fate.pinned && !fate.ended && !fate.doomed && fate.deadline.left > 0;
 
 function putBack({plan: {kind, links: {ahead}}, begun}: Obtained): void {
   if (kind !== undefined && (begun.chain > 0 || begun.reply.remainingMs >= REUSE_MIN_MS)) ahead.keep(kind, begun);
@@ -21,7 +21,7 @@ function putBack({plan: {kind, links: {ahead}}, begun}: Obtained): void {
 }
 
 /** Returns the connection's branch. Undefined: the transaction is unchanged, and the agent must enlist it. */
-export async function beginAgain(fate: Fate, resource: string, held: Held): Promise<Registered | undefined> {
+export async function beginAgain(fate: State, resource: string, held: Held): Promise<Registered | undefined> {
   const {obtained: first, deadline: {left}} = fate;
   if (!first || !isUntouched(fate)) return undefined;
   const {links, options} = first.plan;

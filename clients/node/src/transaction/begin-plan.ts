@@ -4,7 +4,7 @@ import type {Links} from '../branch/links.js';
 import type {BeginRequest, TransactionIsolation} from '../generated/messages.js';
 import {toProtocol} from '../values/protocols.js';
 import type {Draft} from '../wire/codec.js';
-import type {BeginOptions} from './begin.js';
+import type {BeginOptions} from './begin-options.js';
 
 export class BeginPlan {
   /** `held`: the connections to register, by resource. `snapshotOf`: the resources, if it is a snapshot. */
@@ -42,7 +42,7 @@ export class BeginPlan {
 
   /** Whether the connection comes from an attached source or a framework instance. */
   isIntegrated({pool, source}: Held): boolean {
-    return pool !== undefined && (pool.attachments.has(this.links) || isFramework(source));
+    return pool !== undefined && (pool.attachments.has(this.links) || isFramework(source, pool));
   }
 
   allowsOnePhase(held: Held): boolean {

@@ -1,13 +1,14 @@
 // The Commit and Rollback calls of one transaction. They never reject, not even if the client was closed.
-import {messageOf, type Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
 import type {OwnBranches} from '../branch/own-branches.js';
 import {Commit, Rollback, type Acknowledgement, type LocalCommit, type OnePhase, type Ticket}
   from '../generated/messages.js';
 import {groupOf} from '../transport/coordinators.js';
 import type {Failure} from '../transport/failure.js';
+import {messageOf} from '../values/errors.js';
 import {isSettled, readReply, unknownBecause, type Outcome} from '../values/outcome.js';
 import {Deadline} from '../values/time.js';
+import type {State} from './state.js';
 
 interface CommitCall {
   readonly tickets: readonly Ticket[];
@@ -30,7 +31,7 @@ const FINAL: Partial<Record<LocalCommit, readonly OnePhase[]>> =
 export class EndingCalls {
   #nextRequested = false;
 
-  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches) {}
+  constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches) {}
 
   async commit(call: CommitCall): Promise<CommitAnswer> {
     const {reports} = this.links;

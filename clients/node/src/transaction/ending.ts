@@ -1,10 +1,10 @@
 // How a transaction ends: the rules by which Commit or Rollback is sent, and what the caller is told.
-import {messageOf, type Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
 import type {OwnBranches} from '../branch/own-branches.js';
 import {causesOf, isCopiedRefusal, isSameError} from '../drivers/driver-errors.js';
 import {deniedWork, isDenied} from '../transport/failure.js';
-import {AbortedError, AssentError, AtomicityViolatedError, invalid, UnknownOutcomeError} from '../values/errors.js';
+import {AbortedError, AssentError, AtomicityViolatedError, invalid, messageOf, UnknownOutcomeError}
+  from '../values/errors.js';
 import {abortPasses, readReply, UNKNOWN, unknownBecause, type Outcome} from '../values/outcome.js';
 import {ignore} from '../values/patch.js';
 import {Deadline, finishesWithin} from '../values/time.js';
@@ -12,6 +12,7 @@ import {warn} from '../values/warnings.js';
 import {EndingCalls} from './ending-calls.js';
 import type {JoinCalls, JoinResult} from './join-calls.js';
 import {OnePhaseCommit} from './one-phase.js';
+import type {State} from './state.js';
 
 export interface CommitOptions {
   /** When commit returns: once every database has `applied` the decision (it waits at most 5 s for that), or as soon as
@@ -33,7 +34,7 @@ export class Ending {
   readonly #onePhase: OnePhaseCommit;
 
   /** `join` is set if the coordinator tracks this join. */
-  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly join?: JoinCalls) {
+  constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches, readonly join?: JoinCalls) {
     this.#calls = new EndingCalls(fate, links, own);
     this.#onePhase = new OnePhaseCommit(fate, links, own, this.#calls);
   }

@@ -1,36 +1,24 @@
 // The connections and pools of one transaction. They are remembered after its end, so that late work is refused.
 import {randomUUID} from 'node:crypto';
-import {checkIsolation, type Isolation} from '../branch/agent-branch.js';
 import type {Registered} from '../branch/branch-sql.js';
 import {Held, isFramework, needsScope, type Connectable} from '../branch/connections.js';
-import type {Fate} from '../branch/fate.js';
 import type {Guard} from '../branch/guards/guard.js';
 import type {Links} from '../branch/links.js';
 import {OwnBranch} from '../branch/own-branch.js';
 import type {OwnBranches} from '../branch/own-branches.js';
+import type {EnlistOptions, Pool} from '../branch/pool.js';
 import {refusing, type Recipient} from '../drivers/borrower.js';
 import {causesOf, driverErrorPasses, driverFailure} from '../drivers/driver-errors.js';
 import {driverOf} from '../drivers/drivers.js';
 import {Enlist, type Finisher} from '../generated/messages.js';
-import type {SharedPool} from '../integrations/shared-pool.js';
-import {poolOf} from '../integrations/sources.js';
 import {invalid} from '../values/errors.js';
-import {checkOptions, type OptionTypes} from '../values/options.js';
+import {checkIsolation, checkOptions, type OptionTypes} from '../values/options.js';
 import {findScope, nestedTransaction} from '../values/scope.js';
 import {Interrupted} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 import {beginAgain} from './begin-again.js';
 import type {Operations} from './operations.js';
-
-export interface EnlistOptions {
-  /** PostgreSQL: the connection's role, if it differs from the agent's. The agent checks
-   * that it can finish that role's prepared transactions. */
-  role?: string;
-  /** Default: the level of the framework or the session. */
-  isolation?: Isolation;
-  /** Enforced by the database. Default: the mode of the session. */
-  readOnly?: boolean;
-}
+import type {State} from './state.js';
 
 const OPTIONS: OptionTypes<EnlistOptions> = {role: 'string', isolation: 'string', readOnly: 'boolean'};
 
@@ -45,7 +33,7 @@ export class Enlistments {
   readonly guards: Guard[] = [];
   /** By connection: receives the calls that the transaction's function makes directly on it. */
   readonly recipients = new Map<object, Recipient>();
-  readonly pools = new Map<SharedPool, Promise<OwnBranch>>();
+  readonly pools = new Map<Pool, Promise<OwnBranch>>();
   /** The application has entered the transaction's scope, or has asked for its connections. */
   reached = false;
   /** The middleware has joined it, so the handler may not know that it runs in a transaction. */
@@ -56,7 +44,7 @@ export class Enlistments {
   readonly #resources = new Set<string>();
   #firstRegistration: Promise<unknown> | undefined;
 
-  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly operations: Operations,
+  constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches, readonly operations: Operations,
     readonly usesAgent: (resource: string) => boolean) {}
 
   has(resource: string): boolean { return this.#resources.has(resource); }
@@ -66,7 +54,7 @@ export class Enlistments {
     this.reached = true;
     const connections = Object.fromEntries(this.#lent);
     for (const [resource, lent] of this.#lent) {
-      if (!isFramework(lent) || findScope((one) => one === this)) continue;
+      if (!isFramework(lent, this.links.poolOf(lent)) || findScope((one) => one === this)) continue;
       Object.defineProperty(connections, resource, {get: () => { throw needsScope(resource); }});
     }
     return connections;
@@ -94,19 +82,20 @@ export class Enlistments {
   }
 
   /** Enlists an attached pool at its first use. */
-  branchOf(pool: SharedPool): Promise<OwnBranch> {
+  branchOf(pool: Pool): Promise<OwnBranch> {
     const enlisted = this.pools.get(pool);
     if (enlisted) return enlisted;
     const {fate} = this;
     const attached = pool.attachments.get(this.links);
-    const outer = fate.origin === 'begun' && findScope((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
+    const outer = fate.origin === 'begun' &&
+      findScope<Enlistments>((one) => one.fate.gtrid !== fate.gtrid && !one.fate.ended);
     if (attached && !outer) return this.#start(attached.resource, pool, pool, attached.options);
     return this.operations.run('a checkout', () => Promise.reject(outer ? nestedTransaction(outer) :
       invalid('this pool is attached to another Client: share one Client, or wrap the call in outside()')));
   }
 
   enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch> {
-    const pool = poolOf(source);
+    const pool = this.links.poolOf(source);
     const connection = pool ? undefined : driverOf(Object(source) as object)?.connection;
     // If enlisting fails, the function's statements must not be auto-committed.
     if (connection && !this.recipients.has(connection)) this.recipients.set(connection, this.#notEnlisted(resource));
@@ -122,14 +111,15 @@ export class Enlistments {
     });
   }
 
-  #start(resource: string, source: Connectable, pool: SharedPool | undefined, options: EnlistOptions):
+  #start(resource: string, source: Connectable, pool: Pool | undefined, options: EnlistOptions):
     Promise<OwnBranch> {
-    const branch = this.operations.run(`enlisting ${resource}`, () => this.#enlist(resource, source, options));
+    const branch = this.operations.run(`enlisting ${resource}`, () => this.#enlist(resource, source, pool, options));
     if (pool && !this.pools.has(pool)) this.pools.set(pool, branch);
     return branch;
   }
 
-  async #enlist(resource: string, source: Connectable, options: EnlistOptions): Promise<OwnBranch> {
+  async #enlist(resource: string, source: Connectable, pool: Pool | undefined, options: EnlistOptions):
+    Promise<OwnBranch> {
     const {fate} = this;
     fate.checkTakesWork();
     if (this.has(resource) || this.usesAgent(resource)) {
@@ -137,7 +127,7 @@ export class Enlistments {
         'changes, and may wait for each other; use one pool, one connection or tx.execute for all its statements');
     }
     this.#resources.add(resource);
-    const held = await Held.take(resource, source, fate.deadline.left, fate.signal).catch((error: unknown) => {
+    const held = await Held.take(resource, source, pool, fate.deadline.left, fate.signal).catch((error: unknown) => {
       const lost = causesOf(error).find(driverErrorPasses);
       if (lost) fate.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, {gtrid: fate.gtrid, resource}));
       throw error;

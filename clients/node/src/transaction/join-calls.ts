@@ -1,13 +1,13 @@
 // StartJoin and FinishJoin: the coordinator commits a transaction only if all its started joins have finished.
 import {randomUUID} from 'node:crypto';
 import {status} from '@grpc/grpc-js';
-import {messageOf, type Fate} from '../branch/fate.js';
+import type {Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
 import {FinishJoin, Get, StartJoin, type FinishJoinReply, type FinishJoinRequest, type StartJoinReply,
   type StartJoinRequest} from '../generated/messages.js';
 import type {Answer} from '../transport/coordinators.js';
 import {mayAskAgain, toError, type Failure} from '../transport/failure.js';
-import {AssentError} from '../values/errors.js';
+import {AssentError, messageOf} from '../values/errors.js';
 import {causePasses, readTransaction} from '../values/outcome.js';
 import {Backoff, Deadline, sleep} from '../values/time.js';
 import {warn} from '../values/warnings.js';

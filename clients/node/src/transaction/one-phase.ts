@@ -1,5 +1,4 @@
 // Commits a transaction with one writer in that writer's database (docs/internals/protocols.md 5.6).
-import type {Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
 import type {OwnBranch} from '../branch/own-branch.js';
 import type {OwnBranches} from '../branch/own-branches.js';
@@ -9,6 +8,7 @@ import {AssentError} from '../values/errors.js';
 import {UNKNOWN, unknownBecause, type Outcome} from '../values/outcome.js';
 import {Deadline} from '../values/time.js';
 import type {EndingCalls} from './ending-calls.js';
+import type {State} from './state.js';
 
 // Rule 10: only these errors of COMMIT prove that the database has rolled back.
 const REJECTED = /^(23|P0|40001|40P01)/;
@@ -18,7 +18,7 @@ export class OnePhaseCommit {
   unprovable = false;
   #tickets: readonly Ticket[] = [];
 
-  constructor(readonly fate: Fate, readonly links: Links, readonly own: OwnBranches, readonly calls: EndingCalls) {}
+  constructor(readonly fate: State, readonly links: Links, readonly own: OwnBranches, readonly calls: EndingCalls) {}
 
   /** Undefined: nothing was committed. Continue with two phases, or roll back if the transaction is doomed. */
   async attempt(): Promise<Outcome | undefined> {

@@ -2,26 +2,24 @@
 import {randomUUID} from 'node:crypto';
 import {setImmediate as nextTurn} from 'node:timers/promises';
 import {AgentBranch, type BranchOptions} from '../branch/agent-branch.js';
-import type {Connectable, Lent} from '../branch/connections.js';
-import type {Fate} from '../branch/fate.js';
+import type {Connectable, Connections, Lent} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
 import type {OwnBranches} from '../branch/own-branches.js';
+import type {EnlistOptions} from '../branch/pool.js';
 import {TRANSACTION_HEADER, writeContext} from '../values/context.js';
 import {AssentError, invalid, UnknownOutcomeError} from '../values/errors.js';
 import {checkNoMore, checkOptions, type OptionTypes} from '../values/options.js';
 import type {Outcome} from '../values/outcome.js';
 import type {Parameter} from '../values/parameters.js';
 import {readMoreResults, readResult, rowReader, type AnyRow, type Result, type RowStream} from '../values/rows.js';
-import {inScope} from '../values/scope.js';
+import {currentScope, inScope} from '../values/scope.js';
 import {CommitHooks} from './commit-hooks.js';
 import {checkAcknowledge, Ending, type CommitOptions} from './ending.js';
-import {Enlistments, type EnlistOptions} from './enlistments.js';
+import {Enlistments} from './enlistments.js';
 import type {JoinCalls, JoinResult} from './join-calls.js';
 import {acquire, type LockOptions} from './locks.js';
 import {Operations} from './operations.js';
-
-export type Connections = Readonly<Record<string, Connectable>>;
-export type NoConnections = Readonly<Record<string, never>>;
+import type {State} from './state.js';
 
 export interface ExecuteOptions {
   /** A failure undoes only this statement. Use it for expected errors, such as a duplicate key. */
@@ -49,7 +47,7 @@ export class Transaction<Own extends Connections = Connections> {
   #opens = 0;
   readonly #ending: Ending;
 
-  readonly #fate: Fate;
+  readonly #fate: State;
   readonly #links: Links;
   readonly #operations: Operations;
   readonly #hooks: CommitHooks;
@@ -58,7 +56,7 @@ export class Transaction<Own extends Connections = Connections> {
   readonly enlistments: Enlistments;
 
   /** @internal */
-  constructor(fate: Fate, links: Links, own: OwnBranches, join?: JoinCalls) {
+  constructor(fate: State, links: Links, own: OwnBranches, join?: JoinCalls) {
     this.#fate = fate;
     this.#links = links;
     this.#ending = new Ending(fate, links, own, join);
@@ -295,3 +293,6 @@ export class Transaction<Own extends Connections = Connections> {
     return branch;
   }
 }
+
+/** The transaction or join whose function is running, if any. */
+export const currentTransaction = (): Transaction | undefined => currentScope()?.tx as Transaction | undefined;

@@ -1,11 +1,11 @@
 // The agents that the coordinators name for each resource.
 import {status} from '@grpc/grpc-js';
-import type {Fate} from '../branch/fate.js';
 import {GetStatus, type GetStatusReply} from '../generated/messages.js';
 import {Deadline, finishesWithin, Interrupted, sleep} from '../values/time.js';
 import {isHostAndPort} from './channel.js';
 import {groupOf, type Coordinators} from './coordinators.js';
 import {isPassing, mayAskAgain, type Failure} from './failure.js';
+import type {Caller} from './work-failure.js';
 
 export const LOOKUP_INTERVAL_MS = 250;
 const LOOKUP_TIMEOUT_MS = 5000;
@@ -35,7 +35,7 @@ export class AgentDirectory {
   close(): void { this.#closed.abort(); }
 
   /** Asks the transaction's leader, unless a lookup has ended after `since`. Rejects with Interrupted alone. */
-  async update(since: number, {gtrid, deadline, signal}: Fate): Promise<void> {
+  async update(since: number, {gtrid, deadline, signal}: Caller): Promise<void> {
     if (this.#updatedAt > since) return;
     this.#lookup ??= this.#lookUp(groupOf(gtrid)).finally(() => { this.#lookup = undefined; });
     await finishesWithin(this.#lookup, deadline.left, signal);

@@ -1,6 +1,5 @@
 // The agents beside the databases, and calls to them that are repeated under the same id or number.
 import {status} from '@grpc/grpc-js';
-import type {Fate} from '../branch/fate.js';
 import {AssentError} from '../values/errors.js';
 import {Backoff, Deadline, finishesWithin, sleep} from '../values/time.js';
 import type {Draft, Method} from '../wire/codec.js';
@@ -11,7 +10,7 @@ import {Channel, checkEndpoint, encode} from './channel.js';
 import {isServiceError} from './coordinators.js';
 import {isPassing, serviceError, toFailure, type Failure} from './failure.js';
 import type {TlsOptions} from './tls.js';
-import {readFailure, type WorkFailure} from './work-failure.js';
+import {readFailure, type Caller, type WorkFailure} from './work-failure.js';
 
 // The agent ends a branch at the deadline and says so: calls give it time to.
 export const DEADLINE_SLACK_MS = 2000;
@@ -38,9 +37,9 @@ export class Agent {
   /** Calls, and repeats the very same request while the answer is unclear or says to wait. Rejects with
    * Interrupted alone. With `hasOthers`, a refusal is returned at once, unless an earlier attempt was unclear. */
   async work<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string,
-    fate: Fate, hasOthers = false): Promise<Worked<Reply>> {
+    caller: Caller, hasOthers = false): Promise<Worked<Reply>> {
     const bytes = encode(method, request);
-    const place = {gtrid: fate.gtrid, resource};
+    const place = {gtrid: caller.gtrid, resource};
     const tooLarge = sizeProblem(bytes);
     if (tooLarge) return {failed: {error: new AssentError('LIMIT', `${resource}: ${tooLarge}`, place)}};
     const backoff = new Backoff();
@@ -49,9 +48,9 @@ export class Agent {
     for (;;) {
       let failure: Failure;
       try {
-        await this.#connect(fate);
-        const timeoutMs = fate.deadline.left + DEADLINE_SLACK_MS;
-        return {reply: await this.channel.call(method, bytes, {timeoutMs, signal: fate.signal})};
+        await this.#connect(caller);
+        const timeoutMs = caller.deadline.left + DEADLINE_SLACK_MS;
+        return {reply: await this.channel.call(method, bytes, {timeoutMs, signal: caller.signal})};
       } catch (error) {
         if (!isServiceError(error)) throw error;
         failure = toFailure(error, `${method.name} on ${resource} at agent ${this.channel.endpoint}`);
@@ -62,17 +61,17 @@ export class Agent {
       }
       unclear ||= !failure.clear || (hasOthers && isPassing(failure));
       if (unclear || failure.code === status.ABORTED) this.avoid();
-      giveUp ??= new Deadline(Math.min(this.retryForMs, fate.deadline.left + DEADLINE_SLACK_MS));
+      giveUp ??= new Deadline(Math.min(this.retryForMs, caller.deadline.left + DEADLINE_SLACK_MS));
       const pause = backoff.next(failure.retryDelayMs);
       if (!isPassing(failure) || pause >= giveUp.left) {
         return {failed: readFailure(failure, unclear, this.retryForMs, place)};
       }
-      await sleep(pause, fate.signal);
+      await sleep(pause, caller.signal);
     }
   }
 
   /** grpc-js has no connect timeout: a call to a silent host would wait until its deadline. */
-  async #connect({deadline, signal}: Fate): Promise<void> {
+  async #connect({deadline, signal}: Caller): Promise<void> {
     if (this.channel.isConnecting) {
       this.#connectBy ??= new Deadline(CONNECT_TIMEOUT_MS);
       const dialled = this.channel.dialled(Math.min(this.#connectBy.left, deadline.left + DEADLINE_SLACK_MS));
@@ -113,8 +112,8 @@ export class Agents {
   }
 
   /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
-  async first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string, fate: Fate):
-    Promise<Worked<Reply> & {readonly agent?: Agent}> {
+  async first<Request, Reply>(method: Method<Request, Reply>, request: Draft<Request>, resource: string,
+    caller: Caller): Promise<Worked<Reply> & {readonly agent?: Agent}> {
     const configured = this.#choice.isConfigured(resource);
     const refused = new Map<string, Refused>();
     const started = performance.now();
@@ -122,11 +121,11 @@ export class Agents {
     let giveUp: Deadline | undefined;
     for (const backoff = new Backoff(); ;) {
       const {addresses, missing}: Candidates =
-        configured ? {addresses: this.#choice.candidates(resource)} : await this.#learn(resource, since, fate);
+        configured ? {addresses: this.#choice.candidates(resource)} : await this.#learn(resource, since, caller);
       for (const address of addresses) {
         if (refused.has(address)) continue;
         const agent = this.#at(address);
-        const worked = await agent.work(method, request, resource, fate, !configured || addresses.length > 1);
+        const worked = await agent.work(method, request, resource, caller, !configured || addresses.length > 1);
         if (!worked.failed) this.#choice.prefer(resource, address);
         if (!worked.failed || !worked.refused) return {...worked, agent};
         refused.set(address, worked.refused);
@@ -138,13 +137,13 @@ export class Agents {
       const ranked = addresses.flatMap((address) => refused.get(address) ?? []);
       if (missing) ranked.push({refusal: refusalOf(missing) ?? Refusal.UnknownResource, failure: missing});
       const {refusal, failure} = ranked.sort((a, b) => b.refusal - a.refusal)[0] as Refused;
-      giveUp ??= new Deadline(Math.min(this.retryForMs, fate.deadline.left + DEADLINE_SLACK_MS));
+      giveUp ??= new Deadline(Math.min(this.retryForMs, caller.deadline.left + DEADLINE_SLACK_MS));
       const pause = backoff.next(failure.retryDelayMs);
       if (!isTransient(refusal) || pause >= giveUp.left) {
         const message = ranked.map((one) => one.failure.message).join('; ');
-        return {failed: readFailure({...failure, message}, false, 0, {gtrid: fate.gtrid, resource})};
+        return {failed: readFailure({...failure, message}, false, 0, {gtrid: caller.gtrid, resource})};
       }
-      await sleep(pause, fate.signal);
+      await sleep(pause, caller.signal);
       since = performance.now() - LOOKUP_INTERVAL_MS;
       for (const [address, one] of refused) if (one.refusal !== Refusal.UnknownResource) refused.delete(address);
     }
@@ -155,8 +154,8 @@ export class Agents {
     for (const {channel} of this.#byAddress.values()) channel.close();
   }
 
-  async #learn(resource: string, since: number, fate: Fate): Promise<Candidates> {
-    await this.directory.update(since, fate);
+  async #learn(resource: string, since: number, caller: Caller): Promise<Candidates> {
+    await this.directory.update(since, caller);
     const {addresses, missing} = this.directory.find(resource);
     return {addresses: this.#choice.learn(resource, addresses), missing};
   }

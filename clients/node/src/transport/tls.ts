@@ -3,8 +3,8 @@ import {isIP} from 'node:net';
 import {checkServerIdentity, type ConnectionOptions} from 'node:tls';
 import {credentials, type ChannelCredentials, type ChannelOptions} from '@grpc/grpc-js';
 import {invalid} from '../values/errors.js';
+import {editTlsOptions} from '../values/library-internals.js';
 import {checkOptions} from '../values/options.js';
-import {patch} from '../values/patch.js';
 
 /** PEM text, or the bytes of a PEM file: `ca: readFileSync('ca.pem')`. */
 export interface TlsOptions {
@@ -42,14 +42,11 @@ export function socketOptions(endpoint: string, tls: TlsOptions): ConnectionOpti
   };
 }
 
-// gRPC has no option to omit SNI, and a made-up name makes the server log an error. If these internals differ, only
+// gRPC has no option to omit SNI, and a made-up name makes the server log an error. If this has no effect, only
 // Node's warning DEP0123 remains.
 function omitAddressFromSni(secure: ChannelCredentials): void {
-  patch(secure, '_createSecureConnector', (original, args) => {
-    const connector = original(...args) as {connectionOptions?: ConnectionOptions};
-    const {connectionOptions: options} = connector;
-    if (options?.servername && isIP(options.servername)) options.servername = '';
-    return connector;
+  editTlsOptions(secure, (options) => {
+    if (options.servername && isIP(options.servername)) options.servername = '';
   });
 }
 

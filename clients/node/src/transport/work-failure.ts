@@ -4,12 +4,20 @@ import {status} from '@grpc/grpc-js';
 import type {AbortCause, BranchRefusal, StatementError as StatementErrorMessage} from '../generated/messages.js';
 import {AssentError, StatementError, type ErrorCode} from '../values/errors.js';
 import {causePasses} from '../values/outcome.js';
+import type {Deadline} from '../values/time.js';
 import {deniedWork, isDenied, type Failure} from './failure.js';
 
 export interface WorkFailure {
   readonly error: AssentError;
   /** Set: the transaction can only roll back, and a commit will name this. */
   readonly dooms?: AbortCause;
+}
+
+/** The transaction for which an agent is called. */
+export interface Caller {
+  readonly gtrid: string;
+  readonly deadline: Deadline;
+  readonly signal: AbortSignal;
 }
 
 /** Where it happened, for the error. */

@@ -20,7 +20,7 @@ export type ErrorCode =
   | 'KEY_MISMATCH'
   /** A join with this key has finished, but its result was not stored. */
   | 'ALREADY_JOINED'
-  /** The coordinator is too old for this call. */
+  /** The coordinator is too old for this call, or the version of a library is not supported. */
   | 'UNSUPPORTED'
   /** Another owner holds the named lock. */
   | 'LOCK_HELD'
@@ -130,3 +130,5 @@ export const isAccessDenied = (error: unknown): boolean =>
   error instanceof AssentError && error.code === 'ACCESS_DENIED';
 
 export const invalid = (message: string): AssentError => new AssentError('INVALID_ARGUMENT', message);
+
+export const messageOf = (error: unknown): string => error instanceof Error ? error.message : String(error);

@@ -32,3 +32,12 @@ export function checkMs(name: string, value: number, max: number): void {
     throw invalid(`${name} is ${value}: pass whole milliseconds, at most ${max}`);
   }
 }
+
+const ISOLATIONS = ['READ_COMMITTED', 'REPEATABLE_READ', 'SERIALIZABLE'] as const;
+export type Isolation = (typeof ISOLATIONS)[number];
+
+export function checkIsolation(isolation: Isolation | undefined): void {
+  if (isolation && !ISOLATIONS.includes(isolation)) {
+    throw invalid(`isolation is ${JSON.stringify(isolation)}: pass one of ${ISOLATIONS.join(', ')}`);
+  }
+}

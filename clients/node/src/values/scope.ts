@@ -1,15 +1,16 @@
 // Tracks the transaction that the running code belongs to, across promises, timers and callbacks.
 import {AsyncLocalStorage} from 'node:async_hooks';
-import type {Enlistments} from '../transaction/enlistments.js';
-import type {Transaction} from '../transaction/transaction.js';
 import {invalid} from './errors.js';
 
 /** One call of a framework's transaction function. `owner` is the first borrower of a connection in it. */
 export interface LocalCall { owner?: object }
 
-export interface Scope {
-  readonly tx: Transaction;
-  readonly enlistments: Enlistments;
+/** The connections of a transaction. Each layer extends this type with the members that it reads. */
+export interface ScopeOwner { readonly suspended: boolean }
+
+export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
+  readonly tx: {readonly gtrid: string};
+  readonly enlistments: Owner;
   readonly parent: Scope | undefined;
   /** Outermost first. */
   readonly localCalls: readonly LocalCall[];
@@ -17,7 +18,7 @@ export interface Scope {
 
 const storage = new AsyncLocalStorage<Scope | undefined>();
 
-export const inScope = <T>(tx: Transaction, enlistments: Enlistments, work: () => T): T =>
+export const inScope = <T>(tx: Scope['tx'], enlistments: ScopeOwner, work: () => T): T =>
   storage.run({tx, enlistments, parent: storage.getStore(), localCalls: []}, work);
 
 export function inLocalCall<T>(work: () => T): T {
@@ -26,10 +27,10 @@ export function inLocalCall<T>(work: () => T): T {
 }
 
 /** The innermost enclosing scope that matches. */
-export function findScope(matches: (enlistments: Enlistments) => boolean): Scope | undefined {
+export function findScope<Owner extends ScopeOwner>(matches: (owner: Owner) => boolean): Scope<Owner> | undefined {
   let scope = storage.getStore();
-  while (scope && (scope.enlistments.suspended || !matches(scope.enlistments))) scope = scope.parent;
-  return scope;
+  while (scope && (scope.enlistments.suspended || !matches(scope.enlistments as Owner))) scope = scope.parent;
+  return scope as Scope<Owner> | undefined;
 }
 
 export const nestedTransaction = ({tx}: Scope): Error => invalid('a transaction that begins inside transaction ' +
@@ -41,5 +42,4 @@ export const unscoped = <T>(work: () => T): T => storage.run(undefined, work);
 /** Runs `work` outside the current transaction: its statements use other connections and commit independently. */
 export const outside = <T>(work: () => T | PromiseLike<T>): Promise<T> => unscoped(async () => await work());
 
-/** The transaction or join whose function is running, if any. */
-export const currentTransaction = (): Transaction | undefined => storage.getStore()?.tx;
+export const currentScope = (): Scope | undefined => storage.getStore();

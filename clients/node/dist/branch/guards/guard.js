@@ -5,7 +5,6 @@ const driver_errors_js_1 = require("../../drivers/driver-errors.js");
 const errors_js_1 = require("../../values/errors.js");
 const patch_js_1 = require("../../values/patch.js");
 const time_js_1 = require("../../values/time.js");
-const fate_js_1 = require("../fate.js");
 const local_transactions_js_1 = require("./local-transactions.js");
 const sql_js_1 = require("./sql.js");
 // A local transaction that is idle may be waiting for the very statement that waits for it. After these times a
@@ -262,7 +261,7 @@ class Guard {
         if (signal.aborted && !ended)
             return signal.reason;
         return new errors_js_1.AssentError('NOT_ACTIVE', doomed ?
-            `transaction ${gtrid} accepts no more statements: ${(0, fate_js_1.messageOf)(doomed.error)}` :
+            `transaction ${gtrid} accepts no more statements: ${(0, errors_js_1.messageOf)(doomed.error)}` :
             `transaction ${gtrid} has ended, and this statement was not run: await it in the transaction's function, ` +
                 'or use tx.afterCommit() or outside()', { ...this.#place, cause: doomed?.error });
     }
@@ -272,7 +271,7 @@ class Guard {
             return;
         const misuse = typeof why === 'string' || why instanceof errors_js_1.AssentError;
         this.fate.doom('BRANCH_VOTED_NO', this.failure ?? this.lost ??
-            (misuse ? this.#misuse(`${this.resource}: ${(0, fate_js_1.messageOf)(why)}`) : (0, driver_errors_js_1.driverFailure)('a savepoint', why, this.#place)));
+            (misuse ? this.#misuse(`${this.resource}: ${(0, errors_js_1.messageOf)(why)}`) : (0, driver_errors_js_1.driverFailure)('a savepoint', why, this.#place)));
         this.#advance();
     }
     #misuse(message) {

@@ -1,4 +1,4 @@
-export type StatementKind = 'begin' | 'commit' | 'rollback' | 'rollback-to' | 'set-transaction' | 'set-default' | 'forbidden' | 'setting' | 'read' | 'select' | 'write' | 'protocol';
+import type { StatementKind } from '../../drivers/borrower.js';
 export declare function classify(sql: string, postgres: boolean): StatementKind;
 /** Finds the reads that the database's SERIALIZABLE does not track, as the agents do. */
 export declare function whyNotSerializable(sql: string, postgres: boolean): string | undefined;

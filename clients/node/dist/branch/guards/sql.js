@@ -1,5 +1,4 @@
 "use strict";
-// Classifies SQL text by its effect on the transaction.
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.ISOLATION_LEVELS = void 0;
 exports.classify = classify;

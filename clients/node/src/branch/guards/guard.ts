@@ -1,13 +1,13 @@
 // Runs the application's calls on one enlisted connection, one at a time, and records what prevents the commit.
-import type {Borrower, Operation} from '../../drivers/borrower.js';
+import type {Borrower, Operation, StatementKind} from '../../drivers/borrower.js';
 import {driverFailure} from '../../drivers/driver-errors.js';
-import {AssentError} from '../../values/errors.js';
+import {AssentError, messageOf} from '../../values/errors.js';
 import {ignore} from '../../values/patch.js';
 import type {LocalCall} from '../../values/scope.js';
 import {finishesWithin} from '../../values/time.js';
-import {messageOf, type Fate} from '../fate.js';
+import type {Fate} from '../fate.js';
 import {LocalTransactions, type BranchSession} from './local-transactions.js';
-import {classify, modesIn, whyNotSerializable, type StatementKind} from './sql.js';
+import {classify, modesIn, whyNotSerializable} from './sql.js';
 
 // A local transaction that is idle may be waiting for the very statement that waits for it. After these times a
 // plain read runs anyway, and any other statement fails.

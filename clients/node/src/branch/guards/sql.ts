@@ -1,16 +1,5 @@
 // Classifies SQL text by its effect on the transaction.
-
-export type StatementKind =
-  | 'begin' | 'commit' | 'rollback'
-  | 'rollback-to'  // ROLLBACK TO SAVEPOINT.
-  | 'set-transaction'
-  | 'set-default'  // Sets the isolation level or access mode of the session's later transactions.
-  | 'forbidden'  // Ends the transaction, and has no savepoint equivalent.
-  | 'setting'  // Any other SET.
-  | 'read'  // Known to have no side effect.
-  | 'select'  // A query that may lock rows or call a function.
-  | 'write'
-  | 'protocol';  // A command that runs no SQL, such as a ping.
+import type {StatementKind} from '../../drivers/borrower.js';
 
 const WORD = String.raw`[\w\u0080-\uffff][\w$\u0080-\uffff]*`;
 const POSTGRES_TOKEN = new RegExp(

@@ -1,0 +1,22 @@
+import { type AgentAddresses } from '../transport/agents.js';
+import { type TlsOptions } from '../transport/tls.js';
+import type { DateForm } from '../values/dates.js';
+export interface ClientOptions {
+    /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
+    coordinators?: string | readonly string[];
+    /** The agents, `host:port` or `unix:/path`: a list, or an address or array for each resource. The client uses
+     * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
+    agents?: AgentAddresses;
+    /** Default: plaintext. */
+    tls?: TlsOptions;
+    /** How dates and times are returned. Default: `local`, as Date objects. */
+    dates?: DateForm;
+    /** How long Begin is retried while no coordinator responds. Default: 10 s. */
+    beginForMs?: number;
+    /** How long Commit is retried until the outcome is known. Default: 30 s. */
+    commitForMs?: number;
+    /** How long a statement is retried after a lost reply; it never runs twice. Default: 5 s. */
+    executeForMs?: number;
+    /** The default of the transactions' option `onePhase`. */
+    onePhase?: boolean;
+}

@@ -1,0 +1,58 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.connect = connect;
+// Creates a client's shared state from its options.
+const links_js_1 = require("../branch/links.js");
+const messages_js_1 = require("../generated/messages.js");
+const begin_calls_js_1 = require("../transaction/begin-calls.js");
+const addresses_js_1 = require("../transport/addresses.js");
+const agent_directory_js_1 = require("../transport/agent-directory.js");
+const agents_js_1 = require("../transport/agents.js");
+const attendance_js_1 = require("../transport/attendance.js");
+const begun_ahead_js_1 = require("../transport/begun-ahead.js");
+const coordinators_js_1 = require("../transport/coordinators.js");
+const reports_js_1 = require("../transport/reports.js");
+const tls_js_1 = require("../transport/tls.js");
+const errors_js_1 = require("../values/errors.js");
+const options_js_1 = require("../values/options.js");
+const time_js_1 = require("../values/time.js");
+// The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
+const TRY_TIMEOUT_MS = 20_000;
+const CLIENT_OPTIONS = {
+    coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
+    executeForMs: 'any', onePhase: 'boolean',
+};
+/** @internal */
+function connect(options, poolOf) {
+    (0, options_js_1.checkOptions)('Client', options, CLIENT_OPTIONS);
+    const { coordinators: nodes, agents, tls, dates = 'local' } = options;
+    if (!['local', 'utc', 'text'].includes(dates)) {
+        throw (0, errors_js_1.invalid)(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
+    }
+    const ms = (name, byDefault) => {
+        const value = options[name] ?? byDefault;
+        if (value >= 0 && Number.isFinite(value))
+            return value;
+        throw (0, errors_js_1.invalid)(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
+    };
+    (0, tls_js_1.checkTls)(tls);
+    const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.addressList)('coordinators', nodes), tls, TRY_TIMEOUT_MS);
+    const reports = new reports_js_1.Reports(coordinators);
+    const ahead = new begun_ahead_js_1.BegunAhead(coordinators, (unused) => (0, begin_calls_js_1.discard)(coordinators, unused));
+    return {
+        coordinators,
+        agents: new agents_js_1.Agents(agents, tls, ms('executeForMs', 5000), new agent_directory_js_1.AgentDirectory(coordinators, (0, addresses_js_1.defaultAgent)(agents))),
+        kinds: new links_js_1.Kinds(coordinators),
+        reports,
+        ahead,
+        attendance: new attendance_js_1.Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) => coordinators.call(messages_js_1.ReportFinished, { leaving }, { giveUp: new time_js_1.Deadline(reports_js_1.REPORT_FOR_MS), group }))), () => Promise.all([reports.flush(), ahead.discardAll()])),
+        locks: new Set(),
+        commits: new Set(),
+        attached: new Set(),
+        poolOf,
+        dates,
+        onePhase: options.onePhase,
+        beginForMs: ms('beginForMs', 10_000),
+        commitForMs: ms('commitForMs', 30_000),
+    };
+}

@@ -1,0 +1,28 @@
+import { Fate } from '../branch/fate.js';
+import type { Outcome } from '../values/outcome.js';
+import type { Obtained } from './begin-calls.js';
+export declare class State extends Fate {
+    #private;
+    /** Once a Rollback was sent, a later Commit must not be: work may be missing. */
+    rollsBack: boolean;
+    /** Commit was sent: from then on the outcome is the coordinators' to tell. */
+    commitSent: boolean;
+    /** The COMMIT of a one-phase commit may have reached the database. Only evidence can then show an abort. */
+    localCommitSent: boolean;
+    /** Its gtrid is in use, or known to the application, and must not change any more. */
+    pinned: boolean;
+    /** It has an agent's branch or a named lock, or another service may have joined it. */
+    hasOtherWork: boolean;
+    /** The coordinator's deadline is later than `deadline`, so this client enforces that one. */
+    enforcesDeadline: boolean;
+    /** Once it is known. */
+    final: Outcome | undefined;
+    /** Makes it stand for a transaction that this client has begun. */
+    adopt(obtained: Obtained): void;
+    /** Unset in a join. */
+    get obtained(): Obtained | undefined;
+    /** This client has begun it, and it has a one-phase gtrid. */
+    get onePhase(): boolean;
+    noteOtherWork(): void;
+    mayCommit(): boolean;
+}

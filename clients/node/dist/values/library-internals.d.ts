@@ -1,0 +1,75 @@
+import type { EventEmitter } from 'node:events';
+import type { ConnectionOptions } from 'node:tls';
+import { type Callback, type Method } from './patch.js';
+declare const LIBRARIES: {
+    mysql2: {
+        versions: string;
+        methods: string[];
+    };
+    Knex: {
+        versions: string;
+        methods: string[];
+    };
+    Sequelize: {
+        versions: string;
+        methods: string[];
+    };
+    TypeORM: {
+        versions: string;
+        methods: string[];
+    };
+};
+type Library = keyof typeof LIBRARIES;
+export declare function checkSupported(library: Library, instance: object): void;
+export declare function editTlsOptions(credentials: object, edit: (options: ConnectionOptions) => void): void;
+export interface PgQuery {
+    handleError(error: unknown, connection: unknown): void;
+}
+type PgCallback = (error: Error | null, result: unknown) => void;
+export declare class PgInternals {
+    #private;
+    constructor(client: object);
+    /** False if this version has other internals, or if it refuses statements before they reach the queue. */
+    get queueWorks(): boolean;
+    get queue(): PgQuery[];
+    get ready(): boolean;
+    get queryTimeoutMs(): number | undefined;
+    /** The argument that the methods of a query expect. */
+    get connection(): unknown;
+    get cancelKey(): {
+        processID: unknown;
+        secretKey: unknown;
+        address: string | undefined;
+    };
+    pulse(): void;
+    wrapPulse(wrapper: (pulse: Method) => unknown): void;
+    newQuery(sql: string, callback: PgCallback): PgQuery;
+    textOf(statementName: string): string | undefined;
+    onMessage(type: string, listener: (message: Record<string, string | undefined>) => void): void;
+}
+/** A request of mysql2's protocol. Class names cannot identify it, because minifiers change them. */
+export declare class Mysql2Command {
+    #private;
+    readonly emitter: EventEmitter;
+    constructor(emitter: EventEmitter);
+    get sql(): unknown;
+    get callback(): Callback | undefined;
+    /** It prepares a statement, or is a ping. */
+    get harmless(): boolean;
+    /** execute() queues two commands. If the first fails, mysql2 reports that and disables the second. */
+    get disabled(): boolean;
+    /** It closes a statement or the connection. Only these commands have no method that reads a reply. */
+    get closes(): boolean;
+    wrapCallback(wrapper: (original: Method, args: unknown[]) => void): void;
+}
+/** A copy of a prepared statement that sends its commands to `connection`. */
+export declare const statementOn: (statement: object, connection: object) => unknown;
+export declare const hasLeftPool: (connection: object) => boolean;
+/** A pool of mysql2's callback API, or a namespace of its pool cluster. */
+export declare const takesCallbacks: (pool: object) => boolean;
+/** Whether the connection is from the package mysql, which has no promises. */
+export declare const isPackageMysql: (connection: object) => boolean;
+/** A pool discards a connection that has this property. Its value is the reason. */
+export declare const KNEX_DISPOSED = "__knex__disposed";
+export declare function commitHooksOf<Local extends object>(transaction: Local): ((transaction: Local) => unknown)[];
+export {};

@@ -1,0 +1,118 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.KNEX_DISPOSED = exports.isPackageMysql = exports.takesCallbacks = exports.hasLeftPool = exports.statementOn = exports.Mysql2Command = exports.PgInternals = void 0;
+exports.checkSupported = checkSupported;
+exports.editTlsOptions = editTlsOptions;
+exports.commitHooksOf = commitHooksOf;
+const errors_js_1 = require("./errors.js");
+const patch_js_1 = require("./patch.js");
+// Without one of these methods, statements or commit hooks would bypass the transaction.
+const LIBRARIES = {
+    mysql2: { versions: '3', methods: ['addCommand'] },
+    Knex: { versions: '3', methods: ['acquireConnection', 'releaseConnection', 'cancelQuery', 'transaction'] },
+    Sequelize: { versions: '6.30 or a later 6.x', methods: [
+            'connectionManager.getConnection', 'connectionManager.releaseConnection', 'queryInterface.commitTransaction',
+            'queryInterface.insert'
+        ] },
+    TypeORM: { versions: '0.3.20 to 1.x', methods: [
+            'driver.obtainMasterConnection', 'driver.obtainSlaveConnection', 'driver.createQueryRunner'
+        ] },
+};
+const unsupported = (library, member) => new errors_js_1.AssentError('UNSUPPORTED', `this version of ${library} is not supported, because it lacks ${member}: use ${library} ` +
+    LIBRARIES[library].versions);
+function memberAt(root, path) {
+    try {
+        return path.split('.').reduce((object, name) => Reflect.get(object, name), root);
+    }
+    catch {
+        return undefined; // A parent is missing, or a getter reports that the member was removed.
+    }
+}
+function checkSupported(library, instance) {
+    const missing = LIBRARIES[library].methods.find((path) => typeof memberAt(instance, path) !== 'function');
+    if (missing)
+        throw unsupported(library, missing);
+}
+// grpc-js. If its internals differ, `edit` is not called.
+function editTlsOptions(credentials, edit) {
+    (0, patch_js_1.patch)(credentials, '_createSecureConnector', (original, args) => {
+        const connector = original(...args);
+        if (connector.connectionOptions)
+            edit(connector.connectionOptions);
+        return connector;
+    });
+}
+class PgInternals {
+    #client;
+    constructor(client) { this.#client = client; }
+    /** False if this version has other internals, or if it refuses statements before they reach the queue. */
+    get queueWorks() {
+        const client = this.#client;
+        return client._queryable === true && !client._ending && (0, patch_js_1.can)(client, '_pulseQueryQueue') &&
+            (0, patch_js_1.can)(client.constructor, 'Query') && Array.isArray(this.queue);
+    }
+    get queue() { return this.#client._queryQueue ?? this.#client.queryQueue; }
+    get ready() { return this.#client.readyForQuery === true; }
+    get queryTimeoutMs() { return this.#client.connectionParameters?.query_timeout; }
+    /** The argument that the methods of a query expect. */
+    get connection() { return this.#client.connection; }
+    get cancelKey() {
+        const { processID, secretKey, connection } = this.#client;
+        return { processID, secretKey, address: connection?.stream?.remoteAddress };
+    }
+    pulse() { this.#client._pulseQueryQueue(); }
+    wrapPulse(wrapper) { (0, patch_js_1.patch)(this.#client, '_pulseQueryQueue', wrapper); }
+    newQuery(sql, callback) { return new this.#client.constructor.Query(sql, callback); }
+    textOf(statementName) {
+        return this.#client.connection?.parsedStatements?.[statementName];
+    }
+    onMessage(type, listener) {
+        this.#client.connection?.prependListener?.(type, listener);
+    }
+}
+exports.PgInternals = PgInternals;
+/** A request of mysql2's protocol. Class names cannot identify it, because minifiers change them. */
+class Mysql2Command {
+    emitter;
+    #members;
+    constructor(emitter) {
+        this.emitter = emitter;
+        this.#members = emitter;
+    }
+    get sql() { return this.#members.sql ?? this.#members.statement?.query; }
+    get callback() { return this.#members.onResult; }
+    /** It prepares a statement, or is a ping. */
+    get harmless() { return this.#members.query !== undefined || (0, patch_js_1.can)(this.#members, 'pingResponse'); }
+    /** execute() queues two commands. If the first fails, mysql2 reports that and disables the second. */
+    get disabled() { return Object.hasOwn(this.#members, 'start'); }
+    /** It closes a statement or the connection. Only these commands have no method that reads a reply. */
+    get closes() {
+        return this.sql === undefined &&
+            Object.getOwnPropertyNames(Object.getPrototypeOf(this.#members)).join() === 'constructor,start';
+    }
+    wrapCallback(wrapper) {
+        (0, patch_js_1.patch)(this.#members, 'onResult', wrapper);
+    }
+}
+exports.Mysql2Command = Mysql2Command;
+/** A copy of a prepared statement that sends its commands to `connection`. */
+const statementOn = (statement, connection) => Object.create(statement, { _connection: { value: connection } });
+exports.statementOn = statementOn;
+const hasLeftPool = (connection) => connection._pool === null;
+exports.hasLeftPool = hasLeftPool;
+/** A pool of mysql2's callback API, or a namespace of its pool cluster. */
+const takesCallbacks = (pool) => (0, patch_js_1.can)(pool, 'promise') || '_cluster' in pool;
+exports.takesCallbacks = takesCallbacks;
+/** Whether the connection is from the package mysql, which has no promises. */
+const isPackageMysql = (connection) => '_protocol' in connection;
+exports.isPackageMysql = isPackageMysql;
+// Knex.
+/** A pool discards a connection that has this property. Its value is the reason. */
+exports.KNEX_DISPOSED = '__knex__disposed';
+// Sequelize.
+function commitHooksOf(transaction) {
+    const hooks = transaction._afterCommitHooks;
+    if (!Array.isArray(hooks))
+        throw unsupported('Sequelize', '_afterCommitHooks');
+    return hooks;
+}

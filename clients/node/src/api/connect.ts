@@ -1,0 +1,81 @@
+// Creates a client's shared state from its options.
+import {Kinds, type Links} from '../branch/links.js';
+import type {PoolOf} from '../branch/pool.js';
+import {ReportFinished} from '../generated/messages.js';
+import {discard} from '../transaction/begin-calls.js';
+import {addressList, defaultAgent} from '../transport/addresses.js';
+import {AgentDirectory} from '../transport/agent-directory.js';
+import {Agents, type AgentAddresses} from '../transport/agents.js';
+import {Attendance} from '../transport/attendance.js';
+import {BegunAhead} from '../transport/begun-ahead.js';
+import {Coordinators} from '../transport/coordinators.js';
+import {REPORT_FOR_MS, Reports} from '../transport/reports.js';
+import {checkTls, type TlsOptions} from '../transport/tls.js';
+import type {DateForm} from '../values/dates.js';
+import {invalid} from '../values/errors.js';
+import {checkOptions, type OptionTypes} from '../values/options.js';
+import {Deadline} from '../values/time.js';
+
+export interface ClientOptions {
+  /** All nodes, `host:port`; the client finds the leader. Default: ASSENT_COORDINATORS, or 127.0.0.1:7400. */
+  coordinators?: string | readonly string[];
+  /** The agents, `host:port` or `unix:/path`: a list, or an address or array for each resource. The client uses
+   * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
+  agents?: AgentAddresses;
+  /** Default: plaintext. */
+  tls?: TlsOptions;
+  /** How dates and times are returned. Default: `local`, as Date objects. */
+  dates?: DateForm;
+  /** How long Begin is retried while no coordinator responds. Default: 10 s. */
+  beginForMs?: number;
+  /** How long Commit is retried until the outcome is known. Default: 30 s. */
+  commitForMs?: number;
+  /** How long a statement is retried after a lost reply; it never runs twice. Default: 5 s. */
+  executeForMs?: number;
+  /** The default of the transactions' option `onePhase`. */
+  onePhase?: boolean;
+}
+
+// The longest wait for one answer. Commit may take prepare_timeout and apply_wait of the coordinator: 10 s and 5 s.
+const TRY_TIMEOUT_MS = 20_000;
+
+const CLIENT_OPTIONS: OptionTypes<ClientOptions> = {
+  coordinators: 'any', agents: 'any', tls: 'any', dates: 'any', beginForMs: 'any', commitForMs: 'any',
+  executeForMs: 'any', onePhase: 'boolean',
+};
+
+/** @internal */
+export function connect(options: ClientOptions, poolOf: PoolOf): Links {
+  checkOptions('Client', options, CLIENT_OPTIONS);
+  const {coordinators: nodes, agents, tls, dates = 'local'} = options;
+  if (!['local', 'utc', 'text'].includes(dates)) {
+    throw invalid(`dates is ${JSON.stringify(dates)}: pass 'local', 'utc' or 'text'`);
+  }
+  const ms = (name: 'beginForMs' | 'commitForMs' | 'executeForMs', byDefault: number): number => {
+    const value = options[name] ?? byDefault;
+    if (value >= 0 && Number.isFinite(value)) return value;
+    throw invalid(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
+  };
+  checkTls(tls);
+  const coordinators = new Coordinators(addressList('coordinators', nodes), tls, TRY_TIMEOUT_MS);
+  const reports = new Reports(coordinators);
+  const ahead = new BegunAhead(coordinators, (unused) => discard(coordinators, unused));
+  return {
+    coordinators,
+    agents: new Agents(agents, tls, ms('executeForMs', 5000), new AgentDirectory(coordinators, defaultAgent(agents))),
+    kinds: new Kinds(coordinators),
+    reports,
+    ahead,
+    attendance: new Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) =>
+      coordinators.call(ReportFinished, {leaving}, {giveUp: new Deadline(REPORT_FOR_MS), group}))),
+    () => Promise.all([reports.flush(), ahead.discardAll()])),
+    locks: new Set(),
+    commits: new Set(),
+    attached: new Set(),
+    poolOf,
+    dates,
+    onePhase: options.onePhase,
+    beginForMs: ms('beginForMs', 10_000),
+    commitForMs: ms('commitForMs', 30_000),
+  };
+}

@@ -1,0 +1,58 @@
+// The options of Begin, and their validation.
+import {checkConnections, type Connections} from '../branch/connections.js';
+import {invalid} from '../values/errors.js';
+import type {OptionTypes} from '../values/options.js';
+import {isProtocol} from '../values/protocols.js';
+
+export interface BeginOptions<Own extends Connections = Connections> {
+  /** Shown by assentctl; at most 128 bytes. */
+  label?: string;
+  /** An idempotency key, such as `transfer-4711`; at most 128 bytes. For an hour after the commit, a transaction with
+   * the same key does nothing and is `alreadyCommitted`. */
+  clientKey?: string;
+  /** The transaction is rolled back unless commit is called within this time. Default: 60 s; at most 1 h. */
+  timeoutMs?: number;
+  /** Cancels the work and rolls back. After Commit was sent it only cancels the wait, with UnknownOutcomeError; the
+   * commit continues in the background. */
+  signal?: AbortSignal;
+  /** `3pc`: a majority of the agents decides, even without coordinators. `parallel`: the log is written while the
+   * branches prepare. Both exclude `connections`. Default: 2pc. */
+  protocol?: '2pc' | '3pc' | 'parallel';
+  /** Connections or pools to enlist, by resource; see `tx.connections`. */
+  connections?: Own;
+  /** The W3C Trace Context header of the parent span. */
+  traceparent?: string;
+  /** Commits without PREPARE if one connection of pg does all the work. Some crashes then leave the outcome unknown
+   * permanently. Default: the Client's option; without that, true only for attached sources and framework instances. */
+  onePhase?: boolean;
+  /** Committed transactions of this level are equivalent to a serial order over all databases. It applies to every
+   * branch and join. A conflict aborts the transaction, so use `client.run`. */
+  isolation?: 'serializable' | 'SERIALIZABLE';
+}
+
+/** @internal */
+export const BEGIN_OPTIONS: OptionTypes<BeginOptions> = {
+  label: 'string', clientKey: 'string', timeoutMs: 'any', signal: 'object', protocol: 'string', connections: 'object',
+  traceparent: 'any', onePhase: 'boolean', isolation: 'string',
+};
+
+const NAME_BYTES_MAX = 128;
+const TIMEOUT_MAX_MS = 3_600_000;
+
+export function checkBeginValues(options: Omit<BeginOptions, 'isolation'>): void {
+  const {label, clientKey, timeoutMs = 0, protocol = '2pc', connections = {}} = options;
+  checkConnections(connections);
+  for (const [name, text = ''] of Object.entries({label, clientKey})) {
+    const bytes = Buffer.byteLength(text);
+    if (bytes > NAME_BYTES_MAX) throw invalid(`${name} has ${bytes} bytes: at most ${NAME_BYTES_MAX} are allowed`);
+  }
+  if (!(timeoutMs >= 0 && timeoutMs <= TIMEOUT_MAX_MS)) {
+    throw invalid(`timeoutMs is ${timeoutMs}: pass milliseconds, at most 3600000 (1 h), or omit it for 60 s`);
+  }
+  if (!isProtocol(protocol)) {
+    throw invalid(`protocol is ${JSON.stringify(protocol)}: pass '2pc', '3pc' or 'parallel'`);
+  }
+  if (protocol !== '2pc' && Object.keys(connections).length > 0) {
+    throw invalid(`protocol '${protocol}' does not support the option connections: use tx.execute, or '2pc'`);
+  }
+}

@@ -1,0 +1,163 @@
+// Every private member of another library that this package uses, and the undocumented methods that it wraps.
+// Libraries are recognized by their members, because an instance does not reveal its version.
+import type {EventEmitter} from 'node:events';
+import type {ConnectionOptions} from 'node:tls';
+import {AssentError} from './errors.js';
+import {can, patch, type Callback, type Method} from './patch.js';
+
+// Without one of these methods, statements or commit hooks would bypass the transaction.
+const LIBRARIES = {
+  mysql2: {versions: '3', methods: ['addCommand']},
+  Knex: {versions: '3', methods: ['acquireConnection', 'releaseConnection', 'cancelQuery', 'transaction']},
+  Sequelize: {versions: '6.30 or a later 6.x', methods: [
+    'connectionManager.getConnection', 'connectionManager.releaseConnection', 'queryInterface.commitTransaction',
+    'queryInterface.insert']},
+  TypeORM: {versions: '0.3.20 to 1.x', methods: [
+    'driver.obtainMasterConnection', 'driver.obtainSlaveConnection', 'driver.createQueryRunner']},
+};
+type Library = keyof typeof LIBRARIES;
+
+const unsupported = (library: Library, member: string): AssentError => new AssentError('UNSUPPORTED',
+  `this version of ${library} is not supported, because it lacks ${member}: use ${library} ` +
+  LIBRARIES[library].versions);
+
+function memberAt(root: object, path: string): unknown {
+  try {
+    return path.split('.').reduce<unknown>((object, name) => Reflect.get(object as object, name), root);
+  } catch {
+    return undefined;  // A parent is missing, or a getter reports that the member was removed.
+  }
+}
+
+export function checkSupported(library: Library, instance: object): void {
+  const missing = LIBRARIES[library].methods.find((path) => typeof memberAt(instance, path) !== 'function');
+  if (missing) throw unsupported(library, missing);
+}
+
+// grpc-js. If its internals differ, `edit` is not called.
+
+export function editTlsOptions(credentials: object, edit: (options: ConnectionOptions) => void): void {
+  patch(credentials, '_createSecureConnector', (original, args) => {
+    const connector = original(...args) as {connectionOptions?: ConnectionOptions};
+    if (connector.connectionOptions) edit(connector.connectionOptions);
+    return connector;
+  });
+}
+
+// pg. These members are optional, and its native client lacks some: a branch then begins when it is enlisted.
+
+export interface PgQuery { handleError(error: unknown, connection: unknown): void }
+type PgCallback = (error: Error | null, result: unknown) => void;
+
+interface PgMembers {
+  readonly constructor: {readonly Query: new (sql: string, callback: PgCallback) => PgQuery};
+  readonly connection?: {
+    readonly parsedStatements?: Record<string, string>;
+    readonly stream?: {remoteAddress?: string};
+    prependListener?(event: string, listener: (message: Record<string, string | undefined>) => void): unknown;
+  };
+  readonly connectionParameters?: {readonly query_timeout?: number};
+  readonly readyForQuery?: boolean;
+  readonly processID?: unknown;
+  readonly secretKey?: unknown;
+  readonly _queryQueue?: PgQuery[];
+  /** Its name in older versions. */
+  readonly queryQueue: PgQuery[];
+  readonly _queryable?: boolean;
+  readonly _ending?: boolean;
+  _pulseQueryQueue(): void;
+}
+
+export class PgInternals {
+  readonly #client: PgMembers;
+
+  constructor(client: object) { this.#client = client as PgMembers; }
+
+  /** False if this version has other internals, or if it refuses statements before they reach the queue. */
+  get queueWorks(): boolean {
+    const client = this.#client;
+    return client._queryable === true && !client._ending && can(client, '_pulseQueryQueue') &&
+      can(client.constructor, 'Query') && Array.isArray(this.queue);
+  }
+
+  get queue(): PgQuery[] { return this.#client._queryQueue ?? this.#client.queryQueue; }
+  get ready(): boolean { return this.#client.readyForQuery === true; }
+  get queryTimeoutMs(): number | undefined { return this.#client.connectionParameters?.query_timeout; }
+  /** The argument that the methods of a query expect. */
+  get connection(): unknown { return this.#client.connection; }
+
+  get cancelKey(): {processID: unknown; secretKey: unknown; address: string | undefined} {
+    const {processID, secretKey, connection} = this.#client;
+    return {processID, secretKey, address: connection?.stream?.remoteAddress};
+  }
+
+  pulse(): void { this.#client._pulseQueryQueue(); }
+  wrapPulse(wrapper: (pulse: Method) => unknown): void { patch(this.#client, '_pulseQueryQueue', wrapper); }
+  newQuery(sql: string, callback: PgCallback): PgQuery { return new this.#client.constructor.Query(sql, callback); }
+  textOf(statementName: string): string | undefined {
+    return this.#client.connection?.parsedStatements?.[statementName];
+  }
+
+  onMessage(type: string, listener: (message: Record<string, string | undefined>) => void): void {
+    this.#client.connection?.prependListener?.(type, listener);
+  }
+}
+
+// mysql2 and mysql.
+
+interface CommandMembers {
+  readonly sql?: unknown;
+  /** Of a command that prepares a statement. */
+  readonly query?: string;
+  readonly statement?: {readonly query: string};
+  onResult?: Callback;
+}
+
+/** A request of mysql2's protocol. Class names cannot identify it, because minifiers change them. */
+export class Mysql2Command {
+  readonly #members: CommandMembers;
+
+  constructor(readonly emitter: EventEmitter) { this.#members = emitter as CommandMembers; }
+
+  get sql(): unknown { return this.#members.sql ?? this.#members.statement?.query; }
+  get callback(): Callback | undefined { return this.#members.onResult; }
+  /** It prepares a statement, or is a ping. */
+  get harmless(): boolean { return this.#members.query !== undefined || can(this.#members, 'pingResponse'); }
+  /** execute() queues two commands. If the first fails, mysql2 reports that and disables the second. */
+  get disabled(): boolean { return Object.hasOwn(this.#members, 'start'); }
+
+  /** It closes a statement or the connection. Only these commands have no method that reads a reply. */
+  get closes(): boolean {
+    return this.sql === undefined &&
+      Object.getOwnPropertyNames(Object.getPrototypeOf(this.#members)).join() === 'constructor,start';
+  }
+
+  wrapCallback(wrapper: (original: Method, args: unknown[]) => void): void {
+    patch(this.#members, 'onResult', wrapper);
+  }
+}
+
+/** A copy of a prepared statement that sends its commands to `connection`. */
+export const statementOn = (statement: object, connection: object): unknown =>
+  Object.create(statement, {_connection: {value: connection}});
+
+export const hasLeftPool = (connection: object): boolean => (connection as {_pool?: unknown})._pool === null;
+
+/** A pool of mysql2's callback API, or a namespace of its pool cluster. */
+export const takesCallbacks = (pool: object): boolean => can(pool, 'promise') || '_cluster' in pool;
+
+/** Whether the connection is from the package mysql, which has no promises. */
+export const isPackageMysql = (connection: object): boolean => '_protocol' in connection;
+
+// Knex.
+
+/** A pool discards a connection that has this property. Its value is the reason. */
+export const KNEX_DISPOSED = '__knex__disposed';
+
+// Sequelize.
+
+export function commitHooksOf<Local extends object>(transaction: Local): ((transaction: Local) => unknown)[] {
+  const hooks = (transaction as {_afterCommitHooks?: []})._afterCommitHooks;
+  if (!Array.isArray(hooks)) throw unsupported('Sequelize', '_afterCommitHooks');
+  return hooks;
+}

@@ -1,0 +1,18 @@
+// The layers of clients/node/src. Each may import only those after it; `wire` is the runtime of the generated code.
+const LAYERS = ['integrations', 'api', 'transaction', 'branch', 'drivers', 'transport', 'values', 'generated', 'wire'];
+const SOURCES = '^clients/node/src/';
+
+/** @type {(layers: string[]) => string} */
+const within = (layers) => `${SOURCES}(${layers.join('|')})/`;
+
+export default {
+  forbidden: [
+    {name: 'no-cycle', from: {}, to: {circular: true}},
+    {name: 'no-unresolved-import', from: {}, to: {couldNotResolve: true}},
+    {name: 'no-file-outside-the-layers', from: {}, to: {path: SOURCES, pathNot: [within(LAYERS), `${SOURCES}index`]}},
+    ...LAYERS.map((layer, index) => ({
+      name: `layer-${layer}`, from: {path: within([layer])}, to: {path: SOURCES, pathNot: within(LAYERS.slice(index))},
+    })),
+  ].map((rule) => ({...rule, severity: 'error'})),
+  options: {tsPreCompilationDeps: true, doNotFollow: {path: 'node_modules'}},
+};
