@@ -6,10 +6,11 @@ import (
 	"fmt"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/timing"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/branch/work"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -40,7 +41,7 @@ func (tx *Tx) takeAgentBranch(op *work.Operation, resource string) (*agentBranch
 		err = op.Take(&branch.turn, resource)
 	}
 	if err == nil && branch.prepared {
-		err = work.Invalid("%s accepts no more statements in this transaction after one with Last", resource)
+		err = values.Invalid("%s accepts no more statements in this transaction after one with Last", resource)
 	}
 	return branch, err
 }
@@ -53,7 +54,7 @@ func (tx *Tx) agentBranch(resource string) (*agentBranch, error) {
 	}
 	for _, branch := range tx.own {
 		if branch.Source.Resource == resource { // Two sessions would not see each other's changes.
-			return nil, work.Invalid("%s uses the application's connection in this transaction: run the statement there", resource)
+			return nil, values.Invalid("%s uses the application's connection in this transaction: run the statement there", resource)
 		}
 	}
 	opening := &pb.OpenRequest{Token: tx.token, ReadOnly: tx.isSnapshot()}
@@ -103,11 +104,11 @@ func (b *agentBranch) send(ctx context.Context, statements []*pb.Statement, prep
 		b.seq++
 	}
 	var reply pb.ExecuteReply
-	var failure *rpc.Failure
+	var failure *transport.Failure
 	if b.agent == "" {
 		failure = b.open(ctx, statements, prepare, &reply)
 	} else {
-		failure = b.tx.client.agents.Do(ctx, b.agent, rpc.AgentCall{Method: "Execute", Deadline: b.tx.deadline, Reply: &reply,
+		failure = b.tx.client.agents.Do(ctx, b.agent, transport.AgentCall{Method: "Execute", Deadline: b.tx.deadline, Reply: &reply,
 			Request: &pb.ExecuteRequest{Gid: b.gid, Seq: b.seq, Statements: statements, Prepare: prepare}})
 	}
 	if failure != nil {
@@ -128,14 +129,14 @@ func (b *agentBranch) send(ctx context.Context, statements []*pb.Statement, prep
 	return reply.Results, nil
 }
 
-func (b *agentBranch) open(ctx context.Context, statements []*pb.Statement, prepare bool, into *pb.ExecuteReply) *rpc.Failure {
+func (b *agentBranch) open(ctx context.Context, statements []*pb.Statement, prepare bool, into *pb.ExecuteReply) *transport.Failure {
 	b.opening.Statements, b.opening.Prepare = statements, prepare
 	if b.opening.Gid != "" {
 		b.opening.RemainingMs = timing.ToMs(timing.Left(b.tx.deadline) + 1)
 	}
 	var reply pb.OpenReply
 	agent, failure := b.tx.client.agents.First(ctx, b.tx.gtrid, b.resource,
-		rpc.AgentCall{Method: "Open", Request: b.opening, Reply: &reply, Deadline: b.tx.deadline})
+		transport.AgentCall{Method: "Open", Request: b.opening, Reply: &reply, Deadline: b.tx.deadline})
 	if failure == nil {
 		b.agent, b.gid, b.opening = agent, reply.Gid, nil
 		into.Results, into.Verdict = reply.Results, reply.Verdict

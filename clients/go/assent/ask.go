@@ -6,8 +6,8 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/timing"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/grpc/codes"
 )
 
@@ -36,13 +36,13 @@ func (c *Client) Ask(ctx context.Context, query string, options AskOptions) (*Re
 		options.Timeout = defaultAskTimeout
 	}
 	if options.Consistent {
-		c.reports.sendAll(ctx) // The commit barrier waits for unreported branches.
+		c.reports.SendAll(ctx) // The commit barrier waits for unreported branches.
 	}
 	var reply pb.AskReply
-	if failure := c.coordinators.Do(ctx, rpc.Call{Method: "AdminService/Ask", Reply: &reply, Group: rpc.FirstGroup,
+	if failure := c.coordinators.Do(ctx, transport.Call{Method: "AdminService/Ask", Reply: &reply, Group: transport.FirstGroup,
 		Request: &pb.AskRequest{Sql: query, Resources: options.Resources, Reduce: options.Reduce,
 			LimitMs: timing.ToMs(options.Timeout), Consistent: options.Consistent},
-		RetryFor: c.config.Timeouts.Begin, RetryIf: rpc.Transient, ServerWait: options.Timeout}); failure != nil {
+		RetryFor: c.config.Timeouts.Begin, RetryIf: transport.Transient, ServerWait: options.Timeout}); failure != nil {
 		err := callError("", failure)
 		if failure.Code == codes.FailedPrecondition && failure.Answered { // A stuck branch prevents it.
 			err.Kind = ErrUnavailable

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/timing"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -45,7 +45,7 @@ func (c *Client) Batch(ctx context.Context, statements []Statement, options ...O
 
 func batchRequest(statements []Statement, o *options) (*pb.BatchRequest, error) {
 	if len(statements) == 0 || len(statements) > statementsPerCallMax {
-		return nil, work.Invalid("the batch has %d statements: pass 1 to %d, or use Run", len(statements), statementsPerCallMax)
+		return nil, values.Invalid("the batch has %d statements: pass 1 to %d, or use Run", len(statements), statementsPerCallMax)
 	}
 	request := &pb.BatchRequest{ClientKey: o.key, Label: o.label, TimeoutMs: timing.ToMs(o.timeout), Protocol: o.protocol}
 	if o.isolation == pb.TransactionIsolation_TRANSACTION_ISOLATION_SERIALIZABLE {
@@ -60,7 +60,7 @@ func batchRequest(statements []Statement, o *options) (*pb.BatchRequest, error) 
 			Sql: e.wire.Sql, Parameters: e.wire.Parameters, Expect: e.expect})
 	}
 	if size := proto.Size(request); size > batchBytesMax {
-		return nil, work.Invalid("the batch has %d bytes: at most %d are allowed; use Run", size, batchBytesMax)
+		return nil, values.Invalid("the batch has %d bytes: at most %d are allowed; use Run", size, batchBytesMax)
 	}
 	return request, nil
 }
@@ -72,9 +72,9 @@ type batch struct {
 	lost    string // The error of an attempt that may have committed, or may still do so.
 }
 
-func (b *batch) mayResend(f *rpc.Failure) bool {
-	if f.Answered || f.NeverSent || !rpc.Inconclusive(f) {
-		return rpc.Transient(f)
+func (b *batch) mayResend(f *transport.Failure) bool {
+	if f.Answered || f.NeverSent || !transport.Inconclusive(f) {
+		return transport.Transient(f)
 	}
 	b.lost = f.Message
 	return b.options.key != ""
@@ -85,8 +85,8 @@ func (b *batch) attempt(ctx context.Context) (*BatchResult, error) {
 		return nil, &AbortError{Cause: CauseClientRollback, Message: err.Error(), Err: err}
 	}
 	c, reply := b.client, &pb.BatchReply{}
-	if failure := c.coordinators.Do(ctx, rpc.Call{Method: "BatchService/Batch", Request: b.request, Reply: reply,
-		Group: rpc.AnyGroup, RetryFor: c.config.Timeouts.Begin, RetryIf: b.mayResend,
+	if failure := c.coordinators.Do(ctx, transport.Call{Method: "BatchService/Batch", Request: b.request, Reply: reply,
+		Group: transport.AnyGroup, RetryFor: c.config.Timeouts.Begin, RetryIf: b.mayResend,
 		ServerWait: b.options.timeoutOrDefault()}); failure != nil {
 		return nil, notBegun(failure)
 	}
@@ -96,9 +96,9 @@ func (b *batch) attempt(ctx context.Context) (*BatchResult, error) {
 	decision := &pb.CommitReply{Outcome: reply.Outcome, Applied: reply.Applied, Pending: reply.Pending,
 		Abort: reply.Abort, Heuristic: reply.Heuristic}
 	if !settled(decision) { // The statements have succeeded, and the leader has changed.
-		if failure := c.coordinators.Do(ctx, rpc.Call{Method: "TransactionService/Commit",
-			Request: &pb.CommitRequest{Gtrid: reply.Gtrid}, Reply: decision, Group: rpc.GroupOf(reply.Gtrid),
-			RetryFor: c.config.Timeouts.Commit, RetryIf: rpc.Inconclusive,
+		if failure := c.coordinators.Do(ctx, transport.Call{Method: "TransactionService/Commit",
+			Request: &pb.CommitRequest{Gtrid: reply.Gtrid}, Reply: decision, Group: transport.GroupOf(reply.Gtrid),
+			RetryFor: c.config.Timeouts.Commit, RetryIf: transport.Inconclusive,
 			Settled: func() bool { return settled(decision) }}); failure != nil {
 			return nil, outcomeUnknown(reply.Gtrid, failure.Message, failure.Cause)
 		}

@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/timing"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
@@ -16,7 +16,7 @@ import (
 const traceParentKey = "traceparent"
 
 // begin sets t.gtrid if there is a transaction to roll back, even if it fails.
-func (t *transaction) begin() error {
+func (t *attempt) begin() error {
 	if err := t.caller.Err(); err != nil {
 		return &AbortError{Cause: CauseClientRollback, Message: err.Error(), Err: err}
 	}
@@ -29,7 +29,7 @@ func (t *transaction) begin() error {
 	t.plan()
 	var reply *pb.BeginReply
 	if t.shape != "" {
-		reply, t.recurs = t.client.ahead.take(t.shape)
+		reply, t.recurs = t.client.ahead.Take(t.shape)
 	}
 	if reply == nil {
 		var err error
@@ -37,7 +37,7 @@ func (t *transaction) begin() error {
 			return err
 		}
 	}
-	t.client.liveness.attend(t.client.coordinators.LeaderOf(reply.Gtrid))
+	t.client.liveness.Attend(t.client.coordinators.LeaderOf(reply.Gtrid))
 	if err := t.adopt(reply); err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func (t *transaction) begin() error {
 }
 
 // plan builds the Begin request.
-func (t *transaction) plan() {
+func (t *attempt) plan() {
 	o := t.options
 	t.request = &pb.BeginRequest{TimeoutMs: timing.ToMs(o.timeout), ClientKey: o.key, Label: o.label,
 		Protocol: o.protocol, Client: t.client.id, Isolation: o.isolation}
@@ -66,12 +66,12 @@ func (t *transaction) plan() {
 	}
 }
 
-func (t *transaction) sendBegin() (*pb.BeginReply, error) {
+func (t *attempt) sendBegin() (*pb.BeginReply, error) {
 	ctx, reply := t.caller, &pb.BeginReply{}
-	call := rpc.Call{Method: "TransactionService/Begin", Request: t.request, Reply: reply, Group: rpc.AnyGroup,
-		RetryFor: t.client.config.Timeouts.Begin, RetryIf: rpc.Transient}
+	call := transport.Call{Method: "TransactionService/Begin", Request: t.request, Reply: reply, Group: transport.AnyGroup,
+		RetryFor: t.client.config.Timeouts.Begin, RetryIf: transport.Transient}
 	if t.isSnapshot() {
-		call.Group = rpc.FirstGroup
+		call.Group = transport.FirstGroup
 	}
 	var header metadata.MD
 	if t.options.traceParent != "" {
@@ -93,7 +93,7 @@ func (t *transaction) sendBegin() (*pb.BeginReply, error) {
 	return reply, nil
 }
 
-func (t *transaction) adopt(reply *pb.BeginReply) error {
+func (t *attempt) adopt(reply *pb.BeginReply) error {
 	o := t.options
 	t.gtrid, t.token = reply.Gtrid, reply.Token
 	t.activate(reply.RemainingMs)
@@ -103,7 +103,7 @@ func (t *transaction) adopt(reply *pb.BeginReply) error {
 	// An older coordinator ignores the fields that it does not know.
 	if o.protocol != pb.Protocol_PROTOCOL_UNSPECIFIED && reply.Protocol != o.protocol ||
 		reply.Isolation != o.isolation || len(reply.Branches) != len(t.request.Branches) {
-		return work.Invalid("the coordinator is too old for this protocol or isolation level: upgrade it")
+		return values.Invalid("the coordinator is too old for this protocol or isolation level: upgrade it")
 	}
 	t.registered = map[string]*pb.RegisteredBranch{}
 	for _, branch := range reply.Branches[:len(o.resources)] {

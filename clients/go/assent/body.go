@@ -7,7 +7,7 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/own"
+	"assent.example/assent.git/clients/go/internal/branch/own"
 )
 
 // setback says why the work of a transaction or join must not count.

@@ -7,9 +7,10 @@ import (
 	"sync"
 	"time"
 
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/timing"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/transaction"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 // Client begins and joins transactions. Create one for the process; it is safe for concurrent use.
@@ -17,11 +18,11 @@ type Client struct {
 	id           uint64
 	config       Config
 	intervals    timing.Intervals
-	coordinators *rpc.Coordinators
-	agents       *rpc.Agents
-	ahead        begunAhead
-	reports      reports
-	liveness     liveness
+	coordinators *transport.Coordinators
+	agents       *transport.Agents
+	ahead        transaction.BegunAhead
+	reports      transaction.Reports
+	liveness     transaction.Liveness
 
 	background context.Context // Ends at Close.
 	stop       context.CancelFunc
@@ -37,13 +38,16 @@ func NewClient(config Config) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{id: randomID(), config: config, intervals: timing.Default}
-	c.ahead.keptFor, c.reports.client, c.liveness.client = c.intervals.Ahead, c, c
+	c.ahead.KeptFor = c.intervals.Ahead
 	c.background, c.stop = context.WithCancel(context.Background())
-	c.coordinators = rpc.NewCoordinators(&rpc.Dialer{TLS: config.TLS, Options: config.DialOptions},
-		config.Coordinators, config.Timeouts.Attempt, c.ahead.expireAll)
-	c.agents = rpc.NewAgents(&rpc.Dialer{TLS: config.AgentTLS, Options: config.DialOptions},
-		config.ResourceAgentLists, config.Agents, rpc.NewAgentDirectory(c.coordinators.Do, config.fallbackAgents()),
+	c.coordinators = transport.NewCoordinators(&transport.Dialer{TLS: config.TLS, Options: config.DialOptions},
+		config.Coordinators, config.Timeouts.Attempt, c.ahead.ExpireAll)
+	c.agents = transport.NewAgents(&transport.Dialer{TLS: config.AgentTLS, Options: config.DialOptions},
+		config.ResourceAgentLists, config.Agents, transport.NewAgentDirectory(c.coordinators.Do, config.fallbackAgents()),
 		config.Timeouts.Work)
+	c.reports = transaction.Reports{Background: c.background, Coordinators: c.coordinators, Ahead: &c.ahead,
+		Interval: c.intervals.Report}
+	c.liveness = transaction.Liveness{Background: c.background, Coordinators: c.coordinators, Client: c.id, Logf: c.logf}
 	return c, nil
 }
 
@@ -55,8 +59,8 @@ func (c *Client) Close() {
 		c.closed = true
 		c.mu.Unlock()
 		c.active.Wait()
-		c.reports.close()
-		c.liveness.leave()
+		c.reports.Close()
+		c.liveness.Leave()
 		c.stop()
 		c.coordinators.Close()
 		c.agents.Close()
@@ -68,7 +72,7 @@ func (c *Client) admit() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
-		return work.Invalid("the client is closed")
+		return values.Invalid("the client is closed")
 	}
 	c.active.Add(1)
 	return nil
@@ -88,5 +92,5 @@ func randomID() uint64 {
 
 // cleanupContext is for statements that must run although the caller's context may have ended.
 func cleanupContext(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(work.Detach(ctx), timeout)
+	return context.WithTimeout(timing.Detach(ctx), timeout)
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values"
 	"google.golang.org/grpc"
 )
 
@@ -50,16 +50,16 @@ type Timeouts struct {
 func LoadTLS(caFile, certFile, keyFile string) (*tls.Config, error) {
 	pem, err := os.ReadFile(caFile)
 	if err != nil {
-		return nil, work.Invalid("the CA file cannot be read: %v", err)
+		return nil, values.Invalid("the CA file cannot be read: %v", err)
 	}
 	config := &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS12}
 	if !config.RootCAs.AppendCertsFromPEM(pem) {
-		return nil, work.Invalid("the CA file %q contains no PEM certificate", caFile)
+		return nil, values.Invalid("the CA file %q contains no PEM certificate", caFile)
 	}
 	if certFile != "" || keyFile != "" {
 		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
 		if err != nil {
-			return nil, work.Invalid("the certificate %q and key %q cannot be loaded: %v", certFile, keyFile, err)
+			return nil, values.Invalid("the certificate %q and key %q cannot be loaded: %v", certFile, keyFile, err)
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}
@@ -72,8 +72,8 @@ func (c *Config) complete() error {
 	if len(c.Agents) > 0 || len(c.ResourceAgents)+len(c.ResourceAgentLists) == 0 {
 		c.Agents = addressesOr(c.Agents, "ASSENT_AGENTS")
 	}
-	if len(c.Coordinators) > rpc.NodesMax {
-		return work.Invalid("there are %d coordinators: list at most %d", len(c.Coordinators), rpc.NodesMax)
+	if len(c.Coordinators) > transport.NodesMax {
+		return values.Invalid("there are %d coordinators: list at most %d", len(c.Coordinators), transport.NodesMax)
 	}
 	agents, lists := append([]string{}, c.Agents...), map[string][]string{}
 	for resource, address := range c.ResourceAgents {
@@ -81,15 +81,15 @@ func (c *Config) complete() error {
 	}
 	for resource, addresses := range c.ResourceAgentLists {
 		if len(addresses) == 0 {
-			return work.Invalid("ResourceAgentLists has no address for resource %q", resource)
+			return values.Invalid("ResourceAgentLists has no address for resource %q", resource)
 		}
 		agents, lists[resource] = append(agents, addresses...), append(lists[resource], addresses...)
 	}
 	c.ResourceAgents, c.ResourceAgentLists = nil, lists
 	for role, addresses := range map[string][]string{"coordinator": c.Coordinators, "agent": agents} {
 		for _, address := range addresses {
-			if err := rpc.CheckAddress(address); err != nil {
-				return work.Invalid("%s %v", role, err)
+			if err := transport.CheckAddress(address); err != nil {
+				return values.Invalid("%s %v", role, err)
 			}
 		}
 	}

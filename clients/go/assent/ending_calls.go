@@ -5,8 +5,9 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/timing"
+	"assent.example/assent.git/clients/go/internal/transaction"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 // abortWaitMax limits the retries of Rollback once the caller's context has ended.
@@ -15,12 +16,12 @@ const abortWaitMax = time.Second
 func settled(reply *pb.CommitReply) bool { return outcomeOf(reply.Outcome) != Unknown }
 
 // sendCommit also carries the waiting reports, and may begin the next transaction.
-func (t *transaction) sendCommit(ctx context.Context, tickets []*pb.Ticket, done func(*pb.CommitReply) bool) (
-	*pb.CommitReply, *rpc.Failure) {
-	c, group := t.client, rpc.GroupOf(t.gtrid)
-	finished := c.reports.take(group)
+func (t *attempt) sendCommit(ctx context.Context, tickets []*pb.Ticket, done func(*pb.CommitReply) bool) (
+	*pb.CommitReply, *transport.Failure) {
+	c, group := t.client, transport.GroupOf(t.gtrid)
+	finished := c.reports.Take(group)
 	request := &pb.CommitRequest{Gtrid: t.gtrid, Acknowledgement: t.options.acknowledgement, Tickets: tickets,
-		Finished: gidsOf(finished), LocalCommit: t.localCommit}
+		Finished: transaction.GIDsOf(finished), LocalCommit: t.localCommit}
 	if t.localCommit != pb.LocalCommit_LOCAL_COMMIT_UNSPECIFIED {
 		request.Token = t.token
 	}
@@ -32,33 +33,33 @@ func (t *transaction) sendCommit(ctx context.Context, tickets []*pb.Ticket, done
 		retryFor = c.config.Timeouts.Rollback
 	}
 	reply, sent := &pb.CommitReply{}, time.Now()
-	failure := c.coordinators.Do(ctx, rpc.Call{Method: "TransactionService/Commit", Request: request, Reply: reply,
-		Group: group, RetryFor: retryFor, RetryIf: rpc.Inconclusive, Settled: func() bool {
+	failure := c.coordinators.Do(ctx, transport.Call{Method: "TransactionService/Commit", Request: request, Reply: reply,
+		Group: group, RetryFor: retryFor, RetryIf: transport.Inconclusive, Settled: func() bool {
 			request.Next = nil // Each retry would begin another.
 			if t.shape != "" {
-				c.ahead.noteCommit(t.shape, sent, reply.Next)
+				c.ahead.NoteCommit(t.shape, sent, reply.Next)
 			}
 			if reply.Next != nil {
 				t.recurs = false
-				c.reports.schedule()
+				c.reports.Schedule()
 			}
 			return done(reply)
 		}})
 	if failure != nil {
-		c.reports.putBack(group, finished)
+		c.reports.PutBack(group, finished)
 	}
 	return reply, failure
 }
 
 // sendRollback outlasts the caller's context, but then only briefly.
-func (tx *Tx) sendRollback(local pb.LocalCommit, retryFor time.Duration) (*pb.RollbackReply, *rpc.Failure) {
+func (tx *Tx) sendRollback(local pb.LocalCommit, retryFor time.Duration) (*pb.RollbackReply, *transport.Failure) {
 	if tx.caller.Err() != nil {
 		retryFor = timing.Min(retryFor, abortWaitMax)
 	}
 	reply := &pb.RollbackReply{}
-	return reply, tx.client.coordinators.Do(tx.client.background, rpc.Call{Method: "TransactionService/Rollback",
+	return reply, tx.client.coordinators.Do(tx.client.background, transport.Call{Method: "TransactionService/Rollback",
 		Request: &pb.RollbackRequest{Gtrid: tx.gtrid, Token: tx.token, LocalCommit: local}, Reply: reply,
-		Group: rpc.GroupOf(tx.gtrid), RetryFor: retryFor, RetryIf: rpc.Inconclusive,
+		Group: transport.GroupOf(tx.gtrid), RetryFor: retryFor, RetryIf: transport.Inconclusive,
 		Settled: func() bool { return outcomeOf(reply.Outcome) != Unknown }})
 }
 

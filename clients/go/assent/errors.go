@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/values"
 )
 
 // The errors of this module match these with errors.Is.
@@ -22,9 +22,9 @@ var (
 	// ErrAtomicityViolated means that one database may have kept data that the others rolled back.
 	ErrAtomicityViolated = errors.New("assent: atomicity is violated")
 	// ErrInvalid means that a call or its arguments must be corrected. The message has the remedy.
-	ErrInvalid = work.ErrInvalid
+	ErrInvalid = values.ErrInvalid
 	// ErrTxDone is the error of work that arrives after the transaction's function has returned.
-	ErrTxDone = work.ErrTxDone
+	ErrTxDone = values.ErrTxDone
 	// ErrAccessDenied means that the access policy refused a call. It implies no outcome.
 	ErrAccessDenied = errors.New("assent: access denied")
 	// ErrUnavailable means that no coordinator answered, or that one is at a limit.

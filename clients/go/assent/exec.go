@@ -7,9 +7,10 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/sqlrows"
-	"assent.example/assent.git/clients/go/internal/timing"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/branch/work"
+	"assent.example/assent.git/clients/go/internal/drivers/sqlrows"
+	"assent.example/assent.git/clients/go/internal/values"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 // Exec runs a statement through the resource's agent. Its result has at most 10,000 rows. See Statement for
@@ -50,7 +51,7 @@ func (tx *Tx) Query(ctx context.Context, resource, query string, args ...any) (*
 		return nil, err
 	}
 	if statement.expect != nil || statement.last {
-		return nil, op.End(work.Invalid("%s: Query accepts neither Expect nor Last: use Exec", resource))
+		return nil, op.End(values.Invalid("%s: Query accepts neither Expect nor Last: use Exec", resource))
 	}
 	branch, err := tx.takeAgentBranch(op, resource)
 	if err != nil {
@@ -84,7 +85,7 @@ func (tx *Tx) Open(ctx context.Context, resource string, options BranchOptions) 
 	}
 	level, supported := isolationLevels[options.Isolation]
 	if !supported {
-		return op.End(work.Invalid("%s: the isolation level is %v: pass Read Committed, Repeatable Read or "+
+		return op.End(values.Invalid("%s: the isolation level is %v: pass Read Committed, Repeatable Read or "+
 			"Serializable", resource, options.Isolation))
 	}
 	if err := firstError(checkResources(resource), checkDuration("LockTimeout", options.LockTimeout, 24*time.Hour)); err != nil {
@@ -95,7 +96,7 @@ func (tx *Tx) Open(ctx context.Context, resource string, options BranchOptions) 
 		return op.End(err)
 	}
 	if branch.agent != "" {
-		return op.End(work.Invalid("%s is already open in this transaction: call Open before its first statement", resource))
+		return op.End(values.Invalid("%s is already open in this transaction: call Open before its first statement", resource))
 	}
 	branch.opening.Isolation, branch.opening.LockTimeoutMs = level, timing.ToMs(options.LockTimeout)
 	branch.opening.ReadOnly = options.ReadOnly || tx.isSnapshot()

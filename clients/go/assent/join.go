@@ -8,9 +8,10 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/timing"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/transaction"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/grpc/codes"
 )
 
@@ -38,7 +39,7 @@ func (c *Client) JoinResult(ctx context.Context, header string, f func(*Tx) ([]b
 		return nil, err
 	}
 	j := &join{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_AGENT), id: own.NewID()}
-	if j.gtrid, j.token, err = parseHeader(header); err != nil {
+	if j.gtrid, j.token, err = transaction.ParseHeader(header); err != nil {
 		return nil, err
 	}
 	if err := c.admit(); err != nil {
@@ -92,9 +93,9 @@ func (j *join) run(f func(*Tx) ([]byte, error)) (result []byte, err error) {
 	return result, nil
 }
 
-func (j *join) call(ctx context.Context, method string, request, reply any, retryFor time.Duration) *rpc.Failure {
-	return j.client.coordinators.Do(ctx, rpc.Call{Method: "TransactionService/" + method, Request: request,
-		Reply: reply, Group: rpc.GroupOf(j.gtrid), RetryFor: retryFor, RetryIf: rpc.Transient})
+func (j *join) call(ctx context.Context, method string, request, reply any, retryFor time.Duration) *transport.Failure {
+	return j.client.coordinators.Do(ctx, transport.Call{Method: "TransactionService/" + method, Request: request,
+		Reply: reply, Group: transport.GroupOf(j.gtrid), RetryFor: retryFor, RetryIf: transport.Transient})
 }
 
 // register waits while another join with the same key is running.
@@ -120,7 +121,7 @@ func (j *join) register() (*pb.StartJoinReply, error) {
 }
 
 // notStarted is an abort only if the transaction is: an earlier attempt of this request may still count.
-func (j *join) notStarted(failure *rpc.Failure) error {
+func (j *join) notStarted(failure *transport.Failure) error {
 	e := callError(j.gtrid, failure)
 	switch {
 	case failure.Reason() == pb.Reason_REASON_NOT_ACTIVE:
@@ -154,7 +155,7 @@ func (j *join) finish(result []byte) error {
 			return outcomeUnknown(j.gtrid, failure.Message, nil)
 		}
 		if reply.Outcome = rolledBack.Outcome; reply.Outcome == pb.Outcome_OUTCOME_ABORTED {
-			cause := unavailable(j.gtrid, failure, rpc.Transient(failure))
+			cause := unavailable(j.gtrid, failure, transport.Transient(failure))
 			if failure.Denied() {
 				cause = deniedWork(j.gtrid, "", failure)
 			}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/timing"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 // Lock is a named lock of the client. Its lease is renewed in the background until Release.
@@ -56,7 +56,7 @@ func (l *Lock) awaitGrant(ctx context.Context, options LockOptions) (*pb.Acquire
 		sent := time.Now()
 		reply, failure := l.client.acquire(ctx, l.name, options, l.owner, "")
 		if failure != nil {
-			if granted || rpc.Inconclusive(failure) && !failure.NeverSent {
+			if granted || transport.Inconclusive(failure) && !failure.NeverSent {
 				l.sendRelease(abortWaitMax) // It may be held.
 			}
 			return nil, sent, callError("", failure)
@@ -98,9 +98,9 @@ func (l *Lock) Release() error {
 
 func (l *Lock) sendRelease(retryFor time.Duration) {
 	c := l.client
-	if failure := c.coordinators.Do(c.background, rpc.Call{Method: "LockService/ReleaseLock", Group: rpc.FirstGroup,
+	if failure := c.coordinators.Do(c.background, transport.Call{Method: "LockService/ReleaseLock", Group: transport.FirstGroup,
 		Request: &pb.ReleaseLockRequest{Name: l.name, Owner: l.owner}, Reply: &pb.ReleaseLockReply{},
-		RetryFor: retryFor, RetryIf: rpc.Transient}); failure != nil {
+		RetryFor: retryFor, RetryIf: transport.Transient}); failure != nil {
 		c.logf("lock %s may stay held until its lease expires: %s", quote(l.name), failure.Message)
 	}
 }
@@ -130,8 +130,8 @@ func (l *Lock) renew() bool {
 	ctx, cancel := context.WithTimeout(l.ctx, left)
 	defer cancel()
 	var reply pb.RenewLeaseReply
-	failure := l.client.coordinators.Do(ctx, rpc.Call{Method: "LockService/RenewLease", Group: rpc.FirstGroup,
-		Request: &pb.RenewLeaseRequest{Client: l.owner.Client}, Reply: &reply, RetryFor: left, RetryIf: rpc.Transient})
+	failure := l.client.coordinators.Do(ctx, transport.Call{Method: "LockService/RenewLease", Group: transport.FirstGroup,
+		Request: &pb.RenewLeaseRequest{Client: l.owner.Client}, Reply: &reply, RetryFor: left, RetryIf: transport.Transient})
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if failure != nil {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/timing"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/grpc/codes"
 )
 
@@ -46,7 +46,7 @@ func (tx *Tx) Lock(ctx context.Context, name string, options LockOptions) (uint6
 		return 0, op.End(abort)
 	case failure.Denied():
 		return 0, op.End(deniedWork(tx.gtrid, "", failure))
-	case rpc.Transient(failure) || failure.Code == codes.Aborted || failure.Reason() == pb.Reason_REASON_NOT_ACTIVE:
+	case transport.Transient(failure) || failure.Code == codes.Aborted || failure.Reason() == pb.Reason_REASON_NOT_ACTIVE:
 		return 0, op.End(unavailable(tx.gtrid, failure, true))
 	}
 	return 0, op.End(callError(tx.gtrid, failure))
@@ -58,15 +58,15 @@ func (o LockOptions) check(name string) error {
 }
 
 func (c *Client) acquire(ctx context.Context, name string, o LockOptions, owner *pb.LockOwner, token string) (
-	*pb.AcquireLockReply, *rpc.Failure) {
+	*pb.AcquireLockReply, *transport.Failure) {
 	request := &pb.AcquireLockRequest{Name: name, Owner: owner, Shared: o.Shared, WaitMs: timing.ToMs(o.Wait),
 		Label: o.Label, TransactionToken: token, ConfirmsGrant: owner.Client != 0}
 	reply, waitEnds := &pb.AcquireLockReply{}, time.Now().Add(o.Wait)
-	return reply, c.coordinators.Do(ctx, rpc.Call{Method: "LockService/AcquireLock", Request: request, Reply: reply,
-		Group: rpc.FirstGroup, RetryFor: o.Wait + c.config.Timeouts.Begin, ServerWait: o.Wait,
-		RetryIf: func(f *rpc.Failure) bool {
+	return reply, c.coordinators.Do(ctx, transport.Call{Method: "LockService/AcquireLock", Request: request, Reply: reply,
+		Group: transport.FirstGroup, RetryFor: o.Wait + c.config.Timeouts.Begin, ServerWait: o.Wait,
+		RetryIf: func(f *transport.Failure) bool {
 			request.WaitMs = timing.ToMs(timing.Left(waitEnds))
-			return rpc.Transient(f)
+			return transport.Transient(f)
 		}})
 }
 

@@ -4,14 +4,14 @@ import (
 	"strings"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/rpc"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/transport"
 )
 
 // This file has the application's rules of one-phase commit (docs/internals/protocols.md 5.6).
 
 // mayCommitInOnePhase is strict, because a one-phase gtrid loses presumed abort.
-func (t *transaction) mayCommitInOnePhase() bool {
+func (t *attempt) mayCommitInOnePhase() bool {
 	o := t.options
 	if !o.onePhase || o.key != "" || len(o.resources) > 0 ||
 		o.isolation != pb.TransactionIsolation_TRANSACTION_ISOLATION_UNSPECIFIED {
@@ -37,7 +37,7 @@ func (t *transaction) mayCommitInOnePhase() bool {
 }
 
 // tryOnePhase returns false if the transaction must commit in two phases.
-func (t *transaction) tryOnePhase() (ended bool, err error) {
+func (t *attempt) tryOnePhase() (ended bool, err error) {
 	used := t.usedOwn()
 	if t.localCommit == pb.LocalCommit_LOCAL_COMMIT_UNSPECIFIED || len(used) != 1 || len(t.held) > 0 ||
 		t.exported || t.locking {
@@ -61,7 +61,7 @@ func (t *transaction) tryOnePhase() (ended bool, err error) {
 	case failure != nil && failure.Denied():
 		return true, t.abort(&setback{failed: deniedWork(t.gtrid, "", failure)})
 	case failure != nil:
-		return true, t.abort(&setback{failed: unavailable(t.gtrid, failure, rpc.Transient(failure))})
+		return true, t.abort(&setback{failed: unavailable(t.gtrid, failure, transport.Transient(failure))})
 	case settled(reply):
 		t.endOwn(t.own, (*own.Branch).Abandon)
 		return true, t.explain(&setback{failed: newAbort(t.gtrid, reply.Abort)}, nil)
@@ -72,13 +72,13 @@ func (t *transaction) tryOnePhase() (ended bool, err error) {
 	return true, t.report(status, err)
 }
 
-func (t *transaction) commitLocally(writer *own.Branch, tickets []*pb.Ticket) (Status, error) {
+func (t *attempt) commitLocally(writer *own.Branch, tickets []*pb.Ticket) (Status, error) {
 	ctx, cancel := cleanupContext(t.caller, t.client.config.Timeouts.Commit)
 	defer cancel()
 	failure := writer.CommitLocally(ctx)
 	t.leaveOwnToAgents()
 	if failure == nil {
-		t.client.reports.add(t.gtrid, []string{writer.GID})
+		t.client.reports.Add(t.gtrid, []string{writer.GID})
 		return Status{GTRID: t.gtrid, Outcome: Committed, Applied: true}, nil
 	}
 	aborted := Status{GTRID: t.gtrid, Outcome: Aborted, Abort: t.localCause(&setback{failed: failure})}

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/values"
 )
 
 const (
@@ -47,21 +47,21 @@ func (c *Client) collect(ctx context.Context, call string, kind callKind, given 
 		acknowledgement: pb.Acknowledgement_ACKNOWLEDGEMENT_APPLIED}
 	for _, option := range given {
 		if option.calls&kind == 0 {
-			return nil, work.Invalid("the option %q does not apply to %s", option.name, call)
+			return nil, values.Invalid("the option %q does not apply to %s", option.name, call)
 		}
 		if err := option.apply(o); err != nil {
 			return nil, err
 		}
 	}
 	if outer := FromContext(ctx); outer != nil && kind&(forRun|forBatch) != 0 && !o.independent && !outer.calls.Sealed() {
-		return nil, work.Invalid("%s would commit independently of transaction %s, which its context carries: work in "+
+		return nil, values.Invalid("%s would commit independently of transaction %s, which its context carries: work in "+
 			"FromContext(ctx), or pass the option Independent", call, outer.gtrid)
 	}
 	if o.protocol != pb.Protocol_PROTOCOL_UNSPECIFIED && len(o.sources) > 0 {
-		return nil, work.Invalid("ThreePhase and ParallelCommit do not support Using: run the statements with Tx.Exec")
+		return nil, values.Invalid("ThreePhase and ParallelCommit do not support Using: run the statements with Tx.Exec")
 	}
 	if count := len(o.resources) + len(o.sources); count > branchesMax {
-		return nil, work.Invalid("Resources and Using name %d branches: at most %d are allowed", count, branchesMax)
+		return nil, values.Invalid("Resources and Using name %d branches: at most %d are allowed", count, branchesMax)
 	}
 	return o, nil
 }
@@ -80,7 +80,7 @@ func Using(databases ...Database) Option {
 	return Option{"Using", forRun | forJoin, func(o *options) error {
 		for _, database := range databases {
 			if database == nil {
-				return work.Invalid("a database of Using is nil")
+				return values.Invalid("a database of Using is nil")
 			}
 			o.sources = append(o.sources, database.Source())
 		}
@@ -101,7 +101,7 @@ func Label(label string) Option {
 func IdempotencyKey(key string) Option {
 	return Option{"IdempotencyKey", forRun | forJoin | forBatch, func(o *options) error {
 		if o.key = key; key == "" {
-			return work.Invalid("the idempotency key is empty: pass one, or omit the option")
+			return values.Invalid("the idempotency key is empty: pass one, or omit the option")
 		}
 		return checkText("the idempotency key", key, 256) // The coordinator checks the lower limit.
 	}}
@@ -199,7 +199,7 @@ func set(name string, calls callKind, apply func(*options)) Option {
 func checkResources(names ...string) error {
 	for _, name := range names {
 		if name == "" {
-			return work.Invalid("a resource name is empty: pass the database's name in its agent's configuration")
+			return values.Invalid("a resource name is empty: pass the database's name in its agent's configuration")
 		}
 		if err := checkText("the resource name", name, 256); err != nil {
 			return err

@@ -5,9 +5,9 @@ import (
 	"sync"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values"
 )
 
 // host gives the driver adapters access to a transaction.
@@ -51,10 +51,10 @@ func (tx *Tx) ownBranch(source own.Source) (*own.Branch, error) {
 		return nil, err
 	}
 	if source.Acquire == nil {
-		return nil, work.Invalid("%s: the pool or connection is nil", source.Resource)
+		return nil, values.Invalid("%s: the pool or connection is nil", source.Resource)
 	}
 	if tx.isSnapshot() {
-		return nil, work.Invalid("%s: a snapshot reads only through the agents: use Tx.Query", source.Resource)
+		return nil, values.Invalid("%s: a snapshot reads only through the agents: use Tx.Query", source.Resource)
 	}
 	branch := own.NewBranch(source, own.Settings{Client: tx.client.id, Finisher: tx.finisher,
 		PrimaryCheck: tx.client.intervals.PrimaryCheck})
@@ -91,7 +91,7 @@ func (tx *Tx) beginUnpooled() error {
 
 // beginOwn performs the steps that the branch still lacks.
 func (tx *Tx) beginOwn(ctx context.Context, branch *own.Branch) error {
-	ctx, cancel := context.WithDeadline(ctx, tx.deadline.Add(rpc.DeadlineSlack)) // A pool may be exhausted.
+	ctx, cancel := context.WithDeadline(ctx, tx.deadline.Add(transport.DeadlineSlack)) // A pool may be exhausted.
 	defer cancel()
 	if !branch.Connected() {
 		if err := branch.Connect(ctx); err != nil {
@@ -100,7 +100,7 @@ func (tx *Tx) beginOwn(ctx context.Context, branch *own.Branch) error {
 	}
 	if resource := branch.Source.Resource; branch.GID == "" {
 		var reply pb.EnlistReply
-		if _, failure := tx.client.agents.First(ctx, tx.gtrid, resource, rpc.AgentCall{
+		if _, failure := tx.client.agents.First(ctx, tx.gtrid, resource, transport.AgentCall{
 			Method: "Enlist", Reply: &reply, Deadline: tx.deadline, Request: &pb.EnlistRequest{
 				Gtrid: tx.gtrid, Resource: resource, OpenId: own.NewID(), AppHeld: branch.Held, Token: tx.token},
 		}); failure != nil {

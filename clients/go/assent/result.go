@@ -8,7 +8,7 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/sqlrows"
+	"assent.example/assent.git/clients/go/internal/drivers/sqlrows"
 )
 
 const timestampLayout = "2006-01-02 15:04:05.999999"

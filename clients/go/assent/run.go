@@ -5,8 +5,8 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/timing"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/values"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 // Run calls f in a new transaction, and commits it if f returns nil. After a transient error, such as a
@@ -28,7 +28,7 @@ func (c *Client) Run(ctx context.Context, f func(*Tx) error, options ...Option) 
 	}
 	defer c.active.Done()
 	return retry(ctx, o.retryFor, func() (bool, error) {
-		t := &transaction{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
+		t := &attempt{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
 		err := t.run(f)
 		return err != nil && worthRetrying(err) && t.canReconnect(), err
 	})
@@ -42,7 +42,7 @@ func (c *Client) Snapshot(ctx context.Context, resources []string, f func(*Tx) e
 		return err
 	}
 	if len(resources) == 0 || len(resources) > branchesMax {
-		return work.Invalid("a snapshot has %d resources: name 1 to %d", len(resources), branchesMax)
+		return values.Invalid("a snapshot has %d resources: name 1 to %d", len(resources), branchesMax)
 	}
 	if err := checkResources(resources...); err != nil {
 		return err
@@ -52,10 +52,10 @@ func (c *Client) Snapshot(ctx context.Context, resources []string, f func(*Tx) e
 	}
 	defer c.active.Done()
 	o.resources, o.isolation = resources, pb.TransactionIsolation_TRANSACTION_ISOLATION_SNAPSHOT
-	c.reports.sendAll(ctx) // The commit barrier waits for unreported branches.
+	c.reports.SendAll(ctx) // The commit barrier waits for unreported branches.
 	var read bool
 	var returned error
-	t := &transaction{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
+	t := &attempt{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
 	err = t.run(func(tx *Tx) error {
 		read, returned = true, f(tx)
 		return returned

@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/sqltext"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/branch/sqltext"
+	"assent.example/assent.git/clients/go/internal/values"
 )
 
 // Statement is one statement for an agent, with its database's placeholders: $1 on PostgreSQL, and ? on
@@ -59,7 +59,7 @@ func (s Statement) encode() (encoded, error) {
 		default:
 			value, err := encodeValue(arg, s.SQL)
 			if err != nil {
-				return e, work.Invalid("%s: parameter %d: %v", s.Resource, len(e.wire.Parameters)+1, err)
+				return e, values.Invalid("%s: parameter %d: %v", s.Resource, len(e.wire.Parameters)+1, err)
 			}
 			e.wire.Parameters = append(e.wire.Parameters, value)
 		}

@@ -6,9 +6,10 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/timing"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/transaction"
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 // Outcome is the result of a transaction. Committed and Aborted are final.
@@ -148,19 +149,19 @@ func (c *Client) Status(ctx context.Context, gtrid string) (Status, error) {
 
 func (c *Client) await(ctx context.Context, gtrid string, wait time.Duration, done func(Status) bool) (Status, error) {
 	status := Status{GTRID: gtrid}
-	if !gtridPattern.MatchString(gtrid) {
+	if !transaction.IsGTRID(gtrid) {
 		shown, _, _ := strings.Cut(gtrid, "token=") // It may be a whole header.
-		return status, work.Invalid("%s is not a gtrid: pass the result of Tx.GTRID", quote(shown))
+		return status, values.Invalid("%s is not a gtrid: pass the result of Tx.GTRID", quote(shown))
 	}
-	c.reports.sendNow(ctx, gtrid)
+	c.reports.SendNow(ctx, gtrid)
 	var reply pb.GetReply
-	failure := c.coordinators.Do(ctx, rpc.Call{Method: "TransactionService/Get", Request: &pb.GetRequest{Gtrid: gtrid},
-		Reply: &reply, Group: rpc.GroupOf(gtrid), RetryFor: wait, RetryIf: rpc.Inconclusive, Settled: func() bool {
+	failure := c.coordinators.Do(ctx, transport.Call{Method: "TransactionService/Get", Request: &pb.GetRequest{Gtrid: gtrid},
+		Reply: &reply, Group: transport.GroupOf(gtrid), RetryFor: wait, RetryIf: transport.Inconclusive, Settled: func() bool {
 			status = statusOfGet(gtrid, reply.Transaction)
 			return done(status)
 		}})
 	switch {
-	case failure != nil && rpc.Inconclusive(failure):
+	case failure != nil && transport.Inconclusive(failure):
 		return status, &OutcomeUnknownError{gtrid, failure.Message, failure.Cause}
 	case failure != nil:
 		return status, callError(gtrid, failure)

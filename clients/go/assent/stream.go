@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/rpc"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/branch/work"
+	"assent.example/assent.git/clients/go/internal/transport"
 )
 
 // rowStream reads the rows of ExecuteStream, which is never retried.
@@ -36,7 +36,7 @@ func (b *agentBranch) stream(op *work.Operation, statement *pb.Statement) (drive
 		return nil, op.End(agentError(b.tx.gtrid, b.resource, failure))
 	}
 	b.seq++
-	ctx, cancel := context.WithDeadline(op.Context(), b.tx.deadline.Add(rpc.DeadlineSlack))
+	ctx, cancel := context.WithDeadline(op.Context(), b.tx.deadline.Add(transport.DeadlineSlack))
 	s := &rowStream{branch: b, op: op, cancel: cancel}
 	var err error
 	if s.parts, err = pb.NewBranchServiceClient(conn).ExecuteStream(ctx,
@@ -81,7 +81,7 @@ func (s *rowStream) drain() {
 }
 
 func (s *rowStream) lost(err error) error {
-	failure := rpc.FailureOf(err, "ExecuteStream at agent "+s.branch.agent)
+	failure := transport.FailureOf(err, "ExecuteStream at agent "+s.branch.agent)
 	failure.Cause = s.op.Context().Err()
 	return agentError(s.branch.tx.gtrid, s.branch.resource, failure)
 }

@@ -7,15 +7,15 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/values"
 )
 
 func checkText(name, value string, bytesMax int) error {
 	if len(value) > bytesMax {
-		return work.Invalid("%s has %d bytes: at most %d are allowed", name, len(value), bytesMax)
+		return values.Invalid("%s has %d bytes: at most %d are allowed", name, len(value), bytesMax)
 	}
 	if !utf8.ValidString(value) {
-		return work.Invalid("%s is %s: it must be valid UTF-8", name, quote(value))
+		return values.Invalid("%s is %s: it must be valid UTF-8", name, quote(value))
 	}
 	return nil
 }
@@ -23,7 +23,7 @@ func checkText(name, value string, bytesMax int) error {
 // checkDuration also catches a number of seconds that lacks its unit.
 func checkDuration(name string, value, limit time.Duration) error {
 	if value != 0 && (value < time.Millisecond || value > limit) {
-		return work.Invalid("%s is %v: pass 0, or a duration from 1ms to %v", name, value, limit)
+		return values.Invalid("%s is %v: pass 0, or a duration from 1ms to %v", name, value, limit)
 	}
 	return nil
 }

@@ -4,12 +4,12 @@ import (
 	"context"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/rpc"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/transport"
 )
 
-// transaction is one attempt of the process that begins and ends it.
-type transaction struct {
+// attempt is a transaction that this process begins and ends.
+type attempt struct {
 	*Tx
 	request *pb.BeginRequest
 	shape   string // Equal for interchangeable requests. Empty if it cannot be begun ahead.
@@ -18,7 +18,7 @@ type transaction struct {
 	localCommit pb.LocalCommit
 }
 
-func (t *transaction) run(f func(*Tx) error) error {
+func (t *attempt) run(f func(*Tx) error) error {
 	defer func() { t.release() }()
 	if err := t.begin(); err != nil {
 		if t.gtrid != "" {
@@ -37,7 +37,7 @@ func (t *transaction) run(f func(*Tx) error) error {
 }
 
 // canReconnect is false if a connection is closed that no pool replaces.
-func (t *transaction) canReconnect() bool {
+func (t *attempt) canReconnect() bool {
 	for _, branch := range t.own {
 		if !branch.Source.Pooled && branch.Discarded() {
 			return false
@@ -47,7 +47,7 @@ func (t *transaction) canReconnect() bool {
 }
 
 // abort rolls back a transaction for which Commit was not sent.
-func (t *transaction) abort(s *setback) error {
+func (t *attempt) abort(s *setback) error {
 	t.endOwn(t.own, (*own.Branch).Abandon)
 	defer t.leaveOwnToAgents()
 	// Without a reply it aborts at its deadline. Only prepared branches would keep their locks until then.
@@ -68,7 +68,7 @@ func (t *transaction) abort(s *setback) error {
 	return t.explain(s, reply.Abort)
 }
 
-func (t *transaction) commit() error {
+func (t *attempt) commit() error {
 	if t.options.key != "" && len(t.own) > 0 && len(t.usedOwn()) == 0 {
 		// The key is logged only if a branch is prepared.
 		if err := t.beginOwn(t.preparing, t.own[0]); err != nil {
@@ -84,7 +84,7 @@ func (t *transaction) commit() error {
 	return t.decide(t.tickets())
 }
 
-func (t *transaction) tickets() (tickets []*pb.Ticket) {
+func (t *attempt) tickets() (tickets []*pb.Ticket) {
 	for _, branch := range t.held {
 		if branch.ticket != nil {
 			tickets = append(tickets, branch.ticket)
@@ -100,9 +100,9 @@ func (t *transaction) tickets() (tickets []*pb.Ticket) {
 
 // decide sends Commit. That outlasts the caller's context: otherwise the request might never arrive, and
 // the prepared branches would keep their locks until the deadline.
-func (t *transaction) decide(tickets []*pb.Ticket) error {
+func (t *attempt) decide(tickets []*pb.Ticket) error {
 	var reply *pb.CommitReply
-	var failure *rpc.Failure
+	var failure *transport.Failure
 	answered := make(chan struct{})
 	send := func() {
 		defer close(answered)
@@ -137,7 +137,7 @@ func (t *transaction) decide(tickets []*pb.Ticket) error {
 }
 
 // conclude ends the own branches as the reply to Commit says. ctx limits only the wait for the agents.
-func (t *transaction) conclude(ctx context.Context, tickets []*pb.Ticket, reply *pb.CommitReply, failure *rpc.Failure) error {
+func (t *attempt) conclude(ctx context.Context, tickets []*pb.Ticket, reply *pb.CommitReply, failure *transport.Failure) error {
 	if failure != nil {
 		t.leaveOwnToAgents()
 		return t.report(Status{GTRID: t.gtrid}, outcomeUnknown(t.gtrid, failure.Message, nil))
@@ -161,7 +161,7 @@ func (t *transaction) conclude(ctx context.Context, tickets []*pb.Ticket, reply 
 }
 
 // awaitVerdict waits if a prepared branch was gone. Only its agent can tell whether it was committed.
-func (t *transaction) awaitVerdict(ctx context.Context, status Status) (Status, error) {
+func (t *attempt) awaitVerdict(ctx context.Context, status Status) (Status, error) {
 	judged := func(s Status) bool {
 		for _, pending := range s.Pending {
 			for _, branch := range t.own {
@@ -185,7 +185,7 @@ func (t *transaction) awaitVerdict(ctx context.Context, status Status) (Status, 
 	return status, status.err()
 }
 
-func (t *transaction) commitOwn(status Status, tickets []*pb.Ticket) Status {
+func (t *attempt) commitOwn(status Status, tickets []*pb.Ticket) Status {
 	used := t.usedOwn()
 	ctx, cancel := cleanupContext(t.caller, t.client.config.Timeouts.Commit)
 	defer cancel()
@@ -199,9 +199,9 @@ func (t *transaction) commitOwn(status Status, tickets []*pb.Ticket) Status {
 		return status
 	}
 	t.leaveOwnToAgents()
-	t.client.reports.add(t.gtrid, gids)
+	t.client.reports.Add(t.gtrid, gids)
 	if t.locking { // Its locks are held until the report arrives.
-		t.client.reports.sendNow(context.Background(), t.gtrid)
+		t.client.reports.SendNow(context.Background(), t.gtrid)
 	}
 	status = status.without(gids)
 	if len(status.Pending) == 0 || len(gids) < len(used) ||
@@ -216,7 +216,7 @@ func (t *transaction) commitOwn(status Status, tickets []*pb.Ticket) Status {
 }
 
 // report publishes the result of a commit, and returns err.
-func (t *transaction) report(status Status, err error) error {
+func (t *attempt) report(status Status, err error) error {
 	t.setStatus(status)
 	t.client.warnIfHeuristic(status)
 	t.runCallbacks(status, err)

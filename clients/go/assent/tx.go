@@ -6,10 +6,15 @@ import (
 	"time"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/timing"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/branch/work"
+	"assent.example/assent.git/clients/go/internal/transaction"
+	"assent.example/assent.git/clients/go/internal/values"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 )
+
+// HeaderName is the HTTP header and gRPC metadata key that carries a transaction to another service.
+const HeaderName = "assent-transaction"
 
 // prepareGrace is how long PREPARE may continue after the caller's context has ended. Interrupting it
 // closes the connection, and its locks then stay until the agent finds the branch.
@@ -59,7 +64,7 @@ func (tx *Tx) activate(remainingMs uint32) {
 	tx.status = Status{GTRID: tx.gtrid}
 	var cancel, cancelPreparing context.CancelFunc
 	tx.ctx, cancel = context.WithDeadline(context.WithValue(tx.caller, own.HostKey{}, host{tx}), tx.deadline)
-	tx.preparing, cancelPreparing = context.WithDeadline(work.Detach(tx.caller), tx.deadline.Add(prepareGrace))
+	tx.preparing, cancelPreparing = context.WithDeadline(timing.Detach(tx.caller), tx.deadline.Add(prepareGrace))
 	overdue := time.AfterFunc(time.Until(tx.deadline)+overdueGrace, func() {
 		tx.calls.Fail(tx.deadlinePassed())
 		tx.calls.Interrupt()
@@ -127,7 +132,7 @@ func (tx *Tx) Header() (string, error) {
 	tx.mu.Lock()
 	defer tx.mu.Unlock()
 	tx.exported = true
-	return formatHeader(tx.gtrid, tx.token, timing.Left(tx.deadline)), nil
+	return transaction.FormatHeader(tx.gtrid, tx.token, timing.Left(tx.deadline)), nil
 }
 
 // OnCommit registers a function to run after the commit, normally before Run returns. In a join it runs in
@@ -159,7 +164,7 @@ func (tx *Tx) setStatus(status Status) {
 
 func (tx *Tx) start(ctx context.Context) (*work.Operation, error) {
 	if tx == nil {
-		return nil, work.Invalid("the transaction is nil: use the one of Run or Join")
+		return nil, values.Invalid("the transaction is nil: use the one of Run or Join")
 	}
 	return tx.calls.Start(ctx)
 }

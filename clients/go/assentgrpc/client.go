@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"assent.example/assent.git/clients/go/assent"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/values"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
 )
@@ -46,7 +46,7 @@ func (o ClientOptions) outgoing(ctx context.Context, method string) (context.Con
 	if tx == nil && o.Optional {
 		return ctx, nil
 	} else if tx == nil {
-		return nil, work.Invalid("the context of %s has no transaction: pass Tx.Context, or set ClientOptions.Optional", method)
+		return nil, values.Invalid("the context of %s has no transaction: pass Tx.Context, or set ClientOptions.Optional", method)
 	}
 	header, err := tx.Header()
 	if err != nil {

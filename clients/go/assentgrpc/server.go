@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"assent.example/assent.git/clients/go/assent"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
@@ -37,7 +37,7 @@ func UnaryServerInterceptor(client *assent.Client) grpc.UnaryServerInterceptor {
 				return nil, err
 			}
 			call.options = append(call.options, assent.IdempotencyKey(call.key), assent.Fingerprint(fingerprint))
-			ctx = work.Detach(ctx) // A caller that gives up may retry, and then receives this result.
+			ctx = timing.Detach(ctx) // A caller that gives up may retry, and then receives this result.
 		}
 		var reply any
 		var failed error

@@ -11,7 +11,8 @@ import (
 	"net/http"
 
 	"assent.example/assent.git/clients/go/assent"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/values"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 const defaultBodyBytesMax = 10 << 20
@@ -53,7 +54,7 @@ func (j *joiner) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case assent.FromContext(r.Context()) != nil, len(headers) == 0 && !j.Required: // The former: nested middleware.
 		j.next.ServeHTTP(w, r)
 	case len(headers) != 1:
-		errorResponse(work.Invalid("the request has %d headers %s: call this service in a transaction, and send "+
+		errorResponse(values.Invalid("the request has %d headers %s: call this service in a transaction, and send "+
 			"the header once", len(headers), assent.HeaderName), http.StatusBadRequest).send(w)
 	default:
 		j.serve(w, r, headers[0]).send(w)
@@ -68,10 +69,10 @@ func (j *joiner) readBody(w http.ResponseWriter, r *http.Request) (body []byte, 
 		body, err = io.ReadAll(http.MaxBytesReader(w, r.Body, j.BodyBytesMax))
 	}
 	if r.ContentLength > j.BodyBytesMax || errors.As(err, &tooLarge) {
-		return nil, errorResponse(work.Invalid("the request body exceeds %d bytes: send less, or raise the service's "+
+		return nil, errorResponse(values.Invalid("the request body exceeds %d bytes: send less, or raise the service's "+
 			"BodyBytesMax", j.BodyBytesMax), http.StatusRequestEntityTooLarge)
 	} else if err != nil {
-		return nil, errorResponse(work.Invalid("the request body is incomplete: %v", err), http.StatusBadRequest)
+		return nil, errorResponse(values.Invalid("the request body is incomplete: %v", err), http.StatusBadRequest)
 	}
 	return body, nil
 }
@@ -88,7 +89,7 @@ func (j *joiner) serve(w http.ResponseWriter, r *http.Request, header string) *r
 		fmt.Fprintf(digest, "%q %q\n", r.Method, r.URL.RequestURI())
 		digest.Write(body)
 		options = append(options, assent.IdempotencyKey(key), assent.Fingerprint(fmt.Sprintf("%x", digest.Sum(nil))))
-		ctx = work.Detach(ctx) // A caller that disconnects may retry, and then receives this result.
+		ctx = timing.Detach(ctx) // A caller that disconnects may retry, and then receives this result.
 	}
 	var own *recorder
 	stored, err := j.client.JoinResult(ctx, header, func(tx *assent.Tx) ([]byte, error) {

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"assent.example/assent.git/clients/go/assent"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/values"
 )
 
 // Transport sends the transaction of each request's context, which must be derived from Tx.Context. Use it
@@ -44,11 +44,11 @@ func (t *Transport) header(request *http.Request) (string, error) {
 	case tx == nil && t.Optional:
 		return "", nil
 	case tx == nil:
-		return "", work.Invalid("the request's context has no transaction: create the request with Tx.Context, or " +
+		return "", values.Invalid("the request's context has no transaction: create the request with Tx.Context, or " +
 			"set Transport.Optional")
 	case redirect != nil && redirect.Request != nil &&
 		(redirect.Request.URL.Host != request.URL.Host || redirect.Request.URL.Scheme != request.URL.Scheme):
-		return "", work.Invalid("a transaction does not follow a redirect to another origin, %q: call that service "+
+		return "", values.Invalid("a transaction does not follow a redirect to another origin, %q: call that service "+
 			"directly", request.URL.Scheme+"://"+request.URL.Host)
 	}
 	return tx.Header()

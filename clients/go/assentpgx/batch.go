@@ -4,8 +4,8 @@ import (
 	"context"
 	"strings"
 
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/pgxconn"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
@@ -36,7 +36,7 @@ type batchResults struct {
 
 func (b batchResults) Exec() (tag pgconn.CommandTag, err error) {
 	if !b.guard.Use(func() { tag, err = b.native.Exec() }) {
-		err = pgxconn.ClosedError(b.guard)
+		err = pgxrows.ClosedError(b.guard)
 	}
 	return tag, err
 }
@@ -59,12 +59,12 @@ func (b batchResults) query() (r *rows, err error) {
 			r.fields = append(r.fields, result.FieldDescriptions()...)
 		}
 	}) {
-		err = pgxconn.ClosedError(b.guard)
+		err = pgxrows.ClosedError(b.guard)
 	}
 	if err != nil {
-		r.Rows = pgxconn.FailedRows(err)
+		r.Rows = pgxrows.FailedRows(err)
 	} else {
-		r.Rows = pgxconn.PartOf(b.guard, result, func() { r.tag = result.CommandTag() })
+		r.Rows = pgxrows.PartOf(b.guard, result, func() { r.tag = result.CommandTag() })
 	}
 	return r, err
 }

@@ -3,8 +3,8 @@ package assentpgx
 import (
 	"context"
 
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/pgxconn"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -37,9 +37,9 @@ func (closedTx) Exec(context.Context, string, ...any) (pgconn.CommandTag, error)
 }
 
 func (closedTx) Query(context.Context, string, ...any) (pgx.Rows, error) {
-	return &rows{Rows: pgxconn.FailedRows(pgx.ErrTxClosed)}, pgx.ErrTxClosed
+	return &rows{Rows: pgxrows.FailedRows(pgx.ErrTxClosed)}, pgx.ErrTxClosed
 }
 
 func (closedTx) QueryRow(context.Context, string, ...any) pgx.Row {
-	return row{rows: &rows{Rows: pgxconn.FailedRows(pgx.ErrTxClosed)}}
+	return row{rows: &rows{Rows: pgxrows.FailedRows(pgx.ErrTxClosed)}}
 }

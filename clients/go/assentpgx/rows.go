@@ -1,15 +1,15 @@
 package assentpgx
 
 import (
-	"assent.example/assent.git/clients/go/internal/pgxconn"
-	"assent.example/assent.git/clients/go/internal/work"
+	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
+	"assent.example/assent.git/clients/go/internal/values"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
 type rows struct {
-	pgxconn.Rows
+	pgxrows.Rows
 	futureRows
 	fields []pgconn.FieldDescription
 	tag    pgconn.CommandTag
@@ -40,7 +40,7 @@ func (r row) Scan(dest ...any) error {
 	for _, target := range dest {
 		if _, borrows := target.(*pgtype.DriverBytes); borrows {
 			r.rows.Close()
-			return work.Invalid("pgtype.DriverBytes is not valid after QueryRow: scan into []byte")
+			return values.Invalid("pgtype.DriverBytes is not valid after QueryRow: scan into []byte")
 		}
 	}
 	return r.rows.ScanFirst(pgx.ErrNoRows, dest...)

@@ -5,8 +5,9 @@ import (
 	"context"
 
 	"assent.example/assent.git/clients/go/assent"
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/pgxconn"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
+	"assent.example/assent.git/clients/go/internal/drivers"
 	"github.com/jackc/pgconn"
 	"github.com/jackc/pgproto3/v2"
 	"github.com/jackc/pgx/v4"
@@ -20,12 +21,12 @@ type DB struct{ source own.Source }
 func New(resource string, pool *pgxpool.Pool) *DB {
 	db := &DB{own.Source{Resource: resource, Origin: pool, Pooled: true}}
 	if pool != nil {
-		db.source.Acquire = func(ctx context.Context) (own.Conn, error) {
+		db.source.Acquire = func(ctx context.Context) (drivers.Conn, error) {
 			pooled, err := pool.Acquire(ctx)
 			if err != nil {
 				return nil, err
 			}
-			return &pgxconn.Conn{Wire: pooled.Conn().PgConn(), Native: pooled.Conn(), OnRelease: pooled.Release}, nil
+			return &drivers.Pgx{Wire: pooled.Conn().PgConn(), Native: pooled.Conn(), OnRelease: pooled.Release}, nil
 		}
 	}
 	return db
@@ -36,8 +37,8 @@ func New(resource string, pool *pgxpool.Pool) *DB {
 func NewConn(resource string, conn *pgx.Conn) *DB {
 	db := &DB{own.Source{Resource: resource, Origin: conn}}
 	if conn != nil {
-		db.source.Acquire = func(context.Context) (own.Conn, error) {
-			return &pgxconn.Conn{Wire: conn.PgConn(), Native: conn}, nil
+		db.source.Acquire = func(context.Context) (drivers.Conn, error) {
+			return &drivers.Pgx{Wire: conn.PgConn(), Native: conn}, nil
 		}
 	}
 	return db
@@ -53,7 +54,7 @@ func (db *DB) In(tx *assent.Tx) *Handle { return &Handle{own.NewHandle(tx.Contex
 // commit, unless Savepoint undoes it. After the transaction every call fails.
 type Handle struct{ branch own.Handle }
 
-func native(call *own.Call) *pgx.Conn { return call.Conn().(*pgxconn.Conn).Native.(*pgx.Conn) }
+func native(call *own.Call) *pgx.Conn { return call.Conn().(*drivers.Pgx).Native.(*pgx.Conn) }
 
 // Exec is as in pgx.Tx.
 func (h *Handle) Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error) {
@@ -80,12 +81,12 @@ func (h *Handle) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row 
 func (h *Handle) query(ctx context.Context, sql string, args []any) *rows {
 	call, err := h.branch.Enter(ctx, sql)
 	if err != nil {
-		return &rows{Rows: pgxconn.FailedRows(err)}
+		return &rows{Rows: pgxrows.FailedRows(err)}
 	}
 	defer call.EndIfPanicked()
 	r := &rows{}
 	result, err := native(call).Query(call.Context(), sql, args...)
-	r.Rows = pgxconn.NewRows(call, result, err, func(closed bool) {
+	r.Rows = pgxrows.NewRows(call, result, err, func(closed bool) {
 		if closed {
 			r.tag = result.CommandTag()
 		} else {
@@ -119,7 +120,7 @@ type (
 )
 
 type rows struct {
-	pgxconn.Rows
+	pgxrows.Rows
 	futureRows
 	fields []pgproto3.FieldDescription
 	tag    pgconn.CommandTag

@@ -7,8 +7,9 @@ import (
 	"database/sql/driver"
 
 	"assent.example/assent.git/clients/go/assent"
-	"assent.example/assent.git/clients/go/internal/own"
-	"assent.example/assent.git/clients/go/internal/sqlrows"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/drivers"
+	"assent.example/assent.git/clients/go/internal/drivers/sqlrows"
 )
 
 // DB is a pool or a connection for one resource. It implements assent.Database.
@@ -19,12 +20,12 @@ type DB struct{ source own.Source }
 func New(resource string, pool *sql.DB) *DB {
 	db := &DB{own.Source{Resource: resource, Origin: pool, Pooled: true}}
 	if pool != nil {
-		db.source.Acquire = func(ctx context.Context) (own.Conn, error) {
+		db.source.Acquire = func(ctx context.Context) (drivers.Conn, error) {
 			conn, err := pool.Conn(ctx)
 			if err != nil {
 				return nil, err
 			}
-			return adapt(conn, true)
+			return drivers.NewSQL(conn, true)
 		}
 	}
 	return db
@@ -35,7 +36,7 @@ func New(resource string, pool *sql.DB) *DB {
 func NewConn(resource string, conn *sql.Conn) *DB {
 	db := &DB{own.Source{Resource: resource, Origin: conn}}
 	if conn != nil {
-		db.source.Acquire = func(context.Context) (own.Conn, error) { return adapt(conn, false) }
+		db.source.Acquire = func(context.Context) (drivers.Conn, error) { return drivers.NewSQL(conn, false) }
 	}
 	return db
 }
@@ -50,7 +51,7 @@ func (db *DB) In(tx *assent.Tx) *Handle { return &Handle{own.NewHandle(tx.Contex
 // commit, unless Savepoint undoes it. After the transaction every call fails.
 type Handle struct{ branch own.Handle }
 
-func native(call *own.Call) *sql.Conn { return call.Conn().(*conn).conn }
+func native(call *own.Call) *sql.Conn { return call.Conn().(*drivers.SQL).Native }
 
 // ExecContext is as in sql.Tx.
 func (h *Handle) ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error) {

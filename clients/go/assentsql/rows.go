@@ -6,7 +6,8 @@ import (
 	"io"
 	"reflect"
 
-	"assent.example/assent.git/clients/go/internal/own"
+	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/drivers"
 )
 
 // rows passes the driver's rows on, so that the branch sees their errors and their end.
@@ -21,7 +22,7 @@ type rows struct {
 func newRows(call *own.Call, native *sql.Rows) *rows {
 	r := &rows{native: native}
 	r.columns, _ = native.ColumnTypes() // If that fails, so does Next.
-	r.guard = call.Rows(func() error { return closeRows(native) })
+	r.guard = call.Rows(func() error { return drivers.CloseRows(native) })
 	return r
 }
 

@@ -9,7 +9,7 @@ import (
 	"reflect"
 	"time"
 
-	"assent.example/assent.git/clients/go/internal/pgxconn"
+	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
 )
 
 // Since Go 1.27 a driver can scan into further types, as pgx does for arrays and ranges.
@@ -28,7 +28,7 @@ func (r *rows) ScanColumn(scan driver.ScanContext, index int, dest any) (err err
 	}
 	fields[index] = dest
 	if !r.guard.Use(func() { err = r.native.Scan(fields...) }) {
-		return pgxconn.ClosedError(r.guard)
+		return pgxrows.ClosedError(r.guard)
 	}
 	if cause := errors.Unwrap(err); cause != nil {
 		return cause // database/sql adds the column's name again.

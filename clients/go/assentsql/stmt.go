@@ -6,7 +6,7 @@ import (
 	"database/sql/driver"
 	"errors"
 
-	"assent.example/assent.git/clients/go/internal/own"
+	"assent.example/assent.git/clients/go/internal/branch/own"
 )
 
 // stmt passes each execution of a prepared statement through the branch's guard.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"assent.example/assent.git/clients/go/assent"
-	"assent.example/assent.git/clients/go/internal/timing"
+	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
 const twoPhases, onePhase = "begin insert prepare commit", "begin insert check local-commit"

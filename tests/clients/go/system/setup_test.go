@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"assent.example/assent.git/clients/go/assent"
-	"assent.example/assent.git/clients/go/internal/own"
+	"assent.example/assent.git/clients/go/internal/branch/own"
 )
 
 const (

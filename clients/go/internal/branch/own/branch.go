@@ -1,0 +1,267 @@
+package own
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/branch/work"
+	"assent.example/assent.git/clients/go/internal/drivers"
+	"assent.example/assent.git/clients/go/internal/values"
+	"assent.example/assent.git/clients/go/internal/values/timing"
+)
+
+type state int
+
+const (
+	taken      state = iota // The connection is ready for a branch.
+	working                 // PREPARE was not sent, so the work can be abandoned.
+	prepared                // PREPARE was sent, and may have taken effect.
+	committing              // A one-phase COMMIT may have been sent.
+	over                    // The connection is released or closed.
+)
+
+// The marker shows that a PostgreSQL transaction is still the one that was begun. MariaDB and MySQL need
+// none, because they refuse COMMIT and ROLLBACK inside an XA branch. SET LOCAL takes no snapshot, so the
+// application can still start with SET TRANSACTION.
+const (
+	markerMissing = "the Assent transaction was ended on this connection"
+	setMarker     = "SET LOCAL assent.enlisted = 'on'"
+	checkMarker   = "SELECT (CASE WHEN current_setting('assent.enlisted', true) = 'on' THEN '0' ELSE '" +
+		markerMissing + "' END)::int"
+)
+
+// Settings are the same for all branches of a transaction.
+type Settings struct {
+	Client       uint64
+	Finisher     pb.Finisher
+	PrimaryCheck time.Duration
+}
+
+// Branch is an app-held branch. While the transaction accepts work, only the holder of Turn may use it.
+// A branch that may be prepared is never ended before the outcome is known.
+type Branch struct {
+	Source Source
+	Turn   work.Turn
+	GID    string
+	Held   *pb.AppHeld
+
+	settings   Settings
+	conn       drivers.Conn
+	key        any
+	session    *session
+	statements *pb.BranchStatements
+	state      state
+	guard      guard
+	vote       vote
+	used       bool // The branch was begun on the connection, or that was tried.
+	discarded  bool
+	escaped    bool
+	missing    bool
+}
+
+// NewBranch returns a branch without a connection.
+func NewBranch(source Source, settings Settings) *Branch {
+	return &Branch{Source: source, settings: settings, state: over,
+		vote: vote{verifier: verifier{settings.Client, source.Resource}}}
+}
+
+// Used reports whether the branch was begun on its connection.
+func (b *Branch) Used() bool { return b.used }
+
+// Connected reports whether Connect has succeeded, and the branch has not ended.
+func (b *Branch) Connected() bool { return b.state != over }
+
+// Begun reports whether the branch accepts statements.
+func (b *Branch) Begun() bool { return b.state == working }
+
+// Prepared reports whether the branch may be prepared, and has not been finished or left to its agent.
+func (b *Branch) Prepared() bool { return b.state == prepared }
+
+// Discarded reports whether the connection was closed.
+func (b *Branch) Discarded() bool { return b.discarded }
+
+// Escaped reports whether the application has ended the transaction on the connection.
+func (b *Branch) Escaped() bool { return b.escaped }
+
+// Missing reports whether Commit found that another session had ended the prepared branch.
+func (b *Branch) Missing() bool { return b.missing }
+
+// Connect obtains and identifies the connection.
+func (b *Branch) Connect(ctx context.Context) error {
+	conn, err := b.Source.Acquire(ctx)
+	if err != nil {
+		b.discarded = true
+		return newFailure(b.Source.Resource, "no connection is available", err)
+	}
+	b.conn, b.key = conn, conn.Key()
+	cached := b.key != nil
+	if !cached {
+		b.key = b
+	}
+	if b.session = sessions.take(b.key); b.session == nil {
+		conn.Release()
+		return values.Invalid("%s: the connection is already in an Assent transaction: use a separate connection "+
+			"for each transaction and resource", b.Source.Resource)
+	}
+	b.state = taken
+	if b.session.ID == "" {
+		if b.session.Identity, err = conn.Identify(ctx); err != nil {
+			return b.failToBegin(ctx, err)
+		}
+		b.session.identifiedAt = time.Now()
+	}
+	if busy, err := b.inTransaction(ctx); err != nil {
+		return b.failToBegin(ctx, err)
+	} else if busy {
+		return b.refuseInTransaction()
+	}
+	age := timing.Min(time.Since(b.session.identifiedAt), 1000*time.Hour).Truncate(time.Second)
+	b.Held = &pb.AppHeld{ConnectionId: b.session.ID, Finisher: b.settings.Finisher, AgeMs: timing.ToMs(age)}
+	return nil
+}
+
+// inTransaction is for PostgreSQL, where BEGIN inside a transaction only warns. XA START fails instead.
+func (b *Branch) inTransaction(ctx context.Context) (bool, error) {
+	if !b.session.PostgreSQL {
+		return false, nil
+	}
+	if status := b.conn.Status(); status != drivers.StatusUnknown {
+		return status != drivers.StatusIdle, nil
+	}
+	// A local setting outlasts its statement only inside a transaction.
+	if err := b.conn.Exec(ctx, "SELECT set_config('assent.probe', 'on', true)"); err != nil {
+		return false, err
+	}
+	value, err := b.conn.Value(ctx, "SELECT current_setting('assent.probe', true)")
+	return value == "on", err
+}
+
+func (b *Branch) refuseInTransaction() error {
+	if b.Source.Pooled {
+		b.discard() // Someone has leaked a transaction into the pool.
+	} else {
+		b.release()
+	}
+	return values.Invalid("%s: the connection is already in a transaction: commit it or roll it back first",
+		b.Source.Resource)
+}
+
+// Register takes the reply of Begin or Enlist.
+func (b *Branch) Register(gid, kind string, statements *pb.BranchStatements) error {
+	if (kind == "postgresql") != b.session.PostgreSQL {
+		return values.Invalid("%s is a %s resource, but its connection is to another kind of database: check the "+
+			"resource's name", b.Source.Resource, kind)
+	}
+	if gid == "" || len(statements.GetBegin()) == 0 || len(statements.GetPrepare()) == 0 {
+		return fmt.Errorf("assent: %s: the server returned no statements for the branch", b.Source.Resource)
+	}
+	b.GID, b.statements = gid, statements
+	return nil
+}
+
+// Begin starts the registered branch on its connection.
+func (b *Branch) Begin(ctx context.Context) error {
+	b.used = true
+	if err := b.checkAndMark(ctx); err != nil {
+		return b.failToBegin(ctx, err)
+	}
+	statements := append(append([]string{}, b.statements.Begin...), b.statements.Tag...)
+	b.guard.serializable = strings.Contains(strings.Join(statements, ";"), "ISOLATION LEVEL SERIALIZABLE")
+	if b.session.PostgreSQL {
+		statements = append([]string{statements[0], setMarker}, statements[1:]...)
+	}
+	for i, sql := range b.combine(statements...) {
+		if err := b.conn.Exec(ctx, sql); err != nil {
+			_, code := classify(err)
+			if errno, _, _ := strings.Cut(code, "/"); i == 0 && (errno == "1400" || errno == "1568") {
+				return b.refuseInTransaction()
+			}
+			return b.failToBegin(ctx, err)
+		}
+	}
+	b.state = working
+	return nil
+}
+
+// failToBegin closes the connection, which may be lost, on a standby, or halfway into the branch.
+func (b *Branch) failToBegin(ctx context.Context, err error) error {
+	failure := b.failure(ctx, "its connection could not begin a branch", err)
+	if failure.Cause == notPrimary {
+		failure.Message = "its connection is to a standby or a read-only server"
+	}
+	b.discardAfterFailure()
+	return failure
+}
+
+func (b *Branch) checkAndMark(ctx context.Context) error {
+	s, now, demoted := b.session, time.Now(), demotions.Load()
+	var statements []string
+	checks := b.statements.CheckPrimary != "" && (now.Sub(s.checkedAt) >= b.settings.PrimaryCheck || s.checkedAfter != demoted)
+	if checks {
+		statements = append(statements, b.statements.CheckPrimary)
+	}
+	if !s.marked && b.statements.Mark != "" {
+		statements = append(statements, b.statements.Mark)
+	}
+	if err := b.run(ctx, b.combine(statements...)); err != nil {
+		return err
+	}
+	s.marked = s.marked || b.statements.Mark != ""
+	if checks {
+		s.checkedAt, s.checkedAfter = now, demoted
+	}
+	return nil
+}
+
+// combine saves round trips on PostgreSQL. MySQL's drivers accept one statement at a time.
+func (b *Branch) combine(statements ...string) []string {
+	if b.session.PostgreSQL && len(statements) > 1 {
+		return []string{strings.Join(statements, "; ")}
+	}
+	return statements
+}
+
+// run stops at the first error.
+func (b *Branch) run(ctx context.Context, statements []string) error {
+	for _, sql := range statements {
+		if err := b.conn.Exec(ctx, sql); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// failure classifies an error of the connection. Drivers close it when a context ends, which is no fault
+// of the database.
+func (b *Branch) failure(ctx context.Context, what string, err error) *Failure {
+	failure := newFailure(b.Source.Resource, what, err)
+	if ctx.Err() != nil {
+		failure.Cause, b.guard.broken = statementFailed, true
+	} else if failure.Cause == connectionLost || b.conn.Closed() {
+		failure.Cause, b.guard.broken = connectionLost, true
+	}
+	return failure
+}
+
+func (b *Branch) release() {
+	b.guard.closeStatements()
+	b.state = over
+	sessions.put(b.key, b.key != b)
+	b.conn.Release()
+}
+
+func (b *Branch) discard() {
+	b.state, b.discarded = over, true
+	b.conn.Discard()
+	sessions.put(b.key, false)
+}
+
+// discardAfterFailure also makes all connections check their server. It may be demoted, and they would
+// wait there for this branch's locks.
+func (b *Branch) discardAfterFailure() {
+	demotions.Add(1)
+	b.discard()
+}

@@ -1,0 +1,140 @@
+package own
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"assent.example/assent.git/clients/go/internal/branch/sqltext"
+	"assent.example/assent.git/clients/go/internal/branch/work"
+	"assent.example/assent.git/clients/go/internal/drivers"
+	"assent.example/assent.git/clients/go/internal/values"
+)
+
+// guard records what prevents a branch's commit. MariaDB and MySQL would commit after a failed statement.
+type guard struct {
+	serializable bool
+	broken       bool            // The connection must not be used again.
+	failure      *Failure        // The first one that has not been undone.
+	lastFailure  *Failure        // Even if it has been undone.
+	savepoints   map[string]bool // Those that were set before failure.
+	statements   map[io.Closer]struct{}
+}
+
+func (g *guard) record(failure *Failure) {
+	if g.failure == nil {
+		g.failure, g.lastFailure = failure, failure
+	}
+}
+
+func (g *guard) track(commands []sqltext.Command, succeeded bool) {
+	for _, command := range commands {
+		switch {
+		case command.Verb == sqltext.Savepoint && succeeded && g.failure == nil:
+			if g.savepoints == nil {
+				g.savepoints = map[string]bool{}
+			}
+			g.savepoints[command.Name] = true
+		case command.Verb == sqltext.Savepoint: // It may have replaced an earlier one of that name.
+			delete(g.savepoints, command.Name)
+		case command.Verb == sqltext.RollbackTo && succeeded && g.savepoints[command.Name] && !g.broken:
+			g.failure = nil
+		}
+	}
+}
+
+func (g *guard) closeStatements() (first error) {
+	for statement := range g.statements {
+		if err := statement.Close(); first == nil {
+			first = err
+		}
+	}
+	g.statements = nil
+	return first
+}
+
+// Failure returns the failure that prevents the commit, if any.
+func (b *Branch) Failure() *Failure { return b.guard.failure }
+
+// LastFailure also returns a failure that a rollback to a savepoint has undone.
+func (b *Branch) LastFailure() *Failure { return b.guard.lastFailure }
+
+// Admit decides whether a statement may run. op holds the turn, and passes to the Call.
+func (b *Branch) Admit(op *work.Operation, sql string) (*Call, error) {
+	if b.guard.broken {
+		return nil, b.guard.failure
+	}
+	dialect := sqltext.MySQL
+	if b.session.PostgreSQL {
+		dialect = sqltext.PostgreSQL
+		if b.conn.Status() == drivers.StatusIdle { // The statement would commit independently.
+			b.escaped = true
+			return nil, values.Invalid("%s: %s", b.Source.Resource, markerMissing)
+		}
+	}
+	if b.guard.serializable {
+		if why := sqltext.WhyNotSerializable(sql, dialect); why != "" {
+			return nil, values.Invalid("%s: %s", b.Source.Resource, why)
+		}
+	}
+	commands := sqltext.Commands(sql, dialect)
+	for _, command := range commands {
+		if command.Verb == sqltext.Boundary {
+			return nil, values.Invalid("%s: %s is not allowed in an Assent transaction, which ends when its function "+
+				"returns: remove the statement, or use Savepoint", b.Source.Resource, command.Name)
+		}
+	}
+	return &Call{branch: b, op: op, commands: commands}, nil
+}
+
+// Call is one use of a branch's connection by the application.
+type Call struct {
+	branch   *Branch
+	op       *work.Operation
+	commands []sqltext.Command
+	ended    bool
+	hasRows  bool
+}
+
+// Context must be passed to the driver.
+func (c *Call) Context() context.Context { return c.op.Context() }
+
+// Conn returns the adapter's connection.
+func (c *Call) Conn() drivers.Conn { return c.branch.conn }
+
+// Prepared says that the call has only prepared its SQL. The statement is closed at the end of the branch.
+func (c *Call) Prepared(statement io.Closer) {
+	g := &c.branch.guard
+	if g.statements == nil {
+		g.statements = map[io.Closer]struct{}{}
+	}
+	g.statements[statement], c.commands = struct{}{}, nil
+}
+
+// Close closes a statement that was passed to Prepared.
+func (c *Call) Close(statement io.Closer) error {
+	delete(c.branch.guard.statements, statement)
+	return statement.Close()
+}
+
+// End records the driver's error and returns it.
+func (c *Call) End(err error) error {
+	b := c.branch
+	if c.op.Interrupted() {
+		b.guard.broken = true // The driver may be closing it. The error is only a consequence.
+	} else if err != nil {
+		b.guard.record(b.failure(c.Context(), "a statement on its connection failed", err))
+	}
+	b.guard.track(c.commands, err == nil)
+	c.ended = true
+	c.op.End(nil)
+	return err
+}
+
+// EndIfPanicked is deferred around a driver's call, which runs the application's code to convert arguments.
+func (c *Call) EndIfPanicked() {
+	if !c.hasRows && !c.ended {
+		c.branch.guard.broken = true
+		c.op.End(errors.New("assent: " + c.branch.Source.Resource + ": the driver panicked"))
+	}
+}

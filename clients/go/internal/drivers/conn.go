@@ -1,0 +1,36 @@
+// Package drivers adapts the connections and errors of database drivers, without importing any.
+package drivers
+
+import "context"
+
+// Conn adapts a driver's connection for one branch.
+type Conn interface {
+	// Key identifies the driver's connection across transactions. It is a pointer, or nil if there is none.
+	Key() any
+	Identify(ctx context.Context) (Identity, error)
+	// Exec sends sql as a plain statement. On PostgreSQL it may contain several.
+	Exec(ctx context.Context, sql string) error
+	// Value returns the first field of the first result, or "" for NULL, after all statements of sql have
+	// succeeded. Several statements are allowed only with Identity.Tells.
+	Value(ctx context.Context, sql string) (string, error)
+	// Status is PostgreSQL's transaction status, or StatusUnknown.
+	Status() byte
+	Closed() bool
+	// Release returns the connection to its pool or owner.
+	Release()
+	// Discard closes the connection without resetting its session.
+	Discard()
+}
+
+// The values of Conn.Status that matter here.
+const (
+	StatusUnknown byte = 0
+	StatusIdle    byte = 'I'
+)
+
+// Identity describes a database session.
+type Identity struct {
+	PostgreSQL bool
+	ID         string // The server's number for the session.
+	Tells      bool   // Value accepts several statements.
+}

@@ -1,0 +1,102 @@
+package drivers
+
+import (
+	"context"
+	"reflect"
+	"strconv"
+	"time"
+)
+
+const closeTimeout = time.Second
+
+// Wire is a *pgconn.PgConn.
+type Wire interface {
+	PID() uint32
+	TxStatus() byte
+	IsBusy() bool
+	IsClosed() bool
+	Close(context.Context) error
+}
+
+// Pgx is a Conn of pgx 4 or 5.
+type Pgx struct {
+	Wire      Wire
+	Native    any    // The *pgx.Conn.
+	OnRelease func() // Returns it to its pool, if it has one.
+}
+
+// pgxOf returns nil unless driverConn belongs to pgx's driver for database/sql.
+func pgxOf(driverConn any) *Pgx {
+	value := reflect.ValueOf(driverConn)
+	if value = result(value.MethodByName("Conn")); value.IsValid() {
+		if value = result(value.MethodByName("PgConn")); value.IsValid() {
+			if wire, ok := value.Interface().(Wire); ok {
+				return &Pgx{Wire: wire}
+			}
+		}
+	}
+	return nil
+}
+
+// result calls a method that returns only a pointer. Otherwise, or if that is nil, it returns an invalid value.
+func result(method reflect.Value) reflect.Value {
+	if method.IsValid() && method.Type().NumIn() == 0 && method.Type().NumOut() == 1 {
+		if value := method.Call(nil)[0]; value.Kind() == reflect.Pointer && !value.IsNil() {
+			return value
+		}
+	}
+	return reflect.Value{}
+}
+
+// Key implements Conn.
+func (c *Pgx) Key() any { return c.Wire }
+
+// Identify needs no round trip.
+func (c *Pgx) Identify(context.Context) (Identity, error) {
+	return Identity{PostgreSQL: true, ID: strconv.FormatUint(uint64(c.Wire.PID()), 10), Tells: true}, nil
+}
+
+// Exec implements Conn.
+func (c *Pgx) Exec(ctx context.Context, sql string) error {
+	_, err := c.Value(ctx, sql)
+	return err
+}
+
+// Value calls PgConn.Exec(ctx, sql).ReadAll(), whose types differ between the versions.
+func (c *Pgx) Value(ctx context.Context, sql string) (string, error) {
+	reader := reflect.ValueOf(c.Wire).MethodByName("Exec").Call([]reflect.Value{reflect.ValueOf(ctx), reflect.ValueOf(sql)})[0]
+	returned := reader.MethodByName("ReadAll").Call(nil)
+	if err, _ := returned[1].Interface().(error); err != nil || returned[0].Len() == 0 {
+		return "", err
+	}
+	if rows := returned[0].Index(0).Elem().FieldByName("Rows").Interface().([][][]byte); len(rows) > 0 && len(rows[0]) > 0 {
+		return string(rows[0][0]), nil
+	}
+	return "", nil
+}
+
+// Status implements Conn.
+func (c *Pgx) Status() byte {
+	if c.Wire.IsBusy() {
+		return 'T' // The application is reading rows outside the transaction.
+	}
+	return c.Wire.TxStatus()
+}
+
+// Closed implements Conn.
+func (c *Pgx) Closed() bool { return c.Wire.IsClosed() }
+
+// Release implements Conn.
+func (c *Pgx) Release() {
+	if c.OnRelease != nil {
+		c.OnRelease()
+	}
+}
+
+// Discard implements Conn. A pool destroys a closed connection.
+func (c *Pgx) Discard() {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	c.Wire.Close(ctx)
+	c.Release()
+}
