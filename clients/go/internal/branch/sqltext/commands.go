@@ -23,13 +23,17 @@ func Commands(sql string, dialect Dialect) []Command {
 	if isPlain(sql) {
 		return nil
 	}
-	found := commands(sql, dialect)
-	// Not every driver reveals standard_conforming_strings, so a boundary counts in either reading.
-	if dialect == PostgreSQL && strings.Contains(sql, `\`) {
-		for _, command := range commands(sql, postgreSQLBackslashes) {
-			if command.Verb == Boundary {
-				return append(found, command)
-			}
+	likely, other := readings(sql, dialect)
+	found := likely.commands()
+	for _, command := range found {
+		if command.Verb == Boundary {
+			return found
+		}
+	}
+	for _, command := range other.commands() {
+		// MariaDB and MySQL themselves refuse the other boundaries in an XA branch.
+		if command.Verb == Boundary && (dialect == PostgreSQL || command.Name == "XA") {
+			return append(found, command)
 		}
 	}
 	return found
@@ -48,8 +52,8 @@ func isPlain(sql string) bool {
 	return false
 }
 
-func commands(sql string, dialect Dialect) (found []Command) {
-	for _, words := range statements(sql, dialect) {
+func (r reading) commands() (found []Command) {
+	for _, words := range r.statements {
 		name := strings.Trim(words[len(words)-1], "\"`")
 		rest := words[1:]
 		if len(rest) > 0 && (rest[0] == "WORK" || rest[0] == "TRANSACTION") {
@@ -60,7 +64,7 @@ func commands(sql string, dialect Dialect) (found []Command) {
 			found = append(found, Command{Savepoint, name})
 		case words[0] == "ROLLBACK" && len(rest) > 0 && rest[0] == "TO":
 			found = append(found, Command{RollbackTo, name})
-		case isBoundary(words, rest, dialect):
+		case isBoundary(words, rest, r.dialect):
 			found = append(found, Command{Boundary, words[0]})
 		}
 	}
@@ -85,7 +89,15 @@ func isBoundary(words, rest []string, dialect Dialect) bool {
 
 // WhyNotSerializable explains a read that the database's SERIALIZABLE does not track, or returns "".
 func WhyNotSerializable(sql string, dialect Dialect) string {
-	for _, words := range statements(sql, dialect) {
+	likely, other := readings(sql, dialect)
+	if why := likely.whyNotSerializable(); why != "" {
+		return why
+	}
+	return other.whyNotSerializable()
+}
+
+func (r reading) whyNotSerializable() string {
+	for _, words := range r.statements {
 		has := func(first, second string) bool {
 			for i := 1; i < len(words); i++ {
 				if words[i-1] == first && words[i] == second {
@@ -95,7 +107,7 @@ func WhyNotSerializable(sql string, dialect Dialect) string {
 			return false
 		}
 		switch {
-		case dialect == MySQL:
+		case r.dialect == MySQL:
 			if has("AGAINST", "(") && strings.Contains(strings.Join(words, " "), " MATCH ") {
 				return "a full-text search is not isolated: search outside this transaction, then read the rows by key"
 			}
@@ -106,8 +118,8 @@ func WhyNotSerializable(sql string, dialect Dialect) string {
 			return "reading a large object is not serializable: use a bytea column, or a snapshot"
 		case words[0] == "DO":
 			for _, word := range words {
-				if parts := strings.Split(word, "$"); word[0] == '$' && len(parts) >= 5 {
-					if why := WhyNotSerializable(strings.Join(parts[2:len(parts)-2], "$"), dialect); why != "" {
+				if isLiteral(word) {
+					if why := WhyNotSerializable(valueOf(word, r.backslashes), r.dialect); why != "" {
 						return why
 					}
 				}
@@ -119,7 +131,8 @@ func WhyNotSerializable(sql string, dialect Dialect) string {
 
 // HasNumberedParameters reports whether a statement uses PostgreSQL's placeholders.
 func HasNumberedParameters(sql string) bool {
-	for _, words := range statements(sql, PostgreSQL) {
+	likely, _ := readings(sql, PostgreSQL)
+	for _, words := range likely.statements {
 		for _, word := range words {
 			if word == "$1" {
 				return true

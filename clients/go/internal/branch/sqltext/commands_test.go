@@ -1,70 +1,66 @@
 package sqltext
 
 import (
-	"fmt"
+	"reflect"
 	"testing"
+
+	"assent.example/assent.git/clients/go/internal/testsupport/vectors"
 )
 
-func TestCommands(t *testing.T) {
-	for _, c := range []struct {
-		dialect   Dialect
-		sql, want string
-	}{
-		{PostgreSQL, "", ""},
-		{PostgreSQL, "SELECT 'COMMIT'", ""},
-		{PostgreSQL, " commit ", "!COMMIT"},
-		{PostgreSQL, "END; ABORT; START TRANSACTION; BEGIN READ ONLY", "!END!ABORT!START!BEGIN"},
-		{PostgreSQL, "PREPARE TRANSACTION 'a'; PREPARE p AS SELECT 1", "!PREPARE"},
-		{PostgreSQL, "SELECT 1 -- ; COMMIT", ""},
-		{PostgreSQL, "SELECT 1 -- a\r; COMMIT", "!COMMIT"},
-		{PostgreSQL, "/* a /* b */ ; COMMIT */ SELECT 1", ""},
-		{PostgreSQL, "/* a /* b */ */ROLLBACK AND CHAIN", "!ROLLBACK"},
-		{PostgreSQL, `SELECT 'a''; COMMIT', "b;COMMIT"`, ""},
-		{PostgreSQL, `SELECT E'\'; COMMIT'`, ""},
-		{PostgreSQL, `SELECT '\'; COMMIT`, "!COMMIT"},
-		{PostgreSQL, `SELECT '\''; COMMIT`, "!COMMIT"}, // With standard_conforming_strings off.
-		{PostgreSQL, "DO $a$ BEGIN $$; COMMIT; END $a$", ""},
-		{PostgreSQL, "SELECT $1, a$b$; COMMIT; SELECT $2", "!COMMIT"},
-		{PostgreSQL, "CREATE FUNCTION f() BEGIN ATOMIC SELECT CASE WHEN a THEN 1 END; END; COMMIT", "!COMMIT"},
-		{PostgreSQL, `SAVEPOINT a; RELEASE b; ROLLBACK WORK TO SAVEPOINT "A"`, "+A-A"},
-		{MySQL, "BEGIN WORK", "!BEGIN"},
-		{MySQL, "BEGIN NOT ATOMIC SELECT 1; END", ""},
-		{MySQL, "XA END 'a'; XA RECOVER", "!XA"},
-		{MySQL, "/*!50000 COMMIT */", "!COMMIT"},
-		{MySQL, "SELECT 1 # ; COMMIT", ""},
-		{MySQL, "SELECT 1--1; COMMIT", "!COMMIT"},
-		{MySQL, "SELECT \"\\\"; COMMIT\", `;COMMIT`", ""},
-		{MySQL, "ROLLBACK TO `a`", "-A"},
-	} {
-		got := ""
-		for _, command := range Commands(c.sql, c.dialect) {
-			got += fmt.Sprint(map[Verb]string{Boundary: "!", Savepoint: "+", RollbackTo: "-"}[command.Verb], command.Name)
+type screening struct {
+	Dialect, SQL string
+	Control      []string
+	Untracked    bool
+}
+
+func TestScreeningVectors(t *testing.T) {
+	// The session's mode is unknown, so a text that has a vector for each mode gets the stricter result.
+	strictest := map[[2]string]screening{}
+	for _, v := range vectors.Read[screening](t, "screening.json") {
+		key := [2]string{v.Dialect, v.SQL}
+		if len(v.Control) == 0 {
+			v.Control = strictest[key].Control
 		}
-		if got != c.want {
-			t.Errorf("%q: got %q, want %q", c.sql, got, c.want)
+		v.Untracked = v.Untracked || strictest[key].Untracked
+		strictest[key] = v
+	}
+	verbs := map[string]Verb{"SAVEPOINT": Savepoint, "ROLLBACK_TO": RollbackTo,
+		"BEGIN": Boundary, "COMMIT": Boundary, "ROLLBACK": Boundary, "FORBIDDEN": Boundary}
+	for _, v := range strictest {
+		dialect := map[string]Dialect{"postgresql": PostgreSQL, "mysql": MySQL}[v.Dialect]
+		var got, want []Verb
+		for _, command := range Commands(v.SQL, dialect) {
+			got = append(got, command.Verb)
 		}
-		for end := range c.sql { // No truncated text may panic or hang.
-			Commands(c.sql[:end], c.dialect)
-			WhyNotSerializable(c.sql[:end], c.dialect)
+		for _, name := range v.Control {
+			want = append(want, verbs[name])
+		}
+		if why := WhyNotSerializable(v.SQL, dialect); !reflect.DeepEqual(got, want) || (why != "") != v.Untracked {
+			t.Errorf("%+v: got %v and %q", v, got, why)
+		}
+		for end := range v.SQL { // No truncated text may panic or hang.
+			Commands(v.SQL[:end], dialect)
+			WhyNotSerializable(v.SQL[:end], dialect)
 		}
 	}
 }
 
-func TestUntrackedReads(t *testing.T) {
+func TestCommands(t *testing.T) {
 	for _, c := range []struct {
 		dialect Dialect
 		sql     string
-		refused bool
+		want    []Command
 	}{
-		{PostgreSQL, "insert into t values (1) on conflict (id) do nothing", true},
-		{PostgreSQL, "INSERT INTO t VALUES ('ON CONFLICT DO NOTHING')", false},
-		{PostgreSQL, "INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE SET id = 1", false},
-		{PostgreSQL, "DO $x$ BEGIN PERFORM lo_get (1); END $x$", true},
-		{MySQL, "SELECT 1 FROM t WHERE MATCH (a) AGAINST ('b')", true},
-		{MySQL, "SELECT against FROM t", false},
+		{PostgreSQL, `SAVEPOINT a; RELEASE b; ROLLBACK WORK TO SAVEPOINT "A"`, []Command{{Savepoint, "A"}, {RollbackTo, "A"}}},
+		{PostgreSQL, "SELECT $1, a$b$; COMMIT; SELECT $2", []Command{{Boundary, "COMMIT"}}},
+		{PostgreSQL, `SELECT '\''; COMMIT --'`, []Command{{Boundary, "COMMIT"}}}, // Valid in both modes.
+		{PostgreSQL, "CREATE FUNCTION f(begin atomic) RETURN 1; COMMIT", []Command{{Boundary, "COMMIT"}}},
+		{MySQL, "ROLLBACK TO `a`", []Command{{RollbackTo, "A"}}},
+		{MySQL, `SELECT 'it\'s done; commit; that\'s all'`, nil},
+		{MySQL, `SELECT \N, '\'; XA END 0x61 # '`, []Command{{Boundary, "XA"}}},
 	} {
-		if why := WhyNotSerializable(c.sql, c.dialect); (why != "") != c.refused {
-			t.Errorf("%q: got %q", c.sql, why)
+		if got := Commands(c.sql, c.dialect); !reflect.DeepEqual(got, c.want) {
+			t.Errorf("%q: got %v, want %v", c.sql, got, c.want)
 		}
 	}
 }

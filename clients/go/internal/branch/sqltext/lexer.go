@@ -10,66 +10,124 @@ type Dialect int
 const (
 	PostgreSQL Dialect = iota
 	MySQL
-	postgreSQLBackslashes // With standard_conforming_strings off.
 )
 
-// statements splits the text into statements of upper-case tokens, without comments.
-func statements(sql string, dialect Dialect) (all [][]string) {
-	var words []string
-	inFunction := false // In BEGIN ATOMIC ... END, a semicolon does not end the statement.
-	for sql != "" {
-		length, skip := next(sql, dialect)
-		token := sql[:length]
-		sql = sql[length:]
-		if skip {
-			continue
-		}
-		if token == ";" && !inFunction {
-			if len(words) > 0 {
-				all = append(all, words)
-			}
-			words = nil
-			continue
-		}
-		token = strings.ToUpper(token)
-		if len(words) > 0 && words[0] == "CREATE" {
-			last := words[len(words)-1]
-			if token == "ATOMIC" && last == "BEGIN" {
-				inFunction = true
-			} else if token == "END" && (last == ";" || last == "ATOMIC") {
-				inFunction = false
-			}
-		}
-		words = append(words, token)
-	}
-	if len(words) > 0 {
-		all = append(all, words)
-	}
-	return all
+// syntax is a dialect in one mode of the session.
+type syntax struct {
+	dialect Dialect
+	// backslashes is true with standard_conforming_strings off, or without NO_BACKSLASH_ESCAPES.
+	backslashes bool
 }
 
-// next returns the length of the first token, and whether that is white space or a comment.
-func next(s string, dialect Dialect) (length int, skip bool) {
-	if s[0] <= ' ' {
+// reading is a text as the server reads it in one syntax.
+type reading struct {
+	syntax
+	statements [][]string // Tokens without comments, in upper case except for literals.
+	// valid counts the statements before the first with an unterminated quote or a stray backslash.
+	valid int
+}
+
+func (r reading) malformed() bool { return r.valid < len(r.statements) }
+
+// readings returns the likely reading, and what the server would execute in the other mode. Not every driver
+// reveals the session's mode.
+func readings(sql string, dialect Dialect) (likely, other reading) {
+	likely = read(sql, syntax{dialect, dialect == MySQL})
+	if !strings.Contains(sql, `\`) {
+		return likely, reading{}
+	}
+	other = read(sql, syntax{dialect, dialect != MySQL})
+	if likely.malformed() && !other.malformed() {
+		likely, other = other, likely
+	}
+	if dialect == MySQL {
+		other.statements = other.statements[:other.valid]
+	} else if other.malformed() && !likely.malformed() { // PostgreSQL parses the whole text first.
+		other.statements = nil
+	}
+	return likely, other
+}
+
+func read(sql string, s syntax) reading {
+	r := reading{syntax: s}
+	var current statement
+	malformed := false
+	for sql != "" {
+		length, skip := s.next(sql)
+		if length > len(sql) {
+			length, malformed = len(sql), true
+		} else if sql[0] == '\\' && !(s.dialect == MySQL && strings.HasPrefix(sql, `\N`)) { // That is NULL.
+			malformed = true
+		}
+		ends := sql[0] == ';' && !current.inBody
+		if !skip && !ends {
+			current.add(sql[:length])
+		}
+		if sql = sql[length:]; (ends || sql == "") && len(current.words) > 0 {
+			r.statements, current = append(r.statements, current.words), statement{}
+			if !malformed {
+				r.valid++
+			}
+		}
+	}
+	return r
+}
+
+// statement collects tokens.
+type statement struct {
+	words  []string
+	depth  int  // Of parentheses.
+	inBody bool // In a routine's BEGIN ATOMIC ... END, a semicolon does not end the statement.
+}
+
+func (s *statement) add(token string) {
+	if !isLiteral(token) {
+		token = strings.ToUpper(token)
+	}
+	switch last := len(s.words) - 1; {
+	case token == "(":
+		s.depth++
+	case token == ")":
+		s.depth--
+	case token == "ATOMIC" && s.depth == 0 && s.createsRoutine() && s.words[last] == "BEGIN":
+		s.inBody = true
+	case token == "END" && s.inBody && (s.words[last] == ";" || s.words[last] == "ATOMIC"):
+		s.inBody = false
+	}
+	s.words = append(s.words, token)
+}
+
+func (s *statement) createsRoutine() bool {
+	if len(s.words) < 4 || s.words[0] != "CREATE" {
+		return false
+	}
+	kind := s.words[1]
+	if kind == "OR" {
+		kind = s.words[3]
+	}
+	return kind == "FUNCTION" || kind == "PROCEDURE"
+}
+
+// next returns the length of the first token, and whether that is white space or a comment. The length of an
+// unterminated quote exceeds that of the text.
+func (s syntax) next(text string) (length int, skip bool) {
+	if text[0] <= ' ' {
 		return 1, true
 	}
 	special := nextInPostgreSQL
-	if dialect == MySQL {
+	if s.dialect == MySQL {
 		special = nextInMySQL
 	}
-	if length, skip = special(s); length > 0 {
+	if length, skip = special(text, s.backslashes); length > 0 {
 		return length, skip
 	}
-	if s[0] == '\'' {
-		return quoted(s, dialect != PostgreSQL), false
-	}
-	if !isWordByte(s[0]) {
+	if !isWordByte(text[0]) {
 		return 1, false
 	}
-	return span(s, func(c byte) bool { return isWordByte(c) || c == '$' }), false
+	return span(text, func(c byte) bool { return isWordByte(c) || c == '$' }), false
 }
 
-func nextInPostgreSQL(s string) (length int, skip bool) {
+func nextInPostgreSQL(s string, backslashes bool) (length int, skip bool) {
 	switch {
 	case strings.HasPrefix(s, "--"):
 		return span(s, func(c byte) bool { return c != '\n' && c != '\r' }), true
@@ -77,8 +135,8 @@ func nextInPostgreSQL(s string) (length int, skip bool) {
 		return nestedComment(s), true
 	case s[0] == '"':
 		return quoted(s, false), false
-	case strings.HasPrefix(s, "E'") || strings.HasPrefix(s, "e'"):
-		return 1 + quoted(s[1:], true), false
+	case s[0] == '\'' || isEscapeString(s):
+		return scanString(s, backslashes, nil), false
 	case s[0] == '$':
 		if digits := span(s[1:], isDigit); digits > 0 {
 			return 1 + digits, false
@@ -90,7 +148,7 @@ func nextInPostgreSQL(s string) (length int, skip bool) {
 	return 0, false
 }
 
-func nextInMySQL(s string) (length int, skip bool) {
+func nextInMySQL(s string, backslashes bool) (length int, skip bool) {
 	switch {
 	case s[0] == '#' || strings.HasPrefix(s, "--") && (len(s) == 2 || s[2] <= ' '):
 		return through(s, 0, "\n"), true
@@ -101,22 +159,10 @@ func nextInMySQL(s string) (length int, skip bool) {
 		return through(s, 2, "*/"), true
 	case strings.HasPrefix(s, "*/") && !strings.HasPrefix(s, "*/*"):
 		return 2, true
-	case s[0] == '"' || s[0] == '`':
-		return quoted(s, s[0] == '"'), false
+	case s[0] == '\'' || s[0] == '"' || s[0] == '`':
+		return quoted(s, backslashes && s[0] != '`'), false
 	}
 	return 0, false
-}
-
-func quoted(s string, backslashes bool) int {
-	for i := 1; i < len(s); i++ {
-		switch {
-		case backslashes && s[i] == '\\', s[i] == s[0] && i+1 < len(s) && s[i+1] == s[0]:
-			i++
-		case s[i] == s[0]:
-			return i + 1
-		}
-	}
-	return len(s)
 }
 
 func nestedComment(s string) int {
