@@ -26,7 +26,8 @@ type Config struct {
 	// ResourceAgentLists gives a resource several agents, in addition to any in ResourceAgents. The client
 	// uses whichever can serve it.
 	ResourceAgentLists map[string][]string
-	// TLS is for coordinators, and AgentTLS for agents. Nil means plain text, as on all Unix sockets.
+	// TLS is for coordinators, and AgentTLS for agents. Nil means plain text, as on all Unix sockets. If TLS
+	// is nil and the coordinators come from ASSENT_COORDINATORS, the variables ASSENT_TLS_* are the default of both.
 	TLS, AgentTLS *tls.Config
 	// OnePhase is the default of the option OnePhase.
 	OnePhase bool
@@ -56,21 +57,31 @@ func LoadTLS(caFile, certFile, keyFile string) (*tls.Config, error) {
 	if !config.RootCAs.AppendCertsFromPEM(pem) {
 		return nil, values.Invalid("the CA file %q contains no PEM certificate", caFile)
 	}
-	if certFile != "" || keyFile != "" {
-		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
-		if err != nil {
-			return nil, values.Invalid("the certificate %q and key %q cannot be loaded: %v", certFile, keyFile, err)
-		}
-		config.Certificates = []tls.Certificate{pair}
+	if err := addCertificate(config, certFile, keyFile); err != nil {
+		return nil, err
 	}
 	return config, nil
 }
 
+func addCertificate(config *tls.Config, certFile, keyFile string) error {
+	if certFile == "" && keyFile == "" {
+		return nil
+	}
+	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+	if err != nil {
+		return values.Invalid("the certificate %q and key %q cannot be loaded: %v", certFile, keyFile, err)
+	}
+	config.Certificates = []tls.Certificate{pair}
+	return nil
+}
+
 // complete fills in the defaults, copies what the caller could change, and validates the result.
 func (c *Config) complete() error {
-	c.Coordinators = addressesOr(c.Coordinators, "ASSENT_COORDINATORS", "127.0.0.1:7400")
-	if len(c.Agents) > 0 || len(c.ResourceAgents)+len(c.ResourceAgentLists) == 0 {
-		c.Agents = addressesOr(c.Agents, "ASSENT_AGENTS")
+	if err := c.readEnvironment(); err != nil {
+		return err
+	}
+	if c.Coordinators, c.Agents = trimmed(c.Coordinators), trimmed(c.Agents); len(c.Coordinators) == 0 {
+		c.Coordinators = []string{"127.0.0.1:7400"}
 	}
 	if len(c.Coordinators) > transport.NodesMax {
 		return values.Invalid("there are %d coordinators: list at most %d", len(c.Coordinators), transport.NodesMax)
@@ -117,13 +128,7 @@ func (c *Config) fallbackAgents() []string {
 	return []string{"127.0.0.1:7410"}
 }
 
-func addressesOr(given []string, variable string, fallback ...string) (addresses []string) {
-	if len(given) == 0 {
-		given = fallback
-		if value, set := os.LookupEnv(variable); set {
-			given = strings.Split(value, ",")
-		}
-	}
+func trimmed(given []string) (addresses []string) {
 	for _, address := range given {
 		addresses = append(addresses, strings.TrimSpace(address))
 	}

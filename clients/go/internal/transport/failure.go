@@ -75,7 +75,7 @@ var connectHints = []struct{ text, hint string }{
 }
 
 const tlsHint = "the server may require TLS and a client certificate: set Config.TLS for coordinators, " +
-	"and Config.AgentTLS for agents"
+	"and Config.AgentTLS for agents; or ASSENT_TLS_* together with ASSENT_COORDINATORS"
 
 func connectHint(message string) string {
 	for _, known := range connectHints {

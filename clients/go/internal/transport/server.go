@@ -38,7 +38,7 @@ func CheckAddress(address string) error {
 	if strings.HasPrefix(address, "unix:") && address != "unix:" {
 		return nil
 	}
-	if host, port, err := net.SplitHostPort(address); err == nil && host != "" && !strings.ContainsAny(host, "/ ,") {
+	if host, port, err := net.SplitHostPort(address); err == nil && host != "" && !strings.ContainsAny(host, "/ ,=") {
 		if number, err := strconv.ParseUint(port, 10, 16); err == nil && number > 0 {
 			return nil
 		}

@@ -1,0 +1,91 @@
+package assent
+
+import (
+	"crypto/tls"
+	"fmt"
+	"os"
+	"strings"
+
+	"assent.example/assent.git/clients/go/internal/transport"
+	"assent.example/assent.git/clients/go/internal/values"
+)
+
+const (
+	coordinatorsVariable = "ASSENT_COORDINATORS"
+	agentsVariable       = "ASSENT_AGENTS"
+	caVariable           = "ASSENT_TLS_CA_FILE"
+	certVariable         = "ASSENT_TLS_CERT_FILE"
+	keyVariable          = "ASSENT_TLS_KEY_FILE"
+	serverNameVariable   = "ASSENT_TLS_SERVER_NAME"
+)
+
+// readEnvironment supplies what the program has omitted (docs/internals/clients.md, section 6).
+func (c *Config) readEnvironment() error {
+	if value, set := os.LookupEnv(agentsVariable); set && len(c.Agents)+len(c.ResourceAgents)+len(c.ResourceAgentLists) == 0 {
+		if err := c.readAgents(value); err != nil {
+			return values.Invalid("%s: %v", agentsVariable, err)
+		}
+	}
+	value, set := os.LookupEnv(coordinatorsVariable)
+	if !set || len(c.Coordinators) > 0 {
+		return nil // The TLS variables may be those of another cluster.
+	}
+	c.Coordinators = trimmed(strings.Split(value, ","))
+	for _, address := range c.Coordinators {
+		if err := transport.CheckAddress(address); err != nil {
+			return values.Invalid("%s: coordinator %v", coordinatorsVariable, err)
+		}
+	}
+	if c.TLS != nil {
+		return nil
+	}
+	config, err := environmentTLS()
+	if config == nil {
+		return err
+	}
+	if c.AgentTLS == nil {
+		c.AgentTLS = config.Clone()
+	}
+	c.TLS, config.ServerName = config, os.Getenv(serverNameVariable)
+	return nil
+}
+
+func (c *Config) readAgents(value string) error {
+	c.Agents, c.ResourceAgentLists = nil, map[string][]string{}
+	for _, entry := range trimmed(strings.Split(value, ",")) {
+		resource, address, named := strings.Cut(entry, "=")
+		switch resource, address = strings.TrimSpace(resource), strings.TrimSpace(address); {
+		case !named || strings.HasPrefix(entry, "unix:"):
+			address, c.Agents = entry, append(c.Agents, entry)
+		case resource == "":
+			return fmt.Errorf("%q names no resource; use RESOURCE=HOST:PORT", entry)
+		default:
+			c.ResourceAgentLists[resource] = append(c.ResourceAgentLists[resource], address)
+		}
+		if err := transport.CheckAddress(address); err != nil {
+			return fmt.Errorf("agent %w", err)
+		}
+	}
+	return nil
+}
+
+// environmentTLS returns nil if no TLS variable is set.
+func environmentTLS() (*tls.Config, error) {
+	for _, needs := range [][2]string{{certVariable, caVariable}, {keyVariable, caVariable},
+		{serverNameVariable, caVariable}, {certVariable, keyVariable}, {keyVariable, certVariable}} {
+		if os.Getenv(needs[0]) != "" && os.Getenv(needs[1]) == "" {
+			return nil, values.Invalid("%s is set without %s: set both or neither", needs[0], needs[1])
+		}
+	}
+	if os.Getenv(caVariable) == "" {
+		return nil, nil
+	}
+	config, err := LoadTLS(os.Getenv(caVariable), "", "")
+	if err != nil {
+		return nil, fmt.Errorf("%w; check %s", err, caVariable)
+	}
+	if err := addCertificate(config, os.Getenv(certVariable), os.Getenv(keyVariable)); err != nil {
+		return nil, fmt.Errorf("%w; check %s and %s", err, certVariable, keyVariable)
+	}
+	return config, nil
+}

@@ -1,0 +1,31 @@
+package assent
+
+import (
+	"fmt"
+	"os"
+	"testing"
+)
+
+func TestAgentsFromTheEnvironment(t *testing.T) {
+	t.Setenv("ASSENT_AGENTS", "db=a:1, b:2 , db = unix:/c,unix:/d=e")
+	var config Config
+	err := config.complete()
+	if got := fmt.Sprint(config.Agents, config.ResourceAgentLists); err != nil || got != "[b:2 unix:/d=e] map[db:[a:1 unix:/c]]" {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+func TestBadVariableMattersOnlyWithoutOptions(t *testing.T) {
+	t.Setenv("ASSENT_COORDINATORS", "a:1")
+	for name, value := range map[string]string{"ASSENT_COORDINATORS": "db=a:1", "ASSENT_AGENTS": "=a:1",
+		"ASSENT_TLS_CA_FILE": os.DevNull, "ASSENT_TLS_KEY_FILE": "key", "ASSENT_TLS_SERVER_NAME": "a"} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv(name, value)
+			expectInvalid(t, name, new(Config).complete())
+			config := Config{Coordinators: []string{"b:1"}, Agents: []string{"b:2"}}
+			if err := config.complete(); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
