@@ -13,16 +13,20 @@ import (
 	"assent.example/assent.git/clients/go/internal/values/timing"
 )
 
+// callbackWaitMax is short, because the caller of a join may be waiting for this process to exit.
+const callbackWaitMax = 5 * time.Second
+
 // Client begins and joins transactions. Create one for the process; it is safe for concurrent use.
 type Client struct {
-	id           uint64
-	config       Config
-	intervals    timing.Intervals
-	coordinators *transport.Coordinators
-	agents       *transport.Agents
-	ahead        transaction.BegunAhead
-	reports      transaction.Reports
-	liveness     transaction.Liveness
+	id            uint64
+	config        Config
+	intervals     timing.Intervals
+	coordinators  *transport.Coordinators
+	agents        *transport.Agents
+	ahead         transaction.BegunAhead
+	reports       transaction.Reports
+	liveness      transaction.Liveness
+	joinCallbacks transaction.Pending
 
 	background context.Context // Ends at Close.
 	stop       context.CancelFunc
@@ -51,8 +55,8 @@ func NewClient(config Config) (*Client, error) {
 	return c, nil
 }
 
-// Close waits for running transactions, reports the finished ones, and closes the connections to the
-// servers. Do not call it inside a transaction.
+// Close waits for running transactions, and up to 5 s for the OnCommit callbacks of finished joins. It then
+// closes the connections to the servers. Do not call it inside a transaction.
 func (c *Client) Close() {
 	c.closing.Do(func() {
 		c.mu.Lock()
@@ -60,6 +64,9 @@ func (c *Client) Close() {
 		c.mu.Unlock()
 		c.active.Wait()
 		c.reports.Close()
+		for _, gtrid := range c.joinCallbacks.Drain(callbackWaitMax) {
+			c.logf("transaction %s: the client is closing before the OnCommit callbacks of a join have completed", gtrid)
+		}
 		c.liveness.Leave()
 		c.stop()
 		c.coordinators.Close()

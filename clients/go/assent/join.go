@@ -88,7 +88,7 @@ func (j *join) run(f func(*Tx) ([]byte, error)) (result []byte, err error) {
 		return nil, err
 	}
 	if len(j.callbacks) > 0 {
-		go j.awaitCommit()
+		j.client.joinCallbacks.Go(j.gtrid, j.awaitCommit)
 	}
 	return result, nil
 }
