@@ -85,7 +85,7 @@ func (b *batch) attempt(ctx context.Context) (*BatchResult, error) {
 		return nil, &AbortError{Cause: CauseClientRollback, Message: err.Error(), Err: err}
 	}
 	c, reply := b.client, &pb.BatchReply{}
-	if failure := c.coordinators.Do(ctx, transport.Call{Method: "BatchService/Batch", Request: b.request, Reply: reply,
+	if failure := c.coordinators.Do(b.options.traced(ctx), transport.Call{Method: "BatchService/Batch", Request: b.request, Reply: reply,
 		Group: transport.AnyGroup, RetryFor: c.config.Timeouts.Begin, RetryIf: b.mayResend,
 		ServerWait: b.options.timeoutOrDefault()}); failure != nil {
 		return nil, notBegun(failure)

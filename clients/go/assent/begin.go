@@ -67,7 +67,7 @@ func (t *attempt) plan() {
 }
 
 func (t *attempt) sendBegin() (*pb.BeginReply, error) {
-	ctx, reply := t.caller, &pb.BeginReply{}
+	ctx, reply := t.options.traced(t.caller), &pb.BeginReply{}
 	call := transport.Call{Method: "TransactionService/Begin", Request: t.request, Reply: reply, Group: transport.AnyGroup,
 		RetryFor: t.client.config.Timeouts.Begin, RetryIf: transport.Transient}
 	if t.isSnapshot() {
@@ -75,7 +75,6 @@ func (t *attempt) sendBegin() (*pb.BeginReply, error) {
 	}
 	var header metadata.MD
 	if t.options.traceParent != "" {
-		ctx = metadata.NewOutgoingContext(ctx, metadata.Pairs(traceParentKey, t.options.traceParent))
 		call.Options = []grpc.CallOption{grpc.Header(&header)}
 	}
 	if failure := t.client.coordinators.Do(ctx, call); failure != nil {

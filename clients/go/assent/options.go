@@ -7,6 +7,7 @@ import (
 	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/branch/own"
 	"assent.example/assent.git/clients/go/internal/values"
+	"google.golang.org/grpc/metadata"
 )
 
 const (
@@ -58,7 +59,7 @@ func (c *Client) collect(ctx context.Context, call string, kind callKind, given 
 			"FromContext(ctx), or pass the option Independent", call, outer.gtrid)
 	}
 	if o.protocol != pb.Protocol_PROTOCOL_UNSPECIFIED && len(o.sources) > 0 {
-		return nil, values.Invalid("ThreePhase and ParallelCommit do not support Using: run the statements with Tx.Exec")
+		return nil, values.Invalid("ThreePhase does not support Using: run the statements with Tx.Exec")
 	}
 	if count := len(o.resources) + len(o.sources); count > branchesMax {
 		return nil, values.Invalid("Resources and Using name %d branches: at most %d are allowed", count, branchesMax)
@@ -156,9 +157,11 @@ func ThreePhase() Option {
 	return set("ThreePhase", forRun|forBatch, func(o *options) { o.protocol = pb.Protocol_PROTOCOL_THREE_PHASE })
 }
 
-// ParallelCommit writes the log while the branches prepare. It shortens only a commit with ReturnWhenDecided.
+// ParallelCommit selects two-phase commit, which is the default.
+//
+// Deprecated: Omit the option.
 func ParallelCommit() Option {
-	return set("ParallelCommit", forRun|forBatch, func(o *options) { o.protocol = pb.Protocol_PROTOCOL_PARALLEL })
+	return set("ParallelCommit", forRun|forBatch, func(o *options) { o.protocol = pb.Protocol_PROTOCOL_UNSPECIFIED })
 }
 
 // ReturnWhenDecided makes Run return once the decision is durable, before the agents have applied it.
@@ -179,7 +182,7 @@ func Resources(names ...string) Option {
 
 // TraceParent is the W3C Trace Context of the caller's span.
 func TraceParent(header string) Option {
-	return set("TraceParent", forRun|forSnapshot, func(o *options) {
+	return set("TraceParent", forRun|forBatch|forSnapshot, func(o *options) {
 		for _, c := range header {
 			if c < ' ' || c > '~' {
 				return // Trace Context ignores a malformed header, but gRPC would fail the call.
@@ -213,4 +216,12 @@ func (o *options) timeoutOrDefault() time.Duration {
 		return defaultTimeout
 	}
 	return o.timeout
+}
+
+// traced returns the context for the call that begins the transaction.
+func (o *options) traced(ctx context.Context) context.Context {
+	if o.traceParent == "" {
+		return ctx
+	}
+	return metadata.NewOutgoingContext(ctx, metadata.Pairs(traceParentKey, o.traceParent))
 }

@@ -198,11 +198,10 @@ func TestOptionsReachTheCoordinator(t *testing.T) {
 		equal(t, time.Until(deadline) > 30*time.Minute, true)
 		last = tx
 		return errorOf(tx.Exec(ctx, pg, k.insert("a")))
-	}, assent.Timeout(time.Hour), assent.ReturnWhenDecided(), assent.ParallelCommit(), assent.TraceParent("\n")))
+	}, assent.Timeout(time.Hour), assent.ReturnWhenDecided(), assent.TraceParent("\n")))
 	equal(t, last.Status().Outcome, assent.Committed)
 	equal(t, last.Status().Applied, false)
 	k.holds("a", "")
-	says(t, client.Run(ctx, func(tx *assent.Tx) error { return k.write(tx, "b") }, assent.ParallelCommit()), "witness")
 	is(t, client.Run(ctx, nil, assent.IdempotencyKey(strings.Repeat("k", 129))), assent.ErrInvalid)
 	is(t, client.Run(ctx, nil, assent.Resources("typo")), assent.ErrInvalid)
 }
