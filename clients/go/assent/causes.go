@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	pb "assent.example/assent.git/clients/go/assentv1"
+	"assent.example/assent.git/clients/go/internal/generated/dberrors"
 )
 
 // Cause says why a transaction was aborted. It is empty if that is not known.
@@ -83,11 +84,4 @@ func isTransient(cause Cause, branch BranchCause) bool {
 	return false
 }
 
-func (c BranchCause) transient() bool {
-	switch c {
-	case BranchDeadlock, BranchSerialization, BranchLockTimeout, BranchPreparedLimit, BranchConnectionLost,
-		BranchUnavailable, BranchNotPrimary, BranchUnknownBranch:
-		return true
-	}
-	return false
-}
+func (c BranchCause) transient() bool { return dberrors.IsRetryable(c.toWire()) }

@@ -1,10 +1,9 @@
 package assent
 
 import (
-	"strings"
-
 	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/branch/own"
+	"assent.example/assent.git/clients/go/internal/generated/dberrors"
 	"assent.example/assent.git/clients/go/internal/transport"
 )
 
@@ -82,7 +81,7 @@ func (t *attempt) commitLocally(writer *own.Branch, tickets []*pb.Ticket) (Statu
 		return Status{GTRID: t.gtrid, Outcome: Committed, Applied: true}, nil
 	}
 	aborted := Status{GTRID: t.gtrid, Outcome: Aborted, Abort: t.localCause(&setback{failed: failure})}
-	if provesRollback(failure.Code) {
+	if dberrors.Has(dberrors.CommitRejected, dberrors.Commit, failure.Code, failure.Message) {
 		t.sendRollback(pb.LocalCommit_LOCAL_COMMIT_NEVER, t.client.config.Timeouts.Rollback)
 		return aborted, aborted.Abort
 	}
@@ -101,9 +100,4 @@ func (t *attempt) commitLocally(writer *own.Branch, tickets []*pb.Ticket) (Statu
 	}
 	status := statusOfCommit(t.gtrid, reply)
 	return status, status.err()
-}
-
-// provesRollback takes the SQLSTATE of a failed COMMIT.
-func provesRollback(state string) bool {
-	return strings.HasPrefix(state, "23") || strings.HasPrefix(state, "P0") || state == "40001" || state == "40P01"
 }

@@ -13,7 +13,19 @@ import (
 // host gives the driver adapters access to a transaction.
 type host struct{ tx *Tx }
 
-func (h host) Enter(ctx context.Context, source own.Source, sql string) (*own.Call, error) {
+func (h host) Enter(ctx context.Context, source own.Source, texts []string) (*own.Call, error) {
+	call, err := h.admit(ctx, source, texts)
+	if err != nil && len(texts) > 0 {
+		h.tx.mu.Lock()
+		defer h.tx.mu.Unlock()
+		if branch := h.tx.findOwn(source); branch != nil {
+			branch.NoteRefusal()
+		}
+	}
+	return call, err
+}
+
+func (h host) admit(ctx context.Context, source own.Source, texts []string) (*own.Call, error) {
 	op, err := h.tx.start(ctx)
 	if err != nil {
 		return nil, err
@@ -28,11 +40,21 @@ func (h host) Enter(ctx context.Context, source own.Source, sql string) (*own.Ca
 	if err != nil {
 		return nil, op.End(err)
 	}
-	call, err := branch.Admit(op, sql)
+	call, err := branch.Admit(op, texts)
 	if err != nil {
 		op.End(err)
 	}
 	return call, err
+}
+
+// findOwn needs tx.mu.
+func (tx *Tx) findOwn(source own.Source) *own.Branch {
+	for _, branch := range tx.own {
+		if branch.Source.Resource == source.Resource && branch.Source.Origin == source.Origin {
+			return branch
+		}
+	}
+	return nil
 }
 
 // ownBranch finds or adds the source's branch.
@@ -42,10 +64,8 @@ func (tx *Tx) ownBranch(source own.Source) (*own.Branch, error) {
 	if tx.stuck {
 		return nil, ErrTxDone
 	}
-	for _, branch := range tx.own {
-		if branch.Source.Resource == source.Resource && branch.Source.Origin == source.Origin {
-			return branch, nil
-		}
+	if branch := tx.findOwn(source); branch != nil {
+		return branch, nil
 	}
 	if err := checkResources(source.Resource); err != nil {
 		return nil, err

@@ -2,7 +2,6 @@ package assentpgx
 
 import (
 	"context"
-	"strings"
 
 	"assent.example/assent.git/clients/go/internal/branch/own"
 	"assent.example/assent.git/clients/go/internal/branch/pgxrows"
@@ -17,7 +16,7 @@ func (h *Handle) SendBatch(ctx context.Context, batch *pgx.Batch) pgx.BatchResul
 	for _, query := range batch.QueuedQueries {
 		texts = append(texts, query.SQL)
 	}
-	call, err := h.branch.Enter(ctx, strings.Join(texts, "\n;"))
+	call, err := h.branch.Enter(ctx, texts...)
 	if err != nil {
 		return batchResults{guard: own.FailedRows(err)}
 	}

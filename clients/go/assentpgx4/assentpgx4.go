@@ -98,7 +98,7 @@ func (h *Handle) query(ctx context.Context, sql string, args []any) *rows {
 
 // CopyFrom is as in pgx.Tx.
 func (h *Handle) CopyFrom(ctx context.Context, table pgx.Identifier, columns []string, source pgx.CopyFromSource) (int64, error) {
-	call, err := h.branch.Enter(ctx, "")
+	call, err := h.branch.Enter(ctx)
 	if err != nil {
 		return 0, err
 	}

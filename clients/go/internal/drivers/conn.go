@@ -28,9 +28,21 @@ const (
 	StatusIdle    byte = 'I'
 )
 
+const backendPIDQuery = "SELECT pg_backend_pid()"
+
 // Identity describes a database session.
 type Identity struct {
 	PostgreSQL bool
 	ID         string // The server's number for the session.
 	Tells      bool   // Value accepts several statements.
+}
+
+// ProbeTransaction reports whether a PostgreSQL session whose Status is unknown is in a transaction.
+func ProbeTransaction(ctx context.Context, conn Conn) (bool, error) {
+	// A local setting outlasts its statement only inside a transaction.
+	if err := conn.Exec(ctx, "SELECT set_config('assent.probe', 'on', true)"); err != nil {
+		return false, err
+	}
+	value, err := conn.Value(ctx, "SELECT current_setting('assent.probe', true)")
+	return value == "on", err
 }

@@ -3,7 +3,6 @@ package drivers
 import (
 	"context"
 	"reflect"
-	"strconv"
 	"time"
 )
 
@@ -11,7 +10,6 @@ const closeTimeout = time.Second
 
 // Wire is a *pgconn.PgConn.
 type Wire interface {
-	PID() uint32
 	TxStatus() byte
 	IsBusy() bool
 	IsClosed() bool
@@ -51,9 +49,10 @@ func result(method reflect.Value) reflect.Value {
 // Key implements Conn.
 func (c *Pgx) Key() any { return c.Wire }
 
-// Identify needs no round trip.
-func (c *Pgx) Identify(context.Context) (Identity, error) {
-	return Identity{PostgreSQL: true, ID: strconv.FormatUint(uint64(c.Wire.PID()), 10), Tells: true}, nil
+// Identify asks the server, because a pooler invents the process id of the login message.
+func (c *Pgx) Identify(ctx context.Context) (Identity, error) {
+	id, err := c.Value(ctx, backendPIDQuery)
+	return Identity{PostgreSQL: true, ID: id, Tells: true}, err
 }
 
 // Exec implements Conn.

@@ -13,17 +13,17 @@ const discardTimeout = 5 * time.Second
 
 // SQL is a Conn of database/sql. A sql.Conn never reconnects, and never repeats a statement.
 type SQL struct {
-	Native *sql.Conn
-	pooled bool
-	key    any
-	pgx    *Pgx          // Set for pgx's driver. Use it only within Raw.
-	pq     reflect.Value // For lib/pq: its transaction status, which has no accessor. Likewise.
+	Native   *sql.Conn
+	pooled   bool
+	key      any
+	pgx      *Pgx        // Set for pgx's driver. Use it only within Raw.
+	pqStatus func() byte // Set for lib/pq. Likewise.
 }
 
 // NewSQL adapts a connection. Release returns a pooled one to its pool.
 func NewSQL(native *sql.Conn, pooled bool) (Conn, error) {
 	c := &SQL{Native: native, pooled: pooled}
-	return c, native.Raw(func(driverConn any) error {
+	err := native.Raw(func(driverConn any) (err error) {
 		value := reflect.ValueOf(driverConn)
 		if value.Kind() != reflect.Pointer {
 			return nil
@@ -31,20 +31,23 @@ func NewSQL(native *sql.Conn, pooled bool) (Conn, error) {
 		c.key, c.pgx = driverConn, pgxOf(driverConn)
 		if c.pgx != nil {
 			c.key = c.pgx.Key() // A pgxpool may be beneath the sql.DB.
-		} else if value = value.Elem(); value.Kind() == reflect.Struct && value.Type().PkgPath() == "github.com/lib/pq" {
-			c.pq = value.FieldByName("txnStatus")
+		} else if value = value.Elem(); value.Kind() == reflect.Struct && value.Type().PkgPath() == pqModule {
+			c.pqStatus, err = pqStatusOf(value)
 		}
-		return nil
+		return err
 	})
+	if err != nil {
+		c.Release()
+		return nil, err
+	}
+	return c, nil
 }
 
 func (c *SQL) Key() any { return c.key }
 
 func (c *SQL) Identify(ctx context.Context) (identity Identity, err error) {
-	if c.pgx != nil {
-		return c.pgx.Identify(ctx)
-	}
-	identity.PostgreSQL, identity.Tells = c.pq.IsValid(), c.pq.IsValid()
+	known := c.pgx != nil || c.pqStatus != nil
+	identity.PostgreSQL, identity.Tells = known, known
 	if !identity.PostgreSQL {
 		version, err := c.Value(ctx, "SELECT version()")
 		if err != nil {
@@ -54,7 +57,7 @@ func (c *SQL) Identify(ctx context.Context) (identity Identity, err error) {
 	}
 	query := "SELECT CONNECTION_ID() + 0" // A proxy may answer a bare CONNECTION_ID() itself.
 	if identity.PostgreSQL {
-		query = "SELECT pg_backend_pid()"
+		query = backendPIDQuery
 	}
 	identity.ID, err = c.Value(ctx, query)
 	return identity, err
@@ -108,8 +111,8 @@ func (c *SQL) Status() (status byte) {
 	_ = c.Native.Raw(func(any) error {
 		if c.pgx != nil {
 			status = c.pgx.Status()
-		} else if c.pq.CanUint() {
-			status = byte(c.pq.Uint())
+		} else if c.pqStatus != nil {
+			status = c.pqStatus()
 		}
 		return nil
 	})

@@ -92,7 +92,7 @@ var requestNames = [][2]string{{"PREPARE TRANSACTION", "prepare"}, {"XA PREPARE"
 	{"COMMIT PREPARED", "commit"}, {"XA COMMIT", "commit"}, {"; COMMIT", "local-commit"},
 	{"pg_current_xact_id", "check"}, {"ROLLBACK", "rollback"}, {"BEGIN", "begin"}, {"XA START", "begin"},
 	{"XA END", "end"}, {"INSERT", "insert"}, {"assent.mark", "mark"}, {"assent_mark", "mark"},
-	{"not the primary", "primary"}, {"assent.probe", "probe"}, {"assent.enlisted", "check"}, {"-- ping", ""},
+	{"not the primary", "primary"}, {"assent.probe", "probe"}, {"assent.gid", "check"}, {"-- ping", ""},
 	{"", "other"}}
 
 // tapDatabase relays TCP to a database. A lost message closes the connection.

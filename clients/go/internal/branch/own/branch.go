@@ -9,6 +9,7 @@ import (
 	pb "assent.example/assent.git/clients/go/assentv1"
 	"assent.example/assent.git/clients/go/internal/branch/work"
 	"assent.example/assent.git/clients/go/internal/drivers"
+	"assent.example/assent.git/clients/go/internal/generated/dberrors"
 	"assent.example/assent.git/clients/go/internal/values"
 	"assent.example/assent.git/clients/go/internal/values/timing"
 )
@@ -21,16 +22,6 @@ const (
 	prepared                // PREPARE was sent, and may have taken effect.
 	committing              // A one-phase COMMIT may have been sent.
 	over                    // The connection is released or closed.
-)
-
-// The marker shows that a PostgreSQL transaction is still the one that was begun. MariaDB and MySQL need
-// none, because they refuse COMMIT and ROLLBACK inside an XA branch. SET LOCAL takes no snapshot, so the
-// application can still start with SET TRANSACTION.
-const (
-	markerMissing = "the Assent transaction was ended on this connection"
-	setMarker     = "SET LOCAL assent.enlisted = 'on'"
-	checkMarker   = "SELECT (CASE WHEN current_setting('assent.enlisted', true) = 'on' THEN '0' ELSE '" +
-		markerMissing + "' END)::int"
 )
 
 // Settings are the same for all branches of a transaction.
@@ -53,6 +44,7 @@ type Branch struct {
 	key        any
 	session    *session
 	statements *pb.BranchStatements
+	steps      *pb.BranchSteps
 	state      state
 	guard      guard
 	vote       vote
@@ -86,7 +78,7 @@ func (b *Branch) Discarded() bool { return b.discarded }
 // Escaped reports whether the application has ended the transaction on the connection.
 func (b *Branch) Escaped() bool { return b.escaped }
 
-// Missing reports whether Commit found that another session had ended the prepared branch.
+// Missing reports whether Commit found that the server or another session had ended the prepared branch.
 func (b *Branch) Missing() bool { return b.missing }
 
 // Connect obtains and identifies the connection.
@@ -94,7 +86,7 @@ func (b *Branch) Connect(ctx context.Context) error {
 	conn, err := b.Source.Acquire(ctx)
 	if err != nil {
 		b.discarded = true
-		return newFailure(b.Source.Resource, "no connection is available", err)
+		return newFailure(b.Source.Resource, dberrors.Connect, "no connection is available", drivers.Describe(err))
 	}
 	b.conn, b.key = conn, conn.Key()
 	cached := b.key != nil
@@ -107,36 +99,35 @@ func (b *Branch) Connect(ctx context.Context) error {
 			"for each transaction and resource", b.Source.Resource)
 	}
 	b.state = taken
-	if b.session.ID == "" {
-		if b.session.Identity, err = conn.Identify(ctx); err != nil {
-			return b.failToBegin(ctx, err)
-		}
-		b.session.identifiedAt = time.Now()
-	}
-	if busy, err := b.inTransaction(ctx); err != nil {
-		return b.failToBegin(ctx, err)
-	} else if busy {
+	if busy, err := b.inspect(ctx); busy ||
+		err != nil && drivers.Describe(err).Cause(dberrors.Statement) == pb.BranchCause_BRANCH_CAUSE_TRANSACTION_FAILED {
 		return b.refuseInTransaction()
+	} else if err != nil {
+		return b.failToBegin(ctx, err)
 	}
 	age := timing.Min(time.Since(b.session.identifiedAt), 1000*time.Hour).Truncate(time.Second)
 	b.Held = &pb.AppHeld{ConnectionId: b.session.ID, Finisher: b.settings.Finisher, AgeMs: timing.ToMs(age)}
 	return nil
 }
 
-// inTransaction is for PostgreSQL, where BEGIN inside a transaction only warns. XA START fails instead.
-func (b *Branch) inTransaction(ctx context.Context) (bool, error) {
-	if !b.session.PostgreSQL {
-		return false, nil
+// inspect identifies a new session, and reports whether it is in a PostgreSQL transaction, where BEGIN would
+// only warn. XA START fails instead.
+func (b *Branch) inspect(ctx context.Context) (busy bool, err error) {
+	status := b.conn.Status()
+	if status != drivers.StatusUnknown && status != drivers.StatusIdle {
+		return true, nil
 	}
-	if status := b.conn.Status(); status != drivers.StatusUnknown {
-		return status != drivers.StatusIdle, nil
+	if b.session.ID == "" {
+		identity, err := b.conn.Identify(ctx)
+		if err != nil {
+			return false, err
+		}
+		b.session.Identity, b.session.identifiedAt = identity, time.Now()
 	}
-	// A local setting outlasts its statement only inside a transaction.
-	if err := b.conn.Exec(ctx, "SELECT set_config('assent.probe', 'on', true)"); err != nil {
-		return false, err
+	if b.session.PostgreSQL && status == drivers.StatusUnknown {
+		return drivers.ProbeTransaction(ctx, b.conn)
 	}
-	value, err := b.conn.Value(ctx, "SELECT current_setting('assent.probe', true)")
-	return value == "on", err
+	return false, nil
 }
 
 func (b *Branch) refuseInTransaction() error {
@@ -155,10 +146,15 @@ func (b *Branch) Register(gid, kind string, statements *pb.BranchStatements) err
 		return values.Invalid("%s is a %s resource, but its connection is to another kind of database: check the "+
 			"resource's name", b.Source.Resource, kind)
 	}
-	if gid == "" || len(statements.GetBegin()) == 0 || len(statements.GetPrepare()) == 0 {
-		return fmt.Errorf("assent: %s: the server returned no statements for the branch", b.Source.Resource)
+	steps := statements.GetSteps()
+	if steps == nil && statements != nil {
+		steps = legacySteps(statements, b.session.PostgreSQL, b.Held.Mark)
 	}
-	b.GID, b.statements = gid, statements
+	if gid == "" || len(statements.GetBegin()) == 0 || len(statements.Prepare) == 0 || len(statements.Abandon) == 0 ||
+		len(steps.Commit) == 0 || len(steps.Rollback) == 0 || b.session.PostgreSQL && steps.MarkerCheck == "" {
+		return fmt.Errorf("assent: %s: the server returned incomplete statements for the branch", b.Source.Resource)
+	}
+	b.GID, b.statements, b.steps = gid, statements, steps
 	return nil
 }
 
@@ -168,15 +164,13 @@ func (b *Branch) Begin(ctx context.Context) error {
 	if err := b.checkAndMark(ctx); err != nil {
 		return b.failToBegin(ctx, err)
 	}
-	statements := append(append([]string{}, b.statements.Begin...), b.statements.Tag...)
-	b.guard.serializable = strings.Contains(strings.Join(statements, ";"), "ISOLATION LEVEL SERIALIZABLE")
-	if b.session.PostgreSQL {
-		statements = append([]string{statements[0], setMarker}, statements[1:]...)
+	statements := append([]string{}, b.statements.Begin...)
+	if b.steps.Marker != "" {
+		statements = append(statements, b.steps.Marker)
 	}
-	for i, sql := range b.combine(statements...) {
+	for i, sql := range b.combine(append(statements, b.statements.Tag...)...) {
 		if err := b.conn.Exec(ctx, sql); err != nil {
-			_, code := classify(err)
-			if errno, _, _ := strings.Cut(code, "/"); i == 0 && (errno == "1400" || errno == "1568") {
+			if i == 0 && drivers.Describe(err).Has(dberrors.InTransaction, dberrors.Statement) {
 				return b.refuseInTransaction()
 			}
 			return b.failToBegin(ctx, err)
@@ -188,7 +182,7 @@ func (b *Branch) Begin(ctx context.Context) error {
 
 // failToBegin closes the connection, which may be lost, on a standby, or halfway into the branch.
 func (b *Branch) failToBegin(ctx context.Context, err error) error {
-	failure := b.failure(ctx, "its connection could not begin a branch", err)
+	failure := b.failure(ctx, dberrors.Statement, "its connection could not begin a branch", drivers.Describe(err))
 	if failure.Cause == notPrimary {
 		failure.Message = "its connection is to a standby or a read-only server"
 	}
@@ -236,18 +230,25 @@ func (b *Branch) run(ctx context.Context, statements []string) error {
 
 // failure classifies an error of the connection. Drivers close it when a context ends, which is no fault
 // of the database.
-func (b *Branch) failure(ctx context.Context, what string, err error) *Failure {
-	failure := newFailure(b.Source.Resource, what, err)
+func (b *Branch) failure(ctx context.Context, phase dberrors.Phase, what string, e drivers.Error) *Failure {
+	failure := newFailure(b.Source.Resource, phase, what, e)
 	if ctx.Err() != nil {
 		failure.Cause, b.guard.broken = statementFailed, true
-	} else if failure.Cause == connectionLost || b.conn.Closed() {
-		failure.Cause, b.guard.broken = connectionLost, true
+	} else if failure.Cause == connectionLost || e.Has(dberrors.SessionEnded, phase) || b.conn.Closed() {
+		b.guard.broken = true
+		if e.Code == "" {
+			failure.Cause = connectionLost
+		}
 	}
 	return failure
 }
 
 func (b *Branch) release() {
 	b.guard.closeStatements()
+	if b.Source.Pooled && b.used && b.guard.refused.Load() {
+		b.discard()
+		return
+	}
 	b.state = over
 	sessions.put(b.key, b.key != b)
 	b.conn.Release()

@@ -3,6 +3,9 @@ package own
 import (
 	"context"
 	"strings"
+
+	"assent.example/assent.git/clients/go/internal/drivers"
+	"assent.example/assent.git/clients/go/internal/generated/dberrors"
 )
 
 // Prepare returns why the branch cannot commit, if it cannot.
@@ -17,7 +20,7 @@ func (b *Branch) Prepare(ctx context.Context) *Failure {
 		err = b.prepareForAgent(ctx)
 	}
 	if err != nil {
-		return b.failToPrepare(ctx, "PREPARE", err)
+		return b.failToPrepare(ctx, dberrors.Prepare, "PREPARE", err)
 	}
 	return nil
 }
@@ -25,15 +28,15 @@ func (b *Branch) Prepare(ctx context.Context) *Failure {
 // beforePrepare closes prepared statements. That completes a COPY of lib/pq, which can still fail.
 func (b *Branch) beforePrepare(ctx context.Context) *Failure {
 	if err := b.guard.closeStatements(); err != nil {
-		b.guard.record(b.failure(ctx, "a prepared statement could not be closed", err))
+		b.guard.record(b.failure(ctx, dberrors.Statement, "a prepared statement could not be closed", drivers.DescribeCall(err)))
 	}
 	return b.guard.failure
 }
 
 func (b *Branch) prepareForAgent(ctx context.Context) error {
 	statements := b.statements.Prepare
-	if b.session.PostgreSQL {
-		statements = b.combine(append([]string{checkMarker}, statements...)...)
+	if b.steps.MarkerCheck != "" {
+		statements = b.combine(append([]string{b.steps.MarkerCheck}, statements...)...)
 	}
 	last := len(statements) - 1
 	if err := b.run(ctx, statements[:last]); err != nil {
@@ -64,28 +67,28 @@ func (b *Branch) prepareAndVote(ctx context.Context) error {
 // checkXAServer fails on a demoted MariaDB or MySQL, which would still execute XA statements that the new
 // primary never sees.
 func (b *Branch) checkXAServer(ctx context.Context) error {
-	if b.session.PostgreSQL || b.statements.CheckPrimary == "" {
+	if !b.steps.TiedToSession || b.statements.CheckPrimary == "" {
 		return nil
 	}
 	return b.conn.Exec(ctx, b.statements.CheckPrimary)
 }
 
-func (b *Branch) failToPrepare(ctx context.Context, what string, err error) *Failure {
-	failure := b.failure(ctx, what+" failed on its connection", err)
+func (b *Branch) failToPrepare(ctx context.Context, phase dberrors.Phase, what string, err error) *Failure {
+	failure := b.failure(ctx, phase, what+" failed on its connection", drivers.Describe(err))
 	switch {
 	case b.guard.broken:
-	case b.session.PostgreSQL:
-		b.escaped = says(err, markerMissing) || b.wrongSession(err)
+	case !b.steps.TiedToSession:
+		b.escaped = hasToken(err, b.steps.EndedToken) || hasToken(err, b.steps.OtherSessionToken)
 		// ROLLBACK frees the session of a failed transaction, and does not affect what is prepared.
 		if b.state == prepared && b.abandonWork(ctx) != nil {
 			b.guard.broken = true
 		}
-	case b.wrongSession(err): // Before XA END: the server is demoted, or the session was reset.
+	case hasToken(err, b.steps.OtherSessionToken): // Before XA END: the server is demoted, or the session was reset.
 		b.state, b.guard.broken = working, true
-		b.escaped = says(b.conn.Exec(ctx, b.statements.Abandon[0]), "NON-EXISTING")
+		b.escaped = drivers.Describe(b.conn.Exec(ctx, b.statements.Abandon[0])).Has(dberrors.BranchLeft, dberrors.Statement)
 		failure.Cause = connectionLost
 		if demotion := b.checkXAServer(ctx); demotion != nil {
-			failure = newFailure(b.Source.Resource, what+" failed on its connection", demotion)
+			failure = newFailure(b.Source.Resource, phase, what+" failed on its connection", drivers.Describe(demotion))
 		}
 	}
 	b.guard.record(failure)
@@ -102,7 +105,7 @@ func (b *Branch) CheckForOnePhase(ctx context.Context) (bool, *Failure) {
 	}
 	value, err := b.conn.Value(ctx, b.statements.OnePhaseCheck)
 	if err != nil {
-		return false, b.failToPrepare(ctx, "the check before COMMIT", err)
+		return false, b.failToPrepare(ctx, dberrors.Statement, "the check before COMMIT", err)
 	}
 	b.told(value)
 	return b.Verified(), nil
@@ -116,7 +119,7 @@ func (b *Branch) CommitLocally(ctx context.Context) *Failure {
 		b.release()
 		return nil
 	}
-	failure := b.failure(ctx, "COMMIT failed on its connection", err)
+	failure := b.failure(ctx, dberrors.Commit, "COMMIT failed on its connection", drivers.Describe(err))
 	b.end(b.abandonWork(ctx))
 	return failure
 }
@@ -131,8 +134,8 @@ func (b *Branch) Abandon(ctx context.Context) {
 		b.discardAfterFailure()
 	default:
 		b.guard.closeStatements()
-		if b.session.PostgreSQL && !b.escaped {
-			b.escaped = says(b.conn.Exec(ctx, checkMarker), markerMissing)
+		if b.steps.MarkerCheck != "" && !b.escaped {
+			b.escaped = hasToken(b.conn.Exec(ctx, b.steps.MarkerCheck), b.steps.EndedToken)
 		}
 		if err := b.abandonWork(ctx); b.demoted(ctx) || err != nil {
 			b.discardAfterFailure()
@@ -156,7 +159,7 @@ func (b *Branch) demoted(ctx context.Context) bool {
 	failure := b.guard.lastFailure
 	if failure != nil && failure.Cause == readOnly && b.statements.CheckWritable != "" {
 		if err := b.conn.Exec(ctx, b.statements.CheckWritable); err != nil {
-			if cause, _ := classify(err); cause == notPrimary {
+			if drivers.Describe(err).Cause(dberrors.Statement) == notPrimary {
 				failure.Cause = notPrimary
 			}
 		}
@@ -169,10 +172,9 @@ func (b *Branch) Commit(ctx context.Context) bool {
 	if b.state != prepared {
 		return false
 	}
-	err := b.finish(ctx, b.statements.Commit)
-	if err != nil {
-		_, code := classify(err)
-		b.missing = code == "42704" || says(err, "XAER_NOTA")
+	err := b.run(ctx, b.steps.Commit)
+	if e := drivers.Describe(err); err != nil {
+		b.missing = e.Has(dberrors.BranchMissing, dberrors.Finish) || e.Has(dberrors.PreparedRolledBack, dberrors.Finish)
 	}
 	b.end(err)
 	return err == nil
@@ -183,30 +185,20 @@ func (b *Branch) Rollback(ctx context.Context) {
 	if b.state != prepared {
 		return
 	}
-	err := b.finish(ctx, b.statements.Rollback)
-	if says(err, "XAER_NOTA") { // MySQL detaches a prepared branch, so the agent may have been first.
+	err := b.run(ctx, b.steps.Rollback)
+	if drivers.Describe(err).Has(dberrors.BranchMissing, dberrors.Finish) { // The agent may have been first.
 		err = nil
 	}
 	b.end(err)
-}
-
-func (b *Branch) finish(ctx context.Context, sql string) error {
-	if check := b.statements.CheckPrimary; !b.session.PostgreSQL && check != "" && b.statements.Mark != "" {
-		return b.conn.Exec(ctx, "BEGIN NOT ATOMIC "+check+"; "+sql+"; END") // Only MariaDB has marks.
-	}
-	if err := b.checkXAServer(ctx); err != nil {
-		return err
-	}
-	return b.conn.Exec(ctx, sql)
 }
 
 // end takes the error of the branch's last statement. After one, only PostgreSQL's own refusal, such as
 // of an unknown gid, leaves the session clean.
 func (b *Branch) end(err error) {
 	clean := err == nil
-	if !clean && b.session.PostgreSQL && b.state == prepared {
-		cause, code := classify(err)
-		clean = cause == statementFailed && code != ""
+	if !clean && !b.steps.TiedToSession && b.state == prepared {
+		e := drivers.Describe(err)
+		clean = e.Code != "" && e.Cause(dberrors.Finish) == statementFailed || e.Has(dberrors.FinishRefused, dberrors.Finish)
 	}
 	if clean && !b.guard.broken {
 		b.release()
@@ -219,7 +211,7 @@ func (b *Branch) end(err error) {
 // and loses its work if a pool resets that, so the connection is closed.
 func (b *Branch) LeaveToAgent() {
 	switch {
-	case b.state == taken, b.state == prepared && b.session.PostgreSQL && !b.guard.broken:
+	case b.state == taken, b.state == prepared && !b.steps.TiedToSession && !b.guard.broken:
 		b.release()
 	case b.state != over:
 		b.discard()

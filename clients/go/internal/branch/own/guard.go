@@ -4,21 +4,23 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync/atomic"
 
 	"assent.example/assent.git/clients/go/internal/branch/sqltext"
 	"assent.example/assent.git/clients/go/internal/branch/work"
 	"assent.example/assent.git/clients/go/internal/drivers"
+	"assent.example/assent.git/clients/go/internal/generated/dberrors"
 	"assent.example/assent.git/clients/go/internal/values"
 )
 
 // guard records what prevents a branch's commit. MariaDB and MySQL would commit after a failed statement.
 type guard struct {
-	serializable bool
-	broken       bool            // The connection must not be used again.
-	failure      *Failure        // The first one that has not been undone.
-	lastFailure  *Failure        // Even if it has been undone.
-	savepoints   map[string]bool // Those that were set before failure.
-	statements   map[io.Closer]struct{}
+	refused     atomic.Bool     // See NoteRefusal.
+	broken      bool            // The connection must not be used again.
+	failure     *Failure        // The first one that has not been undone.
+	lastFailure *Failure        // Even if it has been undone.
+	savepoints  map[string]bool // Those that were set before failure.
+	statements  map[io.Closer]struct{}
 }
 
 func (g *guard) record(failure *Failure) {
@@ -59,8 +61,12 @@ func (b *Branch) Failure() *Failure { return b.guard.failure }
 // LastFailure also returns a failure that a rollback to a savepoint has undone.
 func (b *Branch) LastFailure() *Failure { return b.guard.lastFailure }
 
-// Admit decides whether a statement may run. op holds the turn, and passes to the Call.
-func (b *Branch) Admit(op *work.Operation, sql string) (*Call, error) {
+// NoteRefusal keeps the connection from returning to its pool: the refused statement may have been meant to
+// restore the session's settings or release its locks. The caller need not hold the turn.
+func (b *Branch) NoteRefusal() { b.guard.refused.Store(true) }
+
+// Admit decides whether the statements of a call may run. op holds the turn, and passes to the Call.
+func (b *Branch) Admit(op *work.Operation, texts []string) (*Call, error) {
 	if b.guard.broken {
 		return nil, b.guard.failure
 	}
@@ -69,15 +75,18 @@ func (b *Branch) Admit(op *work.Operation, sql string) (*Call, error) {
 		dialect = sqltext.PostgreSQL
 		if b.conn.Status() == drivers.StatusIdle { // The statement would commit independently.
 			b.escaped = true
-			return nil, values.Invalid("%s: %s", b.Source.Resource, markerMissing)
+			return nil, values.Invalid("%s: the Assent transaction was ended on this connection", b.Source.Resource)
 		}
 	}
-	if b.guard.serializable {
-		if why := sqltext.WhyNotSerializable(sql, dialect); why != "" {
-			return nil, values.Invalid("%s: %s", b.Source.Resource, why)
+	var commands []sqltext.Command
+	for _, sql := range texts {
+		if b.steps.Serializable {
+			if why := sqltext.WhyNotSerializable(sql, dialect); why != "" {
+				return nil, values.Invalid("%s: %s", b.Source.Resource, why)
+			}
 		}
+		commands = append(commands, sqltext.Commands(sql, dialect)...)
 	}
-	commands := sqltext.Commands(sql, dialect)
 	for _, command := range commands {
 		if command.Verb == sqltext.Boundary {
 			return nil, values.Invalid("%s: %s is not allowed in an Assent transaction, which ends when its function "+
@@ -123,7 +132,10 @@ func (c *Call) End(err error) error {
 	if c.op.Interrupted() {
 		b.guard.broken = true // The driver may be closing it. The error is only a consequence.
 	} else if err != nil {
-		b.guard.record(b.failure(c.Context(), "a statement on its connection failed", err))
+		if b.guard.failure != nil {
+			b.NoteRefusal()
+		}
+		b.guard.record(b.failure(c.Context(), dberrors.Statement, "a statement on its connection failed", drivers.DescribeCall(err)))
 	}
 	b.guard.track(c.commands, err == nil)
 	c.ended = true

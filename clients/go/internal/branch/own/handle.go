@@ -22,7 +22,7 @@ type Source struct {
 // Host is a transaction, as the driver adapters see it.
 type Host interface {
 	// Enter starts a call on the source's branch, and begins that if necessary.
-	Enter(ctx context.Context, source Source, sql string) (*Call, error)
+	Enter(ctx context.Context, source Source, texts []string) (*Call, error)
 }
 
 // HostKey is the context key of a Host.
@@ -40,11 +40,11 @@ func NewHandle(txContext context.Context, source Source) Handle {
 	return Handle{host, source}
 }
 
-// Enter starts a call. The caller must end it.
-func (h Handle) Enter(ctx context.Context, sql string) (*Call, error) {
+// Enter starts a call that sends these SQL texts. The caller must end it.
+func (h Handle) Enter(ctx context.Context, texts ...string) (*Call, error) {
 	if h.host == nil {
 		return nil, values.Invalid("%s: the transaction is nil: use the one of Run or Join. FromContext returns nil "+
 			"for a request without the header assent-transaction", h.source.Resource)
 	}
-	return h.host.Enter(ctx, h.source, sql)
+	return h.host.Enter(ctx, h.source, texts)
 }

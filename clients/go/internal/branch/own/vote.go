@@ -54,8 +54,3 @@ func (b *Branch) Ticket() *pb.Ticket {
 	b.session.markLosses = 0
 	return &pb.Ticket{Gid: b.GID, Evidence: strings.Replace(b.session.evidence[b.vote.verifier], "{}", b.vote.token, 1)}
 }
-
-// wrongSession reports whether the error says that this is not the session or transaction that was begun.
-func (b *Branch) wrongSession(err error) bool {
-	return b.Held.Mark != "" && says(err, "session "+b.Held.Mark+" was reset")
-}

@@ -24,7 +24,7 @@ type querier interface {
 
 type connection struct {
 	pool *sql.DB
-	conn *sql.Conn
+	conn *sql.Conn // Nil if the client takes it from the pool.
 	db   *assentsql.DB
 }
 
@@ -56,11 +56,23 @@ func (d *driver) run(c command) (any, error) {
 		return nil, d.connect(c)
 	case "transaction":
 		return nil, d.transaction(c)
+	case "snapshot":
+		return nil, d.client.Snapshot(ctx, c.Resources, d.privateBody)
+	case "run_batch":
+		return d.runBatch(c)
+	case "on_commit":
+		return nil, tx.OnCommit(func() {
+			if err := os.WriteFile(c.Path, nil, 0o600); err != nil {
+				panic(err)
+			}
+		})
+	case "close":
+		return d.close(time.Duration(c.WaitMs) * time.Millisecond), nil
 	case "join":
 		result, err := d.client.JoinResult(ctx, c.Context, d.body, append(d.options(c), assent.Fingerprint(c.Fingerprint))...)
 		return string(result), err
 	case "execute":
-		result, err := tx.Exec(ctx, c.Resource, c.SQL, expectation(c)...)
+		result, err := tx.Exec(ctx, c.Resource, c.SQL, arguments(c)...)
 		if err != nil {
 			return nil, err
 		}
@@ -75,7 +87,7 @@ func (d *driver) run(c command) (any, error) {
 	case "bad_parameter":
 		return tx.Exec(ctx, c.Resource, "SELECT $1::text", struct{}{})
 	case "query":
-		return firstField(d.querier(c.Resource), c.SQL)
+		return firstField(d.querier(c.Resource), c.SQL, c.Parameters...)
 	case "nested":
 		return nil, d.nested(c)
 	case "spawn":
@@ -103,12 +115,20 @@ func (d *driver) connect(c command) (err error) {
 		d.client.Close()
 	}
 	for _, old := range d.own {
-		old.conn.Close()
+		if old.conn != nil {
+			old.conn.Close()
+		}
 		old.pool.Close()
 	}
-	if d.client, err = assent.NewClient(assent.Config{Coordinators: c.Coordinators, ResourceAgentLists: c.Agents,
+	config := assent.Config{Coordinators: c.Coordinators, ResourceAgentLists: c.Agents,
 		Timeouts: assent.Timeouts{Attempt: patience, Begin: patience, Commit: patience, Rollback: patience,
-			Work: time.Duration(c.WorkMs) * time.Millisecond}}); err != nil {
+			Work: time.Duration(c.WorkMs) * time.Millisecond}}
+	if c.TLS != nil {
+		if config.TLS, err = assent.LoadTLS(c.TLS["ca_file"], c.TLS["cert_file"], c.TLS["key_file"]); err != nil {
+			return err
+		}
+	}
+	if d.client, err = assent.NewClient(config); err != nil {
 		return err
 	}
 	postgresql, my := os.Getenv("ASSENT_GO_POSTGRESQL"), c.MariaDB
@@ -124,6 +144,11 @@ func (d *driver) connect(c command) (err error) {
 		if err != nil {
 			return err
 		}
+		if c.Pool {
+			pool.SetMaxOpenConns(1)
+			d.own[resource] = connection{pool: pool, db: assentsql.New(resource, pool)}
+			continue
+		}
 		conn, err := pool.Conn(d.ctx)
 		if err != nil {
 			return err
@@ -133,6 +158,21 @@ func (d *driver) connect(c command) (err error) {
 	return nil
 }
 
+// close reports whether Close has returned in time. A second call waits for the first.
+func (d *driver) close(wait time.Duration) bool {
+	client, closed := d.client, make(chan struct{})
+	go func() {
+		defer close(closed)
+		client.Close()
+	}()
+	select {
+	case <-closed:
+		return true
+	case <-time.After(wait):
+		return false
+	}
+}
+
 func (d *driver) options(c command) []assent.Option {
 	options := []assent.Option{assent.Label(c.Label)}
 	for _, resource := range c.Own {
@@ -140,6 +180,19 @@ func (d *driver) options(c command) []assent.Option {
 	}
 	if c.Key != "" {
 		options = append(options, assent.IdempotencyKey(c.Key))
+	}
+	if c.Serializable {
+		options = append(options, assent.Serializable())
+	}
+	if c.TraceParent != "" {
+		options = append(options, assent.TraceParent(c.TraceParent))
+	}
+	switch c.Protocol {
+	case "3pc":
+		options = append(options, assent.ThreePhase())
+	case "parallel":
+		//lint:ignore SA1019 The option must stay accepted.
+		options = append(options, assent.ParallelCommit())
 	}
 	return options
 }
@@ -153,9 +206,12 @@ func (d *driver) transaction(c command) error {
 		retryFor = patience
 	}
 	err := d.client.Run(ctx, func(tx *assent.Tx) error {
+		if c.OnePhase {
+			return d.privateBody(tx)
+		}
 		_, err := d.body(tx)
 		return err
-	}, append(d.options(c), assent.RetryFor(retryFor))...)
+	}, append(d.options(c), assent.RetryFor(retryFor), assent.OnePhase(c.OnePhase))...)
 	if errors.Is(err, assent.ErrAlreadyCommitted) {
 		return nil
 	}
@@ -167,9 +223,19 @@ func (d *driver) body(tx *assent.Tx) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return d.serveBody(tx, reply{"gtrid": tx.GTRID(), "context": header})
+}
+
+// privateBody does not read the header, which would force two phases.
+func (d *driver) privateBody(tx *assent.Tx) error {
+	_, err := d.serveBody(tx, reply{"gtrid": "", "context": ""})
+	return err
+}
+
+func (d *driver) serveBody(tx *assent.Tx, started reply) ([]byte, error) {
 	d.tx = tx
 	defer func() { d.tx = nil }()
-	send(reply{"gtrid": tx.GTRID(), "context": header})
+	send(started)
 	for {
 		switch c := receive(); c.Op {
 		case "return":
@@ -185,10 +251,14 @@ func (d *driver) body(tx *assent.Tx) ([]byte, error) {
 }
 
 func (d *driver) querier(resource string) querier {
-	if d.tx == nil {
-		return d.own[resource].conn
+	c := d.own[resource]
+	switch {
+	case d.tx != nil:
+		return c.db.In(d.tx)
+	case c.conn != nil:
+		return c.conn
 	}
-	return d.own[resource].db.In(d.tx)
+	return c.pool
 }
 
 func (d *driver) nested(c command) error {

@@ -18,13 +18,17 @@ import (
 type command struct {
 	Op, Resource, SQL, Way, Name, Reduce, GTRID, Value string
 	Context, Key, Fingerprint, Label, PostgreSQL       string
+	Protocol, TraceParent, Decimal, Path               string
+	Parameters                                         []any
 	Coordinators, Own, Resources                       []string
 	Agents                                             map[string][]string
-	Retry, Commit, Shared                              bool
+	Retry, Commit, Shared, Pool, Serializable          bool
 	Expect                                             *uint64
 	Statements                                         []command
 	WorkMs                                             int64 `json:"work_ms"`
 	WaitMs                                             int64 `json:"wait_ms"`
+	OnePhase                                           bool  `json:"one_phase"`
+	TLS                                                map[string]string
 	MariaDB                                            struct {
 		Host, User, Database string
 		Port                 int

@@ -4,21 +4,42 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
+	"errors"
 
 	"assent.example/assent.git/clients/go/assent"
 )
 
-func expectation(c command) []any {
-	if c.Expect == nil {
-		return nil
+func arguments(c command) (args []any) {
+	if c.Decimal != "" {
+		args = append(args, assent.Decimal(c.Decimal))
 	}
-	return []any{assent.Expect(*c.Expect)}
+	if c.Expect != nil {
+		args = append(args, assent.Expect(*c.Expect))
+	}
+	return args
+}
+
+func (d *driver) runBatch(c command) (counts []int64, err error) {
+	var statements []assent.Statement
+	for _, one := range c.Statements {
+		statements = append(statements, assent.Stmt(one.Resource, one.SQL, arguments(one)...))
+	}
+	batch, err := d.client.Batch(d.ctx, statements, d.options(c)...)
+	if errors.Is(err, assent.ErrAlreadyCommitted) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	for _, result := range batch.Results {
+		counts = append(counts, result.RowsAffected)
+	}
+	return counts, nil
 }
 
 func (d *driver) batch(c command) (counts []int64, err error) {
 	var statements []assent.Statement
 	for _, one := range c.Statements {
-		statements = append(statements, assent.Stmt(c.Resource, one.SQL, expectation(one)...))
+		statements = append(statements, assent.Stmt(c.Resource, one.SQL, arguments(one)...))
 	}
 	results, err := d.tx.ExecBatch(d.ctx, statements...)
 	for _, result := range results {
@@ -82,8 +103,8 @@ func (d *driver) ask(c command) (column []string, err error) {
 	return column, err
 }
 
-func firstField(q querier, query string) (any, error) {
-	rows, err := q.QueryContext(context.Background(), query)
+func firstField(q querier, query string, args ...any) (any, error) {
+	rows, err := q.QueryContext(context.Background(), query, args...)
 	if err != nil {
 		return nil, err
 	}
