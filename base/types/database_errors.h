@@ -266,9 +266,10 @@ inline constexpr Rule<Cause> kCauseRules[] = {
     {Cause::kConnectionLost, "2027/", 31, {}},
     {Cause::kConnectionLost, "4031/", 31, {}},
     {Cause::kStatementFailed, "1153/", 31, {}},
+    {Cause::kSerialization, "/40001", 31, {}},
+    {Cause::kStatementFailed, "1644/", 31, {}},
     {Cause::kConnectionLost, "/08000", 31, {}},
     {Cause::kConnectionLost, "/08S01", 31, {}},
-    {Cause::kSerialization, "/40001", 31, {}},
     {Cause::kConnectionLost, "25S03", 31, {}},
 };
 

@@ -200,9 +200,10 @@ const CAUSES = [
   ["CONNECTION_LOST", "2027/", 31, []],
   ["CONNECTION_LOST", "4031/", 31, []],
   ["STATEMENT_FAILED", "1153/", 31, []],
+  ["SERIALIZATION", "/40001", 31, []],
+  ["STATEMENT_FAILED", "1644/", 31, []],
   ["CONNECTION_LOST", "/08000", 31, []],
   ["CONNECTION_LOST", "/08S01", 31, []],
-  ["SERIALIZATION", "/40001", 31, []],
   ["CONNECTION_LOST", "25S03", 31, []],
 ] as const;
 export type Cause = typeof CAUSES[number][0] | "STATEMENT_FAILED";

@@ -251,9 +251,10 @@ var causeRules = []rule[pb.BranchCause]{
 	{pb.BranchCause_BRANCH_CAUSE_CONNECTION_LOST, "2027/", 31, []string{}},
 	{pb.BranchCause_BRANCH_CAUSE_CONNECTION_LOST, "4031/", 31, []string{}},
 	{pb.BranchCause_BRANCH_CAUSE_STATEMENT_FAILED, "1153/", 31, []string{}},
+	{pb.BranchCause_BRANCH_CAUSE_SERIALIZATION, "/40001", 31, []string{}},
+	{pb.BranchCause_BRANCH_CAUSE_STATEMENT_FAILED, "1644/", 31, []string{}},
 	{pb.BranchCause_BRANCH_CAUSE_CONNECTION_LOST, "/08000", 31, []string{}},
 	{pb.BranchCause_BRANCH_CAUSE_CONNECTION_LOST, "/08S01", 31, []string{}},
-	{pb.BranchCause_BRANCH_CAUSE_SERIALIZATION, "/40001", 31, []string{}},
 	{pb.BranchCause_BRANCH_CAUSE_CONNECTION_LOST, "25S03", 31, []string{}},
 }
 

@@ -297,9 +297,10 @@ public final class ErrorTable {
       new Rule("CONNECTION_LOST", "2027/", 31),
       new Rule("CONNECTION_LOST", "4031/", 31),
       new Rule("STATEMENT_FAILED", "1153/", 31),
+      new Rule("SERIALIZATION", "/40001", 31),
+      new Rule("STATEMENT_FAILED", "1644/", 31),
       new Rule("CONNECTION_LOST", "/08000", 31),
       new Rule("CONNECTION_LOST", "/08S01", 31),
-      new Rule("SERIALIZATION", "/40001", 31),
       new Rule("CONNECTION_LOST", "25S03", 31),
   };
 
