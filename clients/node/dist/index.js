@@ -1,18 +1,50 @@
 "use strict";
+var __createBinding = (this && this.__createBinding) || (Object.create ? (function(o, m, k, k2) {
+    if (k2 === undefined) k2 = k;
+    var desc = Object.getOwnPropertyDescriptor(m, k);
+    if (!desc || ("get" in desc ? !m.__esModule : desc.writable || desc.configurable)) {
+      desc = { enumerable: true, get: function() { return m[k]; } };
+    }
+    Object.defineProperty(o, k2, desc);
+}) : (function(o, m, k, k2) {
+    if (k2 === undefined) k2 = k;
+    o[k2] = m[k];
+}));
+var __setModuleDefault = (this && this.__setModuleDefault) || (Object.create ? (function(o, v) {
+    Object.defineProperty(o, "default", { enumerable: true, value: v });
+}) : function(o, v) {
+    o["default"] = v;
+});
+var __importStar = (this && this.__importStar) || (function () {
+    var ownKeys = function(o) {
+        ownKeys = Object.getOwnPropertyNames || function (o) {
+            var ar = [];
+            for (var k in o) if (Object.prototype.hasOwnProperty.call(o, k)) ar[ar.length] = k;
+            return ar;
+        };
+        return ownKeys(o);
+    };
+    return function (mod) {
+        if (mod && mod.__esModule) return mod;
+        var result = {};
+        if (mod != null) for (var k = ownKeys(mod), i = 0; i < k.length; i++) if (k[i] !== "default") __createBinding(result, mod, k[i]);
+        __setModuleDefault(result, mod);
+        return result;
+    };
+})();
+var _a;
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.outside = exports.currentTransaction = exports.decimal = exports.UnknownOutcomeError = exports.StatementError = exports.AtomicityViolatedError = exports.AssentError = exports.AbortedError = exports.Client = void 0;
+exports.UnknownOutcomeError = exports.StatementError = exports.AtomicityViolatedError = exports.AssentError = exports.AbortedError = exports.outside = exports.decimal = exports.currentTransaction = exports.Client = void 0;
 // What `import ... from 'assent'` gives.
-var client_js_1 = require("./integrations/client.js");
-Object.defineProperty(exports, "Client", { enumerable: true, get: function () { return client_js_1.Client; } });
-var errors_js_1 = require("./values/errors.js");
-Object.defineProperty(exports, "AbortedError", { enumerable: true, get: function () { return errors_js_1.AbortedError; } });
-Object.defineProperty(exports, "AssentError", { enumerable: true, get: function () { return errors_js_1.AssentError; } });
-Object.defineProperty(exports, "AtomicityViolatedError", { enumerable: true, get: function () { return errors_js_1.AtomicityViolatedError; } });
-Object.defineProperty(exports, "StatementError", { enumerable: true, get: function () { return errors_js_1.StatementError; } });
-Object.defineProperty(exports, "UnknownOutcomeError", { enumerable: true, get: function () { return errors_js_1.UnknownOutcomeError; } });
-var decimal_js_1 = require("./values/decimal.js");
-Object.defineProperty(exports, "decimal", { enumerable: true, get: function () { return decimal_js_1.decimal; } });
-var transaction_js_1 = require("./transaction/transaction.js");
-Object.defineProperty(exports, "currentTransaction", { enumerable: true, get: function () { return transaction_js_1.currentTransaction; } });
-var scope_js_1 = require("./values/scope.js");
-Object.defineProperty(exports, "outside", { enumerable: true, get: function () { return scope_js_1.outside; } });
+const client_js_1 = require("./integrations/client.js");
+const copies_js_1 = require("./values/copies.js");
+const transactions = __importStar(require("./transaction/transaction.js"));
+const decimals = __importStar(require("./values/decimal.js"));
+const errors = __importStar(require("./values/errors.js"));
+const scope = __importStar(require("./values/scope.js"));
+const shared = (0, copies_js_1.shareAmongCopies)({
+    Client: client_js_1.Client, errors, currentTransaction: transactions.currentTransaction, decimal: decimals.decimal,
+    outside: scope.outside,
+});
+exports.Client = shared.Client, exports.currentTransaction = shared.currentTransaction, exports.decimal = shared.decimal, exports.outside = shared.outside;
+_a = shared.errors, exports.AbortedError = _a.AbortedError, exports.AssentError = _a.AssentError, exports.AtomicityViolatedError = _a.AtomicityViolatedError, exports.StatementError = _a.StatementError, exports.UnknownOutcomeError = _a.UnknownOutcomeError;

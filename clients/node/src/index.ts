@@ -1,13 +1,30 @@
 // What `import ... from 'assent'` gives.
-export {Client} from './integrations/client.js';
+import {Client as OwnClient} from './integrations/client.js';
+import {shareAmongCopies} from './values/copies.js';
+import * as transactions from './transaction/transaction.js';
+import * as decimals from './values/decimal.js';
+import * as errors from './values/errors.js';
+import * as scope from './values/scope.js';
+
+const shared = shareAmongCopies({
+  Client: OwnClient, errors, currentTransaction: transactions.currentTransaction, decimal: decimals.decimal,
+  outside: scope.outside,
+});
+
+export const {Client, currentTransaction, decimal, outside} = shared;
+export const {AbortedError, AssentError, AtomicityViolatedError, StatementError, UnknownOutcomeError} = shared.errors;
+
+export type Client = OwnClient;
+export type AbortedError = errors.AbortedError;
+export type AssentError = errors.AssentError;
+export type AtomicityViolatedError = errors.AtomicityViolatedError;
+export type StatementError = errors.StatementError;
+export type UnknownOutcomeError = errors.UnknownOutcomeError;
+export type {ErrorCode} from './values/errors.js';
+export type {Decimal} from './values/decimal.js';
 export type {ClientOptions} from './api/connect.js';
 export type {OutcomeOptions, RunOptions, TransactionOptions} from './api/client.js';
 export type {Transaction, BatchStatement, ExecuteOptions} from './transaction/transaction.js';
-export {AbortedError, AssentError, AtomicityViolatedError, StatementError, UnknownOutcomeError, type ErrorCode}
-  from './values/errors.js';
-export {decimal, type Decimal} from './values/decimal.js';
-export {currentTransaction} from './transaction/transaction.js';
-export {outside} from './values/scope.js';
 export type {AskOptions, AskResult} from './api/ask.js';
 export type {BatchOptions, ResourceStatement} from './api/batch.js';
 export type {EnlistOptions} from './branch/pool.js';

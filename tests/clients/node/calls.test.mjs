@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {after, test} from 'node:test';
-import {classify, whyNotSerializable} from '../../../clients/node/dist/branch/guards/sql.js';
+import {classify, defaultSyntax} from '../../../clients/node/dist/branch/guards/sql.js';
 import {Client} from '../../../clients/node/dist/index.mjs';
 import {agent, coordinator, refusal, unreachable} from './servers.mjs';
 import {HANG_TIMEOUT_MS} from './timeouts.mjs';
@@ -168,18 +168,5 @@ test('transaction control is recognized in any spelling, and never inside quoted
     [false, "SELECT '\\'; COMMIT', `; COMMIT`", 'read'], [false, 'SELECT 1--1; COMMIT', 'forbidden'],
     [false, 'BEGIN NOT ATOMIC SELECT 1; END', 'write'], [false, 'START TRANSACTION READ ONLY', 'begin'],
   ];
-  for (const [postgres, sql, kind] of cases) assert.equal(classify(sql, postgres), kind, sql);
-});
-
-test('untracked reads are found outside literals and comments', () => {
-  for (const [postgres, sql, refused] of [
-    [true, 'insert into t values (1) on conflict (a) do /**/ nothing', true],
-    [true, 'SELECT 1; SELECT pg_catalog.lo_open (1, 2)', true],
-    [true, 'DO LANGUAGE plpgsql $x$BEGIN NULL; PERFORM lo_get(1); END$x$', true],
-    [true, "DO $$BEGIN PERFORM 'lo_get(1)'; END$$", false],
-    [true, "SELECT lo_open, 'lo_get(1)', $$ lo_get(1)$$ -- lo_get(1)", false],
-    [true, 'MERGE INTO t USING s ON a = b WHEN MATCHED THEN DO NOTHING', false],
-    [false, "SELECT 1 FROM t /*! WHERE match s against ('a') */", true],
-    [false, "SELECT lo_get(1), ' MATCH (s) AGAINST (1)' # MATCH (s) AGAINST (1)", false],
-  ]) assert.equal(Boolean(whyNotSerializable(sql, postgres)), refused, sql);
+  for (const [postgres, sql, kind] of cases) assert.equal(classify(sql, defaultSyntax(postgres)), kind, sql);
 });

@@ -34,7 +34,7 @@ test('commits what the function did, and answers what it answered', async () => 
   assert.equal(worker.calls[1][1].seq, '2');
 });
 
-test('parallel commit excludes one-phase commit and connections', async () => {
+test('the deprecated protocol parallel commits, without one-phase commit or connections', async () => {
   const {client, leader} = await house({nodes: [{Begin: ({protocol}) => ({gtrid: 'g1', remainingMs: 1e5, protocol})}]});
   await assert.rejects(client.begin({protocol: 'parallel', connections: {pg: {}}}), /'parallel' does not support/);
   await client.transaction({protocol: 'parallel', onePhase: true}, (tx) => tx.execute('pg', 'UPDATE a SET c = 1'));

@@ -19,6 +19,9 @@ test('parameters keep their value', () => {
   assert.deepEqual(one(0.1), {text: '0.1', decimal: true});
   assert.deepEqual(one(decimal('12.50')), {text: '12.50', decimal: true});
   assert.deepEqual(one({toFixed: () => '0.000000000000000001'}), {text: '0.000000000000000001', decimal: true});
+  assert.deepEqual(one(-5.5e-7), {text: '-0.00000055', decimal: true});
+  assert.deepEqual(one(1.5e21), {text: '1500000000000000000000', decimal: true});
+  assert.deepEqual(one(1e-300), {real: 1e-300});
   assert.deepEqual(one(1e300), {real: 1e300});
   assert.deepEqual(one(NaN), {real: NaN});
   assert.deepEqual(one("'); DROP TABLE a; -- 💶"), {text: "'); DROP TABLE a; -- 💶"});

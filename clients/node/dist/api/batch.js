@@ -75,16 +75,18 @@ class BatchCall {
     async run() {
         this.signal?.throwIfAborted();
         const reply = await this.#send();
-        if (reply.alreadyCommitted)
+        if (reply.alreadyCommitted && !reply.heuristic)
             return undefined;
-        const { outcome, abort, why } = (0, outcome_js_1.isSettled)(reply) ? (0, outcome_js_1.readReply)(reply) : await this.#commit(reply.gtrid);
+        const { outcome, abort, why, heuristic } = (0, outcome_js_1.isSettled)(reply) ? (0, outcome_js_1.readReply)(reply) : await this.#commit(reply.gtrid);
+        if (heuristic)
+            throw (0, errors_js_1.heuristicOutcome)(reply.gtrid);
         if (outcome === 'COMMITTED')
             return reply.results.map((result) => (0, rows_js_1.readResult)(result, this.links.dates));
         throw abort ? abortOf(reply, abort) : this.#unknown(why ?? outcome, reply.gtrid);
     }
     /** The error for the whole call, given that of its last attempt. */
     finalError(error) {
-        if (!this.#lost || error instanceof errors_js_1.UnknownOutcomeError)
+        if (!this.#lost || error instanceof errors_js_1.UnknownOutcomeError || error instanceof errors_js_1.AtomicityViolatedError)
             return error;
         return this.#unknown(`an unanswered attempt may still commit, and its retry failed: ${(0, errors_js_1.messageOf)(error)}`);
     }

@@ -76,14 +76,16 @@ class CoreClient {
                 // A function that has committed by hand must not run again.
                 if (tx.commitSent || error instanceof errors_js_1.AtomicityViolatedError)
                     return { error, passes: false };
-                return { error, passes: abortPasses(error) || (0, driver_errors_js_1.driverErrorPasses)(error) || tx.causedByTransient(error) };
+                const passes = abortPasses(error) || (0, driver_errors_js_1.isTransientError)('STATEMENT', error) || tx.causedByTransient(error);
+                return { error, passes };
             }
             await tx.commit({ acknowledge: options.acknowledge });
             return { result };
         }
         catch (error) {
             // Without a transaction it was a pool that had no connection to lend.
-            return { error, passes: abortPasses(error) || (!tx && (0, driver_errors_js_1.causesOf)(error).some(driver_errors_js_1.driverErrorPasses)), notBegun: !tx };
+            const passes = abortPasses(error) || (!tx && (0, driver_errors_js_1.causesOf)(error).some(driver_errors_js_1.isTransientConnectError));
+            return { error, passes, notBegun: !tx };
         }
         finally {
             await tx?.close();

@@ -1,61 +1,49 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.BranchSql = void 0;
+// Arranges the server's statements for a branch. Each text that it returns is one round trip.
+const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const messages_js_1 = require("../generated/messages.js");
-const postgres_marks_js_1 = require("./postgres-marks.js");
+const errors_js_1 = require("../values/errors.js");
+const legacy_steps_js_1 = require("./legacy-steps.js");
+/** Some drivers quote the statement in every error; there the token follows a quotation mark. */
+const hasToken = (error, token) => token !== '' &&
+    (0, driver_errors_js_1.causesOf)(error).some((cause) => (0, errors_js_1.messageOf)(cause).replaceAll(`'${token}`, '').includes(token));
 class BranchSql {
     family;
     given;
+    steps;
     postgres;
-    marks;
-    /** MariaDB: one statement checks the session and the server, and ends and prepares the branch. */
-    compound;
-    /** Across databases: the server's statements set the level, and order the commit. */
-    serializable;
     constructor({ gid, kind, statements }, family) {
         this.family = family;
-        const { mark, prepare, prepareTells } = this.given = statements ?? messages_js_1.BranchStatements.decode(Buffer.alloc(0));
+        this.given = statements ?? messages_js_1.BranchStatements.decode(Buffer.alloc(0));
+        this.steps = this.given.steps ?? (0, legacy_steps_js_1.legacySteps)(gid, kind, this.given);
         this.postgres = kind === 'postgresql';
-        this.compound = kind === 'mariadb' && mark !== '';
-        this.serializable = this.given.begin.some((sql) => sql.includes('ISOLATION LEVEL SERIALIZABLE'));
-        // Unlike XA PREPARE, this statement does not check which transaction it prepares.
-        if (prepare.at(-1)?.startsWith('PREPARE TRANSACTION'))
-            this.marks = new postgres_marks_js_1.PostgresMarks(gid, prepareTells);
     }
+    /** MariaDB: one statement checks the session and the server, and ends and prepares the branch. */
+    get compound() { return this.steps.prepareUnmarked.length > 0; }
     begin({ isolation, readOnly }) {
+        const { given: { begin, tag }, steps: { serializable, marker, commitTrace } } = this;
         const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly && 'READ ONLY'].filter(Boolean).join(', ');
-        const set = modes && !this.serializable ? [`SET TRANSACTION ${modes}`] : [];
-        const { begin, tag } = this.given;
-        const statements = this.postgres ? [...begin, ...set, ...this.marks?.set ?? []] : [...set, ...begin];
-        return this.#combine([...statements, ...tag]);
+        const set = modes && !serializable ? `SET TRANSACTION ${modes}` : '';
+        return this.#combine([...this.postgres ? [...begin, set] : [set, ...begin], marker, commitTrace, ...tag]);
     }
     /** The last text is the one that prepares. */
     prepare() {
-        const { mark, prepare } = this.given;
-        if (mark)
-            return this.#combine(prepare);
-        return this.#combine([...this.marks ? [this.marks.checkSame] : [], ...this.#onlyOnPrimary(prepare)]);
+        const { given: { mark, prepare, checkPrimary }, steps: { markerCheck, tiedToSession } } = this;
+        return this.#combine(mark ? prepare :
+            [markerCheck, ...prepare.slice(0, -1), tiedToSession ? checkPrimary : '', ...prepare.slice(-1)]);
     }
-    /** Instead of a compound statement that has refused a session without its mark. */
-    prepareUnmarked() {
-        const { abandon, commit } = this.given;
-        return this.#onlyOnPrimary([...abandon.slice(0, -1), commit.replace('XA COMMIT', 'XA PREPARE')]);
-    }
-    commit() {
-        const texts = this.#onlyOnPrimary([this.given.commit]);
-        return this.compound && texts.length > 1 ? [`BEGIN NOT ATOMIC ${texts.join('; ')}; END`] : texts;
-    }
-    rollback() { return this.#onlyOnPrimary([this.given.rollback]); }
-    /** A demoted MySQL or MariaDB still executes XA statements, which the new primary never sees. */
-    #onlyOnPrimary(statements) {
-        const { checkPrimary } = this.given;
-        if (this.postgres || !checkPrimary)
-            return statements;
-        return [...statements.slice(0, -1), checkPrimary, ...statements.slice(-1)];
+    /** A check has found that the session or its transaction is not the enlisted one. */
+    isOtherSession(error) { return hasToken(error, this.steps.otherSessionToken); }
+    /** A check has found that a local COMMIT or ROLLBACK ended the branch. */
+    wasEnded(error) {
+        return hasToken(error, this.steps.endedToken) || (this.postgres && this.isOtherSession(error));
     }
     /** pg sends several statements in one round trip. */
     #combine(statements) {
-        return this.family === 'pg' ? [statements.join('; ')] : statements;
+        const needed = statements.filter(Boolean);
+        return this.family === 'pg' ? [needed.join('; ')] : needed;
     }
 }
 exports.BranchSql = BranchSql;

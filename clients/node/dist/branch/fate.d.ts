@@ -21,6 +21,11 @@ export declare class Fate {
     isSnapshot: boolean;
     /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn: string | undefined;
+    /** The prepared branches that were gone when this client came to commit them. */
+    readonly vanished: {
+        readonly gid: string;
+        readonly resource: string;
+    }[];
     readonly tickets: Map<string, Ticket>;
     constructor(gtrid: string, token: string, deadline: Deadline, origin: Origin, signal: AbortSignal | undefined);
     /** The secret that permits a join; empty without an access policy. */

@@ -29,6 +29,8 @@ class Fate {
     isSnapshot = false;
     /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
     escapedIn;
+    /** The prepared branches that were gone when this client came to commit them. */
+    vanished = [];
     tickets = new Map();
     #doom;
     // Private, so that console.log does not show it.

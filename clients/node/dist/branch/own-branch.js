@@ -13,7 +13,6 @@ const connections_js_1 = require("./connections.js");
 const guard_js_1 = require("./guards/guard.js");
 const sql_js_1 = require("./guards/sql.js");
 const own_vote_js_1 = require("./own-vote.js");
-const postgres_marks_js_1 = require("./postgres-marks.js");
 // A connection that has passed checkPrimary begins branches without it for this long.
 const CHECK_INTERVAL_MS = 1000;
 let nextCheck = new WeakMap();
@@ -54,7 +53,7 @@ class OwnBranch {
         this.guard = new guard_js_1.Guard(resource, fate, this);
         fate.signal.addEventListener('abort', this.#onSignal);
     }
-    get serializable() { return this.#sql.serializable; }
+    get serializable() { return this.#sql.steps.serializable; }
     get begun() { return this.state !== 'registered'; }
     /** The database may hold work of it. */
     get live() { return this.begun && this.state !== 'over'; }
@@ -113,7 +112,7 @@ class OwnBranch {
             await this.run(this.#sql.given.onePhaseCommit);
         }
         catch (error) {
-            this.#fail('COMMIT', error);
+            this.#fail('COMMIT', 'COMMIT', error);
             await this.#giveUp();
             // The database has no evidence while the transaction is in progress.
             if (this.#stuck)
@@ -149,8 +148,9 @@ class OwnBranch {
         }
         let busy = false;
         try {
-            if (this.#sql.marks && driver.family === 'custom')
-                busy = await (0, postgres_marks_js_1.isInTransaction)((sql) => this.run(sql));
+            if (this.#sql.steps.markerCheck && driver.family === 'custom') {
+                busy = await (0, session_js_1.isInTransaction)((sql) => this.run(sql));
+            }
             if (busy)
                 throw (0, connections_js_1.alreadyInTransaction)(this.resource);
             await this.#checkPrimary();
@@ -166,11 +166,11 @@ class OwnBranch {
         catch (error) {
             this.state = 'over';
             this.#stuck = this.held.pool !== undefined;
-            if (busy || /^(1399|1400|1568)\/|^25P02/.test((0, driver_errors_js_1.codeOf)(error))) {
+            if (busy || (0, driver_errors_js_1.isSessionBusy)(error)) {
                 this.failure = { error: (0, connections_js_1.alreadyInTransaction)(this.resource) };
                 return;
             }
-            this.#fail('begin', error);
+            this.#fail('begin', 'STATEMENT', error);
             await this.#runRegardless(this.#sql.given.abandon);
         }
     }
@@ -185,7 +185,7 @@ class OwnBranch {
     /** PostgreSQL has one error for a read-only server and a read-only transaction. Only the former is transient. */
     async #explainReadOnly() {
         const failure = this.guard.lastFailure;
-        if (failure?.sqlState !== '25006' || !this.#sql.given.checkWritable)
+        if (failure?.branchCause !== 'READ_ONLY_VIOLATION' || !this.#sql.given.checkWritable)
             return;
         const demoted = await this.run(this.#sql.given.checkWritable).then(() => false, driver_errors_js_1.isNotPrimary);
         if (demoted)
@@ -206,7 +206,7 @@ class OwnBranch {
                 this.vote?.read(rows);
         }
         catch (error) {
-            if (this.#sql.compound && this.vote?.isMismatch(error))
+            if (this.#sql.compound && this.#sql.isOtherSession(error))
                 await this.#prepareUnmarked(error);
             else
                 await this.#prepareFailed('PREPARE', error, sent);
@@ -218,31 +218,30 @@ class OwnBranch {
         session.loseMark();
         const id = await this.run((0, session_js_1.idQuery)(driver)).then(session_js_1.firstValue, () => undefined);
         if (id === session.id)
-            return this.#prepare(this.#sql.prepareUnmarked(), false);
+            return this.#prepare(this.#sql.steps.prepareUnmarked, false);
         // The agent could not take over a branch that is tied to another session than the registered one.
         session.forget();
         await this.#prepareFailed('PREPARE', mismatch, false);
         Object.assign(this.failure?.error ?? {}, { branchCause: 'CONNECTION_LOST', retryable: true });
     }
     async #prepareFailed(verb, error, sent) {
-        const { abandon, rollback } = this.#sql.given;
-        this.#fail(verb, error);
+        this.#fail(verb, 'PREPARE', error);
         this.#noteEscape(error);
         this.state = sent ? 'unclear' : 'over';
         // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
-        if (!sent || !abandon.includes(rollback))
+        if (!sent || !this.#sql.steps.tiedToSession)
             await this.#giveUp();
-        if (!sent || (0, driver_errors_js_1.codeOf)(error) === '25P02')
-            await this.#check(this.#sql.marks?.checkUndone);
+        if (!sent || (0, driver_errors_js_1.isSessionBusy)(error))
+            await this.#check(this.#sql.steps.traceCheck);
     }
     async #abandon() {
         this.state = 'over';
         if (!await this.#stopWork())
             return;
         if (!this.guard.failure)
-            await this.#check(this.#sql.marks?.checkSame);
+            await this.#check(this.#sql.steps.markerCheck);
         await this.#giveUp();
-        await this.#check(this.#sql.marks?.checkUndone);
+        await this.#check(this.#sql.steps.traceCheck);
         await this.#explainReadOnly();
     }
     /** No agent ends a statement on this connection, so one that is blocked would outlast the transaction. */
@@ -268,9 +267,8 @@ class OwnBranch {
     }
     #noteEscape(error) {
         // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
-        const xaLost = this.held.driver.family === 'custom' && /XAER_RMFAIL.*NON-EXISTING/.test(String(error));
-        const left = this.postgres && this.vote?.isMismatch(error);
-        if (xaLost || left || (0, postgres_marks_js_1.isMarkFailure)(error))
+        const xaLost = this.held.driver.family === 'custom' && (0, driver_errors_js_1.hasCondition)('BRANCH_LEFT', 'STATEMENT', error);
+        if (xaLost || this.#sql.wasEnded(error))
             this.fate.escapedIn ??= this.resource;
     }
     async #runAll(statements) {
@@ -300,19 +298,26 @@ class OwnBranch {
         // The compound statement may have failed before its XA END.
         if (state === 'unclear' && this.#sql.compound)
             await this.#runRegardless(this.#sql.given.abandon.slice(0, -1));
-        const texts = outcome === 'COMMITTED' ? this.#sql.commit() : this.#sql.rollback();
-        // MySQL detaches a prepared branch, so the agent may roll it back first (XAER_NOTA). The session is clean.
-        const done = await this.#runAll(texts).then(() => true, (error) => outcome === 'ABORTED' && (0, driver_errors_js_1.codeOf)(error).startsWith('1397/'));
-        this.#spoiled ||= !done;
-        return done && outcome === 'COMMITTED';
+        try {
+            await this.#runAll(outcome === 'COMMITTED' ? this.#sql.steps.commit : this.#sql.steps.rollback);
+            return outcome === 'COMMITTED';
+        }
+        catch (error) {
+            const missing = (0, driver_errors_js_1.hasCondition)('BRANCH_MISSING', 'FINISH', error);
+            // MySQL detaches a prepared branch, so the agent may roll it back first. The session is then clean.
+            this.#spoiled ||= outcome === 'COMMITTED' || !missing;
+            if (outcome === 'COMMITTED' && (missing || (0, driver_errors_js_1.hasCondition)('PREPARED_ROLLED_BACK', 'FINISH', error))) {
+                this.fate.vanished.push({ gid: this.branch.gid, resource: this.resource });
+            }
+            return false;
+        }
     }
     /** Gives the connection back; or closes it, where the branch may still live on it. */
     leave() {
         clearTimeout(this.#deadlineTimer);
-        // A prepared branch of PostgreSQL is tied to no connection.
-        const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.live);
+        const tied = this.#sql.steps.tiedToSession && (this.#spoiled || this.live);
         const demoted = [this.failure?.error, this.guard.lastFailure].some((error) => error?.branchCause === 'NOT_PRIMARY');
-        if (tied || demoted || this.#stuck)
+        if (tied || demoted || this.#stuck || (this.held.pool && this.guard.dirty))
             this.held.close();
         this.held.driver.gate?.refuseWaiting(() => this.guard.refusal());
         this.held.driver.gate?.open();
@@ -333,9 +338,9 @@ class OwnBranch {
             done = await this.run(sql).then(() => true, () => false);
         return done;
     }
-    #fail(verb, cause) {
+    #fail(verb, phase, cause) {
         const place = { gtrid: this.fate.gtrid, resource: this.resource };
-        this.failure = { dooms: 'BRANCH_VOTED_NO', error: (0, driver_errors_js_1.driverFailure)(verb, cause, place) };
+        this.failure = { dooms: 'BRANCH_VOTED_NO', error: (0, driver_errors_js_1.driverFailure)(verb, cause, place, phase) };
     }
 }
 exports.OwnBranch = OwnBranch;

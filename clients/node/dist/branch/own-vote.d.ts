@@ -10,8 +10,6 @@ export declare class OwnVote {
     get verified(): boolean;
     /** Takes the result of a check that has succeeded. */
     read(rows: unknown): void;
-    /** Whether the check has failed because the session or its transaction is not the expected one. */
-    isMismatch(error: unknown): boolean;
     /** Keeps the evidence from the agent's vote on this branch. */
     verify(evidence: string): void;
     get ticket(): Ticket | undefined;

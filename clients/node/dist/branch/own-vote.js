@@ -2,9 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.OwnVote = void 0;
 // The vote of a marked session for one of its branches (docs/internals/protocols.md 5.1).
-const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const session_js_1 = require("../drivers/session.js");
-const errors_js_1 = require("../values/errors.js");
 class OwnVote {
     session;
     gid;
@@ -29,12 +27,6 @@ class OwnVote {
         // NULL has no token: the agent must verify this branch, but the mark may be intact.
         if (token !== undefined && mark !== this.#mark && this.session.mark === this.#mark)
             this.session.loseMark();
-    }
-    /** Whether the check has failed because the session or its transaction is not the expected one. */
-    isMismatch(error) {
-        // Some drivers quote the statement in every error; there the text follows a quotation mark.
-        const pattern = new RegExp(`(?<!')session ${this.#mark} was reset`);
-        return (0, driver_errors_js_1.causesOf)(error).some((cause) => pattern.test((0, errors_js_1.messageOf)(cause)));
     }
     /** Keeps the evidence from the agent's vote on this branch. */
     verify(evidence) { if (this.#token !== undefined)

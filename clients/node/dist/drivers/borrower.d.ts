@@ -1,5 +1,5 @@
 import { type LocalCall } from '../values/scope.js';
-export type StatementKind = 'begin' | 'commit' | 'rollback' | 'rollback-to' | 'set-transaction' | 'set-default' | 'forbidden' | 'setting' | 'read' | 'select' | 'write' | 'protocol';
+export type StatementKind = 'begin' | 'commit' | 'rollback' | 'savepoint' | 'rollback-to' | 'set-transaction' | 'set-default' | 'forbidden' | 'setting' | 'read' | 'select' | 'write' | 'protocol';
 /** One call of the application on a connection. Exactly one of `start`, `succeed` and `fail` is called, except that
  * `fail` may follow a `start` that never finishes. */
 export interface Operation {
@@ -26,8 +26,9 @@ export interface Borrower extends Recipient {
     readonly localCalls: readonly LocalCall[];
     /** Its local transaction is read-only. */
     readOnly: boolean;
-    release(): void;
-    /** Prevents the commit. */
+    /** `discard`: the pool must not lend the connection after the transaction. */
+    release(discard?: boolean): void;
+    /** Prevents the commit, and discards the connection. */
     abort(why: string): void;
 }
 export declare const CLOSED = "the application closed the connection before the transaction ended";

@@ -1,3 +1,4 @@
+import { type Condition, type Phase } from '../generated/database-errors.js';
 import type { Place } from '../transport/work-failure.js';
 import { AssentError } from '../values/errors.js';
 /** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
@@ -8,10 +9,14 @@ export declare function causesOf(error: unknown): unknown[];
 export declare const isSameError: (error: unknown, original: unknown) => boolean;
 /** mysql2's copy of the error for a statement that followed a failure of its transaction. */
 export declare const isCopiedRefusal: (error: unknown) => boolean;
+export declare function hasCondition(condition: Condition, phase: Phase, error: unknown): boolean;
+/** The session is in another transaction, or in a failed one. Phase FINISH has the codes for both. */
+export declare const isSessionBusy: (error: unknown) => boolean;
 /** The server is a standby or read-only. */
 export declare const isNotPrimary: (error: unknown) => boolean;
-/** The same work, begun anew, may well succeed. */
-export declare const driverErrorPasses: (error: unknown) => boolean;
+/** For an error of any origin: whether a new transaction may succeed. */
+export declare const isTransientError: (phase: Phase, error: unknown) => boolean;
+export declare const isTransientConnectError: (error: unknown) => boolean;
 /** The driver has stopped waiting, but the statement may still be running. */
 export declare const isDriverTimeout: (error: unknown) => boolean;
-export declare const driverFailure: (what: string, cause: unknown, place: Place) => AssentError;
+export declare function driverFailure(what: string, cause: unknown, place: Place, phase?: Phase): AssentError;

@@ -1,22 +1,24 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.driverFailure = exports.isDriverTimeout = exports.driverErrorPasses = exports.isNotPrimary = exports.isCopiedRefusal = exports.isSameError = void 0;
+exports.isDriverTimeout = exports.isTransientConnectError = exports.isTransientError = exports.isNotPrimary = exports.isSessionBusy = exports.isCopiedRefusal = exports.isSameError = void 0;
 exports.codeOf = codeOf;
 exports.causesOf = causesOf;
+exports.hasCondition = hasCondition;
+exports.driverFailure = driverFailure;
+// Reads the errors of drivers, and looks them up in the shared table.
+const database_errors_js_1 = require("../generated/database-errors.js");
 const errors_js_1 = require("../values/errors.js");
 /** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
 function codeOf(error) {
     const { code, errno, sqlState } = (error ?? {});
+    if (error instanceof errors_js_1.AssentError)
+        return '';
     if (typeof sqlState === 'string')
-        return `${String(errno)}/${sqlState}`;
-    return typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) ? code : '';
+        return typeof errno === 'number' ? `${errno}/${sqlState}` : sqlState;
+    return typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) && !LOST.has(code) ? code : '';
 }
 const LOST = new Set(['ECONNRESET', 'ECONNREFUSED', 'EPIPE', 'ETIMEDOUT', 'PROTOCOL_CONNECTION_LOST', 'EHOSTUNREACH',
     'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']);
-// Deadlock and serialization failure, lost connections, servers that stop or start; lock time-outs.
-const PASSING = /^(?:\d+\/)?(?:40|08|57P)|^(?:25P03|55P03)$|^(?:1020|1205|1412|1927|3032|3572|4031)\//;
-// Matches code and message. Error 1290 names the option that prevents the statement; the text is that of checkPrimary.
-const NOT_PRIMARY = /^1836\/|^1290\/.*read-only|assent: the server is not the primary/;
 // Of connections that a driver has found broken, it has no code.
 const BROKEN = /^Connection terminated|is not queryable$|connection is in closed state$/;
 /** The error and those that it wraps: Drizzle uses `cause`, TypeORM `driverError`, and Sequelize `original`. */
@@ -40,35 +42,39 @@ exports.isSameError = isSameError;
 /** mysql2's copy of the error for a statement that followed a failure of its transaction. */
 const isCopiedRefusal = (error) => mayBeCopy(error) && error.code === 'NOT_ACTIVE';
 exports.isCopiedRefusal = isCopiedRefusal;
+const isLost = (error) => LOST.has(String(error?.code)) ||
+    (error instanceof Error && !codeOf(error) && BROKEN.test(error.message));
+/** Whether the error is known to come from a database or its driver, and not from the application. */
+const isFromDriver = (error) => codeOf(error) !== '' || isLost(error);
+/** An OwnConnection may wrap the errors of its driver. */
+function unwrapError(error) {
+    const causes = causesOf(error);
+    return causes.find(isFromDriver) ?? causes.at(-1);
+}
+function branchCauseOf(phase, error) {
+    const inner = unwrapError(error);
+    return isLost(inner) ? 'CONNECTION_LOST' : (0, database_errors_js_1.causeOf)(phase, codeOf(inner), (0, errors_js_1.messageOf)(inner));
+}
+function hasCondition(condition, phase, error) {
+    const inner = unwrapError(error);
+    return (0, database_errors_js_1.has)(condition, phase, codeOf(inner), (0, errors_js_1.messageOf)(inner));
+}
+/** The session is in another transaction, or in a failed one. Phase FINISH has the codes for both. */
+const isSessionBusy = (error) => hasCondition('IN_TRANSACTION', 'FINISH', error);
+exports.isSessionBusy = isSessionBusy;
 /** The server is a standby or read-only. */
-const isNotPrimary = (error) => causesOf(error).some((cause) => cause instanceof Error && NOT_PRIMARY.test(codeOf(cause) + cause.message));
+const isNotPrimary = (error) => branchCauseOf('STATEMENT', error) === 'NOT_PRIMARY';
 exports.isNotPrimary = isNotPrimary;
-/** The constraint violation of a serializable branch whose database has no commit order guard. */
-const isGuardMissing = (error) => error instanceof Error && error.message.includes('assent_guard_missing');
-/** The same work, begun anew, may well succeed. */
-const driverErrorPasses = (error) => isGuardMissing(error) ||
-    PASSING.test(codeOf(error)) || LOST.has(String(error?.code)) ||
-    (error instanceof Error && (BROKEN.test(error.message) || NOT_PRIMARY.test(codeOf(error) + error.message)));
-exports.driverErrorPasses = driverErrorPasses;
+/** For an error of any origin: whether a new transaction may succeed. */
+const isTransientError = (phase, error) => isFromDriver(error) && (0, database_errors_js_1.isRetryable)(branchCauseOf(phase, error));
+exports.isTransientError = isTransientError;
+const isTransientConnectError = (error) => (0, exports.isTransientError)('CONNECT', error);
+exports.isTransientConnectError = isTransientConnectError;
 /** The driver has stopped waiting, but the statement may still be running. */
 const isDriverTimeout = (error) => /^Query (read|inactivity) timeout$/.test((0, errors_js_1.messageOf)(error));
 exports.isDriverTimeout = isDriverTimeout;
-function branchCauseOf(error) {
-    const code = codeOf(error);
-    if (!(0, exports.driverErrorPasses)(error))
-        return 'STATEMENT_FAILED';
-    if ((0, exports.isNotPrimary)(error))
-        return 'NOT_PRIMARY';
-    if (isGuardMissing(error))
-        return 'SERIALIZATION';
-    if (/^40P01|^1213\//.test(code))
-        return 'DEADLOCK';
-    if (/^55P03|^(1205|3572)\//.test(code))
-        return 'LOCK_TIMEOUT';
-    return /^(\d+\/)?40...$|^(1020|1412)\//.test(code) ? 'SERIALIZATION' : 'CONNECTION_LOST';
+function driverFailure(what, cause, place, phase = 'STATEMENT') {
+    const branchCause = branchCauseOf(phase, cause);
+    const message = `${place.resource}: ${what} failed on your connection: ${(0, errors_js_1.messageOf)(cause)}`;
+    return new errors_js_1.AssentError('STATEMENT_FAILED', message, { ...place, branchCause, databaseCode: codeOf(unwrapError(cause)), retryable: (0, database_errors_js_1.isRetryable)(branchCause), cause });
 }
-const driverFailure = (what, cause, place) => new errors_js_1.AssentError('STATEMENT_FAILED', `${place.resource}: ${what} failed on your connection: ${(0, errors_js_1.messageOf)(cause)}`, {
-    ...place, branchCause: branchCauseOf(cause), databaseCode: codeOf(cause), retryable: (0, exports.driverErrorPasses)(cause),
-    cause
-});
-exports.driverFailure = driverFailure;

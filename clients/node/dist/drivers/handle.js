@@ -18,7 +18,7 @@ function deriveHandle(handle, submit) {
     return found ? makeHandle(found.connection, { ...found.borrower, submit }) : handle;
 }
 function makeHandle(connection, borrower) {
-    const release = () => { borrower.release(); };
+    const release = (discard) => { borrower.release(Boolean(discard)); };
     const destroy = (callback) => {
         borrower.abort(borrower_js_1.CLOSED);
         return Promise.resolve().then(callback);

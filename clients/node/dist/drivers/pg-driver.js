@@ -8,27 +8,34 @@ const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const borrower_js_1 = require("./borrower.js");
 const driver_errors_js_1 = require("./driver-errors.js");
+const pg_cursor_js_1 = require("./pg-cursor.js");
 const pg_gate_js_1 = require("./pg-gate.js");
+const PAUSES = ['handleError', 'handleReadyForQuery', 'handlePortalSuspended'];
 const CANCEL_REQUEST = 80877102;
 const CANCEL_TIMEOUT_MS = 5000;
 function submittable(client, query, sql, send) {
     const context = new node_async_hooks_1.AsyncResource('assent.query');
+    const early = new pg_cursor_js_1.EarlyClose(query.cursor ?? query, () => { query.handleReadyForQuery(client.connection); });
     let finished = patch_js_1.ignore;
-    for (const name of ['handleError', 'handleReadyForQuery', 'handleDataRow', 'handlePortalSuspended',
-        'handleCommandComplete']) {
+    for (const name of [...PAUSES, 'handleDataRow', 'handleCommandComplete']) {
         (0, patch_js_1.patch)(query, name, (original, args) => {
             if (name === 'handleError')
                 finished(args[0]);
             if (name === 'handleReadyForQuery')
                 finished();
-            return context.runInAsyncScope(original, undefined, ...args);
+            context.runInAsyncScope(original, undefined, ...args);
+            if (PAUSES.includes(name))
+                early.resume();
         });
     }
     return {
         sql, streams: true,
         start: (done) => {
             finished = done;
-            send(query);
+            if (early.start())
+                send(query);
+            else
+                done();
         },
         succeed: () => { query.handleReadyForQuery(client.connection); },
         fail: (error) => { query.handleError(error, client.connection); },
@@ -141,7 +148,7 @@ function pgDriver(client) {
                 return Boolean((await run('SELECT 1 AS busy WHERE now() <> statement_timestamp()'))?.[0]?.busy);
             }
             catch (error) {
-                if ((0, driver_errors_js_1.codeOf)(error) === '25P02')
+                if ((0, driver_errors_js_1.isSessionBusy)(error))
                     return true;
                 throw error;
             }

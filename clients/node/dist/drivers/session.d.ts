@@ -26,3 +26,5 @@ export declare class Session {
     /** The connection now leads to another session. */
     forget(): void;
 }
+/** For an OwnConnection to PostgreSQL. It leaves a transaction that it finds usable. */
+export declare function isInTransaction(run: (sql: string) => Promise<unknown>): Promise<boolean>;

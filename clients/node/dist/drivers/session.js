@@ -2,8 +2,10 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Session = exports.idQuery = void 0;
 exports.firstValue = firstValue;
+exports.isInTransaction = isInTransaction;
 // What is known about a connection's database session, so that nothing is asked twice.
 const node_crypto_1 = require("node:crypto");
+const node_util_1 = require("node:util");
 // A pool that resets its connections removes every mark. After this many losses, the agent votes for the session.
 const LOSSES_MAX = 3;
 const sessions = new WeakMap();
@@ -63,3 +65,13 @@ class Session {
     forget() { sessions.delete(this.driver.connection); }
 }
 exports.Session = Session;
+/** For an OwnConnection to PostgreSQL. It leaves a transaction that it finds usable. */
+async function isInTransaction(run) {
+    // A local setting outlives its statement only inside a transaction.
+    await run("SELECT set_config('assent.probe', 'busy', true)");
+    const rows = (0, node_util_1.inspect)(await run("SELECT 'assent:' || coalesce(nullif(current_setting('assent.probe', true), ''), " +
+        "'idle')"));
+    const [, state] = /assent:(busy|idle)/.exec(rows) ?? [];
+    // Without rows only a failure can tell, at the cost of a line in the server's log.
+    return state ? state === 'busy' : run('SAVEPOINT assent_probe').then(() => true, () => false);
+}

@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.fingerprintOf = fingerprintOf;
+exports.discardUnreadBody = discardUnreadBody;
 // A digest of an HTTP request, which detects an idempotency key that is reused for another request.
 const node_crypto_1 = require("node:crypto");
 const errors_js_1 = require("../values/errors.js");
@@ -16,7 +17,10 @@ function peek(request, bytes) {
             request.off('readable', read).off('close', closed).unshift(start);
             resolve(start);
         };
-        request.on('readable', read).on('close', closed);
+        if (request.destroyed)
+            closed();
+        else
+            request.on('readable', read).on('close', closed);
     });
 }
 async function bodyOf(request) {
@@ -31,4 +35,9 @@ async function bodyOf(request) {
 }
 async function fingerprintOf(request, methodAndUrl) {
     return (0, node_crypto_1.createHash)('sha256').update(`${methodAndUrl}\n`).update(await bodyOf(request)).digest('hex');
+}
+/** Node.js discards the rest of a body only if none of it was read. Until then the connection accepts no request. */
+function discardUnreadBody(request) {
+    if (request.listenerCount('data') + request.listenerCount('readable') === 0)
+        request.resume();
 }

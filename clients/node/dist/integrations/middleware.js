@@ -107,6 +107,7 @@ function middleware(links, options) {
         }
         else {
             joined.add(request);
+            response.once('finish', () => { (0, fingerprint_js_1.discardUnreadBody)(request); });
             const held = new held_response_js_1.HeldResponse(response);
             (0, scope_js_1.unscoped)(() => serve(request, held, next)).catch(responseFor).then((content) => { held.send(content); })
                 .catch((error) => {

@@ -2,10 +2,11 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.CommitHooks = void 0;
 const messages_js_1 = require("../generated/messages.js");
-const outcome_js_1 = require("../values/outcome.js");
+const errors_js_1 = require("../values/errors.js");
 const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
+const verdict_js_1 = require("./verdict.js");
 class CommitHooks {
     fate;
     links;
@@ -27,21 +28,24 @@ class CommitHooks {
         if (this.#hooks.length === 0)
             return;
         this.#poll().catch((error) => {
-            (0, warnings_js_1.warn)(`the outcome of transaction ${this.fate.gtrid} is not known: its after-commit hooks did not run`, error);
+            (0, warnings_js_1.warn)(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
         });
     }
     async #poll() {
         const { fate: { gtrid, deadline }, links } = this;
         const giveUp = new time_js_1.Deadline(deadline.left + links.commitForMs);
         // Hooks may read what was written, so they wait until the databases have applied the commit.
-        const settled = ({ transaction }) => {
-            const known = transaction && (0, outcome_js_1.readTransaction)(transaction);
-            return known !== undefined && known.outcome !== 'UNKNOWN' && (known.pending.length === 0 || giveUp.left === 0);
+        const settled = (reply) => {
+            const known = (0, verdict_js_1.verdictIn)(reply, this.fate);
+            return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
         };
         const { reply, failure } = await links.coordinators.call(messages_js_1.Get, { gtrid }, { giveUp, settled });
         if (failure)
             throw new Error(failure.message);
-        if (reply.transaction?.outcome === 'COMMITTED')
+        const known = (0, verdict_js_1.verdictIn)(reply, this.fate);
+        if (known?.heuristic)
+            throw (0, errors_js_1.heuristicOutcome)(gtrid);
+        if (known?.outcome === 'COMMITTED')
             await this.run();
     }
 }

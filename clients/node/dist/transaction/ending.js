@@ -11,6 +11,7 @@ const time_js_1 = require("../values/time.js");
 const warnings_js_1 = require("../values/warnings.js");
 const ending_calls_js_1 = require("./ending-calls.js");
 const one_phase_js_1 = require("./one-phase.js");
+const verdict_js_1 = require("./verdict.js");
 function checkAcknowledge({ acknowledge }) {
     if (acknowledge && !['applied', 'decided'].includes(acknowledge)) {
         throw (0, errors_js_1.invalid)(`acknowledge is ${JSON.stringify(acknowledge)}: pass 'applied' or 'decided'`);
@@ -176,7 +177,9 @@ class Ending {
             fate.doom('BRANCH_VOTED_NO', failure.error);
     }
     get #violation() {
-        const { gtrid, escapedIn, doomed } = this.fate;
+        const { gtrid, escapedIn, doomed, final, vanished } = this.fate;
+        if (final?.heuristic)
+            return (0, errors_js_1.heuristicOutcome)(gtrid, vanished.length === 1 ? vanished[0]?.resource : undefined);
         return escapedIn === undefined ? undefined : new errors_js_1.AtomicityViolatedError(gtrid, escapedIn, doomed?.error);
     }
     /** Once it is known, the connections are free. */
@@ -192,7 +195,14 @@ class Ending {
         await this.own.abandon();
         const outcome = await (this.join ? this.#failJoin(this.join, forMs) : this.#calls.rollback(forMs));
         await this.own.finish(outcome.outcome);
-        return outcome;
+        return this.#needsVerdict(outcome) ? this.#awaitVerdict() : outcome;
+    }
+    #needsVerdict({ outcome, applied, heuristic }) {
+        return this.fate.vanished.length > 0 && outcome === 'COMMITTED' && !applied && !heuristic;
+    }
+    #awaitVerdict() {
+        this.own.leave(); // An agent cannot examine a branch that is tied to a live session.
+        return (0, verdict_js_1.awaitVerdict)(this.fate, this.links);
     }
     /** Never rejects, not even if the client was closed. */
     async #failJoin(join, forMs) {
@@ -208,9 +218,11 @@ class Ending {
     async #endOwn(acknowledge, giveUp) {
         const first = await this.#send(acknowledge, giveUp);
         const { committed, failed } = await this.own.finish(first.outcome);
-        if (first.outcome !== 'COMMITTED' || committed.length === 0)
-            return first;
         this.links.reports.add(committed);
+        if (this.#needsVerdict(first))
+            return this.#awaitVerdict();
+        if (first.outcome !== 'COMMITTED' || first.heuristic || committed.length === 0)
+            return first;
         const withoutOurs = (outcome) => {
             const pending = outcome.pending.filter(({ gid }) => !committed.includes(gid));
             return { ...outcome, pending, applied: outcome.applied || (pending.length === 0 && !outcome.heuristic) };

@@ -128,9 +128,10 @@ class Enlistments {
         }
         this.#resources.add(resource);
         const held = await connections_js_1.Held.take(resource, source, pool, fate.deadline.left, fate.signal).catch((error) => {
-            const lost = (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.driverErrorPasses);
+            const lost = (0, driver_errors_js_1.causesOf)(error).find(driver_errors_js_1.isTransientConnectError);
+            const place = { gtrid: fate.gtrid, resource };
             if (lost)
-                fate.doom('BRANCH_VOTED_NO', (0, driver_errors_js_1.driverFailure)('connecting', lost, { gtrid: fate.gtrid, resource }));
+                fate.doom('BRANCH_VOTED_NO', (0, driver_errors_js_1.driverFailure)('connecting', lost, place, 'CONNECT'));
             throw error;
         });
         // A joined service does not receive the outcome.

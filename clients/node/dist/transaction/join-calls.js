@@ -4,6 +4,7 @@ exports.JoinCalls = void 0;
 // StartJoin and FinishJoin: the coordinator commits a transaction only if all its started joins have finished.
 const node_crypto_1 = require("node:crypto");
 const grpc_js_1 = require("@grpc/grpc-js");
+const database_errors_js_1 = require("../generated/database-errors.js");
 const messages_js_1 = require("../generated/messages.js");
 const failure_js_1 = require("../transport/failure.js");
 const errors_js_1 = require("../values/errors.js");
@@ -48,7 +49,7 @@ class JoinCalls {
         const known = error instanceof errors_js_1.AssentError ? error : undefined;
         return this.#call(messages_js_1.FinishJoin, { ...this.#id, failure: {
                 message: (0, errors_js_1.messageOf)(error).slice(0, 1024), resource: known?.resource,
-                branchCause: known?.branchCause && (0, outcome_js_1.causePasses)(known.branchCause) ? known.branchCause :
+                branchCause: known?.branchCause && (0, database_errors_js_1.isRetryable)(known.branchCause) ? known.branchCause :
                     known?.retryable ? 'UNAVAILABLE' : undefined,
                 databaseCode: [known?.errno, known?.sqlState].filter(Boolean).join('/'),
             } }, forMs);

@@ -1,12 +1,11 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.OnePhaseCommit = void 0;
+const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const failure_js_1 = require("../transport/failure.js");
 const errors_js_1 = require("../values/errors.js");
 const outcome_js_1 = require("../values/outcome.js");
 const time_js_1 = require("../values/time.js");
-// Rule 10: only these errors of COMMIT prove that the database has rolled back.
-const REJECTED = /^(23|P0|40001|40P01)/;
 class OnePhaseCommit {
     fate;
     links;
@@ -61,7 +60,7 @@ class OnePhaseCommit {
             return { ...outcome_js_1.UNKNOWN, outcome: 'COMMITTED', applied: true };
         }
         fate.doom('BRANCH_VOTED_NO', error); // Explains an abort, if that is the outcome.
-        if (!REJECTED.test(error.sqlState ?? ''))
+        if (!(0, driver_errors_js_1.hasCondition)('COMMIT_REJECTED', 'COMMIT', error.cause))
             return this.resolve(links.commitForMs);
         fate.commitSent = fate.localCommitSent = false;
         return undefined;

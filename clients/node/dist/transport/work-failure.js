@@ -5,8 +5,8 @@ exports.readRefusal = readRefusal;
 // What a failed piece of work means for its transaction: whether the caller may go on, or can only roll
 // back.
 const grpc_js_1 = require("@grpc/grpc-js");
+const database_errors_js_1 = require("../generated/database-errors.js");
 const errors_js_1 = require("../values/errors.js");
-const outcome_js_1 = require("../values/outcome.js");
 const failure_js_1 = require("./failure.js");
 /** Of a call that was not answered with success in the end. `unclear`: some try may have had its effect,
  * so nothing short of an answer is harmless. */
@@ -55,6 +55,6 @@ function readRefusal(refusal, place) {
     const statement = 'branchDoomed' in refusal;
     const dooms = !statement || refusal.branchDoomed;
     const said = [cause, databaseCode].filter(Boolean).join(' ');
-    const error = new errors_js_1.StatementError(`${place.resource}${statement ? '' : ' failed to prepare'}: ${said}: ${plain(message, databaseCode)}`, { ...place, branchCause: cause, databaseCode, retryable: (0, outcome_js_1.causePasses)(cause) });
+    const error = new errors_js_1.StatementError(`${place.resource}${statement ? '' : ' failed to prepare'}: ${said}: ${plain(message, databaseCode)}`, { ...place, branchCause: cause, databaseCode, retryable: (0, database_errors_js_1.isRetryable)(cause) });
     return dooms ? { error, dooms: 'BRANCH_VOTED_NO' } : { error };
 }

@@ -87,12 +87,13 @@ export declare class UnknownOutcomeError extends AssentError {
     readonly gtrid: string;
     constructor(message: string, gtrid: string, cause?: unknown);
 }
-/** A local COMMIT or ROLLBACK bypassed the guard. The transaction was not committed, but `resource` may have kept
- * data. Check that database; do not retry. */
+/** The databases may disagree: a local COMMIT or ROLLBACK bypassed the guard, or a prepared branch was ended outside
+ * Assent. Check `resource`; do not retry. */
 export declare class AtomicityViolatedError extends AssentError {
     readonly name: string;
-    constructor(gtrid: string, resource: string, cause?: unknown);
+    constructor(gtrid: string, resource: string, cause?: unknown, message?: string);
 }
+export declare const heuristicOutcome: (gtrid: string, resource?: string) => AtomicityViolatedError;
 export declare const isAccessDenied: (error: unknown) => boolean;
 export declare const invalid: (message: string) => AssentError;
 export declare const messageOf: (error: unknown) => string;

@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.messageOf = exports.invalid = exports.isAccessDenied = exports.AtomicityViolatedError = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
+exports.messageOf = exports.invalid = exports.isAccessDenied = exports.heuristicOutcome = exports.AtomicityViolatedError = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
 /** The base of all errors of this package. */
 class AssentError extends Error {
     name = 'AssentError';
@@ -54,16 +54,19 @@ class UnknownOutcomeError extends AssentError {
     }
 }
 exports.UnknownOutcomeError = UnknownOutcomeError;
-/** A local COMMIT or ROLLBACK bypassed the guard. The transaction was not committed, but `resource` may have kept
- * data. Check that database; do not retry. */
+/** The databases may disagree: a local COMMIT or ROLLBACK bypassed the guard, or a prepared branch was ended outside
+ * Assent. Check `resource`; do not retry. */
 class AtomicityViolatedError extends AssentError {
     name = 'AtomicityViolatedError';
-    constructor(gtrid, resource, cause) {
-        super('ATOMICITY_VIOLATED', `transaction ${gtrid} was not committed, but data may have been kept in ${resource}: ` +
-            'a local COMMIT or ROLLBACK ended its branch. Check that database before you retry', { gtrid, resource, cause });
+    constructor(gtrid, resource, cause, message) {
+        super('ATOMICITY_VIOLATED', message ?? `transaction ${gtrid} was not committed, but data may have been kept in ` +
+            `${resource}: a local COMMIT or ROLLBACK ended its branch. Check that database before you retry`, { gtrid, resource, cause });
     }
 }
 exports.AtomicityViolatedError = AtomicityViolatedError;
+const heuristicOutcome = (gtrid, resource = '') => new AtomicityViolatedError(gtrid, resource, undefined, `transaction ${gtrid} may be partly committed: a prepared ` +
+    `branch${resource && ` in ${resource}`} was ended outside Assent. Do not retry; see \`assentctl show ${gtrid}\``);
+exports.heuristicOutcome = heuristicOutcome;
 const isAccessDenied = (error) => error instanceof AssentError && error.code === 'ACCESS_DENIED';
 exports.isAccessDenied = isAccessDenied;
 const invalid = (message) => new AssentError('INVALID_ARGUMENT', message);

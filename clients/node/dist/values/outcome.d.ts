@@ -38,8 +38,6 @@ export declare const wordOf: (outcome: OutcomeName) => OutcomeWord;
 export declare const isSettled: ({ outcome }: {
     outcome: OutcomeName;
 }) => boolean;
-/** The same work, begun anew as a new transaction, may well succeed. */
-export declare const causePasses: (cause: BranchCause) => boolean;
 export declare function abortPasses({ reason, branchCause }: Pick<Abort, 'reason' | 'branchCause'>): boolean;
 /** Of Commit, Batch or Rollback. */
 export declare function readReply(reply: CommitReply | RollbackReply): Outcome;

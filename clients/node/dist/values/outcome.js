@@ -1,9 +1,11 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.causePasses = exports.isSettled = exports.wordOf = exports.unknownBecause = exports.UNKNOWN = void 0;
+exports.isSettled = exports.wordOf = exports.unknownBecause = exports.UNKNOWN = void 0;
 exports.abortPasses = abortPasses;
 exports.readReply = readReply;
 exports.readTransaction = readTransaction;
+// What became of a transaction, as the coordinators tell it.
+const database_errors_js_1 = require("../generated/database-errors.js");
 exports.UNKNOWN = { outcome: 'UNKNOWN', applied: false, pending: [], heuristic: false };
 const unknownBecause = (why) => ({ ...exports.UNKNOWN, why });
 exports.unknownBecause = unknownBecause;
@@ -12,13 +14,6 @@ const wordOf = (outcome) => outcome === 'UNSPECIFIED' ? 'UNKNOWN' : outcome;
 exports.wordOf = wordOf;
 const isSettled = ({ outcome }) => (0, exports.wordOf)(outcome) !== 'UNKNOWN';
 exports.isSettled = isSettled;
-const PASSING = new Set([
-    'DEADLOCK', 'SERIALIZATION', 'LOCK_TIMEOUT', 'PREPARED_LIMIT', 'CONNECTION_LOST', 'UNAVAILABLE',
-    'NOT_PRIMARY', 'UNKNOWN_BRANCH'
-]);
-/** The same work, begun anew as a new transaction, may well succeed. */
-const causePasses = (cause) => PASSING.has(cause);
-exports.causePasses = causePasses;
 function abortPasses({ reason, branchCause }) {
     switch (reason) {
         case 'DEADLINE_PASSED':
@@ -32,9 +27,9 @@ function abortPasses({ reason, branchCause }) {
             return true;
         // Also told of a branch that a refused statement has ended.
         case 'BRANCH_LOST':
-            return branchCause === 'UNSPECIFIED' || (0, exports.causePasses)(branchCause);
+            return branchCause === 'UNSPECIFIED' || (0, database_errors_js_1.isRetryable)(branchCause);
         case 'BRANCH_VOTED_NO':
-            return (0, exports.causePasses)(branchCause);
+            return (0, database_errors_js_1.isRetryable)(branchCause);
         case 'UNSPECIFIED':
         case 'CLIENT_ROLLBACK':
         case 'KEY_CONFLICT':

@@ -11,7 +11,8 @@ import type {BatchStatement} from '../transaction/transaction.js';
 import {ANY_GROUP} from '../transport/coordinators.js';
 import {mayAskAgain, mayBeginAgain, type Failure} from '../transport/failure.js';
 import {readRefusal} from '../transport/work-failure.js';
-import {AbortedError, AssentError, invalid, messageOf, UnknownOutcomeError} from '../values/errors.js';
+import {AbortedError, AssentError, AtomicityViolatedError, heuristicOutcome, invalid, messageOf, UnknownOutcomeError}
+  from '../values/errors.js';
 import {checkIsolation, checkOptions, type Isolation, type OptionTypes} from '../values/options.js';
 import {isSettled, readReply, unknownBecause, type Abort, type Outcome} from '../values/outcome.js';
 import {needKind, toValues} from '../values/parameters.js';
@@ -92,15 +93,16 @@ export class BatchCall {
   async run<Row>(): Promise<Result<Row>[] | undefined> {
     this.signal?.throwIfAborted();
     const reply = await this.#send();
-    if (reply.alreadyCommitted) return undefined;
-    const {outcome, abort, why} = isSettled(reply) ? readReply(reply) : await this.#commit(reply.gtrid);
+    if (reply.alreadyCommitted && !reply.heuristic) return undefined;
+    const {outcome, abort, why, heuristic} = isSettled(reply) ? readReply(reply) : await this.#commit(reply.gtrid);
+    if (heuristic) throw heuristicOutcome(reply.gtrid);
     if (outcome === 'COMMITTED') return reply.results.map((result) => readResult(result, this.links.dates));
     throw abort ? abortOf(reply, abort) : this.#unknown(why ?? outcome, reply.gtrid);
   }
 
   /** The error for the whole call, given that of its last attempt. */
   finalError(error: unknown): unknown {
-    if (!this.#lost || error instanceof UnknownOutcomeError) return error;
+    if (!this.#lost || error instanceof UnknownOutcomeError || error instanceof AtomicityViolatedError) return error;
     return this.#unknown(`an unanswered attempt may still commit, and its retry failed: ${messageOf(error)}`);
   }
 

@@ -2,7 +2,7 @@
 import {closedConnections, isFramework, needsScope, type Connections, type NoConnections}
   from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
-import {causesOf, driverErrorPasses} from '../drivers/driver-errors.js';
+import {causesOf, isTransientConnectError, isTransientError} from '../drivers/driver-errors.js';
 import {Get} from '../generated/messages.js';
 import {BEGIN_OPTIONS, type BeginOptions} from '../transaction/begin-options.js';
 import {begin} from '../transaction/begin.js';
@@ -127,13 +127,15 @@ export abstract class CoreClient {
         const error = await tx.giveUp(thrown);
         // A function that has committed by hand must not run again.
         if (tx.commitSent || error instanceof AtomicityViolatedError) return {error, passes: false};
-        return {error, passes: abortPasses(error) || driverErrorPasses(error) || tx.causedByTransient(error)};
+        const passes = abortPasses(error) || isTransientError('STATEMENT', error) || tx.causedByTransient(error);
+        return {error, passes};
       }
       await tx.commit({acknowledge: options.acknowledge});
       return {result};
     } catch (error) {
       // Without a transaction it was a pool that had no connection to lend.
-      return {error, passes: abortPasses(error) || (!tx && causesOf(error).some(driverErrorPasses)), notBegun: !tx};
+      const passes = abortPasses(error) || (!tx && causesOf(error).some(isTransientConnectError));
+      return {error, passes, notBegun: !tx};
     } finally {
       await tx?.close();
     }

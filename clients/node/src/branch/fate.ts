@@ -39,6 +39,8 @@ export class Fate {
   isSnapshot = false;
   /** The resource whose branch was ended by a local COMMIT or ROLLBACK. */
   escapedIn: string | undefined;
+  /** The prepared branches that were gone when this client came to commit them. */
+  readonly vanished: {readonly gid: string; readonly resource: string}[] = [];
   readonly tickets = new Map<string, Ticket>();
   #doom: Doom | undefined;
   // Private, so that console.log does not show it.

@@ -1,8 +1,9 @@
 // Branches that live on connections of the application's own. The rules that bind an application
 // (docs/internals/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
 // outcome is known.
-import {codeOf, driverFailure, isDriverTimeout, isNotPrimary} from '../drivers/driver-errors.js';
-import {firstValue, idQuery} from '../drivers/session.js';
+import {driverFailure, hasCondition, isDriverTimeout, isNotPrimary, isSessionBusy} from '../drivers/driver-errors.js';
+import {firstValue, idQuery, isInTransaction} from '../drivers/session.js';
+import type {Phase} from '../generated/database-errors.js';
 import type {Finisher, Ticket} from '../generated/messages.js';
 import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import type {WorkFailure} from '../transport/work-failure.js';
@@ -14,7 +15,6 @@ import type {Fate} from './fate.js';
 import {Guard} from './guards/guard.js';
 import {isolationIn, type Modes} from './guards/sql.js';
 import {OwnVote} from './own-vote.js';
-import {isInTransaction, isMarkFailure} from './postgres-marks.js';
 
 type State =
   | 'registered'  // Nothing was sent on the connection.
@@ -53,7 +53,7 @@ export class OwnBranch {
     fate.signal.addEventListener('abort', this.#onSignal);
   }
 
-  get serializable(): boolean { return this.#sql.serializable; }
+  get serializable(): boolean { return this.#sql.steps.serializable; }
 
   get begun(): boolean { return this.state !== 'registered'; }
 
@@ -119,7 +119,7 @@ export class OwnBranch {
     try {
       await this.run(this.#sql.given.onePhaseCommit);
     } catch (error) {
-      this.#fail('COMMIT', error);
+      this.#fail('COMMIT', 'COMMIT', error);
       await this.#giveUp();
       // The database has no evidence while the transaction is in progress.
       if (this.#stuck) this.held.interrupt();
@@ -157,7 +157,9 @@ export class OwnBranch {
     }
     let busy = false;
     try {
-      if (this.#sql.marks && driver.family === 'custom') busy = await isInTransaction((sql) => this.run(sql));
+      if (this.#sql.steps.markerCheck && driver.family === 'custom') {
+        busy = await isInTransaction((sql) => this.run(sql));
+      }
       if (busy) throw alreadyInTransaction(this.resource);
       await this.#checkPrimary();
       const {mark} = this.#sql.given;
@@ -171,11 +173,11 @@ export class OwnBranch {
     } catch (error) {
       this.state = 'over';
       this.#stuck = this.held.pool !== undefined;
-      if (busy || /^(1399|1400|1568)\/|^25P02/.test(codeOf(error))) {
+      if (busy || isSessionBusy(error)) {
         this.failure = {error: alreadyInTransaction(this.resource)};
         return;
       }
-      this.#fail('begin', error);
+      this.#fail('begin', 'STATEMENT', error);
       await this.#runRegardless(this.#sql.given.abandon);
     }
   }
@@ -191,7 +193,7 @@ export class OwnBranch {
   /** PostgreSQL has one error for a read-only server and a read-only transaction. Only the former is transient. */
   async #explainReadOnly(): Promise<void> {
     const failure = this.guard.lastFailure;
-    if (failure?.sqlState !== '25006' || !this.#sql.given.checkWritable) return;
+    if (failure?.branchCause !== 'READ_ONLY_VIOLATION' || !this.#sql.given.checkWritable) return;
     const demoted = await this.run(this.#sql.given.checkWritable).then(() => false, isNotPrimary);
     if (demoted) Object.assign(failure, {branchCause: 'NOT_PRIMARY', retryable: true});
   }
@@ -209,7 +211,7 @@ export class OwnBranch {
       this.state = 'prepared';
       if (votes) this.vote?.read(rows);
     } catch (error) {
-      if (this.#sql.compound && this.vote?.isMismatch(error)) await this.#prepareUnmarked(error);
+      if (this.#sql.compound && this.#sql.isOtherSession(error)) await this.#prepareUnmarked(error);
       else await this.#prepareFailed('PREPARE', error, sent);
     }
   }
@@ -219,7 +221,7 @@ export class OwnBranch {
     const {driver, session} = this.held;
     session.loseMark();
     const id = await this.run(idQuery(driver)).then(firstValue, () => undefined);
-    if (id === session.id) return this.#prepare(this.#sql.prepareUnmarked(), false);
+    if (id === session.id) return this.#prepare(this.#sql.steps.prepareUnmarked, false);
     // The agent could not take over a branch that is tied to another session than the registered one.
     session.forget();
     await this.#prepareFailed('PREPARE', mismatch, false);
@@ -227,21 +229,20 @@ export class OwnBranch {
   }
 
   async #prepareFailed(verb: string, error: unknown, sent: boolean): Promise<void> {
-    const {abandon, rollback} = this.#sql.given;
-    this.#fail(verb, error);
+    this.#fail(verb, 'PREPARE', error);
     this.#noteEscape(error);
     this.state = sent ? 'unclear' : 'over';
     // PostgreSQL's ROLLBACK leaves alone what is prepared, and frees the connection from what is not.
-    if (!sent || !abandon.includes(rollback)) await this.#giveUp();
-    if (!sent || codeOf(error) === '25P02') await this.#check(this.#sql.marks?.checkUndone);
+    if (!sent || !this.#sql.steps.tiedToSession) await this.#giveUp();
+    if (!sent || isSessionBusy(error)) await this.#check(this.#sql.steps.traceCheck);
   }
 
   async #abandon(): Promise<void> {
     this.state = 'over';
     if (!await this.#stopWork()) return;
-    if (!this.guard.failure) await this.#check(this.#sql.marks?.checkSame);
+    if (!this.guard.failure) await this.#check(this.#sql.steps.markerCheck);
     await this.#giveUp();
-    await this.#check(this.#sql.marks?.checkUndone);
+    await this.#check(this.#sql.steps.traceCheck);
     await this.#explainReadOnly();
   }
 
@@ -262,15 +263,14 @@ export class OwnBranch {
     });
   }
 
-  async #check(sql: string | undefined): Promise<void> {
+  async #check(sql: string): Promise<void> {
     if (sql) await this.run(sql).catch((error: unknown) => { this.#noteEscape(error); });
   }
 
   #noteEscape(error: unknown): void {
     // A live session that has lost its XA transaction was reset or has reconnected, and has auto-committed since.
-    const xaLost = this.held.driver.family === 'custom' && /XAER_RMFAIL.*NON-EXISTING/.test(String(error));
-    const left = this.postgres && this.vote?.isMismatch(error);
-    if (xaLost || left || isMarkFailure(error)) this.fate.escapedIn ??= this.resource;
+    const xaLost = this.held.driver.family === 'custom' && hasCondition('BRANCH_LEFT', 'STATEMENT', error);
+    if (xaLost || this.#sql.wasEnded(error)) this.fate.escapedIn ??= this.resource;
   }
 
   async #runAll(statements: readonly string[]): Promise<void> {
@@ -295,21 +295,26 @@ export class OwnBranch {
     }
     // The compound statement may have failed before its XA END.
     if (state === 'unclear' && this.#sql.compound) await this.#runRegardless(this.#sql.given.abandon.slice(0, -1));
-    const texts = outcome === 'COMMITTED' ? this.#sql.commit() : this.#sql.rollback();
-    // MySQL detaches a prepared branch, so the agent may roll it back first (XAER_NOTA). The session is clean.
-    const done = await this.#runAll(texts).then(() => true,
-      (error: unknown) => outcome === 'ABORTED' && codeOf(error).startsWith('1397/'));
-    this.#spoiled ||= !done;
-    return done && outcome === 'COMMITTED';
+    try {
+      await this.#runAll(outcome === 'COMMITTED' ? this.#sql.steps.commit : this.#sql.steps.rollback);
+      return outcome === 'COMMITTED';
+    } catch (error) {
+      const missing = hasCondition('BRANCH_MISSING', 'FINISH', error);
+      // MySQL detaches a prepared branch, so the agent may roll it back first. The session is then clean.
+      this.#spoiled ||= outcome === 'COMMITTED' || !missing;
+      if (outcome === 'COMMITTED' && (missing || hasCondition('PREPARED_ROLLED_BACK', 'FINISH', error))) {
+        this.fate.vanished.push({gid: this.branch.gid, resource: this.resource});
+      }
+      return false;
+    }
   }
 
   /** Gives the connection back; or closes it, where the branch may still live on it. */
   leave(): void {
     clearTimeout(this.#deadlineTimer);
-    // A prepared branch of PostgreSQL is tied to no connection.
-    const tied = this.branch.kind !== 'postgresql' && (this.#spoiled || this.live);
+    const tied = this.#sql.steps.tiedToSession && (this.#spoiled || this.live);
     const demoted = [this.failure?.error, this.guard.lastFailure].some((error) => error?.branchCause === 'NOT_PRIMARY');
-    if (tied || demoted || this.#stuck) this.held.close();
+    if (tied || demoted || this.#stuck || (this.held.pool && this.guard.dirty)) this.held.close();
     this.held.driver.gate?.refuseWaiting(() => this.guard.refusal());
     this.held.driver.gate?.open();
     this.held.release();
@@ -331,8 +336,8 @@ export class OwnBranch {
     return done;
   }
 
-  #fail(verb: string, cause: unknown): void {
+  #fail(verb: string, phase: Phase, cause: unknown): void {
     const place = {gtrid: this.fate.gtrid, resource: this.resource};
-    this.failure = {dooms: 'BRANCH_VOTED_NO', error: driverFailure(verb, cause, place)};
+    this.failure = {dooms: 'BRANCH_VOTED_NO', error: driverFailure(verb, cause, place, phase)};
   }
 }

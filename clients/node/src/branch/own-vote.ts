@@ -1,8 +1,6 @@
 // The vote of a marked session for one of its branches (docs/internals/protocols.md 5.1).
-import {causesOf} from '../drivers/driver-errors.js';
 import {firstValue, type Session} from '../drivers/session.js';
 import type {Ticket} from '../generated/messages.js';
-import {messageOf} from '../values/errors.js';
 
 export class OwnVote {
   readonly #mark: string;
@@ -24,13 +22,6 @@ export class OwnVote {
     this.#token = mark === this.#mark ? token : undefined;
     // NULL has no token: the agent must verify this branch, but the mark may be intact.
     if (token !== undefined && mark !== this.#mark && this.session.mark === this.#mark) this.session.loseMark();
-  }
-
-  /** Whether the check has failed because the session or its transaction is not the expected one. */
-  isMismatch(error: unknown): boolean {
-    // Some drivers quote the statement in every error; there the text follows a quotation mark.
-    const pattern = new RegExp(`(?<!')session ${this.#mark} was reset`);
-    return causesOf(error).some((cause) => pattern.test(messageOf(cause)));
   }
 
   /** Keeps the evidence from the agent's vote on this branch. */

@@ -3,6 +3,7 @@ import {findScope, type LocalCall, type ScopeOwner} from '../values/scope.js';
 
 export type StatementKind =
   | 'begin' | 'commit' | 'rollback'
+  | 'savepoint'
   | 'rollback-to'  // ROLLBACK TO SAVEPOINT.
   | 'set-transaction'
   | 'set-default'  // Sets the isolation level or access mode of the session's later transactions.
@@ -43,8 +44,9 @@ export interface Borrower extends Recipient {
   readonly localCalls: readonly LocalCall[];
   /** Its local transaction is read-only. */
   readOnly: boolean;
-  release(): void;
-  /** Prevents the commit. */
+  /** `discard`: the pool must not lend the connection after the transaction. */
+  release(discard?: boolean): void;
+  /** Prevents the commit, and discards the connection. */
   abort(why: string): void;
 }
 

@@ -1,4 +1,5 @@
-// What errors of pg and mysql2 say.
+// Reads the errors of drivers, and looks them up in the shared table.
+import {causeOf, has, isRetryable, type Condition, type Phase} from '../generated/database-errors.js';
 import type {BranchCause} from '../generated/messages.js';
 import type {Place} from '../transport/work-failure.js';
 import {AssentError, messageOf} from '../values/errors.js';
@@ -6,16 +7,13 @@ import {AssentError, messageOf} from '../values/errors.js';
 /** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
 export function codeOf(error: unknown): string {
   const {code, errno, sqlState} = (error ?? {}) as {code?: unknown; errno?: unknown; sqlState?: unknown};
-  if (typeof sqlState === 'string') return `${String(errno)}/${sqlState}`;
-  return typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) ? code : '';
+  if (error instanceof AssentError) return '';
+  if (typeof sqlState === 'string') return typeof errno === 'number' ? `${errno}/${sqlState}` : sqlState;
+  return typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) && !LOST.has(code) ? code : '';
 }
 
 const LOST = new Set(['ECONNRESET', 'ECONNREFUSED', 'EPIPE', 'ETIMEDOUT', 'PROTOCOL_CONNECTION_LOST', 'EHOSTUNREACH',
   'ENETUNREACH', 'ENOTFOUND', 'EAI_AGAIN']);
-// Deadlock and serialization failure, lost connections, servers that stop or start; lock time-outs.
-const PASSING = /^(?:\d+\/)?(?:40|08|57P)|^(?:25P03|55P03)$|^(?:1020|1205|1412|1927|3032|3572|4031)\//;
-// Matches code and message. Error 1290 names the option that prevents the statement; the text is that of checkPrimary.
-const NOT_PRIMARY = /^1836\/|^1290\/.*read-only|assent: the server is not the primary/;
 // Of connections that a driver has found broken, it has no code.
 const BROKEN = /^Connection terminated|is not queryable$|connection is in closed state$/;
 
@@ -43,33 +41,46 @@ export const isSameError = (error: unknown, original: unknown): boolean => error
 /** mysql2's copy of the error for a statement that followed a failure of its transaction. */
 export const isCopiedRefusal = (error: unknown): boolean => mayBeCopy(error) && error.code === 'NOT_ACTIVE';
 
+const isLost = (error: unknown): boolean => LOST.has(String((error as {code?: unknown} | undefined)?.code)) ||
+  (error instanceof Error && !codeOf(error) && BROKEN.test(error.message));
+
+/** Whether the error is known to come from a database or its driver, and not from the application. */
+const isFromDriver = (error: unknown): boolean => codeOf(error) !== '' || isLost(error);
+
+/** An OwnConnection may wrap the errors of its driver. */
+function unwrapError(error: unknown): unknown {
+  const causes = causesOf(error);
+  return causes.find(isFromDriver) ?? causes.at(-1);
+}
+
+function branchCauseOf(phase: Phase, error: unknown): BranchCause {
+  const inner = unwrapError(error);
+  return isLost(inner) ? 'CONNECTION_LOST' : causeOf(phase, codeOf(inner), messageOf(inner));
+}
+
+export function hasCondition(condition: Condition, phase: Phase, error: unknown): boolean {
+  const inner = unwrapError(error);
+  return has(condition, phase, codeOf(inner), messageOf(inner));
+}
+
+/** The session is in another transaction, or in a failed one. Phase FINISH has the codes for both. */
+export const isSessionBusy = (error: unknown): boolean => hasCondition('IN_TRANSACTION', 'FINISH', error);
+
 /** The server is a standby or read-only. */
-export const isNotPrimary = (error: unknown): boolean =>
-  causesOf(error).some((cause) => cause instanceof Error && NOT_PRIMARY.test(codeOf(cause) + cause.message));
+export const isNotPrimary = (error: unknown): boolean => branchCauseOf('STATEMENT', error) === 'NOT_PRIMARY';
 
-/** The constraint violation of a serializable branch whose database has no commit order guard. */
-const isGuardMissing = (error: unknown): boolean =>
-  error instanceof Error && error.message.includes('assent_guard_missing');
+/** For an error of any origin: whether a new transaction may succeed. */
+export const isTransientError = (phase: Phase, error: unknown): boolean =>
+  isFromDriver(error) && isRetryable(branchCauseOf(phase, error));
 
-/** The same work, begun anew, may well succeed. */
-export const driverErrorPasses = (error: unknown): boolean => isGuardMissing(error) ||
-  PASSING.test(codeOf(error)) || LOST.has(String((error as {code?: unknown} | undefined)?.code)) ||
-  (error instanceof Error && (BROKEN.test(error.message) || NOT_PRIMARY.test(codeOf(error) + error.message)));
+export const isTransientConnectError = (error: unknown): boolean => isTransientError('CONNECT', error);
 
 /** The driver has stopped waiting, but the statement may still be running. */
 export const isDriverTimeout = (error: unknown): boolean => /^Query (read|inactivity) timeout$/.test(messageOf(error));
 
-function branchCauseOf(error: unknown): BranchCause {
-  const code = codeOf(error);
-  if (!driverErrorPasses(error)) return 'STATEMENT_FAILED';
-  if (isNotPrimary(error)) return 'NOT_PRIMARY';
-  if (isGuardMissing(error)) return 'SERIALIZATION';
-  if (/^40P01|^1213\//.test(code)) return 'DEADLOCK';
-  if (/^55P03|^(1205|3572)\//.test(code)) return 'LOCK_TIMEOUT';
-  return /^(\d+\/)?40...$|^(1020|1412)\//.test(code) ? 'SERIALIZATION' : 'CONNECTION_LOST';
+export function driverFailure(what: string, cause: unknown, place: Place, phase: Phase = 'STATEMENT'): AssentError {
+  const branchCause = branchCauseOf(phase, cause);
+  const message = `${place.resource}: ${what} failed on your connection: ${messageOf(cause)}`;
+  return new AssentError('STATEMENT_FAILED', message,
+    {...place, branchCause, databaseCode: codeOf(unwrapError(cause)), retryable: isRetryable(branchCause), cause});
 }
-
-export const driverFailure = (what: string, cause: unknown, place: Place): AssentError =>
-  new AssentError('STATEMENT_FAILED', `${place.resource}: ${what} failed on your connection: ${messageOf(cause)}`, {
-    ...place, branchCause: branchCauseOf(cause), databaseCode: codeOf(cause), retryable: driverErrorPasses(cause),
-    cause});

@@ -17,7 +17,7 @@ export function deriveHandle(handle: object, submit: Borrower['submit']): object
 }
 
 export function makeHandle(connection: object, borrower: Borrower): object {
-  const release = (): void => { borrower.release(); };
+  const release = (discard?: unknown): void => { borrower.release(Boolean(discard)); };
   const destroy = (callback?: () => void): Promise<void> => {
     borrower.abort(CLOSED);
     return Promise.resolve().then(callback);

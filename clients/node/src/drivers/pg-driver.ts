@@ -4,8 +4,9 @@ import {connect} from 'node:net';
 import {PgInternals} from '../values/library-internals.js';
 import {can, deferred, ignore, patch, type Callback, type Method} from '../values/patch.js';
 import {callAs, recipientFor, type Operation, type Recipient} from './borrower.js';
-import {codeOf} from './driver-errors.js';
+import {isSessionBusy} from './driver-errors.js';
 import type {Driver} from './driver.js';
+import {EarlyClose} from './pg-cursor.js';
 import {PgGate} from './pg-gate.js';
 
 interface PgResult { readonly rows?: {busy?: unknown}[] }
@@ -28,25 +29,28 @@ interface Query {
   handleReadyForQuery(connection: unknown): void;
 }
 
+const PAUSES = ['handleError', 'handleReadyForQuery', 'handlePortalSuspended'];
 const CANCEL_REQUEST = 80877102;
 const CANCEL_TIMEOUT_MS = 5000;
 
 function submittable(client: PgInternals, query: Query, sql: string, send: Method): Operation {
   const context = new AsyncResource('assent.query');
+  const early = new EarlyClose(query.cursor ?? query, () => { query.handleReadyForQuery(client.connection); });
   let finished: (error?: unknown) => void = ignore;
-  for (const name of ['handleError', 'handleReadyForQuery', 'handleDataRow', 'handlePortalSuspended',
-    'handleCommandComplete']) {
+  for (const name of [...PAUSES, 'handleDataRow', 'handleCommandComplete']) {
     patch(query, name, (original, args) => {
       if (name === 'handleError') finished(args[0]);
       if (name === 'handleReadyForQuery') finished();
-      return context.runInAsyncScope(original, undefined, ...args);
+      context.runInAsyncScope(original, undefined, ...args);
+      if (PAUSES.includes(name)) early.resume();
     });
   }
   return {
     sql, streams: true,
     start: (done) => {
       finished = done;
-      send(query);
+      if (early.start()) send(query);
+      else done();
     },
     succeed: () => { query.handleReadyForQuery(client.connection); },
     fail: (error) => { query.handleError(error, client.connection); },
@@ -155,7 +159,7 @@ export function pgDriver(client: PgClient): Driver {
       try {
         return Boolean((await run('SELECT 1 AS busy WHERE now() <> statement_timestamp()'))?.[0]?.busy);
       } catch (error) {
-        if (codeOf(error) === '25P02') return true;
+        if (isSessionBusy(error)) return true;
         throw error;
       }
     },

@@ -1,5 +1,6 @@
 // What is known about a connection's database session, so that nothing is asked twice.
 import {randomUUID} from 'node:crypto';
+import {inspect} from 'node:util';
 import type {AppHeld, Finisher} from '../generated/messages.js';
 import type {Driver} from './driver.js';
 
@@ -65,4 +66,15 @@ export class Session {
 
   /** The connection now leads to another session. */
   forget(): void { sessions.delete(this.driver.connection); }
+}
+
+/** For an OwnConnection to PostgreSQL. It leaves a transaction that it finds usable. */
+export async function isInTransaction(run: (sql: string) => Promise<unknown>): Promise<boolean> {
+  // A local setting outlives its statement only inside a transaction.
+  await run("SELECT set_config('assent.probe', 'busy', true)");
+  const rows = inspect(await run("SELECT 'assent:' || coalesce(nullif(current_setting('assent.probe', true), ''), " +
+    "'idle')"));
+  const [, state] = /assent:(busy|idle)/.exec(rows) ?? [];
+  // Without rows only a failure can tell, at the cost of a line in the server's log.
+  return state ? state === 'busy' : run('SAVEPOINT assent_probe').then(() => true, () => false);
 }

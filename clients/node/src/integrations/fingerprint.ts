@@ -15,7 +15,8 @@ function peek(request: IncomingMessage, bytes: number): Promise<Buffer> {
       request.off('readable', read).off('close', closed).unshift(start);
       resolve(start);
     };
-    request.on('readable', read).on('close', closed);
+    if (request.destroyed) closed();
+    else request.on('readable', read).on('close', closed);
   });
 }
 
@@ -32,4 +33,9 @@ async function bodyOf(request: IncomingMessage & {body?: unknown}): Promise<stri
 
 export async function fingerprintOf(request: IncomingMessage, methodAndUrl: string): Promise<string> {
   return createHash('sha256').update(`${methodAndUrl}\n`).update(await bodyOf(request)).digest('hex');
+}
+
+/** Node.js discards the rest of a body only if none of it was read. Until then the connection accepts no request. */
+export function discardUnreadBody(request: IncomingMessage): void {
+  if (request.listenerCount('data') + request.listenerCount('readable') === 0) request.resume();
 }

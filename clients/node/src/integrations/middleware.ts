@@ -13,7 +13,7 @@ import {patch} from '../values/patch.js';
 import {unscoped} from '../values/scope.js';
 import {finishesWithin} from '../values/time.js';
 import {warn} from '../values/warnings.js';
-import {fingerprintOf} from './fingerprint.js';
+import {discardUnreadBody, fingerprintOf} from './fingerprint.js';
 import {HeldResponse, type StoredResponse} from './held-response.js';
 
 export interface MiddlewareOptions {
@@ -114,6 +114,7 @@ export function middleware(links: Links, options: MiddlewareOptions): Middleware
       unscoped(next);
     } else {
       joined.add(request);
+      response.once('finish', () => { discardUnreadBody(request); });
       const held = new HeldResponse(response);
       unscoped(() => serve(request, held, next)).catch(responseFor).then((content) => { held.send(content); })
         .catch((error: unknown) => {

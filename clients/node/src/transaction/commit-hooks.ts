@@ -2,10 +2,11 @@
 import type {Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
 import {Get, type GetReply} from '../generated/messages.js';
-import {readTransaction} from '../values/outcome.js';
+import {heuristicOutcome} from '../values/errors.js';
 import {outside} from '../values/scope.js';
 import {Deadline} from '../values/time.js';
 import {warn} from '../values/warnings.js';
+import {verdictIn} from './verdict.js';
 
 export class CommitHooks {
   readonly #hooks: (() => unknown)[] = [];
@@ -26,7 +27,7 @@ export class CommitHooks {
   runWhenCommitted(): void {
     if (this.#hooks.length === 0) return;
     this.#poll().catch((error: unknown) => {
-      warn(`the outcome of transaction ${this.fate.gtrid} is not known: its after-commit hooks did not run`, error);
+      warn(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
     });
   }
 
@@ -34,12 +35,14 @@ export class CommitHooks {
     const {fate: {gtrid, deadline}, links} = this;
     const giveUp = new Deadline(deadline.left + links.commitForMs);
     // Hooks may read what was written, so they wait until the databases have applied the commit.
-    const settled = ({transaction}: GetReply): boolean => {
-      const known = transaction && readTransaction(transaction);
-      return known !== undefined && known.outcome !== 'UNKNOWN' && (known.pending.length === 0 || giveUp.left === 0);
+    const settled = (reply: GetReply): boolean => {
+      const known = verdictIn(reply, this.fate);
+      return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
     };
     const {reply, failure} = await links.coordinators.call(Get, {gtrid}, {giveUp, settled});
     if (failure) throw new Error(failure.message);
-    if (reply.transaction?.outcome === 'COMMITTED') await this.run();
+    const known = verdictIn(reply, this.fate);
+    if (known?.heuristic) throw heuristicOutcome(gtrid);
+    if (known?.outcome === 'COMMITTED') await this.run();
   }
 }

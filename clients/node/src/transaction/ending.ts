@@ -3,7 +3,7 @@ import type {Links} from '../branch/links.js';
 import type {OwnBranches} from '../branch/own-branches.js';
 import {causesOf, isCopiedRefusal, isSameError} from '../drivers/driver-errors.js';
 import {deniedWork, isDenied} from '../transport/failure.js';
-import {AbortedError, AssentError, AtomicityViolatedError, invalid, messageOf, UnknownOutcomeError}
+import {AbortedError, AssentError, AtomicityViolatedError, heuristicOutcome, invalid, messageOf, UnknownOutcomeError}
   from '../values/errors.js';
 import {abortPasses, readReply, UNKNOWN, unknownBecause, type Outcome} from '../values/outcome.js';
 import {ignore} from '../values/patch.js';
@@ -13,6 +13,7 @@ import {EndingCalls} from './ending-calls.js';
 import type {JoinCalls, JoinResult} from './join-calls.js';
 import {OnePhaseCommit} from './one-phase.js';
 import type {State} from './state.js';
+import {awaitVerdict} from './verdict.js';
 
 export interface CommitOptions {
   /** When commit returns: once every database has `applied` the decision (it waits at most 5 s for that), or as soon as
@@ -170,7 +171,8 @@ export class Ending {
   }
 
   get #violation(): AssentError | undefined {
-    const {gtrid, escapedIn, doomed} = this.fate;
+    const {gtrid, escapedIn, doomed, final, vanished} = this.fate;
+    if (final?.heuristic) return heuristicOutcome(gtrid, vanished.length === 1 ? vanished[0]?.resource : undefined);
     return escapedIn === undefined ? undefined : new AtomicityViolatedError(gtrid, escapedIn, doomed?.error);
   }
 
@@ -186,7 +188,16 @@ export class Ending {
     await this.own.abandon();
     const outcome = await (this.join ? this.#failJoin(this.join, forMs) : this.#calls.rollback(forMs));
     await this.own.finish(outcome.outcome);
-    return outcome;
+    return this.#needsVerdict(outcome) ? this.#awaitVerdict() : outcome;
+  }
+
+  #needsVerdict({outcome, applied, heuristic}: Outcome): boolean {
+    return this.fate.vanished.length > 0 && outcome === 'COMMITTED' && !applied && !heuristic;
+  }
+
+  #awaitVerdict(): Promise<Outcome> {
+    this.own.leave();  // An agent cannot examine a branch that is tied to a live session.
+    return awaitVerdict(this.fate, this.links);
   }
 
   /** Never rejects, not even if the client was closed. */
@@ -203,8 +214,9 @@ export class Ending {
   async #endOwn(acknowledge: CommitOptions['acknowledge'], giveUp: Deadline): Promise<Outcome> {
     const first = await this.#send(acknowledge, giveUp);
     const {committed, failed} = await this.own.finish(first.outcome);
-    if (first.outcome !== 'COMMITTED' || committed.length === 0) return first;
     this.links.reports.add(committed);
+    if (this.#needsVerdict(first)) return this.#awaitVerdict();
+    if (first.outcome !== 'COMMITTED' || first.heuristic || committed.length === 0) return first;
     const withoutOurs = (outcome: Outcome): Outcome => {
       const pending = outcome.pending.filter(({gid}) => !committed.includes(gid));
       return {...outcome, pending, applied: outcome.applied || (pending.length === 0 && !outcome.heuristic)};

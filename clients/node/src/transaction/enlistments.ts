@@ -8,7 +8,7 @@ import {OwnBranch} from '../branch/own-branch.js';
 import type {OwnBranches} from '../branch/own-branches.js';
 import type {EnlistOptions, Pool} from '../branch/pool.js';
 import {refusing, type Recipient} from '../drivers/borrower.js';
-import {causesOf, driverErrorPasses, driverFailure} from '../drivers/driver-errors.js';
+import {causesOf, driverFailure, isTransientConnectError} from '../drivers/driver-errors.js';
 import {driverOf} from '../drivers/drivers.js';
 import {Enlist, type Finisher} from '../generated/messages.js';
 import {invalid} from '../values/errors.js';
@@ -128,8 +128,9 @@ export class Enlistments {
     }
     this.#resources.add(resource);
     const held = await Held.take(resource, source, pool, fate.deadline.left, fate.signal).catch((error: unknown) => {
-      const lost = causesOf(error).find(driverErrorPasses);
-      if (lost) fate.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, {gtrid: fate.gtrid, resource}));
+      const lost = causesOf(error).find(isTransientConnectError);
+      const place = {gtrid: fate.gtrid, resource};
+      if (lost) fate.doom('BRANCH_VOTED_NO', driverFailure('connecting', lost, place, 'CONNECT'));
       throw error;
     });
     // A joined service does not receive the outcome.

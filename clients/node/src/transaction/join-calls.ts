@@ -3,12 +3,13 @@ import {randomUUID} from 'node:crypto';
 import {status} from '@grpc/grpc-js';
 import type {Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
+import {isRetryable} from '../generated/database-errors.js';
 import {FinishJoin, Get, StartJoin, type FinishJoinReply, type FinishJoinRequest, type StartJoinReply,
   type StartJoinRequest} from '../generated/messages.js';
 import type {Answer} from '../transport/coordinators.js';
 import {mayAskAgain, toError, type Failure} from '../transport/failure.js';
 import {AssentError, messageOf} from '../values/errors.js';
-import {causePasses, readTransaction} from '../values/outcome.js';
+import {readTransaction} from '../values/outcome.js';
 import {Backoff, Deadline, sleep} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 import type {Draft, Method} from '../wire/codec.js';
@@ -53,7 +54,7 @@ export class JoinCalls {
     const known = error instanceof AssentError ? error : undefined;
     return this.#call(FinishJoin, {...this.#id, failure: {
       message: messageOf(error).slice(0, 1024), resource: known?.resource,
-      branchCause: known?.branchCause && causePasses(known.branchCause) ? known.branchCause :
+      branchCause: known?.branchCause && isRetryable(known.branchCause) ? known.branchCause :
         known?.retryable ? 'UNAVAILABLE' : undefined,
       databaseCode: [known?.errno, known?.sqlState].filter(Boolean).join('/'),
     }}, forMs);

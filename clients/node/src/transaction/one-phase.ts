@@ -2,6 +2,7 @@
 import type {Links} from '../branch/links.js';
 import type {OwnBranch} from '../branch/own-branch.js';
 import type {OwnBranches} from '../branch/own-branches.js';
+import {hasCondition} from '../drivers/driver-errors.js';
 import type {Ticket} from '../generated/messages.js';
 import {deniedWork, isDenied} from '../transport/failure.js';
 import {AssentError} from '../values/errors.js';
@@ -9,9 +10,6 @@ import {UNKNOWN, unknownBecause, type Outcome} from '../values/outcome.js';
 import {Deadline} from '../values/time.js';
 import type {EndingCalls} from './ending-calls.js';
 import type {State} from './state.js';
-
-// Rule 10: only these errors of COMMIT prove that the database has rolled back.
-const REJECTED = /^(23|P0|40001|40P01)/;
 
 export class OnePhaseCommit {
   /** The database can no longer tell whether the local COMMIT took effect. */
@@ -61,7 +59,7 @@ export class OnePhaseCommit {
       return {...UNKNOWN, outcome: 'COMMITTED', applied: true};
     }
     fate.doom('BRANCH_VOTED_NO', error);  // Explains an abort, if that is the outcome.
-    if (!REJECTED.test(error.sqlState ?? '')) return this.resolve(links.commitForMs);
+    if (!hasCondition('COMMIT_REJECTED', 'COMMIT', error.cause)) return this.resolve(links.commitForMs);
     fate.commitSent = fate.localCommitSent = false;
     return undefined;
   }

@@ -1,9 +1,9 @@
 // What a failed piece of work means for its transaction: whether the caller may go on, or can only roll
 // back.
 import {status} from '@grpc/grpc-js';
+import {isRetryable} from '../generated/database-errors.js';
 import type {AbortCause, BranchRefusal, StatementError as StatementErrorMessage} from '../generated/messages.js';
 import {AssentError, StatementError, type ErrorCode} from '../values/errors.js';
-import {causePasses} from '../values/outcome.js';
 import type {Deadline} from '../values/time.js';
 import {deniedWork, isDenied, type Failure} from './failure.js';
 
@@ -76,6 +76,6 @@ export function readRefusal(refusal: StatementErrorMessage | BranchRefusal, plac
   const said = [cause, databaseCode].filter(Boolean).join(' ');
   const error = new StatementError(
     `${place.resource}${statement ? '' : ' failed to prepare'}: ${said}: ${plain(message, databaseCode)}`,
-    {...place, branchCause: cause, databaseCode, retryable: causePasses(cause)});
+    {...place, branchCause: cause, databaseCode, retryable: isRetryable(cause)});
   return dooms ? {error, dooms: 'BRANCH_VOTED_NO'} : {error};
 }

@@ -116,15 +116,20 @@ export class UnknownOutcomeError extends AssentError {
   }
 }
 
-/** A local COMMIT or ROLLBACK bypassed the guard. The transaction was not committed, but `resource` may have kept
- * data. Check that database; do not retry. */
+/** The databases may disagree: a local COMMIT or ROLLBACK bypassed the guard, or a prepared branch was ended outside
+ * Assent. Check `resource`; do not retry. */
 export class AtomicityViolatedError extends AssentError {
   override readonly name: string = 'AtomicityViolatedError';
-  constructor(gtrid: string, resource: string, cause?: unknown) {
-    super('ATOMICITY_VIOLATED', `transaction ${gtrid} was not committed, but data may have been kept in ${resource}: ` +
-      'a local COMMIT or ROLLBACK ended its branch. Check that database before you retry', {gtrid, resource, cause});
+  constructor(gtrid: string, resource: string, cause?: unknown, message?: string) {
+    super('ATOMICITY_VIOLATED', message ?? `transaction ${gtrid} was not committed, but data may have been kept in ` +
+      `${resource}: a local COMMIT or ROLLBACK ended its branch. Check that database before you retry`,
+    {gtrid, resource, cause});
   }
 }
+
+export const heuristicOutcome = (gtrid: string, resource = ''): AtomicityViolatedError =>
+  new AtomicityViolatedError(gtrid, resource, undefined, `transaction ${gtrid} may be partly committed: a prepared ` +
+    `branch${resource && ` in ${resource}`} was ended outside Assent. Do not retry; see \`assentctl show ${gtrid}\``);
 
 export const isAccessDenied = (error: unknown): boolean =>
   error instanceof AssentError && error.code === 'ACCESS_DENIED';

@@ -1,4 +1,5 @@
 // What became of a transaction, as the coordinators tell it.
+import {isRetryable} from '../generated/database-errors.js';
 import type {Abort as AbortMessage, AbortCause, BranchCause, CommitReply, Outcome as OutcomeName,
   PendingBranch as PendingMessage, RollbackReply, Transaction} from '../generated/messages.js';
 
@@ -47,13 +48,6 @@ export const wordOf = (outcome: OutcomeName): OutcomeWord =>
 
 export const isSettled = ({outcome}: {outcome: OutcomeName}): boolean => wordOf(outcome) !== 'UNKNOWN';
 
-const PASSING: ReadonlySet<BranchCause> = new Set<BranchCause>([
-  'DEADLOCK', 'SERIALIZATION', 'LOCK_TIMEOUT', 'PREPARED_LIMIT', 'CONNECTION_LOST', 'UNAVAILABLE',
-  'NOT_PRIMARY', 'UNKNOWN_BRANCH']);
-
-/** The same work, begun anew as a new transaction, may well succeed. */
-export const causePasses = (cause: BranchCause): boolean => PASSING.has(cause);
-
 export function abortPasses({reason, branchCause}: Pick<Abort, 'reason' | 'branchCause'>): boolean {
   switch (reason) {
     case 'DEADLINE_PASSED':
@@ -67,9 +61,9 @@ export function abortPasses({reason, branchCause}: Pick<Abort, 'reason' | 'branc
       return true;
     // Also told of a branch that a refused statement has ended.
     case 'BRANCH_LOST':
-      return branchCause === 'UNSPECIFIED' || causePasses(branchCause);
+      return branchCause === 'UNSPECIFIED' || isRetryable(branchCause);
     case 'BRANCH_VOTED_NO':
-      return causePasses(branchCause);
+      return isRetryable(branchCause);
     case 'UNSPECIFIED':
     case 'CLIENT_ROLLBACK':
     case 'KEY_CONFLICT':

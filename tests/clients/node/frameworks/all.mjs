@@ -7,5 +7,6 @@ import './first-use.mjs';
 import './one-phase.mjs';
 import './isolation.mjs';
 import './express.mjs';
+import './unread.mjs';
 import './manual.mjs';
 import '../system/frozen-leader.mjs';

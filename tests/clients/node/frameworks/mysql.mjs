@@ -1,5 +1,6 @@
 // The tests that run under tests/clients/with-mysql.
 import '../system/guards.mjs';
+import '../system/hygiene.mjs';
 import '../system/joins.mjs';
 import '../system/isolation.mjs';
 import './isolation.mjs';

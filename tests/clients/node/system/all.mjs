@@ -6,6 +6,6 @@ import './first-use.mjs';
 import './costs.mjs';
 import './one-phase.mjs';
 import './batch.mjs';
-import './parallel.mjs';
+import './hygiene.mjs';
 import './isolation.mjs';
 import './tls.mjs';

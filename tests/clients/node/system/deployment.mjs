@@ -42,8 +42,8 @@ export function server(program, config) {
 }
 
 /** Starts both for one test, with a client.
- * @type {(t: any, clientOptions?: object, coordinatorSettings?: object, mariadbSettings?: object) => Promise<any>} */
-export async function deploy(t, clientOptions = {}, coordinatorSettings = {}, mariadbSettings = {}) {
+ * @type {(t: any, clientOptions?: object, coordinatorSettings?: object) => Promise<any>} */
+export async function deploy(t, clientOptions = {}, coordinatorSettings = {}) {
   const ports = await Promise.all([1, 2, 3].map(unreachable));  // A server can still bind them.
   const [listen, page, agentListen] = ports.map(({endpoint}) => endpoint);
   const leader = server('assentd', toml({
@@ -53,7 +53,7 @@ export async function deploy(t, clientOptions = {}, coordinatorSettings = {}, ma
   const agent = server('assent-agent',
     toml({agent_id: 'agent', listen: agentListen, http_listen: '', coordinators: [listen]}) +
     resource(POSTGRESQL_URL, {name: 'bank_pg', kind: 'postgresql'}) +
-    resource(MARIADB_URL, {name: 'bank_my', kind: 'mysql', identity: 'node', ...mariadbSettings}));
+    resource(MARIADB_URL, {name: 'bank_my', kind: 'mysql', identity: 'node'}));
   const client = new Client({...OPTIONS, coordinators: listen, agents: agentListen, ...clientOptions});
   t.after(async () => {
     t.mock.reset();  // Closing needs the real clock.

@@ -18,6 +18,9 @@ export declare class Guard {
     lost: AssentError | undefined;
     constructor(resource: string, fate: Fate, session: BranchSession);
     borrow(localCalls: readonly LocalCall[]): Borrower;
+    /** The session may have settings or locks that the application meant to remove: it has discarded the connection, a
+     * statement was refused, or a borrower has not finished. */
+    get dirty(): boolean;
     /** Begins the branch for its first statement, and throws if that may not run. */
     begin(): Promise<void>;
     /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */

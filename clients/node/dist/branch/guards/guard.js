@@ -6,6 +6,7 @@ const errors_js_1 = require("../../values/errors.js");
 const patch_js_1 = require("../../values/patch.js");
 const time_js_1 = require("../../values/time.js");
 const local_transactions_js_1 = require("./local-transactions.js");
+const screen_js_1 = require("./screen.js");
 const sql_js_1 = require("./sql.js");
 // A local transaction that is idle may be waiting for the very statement that waits for it. After these times a
 // plain read runs anyway, and any other statement fails.
@@ -14,7 +15,6 @@ const WRITE_WAIT_MS = 10_000;
 const STREAM_DRAIN_MS = 5000;
 const STOP_WAIT_MS = 1000;
 const CONTROL = new Set(['begin', 'commit', 'rollback', 'set-transaction', 'set-default']);
-const excerpt = (sql) => JSON.stringify(sql.replace(/'.*/s, '...').slice(0, 60));
 class Guard {
     resource;
     fate;
@@ -35,6 +35,9 @@ class Guard {
     #timer;
     #stopped = false;
     #beginning = false;
+    #dirty = false;
+    /** The unreleased borrowers that may have changed the session. */
+    #checkouts = new Set();
     constructor(resource, fate, session) {
         this.resource = resource;
         this.fate = fate;
@@ -42,13 +45,21 @@ class Guard {
         this.#locals = new local_transactions_js_1.LocalTransactions(session);
     }
     borrow(localCalls) {
+        let released = false;
         const borrower = {
             localCalls, readOnly: false,
             submit: (operation) => {
-                this.#queue.push({ operation, borrower, kind: operation.kind ?? (0, sql_js_1.classify)(operation.sql, this.session.postgres) });
+                const kind = operation.kind ?? (0, sql_js_1.classify)(operation.sql, (0, sql_js_1.defaultSyntax)(this.session.postgres));
+                this.#queue.push({ operation, borrower, kind });
+                if (kind !== 'read' && !released && borrower !== this.main)
+                    this.#checkouts.add(borrower);
                 this.#advance();
             },
-            release: () => {
+            release: (discard) => {
+                released = true;
+                this.#checkouts.delete(borrower);
+                if (discard)
+                    this.#dirty = true;
                 if (!this.#locals.has(borrower))
                     return;
                 const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
@@ -56,13 +67,19 @@ class Guard {
                     this.#abort('a connection was released inside a local transaction: commit it or roll it back first');
                 }
             },
-            abort: (why) => { this.#abort(why); },
+            abort: (why) => {
+                this.#dirty = true;
+                this.#abort(why);
+            },
         };
         const innermost = localCalls.at(-1);
         if (innermost)
             innermost.owner ??= borrower;
         return borrower;
     }
+    /** The session may have settings or locks that the application meant to remove: it has discarded the connection, a
+     * statement was refused, or a borrower has not finished. */
+    get dirty() { return this.#dirty || this.#checkouts.size > 0; }
     /** Begins the branch for its first statement, and throws if that may not run. */
     async begin() {
         this.#beginning = true;
@@ -78,8 +95,10 @@ class Guard {
     }
     /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
     async drainStream() {
-        if (this.#running?.call.operation.streams)
-            await (0, time_js_1.finishesWithin)(this.#running.finished, STREAM_DRAIN_MS);
+        while (this.#running?.call.operation.streams) {
+            if (!await (0, time_js_1.finishesWithin)(this.#running.finished, STREAM_DRAIN_MS))
+                return;
+        }
     }
     /** Called before the commit: prevents it unless all work has succeeded. */
     checkComplete() {
@@ -88,7 +107,7 @@ class Guard {
             this.fate.doom('BRANCH_VOTED_NO', this.failure);
         }
         else if (unfinished) {
-            this.#abort(`${excerpt(unfinished.operation.sql)} was still running at commit: await every statement`);
+            this.#abort(`${(0, screen_js_1.excerpt)(unfinished.operation.sql)} was still running at commit: await every statement`);
         }
         else if (this.#locals.open) {
             this.#abort('a local transaction was still open at commit: await its COMMIT or ROLLBACK');
@@ -150,25 +169,27 @@ class Guard {
             for (const read of reads)
                 read.overdue = true;
             if (reads.length === 0) {
-                this.#abort(`${excerpt(this.#queue[0]?.operation.sql ?? '')} timed out waiting for an idle local ` +
+                this.#abort(`${(0, screen_js_1.excerpt)(this.#queue[0]?.operation.sql ?? '')} timed out waiting for an idle local ` +
                     "transaction on the same connection: run it through that transaction's object, or after it");
             }
             this.#advance();
         }, reads.length > 0 ? READ_WAIT_MS : Math.min(WRITE_WAIT_MS, this.fate.deadline.left));
     }
     async #run(call) {
-        const { operation, borrower, kind } = call;
+        const { operation, borrower } = call;
+        let { kind } = call;
         await Promise.resolve(); // #advance records the call as running first.
-        if (kind === 'forbidden') {
-            throw this.#misuse(`${excerpt(operation.sql)} is refused on an enlisted connection because it controls the ` +
-                'transaction: send a plain BEGIN, COMMIT or ROLLBACK as a statement of its own');
-        }
-        const untracked = this.session.serializable && (0, sql_js_1.whyNotSerializable)(operation.sql, this.session.postgres);
-        if (untracked)
-            throw this.#misuse(untracked);
+        const screened = (0, screen_js_1.screen)(operation.sql, kind, this.session);
+        if (typeof screened === 'string')
+            throw this.#misuse(screened);
         if (!this.session.begun || this.#beginning)
             await this.begin();
-        if (kind === 'write' || kind === 'select')
+        const refused = screened && await screened();
+        if (refused)
+            throw this.#misuse(refused);
+        if (screened && kind === 'forbidden')
+            kind = 'write';
+        if (kind === 'write' || kind === 'select' || kind === 'savepoint')
             this.#locals.noteWork(borrower);
         if (this.failure && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {
             this.#locals.noteWork(borrower);
@@ -180,9 +201,9 @@ class Guard {
         }
         else {
             if (kind === 'write' && borrower.readOnly) {
-                throw this.#misuse(`${excerpt(operation.sql)} is refused in a read-only transaction`);
+                throw this.#misuse(`${(0, screen_js_1.excerpt)(operation.sql)} is refused in a read-only transaction`);
             }
-            if (kind === 'select' || kind === 'rollback-to')
+            if (kind === 'savepoint' || kind === 'rollback-to')
                 this.#locals.noteSavepoint(borrower, operation.sql);
             if (!this.failure) {
                 this.#locals.noteStatement(!this.session.postgres || !kind.startsWith('set'));
@@ -225,6 +246,8 @@ class Guard {
                 this.#interrupt = patch_js_1.ignore;
                 if (error) {
                     this.failure ??= (0, driver_errors_js_1.driverFailure)('a statement', error, this.#place);
+                    if ((0, driver_errors_js_1.isSessionBusy)(error))
+                        this.#dirty = true;
                     this.lastFailure = this.failure;
                     this.#locals.noteWork(borrower);
                 }
@@ -249,6 +272,8 @@ class Guard {
     /** A framework's ROLLBACK succeeds, since everything is rolled back; an error would hide the one that caused it. */
     #reject({ operation, borrower, kind }, error) {
         const cleanup = kind.startsWith('rollback') && this.#locals.has(borrower);
+        if (!cleanup)
+            this.#dirty = true;
         process.nextTick(() => { if (cleanup)
             operation.succeed();
         else

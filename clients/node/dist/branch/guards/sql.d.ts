@@ -1,7 +1,10 @@
 import type { StatementKind } from '../../drivers/borrower.js';
-export declare function classify(sql: string, postgres: boolean): StatementKind;
+import { type Syntax } from './lexer.js';
+export declare const defaultSyntax: (postgres: boolean) => Syntax;
+export declare const kindsIn: (sql: string, syntax: Syntax) => StatementKind[];
+export declare function classify(sql: string, syntax: Syntax): StatementKind;
 /** Finds the reads that the database's SERIALIZABLE does not track, as the agents do. */
-export declare function whyNotSerializable(sql: string, postgres: boolean): string | undefined;
+export declare function whyNotSerializable(sql: string, syntax: Syntax): string | undefined;
 /** Weakest first. */
 export declare const ISOLATION_LEVELS: string[];
 /** The strongest isolation level that the text names, in any spelling. */

@@ -1,66 +1,13 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.ISOLATION_LEVELS = void 0;
+exports.ISOLATION_LEVELS = exports.kindsIn = exports.defaultSyntax = void 0;
 exports.classify = classify;
 exports.whyNotSerializable = whyNotSerializable;
 exports.isolationIn = isolationIn;
 exports.modesIn = modesIn;
-const WORD = String.raw `[\w\u0080-\uffff][\w$\u0080-\uffff]*`;
-const POSTGRES_TOKEN = new RegExp(String.raw `--[^\n\r]*|/\*|[eE]'|\$(?:[A-Za-z_\u0080-\uffff][\w\u0080-\uffff]*)?\$|${WORD}|\S`, 'g');
-// The content of /*! ... */ is executed.
-const MYSQL_TOKEN = new RegExp(String.raw `(?:--(?=\s|$)|#)[^\n]*|/\*M?!\d*|/\*|\*/(?!\*)|${WORD}|\S`, 'g');
-function endOfQuoted(sql, from, quote, backslashes) {
-    for (let at = from; at < sql.length; ++at) {
-        if (backslashes && sql[at] === '\\')
-            ++at;
-        else if (sql[at] === quote && sql[++at] !== quote)
-            return at;
-    }
-    return sql.length;
-}
-function endOfComment(sql, from, nests) {
-    let at = from;
-    for (let depth = 1; depth > 0 && at < sql.length;) {
-        const step = sql.startsWith('*/', at) ? -1 : nests && sql.startsWith('/*', at) ? 1 : 0;
-        depth += step;
-        at += step === 0 ? 1 : 2;
-    }
-    return at;
-}
-/**
- * Each statement as upper-case tokens separated by spaces, without comments, and with `_` for quoted text.
- * `withBlocks`: the dollar-quoted body of a DO counts as SQL.
- */
-function normalize(sql, postgres, withBlocks = false) {
-    const pattern = postgres ? POSTGRES_TOKEN : MYSQL_TOKEN;
-    const tokens = [];
-    pattern.lastIndex = 0;
-    for (let match = pattern.exec(sql); match; match = pattern.exec(sql)) {
-        const token = match[0].toUpperCase();
-        const at = pattern.lastIndex;
-        if (token === '/*') {
-            pattern.lastIndex = endOfComment(sql, at, postgres);
-        }
-        else if (token === "'" || token === '"' || token === "E'" || (token === '`' && !postgres)) {
-            pattern.lastIndex = endOfQuoted(sql, at, token.slice(-1), postgres ? token === "E'" : token !== '`');
-            tokens.push('_');
-        }
-        else if (token.length > 1 && token.startsWith('$')) {
-            const end = sql.indexOf(match[0], at);
-            const block = withBlocks && end >= 0 && tokens.at(tokens.at(-2) === 'LANGUAGE' ? -3 : -1) === 'DO';
-            tokens.push(block ? normalize(sql.slice(at, end), postgres, true).join(' ; ') : '_');
-            pattern.lastIndex = end < 0 ? sql.length : end + match[0].length; // Last, because the recursion resets it.
-        }
-        else if (!/^(--|#|\/\*|\*\/)/.test(token)) {
-            tokens.push(token);
-        }
-    }
-    // The END of a function's SQL body is no COMMIT.
-    return tokens.join(' ').replace(/(\bCREATE [^;]* BEGIN ATOMIC) (?!END\b).*?; END\b/g, '$1')
-        .split(';').map((statement) => statement.trim()).filter(Boolean);
-}
+const lexer_js_1 = require("./lexer.js");
 const HARMLESS_CALL = 'SELECT|FROM|JOIN|ON|WHERE|AND|OR|NOT|IN|ANY|AS|EXISTS|COUNT|SUM|MIN|MAX|AVG|COALESCE|CAST';
-const SIDE_EFFECT = new RegExp(String.raw ` (?:FOR|INTO|LOCK) | (?!(?:${HARMLESS_CALL}) )${WORD} \(`);
+const SIDE_EFFECT = new RegExp(String.raw ` (?:FOR|INTO|LOCK) | (?!(?:${HARMLESS_CALL}) )${lexer_js_1.WORD} \(`);
 const MODES = '( (WORK|TRANSACTION|ISOLATION|LEVEL|SERIALIZABLE|REPEATABLE|READ|(UN)?COMMITTED|ONLY|WRITE|NOT|' +
     'DEFERRABLE|WITH CONSISTENT SNAPSHOT|,))*$';
 const RULES = [
@@ -73,7 +20,8 @@ const RULES = [
     [/^SET SESSION (CHARACTERISTICS|TRANSACTION) /, 'set-default'],
     [/^SET (@ @ )?(SESSION (\. )?)?(DEFAULT_)?(TRANSACTION|TX)_ISOLATION /, 'set-default'],
     [/^SET (?!STATEMENT )/, 'setting'],
-    [/^(SAVEPOINT|RELEASE) |^WITH (?!.*\b(INSERT|UPDATE|DELETE|MERGE)\b)/, 'select'],
+    [/^SAVEPOINT /, 'savepoint'],
+    [/^RELEASE |^WITH (?!.*\b(INSERT|UPDATE|DELETE|MERGE)\b)/, 'select'],
 ];
 function kindOf(statement, postgres) {
     if (/^(\( )*(SELECT|SHOW)\b/.test(statement))
@@ -82,11 +30,15 @@ function kindOf(statement, postgres) {
         return 'write'; // Of a compound statement.
     return RULES.find(([pattern]) => pattern.test(statement))?.[1] ?? 'write';
 }
-function classify(sql, postgres) {
+const defaultSyntax = (postgres) => ({ postgres, backslashEscapes: !postgres });
+exports.defaultSyntax = defaultSyntax;
+const kindsIn = (sql, syntax) => (0, lexer_js_1.normalize)(sql, syntax).map((statement) => kindOf(statement, syntax.postgres));
+exports.kindsIn = kindsIn;
+function classify(sql, syntax) {
     // Bulk writes can be megabytes long, and need no tokenizing.
     if (/^\s*(INSERT|UPDATE|DELETE)\s/i.test(sql) && !sql.includes(';'))
         return 'write';
-    const kinds = normalize(sql, postgres).map((statement) => kindOf(statement, postgres));
+    const kinds = (0, exports.kindsIn)(sql, syntax);
     if (kinds.length <= 1)
         return kinds[0] ?? 'read';
     if (kinds.some((kind) => ['begin', 'commit', 'rollback', 'forbidden'].includes(kind)))
@@ -105,11 +57,11 @@ const MYSQL_UNTRACKED = [
         'a full-text search is not isolated: search outside this transaction, then read the rows by key'],
 ];
 /** Finds the reads that the database's SERIALIZABLE does not track, as the agents do. */
-function whyNotSerializable(sql, postgres) {
-    if (!/NOTHING|LO_|AGAINST/i.test(sql))
+function whyNotSerializable(sql, syntax) {
+    if (!/\bDO\b|LO_|AGAINST/i.test(sql))
         return undefined;
-    const words = normalize(sql, postgres, true).join(' ; ');
-    return (postgres ? POSTGRES_UNTRACKED : MYSQL_UNTRACKED).find(([pattern]) => pattern.test(words))?.[1];
+    const words = (0, lexer_js_1.normalize)(sql, syntax, true).join(' ; ');
+    return (syntax.postgres ? POSTGRES_UNTRACKED : MYSQL_UNTRACKED).find(([pattern]) => pattern.test(words))?.[1];
 }
 /** Weakest first. */
 exports.ISOLATION_LEVELS = ['READ UNCOMMITTED', 'READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE'];
@@ -119,6 +71,6 @@ function isolationIn(text) {
     return exports.ISOLATION_LEVELS.filter((level) => words.includes(level)).at(-1);
 }
 function modesIn(sql, postgres) {
-    const words = normalize(sql, postgres).join(' ');
+    const words = (0, lexer_js_1.normalize)(sql, (0, exports.defaultSyntax)(postgres)).join(' ');
     return { isolation: isolationIn(words.includes('_ISOLATION') ? sql : words), readOnly: words.includes('READ ONLY') };
 }

@@ -1,13 +1,14 @@
 // Runs the application's calls on one enlisted connection, one at a time, and records what prevents the commit.
 import type {Borrower, Operation, StatementKind} from '../../drivers/borrower.js';
-import {driverFailure} from '../../drivers/driver-errors.js';
+import {driverFailure, isSessionBusy} from '../../drivers/driver-errors.js';
 import {AssentError, messageOf} from '../../values/errors.js';
 import {ignore} from '../../values/patch.js';
 import type {LocalCall} from '../../values/scope.js';
 import {finishesWithin} from '../../values/time.js';
 import type {Fate} from '../fate.js';
 import {LocalTransactions, type BranchSession} from './local-transactions.js';
-import {classify, modesIn, whyNotSerializable} from './sql.js';
+import {excerpt, screen} from './screen.js';
+import {classify, defaultSyntax, modesIn} from './sql.js';
 
 // A local transaction that is idle may be waiting for the very statement that waits for it. After these times a
 // plain read runs anyway, and any other statement fails.
@@ -24,8 +25,6 @@ interface Call {
   readonly kind: StatementKind;
   overdue?: boolean;
 }
-
-const excerpt = (sql: string): string => JSON.stringify(sql.replace(/'.*/s, '...').slice(0, 60));
 
 export class Guard {
   /** For `tx.connections`, and for calls that are made directly on the connection. */
@@ -44,31 +43,47 @@ export class Guard {
   #timer: NodeJS.Timeout | undefined;
   #stopped = false;
   #beginning = false;
+  #dirty = false;
+  /** The unreleased borrowers that may have changed the session. */
+  readonly #checkouts = new Set<Borrower>();
 
   constructor(readonly resource: string, readonly fate: Fate, readonly session: BranchSession) {
     this.#locals = new LocalTransactions(session);
   }
 
   borrow(localCalls: readonly LocalCall[]): Borrower {
+    let released = false;
     const borrower: Borrower = {
       localCalls, readOnly: false,
       submit: (operation) => {
-        this.#queue.push({operation, borrower, kind: operation.kind ?? classify(operation.sql, this.session.postgres)});
+        const kind = operation.kind ?? classify(operation.sql, defaultSyntax(this.session.postgres));
+        this.#queue.push({operation, borrower, kind});
+        if (kind !== 'read' && !released && borrower !== this.main) this.#checkouts.add(borrower);
         this.#advance();
       },
-      release: () => {
+      release: (discard) => {
+        released = true;
+        this.#checkouts.delete(borrower);
+        if (discard) this.#dirty = true;
         if (!this.#locals.has(borrower)) return;
         const ending = [this.#running?.call, ...this.#queue].some((call) => call?.borrower === borrower);
         if (!ending) {
           this.#abort('a connection was released inside a local transaction: commit it or roll it back first');
         }
       },
-      abort: (why) => { this.#abort(why); },
+      abort: (why) => {
+        this.#dirty = true;
+        this.#abort(why);
+      },
     };
     const innermost = localCalls.at(-1);
     if (innermost) innermost.owner ??= borrower;
     return borrower;
   }
+
+  /** The session may have settings or locks that the application meant to remove: it has discarded the connection, a
+   * statement was refused, or a borrower has not finished. */
+  get dirty(): boolean { return this.#dirty || this.#checkouts.size > 0; }
 
   /** Begins the branch for its first statement, and throws if that may not run. */
   async begin(): Promise<void> {
@@ -83,7 +98,9 @@ export class Guard {
 
   /** Waits for a stream that the application has read or closed, and that the driver has yet to finish. */
   async drainStream(): Promise<void> {
-    if (this.#running?.call.operation.streams) await finishesWithin(this.#running.finished, STREAM_DRAIN_MS);
+    while (this.#running?.call.operation.streams) {
+      if (!await finishesWithin(this.#running.finished, STREAM_DRAIN_MS)) return;
+    }
   }
 
   /** Called before the commit: prevents it unless all work has succeeded. */
@@ -161,16 +178,16 @@ export class Guard {
   }
 
   async #run(call: Call): Promise<void> {
-    const {operation, borrower, kind} = call;
+    const {operation, borrower} = call;
+    let {kind} = call;
     await Promise.resolve();  // #advance records the call as running first.
-    if (kind === 'forbidden') {
-      throw this.#misuse(`${excerpt(operation.sql)} is refused on an enlisted connection because it controls the ` +
-        'transaction: send a plain BEGIN, COMMIT or ROLLBACK as a statement of its own');
-    }
-    const untracked = this.session.serializable && whyNotSerializable(operation.sql, this.session.postgres);
-    if (untracked) throw this.#misuse(untracked);
+    const screened = screen(operation.sql, kind, this.session);
+    if (typeof screened === 'string') throw this.#misuse(screened);
     if (!this.session.begun || this.#beginning) await this.begin();
-    if (kind === 'write' || kind === 'select') this.#locals.noteWork(borrower);
+    const refused = screened && await screened();
+    if (refused) throw this.#misuse(refused);
+    if (screened && kind === 'forbidden') kind = 'write';
+    if (kind === 'write' || kind === 'select' || kind === 'savepoint') this.#locals.noteWork(borrower);
     if (this.failure && kind !== 'rollback' && kind !== 'rollback-to' && kind !== 'protocol') {
       this.#locals.noteWork(borrower);
       this.#reject(call, new AssentError('NOT_ACTIVE', 'only a rollback to a savepoint can follow a failed ' +
@@ -181,7 +198,7 @@ export class Guard {
       if (kind === 'write' && borrower.readOnly) {
         throw this.#misuse(`${excerpt(operation.sql)} is refused in a read-only transaction`);
       }
-      if (kind === 'select' || kind === 'rollback-to') this.#locals.noteSavepoint(borrower, operation.sql);
+      if (kind === 'savepoint' || kind === 'rollback-to') this.#locals.noteSavepoint(borrower, operation.sql);
       if (!this.failure) {
         this.#locals.noteStatement(!this.session.postgres || !kind.startsWith('set'));
         if (this.#locals.open) await this.#locals.setSavepoints();
@@ -221,6 +238,7 @@ export class Guard {
         this.#interrupt = ignore;
         if (error) {
           this.failure ??= driverFailure('a statement', error, this.#place);
+          if (isSessionBusy(error)) this.#dirty = true;
           this.lastFailure = this.failure;
           this.#locals.noteWork(borrower);
         } else if (kind === 'rollback-to') {
@@ -244,6 +262,7 @@ export class Guard {
   /** A framework's ROLLBACK succeeds, since everything is rolled back; an error would hide the one that caused it. */
   #reject({operation, borrower, kind}: Call, error: unknown): void {
     const cleanup = kind.startsWith('rollback') && this.#locals.has(borrower);
+    if (!cleanup) this.#dirty = true;
     process.nextTick(() => { if (cleanup) operation.succeed(); else operation.fail(error); });
   }
 

@@ -1,0 +1,1 @@
+export declare function shareAmongCopies<Api>(api: Api): Api;
