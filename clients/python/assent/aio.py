@@ -177,13 +177,14 @@ class AsyncClient:
     async def run(self, work: Callable[[AsyncTransaction], Awaitable[T]], *,
                   retry_for: float = 30, **options: Any) -> T:
         make = partial(self.transaction, **options)
-        answer: T = await repeat(self._shared.io, make, work, retry_for)
+        answer: T = await repeat(self._shared, make, work, retry_for)
         return answer
 
     async def batch(self, statements: Iterable[Sequence[Any]], *, label: str = "",
                     client_key: str = "", timeout: float = 0, protocol: str = "2pc",
-                    isolation: Optional[str] = None, retry_for: float = 30) -> BatchResult:
-        options = BeginOptions(label, client_key, timeout, protocol)
+                    isolation: Optional[str] = None, retry_for: float = 30,
+                    traceparent: str = "") -> BatchResult:
+        options = BeginOptions(label, client_key, timeout, protocol, traceparent=traceparent)
         return await BatchCall(self._shared, statements, options, isolation).run(retry_for)
 
     def lock(self, name: str, *, wait: float = 0, shared: bool = False,

@@ -174,7 +174,8 @@ class Client:
     agents: HOST:PORT or unix:/path of each agent, in the same form or as a dict with an address
         or a list for each resource. The client uses whichever agent can serve the resource.
         Default: ASSENT_AGENTS. For a resource without any, the client asks the coordinators.
-    tls, agent_tls: TLS settings for coordinators and for agents. Default: plaintext.
+    tls: the TLS settings. Default: ASSENT_TLS_* if ASSENT_COORDINATORS is used, else plaintext.
+    agent_tls: those for agents. Default: the files of `tls`.
     patience: timeouts and retry periods.
     one_phase: the default for its transactions."""
 
@@ -192,6 +193,7 @@ class Client:
         self.close()
 
     def close(self) -> None:
+        """Waits for the blocks, batches and commits of other threads, and disconnects."""
         finish(self._shared.close())
 
     def transaction(self, *, label: str = "", client_key: str = "", timeout: float = 0,
@@ -206,7 +208,7 @@ class Client:
             committed within the last hour, beginning raises AlreadyCommitted.
         timeout: seconds until it is rolled back unless commit was called. 0: the default, 60.
         protocol: "3pc" lets a majority of the agents decide, even without a coordinator.
-            "parallel" writes the log while the branches prepare. Both exclude `connections`.
+            It excludes `connections`. "parallel" is deprecated, and runs two phases.
         connections: your own connections to enlist, by resource.
         resources: resources to register at once, saving a round trip each. All must then be used.
         wait_applied: if False, commit returns once the decision is durable.
@@ -253,16 +255,16 @@ class Client:
         it retries with backoff for `retry_for` seconds. OutcomeUnknown is never retried. `options`
         are those of `transaction`."""
         make = partial(self.transaction, **options)
-        answer: T = finish(repeat(self._shared.io, make, work, retry_for))
+        answer: T = finish(repeat(self._shared, make, work, retry_for))
         return answer
 
     def batch(self, statements: Iterable[Sequence[Any]], *, label: str = "", client_key: str = "",
               timeout: float = 0, protocol: str = "2pc", isolation: Optional[str] = None,
-              retry_for: float = 30) -> BatchResult:
+              retry_for: float = 30, traceparent: str = "") -> BatchResult:
         """Runs up to 100 statements as one transaction, in one call, and retries as `run` does.
         Each is `(resource, sql)`, `(resource, sql, parameters)` or `(resource, sql, parameters,
         expect)`. Without a `client_key`, a lost reply raises OutcomeUnknown."""
-        options = BeginOptions(label, client_key, timeout, protocol)
+        options = BeginOptions(label, client_key, timeout, protocol, traceparent=traceparent)
         return finish(BatchCall(self._shared, statements, options, isolation).run(retry_for))
 
     def lock(self, name: str, *, wait: float = 0, shared: bool = False,

@@ -88,8 +88,8 @@ class StatementError(Error):
 
 
 class AtomicityViolated(Error):
-    """An enlisted connection ended its transaction by itself, and this was detected too late. Its
-    database may have kept data that the others rolled back. Do not retry."""
+    """A branch was ended independently: by its connection, its database or an operator. Some
+    databases may have kept data that others rolled back. Do not retry."""
 
 
 class AlreadyJoined(Error):

@@ -3,6 +3,8 @@ import enum
 from dataclasses import dataclass, field
 from typing import Tuple
 
+from ._generated.database_errors import is_retryable
+
 
 class Outcome(enum.Enum):
     """COMMITTED and ABORTED are final."""
@@ -72,10 +74,7 @@ _TRANSIENT_ABORTS = frozenset({
     AbortCause.DEADLINE_PASSED, AbortCause.PREPARE_TIMEOUT, AbortCause.AGENT_UNREACHABLE,
     AbortCause.BRANCH_LOST, AbortCause.PRESUMED, AbortCause.LOG_REFUSED,
     AbortCause.CLIENT_GONE, AbortCause.DEADLOCK, AbortCause.JOIN_UNFINISHED})
-_TRANSIENT_REFUSALS = frozenset({
-    BranchCause.DEADLOCK, BranchCause.SERIALIZATION, BranchCause.LOCK_TIMEOUT,
-    BranchCause.PREPARED_LIMIT, BranchCause.CONNECTION_LOST, BranchCause.UNAVAILABLE,
-    BranchCause.NOT_PRIMARY, BranchCause.UNKNOWN_BRANCH})
+_TRANSIENT_REFUSALS = frozenset(cause for cause in BranchCause if is_retryable(cause.name))
 
 
 @dataclass(frozen=True)

@@ -75,7 +75,9 @@ class _Engines:
                 new.release()
         if self._unit.sealed:
             raise late_work(resource)
-        return Lease(self._checkouts[engine.dialect], savepoints=True)
+        lease = Lease(self._checkouts[engine.dialect], savepoints=True)
+        lease.checkout.leases.add(lease)
+        return lease
 
     def _leases(self, session: Any) -> List[Lease]:
         return [lease for lease in map(lease_of, common.connections_of(session))

@@ -98,6 +98,7 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
         self.token = ""
         self.status = admin.GetStatusReply(readable_record_set=1)
         self.tag: List[str] = []
+        self.steps: Optional[common_pb2.BranchSteps] = None
         super().__init__()
 
     def _register(self, server: grpc.Server) -> None:
@@ -127,7 +128,8 @@ class Coordinator(_Server, door_grpc.TransactionServiceServicer):
         name = branch.resource
         statements = common_pb2.BranchStatements(
             begin=[f"begin {name}"], prepare=[f"end {name}", f"prepare {name}"], tag=self.tag,
-            abandon=[f"abandon {name}"], commit=f"commit {name}", rollback=f"rollback {name}")
+            abandon=[f"abandon {name}"], commit=f"commit {name}", rollback=f"rollback {name}",
+            steps=self.steps)
         return api.RegisteredBranch(
             gid=f"{GTRID}:{name}", resource=name, kind=self.kinds.get(name, ""),
             agent_incarnation=7,

@@ -355,7 +355,7 @@ class Beginning(WithServers):
 
     def test_options_are_checked(self) -> None:
         for options, words in (({"timeout": -1}, "timeout is -1"), ({"label": "ü" * 65}, "130 byt"),
-                               ({"protocol": "4pc"}, "'2pc', '3pc' or 'parallel'")):
+                               ({"protocol": "4pc"}, "'2pc' or '3pc'")):
             with self.assertRaisesRegex(assent.InvalidArgument, words):
                 self.client.transaction(**options)  # type: ignore[arg-type]
         for address in ("", "host", "host:", "host:0", "host:99999", "::1:7400", "unix:"):
@@ -368,12 +368,6 @@ class Beginning(WithServers):
         self.coordinator.then("Begin", lambda *_: api.BeginReply(gtrid=fake.GTRID))
         with self.assertRaisesRegex(assent.InvalidArgument, "too old for"):
             self.client.transaction(protocol="3pc").begin()
-        self.assertEqual(self.asked(), ["Rollback"])
-
-    def test_older_coordinator_and_parallel_commit(self) -> None:
-        self.coordinator.then("Begin", lambda *_: api.BeginReply(gtrid=fake.GTRID))
-        with self.assertRaisesRegex(assent.InvalidArgument, "'parallel', .* too old for"):
-            self.client.transaction(protocol="parallel").begin()
         self.assertEqual(self.asked(), ["Rollback"])
 
     def test_older_coordinator_and_isolation(self) -> None:
@@ -403,13 +397,11 @@ class Beginning(WithServers):
             self.assertTrue(self.agent.requests("Open")[-1].read_only)
             self.assertFalse(self.coordinator.requests("Commit")[-1].HasField("next"))
 
-    def test_parallel_commit_excludes_one_phase_and_connections(self) -> None:
-        with self.assertRaisesRegex(assent.InvalidArgument, "does not support `connections`"):
-            self.client.transaction(protocol="parallel", connections={"pg": object()}).begin()
-        with self.client.transaction(protocol="parallel", one_phase=True) as tx:
+    def test_deprecated_parallel_option_commits_in_two_phases(self) -> None:
+        with self.client.transaction(protocol="parallel") as tx:
             tx.execute("pg", SQL, 1)
         begin, = self.coordinator.requests("Begin")
-        self.assertEqual((begin.protocol, begin.one_phase), (api.PROTOCOL_PARALLEL, False))
+        self.assertEqual((begin.protocol, str(tx.result)), (api.PROTOCOL_UNSPECIFIED, "COMMITTED"))
 
     def test_planned_resources_are_opened_by_gid(self) -> None:
         with self.client.transaction(resources=["pg"]) as tx:

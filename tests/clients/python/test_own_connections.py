@@ -81,6 +81,17 @@ class OwnConnections(WithServers):
         with self.transaction():
             self.assertEqual(self.pg.ran, ["begin pg", "lock", "limit"])
 
+    def test_steps_of_the_server_are_sent_unchanged(self) -> None:
+        self.coordinator.steps = common_pb2.BranchSteps(
+            marker="mark", commit_trap="trap", marker_check="check", release_trap="release",
+            commit=["primary", "finish"])
+        self.pg.session.commit_guard, self.my.fails = True, "primary"
+        with self.transaction():
+            pass
+        self.assertEqual(self.pg.ran, ["begin pg", "mark", "trap", "check", "release", "end pg",
+                                       "prepare pg", "primary", "finish"])
+        self.assertEqual(self.my.ran[1:], ["mark", "check", "end my", "prepare my", "primary"])
+
     def test_pending_branches_of_ours_count_as_done(self) -> None:
         pending = [api.PendingBranch(gid=f"{gid}", resource=gid[-2:], yours=True)
                    for gid in (self.gid("pg"), self.gid("my"))]

@@ -3,7 +3,8 @@ import time
 from typing import Any, Callable, Dict, List, Optional
 
 from .._drivers.connect_errors import is_connect_failure
-from .._drivers.database_errors import CONFLICTS, classify, is_database_error, unwrapped
+from .._drivers.database_errors import CONFLICTS, Diagnosis, is_database_error, unwrapped
+from .._transaction.shared import Shared
 from .._transaction.unit import Unit
 from .._transport.backoff import Backoff
 from .._transport.io import Io
@@ -31,7 +32,8 @@ def _is_transient(error: BaseException, unit: Unit) -> bool:
     # asyncpg's pool revokes the handle of a lost connection, so the call never reaches the guard.
     if failure is None and is_database_error(error) and "released back to the pool" in str(error):
         return any(own.discarded for own in unit.own)
-    return classify(error)[0] in CONFLICTS or is_connect_failure(error)
+    found = Diagnosis(error)
+    return found.cause in CONFLICTS and found.retryable or is_connect_failure(error)
 
 
 def _cannot_reconnect(error: Exception, unit: Unit, used_before: List[Any]) -> bool:
@@ -43,9 +45,15 @@ def _cannot_reconnect(error: Exception, unit: Unit, used_before: List[Any]) -> b
     return is_database_error(error) or isinstance(error, InvalidArgument)
 
 
-async def repeat(io: Io, make: Callable[[], Handle], work: Callable[[Any], Any],
+async def repeat(shared: Shared, make: Callable[[], Handle], work: Callable[[Any], Any],
                  retry_for: float) -> Any:
     """`make` returns a new transaction."""
+    with shared.activity.admit(retry_for):
+        return await _attempts(shared.io, make, work, retry_for)
+
+
+async def _attempts(io: Io, make: Callable[[], Handle], work: Callable[[Any], Any],
+                    retry_for: float) -> Any:
     give_up_at = time.monotonic() + retry_for
     backoff = Backoff(most=1)
     previous: Optional[Exception] = None

@@ -5,7 +5,7 @@ import weakref
 from typing import Any, Callable, Coroutine, Dict, List, Optional, Set, Tuple
 
 from .._drivers.base import Driver
-from .._drivers.database_errors import branch_failure, from_driver
+from .._drivers.database_errors import Diagnosis, branch_failure, from_driver
 from .._drivers.screening import (Command, Verb, commands, is_plain, why_not_serializable,
                                   without_isolation)
 from ..errors import Aborted, Error, InvalidArgument
@@ -38,6 +38,7 @@ class Guard:
         # Begins the branch. Set while that waits for the first use of the connection.
         self.wake: Optional[Callable[[], Coroutine[Any, Any, None]]] = None
         self.sealed = False
+        self.refused = False  # A statement did not run, because the transaction had failed.
         self.running = 0
         self.unawaited: Set[object] = set()
         self.borrowers: "weakref.WeakSet[object]" = weakref.WeakSet()  # See pools.py.
@@ -66,7 +67,7 @@ class Guard:
         """Refuses all further calls. Returns why the work can't be committed, if it can't."""
         with _lock:
             self.sealed, self.wake = True, None
-        if self.failure is None and (self.running or self.unawaited):
+        if self.failure is None and (self.running or self.unawaited or self.driver.streaming()):
             return branch_failure(self.resource, "a call on its connection was still running or "
                                   "was never awaited", BranchCause.STATEMENT_RUNNING)
         if self.failure is None and self._depth:
@@ -97,21 +98,23 @@ class Guard:
     def record(self, error: BaseException) -> None:
         if self.failure is None:
             self.failure = self.last_failure = from_driver(
-                self.resource, "a statement on its connection failed", error, self.driver.closed())
+                self.resource, "a statement on its connection failed", error, self.driver.closed(),
+                own_statement=False)
+        self.refused |= Diagnosis(error).cause is BranchCause.TRANSACTION_FAILED
 
     def enter(self, sql: str, rewritable: bool) -> Tuple[Optional[str], List[Command]]:
         """Starts one call of the driver. Returns the SQL to run instead of `sql`, if any, and the
         commands to pass to leave()."""
         self._admit()
         try:
-            if self.serializable and (why := why_not_serializable(sql, self.driver.dialect())):
+            if self.serializable and (why := why_not_serializable(sql, self.driver.dialect(sql))):
                 raise self._misuse(why)
             if is_plain(sql):
                 return None, []
-            found = commands(sql, self.driver.dialect())
+            found = commands(sql, self.driver.dialect(sql))
             replacement = self._translate(found, rewritable)
             if replacement:
-                found = commands(replacement, self.driver.dialect())
+                found = commands(replacement, self.driver.dialect(sql))
             return replacement, found
         except BaseException as error:
             self.leave([], error)
@@ -134,6 +137,7 @@ class Guard:
             raise self.refuse("a call after a fork", "use Client.join and a new connection")
         with _lock:
             if self.sealed:
+                self.refused = True
                 raise late_work(self.resource)
             if not self.started:
                 raise self.refuse("a call before the branch has begun", "wait for enlist() first")

@@ -8,29 +8,32 @@ from typing import Any, Callable, Coroutine, Hashable, List, Optional, Sequence,
 from weakref import WeakKeyDictionary
 
 from .._drivers.base import IN_TRANSACTION, Driver
-from .._drivers.database_errors import CONFLICTS, classify, from_driver
+from .._drivers.database_errors import Diagnosis, from_driver
 from .._drivers.exemption import exempt
 from .._drivers.screening import without_isolation
+from .._generated.database_errors import Condition, Phase
 from .._transport.backoff import left
 from .._transport.io import Io
 from .._values.log import log
 from ..errors import Aborted, InvalidArgument
 from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import common_pb2
-from . import driver_hooks, pools, postgresql_marker, threads
+from . import driver_hooks, pools, threads
 from .guard import Guard
+from .legacy_steps import legacy_steps
 from .own_vote import OwnVote
 
 T = TypeVar("T")
 
-_SERIALIZABLE = "ISOLATION LEVEL SERIALIZABLE"
-# The error numbers and states of XA START and SET TRANSACTION inside a transaction.
-_IN_TRANSACTION_CODES = ("1400", "XAE09", "1568", "25001")
 # Seconds that a rollback waits for a running statement before it gives the connection up.
 _STATEMENT_WAIT = 1.0
 # Seconds for which a connection that has passed check_primary begins branches without it.
 _CHECK_INTERVAL = 1.0
 _next_check: "WeakKeyDictionary[Any, float]" = WeakKeyDictionary()
+
+
+def _diagnosis(error: BaseException, phase: Phase = Phase.STATEMENT) -> Diagnosis:
+    return Diagnosis(error, phase, own_statement=True)
 
 
 class State(enum.Enum):
@@ -57,11 +60,12 @@ class OwnBranch:
         self.used = False  # The branch was begun on the connection, or that was tried.
         self.discarded = False  # The connection was closed instead of being given back.
         self.escaped = False  # The application ended the transaction on it.
+        self.missing = False  # The prepared branch was gone at its commit.
+        self.rejected = False  # The database has rolled back at a one-phase COMMIT.
         self._io = io
         self._starting = io.lock()  # Another task may abandon the branch while it starts.
         self._statements = common_pb2.BranchStatements()
-        self._ties_prepared = True  # To the session; all but PostgreSQL may.
-        self._marked = False
+        self._steps = common_pb2.BranchSteps()
         self._xa_checks: List[str] = []
 
     async def take(self) -> None:
@@ -71,12 +75,13 @@ class OwnBranch:
         async with self._starting:
             self.guard.attach()
             try:
-                self.held.connection_id = str(await self.driver.take(self._io))
+                session = await self.driver.take(self._io)
+                self.held.connection_id = "" if session is None else str(session)
             except BaseException as error:
                 self.guard.detach()
                 if not isinstance(error, InvalidArgument):
                     self.guard.record(error)
-                lost = classify(error)[0] is BranchCause.CONNECTION_LOST
+                lost = _diagnosis(error).cause is BranchCause.CONNECTION_LOST
                 self.discarded = lost or self.driver.closed()
                 raise
             if age_ms := self.driver.session.age_ms():
@@ -91,9 +96,10 @@ class OwnBranch:
     def register(self, branch: Any) -> None:
         """`branch`: a RegisteredBranch or an EnlistReply."""
         self.gid, self._statements = branch.gid, branch.statements
-        self._ties_prepared = branch.kind != "postgresql"
+        self._steps = (self._statements.steps if self._statements.HasField("steps") else
+                       legacy_steps(branch.kind, self._statements, self.held.mark))
         # A demoted MySQL or MariaDB still executes XA statements, which the new primary never sees.
-        if self._ties_prepared and self._statements.check_primary:
+        if self._steps.tied_to_session and self._statements.check_primary:
             self._xa_checks = [self._statements.check_primary]
 
     async def begin(self, gtrid: str) -> None:
@@ -104,13 +110,14 @@ class OwnBranch:
         except InvalidArgument:
             raise
         except Exception as error:
-            cause, code = classify(error)
+            found = _diagnosis(error)
+            cause = found.cause
             if cause is BranchCause.NOT_PRIMARY:
                 await self._close()
                 message = "its connection is to a standby or a read-only server"
                 raise Aborted(f"{self.resource}: {message}", gtrid=gtrid, abort=Abort(
                     AbortCause.BRANCH_LOST, self.resource, cause, message=message)) from error
-            if cause in CONFLICTS:
+            if found.retryable and cause is not BranchCause.CONNECTION_LOST:
                 conflict = from_driver(self.resource, "its connection could not begin a branch",
                                        error, lost=False)
                 conflict.gtrid = gtrid
@@ -118,25 +125,23 @@ class OwnBranch:
             lost = cause is BranchCause.CONNECTION_LOST or self.driver.closed()
             if lost:
                 await self._close()
-            why = f"{IN_TRANSACTION} ({error})" if code in _IN_TRANSACTION_CODES else error
+            why = f"{IN_TRANSACTION} ({error})" if found.has(Condition.IN_TRANSACTION) else error
             raise Aborted(f"{self.resource}: its connection could not begin a branch: {why}",
                           gtrid=gtrid, abort=Abort(AbortCause.BRANCH_LOST, self.resource),
                           retryable=lost) from error
 
     def _begin_statements(self) -> List[str]:
-        statements, modes = list(self._statements.begin), self.driver.modes
-        self.guard.serializable = any(_SERIALIZABLE in sql for sql in statements)
-        if self.guard.serializable:
+        steps, modes = self._steps, self.driver.modes
+        self.guard.serializable = steps.serializable
+        if steps.serializable:
             modes = without_isolation(modes)
             if "READ ONLY" in modes:
                 raise InvalidArgument(f"{self.resource}: a serializable branch writes a row, but "
                                       "the connection is read-only: use a writable one, or "
                                       "Client.snapshot")
-        self._marked = self._statements.prepare_tells or statements in (
-            ["BEGIN"], [f"BEGIN {_SERIALIZABLE}"])
-        if self._marked:
-            statements[:1] = postgresql_marker.begin(statements[0], modes, self.driver.commit_guard)
-        return [*statements, *self._statements.tag]
+        own = [modes and f"SET TRANSACTION {modes}", steps.marker,
+               steps.commit_trap if self.driver.commit_guard else ""]
+        return [*self._statements.begin, *filter(None, own), *self._statements.tag]
 
     async def _start(self, statements: List[str]) -> None:
         async with self._starting:
@@ -177,8 +182,9 @@ class OwnBranch:
         return None
 
     async def _prepare(self) -> None:
-        checks = postgresql_marker.before_prepare(self.driver.commit_guard) if self._marked else []
-        *first, last = self._combined([*checks, *self._statements.prepare])
+        checks = [self._steps.marker_check,
+                  self._steps.release_trap if self.driver.commit_guard else ""]
+        *first, last = self._combined([*filter(None, checks), *self._statements.prepare])
         for sql in first + self._xa_checks:
             await self.driver.run(self._io, sql)
         self.state = State.PREPARED
@@ -195,22 +201,24 @@ class OwnBranch:
         self.vote.mark_checked()
 
     async def _not_prepared(self, verb: str, error: Exception) -> Aborted:
-        lost = self.driver.closed()
-        if not self._ties_prepared:
-            self.escaped = postgresql_marker.was_ended(error) or self.vote.check_failed(error)
+        lost, found = self.driver.closed(), _diagnosis(error, Phase.PREPARE)
+        other_session = found.shows(self._steps.other_session_token)
+        if not self._steps.tied_to_session:
+            self.escaped = other_session or found.shows(self._steps.ended_token)
             if self.state is State.PREPARED:
                 # Frees the session of a failed transaction, and leaves alone what is prepared.
                 await self._try(self._statements.abandon)
-        elif self.vote.check_failed(error):  # Before XA END: a demotion, or another session.
+        elif other_session:  # Before XA END: a demotion, or another session.
             self.state = State.WORKING
-            self.escaped = "NON-EXISTING" in str(await self._try(self._statements.abandon[:1]))
+            if ended := await self._try(self._statements.abandon[:1]):
+                self.escaped = _diagnosis(ended).has(Condition.BRANCH_LEFT)
             demotion = await self._try(self._xa_checks)
             error, lost = demotion or error, demotion is None
             # Whatever has removed the mark unseen would abort every transaction.
             self.driver.session.lose_mark(permanently=lost)
             self.driver.session.reset()
         self.guard.last_failure = from_driver(self.resource, f"{verb} failed on its connection",
-                                              error, lost)
+                                              error, lost, Phase.PREPARE)
         return self.guard.last_failure
 
     def ticket(self) -> Optional[common_pb2.Ticket]:
@@ -237,8 +245,9 @@ class OwnBranch:
         error = await self._try([self._statements.one_phase_commit])
         if error is None:
             return None
+        self.rejected = _diagnosis(error, Phase.COMMIT).has(Condition.COMMIT_REJECTED)
         return from_driver(self.resource, "COMMIT failed on its connection", error,
-                           self.driver.closed())
+                           self.driver.closed(), Phase.COMMIT)
 
     async def end_local_commit(self, committed: bool) -> None:
         """Afterwards the database does not wait for this session to end the transaction."""
@@ -255,9 +264,9 @@ class OwnBranch:
             if self.state is State.TAKEN:
                 await self._give_back(None)
             elif self.state is State.WORKING and await self._stop_statements():
-                if self._marked and not self.escaped:
-                    checked = await self._try([postgresql_marker.CHECK])
-                    self.escaped = postgresql_marker.was_ended(checked)
+                if self._steps.marker_check and not self.escaped:
+                    if error := await self._try([self._steps.marker_check]):
+                        self.escaped = _diagnosis(error).shows(self._steps.ended_token)
                 failed = await self._try(self._statements.abandon)
                 await (self._close() if await self._demoted() or failed else self._give_back(None))
 
@@ -268,7 +277,7 @@ class OwnBranch:
             return False
         if failure.branch_cause is BranchCause.READ_ONLY_VIOLATION and check:
             error = await self._try([check])
-            if error is not None and classify(error)[0] is BranchCause.NOT_PRIMARY:
+            if error is not None and _diagnosis(error).cause is BranchCause.NOT_PRIMARY:
                 failure.abort = replace(failure.abort, branch_cause=BranchCause.NOT_PRIMARY)
                 failure.retryable = True
         return failure.branch_cause is BranchCause.NOT_PRIMARY
@@ -281,9 +290,9 @@ class OwnBranch:
         give_up_at = time.monotonic() + _STATEMENT_WAIT
         while self.guard.running and left(give_up_at):
             await self._io.sleep(0.005)
-        if not self.guard.running:
+        if not (self.guard.running or self.driver.streaming()):
             return True
-        if self.driver.interruptible:
+        if self.driver.interruptible or not self.guard.running:
             await self._close()
         else:
             self.state, self.discarded = State.OVER, True
@@ -291,11 +300,12 @@ class OwnBranch:
         return False
 
     async def commit(self) -> bool:
-        """After COMMITTED. False: the agent does it."""
+        """After COMMITTED. False: the agent does it, or finds out how the branch has ended."""
         if self.state is not State.PREPARED:
             return False
-        error = await self._finish(self._statements.commit)
+        error = await self._finish(self._steps.commit)
         if error is not None:
+            self.missing = self._may_be_missing(error)
             log.info("%s: its connection could not commit branch %s, so the agent will: %s",
                      self.resource, self.gid, error)
         await self._give_back(error)
@@ -304,26 +314,38 @@ class OwnBranch:
     async def roll_back(self) -> None:
         """After ABORTED."""
         if self.state is State.PREPARED:
-            error = await self._finish(self._statements.rollback)
+            error = await self._finish(self._steps.rollback)
             # MySQL detaches a prepared branch, so the agent may be first. The session is clean.
-            await self._give_back(None if "XAER_NOTA" in str(error) else error)
+            gone = error and _diagnosis(error, Phase.FINISH).has(Condition.BRANCH_MISSING)
+            await self._give_back(None if gone else error)
 
-    async def _finish(self, sql: str) -> Optional[Exception]:
-        if self._xa_checks and self._statements.mark:  # MariaDB, which has compound statements.
-            return await self._try([f"BEGIN NOT ATOMIC {self._xa_checks[0]}; {sql}; END"])
+    async def _finish(self, statements: Sequence[str]) -> Optional[Exception]:
         try:
-            for check in self._xa_checks:
+            for check in statements[:-1]:
                 await self.driver.run(self._io, check)
+            await self.driver.run_paused(self._io, statements[-1])
         except Exception as error:
             return error
-        return await self._try([sql])
+        return None
+
+    def _may_be_missing(self, error: Exception) -> bool:
+        found = _diagnosis(error, Phase.FINISH)
+        # The function of a Session may raise errors without a code.
+        unexplained = not (found.code or found.retryable or self.driver.package or
+                           isinstance(error, OSError))
+        return (unexplained or found.has(Condition.BRANCH_MISSING) or
+                found.has(Condition.PREPARED_ROLLED_BACK))
+
+    def trapped(self, error: Optional[BaseException]) -> bool:
+        """Whether this is the error of a COMMIT that the database has refused and rolled back."""
+        return bool(self._steps.trap_token) and self._steps.trap_token in str(error)
 
     async def leave_to_agent(self) -> None:
         """Of a prepared branch. Where that is tied to its session, nobody else may use it: a pool
         that resets it would take the work along."""
         if self.state is State.PREPARED:
             self.state = State.OVER
-            await (self._close() if self._ties_prepared else self._give_back(None))
+            await (self._close() if self._steps.tied_to_session else self._give_back(None))
 
     async def _try(self, statements: Sequence[str]) -> Optional[Exception]:
         """Runs all of them, and returns the error of the last. (XA END fails in a deadlock victim,
@@ -340,7 +362,7 @@ class OwnBranch:
     async def _give_back(self, error: Optional[Exception]) -> None:
         """`error`: of what ended the branch there."""
         self.state = State.OVER
-        if error is not None and self._ties_prepared:
+        if error is not None and self._steps.tied_to_session:
             await self._close()  # Some rest of the branch may be on it.
             return
         try:

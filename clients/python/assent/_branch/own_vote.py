@@ -37,9 +37,3 @@ class OwnVote:
             return ""
         self._session.note_vote()
         return self._session.evidence[self._verifier].replace("{}", self._token, 1)
-
-    def check_failed(self, error: BaseException) -> bool:
-        """Whether the error says that this is not the session or transaction that was begun."""
-        text = f"session {self._session.mark} was reset"
-        # Some PostgreSQL drivers quote the statement in every error.
-        return text in str(error).replace(f"ELSE '{text}", "")

@@ -47,8 +47,8 @@ class Driver(ABC):
         self.modes = ""  # See begin_modes().
 
     @abstractmethod
-    async def take(self, io: Io) -> int:
-        """Readies the connection for a branch, and returns its ID on the server."""
+    async def take(self, io: Io) -> Optional[int]:
+        """Readies the connection for a branch. Returns its ID on the server, unless it is lost."""
 
     @abstractmethod
     def execute(self, sql: str) -> Any:
@@ -99,11 +99,15 @@ class Driver(ABC):
     def closed(self) -> bool:
         return False
 
+    def streaming(self) -> bool:
+        """Whether a partly read result would make the next statement wait forever."""
+        return False
+
     def recycled(self) -> bool:
         """Whether a pool has revoked the handle that was enlisted."""
         return False
 
-    def dialect(self) -> screening.Dialect:
+    def dialect(self, sql: str) -> screening.Dialect:
         return screening.POSTGRESQL
 
     def text(self, query: Any) -> str:

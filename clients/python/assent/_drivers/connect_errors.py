@@ -1,18 +1,10 @@
 """Recognizes a failed attempt to connect to a server that is down, starting or stopping."""
 import asyncio
-import re
 import ssl
 import traceback
 
-from ..outcome import BranchCause
-from .database_errors import LIBRARIES, classify, is_database_error, unwrapped
-
-_CODES = ("57P03", "2002", "2003", "2005", "3032")
-# libpq reports no SQLSTATE before the connection is established.
-_MESSAGES = re.compile(
-    "Is the server running|Connection refused|the database system is |closed the connection|"
-    "terminating connection|timeout expired|SSL SYSCALL|could not translate host name|"
-    "failed to resolve host|session is read-only|in hot standby mode|target attribute")
+from .._generated.database_errors import Phase
+from .database_errors import LIBRARIES, Diagnosis, is_database_error, unwrapped
 
 
 def _raised_in_connect(error: BaseException) -> bool:
@@ -28,6 +20,4 @@ def is_connect_failure(error: BaseException) -> bool:
         return False
     if isinstance(error, (OSError, asyncio.TimeoutError)):
         return not isinstance(error, (ssl.SSLCertVerificationError, PermissionError))
-    cause, code = classify(error)
-    return is_database_error(error) and (cause is BranchCause.CONNECTION_LOST or code in _CODES or
-                                         _MESSAGES.search(str(error)) is not None)
+    return is_database_error(error) and Diagnosis(error, Phase.CONNECT).retryable

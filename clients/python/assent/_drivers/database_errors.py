@@ -1,24 +1,12 @@
 """Classifies the errors of database drivers, also when a framework has wrapped them."""
-from typing import Iterator, List, Optional, Tuple
+from typing import Iterator, List, Optional
 
+from .._generated import database_errors as table
+from .._generated.database_errors import Condition, Phase, is_retryable
 from ..errors import Aborted
 from ..outcome import Abort, AbortCause, BranchCause
 
-_BY_SQLSTATE = {"40001": BranchCause.SERIALIZATION, "40P01": BranchCause.DEADLOCK,
-                "55P03": BranchCause.LOCK_TIMEOUT, "53200": BranchCause.PREPARED_LIMIT,
-                "25006": BranchCause.READ_ONLY_VIOLATION,
-                **dict.fromkeys(("25P03", "57P01", "57P02", "08003", "08006"),
-                                BranchCause.CONNECTION_LOST)}
-_BY_NUMBER = {1020: BranchCause.SERIALIZATION, 1412: BranchCause.SERIALIZATION,
-              1205: BranchCause.LOCK_TIMEOUT, 3572: BranchCause.LOCK_TIMEOUT,
-              1213: BranchCause.DEADLOCK, 1614: BranchCause.DEADLOCK,
-              1792: BranchCause.READ_ONLY_VIOLATION, 1836: BranchCause.NOT_PRIMARY,
-              **dict.fromkeys((1053, 1927, 2006, 2013, 2055, 4031), BranchCause.CONNECTION_LOST)}
 CONFLICTS = frozenset({BranchCause.SERIALIZATION, BranchCause.DEADLOCK, BranchCause.LOCK_TIMEOUT})
-# In the error of BranchStatements.check_primary and check_writable.
-_NOT_PRIMARY = "assent: the server is not the primary"
-# In the constraint violation of a serializable branch whose database has no commit order guard.
-_GUARD_MISSING = "assent_guard_missing"
 LIBRARIES = ("django.db.", "sqlalchemy.", "psycopg", "asyncpg", "pymysql", "MySQLdb", "mysql.")
 
 
@@ -37,31 +25,63 @@ def unwrapped(error: BaseException) -> Iterator[BaseException]:
         inner = inner.__cause__ if is_database_error(inner) else None
 
 
-def classify(error: BaseException) -> Tuple[BranchCause, str]:
-    """The cause, and the database's error code."""
-    for one in reversed(list(unwrapped(error))):
-        if _NOT_PRIMARY in str(one):
-            return BranchCause.NOT_PRIMARY, ""
-        if _GUARD_MISSING in str(one):
-            return BranchCause.SERIALIZATION, ""
-        if type(one).__module__ == "builtins":
-            continue
-        state = getattr(one, "sqlstate", None) or getattr(one, "pgcode", None)
-        number = getattr(one, "errno", None) or (one.args[0] if one.args else None)
-        if isinstance(number, int) and number in _BY_NUMBER:
-            return _BY_NUMBER[number], str(number)
-        if number == 1290 and "read-only" in str(one):  # It names an option of the server.
-            return BranchCause.NOT_PRIMARY, "1290"
-        if number == -1 and "Connection not available" in str(one):  # mysql-connector
-            return BranchCause.CONNECTION_LOST, ""
-        # asyncpg, after the server's final error and before the socket has closed.
-        if type(one).__name__ == "InternalClientError" and "another operation (2)" in str(one):
-            return BranchCause.CONNECTION_LOST, ""
-        if isinstance(state, str):
-            return _BY_SQLSTATE.get(state, BranchCause.STATEMENT_FAILED), state
-        if isinstance(number, int):
-            return BranchCause.STATEMENT_FAILED, str(number)
-    return BranchCause.STATEMENT_FAILED, ""
+class Diagnosis:
+    """What the error table says of an exception."""
+
+    def __init__(self, error: BaseException, phase: Phase = Phase.STATEMENT,
+                 own_statement: bool = False) -> None:
+        """`own_statement`: Assent made the call, so any exception is that of a driver. Otherwise
+        it may be the application's, whose text means nothing."""
+        self.code = self.message = ""
+        self._phase = phase
+        self._lost = False
+        for one in unwrapped(error):
+            code = _code_of(one)
+            if code or not self.code and (is_database_error(one) or own_statement and one is error):
+                self.code, self.message = code, str(one)
+            self._lost |= _is_socket_error(one)
+
+    @property
+    def cause(self) -> BranchCause:
+        if self._lost:
+            return BranchCause.CONNECTION_LOST
+        return BranchCause[table.cause_of(self._phase, self.code, self.message)]
+
+    @property
+    def retryable(self) -> bool:
+        return is_retryable(self.cause.name)
+
+    @property
+    def database_code(self) -> str:
+        """For Abort. Programs compare it with the number of a transient MySQL error."""
+        number, _, state = self.code.partition("/")
+        transient = self.retryable or self.cause is BranchCause.READ_ONLY_VIOLATION
+        return number if transient or not state else state
+
+    def has(self, condition: Condition) -> bool:
+        return table.has(condition, self._phase, self.code, self.message)
+
+    def shows(self, token: str) -> bool:
+        """Whether this is the error of the check that has this token in BranchSteps."""
+        # PostgreSQL's other errors may quote the statement, and with it the token.
+        expected = self.code in ("", "22P02") or "/" in self.code
+        return bool(token) and expected and token in self.message
+
+
+def _code_of(error: BaseException) -> str:
+    if type(error).__module__ == "builtins" or isinstance(error, OSError):
+        return ""
+    state = getattr(error, "sqlstate", None) or getattr(error, "pgcode", None)
+    number = getattr(error, "errno", None) or (error.args[0] if error.args else None)
+    text = state if isinstance(state, str) else ""
+    return f"{number}/{text}" if isinstance(number, int) and number > 0 else text
+
+
+def _is_socket_error(error: BaseException) -> bool:
+    if getattr(error, "errno", None) == -1:  # mysql-connector
+        return "Connection not available" in str(error)
+    # asyncpg, after the server's final error and before the socket has closed.
+    return type(error).__name__ == "InternalClientError" and "another operation (2)" in str(error)
 
 
 def branch_failure(resource: str, message: str, cause: BranchCause, code: str = "") -> Aborted:
@@ -69,9 +89,11 @@ def branch_failure(resource: str, message: str, cause: BranchCause, code: str = 
                    abort=Abort(AbortCause.BRANCH_VOTED_NO, resource, cause, code, message))
 
 
-def from_driver(resource: str, what: str, error: BaseException, lost: bool) -> Aborted:
-    cause, code = classify(error)
+def from_driver(resource: str, what: str, error: BaseException, lost: bool,
+                phase: Phase = Phase.STATEMENT, own_statement: bool = True) -> Aborted:
+    found = Diagnosis(error, phase, own_statement)
     aborted = branch_failure(resource, f"{what}: {str(error).strip() or type(error).__name__}",
-                             BranchCause.CONNECTION_LOST if lost else cause, code)
+                             BranchCause.CONNECTION_LOST if lost else found.cause,
+                             found.database_code)
     aborted.__cause__ = error
     return aborted

@@ -14,6 +14,7 @@ from .exemption import exempt
 
 _COM_QUERY = 3
 _IN_TRANSACTION = 1  # SERVER_STATUS_IN_TRANS
+_NO_BACKSLASH_ESCAPES = 512  # SERVER_STATUS_NO_BACKSLASH_ESCAPES
 
 
 class Mysql(Driver):
@@ -59,8 +60,9 @@ class Mysql(Driver):
     def closed(self) -> bool:
         return not getattr(self.connection, "open", not getattr(self.connection, "closed", False))
 
-    def dialect(self) -> screening.Dialect:
-        return screening.MYSQL
+    def dialect(self, sql: str) -> screening.Dialect:
+        literal = self.connection.server_status & _NO_BACKSLASH_ESCAPES
+        return screening.MYSQL_NO_BACKSLASHES if literal else screening.MYSQL
 
 
 class _Pausing(Mysql):
@@ -115,6 +117,10 @@ class Mysqlclient(_Pausing):
     def _receive(self) -> None:
         self.connection.read_query_result()
 
+    def dialect(self, sql: str) -> screening.Dialect:
+        literal = not self.closed() and self.connection.string_literal(b"\\").count(b"\\") == 1
+        return screening.MYSQL_NO_BACKSLASHES if literal else screening.MYSQL
+
 
 class MysqlConnector(Mysql):
     def __init__(self, connection: Any) -> None:
@@ -123,6 +129,9 @@ class MysqlConnector(Mysql):
 
     def _handshake(self) -> object:
         return getattr(self.connection, "connection_id", None)
+
+    def dialect(self, sql: str) -> screening.Dialect:
+        return screening.mysql_dialect_of(sql)  # The driver does not reveal the session's mode.
 
     def terminate(self) -> None:
         # close() of a pooled connection resets it, and a prepared branch would lose its work.

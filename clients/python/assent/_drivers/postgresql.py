@@ -3,16 +3,20 @@ import itertools
 import re
 import sys
 from abc import abstractmethod
-from typing import Any, List, Sequence, Tuple
+from contextlib import suppress
+from typing import Any, List, Optional, Sequence, Tuple
 
 from .._transport.io import Io
 from .._values import private
 from ..errors import InvalidArgument
+from ..outcome import BranchCause
 from . import screening
 from .base import Driver, begin_modes, first_field
+from .database_errors import Diagnosis
 from .exemption import exempt
 
-_IDLE = 0  # PQTRANS_IDLE
+_IDLE, _ACTIVE = 0, 1  # PGTransactionStatusType
+_BACKEND_PID = "SELECT pg_backend_pid()::text"
 _LOCKS_ROWS = re.compile(r"\bFOR\s+(?:NO\s+)?(?:KEY\s+)?(?:UPDATE|SHARE)\b", re.I)
 _PSYCOPG2_LEVELS = {1: "read committed", 2: "repeatable read", 3: "serializable",
                     4: "read uncommitted"}
@@ -38,10 +42,28 @@ def _stored(value: Any, prefix: str) -> str:
     return value[len(prefix):] if isinstance(value, str) and value.startswith(prefix) else ""
 
 
-class _Libpq(Driver):
-    """The driver is in autocommit mode during the branch, so that it sends no BEGIN itself."""
-
+class _Postgresql(Driver):
     multi_statement = tells = True
+
+    async def _identify(self, io: Io, announced: int) -> Optional[int]:
+        """`announced`: the process ID in the login message, which a pooler invents."""
+        session = self.session
+        if session.handshake != announced:
+            try:
+                session.backend_pid = await self._query_pid(io)
+            except Exception as error:
+                if self.closed() or Diagnosis(error).cause is BranchCause.CONNECTION_LOST:
+                    return None  # The branch fails to begin, with a transient error.
+                raise
+            session.handshake = announced
+        return session.backend_pid
+
+    async def _query_pid(self, io: Io) -> int:
+        return int(await self.tell(io, [_BACKEND_PID]))
+
+
+class _Libpq(_Postgresql):
+    """The driver is in autocommit mode during the branch, so that it sends no BEGIN itself."""
 
     def __init__(self, connection: Any) -> None:
         super().__init__(connection)
@@ -53,12 +75,17 @@ class _Libpq(Driver):
     async def _set_autocommit(self, io: Io, value: bool) -> None:
         self.connection.autocommit = value
 
-    async def take(self, io: Io) -> int:
+    async def take(self, io: Io) -> Optional[int]:
         self.require_idle(self.connection.info.transaction_status == _IDLE)
         self.modes = self._configured_modes()
         self._autocommit = self.connection.autocommit
         await self._set_autocommit(io, True)
-        return int(self.connection.info.backend_pid)
+        try:
+            return await self._identify(io, self.connection.info.backend_pid)
+        except BaseException:
+            with suppress(Exception), exempt(self.connection):
+                await self.give_back(io)
+            raise
 
     async def before_prepare(self, io: Io) -> None:
         # PREPARE refuses a cursor WITH HOLD, and a later CLOSE would fail the next transaction.
@@ -76,7 +103,7 @@ class _Libpq(Driver):
     def closed(self) -> bool:
         return bool(self.connection.closed)
 
-    def dialect(self) -> screening.Dialect:
+    def dialect(self, sql: str) -> screening.Dialect:
         return _dialect("" if self.closed() else
                         self.connection.info.parameter_status("standard_conforming_strings"))
 
@@ -102,6 +129,12 @@ class Psycopg2(_Libpq):
             return _stored(await self._call(io, self._fetch, statements[0]), "")
         sql, prefix = _storing_first_field(statements)
         return _stored(await self._call(io, self._fetch, f"{sql}; {_SHOW_TOLD}"), prefix)
+
+    async def _query_pid(self, io: Io) -> int:
+        pid = int(await self._call(io, self._fetch, _BACKEND_PID))
+        with exempt(self.connection):
+            self.connection.commit()  # See give_back.
+        return pid
 
     async def run_before_branch(self, io: Io, sql: str) -> None:
         await self.run(io, sql)
@@ -158,6 +191,10 @@ class Psycopg(_Libpq):
             return str(sys.modules["psycopg.sql"].as_string(query, self.connection))
         return super().text(query)
 
+    def streaming(self) -> bool:
+        pgconn = self.connection.pgconn
+        return pgconn.transaction_status == _ACTIVE and not pgconn.pipeline_status
+
     def terminate(self) -> None:
         self.connection.pgconn.finish()
 
@@ -172,9 +209,9 @@ class AsyncPsycopg(Psycopg):
         return await self.connection.execute(sql, prepare=False)
 
 
-class Asyncpg(Driver):
+class Asyncpg(_Postgresql):
     package = "asyncpg"
-    asynchronous = multi_statement = interruptible = tells = True
+    asynchronous = interruptible = True
 
     def __init__(self, connection: Any) -> None:
         super().__init__(private.ASYNCPG_PROXIED.find(connection, connection))
@@ -182,11 +219,26 @@ class Asyncpg(Driver):
             raise InvalidArgument("the connection has been released to its pool: acquire one")
         self._releases = private.ASYNCPG_RELEASES.get(self.connection)
 
-    async def take(self, io: Io) -> int:
+    async def take(self, io: Io) -> Optional[int]:
         self.require_idle(not self.closed() and not self.connection.is_in_transaction())
+        pid = await self._identify(io, self.connection.get_server_pid())
+        if self.closed():
+            return None
         # With an outer transaction on record, transaction() uses savepoints and cursors work.
         private.ASYNCPG_TRANSACTION.set(self.connection, self.connection.transaction())
-        return int(self.connection.get_server_pid())
+        return pid
+
+    async def _query_pid(self, io: Io) -> int:
+        received = bytearray()
+
+        async def receive(data: bytes) -> None:
+            received.extend(data)
+
+        async def copy() -> None:  # fetchval() prepares a statement, which a pooler may lose.
+            await self.connection.copy_from_query(_BACKEND_PID, output=receive)
+
+        await self._call(io, copy)
+        return int(received)
 
     async def execute(self, sql: str) -> None:
         await self.connection.execute(sql)
@@ -216,6 +268,6 @@ class Asyncpg(Driver):
     def recycled(self) -> bool:
         return bool(private.ASYNCPG_RELEASES.get(self.connection) != self._releases)
 
-    def dialect(self) -> screening.Dialect:
+    def dialect(self, sql: str) -> screening.Dialect:
         settings = None if self.closed() else self.connection.get_settings()
         return _dialect(getattr(settings, "standard_conforming_strings", ""))

@@ -21,19 +21,35 @@ class Command(NamedTuple):
 
 
 _ESCAPED = r"'[^'\\]*(?:(?:\\.|'')[^'\\]*)*'"
+_LITERAL = r"'[^']*(?:''[^']*)*'"
+# Between two strings that PostgreSQL reads as one.
+_GAP = r"[ \t\f\v]*(?:--[^\r\n]*)?[\r\n](?:\s|--[^\r\n]*[\r\n])*"
 _REST = r"|[\w\x80-\U0010ffff][\w$\x80-\U0010ffff]*|\S"
-_POSTGRESQL = (r"(?P<skip>--[^\r\n]*)|(?P<comment>/\*)|(?P<tag>\$(?:[^\W\d]\w*)?\$).*?(?P=tag)"
-               rf"""|"[^"]*"|[eE]{_ESCAPED}|""")
-POSTGRESQL = re.compile(_POSTGRESQL + "'[^']*'" + _REST, re.S)
-# With standard_conforming_strings off.
-POSTGRESQL_BACKSLASHES = re.compile(_POSTGRESQL + _ESCAPED + _REST, re.S)
-# The server executes the contents of /*! ... */.
-MYSQL = re.compile(r"(?P<skip>(?:--(?=\s)|#)[^\n]*|/\*M?!\d*|/\*.*?\*/|\*/(?!\*))|`[^`]*`|" +
-                   _ESCAPED + "|" + _ESCAPED.replace("'", '"') + _REST, re.S)
+
+
+def _postgresql(string: str) -> "Dialect":
+    return re.compile(
+        r"""(?P<skip>--[^\r\n]*)|(?P<comment>/\*)|"[^"]*"|"""
+        r"(?P<string>(?P<tag>\$(?![0-9])[\w\x80-\U0010ffff]*\$).*?(?P=tag)|"
+        f"[eE]{_ESCAPED}(?:{_GAP}{_ESCAPED})*|{string}(?:{_GAP}{string})*){_REST}", re.S)
+
+
+def _mysql(string: str) -> "Dialect":
+    # The server executes the contents of /*! ... */.
+    return re.compile(r"(?P<skip>(?:--(?=\s)|#)[^\n]*|/\*M?!\d*|/\*.*?\*/|\*/(?!\*))|`[^`]*`|" +
+                      string + "|" + string.replace("'", '"') + _REST, re.S)
+
+
+POSTGRESQL = _postgresql(_LITERAL)
+POSTGRESQL_BACKSLASHES = _postgresql(_ESCAPED)  # With standard_conforming_strings off.
+MYSQL = _mysql(_ESCAPED)
+MYSQL_NO_BACKSLASHES = _mysql(_LITERAL)  # With NO_BACKSLASH_ESCAPES.
+_MYSQL_DIALECTS = (MYSQL, MYSQL_NO_BACKSLASHES)
 
 Dialect = re.Pattern[str]
 
 _COMMENT_EDGE = re.compile(r"/\*|\*/")
+_ROUTINE = re.compile("CREATE (?:OR REPLACE )?(?:FUNCTION|PROCEDURE) ")
 _PLAIN = re.compile(r"\s*(?:SELECT|INSERT|UPDATE|DELETE|WITH)\b", re.I)
 _LEVEL = re.compile(r"(?:ISOLATION LEVEL )?(?:SERIALIZABLE|REPEATABLE READ|READ \w*COMMITTED) ?")
 _READS = frozenset({"SELECT", "WITH", "VALUES", "TABLE", "SHOW", "EXPLAIN", "DESCRIBE", "(", "SET",
@@ -52,7 +68,27 @@ def _tokens(sql: str, dialect: Dialect) -> Iterator[str]:
                 depth += 1 if edge[0] == "/*" else -1
                 position = edge.end()
         elif match.lastgroup != "skip":
-            yield match[0].upper()
+            yield match[0] if match.lastgroup == "string" else match[0].upper()
+
+
+def _contents(token: str, dialect: Dialect) -> str:
+    """The text of a PostgreSQL string, without numeric escapes. Empty for any other token."""
+    def decoded(match: "re.Match[str]") -> str:
+        if match[0][0] == "'":
+            return "'" if match[0] == "''" else ""
+        return {"n": "\n", "r": "\r", "t": "\t", "f": "\f"}.get(match[0][1], match[0][1])
+
+    if token[0] == "$":
+        return "$".join(token.split("$")[2:-2])
+    prefix, _, rest = token.partition("'")
+    escapes = r"|\\." if prefix or dialect is POSTGRESQL_BACKSLASHES else ""
+    return re.sub(f"''|'{_GAP}'{escapes}", decoded, rest[:-1], flags=re.S)
+
+
+def mysql_dialect_of(sql: str) -> Dialect:
+    """For a session of unknown mode: the default, unless the text is valid only in the other."""
+    return next((dialect for dialect in _MYSQL_DIALECTS
+                 if "\\" not in sql or {"'", '"', "\\"}.isdisjoint(_tokens(sql, dialect))), MYSQL)
 
 
 def _statements(sql: str, dialect: Dialect) -> Iterator[List[str]]:
@@ -64,7 +100,7 @@ def _statements(sql: str, dialect: Dialect) -> Iterator[List[str]]:
                 yield words
             words = []
             continue
-        if token == "ATOMIC" and words[:1] == ["CREATE"] and words[-1] == "BEGIN":
+        if token == "ATOMIC" and words[-1:] == ["BEGIN"] and _ROUTINE.match(" ".join(words[:5])):
             in_function = True
         elif token == "END" and in_function and words[-1] in (";", "ATOMIC"):
             in_function = False
@@ -82,10 +118,11 @@ def _classify(words: List[str], dialect: Dialect) -> Command:
     if first == "ROLLBACK" and rest[:1] == ["TO"]:
         return Command(Verb.ROLLBACK_TO, name)
     # In MariaDB, END and a BEGIN with more words belong to compound statements.
-    begins = first == "BEGIN" and not (dialect is MYSQL and rest)
+    begins = first == "BEGIN" and not (dialect in _MYSQL_DIALECTS and rest)
     if begins or words[:2] == ["START", "TRANSACTION"]:
         return Command(Verb.BEGIN, " ".join(rest))
-    ends = first in ("COMMIT", "ROLLBACK", "ABORT") or first == "END" and dialect is not MYSQL
+    ends = first in ("COMMIT", "ROLLBACK", "ABORT") or (
+        first == "END" and dialect not in _MYSQL_DIALECTS)
     if ends and rest in ([], ["AND", "NO", "CHAIN"]):
         return Command(Verb.COMMIT if first in ("COMMIT", "END") else Verb.ROLLBACK)
     if ends or words[:2] == ["PREPARE", "TRANSACTION"] or first == "XA" and "RECOVER" not in rest:
@@ -116,7 +153,7 @@ def why_not_serializable(sql: str, dialect: Dialect) -> Optional[str]:
         return None
     for words in _statements(sql, dialect):
         pairs = set(zip(words, words[1:]))
-        if dialect is MYSQL:
+        if dialect in _MYSQL_DIALECTS:
             if "MATCH" in words and ("AGAINST", "(") in pairs:
                 return ("a full-text search is not isolated: search outside this transaction, "
                         "then read the rows by key")
@@ -127,13 +164,13 @@ def why_not_serializable(sql: str, dialect: Dialect) -> Optional[str]:
         elif any((name, "(") in pairs for name in ("LO_GET", "LO_OPEN", "LO_EXPORT")):
             return "reading a large object is not serializable: use a bytea column, or a snapshot"
         elif words[0] == "DO":
-            body = next((word for word in words if word.startswith("$")), "")
-            if why := why_not_serializable("$".join(body.split("$")[2:-2]), dialect):
-                return why
+            for word in words:
+                if why := why_not_serializable(_contents(word, dialect), dialect):
+                    return why
     return None
 
 
 def may_write(sql: str, postgresql: bool) -> bool:
     """Whether the text changes rows or locks them for update. Does not see into functions."""
     return any(words[0] not in _READS or not _WRITES.isdisjoint(words)
-               for words in _statements(sql, POSTGRESQL if postgresql else MYSQL))
+               for words in _statements(sql, POSTGRESQL if postgresql else mysql_dialect_of(sql)))

@@ -10,7 +10,8 @@ _LOSSES_MAX = 3
 
 class SessionState:
     def __init__(self) -> None:
-        self.connection_id: Optional[int] = None  # Only where it takes a query.
+        self.connection_id: Optional[int] = None  # MariaDB and MySQL.
+        self.backend_pid: Optional[int] = None  # PostgreSQL. It outlasts a reset.
         self.handshake: object = None  # Changes when the driver reconnects.
         self.mark = uuid.uuid4().hex  # Empty if the session no longer tries to vote itself.
         self.marked = False

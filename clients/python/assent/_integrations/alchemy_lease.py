@@ -3,6 +3,7 @@ connections would not see each other's changes, and would wait for each other's 
 import asyncio
 import itertools
 import threading
+import weakref
 from contextlib import contextmanager, nullcontext, suppress
 from contextvars import ContextVar
 from typing import Any, Dict, Iterator, Optional, Set
@@ -50,6 +51,7 @@ class Checkout:
         self.writes = 0
         self.writers: Dict["Lease", Optional[threads.Job]] = {}  # Of uncommitted changes.
         self.exposed: Set["Lease"] = set()  # The application has their cursor or driver connection.
+        self.leases: "weakref.WeakSet[Lease]" = weakref.WeakSet()  # Those that are not closed.
         self._lock: Any = asyncio.Lock() if engine.dialect.is_async else threading.Lock()
         # Held during a statement. SQLAlchemy's asynchronous adapters have their own mutex.
         self.busy: Any = nullcontext() if engine.dialect.is_async else threading.RLock()
@@ -125,9 +127,15 @@ class Checkout:
             setattr(self.pooled.dbapi_connection, name, value)
         return not (self.invalid or self.unit.discarded(self.raw))
 
+    def _may_lack_cleanup(self) -> bool:
+        """Whether a statement was refused, or will be, because the transaction has failed. It may
+        be the one that restores a setting or frees a lock of the session."""
+        return bool(self.leases and not self.unit.kept) or any(
+            guard.refused for guard in self.unit.guards if guard.driver.connection is self.raw)
+
     def release(self) -> None:
         with self.busy:
-            if self.restore():
+            if self.restore() and not self._may_lack_cleanup():
                 self.pooled.close()
             else:
                 self.pooled.invalidate()
@@ -225,6 +233,7 @@ class Lease:
                 self._fail("rollback() can't undo only this session's changes: use begin_nested()")
 
     def close(self) -> None:
+        self.checkout.leases.discard(self)
         self.checkout.exposed.discard(self)
         if self.uncommitted:
             self._fail("a session or connection was closed with uncommitted changes: call commit() "

@@ -12,12 +12,13 @@ from .._transport.failure import CallFailed, Failure
 from .._values import replies
 from .._values.options import DEFAULT_TIMEOUT, ISOLATIONS, PROTOCOLS, BeginOptions, SessionOptions
 from .._values.results import Rows, read_rows
-from ..errors import Aborted, AlreadyCommitted, Error, InvalidArgument, OutcomeUnknown
+from ..errors import (Aborted, AlreadyCommitted, AtomicityViolated, Error, InvalidArgument,
+                      OutcomeUnknown)
 from ..outcome import AbortCause, Result
 from ..v1 import admin_service_pb2, batch_service_pb2
 from ..v1 import transaction_service_pb2 as api
-from .beginning import already_committed, not_begun
-from .ending import outcome_unknown
+from .beginning import already_committed, not_begun, trace_headers
+from .ending import heuristic_outcome, outcome_unknown
 from .shared import Shared
 
 _STATEMENTS_MAX = 100
@@ -58,12 +59,17 @@ class BatchCall:
         self._lost = ""  # The error of an attempt that may have committed, or may still do so.
 
     async def run(self, retry_for: float) -> BatchResult:
+        limit = retry_for + (self._options.timeout or DEFAULT_TIMEOUT)
+        with self._shared.activity.admit(limit + self._shared.patience.commit):
+            return await self._repeat(retry_for)
+
+    async def _repeat(self, retry_for: float) -> BatchResult:
         give_up_at = time.monotonic() + retry_for
         backoff = Backoff(most=1)
         while True:
             try:
                 return await self._attempt()
-            except (AlreadyCommitted, OutcomeUnknown):
+            except (AlreadyCommitted, AtomicityViolated, OutcomeUnknown):
                 raise
             except Error as error:
                 delay = backoff.next()
@@ -95,7 +101,8 @@ class BatchCall:
             await self._learn_kinds()
             reply = await self._shared.coordinators.call(
                 "Batch", self._request(), time.monotonic() + self._shared.patience.begin,
-                self._may_resend, server_wait=self._options.timeout or DEFAULT_TIMEOUT)
+                self._may_resend, headers=trace_headers(self._options.traceparent),
+                server_wait=self._options.timeout or DEFAULT_TIMEOUT)
         except CallFailed as failed:
             if failed.failure.code is StatusCode.UNIMPLEMENTED:
                 raise InvalidArgument(f"coordinator {failed.address} is too old for Client.batch: "
@@ -104,6 +111,8 @@ class BatchCall:
         if reply.already_committed:
             raise already_committed(self._options.client_key, reply.gtrid)
         result = await self._outcome(reply)
+        if result.heuristic:
+            raise heuristic_outcome(reply.gtrid)
         if result.aborted:
             index = reply.failed_statement if reply.HasField("failed_statement") else None
             where = "" if index is None else f" at statement {index + 1}"

@@ -1,6 +1,6 @@
 """Obtains a transaction: from Begin, or from an earlier Commit that has begun it ahead."""
 import time
-from typing import Hashable, Optional, Sequence
+from typing import Dict, Hashable, Optional, Sequence
 
 from grpc import StatusCode
 
@@ -70,9 +70,7 @@ class Beginning:
         options = self._options
         request = api.BeginRequest(client_key=options.client_key)
         self._fill(request)
-        # gRPC refuses to send what can't be one; the coordinator ignores what is none.
-        passable = options.traceparent.isascii() and options.traceparent.isprintable()
-        trace = {_TRACEPARENT: options.traceparent} if options.traceparent and passable else {}
+        trace = trace_headers(options.traceparent)
         try:
             reply: api.BeginReply = await coordinators.call(
                 "Begin", request, time.monotonic() + self._shared.patience.begin, is_transient,
@@ -85,6 +83,12 @@ class Beginning:
             raise already_committed(options.client_key, reply.gtrid)
         self.traceparent = trace.get(_TRACEPARENT, "")
         return reply
+
+
+def trace_headers(traceparent: str) -> Dict[str, str]:
+    """gRPC refuses to send other characters. The coordinator ignores a malformed value."""
+    valid = traceparent and traceparent.isascii() and traceparent.isprintable()
+    return {_TRACEPARENT: traceparent} if valid else {}
 
 
 def already_committed(client_key: str, gtrid: str) -> Error:

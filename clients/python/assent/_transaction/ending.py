@@ -5,7 +5,7 @@ from typing import Any, Callable, Sequence
 from .._transport.coordinators import Coordinators, may_ask_again
 from .._transport.routes import group_of
 from .._values import replies
-from ..errors import OutcomeUnknown
+from ..errors import AtomicityViolated, OutcomeUnknown
 from ..outcome import Result
 from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
@@ -65,3 +65,10 @@ def outcome_unknown(gtrid: str, why: str) -> OutcomeUnknown:
     return OutcomeUnknown(
         f"transaction {gtrid}: its outcome is not known ({why}). It may have committed or aborted: "
         f"do not repeat the work, and call Client.resolve('{gtrid}')", gtrid=gtrid)
+
+
+def heuristic_outcome(gtrid: str) -> AtomicityViolated:
+    return AtomicityViolated(
+        f"transaction {gtrid} has a heuristic outcome: a database or an operator ended a branch "
+        f"independently. Do not repeat the work; inspect it with `assentctl show {gtrid}`",
+        gtrid=gtrid)

@@ -14,9 +14,6 @@ from ..v1 import transaction_service_pb2 as api
 from .ending import Ending
 from .shared import Shared
 
-# The SQLSTATEs and classes with which a failed COMMIT proves a rollback.
-_REJECTIONS = ("23", "P0", "40001", "40P01")
-
 
 class OnePhaseCommit:
     def __init__(self, shared: Shared, ending: Ending, writer: OwnBranch,
@@ -71,7 +68,7 @@ class OnePhaseCommit:
                 shared.reports.add(ending.gtrid, [self._writer.gid])
         finally:
             await self._writer.end_local_commit(committed=self._result is not None)
-        if self.failure is not None and self.failure.sqlstate.startswith(_REJECTIONS):
+        if self.failure is not None and self._writer.rejected:
             self._result = Result(ending.gtrid, Outcome.ABORTED, abort=self.failure.abort)
             ending.local_commit = api.LOCAL_COMMIT_NEVER
             with suppress(CallFailed):

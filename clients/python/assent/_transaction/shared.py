@@ -1,14 +1,14 @@
 """What all transactions of a client share."""
-import os
 import time
 import weakref
-from dataclasses import dataclass
-from typing import Any, Callable, Optional, Sequence, Set, Union
+from dataclasses import dataclass, replace
+from typing import Callable, Optional, Sequence, Set, Union
 
+from .._transport import environment
 from .._transport.agent_directory import DEFAULT_AGENT, AgentDirectory
 from .._transport.agents import Addresses, Agents
 from .._transport.attendance import Attendance
-from .._transport.channels import Tls
+from .._transport.channels import Tls, entries
 from .._transport.coordinators import Coordinators, may_ask_again
 from .._transport.failure import CallFailed
 from .._transport.io import Io
@@ -17,6 +17,7 @@ from .._values import replies
 from ..errors import AccessDenied, InvalidArgument
 from ..outcome import Outcome, Result
 from ..v1 import transaction_service_pb2 as api
+from .activity import Activity
 from .open_joins import OpenJoins
 from .reports import Reports
 
@@ -53,20 +54,24 @@ class Shared:
                  agent_tls: Optional[Tls], patience: Patience, one_phase: Optional[bool]) -> None:
         patience.check()
         self.one_phase = one_phase
-        self.agents_configured = agents is not None or "ASSENT_AGENTS" in os.environ
         if coordinators is None:
-            coordinators = os.environ.get("ASSENT_COORDINATORS", "127.0.0.1:7400")
+            coordinators, tls = environment.coordinators(), tls or environment.tls()
         if agents is None:
-            agents = os.environ.get("ASSENT_AGENTS", ())
+            agents = environment.agents()
         if isinstance(coordinators, str):
-            coordinators = coordinators.split(",")
+            coordinators = entries(coordinators)
+        if agent_tls is None and tls is not None:
+            agent_tls = replace(tls, server_name="")
+        self.agents_configured = agents is not None
+        self.activity = Activity(io)
         self.io = io
         self.closed = False
         self.warned_of_untracked_joins = False
         self.patience = patience
         self.coordinators = Coordinators(io, coordinators, tls, patience.one_try)
-        self.agents = Agents(io, agents, agent_tls, patience.work, AgentDirectory(
-            io, self.coordinators, None if self.agents_configured else DEFAULT_AGENT))
+        self.agents = Agents(
+            io, () if agents is None else agents, agent_tls, patience.work,
+            AgentDirectory(io, self.coordinators, DEFAULT_AGENT if agents is None else None))
         self.kinds = Kinds(self.coordinators)
         self.reports = Reports(self.coordinators)
         self.undeferred_labels: Set[str] = set()  # See TransactionCore.identify.
@@ -78,20 +83,18 @@ class Shared:
     async def outcome(self, gtrid: str) -> Result:
         """Of this moment; but somebody must answer, and a group may just be choosing its leader."""
         patience = max(self.patience.one_try, self.patience.begin)
-        return await self._ask(gtrid, patience, lambda reply: True)
+        return await self.watch(gtrid, patience, lambda _: True)
 
     async def resolve(self, gtrid: str, wait: float) -> Result:
-        return await self._ask(gtrid, wait, lambda reply: replies.is_settled(reply.transaction))
+        return await self.watch(gtrid, wait, lambda status: not status.unknown)
 
-    async def wait_applied(self, gtrid: str) -> None:
-        await self._ask(gtrid, self.patience.commit,
-                        lambda reply: not replies.from_get(reply).pending)
-
-    async def _ask(self, gtrid: str, wait: float, settled: Callable[[Any], bool]) -> Result:
+    async def watch(self, gtrid: str, wait: float, settled: Callable[[Result], bool]) -> Result:
+        """UNKNOWN unless the status is `settled` within `wait` seconds."""
         await self.reports.send_now(gtrid)
         try:
             reply = await self.coordinators.call("Get", api.GetRequest(gtrid=gtrid),
-                                                 time.monotonic() + wait, may_ask_again, settled)
+                                                 time.monotonic() + wait, may_ask_again,
+                                                 lambda reply: settled(replies.from_get(reply)))
         except CallFailed as failed:
             if failed.failure.denied:
                 raise AccessDenied(failed.failure.message, gtrid=gtrid) from failed
@@ -101,6 +104,7 @@ class Shared:
         return replies.from_get(reply)
 
     async def close(self) -> None:
+        await self.activity.drain()
         self.closed = True
         self.open_joins.close()
         await self.io.outside(self._leave)

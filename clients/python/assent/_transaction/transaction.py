@@ -18,7 +18,7 @@ from ..outcome import Abort, AbortCause, Outcome, Result
 from ..v1 import common_pb2
 from ..v1 import transaction_service_pb2 as api
 from .beginning import Beginning
-from .ending import Ending, outcome_unknown
+from .ending import Ending, heuristic_outcome, outcome_unknown
 from .one_phase import OnePhaseCommit
 from .shared import Shared
 from .unit import Unit
@@ -76,7 +76,8 @@ class TransactionCore(Unit):
     def _may_commit_in_one_phase(self, own: List[OwnBranch]) -> bool:
         """A one-phase gtrid loses presumed abort, so it is requested only where it can be used."""
         options = self._options
-        if options.isolation:  # Only the statements of PREPARE order the commit.
+        # Only the statements of PREPARE order a serializable commit.
+        if options.isolation or options.protocol != "2pc":
             return False
         allowed = self.shared.one_phase if options.one_phase is None else options.one_phase
         if allowed is None:
@@ -104,7 +105,7 @@ class TransactionCore(Unit):
                 await calls.roll_back(coordinators, _LEAVING)
             self.check_open()
         protocol = self._options.protocol
-        if protocol != "2pc" and reply.protocol != PROTOCOLS[protocol]:
+        if protocol == "3pc" and reply.protocol != PROTOCOLS[protocol]:
             raise InvalidArgument(f"protocol is {protocol!r}, but the coordinator is too old for "
                                   "it: upgrade the coordinator, or use '2pc'", gtrid=self.gtrid)
         if reply.isolation != self._options.level:
@@ -114,6 +115,7 @@ class TransactionCore(Unit):
     def _adopt(self, reply: api.BeginReply, own: List[OwnBranch]) -> None:
         self.gtrid, self.token = reply.gtrid, reply.token
         self.deadline = time.monotonic() + reply.remaining_ms / 1000
+        self._work.until = max(self._work.until, self.deadline)
         planned = len(self._options.resources)
         # Without a gid it was not registered, since several agents serve it: opening it does that.
         self.agent_work.registered = {one.resource: one for one in reply.branches[:planned]
@@ -171,7 +173,8 @@ class TransactionCore(Unit):
             await self._apply(await self._send_commit(self.shared.patience.commit))
         except BaseException as error:
             # An exception from a signal handler can't be deferred as a cancellation can.
-            if self.result is None and not isinstance(error, Error):
+            decided = self.result is not None or any(own.missing for own in self.own)
+            if not (decided or isinstance(error, Error)):
                 with suppress(OutcomeUnknown):
                     await self._apply(await self._send_commit(self.shared.patience.rollback))
             raise
@@ -180,13 +183,41 @@ class TransactionCore(Unit):
             await self._leave_to_agents()
 
     async def _apply(self, result: Result) -> None:
-        self.result, self.kept = result, result.committed
-        self.result = await self._end_own(result)
+        self._record(result)
+        try:
+            result = await self._end_own(result)
+        finally:
+            missing = {own.gid for own in self.own if own.missing}
+            unconfirmed = missing and not (result.applied or result.heuristic)
+            self._record(None if unconfirmed else result)
+        if unconfirmed:
+            self._record(await self._verdict(missing))
+
+    def _record(self, result: Optional[Result]) -> None:
+        self.result = result
+        self.kept = result is not None and result.committed and not result.heuristic
+
+    async def _verdict(self, missing: Set[str]) -> Result:
+        """Only its agent can tell whether a missing branch was committed or rolled back."""
+        def judged(status: Result) -> bool:
+            return status.heuristic or status.committed and not any(
+                one.gid in missing for one in status.pending)
+
+        with suppress(Error):
+            verdict = await self.shared.watch(self.gtrid, self.shared.patience.commit, judged)
+            if judged(verdict):
+                return verdict
+        raise OutcomeUnknown(
+            f"transaction {self.gtrid}: another session has ended a prepared branch, and its agent "
+            f"has not confirmed the commit. Do not repeat the work: Client.outcome('{self.gtrid}') "
+            "will be either `applied` or `heuristic`", gtrid=self.gtrid)
 
     async def rollback(self) -> None:
         async with self._ending():
             if self.result is None and self._begun:
                 await self.shared.io.shielded(self._roll_back(self.shared.patience.rollback))
+        if self.result is not None and self.result.heuristic:
+            raise heuristic_outcome(self.gtrid)
         if self.result is not None and self.result.committed:
             raise AlreadyCommitted(f"transaction {self.gtrid} can't be rolled back: it has "
                                    "committed", gtrid=self.gtrid)
@@ -226,7 +257,7 @@ class TransactionCore(Unit):
         if self.locking:  # Its locks are held until the report arrives.
             await self.shared.reports.send_now(self.gtrid)
         known = _without(result, gids)
-        if not known.pending or not all(done) or not self._options.wait_applied:
+        if known.heuristic or not (known.pending and all(done) and self._options.wait_applied):
             return known
         # The coordinator did not wait for the others while it waited for ours.
         try:
@@ -268,8 +299,9 @@ class TransactionCore(Unit):
 
     def _say(self, result: Result) -> None:
         if result.heuristic:
-            log.error("transaction %s has a heuristic outcome: a database or an operator ended a "
-                      "branch independently; inspect it with assentctl show", self.gtrid)
+            violation = heuristic_outcome(self.gtrid)
+            log.error("%s", violation)
+            raise violation
         if result.aborted:
             if self._one_phase is not None and self._one_phase.failure is not None:
                 raise self._aborted(result) from self._one_phase.failure

@@ -10,11 +10,12 @@ from dataclasses import replace
 from typing import (Any, AsyncIterator, Callable, ClassVar, Dict, Iterator, List, Optional,
                     Protocol, Set)
 
-from .._branch import postgresql_marker, scope
+from .._branch import scope
 from .._branch.own_branch import OwnBranch, State, each, prepare_all
 from .._branch.patching import restore_wrappers
 from .._drivers.base import Driver
-from .._drivers.database_errors import classify, is_database_error
+from .._drivers.database_errors import Diagnosis, is_database_error
+from .._generated.database_errors import Condition
 from .._transport.agents import AgentFailed, explain
 from .._transport.backoff import left
 from .._values.log import log
@@ -86,6 +87,7 @@ class Unit(scope.Scope):
         self.agent_work = AgentWork(self)
         self._options = options
         self._begun = False
+        self._work = shared.activity.work(0)
         self._enlisting = shared.io.lock()
         self._in_block = False
         self._pid = os.getpid()
@@ -130,6 +132,9 @@ class Unit(scope.Scope):
         if self._begun:
             raise InvalidArgument(f"transaction {self.gtrid} has already begun: create another "
                                   "with Client.transaction", gtrid=self.gtrid)
+        patience = self.shared.patience
+        self._work = self.shared.activity.admit(patience.begin + patience.one_try, self)
+        self._work.enter()
         self._begun, self._in_block, self._pid = True, in_block, os.getpid()
         self.public, self.owner = public, scope.caller()
         try:
@@ -141,6 +146,9 @@ class Unit(scope.Scope):
         except BaseException as error:
             await self.leave(error)
             raise
+        self._work.until = self.deadline
+        if not in_block:
+            self._work.end()
         if self.scoped:
             scope.enter(self)
 
@@ -324,26 +332,31 @@ class Unit(scope.Scope):
     def _raise_deadlock(self, error: BaseException) -> None:
         if self.result is None or self.result.abort.cause not in _DEADLOCKS:
             return
-        cancelled = classify(error)[1] in ("57014", "1317", "70100")
-        if cancelled or isinstance(error, Error):
+        if Diagnosis(error).has(Condition.CANCELLED) or isinstance(error, Error):
             raise self._aborted(self.result) from error
 
     @asynccontextmanager
     async def _ending(self) -> AsyncIterator[None]:
         """Surrounds each way of ending the unit."""
         self._check_process()
-        try:
-            yield
-        finally:
-            scope.leave(self)
-            if self.owner not in (None, scope.caller()) and (self.kept or not self._in_block):
-                # Another task's context can't be changed, and the owner's later work must succeed.
-                self.stragglers = scope.tasks_beside(self.owner)
-            if not self._in_block:
-                self.owner = self.public = None
-            if self.bindings or self.callbacks:
-                await self.shared.io.shielded(self._release())
-            self._raise_violation()
+        # Time for the decision, for the branches and for a verdict.
+        with self.shared.activity.work(3 * self.shared.patience.commit, self):
+            try:
+                yield
+            finally:
+                await self._after_end()
+
+    async def _after_end(self) -> None:
+        scope.leave(self)
+        if self.owner not in (None, scope.caller()) and (self.kept or not self._in_block):
+            # Another task's context can't be changed, and the owner's later work must succeed.
+            self.stragglers = scope.tasks_beside(self.owner)
+        if not self._in_block:
+            self.owner = self.public = None
+            self._work.end()
+        if self.bindings or self.callbacks:
+            await self.shared.io.shielded(self._release())
+        self._raise_violation()
 
     async def _release(self) -> None:
         with scope.detached():
@@ -353,12 +366,14 @@ class Unit(scope.Scope):
                 except Exception:
                     log.exception("transaction %s: cleanup failed", self.gtrid)
             pending, self.callbacks = self.callbacks, []
-            if pending and self._doom is None:
+            if pending and self.result is None and any(own.missing for own in self.own):
+                callbacks.not_run(self.gtrid, pending, "not confirmed")
+            elif pending and self._doom is None:
                 await callbacks.run(self.shared, self.gtrid, self.result, self.remaining, pending)
 
     def _raise_violation(self) -> None:
         escaped = [own.resource for own in self.own if own.escaped]
-        if escaped and not postgresql_marker.commit_was_refused(self._doom):
+        if escaped and not any(own.trapped(self._doom) for own in self.own):
             raise AtomicityViolated(
                 f"transaction {self.gtrid}: COMMIT or ROLLBACK was sent on the connection of "
                 f"{', '.join(escaped)}. Data may have been kept there, while the other databases "

@@ -13,7 +13,7 @@ from ..v1 import branch_service_pb2_grpc, common_pb2
 from .agent_choice import AgentChoice, Refusal, refusal_of
 from .agent_directory import LOOKUP_INTERVAL, AgentDirectory
 from .backoff import Backoff, left
-from .channels import Server, Tls, check_address
+from .channels import Server, Tls, agent_entry, check_address, entries
 from .failure import CallFailed, Failure, denied_work, read
 from .io import Io
 
@@ -81,8 +81,12 @@ class Agents:
             self._choice = AgentChoice({resource: self._listed(given)
                                         for resource, given in addresses.items()}, [])
         else:
-            listed = addresses.split(",") if isinstance(addresses, str) else addresses
-            self._choice = AgentChoice({}, [self._server(address) for address in listed])
+            named: Dict[str, List[Server]] = {}
+            for entry in entries(addresses) if isinstance(addresses, str) else addresses:
+                resource, address = agent_entry("agents", entry)
+                named.setdefault(resource, []).append(self._server(address))
+            default = named.pop("", [])
+            self._choice = AgentChoice(named, default)
 
     def _listed(self, given: Union[str, Sequence[str]]) -> List[Server]:
         if isinstance(given, Sequence) and not isinstance(given, str) and given:

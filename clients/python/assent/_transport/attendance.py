@@ -11,6 +11,7 @@ from grpc import StatusCode
 
 from .._values.log import log
 from ..v1 import transaction_service_pb2 as api
+from . import greenlets
 from .channels import Server
 from .failure import read
 from .io import finish
@@ -163,8 +164,9 @@ class _Place:
                 return
             server = self._dial(self.address)
             try:
-                server.stub.ReportFinished(api.ReportFinishedRequest(leaving=self.client),
-                                           timeout=_GOODBYE_TIMEOUT)
+                greenlets.shielded(server.stub.ReportFinished,
+                                   api.ReportFinishedRequest(leaving=self.client),
+                                   timeout=_GOODBYE_TIMEOUT)
             except grpc.RpcError:
                 pass  # Nobody is there who could miss us.
             finish(server.close())

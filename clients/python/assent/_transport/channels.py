@@ -33,36 +33,51 @@ class Tls:
                               ("key_file", "cert_file"))
             raise InvalidArgument(f"{given} is set without {missing}: set both, or neither")
         return grpc.ssl_channel_credentials(
-            self._read("ca_file"), self._read("key_file"), self._read("cert_file"))
+            read_pem("ca_file", self.ca_file), read_pem("key_file", self.key_file),
+            read_pem("cert_file", self.cert_file))
 
-    def _read(self, option: str) -> Optional[bytes]:
-        path = getattr(self, option)
-        if not path:
-            return None
-        try:
-            with open(path, "rb") as file:
-                content = file.read()
-        except OSError as error:
-            raise InvalidArgument(f"{option} '{path}' can't be read: {error.strerror}") from error
-        if b"-----BEGIN " not in content:
-            raise InvalidArgument(f"{option} '{path}' is not a PEM file: it must contain "
-                                  "-----BEGIN")
-        return content
+
+def read_pem(option: str, path: str) -> Optional[bytes]:
+    if not path:
+        return None
+    try:
+        with open(path, "rb") as file:
+            content = file.read()
+    except OSError as error:
+        raise InvalidArgument(f"{option} '{path}' can't be read: {error.strerror}") from error
+    if b"-----BEGIN " not in content:
+        raise InvalidArgument(f"{option} '{path}' is not a PEM file: it must contain "
+                              "-----BEGIN")
+    return content
 
 
 def is_address(address: str) -> bool:
     if address.startswith("unix:"):
         return len(address) > len("unix:")
     host, _, port = address.rpartition(":")
+    if "=" in host or " " in host:
+        return False
     bare = ":" not in host or (host.startswith("[") and host.endswith("]"))
     return bool(host) and bare and port.isascii() and port.isdigit() and 0 < int(port) <= 65535
 
 
 def check_address(option: str, address: object) -> str:
-    if isinstance(address, str) and is_address(address):
-        return address
+    if isinstance(address, str) and is_address(address.strip()):
+        return address.strip()
     raise InvalidArgument(f"{option}: {address!r} is not a valid address; use HOST:PORT, such "
                           "as 127.0.0.1:7400, or unix:/path/to/socket")
+
+
+def entries(text: str) -> List[str]:
+    return [entry.strip() for entry in text.split(",")]
+
+
+def agent_entry(option: str, entry: object) -> Tuple[str, str]:
+    """Splits RESOURCE=ADDRESS. The resource of a bare address is empty."""
+    if isinstance(entry, str) and "=" in entry and not entry.startswith(("unix:", "=")):
+        resource, _, address = entry.partition("=")
+        return resource.strip(), check_address(option, address)
+    return "", check_address(option, entry)
 
 
 def _goes_by_proxy(target: str) -> bool:

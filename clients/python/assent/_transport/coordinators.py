@@ -9,6 +9,7 @@ from grpc import StatusCode
 from ..errors import InvalidArgument
 from ..v1 import (admin_service_pb2_grpc, batch_service_pb2_grpc, direct_pb2_grpc,
                   lock_service_pb2_grpc, transaction_service_pb2_grpc)
+from . import greenlets
 from .backoff import Backoff, left
 from .begun_ahead import BegunAhead
 from .channels import Server, Tls, check_address, is_plain_tcp
@@ -176,7 +177,7 @@ class Coordinators:
             server = self.dial(address)
             with suppress(grpc.RpcError):
                 for request in pending:
-                    getattr(server.stub, verb)(request, timeout=timeout)
+                    greenlets.shielded(getattr(server.stub, verb), request, timeout=timeout)
             finish(server.close())
 
     async def close(self) -> None:

@@ -34,7 +34,7 @@ _HINTS = (
      "lists its host names"),
     (("Socket closed", "Connection reset by peer", "Broken pipe"),
      "the server closed the connection immediately; it may require TLS and a client certificate "
-     "signed by its CA: set `tls` for coordinators, `agent_tls` for agents"),
+     "signed by its CA: set `tls`"),
     (("Connection refused",), "is the server running at this address?"),
 )
 

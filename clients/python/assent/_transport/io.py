@@ -20,6 +20,7 @@ import grpc.aio
 from grpc.experimental import ChannelOptions as Experimental
 
 from ..errors import InvalidArgument
+from . import greenlets
 
 T = TypeVar("T")
 ChannelOptions = Sequence[Tuple[str, Any]]
@@ -130,6 +131,7 @@ class BlockingIo:
         return os.getpid()
 
     def channel(self, target: str, credentials: Any, options: ChannelOptions) -> Any:
+        greenlets.cooperate()
         if credentials is None:
             return grpc.insecure_channel(target, options=options)
         return grpc.secure_channel(target, credentials, options=options)
@@ -138,11 +140,12 @@ class BlockingIo:
         channel.close()
 
     async def call(self, method: Any, request: Any, timeout: float) -> Any:
-        return method(request, timeout=timeout)
+        return greenlets.shielded(method, request, timeout=timeout)
 
     async def call_with(self, method: Any, request: Any, timeout: float,
                         metadata: Metadata) -> Tuple[Any, Metadata]:
-        reply, call = method.with_call(request, timeout=timeout, metadata=metadata)
+        reply, call = greenlets.shielded(method.with_call, request, timeout=timeout,
+                                         metadata=metadata)
         return reply, call.initial_metadata()
 
     def stream(self, method: Any, request: Any, timeout: float) -> Parts:

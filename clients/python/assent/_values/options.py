@@ -7,7 +7,7 @@ from ..v1 import branch_service_pb2 as wire
 from ..v1 import transaction_service_pb2 as api
 
 PROTOCOLS = {"2pc": api.PROTOCOL_UNSPECIFIED, "3pc": api.PROTOCOL_THREE_PHASE,
-             "parallel": api.PROTOCOL_PARALLEL}
+             "parallel": api.PROTOCOL_UNSPECIFIED}  # Deprecated.
 DEFAULT_TIMEOUT = 60.0  # The coordinator's, unless it is configured otherwise.
 ISOLATIONS = {
     None: wire.ISOLATION_LEVEL_UNSPECIFIED,
@@ -92,8 +92,8 @@ class BeginOptions:
             raise InvalidArgument(f"connections is a {type(self.connections).__name__}: pass a "
                                   "dict from resource names to connections")
         if not isinstance(self.protocol, str) or self.protocol not in PROTOCOLS:
-            raise InvalidArgument(f"protocol is {self.protocol!r}: pass '2pc', '3pc' or 'parallel'")
-        if self.protocol != "2pc" and self.connections:
+            raise InvalidArgument(f"protocol is {self.protocol!r}: pass '2pc' or '3pc'")
+        if self.protocol == "3pc" and self.connections:
             raise InvalidArgument(f"protocol is {self.protocol!r}, which does not support "
                                   "`connections`: run the statements with execute(), or use '2pc'")
         if len(self.resources) + len(self.connections) > 64:

@@ -10,6 +10,8 @@ from ..v1 import transaction_service_pb2 as api
 _OUTCOMES = {common_pb2.OUTCOME_COMMITTED: Outcome.COMMITTED,
              common_pb2.OUTCOME_ABORTED: Outcome.ABORTED,
              common_pb2.OUTCOME_EXPIRED: Outcome.EXPIRED}
+_HEURISTIC = (api.BRANCH_STATE_HEURISTIC_ROLLBACK, api.BRANCH_STATE_HEURISTIC_COMMIT,
+              api.BRANCH_STATE_HAZARD)
 _NO_ABORT = Abort()
 
 Named = TypeVar("Named", bound=enum.Enum)
@@ -52,7 +54,8 @@ def from_get(reply: api.GetReply) -> Result:
     transaction = reply.transaction
     outcome = outcome_of(transaction)
     committed = outcome is Outcome.COMMITTED
-    heuristic = transaction.state == api.STATE_HEURISTIC
+    heuristic = transaction.state == api.STATE_HEURISTIC or any(
+        branch.state in _HEURISTIC for branch in transaction.branches)
     pending = tuple(Pending(branch.gid, branch.resource, branch.detail)
                     for branch in transaction.branches
                     if committed and branch.state == api.BRANCH_STATE_COMMITTING)

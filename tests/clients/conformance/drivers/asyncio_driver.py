@@ -4,12 +4,15 @@ import contextvars
 import os
 import signal
 from contextlib import AsyncExitStack, suppress
-from typing import Any, List, Optional
+from functools import partial
+from pathlib import Path
+from typing import Any, List, Optional, Sequence
 
 import aiomysql
 import assent
 import asyncpg
-from json_lines import PATIENCE, Message, batch, client_options, receive, send, send_error
+from json_lines import (PATIENCE, Message, announce, batch, client_options, receive, run_options,
+                        send, send_error, whole_batch, with_decimal)
 
 
 class Driver:
@@ -17,6 +20,7 @@ class Driver:
 
     def __init__(self) -> None:
         self.opened = AsyncExitStack()
+        self.closer: Any = None
         self.last_error: BaseException = RuntimeError("no command has failed")
 
     async def serve_all(self) -> None:
@@ -37,9 +41,9 @@ class Driver:
             self.last_error = error
             send_error(error)
 
-    async def body(self, tx: assent.AsyncTransaction) -> Any:
-        self.tx = tx
-        send(gtrid=tx.gtrid, context=tx.headers()[assent.HEADER])
+    async def body(self, tx: Any, named: bool = True) -> Any:
+        self.tx: assent.AsyncTransaction = tx
+        announce(tx, named)
         while (command := await asyncio.to_thread(receive))["op"] != "return":
             if command["op"] == "throw":
                 raise RuntimeError("the body failed")
@@ -58,17 +62,41 @@ class Driver:
         self.opened.callback(self.own["bank_pg"].terminate)
         self.opened.callback(self.own["bank_my"].close)
 
-    async def do_transaction(self, own: List[str], key: str = "", retry: bool = False) -> None:
+    async def do_transaction(self, own: List[str], **options: Any) -> None:
+        body = partial(self.body, named=not options.get("one_phase"))
         with suppress(assent.AlreadyCommitted):
-            await self.client.run(self.body, connections={name: self.own[name] for name in own},
-                                  client_key=key, retry_for=PATIENCE if retry else 0)
+            await self.client.run(body, connections={name: self.own[name] for name in own},
+                                  **run_options(**options))
+
+    async def do_snapshot(self, resources: List[str]) -> None:
+        async with self.client.snapshot(resources) as view:
+            await self.body(view, named=False)
+
+    async def do_run_batch(self, statements: List[Message], key: str = "", **options: Any) -> Any:
+        with suppress(assent.AlreadyCommitted):
+            results = await self.client.batch(whole_batch(statements), client_key=key, **options)
+            return [rows.rowcount for rows in results]
+
+    async def do_on_commit(self, path: str) -> None:
+        self.tx.on_commit(Path(path).touch)
+
+    async def do_close(self, wait_ms: int, inside: bool = False) -> bool:
+        if inside:
+            await self.client.close()
+            return True
+        if self.closer is None or self.closer.done():
+            self.closer = asyncio.create_task(self.client.close(), context=contextvars.Context())
+        done, _ = await asyncio.wait([self.closer], timeout=wait_ms / 1000)
+        return any(closer.result() is None for closer in done)
 
     async def do_join(self, context: str, own: List[str], **options: str) -> Any:
         return await self.client.run_joined(
             context, self.body, connections={name: self.own[name] for name in own}, **options)
 
-    async def do_execute(self, resource: str, sql: str, expect: Optional[int] = None) -> int:
-        return (await self.tx.execute(resource, sql, expect=expect)).rowcount
+    async def do_execute(self, resource: str, sql: str, expect: Optional[int] = None,
+                         decimal: Optional[str] = None) -> int:
+        rows = await self.tx.execute(resource, *with_decimal(sql, decimal), expect=expect)
+        return rows.rowcount
 
     async def do_batch(self, resource: str, statements: List[Message]) -> List[int]:
         return [rows.rowcount for rows in await self.tx.execute_batch(resource, batch(statements))]
@@ -90,16 +118,16 @@ class Driver:
     async def do_start(self, resource: str, sql: str) -> None:
         self.running = asyncio.gather(self.tx.execute(resource, sql), return_exceptions=True)
 
-    async def do_query(self, resource: str, sql: str) -> Optional[str]:
+    async def do_query(self, resource: str, sql: str, parameters: Sequence[str] = ()) -> Any:
         if resource == "bank_my":
             async with self.own[resource].cursor() as cursor:
-                await cursor.execute(sql)
+                await cursor.execute(sql, parameters or None)
                 row = await cursor.fetchone()
         elif ";" in sql:  # Only execute accepts several statements.
             await self.own[resource].execute(sql)
             return None
         else:
-            row = await self.own[resource].fetchrow(sql)
+            row = await self.own[resource].fetchrow(sql, *parameters)
         return str(row[0]) if row else None
 
     async def do_end_locally(self, resource: str, commit: bool) -> None:

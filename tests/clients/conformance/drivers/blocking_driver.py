@@ -5,13 +5,16 @@ import importlib
 import os
 import signal
 import sys
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack, closing, suppress
-from typing import Any, List, Optional
+from functools import partial
+from pathlib import Path
+from typing import Any, List, Optional, Sequence
 
 import assent
 import pymysql
-from json_lines import PATIENCE, Message, batch, client_options, receive, send, send_error
+from json_lines import (PATIENCE, Message, announce, batch, client_options, receive, run_options,
+                        send, send_error, whole_batch, with_decimal)
 
 
 class Driver:
@@ -20,6 +23,7 @@ class Driver:
     def __init__(self) -> None:
         self.opened = ExitStack()
         self.thread = ThreadPoolExecutor(1)
+        self.closer: Any = None
         self.last_error: BaseException = RuntimeError("no command has failed")
 
     def serve(self, op: str, **arguments: Any) -> None:
@@ -30,9 +34,9 @@ class Driver:
             self.last_error = error
             send_error(error)
 
-    def body(self, tx: assent.Transaction) -> Any:
-        self.tx = tx
-        send(gtrid=tx.gtrid, context=tx.headers()[assent.HEADER])
+    def body(self, tx: Any, named: bool = True) -> Any:
+        self.tx: assent.Transaction = tx
+        announce(tx, named)
         while (command := receive())["op"] != "return":
             if command["op"] == "throw":
                 raise RuntimeError("the body failed")
@@ -51,17 +55,41 @@ class Driver:
         for connection in self.own.values():
             self.opened.enter_context(closing(connection))
 
-    def do_transaction(self, own: List[str], key: str = "", retry: bool = False) -> None:
+    def do_transaction(self, own: List[str], **options: Any) -> None:
+        body = partial(self.body, named=not options.get("one_phase"))
         with suppress(assent.AlreadyCommitted):
-            self.client.run(self.body, connections={name: self.own[name] for name in own},
-                            client_key=key, retry_for=PATIENCE if retry else 0)
+            self.client.run(body, connections={name: self.own[name] for name in own},
+                            **run_options(**options))
+
+    def do_snapshot(self, resources: List[str]) -> None:
+        with self.client.snapshot(resources) as view:
+            self.body(view, named=False)
+
+    def do_run_batch(self, statements: List[Message], key: str = "", **options: Any) -> Any:
+        with suppress(assent.AlreadyCommitted):
+            results = self.client.batch(whole_batch(statements), client_key=key, **options)
+            return [rows.rowcount for rows in results]
+
+    def do_on_commit(self, path: str) -> None:
+        self.tx.on_commit(Path(path).touch)
+
+    def do_close(self, wait_ms: int, inside: bool = False) -> bool:
+        if inside:
+            self.client.close()
+            return True
+        if self.closer is None or self.closer.done():
+            self.closer = contextvars.Context().run(
+                lambda: ThreadPoolExecutor(1).submit(self.client.close))
+        done, _ = wait([self.closer], wait_ms / 1000)
+        return any(closer.result() is None for closer in done)
 
     def do_join(self, context: str, own: List[str], **options: str) -> Any:
         return self.client.run_joined(
             context, self.body, connections={name: self.own[name] for name in own}, **options)
 
-    def do_execute(self, resource: str, sql: str, expect: Optional[int] = None) -> int:
-        return self.tx.execute(resource, sql, expect=expect).rowcount
+    def do_execute(self, resource: str, sql: str, expect: Optional[int] = None,
+                   decimal: Optional[str] = None) -> int:
+        return self.tx.execute(resource, *with_decimal(sql, decimal), expect=expect).rowcount
 
     def do_batch(self, resource: str, statements: List[Message]) -> List[int]:
         return [rows.rowcount for rows in self.tx.execute_batch(resource, batch(statements))]
@@ -83,9 +111,9 @@ class Driver:
     def do_start(self, resource: str, sql: str) -> None:
         self.thread.submit(self.tx.execute, resource, sql)
 
-    def do_query(self, resource: str, sql: str) -> Optional[str]:
+    def do_query(self, resource: str, sql: str, parameters: Sequence[str] = ()) -> Optional[str]:
         with self.own[resource].cursor() as cursor:
-            cursor.execute(sql)
+            cursor.execute(sql, parameters or None)
             row = cursor.fetchone() if cursor.description else None
         return str(row[0]) if row else None
 

@@ -2,7 +2,8 @@
 import json
 import os
 import sys
-from typing import Any, Dict, List, Tuple
+from decimal import Decimal
+from typing import Any, Dict, List, Optional, Tuple
 
 import assent
 
@@ -32,8 +33,28 @@ def send_error(error: BaseException) -> None:
 def client_options(command: Message) -> Message:
     patience = assent.Patience(one_try=PATIENCE, begin=PATIENCE, commit=PATIENCE,
                                rollback=PATIENCE, work=command["work_ms"] / 1000)
-    return {"coordinators": command["coordinators"], "agents": command["agents"],
-            "patience": patience}
+    options = {"patience": patience, "tls": command.get("tls") and assent.Tls(**command["tls"])}
+    if command["coordinators"]:
+        options.update(coordinators=command["coordinators"], agents=command["agents"])
+    return options
+
+
+def run_options(key: str = "", retry: bool = False, serializable: bool = False,
+                **options: Any) -> Message:
+    return {"client_key": key, "retry_for": PATIENCE if retry else 0,
+            "isolation": "serializable" if serializable else None, **options}
+
+
+def announce(tx: Any, named: bool) -> None:
+    send(gtrid=tx.gtrid if named else "", context=tx.headers()[assent.HEADER] if named else "")
+
+
+def with_decimal(sql: str, decimal: Optional[str]) -> Tuple[str, List[Decimal]]:
+    return (sql, []) if decimal is None else (sql.replace("?", "%s"), [Decimal(decimal)])
+
+
+def whole_batch(statements: List[Message]) -> List[Tuple[Any, ...]]:
+    return [(one["resource"], one["sql"], [], one.get("expect")) for one in statements]
 
 
 def batch(statements: List[Message]) -> List[Tuple[Any, ...]]:

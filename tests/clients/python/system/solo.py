@@ -34,7 +34,7 @@ def _http(address: str, path: str, body: Optional[str] = None) -> Tuple[int, str
 
 
 class Solo:
-    def __init__(self, witness: bool = False) -> None:
+    def __init__(self) -> None:
         url, identity = urlsplit(shared().postgresql), str(uuid.uuid4())
         self._cleanup = ExitStack()
         atexit.register(self._cleanup.close)
@@ -52,7 +52,7 @@ class Solo:
                   coordinators=[self.coordinator]),
             _toml(name="bank_pg", kind="postgresql", host=url.hostname, port=url.port,
                   user=url.username, database=url.path[1:]),
-            _toml(name="bank_my", kind="mysql", identity="solo", witness=witness,
+            _toml(name="bank_my", kind="mysql", identity="solo",
                   **shared().mariadb))))
         self._spawn(COORDINATOR, "--bootstrap").wait()
 

@@ -163,6 +163,13 @@ class Shared:
         def kill(self, connection: Any) -> None:
             execute(self.my, f"KILL {execute(connection, 'SELECT CONNECTION_ID()')[0]}")
 
+        def test_screening_follows_the_string_syntax(self) -> None:
+            for mode, sql in (("", r"SELECT 'it\'s; commit later; it\'s'"),
+                              ("NO_BACKSLASH_ESCAPES", r"SELECT 'C:\', 'one; commit later'")):
+                execute(self.own, f"SET sql_mode = '{mode}'")
+                with self.transaction():
+                    self.assertEqual(len(execute(self.own, sql)), 1)
+
         def test_slow_idle_timeout_is_a_transient_error(self) -> None:
             with self.assertRaises(assent.Aborted) as raised, self.transaction():
                 session, = execute(self.own, "SELECT CONNECTION_ID()")
@@ -263,6 +270,13 @@ class Psycopg2(Shared.Postgresql):
 
 
 class Psycopg(Shared.Postgresql):
+    def test_partly_read_stream_aborts_instead_of_hanging(self) -> None:
+        with self.assertRaisesRegex(assent.Aborted, "still running"), self.transaction():
+            execute(self.own, insert("a"))
+            rows = self.own.cursor().stream("SELECT generate_series(1, 3)")
+            next(rows)
+        self.assert_own("")
+
     def connect(self) -> Any:
         return require("psycopg").connect(self.cluster.postgresql)
 

@@ -278,7 +278,7 @@ class Django(Shared.OnePhase):
         execute(connections["default"].connection, "SELECT 1")
         self.pg_tap.take()
         with assent.django.atomic():
-            self.assertEqual(self.pg_tap.take(), "")
+            self.assertEqual(self.pg_tap.take(), "id")
         self.assert_rolled_back(lambda sql: take(holder)(sql))
         stored = take(holder)
         with assent.django.atomic():

@@ -77,6 +77,25 @@ class Isolation(WithEngines):
         self.assert_kept("", "")
 
 
+class Cleanup(WithEngines):
+    def test_connection_whose_cleanup_was_refused_leaves_the_pool(self) -> None:
+        engine = self.engine("psycopg2", pool_size=1)
+        assent.sqlalchemy.register(engine, "bank_pg")
+        for failure in ("statement", "rollback"):
+            with self.assertRaises((sa.exc.DBAPIError, assent.InvalidArgument)):
+                with self.client.transaction() as tx, engine.connect() as connection:
+                    connection.exec_driver_sql("SELECT pg_advisory_lock(7)")
+                    try:
+                        if failure == "statement":
+                            connection.exec_driver_sql("SELECT 1 / 0")
+                        tx.rollback()
+                    finally:
+                        connection.exec_driver_sql("SELECT pg_advisory_unlock(7)")
+            with engine.connect() as connection:
+                held = connection.exec_driver_sql("SELECT pg_advisory_unlock(7)").scalar()
+            self.assertFalse(held, failure)
+
+
 class Passed(WithEngines):
     def test_unflushed_objects_and_commit(self) -> None:
         engine = self.engine("psycopg2")

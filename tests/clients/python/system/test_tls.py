@@ -52,9 +52,10 @@ tls_key_file = "{self.directory}/ca/node1.key"
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
 
-    def test_agents_have_settings_of_their_own(self) -> None:
+    def test_agents_inherit_the_settings_unless_they_have_their_own(self) -> None:
         # The coordinator stands in for an agent: it has no Open, but says so only over TLS.
-        for agent_tls, said in ((self.tls, "UNIMPLEMENTED"), (None, "`agent_tls` for agents")):
+        misnamed = replace(self.tls, server_name="other")
+        for agent_tls, said in ((None, "UNIMPLEMENTED"), (misnamed, "failed to connect")):
             with assent.Client(self.address, agents=self.address, tls=self.tls, agent_tls=agent_tls,
                                patience=replace(PATIENCE, work=0.5)) as client:
                 with self.assertRaisesRegex(assent.Aborted, said):
@@ -70,7 +71,7 @@ tls_key_file = "{self.directory}/ca/node1.key"
             self.assertTrue(tx.result and tx.result.committed)
         patience = replace(PATIENCE, begin=0.5)
         with assent.Client(self.address, patience=patience) as client:
-            with self.assertRaisesRegex(assent.Unavailable, "set `tls` for coordinators"):
+            with self.assertRaisesRegex(assent.Unavailable, "set `tls`"):
                 client.transaction().begin()
         with self.assertRaisesRegex(assent.InvalidArgument, "cert_file is set without key_file"):
             assent.Client(self.address, tls=assent.Tls(self.tls.ca_file, self.tls.cert_file))

@@ -11,7 +11,8 @@ _NAMES = ((b"PREPARE TRANSACTION", "prepare"), (b"XA PREPARE", "prepare"),
           (b"pg_current_xact_id", "check"), (b"SAVEPOINT", "savepoint"), (b"ROLLBACK", "rollback"),
           (b"BEGIN", "begin"), (b"XA START", "begin"), (b"XA END", "end"), (b"INSERT", "insert"),
           (b"assent.mark", "mark"), (b"assent_mark", "mark"), (b"not the primary", "primary"),
-          (b"CONNECTION_ID", "id"), (b"assent.enlisted", "check"), (b"", "other"))
+          (b"CONNECTION_ID", "id"), (b"pg_backend_pid", "id"), (b"IS DISTINCT FROM", "check"),
+          (b"", "other"))
 
 
 class Wiretap:
