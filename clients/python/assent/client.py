@@ -175,7 +175,7 @@ class Client:
         or a list for each resource. The client uses whichever agent can serve the resource.
         Default: ASSENT_AGENTS. For a resource without any, the client asks the coordinators.
     tls: the TLS settings. Default: ASSENT_TLS_* if ASSENT_COORDINATORS is used, else plaintext.
-    agent_tls: those for agents. Default: the files of `tls`.
+    agent_tls: those for agents. Default: the files of `tls`, unless a configured agent lacks TLS.
     patience: timeouts and retry periods.
     one_phase: the default for its transactions."""
 

@@ -54,6 +54,8 @@ class Shared:
                  agent_tls: Optional[Tls], patience: Patience, one_phase: Optional[bool]) -> None:
         patience.check()
         self.one_phase = one_phase
+        # Released programs combine `tls` with agents that have no certificate.
+        tls_optional = tls is not None and agent_tls is None
         if coordinators is None:
             coordinators, tls = environment.coordinators(), tls or environment.tls()
         if agents is None:
@@ -71,7 +73,8 @@ class Shared:
         self.coordinators = Coordinators(io, coordinators, tls, patience.one_try)
         self.agents = Agents(
             io, () if agents is None else agents, agent_tls, patience.work,
-            AgentDirectory(io, self.coordinators, DEFAULT_AGENT if agents is None else None))
+            AgentDirectory(io, self.coordinators, DEFAULT_AGENT if agents is None else None),
+            tls_optional)
         self.kinds = Kinds(self.coordinators)
         self.reports = Reports(self.coordinators)
         self.undeferred_labels: Set[str] = set()  # See TransactionCore.identify.

@@ -7,11 +7,12 @@ from typing import Any, Dict, List, Mapping, Optional, Sequence, Tuple, Union
 import grpc
 from grpc import StatusCode
 
+from .._values.log import log
 from ..errors import Aborted, Error, InvalidArgument
 from ..outcome import Abort, AbortCause, BranchCause
 from ..v1 import branch_service_pb2_grpc, common_pb2
 from .agent_choice import AgentChoice, Refusal, refusal_of
-from .agent_directory import LOOKUP_INTERVAL, AgentDirectory
+from .agent_directory import DEFAULT_AGENT, LOOKUP_INTERVAL, AgentDirectory
 from .backoff import Backoff, left
 from .channels import Server, Tls, agent_entry, check_address, entries
 from .failure import CallFailed, Failure, denied_work, read
@@ -70,7 +71,8 @@ class _Retries:
 
 class Agents:
     def __init__(self, io: Io, addresses: Addresses, tls: Optional[Tls], retry_for: float,
-                 directory: AgentDirectory) -> None:
+                 directory: AgentDirectory, tls_optional: bool) -> None:
+        """`tls_optional`: configured agents that do not speak TLS are used without it."""
         self._io = io
         self._directory = directory
         self._retry_for = retry_for
@@ -87,6 +89,7 @@ class Agents:
                 named.setdefault(resource, []).append(self._server(address))
             default = named.pop("", [])
             self._choice = AgentChoice(named, default)
+        self._may_lack_tls = set(self._servers or [DEFAULT_AGENT]) if tls_optional else set()
 
     def _listed(self, given: Union[str, Sequence[str]]) -> List[Server]:
         if isinstance(given, Sequence) and not isinstance(given, str) and given:
@@ -157,10 +160,18 @@ class Agents:
         retries = _Retries(self._io, self._retry_for, deadline)
         while True:
             try:
-                return await self._io.call(getattr(server.stub, verb), request,
-                                           left(deadline) + _DEADLINE_SLACK)
+                reply = await self._io.call(getattr(server.stub, verb), request,
+                                            left(deadline) + _DEADLINE_SLACK)
+                self._may_lack_tls.discard(server.address)
+                return reply
             except grpc.RpcError as error:
                 failure = read(error, f"{verb} at agent {server.address}")
+            if failure.server_lacks_tls and server.address in self._may_lack_tls:
+                self._may_lack_tls.discard(server.address)
+                log.warning("agent %s does not use TLS, so its connection is not encrypted: set "
+                            "agent_tls to require TLS", server.address)
+                server.use_plaintext()
+                continue
             if first and not unclear and refusal_of(failure, request):
                 raise AgentFailed(failure, unclear)
             repeat = _may_pass(failure)

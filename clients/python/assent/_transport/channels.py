@@ -153,6 +153,10 @@ class Server:
                 self._link = _Link(place, channel, self._make_stub(channel))
             return self._link
 
+    def use_plaintext(self) -> None:
+        with self._lock:
+            self._tls = self._credentials = self._link = None
+
     @property
     def stub(self) -> Any:
         return self._linked().stub

@@ -21,10 +21,12 @@ _ONLY_SERVERS_SAY = frozenset({
 # How gRPC begins its message when it had no connection to choose: nothing was sent.
 _NEVER_SENT = ("failed to connect to all addresses", "DNS resolution failed", "empty address list")
 
+_NOT_TLS = ("wrong version number", "WRONG_VERSION_NUMBER")
+
 # What gRPC says when it can't connect, and what that means: the first that fits.
 _HINTS = (
     (("DNS resolution failed",), "the host name is unknown, or the DNS server is unreachable"),
-    (("wrong version number", "WRONG_VERSION_NUMBER"),
+    (_NOT_TLS,
      "the client uses TLS, but the server does not: configure TLS on both or on neither"),
     (("certificate verify failed", "CERTIFICATE_VERIFY_FAILED"),
      "the server's certificate is not signed by the CA in ca_file, or has expired; "
@@ -52,6 +54,10 @@ class Failure:
     retry_delay: float = 0
     leader: str = ""
     gtrid: str = ""
+
+    @property
+    def server_lacks_tls(self) -> bool:
+        return self.never_sent and any(words in self.message for words in _NOT_TLS)
 
     @property
     def denied(self) -> bool:

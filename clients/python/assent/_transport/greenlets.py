@@ -28,7 +28,7 @@ def _use_pool(pool: Any) -> None:
 
 def shielded(call: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:
     """Makes a unary gRPC call, which continues if the caller's greenlet is killed or times out.
-    gRPC would otherwise free the call's queue while a thread of the pool still reads it."""
+    gRPC is thus never unwound while a thread of the pool still waits for that call."""
     if not _in_use():
         return call(*args, **kwargs)
 

@@ -2,6 +2,7 @@
 import asyncio
 import contextvars
 import os
+import re
 import signal
 from contextlib import AsyncExitStack, suppress
 from functools import partial
@@ -123,7 +124,7 @@ class Driver:
             async with self.own[resource].cursor() as cursor:
                 await cursor.execute(sql, parameters or None)
                 row = await cursor.fetchone()
-        elif ";" in sql:  # Only execute accepts several statements.
+        elif ";" in re.sub("'[^']*'", "", sql):  # Only execute accepts several statements.
             await self.own[resource].execute(sql)
             return None
         else:

@@ -6,10 +6,11 @@ import tempfile
 import unittest
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 from unittest import mock
 
 import assent
-from cluster import HANG_TIMEOUT
+from cluster import HANG_TIMEOUT, shared
 from connect import PATIENCE
 
 BIN = os.environ["ASSENT_BIN"]
@@ -61,6 +62,28 @@ tls_key_file = "{self.directory}/ca/node1.key"
                 with self.assertRaisesRegex(assent.Aborted, said):
                     with client.transaction() as tx:
                         tx.execute("pg", "SELECT 1")
+
+    def test_only_the_tls_option_tolerates_an_agent_without_tls(self) -> None:
+        def failure(agent: str, *coordinators: str, **options: Any) -> str:
+            with assent.Client(*coordinators, agents=agent, patience=replace(PATIENCE, work=0.2),
+                               **options) as client:
+                with self.assertRaises(assent.Error) as raised, client.transaction() as tx:
+                    tx.execute("nowhere", "SELECT 1")
+            return str(raised.exception)
+
+        plain = shared().agents.split(",")[0]
+        with self.assertLogs("assent") as logs:
+            self.assertNotIn("failed to connect", failure(plain, self.address, tls=self.tls))
+            self.assertIn("failed to connect",
+                          failure(plain, self.address, tls=self.tls, agent_tls=self.tls))
+            with mock.patch.dict(os.environ, ASSENT_COORDINATORS=self.address,
+                                 ASSENT_TLS_CA_FILE=self.tls.ca_file,
+                                 ASSENT_TLS_CERT_FILE=self.tls.cert_file,
+                                 ASSENT_TLS_KEY_FILE=self.tls.key_file):
+                self.assertIn("failed to connect", failure(plain))
+            misnamed = self.address.replace("127.0.0.1", "[::ffff:127.0.0.1]")
+            self.assertIn("failed to connect", failure(misnamed, self.address, tls=self.tls))
+        self.assertEqual(["agent_tls" in line for line in logs.output], [True])
 
     # The last attempt must report the failed handshake, not its own timeout.
     @mock.patch("assent._transport.coordinators._TRY_MIN", HANG_TIMEOUT)
