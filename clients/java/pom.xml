@@ -40,7 +40,7 @@
       <artifactId>protobuf-java</artifactId>
       <version>${protobuf.version}</version>
     </dependency>
-    <!-- An application supplies the one JTA API that it uses. -->
+    <!-- An application supplies the JTA and servlet APIs that it uses. -->
     <dependency>
       <groupId>jakarta.transaction</groupId>
       <artifactId>jakarta.transaction-api</artifactId>
@@ -54,9 +54,27 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
+      <groupId>jakarta.servlet</groupId>
+      <artifactId>jakarta.servlet-api</artifactId>
+      <version>6.0.0</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>javax.servlet</groupId>
+      <artifactId>javax.servlet-api</artifactId>
+      <version>4.0.1</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <version>6.1.3</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit</artifactId>
+      <version>1.4.1</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -93,7 +111,7 @@
             <include>assent/v1/*.proto</include>
           </includes>
           <excludes>
-            <exclude>**/{agent_link,batch_service,history,lock_service,log_records,voter_service}.proto</exclude>
+            <exclude>**/{agent_link,history,lock_service,log_records,voter_service}.proto</exclude>
           </excludes>
           <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
           <ignoreProjectDependencies>true</ignoreProjectDependencies>
@@ -117,7 +135,7 @@
             </goals>
             <configuration>
               <target>
-                <!-- The two JTA APIs differ only in their package name. -->
+                <!-- The two generations of these APIs differ only in their package names. -->
                 <copy todir="${generated}/assent/javax" encoding="UTF-8">
                   <fileset dir="${project.build.sourceDirectory}/assent/jakarta"/>
                   <filterchain>

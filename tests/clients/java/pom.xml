@@ -16,6 +16,7 @@
     <mariadb.version>4.0.0</mariadb.version>
     <mysql.version>26.10.0</mysql.version>
     <hikaricp.version>7.1.0</hikaricp.version>
+    <tomcat.version>11.0.13</tomcat.version>
     <junit.version>6.1.3</junit.version>
   </properties>
 
@@ -59,6 +60,11 @@
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
       <version>${hikaricp.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.tomcat.embed</groupId>
+      <artifactId>tomcat-embed-core</artifactId>
+      <version>${tomcat.version}</version>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
@@ -135,6 +141,7 @@
         <mariadb.version>2.7.6</mariadb.version>
         <mysql.version>8.0.33</mysql.version>
         <hikaricp.version>2.7.9</hikaricp.version>
+        <tomcat.version>10.1.48</tomcat.version>
       </properties>
     </profile>
   </profiles>

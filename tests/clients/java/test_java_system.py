@@ -1,9 +1,13 @@
 """Starts the servers for the JUnit tests in system/, which report their own results."""
+import atexit
+import functools
 import os
+import re
+import socket
 import subprocess
 import unittest
 from pathlib import Path
-from typing import Dict
+from typing import Dict, Optional
 
 from cluster import shared
 from deployments import deployment
@@ -19,6 +23,30 @@ def addresses(bed: Testbed) -> Dict[str, str]:
                                       for resource, agent in bed.agents.items())}
 
 
+@functools.cache
+def servers() -> Dict[str, str]:
+    if "ASSENT_TEST_MYSQL" in os.environ:
+        coordinator, agent = shared().coordinators, shared().agents
+    else:
+        collector = socket.socket()  # Tracing needs an address. This one refuses connections.
+        atexit.register(collector.close)
+        collector.bind(("127.0.0.1", 0))
+        own = deployment(finish_grace_ms=2000,
+                         otlp_endpoint=f"http://127.0.0.1:{collector.getsockname()[1]}")
+        coordinator, agent = own.coordinators[0], own.agent
+    return {"COORDINATOR": coordinator, "AGENT": agent, "POSTGRESQL_URL": shared().postgresql,
+            "MARIADB_URL": "{}://{user}@{host}:{port}/{database}".format(
+                os.environ.get("ASSENT_JAVA_CONNECTOR", "mariadb"), **shared().mariadb)}
+
+
+def java_with_virtual_threads() -> Optional[Path]:
+    for release in Path("/usr/lib/jvm").glob("*/release"):
+        version = re.search(r'^JAVA_VERSION="(\d+)', release.read_text("utf-8"), re.M)
+        if version and int(version[1]) >= 21:
+            return release.parent / "bin/java"
+    return None
+
+
 class System(unittest.TestCase):
     def junit(self, classes: str, environment: Dict[str, str]) -> None:
         chosen = os.environ.get("ASSENT_JAVA_CLASSES", ".*")
@@ -27,16 +55,16 @@ class System(unittest.TestCase):
         self.assertEqual(ran.returncode, 0)
 
     def test_on_databases(self) -> None:
+        skipped = "Policy|VirtualThread"
         if "ASSENT_TEST_MYSQL" in os.environ:  # ShortPathTest counts on MariaDB's own votes.
-            skipped, coordinator, agent = "ShortPath|Policy", shared().coordinators, shared().agents
-        else:
-            servers = deployment(finish_grace_ms=2000)
-            skipped, coordinator, agent = "Policy", servers.coordinators[0], servers.agent
-        self.junit(f"(?!{skipped}).*Test", {
-            "COORDINATOR": coordinator, "AGENT": agent,
-            "POSTGRESQL_URL": shared().postgresql,
-            "MARIADB_URL": "{}://{user}@{host}:{port}/{database}".format(
-                os.environ.get("ASSENT_JAVA_CONNECTOR", "mariadb"), **shared().mariadb)})
+            skipped += "|ShortPath|Trace|Filter"
+        self.junit(f"(?!{skipped}).*Test", servers())
+
+    def test_on_virtual_threads(self) -> None:
+        java = java_with_virtual_threads()
+        if not java:
+            self.skipTest("/usr/lib/jvm has no Java 21 or later")
+        self.junit("VirtualThreadTest", {**servers(), "ASSENT_JAVA": str(java)})
 
     def test_under_a_policy(self) -> None:
         with Testbed(policy()) as bed:

@@ -121,6 +121,10 @@ final class Relay implements AutoCloseable {
   @Override
   public void close() throws IOException {
     listener.close();
+    disconnect();
+  }
+
+  void disconnect() throws IOException {
     for (Socket socket : sockets) {
       socket.close();
     }

@@ -1,5 +1,8 @@
+import assent.CommitProtocol;
 import assent.Sql;
+import assent.TransactionOptions;
 import com.google.gson.annotations.SerializedName;
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 
@@ -11,7 +14,7 @@ final class Command {
   String postgresql;
   Map<String, String> mariadb;
   @SerializedName("work_ms") long workMs;
-  List<String> own;
+  List<String> own = List.of();
   String key = "";
   String label = "";
   String fingerprint = "";
@@ -30,8 +33,29 @@ final class Command {
   List<String> resources;
   String reduce;
   String gtrid;
+  Map<String, String> tls;
+  boolean pool;
+  boolean serializable;
+  @SerializedName("one_phase") boolean onePhase;
+  String protocol = "2pc";
+  String traceparent;
+  String decimal;
+  List<String> parameters;
+  String path;
+  boolean inside;
 
   Sql statement() {
-    return expect == null ? Sql.of(sql) : Sql.of(sql).expect(expect);
+    Sql statement = decimal == null ? Sql.of(sql) : Sql.of(sql, new BigDecimal(decimal));
+    return expect == null ? statement : statement.expect(expect);
+  }
+
+  TransactionOptions options() {
+    TransactionOptions options = TransactionOptions.DEFAULT.serializable(serializable)
+        .onePhase(onePhase).traceparent(traceparent).protocol(switch (protocol) {
+          case "3pc" -> CommitProtocol.THREE_PHASE;
+          case "parallel" -> CommitProtocol.PARALLEL;
+          default -> CommitProtocol.TWO_PHASE;
+        });
+    return key.isEmpty() ? options : options.key(key);
   }
 }

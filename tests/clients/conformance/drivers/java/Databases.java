@@ -3,6 +3,7 @@ import assent.AssentDataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import java.net.URI;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -11,13 +12,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One connection to each database, borrowed outside a transaction and kept until the close. */
+/** One connection to each database. Unless it is pooled, it stays borrowed until the close. */
 final class Databases {
   private final Map<String, AssentDataSource> sources = new HashMap<>();
   private final Map<String, Connection> connections = new HashMap<>();
   private final List<HikariDataSource> pools = new ArrayList<>();
+  private final boolean pooled;
 
   Databases(AssentClient client, Command c) {
+    pooled = c.pool;
     URI pg = URI.create(c.postgresql);
     open(client, "bank_pg", "jdbc:postgresql://" + pg.getHost() + ":" + pg.getPort() + pg.getPath(),
         pg.getUserInfo());
@@ -32,6 +35,9 @@ final class Databases {
     pool.setMaximumPoolSize(1);
     pools.add(pool);
     sources.put(resource, new AssentDataSource(client, resource, pool));
+    if (pooled) {
+      return;
+    }
     try {
       connections.put(resource, anotherHandle(resource));
     } catch (SQLException e) {
@@ -49,6 +55,9 @@ final class Databases {
 
   /** Touches all connections, so that Begin registers them, and then begins their branches. */
   void enlist(List<String> resources) throws SQLException {
+    if (pooled) {
+      return;
+    }
     for (String resource : resources) {
       connection(resource).getAutoCommit();
     }
@@ -65,12 +74,31 @@ final class Databases {
     }
   }
 
+  String query(Command c) throws SQLException {
+    try (Connection borrowed = pooled ? anotherHandle(c.resource) : null) {
+      Connection connection = pooled ? borrowed : connection(c.resource);
+      if (c.parameters == null) {
+        return query(connection, c.sql);
+      }
+      try (PreparedStatement statement = connection.prepareStatement(c.sql)) {
+        for (int i = 0; i < c.parameters.size(); i++) {
+          statement.setString(i + 1, c.parameters.get(i));
+        }
+        return firstField(statement, statement.execute());
+      }
+    }
+  }
+
   /** The first field as text, or null. */
   static String query(Connection connection, String sql) throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      ResultSet rows = statement.execute(sql) ? statement.getResultSet() : null;
-      return rows != null && rows.next() ? rows.getString(1) : null;
+      return firstField(statement, statement.execute(sql));
     }
+  }
+
+  private static String firstField(Statement statement, boolean hasRows) throws SQLException {
+    ResultSet rows = hasRows ? statement.getResultSet() : null;
+    return rows != null && rows.next() ? rows.getString(1) : null;
   }
 
   void close() {

@@ -4,6 +4,7 @@ import assent.AbortedException;
 import assent.AlreadyCommittedException;
 import assent.AssentClient;
 import assent.AssentException;
+import assent.BatchStatement;
 import assent.ClientOptions;
 import assent.HeuristicException;
 import assent.JoinOptions;
@@ -15,14 +16,19 @@ import assent.Row;
 import assent.Rows;
 import assent.Sql;
 import assent.Timeouts;
+import assent.Tls;
 import assent.Transaction;
-import assent.TransactionOptions;
 import assent.jakarta.AssentTransactionManager;
 import com.google.gson.Gson;
+import jakarta.transaction.Status;
+import jakarta.transaction.Synchronization;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -51,6 +57,7 @@ public final class Driver {
   private Connection taskConnection;
   private NamedLock lock;
   private Exception lastError;
+  private Thread closer;
 
   private Driver(boolean jta) {
     this.jta = jta;
@@ -119,6 +126,7 @@ public final class Driver {
       }
       case "spawn" -> taskConnection = databases.anotherHandle(c.resource);
       case "in_task" -> otherThread.submit(() -> Databases.query(taskConnection, c.sql)).get();
+      case "on_commit" -> onCommit(Path.of(c.path));
       case "unlock" -> lock.close();
       default -> {
         return valueOf(c);
@@ -130,12 +138,15 @@ public final class Driver {
   private Object valueOf(Command c) throws Exception {
     return switch (c.op) {
       case "join" -> client.join(c.context, new JoinOptions(c.label, c.key, c.fingerprint),
-          joined -> body(joined, c.own));
+          joined -> body(joined, c));
+      case "snapshot" -> client.snapshot(c.resources, begun -> body(begun, c));
+      case "run_batch" -> runBatch(c);
+      case "close" -> close(c);
       case "execute" -> tx.execute(c.resource, c.statement()).count();
       case "batch" -> tx.executeBatch(c.resource, c.statements.stream().map(Command::statement)
           .toList()).stream().map(Rows::count).toList();
       case "result_sets" -> resultSets(c);
-      case "query" -> Databases.query(databases.connection(c.resource), c.sql);
+      case "query" -> databases.query(c);
       case "lock" -> lock(new LockRequest(c.name, c.shared, Duration.ofMillis(c.waitMs), ""));
       case "held" -> lock.held();
       case "ask" -> client.ask(c.sql, c.resources, c.reduce, false, PATIENCE).rows().stream()
@@ -152,7 +163,14 @@ public final class Driver {
     }
     List<String> agents = new ArrayList<>(); // The client prefers later entries.
     c.agents.forEach((resource, all) -> all.forEach(one -> agents.add(0, resource + "=" + one)));
-    ClientOptions options = new ClientOptions().coordinators(String.join(",", c.coordinators));
+    ClientOptions options = new ClientOptions();
+    if (!c.coordinators.isEmpty()) {
+      options.coordinators(String.join(",", c.coordinators));
+    }
+    if (c.tls != null) {
+      options.tls(new Tls(Path.of(c.tls.get("ca_file")), Path.of(c.tls.get("cert_file")),
+          Path.of(c.tls.get("key_file"))));
+    }
     if (!agents.isEmpty()) {
       options.agents(String.join(",", agents));
     }
@@ -163,10 +181,11 @@ public final class Driver {
 
   private void transaction(Command c) throws Exception {
     if (jta && c.key.isEmpty() && !c.retry) {
-      AssentTransactionManager manager = new AssentTransactionManager(client);
+      AssentTransactionManager manager =
+          new AssentTransactionManager(client, c.options().onePhase(true));
       manager.begin();
       try {
-        body(client.current().orElseThrow(), c.own);
+        body(client.current().orElseThrow(), c);
       } catch (Exception e) {
         manager.rollback();
         throw e;
@@ -174,19 +193,58 @@ public final class Driver {
       manager.commit();
       return;
     }
-    TransactionOptions options =
-        TransactionOptions.DEFAULT.retryFor(c.retry ? PATIENCE : Duration.ZERO);
     try {
-      client.run(c.key.isEmpty() ? options : options.key(c.key), begun -> body(begun, c.own));
+      client.run(c.options().retryFor(c.retry ? PATIENCE : Duration.ZERO), begun -> body(begun, c));
     } catch (AlreadyCommittedException expected) {
       return;
     }
   }
 
-  private String body(Transaction begun, List<String> own) throws Exception {
+  private List<Long> runBatch(Command c) {
+    try {
+      return client.batch(c.options(), c.statements.stream()
+              .map(one -> new BatchStatement(one.resource, one.statement())).toList())
+          .rows().stream().map(Rows::count).toList();
+    } catch (AlreadyCommittedException expected) {
+      return List.of();
+    }
+  }
+
+  private void onCommit(Path file) {
+    new AssentTransactionManager(client).registerInterposedSynchronization(new Synchronization() {
+      @Override
+      public void beforeCompletion() {}
+
+      @Override
+      public void afterCompletion(int status) {
+        try {
+          if (status == Status.STATUS_COMMITTED) {
+            Files.createFile(file);
+          }
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
+    });
+  }
+
+  private boolean close(Command c) throws InterruptedException {
+    if (c.inside) {
+      client.close();
+      return true;
+    }
+    if (closer == null || !closer.isAlive()) {
+      closer = new Thread(client::close);
+      closer.start();
+    }
+    closer.join(Math.max(c.waitMs, 1));
+    return !closer.isAlive();
+  }
+
+  private String body(Transaction begun, Command c) throws Exception {
     tx = begun;
-    databases.enlist(own);
-    send(Map.of("gtrid", tx.gtrid(), "context", tx.context()));
+    databases.enlist(c.own);
+    send(Map.of("gtrid", c.onePhase ? "" : tx.gtrid(), "context", c.onePhase ? "" : tx.context()));
     while (true) {
       Command command = receive();
       switch (command.op) {

@@ -1,5 +1,6 @@
 package assent;
 
+import assent.internal.generated.ErrorTable;
 import java.io.Serializable;
 
 /**
@@ -34,11 +35,7 @@ public record Abort(AbortCause cause, String resource, BranchCause branchCause,
   }
 
   private boolean transientInBranch() {
-    return switch (branchCause) {
-      case DEADLOCK, SERIALIZATION, LOCK_TIMEOUT, PREPARED_LIMIT, CONNECTION_LOST, UNAVAILABLE,
-          NOT_PRIMARY, UNKNOWN_BRANCH -> true;
-      default -> false;
-    };
+    return ErrorTable.isRetryable(branchCause.name());
   }
 
   @Override

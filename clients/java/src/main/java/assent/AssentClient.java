@@ -1,5 +1,6 @@
 package assent;
 
+import assent.internal.transaction.Batch;
 import assent.internal.transaction.Bodies;
 import assent.internal.transaction.Cluster;
 import assent.internal.transaction.JoinUnit;
@@ -9,9 +10,11 @@ import assent.internal.transaction.RootUnit;
 import assent.internal.transaction.Scope;
 import assent.internal.transaction.SnapshotUnit;
 import assent.internal.transaction.Unit;
+import assent.internal.values.Settings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * A connection to one Assent cluster. Share one among all threads, and close it at shutdown. It
@@ -19,6 +22,7 @@ import java.util.Optional;
  */
 public final class AssentClient implements AutoCloseable {
   private final Cluster cluster;
+  private final Supplier<String> traceContext;
 
   /** Takes the addresses from ASSENT_COORDINATORS and ASSENT_AGENTS. */
   public AssentClient() {
@@ -32,6 +36,7 @@ public final class AssentClient implements AutoCloseable {
 
   public AssentClient(ClientOptions options) {
     cluster = new Cluster(options);
+    traceContext = options.traceContext();
   }
 
   /** Like {@link #run(TransactionOptions, Action)}, with the default options. */
@@ -50,7 +55,8 @@ public final class AssentClient implements AutoCloseable {
    * @throws HeuristicException if a branch was ended outside Assent
    */
   public <E extends Exception> Result run(TransactionOptions options, Action<E> action) throws E {
-    return Bodies.retry(() -> newUnit(options), withoutValue(action), options.retryFor()).result();
+    return Bodies.retry(cluster, () -> newUnit(options), withoutValue(action), options.retryFor())
+        .result();
   }
 
   /** Like {@link #call(TransactionOptions, Work)}, with the default options. */
@@ -60,7 +66,7 @@ public final class AssentClient implements AutoCloseable {
 
   /** Like {@link #run(TransactionOptions, Action)}, and returns the work's value. */
   public <T, E extends Exception> T call(TransactionOptions options, Work<T, E> work) throws E {
-    return Bodies.retry(() -> newUnit(options), work, options.retryFor()).value();
+    return Bodies.retry(cluster, () -> newUnit(options), work, options.retryFor()).value();
   }
 
   /** Like {@link #snapshot(TransactionOptions, Work)}, with the default options. */
@@ -73,7 +79,31 @@ public final class AssentClient implements AutoCloseable {
    * use {@link Transaction#execute}.
    */
   public <T, E extends Exception> T snapshot(TransactionOptions options, Work<T, E> work) throws E {
-    return Bodies.retry(() -> new SnapshotUnit(cluster, options), work, options.retryFor()).value();
+    Settings settings = withoutDataSources("a snapshot", options);
+    return Bodies.retry(cluster, () -> new SnapshotUnit(cluster, settings), work,
+        options.retryFor()).value();
+  }
+
+  /** Like {@link #batch(TransactionOptions, List)}, with the default options. */
+  public BatchResult batch(List<BatchStatement> statements) {
+    return batch(TransactionOptions.DEFAULT, statements);
+  }
+
+  /**
+   * Runs up to 100 statements as one transaction, in one call to a coordinator. The statements of
+   * one resource run together, and the resources follow the order of their first statements. It
+   * retries and throws as {@link #run(TransactionOptions, Action)} does, but after a lost reply it
+   * retries only with a key.
+   */
+  public BatchResult batch(TransactionOptions options, List<BatchStatement> statements) {
+    return new Batch(cluster, withoutDataSources("a batch", options), statements).run();
+  }
+
+  private Settings withoutDataSources(String what, TransactionOptions options) {
+    if (!options.dataSources().isEmpty()) {
+      throw new InvalidRequestException(what + " takes no dataSources: agents run its statements");
+    }
+    return options.settings(traceContext);
   }
 
   /**
@@ -132,7 +162,11 @@ public final class AssentClient implements AutoCloseable {
     return Queries.ask(cluster, sql, resources, reduce, consistent, timeout);
   }
 
-  /** Sends pending reports, and closes the connections. Open transactions will be aborted. */
+  /**
+   * Refuses new work, waits for the transactions of other threads, and disconnects. It rolls back
+   * the caller's own transaction, and JTA transactions that are suspended or do not end within the
+   * commit timeout.
+   */
   @Override
   public void close() {
     cluster.close();
@@ -140,7 +174,7 @@ public final class AssentClient implements AutoCloseable {
 
   /** For the JTA packages of this library. Not a stable API. */
   public RootUnit newUnit(TransactionOptions options) {
-    return new RootUnit(cluster, options,
+    return new RootUnit(cluster, options.settings(traceContext),
         options.dataSources().stream().map(source -> source.sourceFor(cluster)).toList());
   }
 

@@ -1,18 +1,24 @@
 package assent;
 
 import assent.internal.values.Checks;
+import assent.internal.values.Environment;
+import java.util.function.Supplier;
 
 /** The settings of an {@link AssentClient}. Each setter returns this object. */
 public final class ClientOptions {
-  private String coordinators = System.getenv("ASSENT_COORDINATORS");
-  private String agents = System.getenv("ASSENT_AGENTS");
+  private String coordinators = System.getenv(Environment.COORDINATORS);
+  private String agents = System.getenv(Environment.AGENTS);
   private Tls tls;
   private Tls agentTls;
+  private boolean tlsFromEnvironment = coordinators != null;
+  private boolean hasAgentTls;
   private Timeouts timeouts = Timeouts.DEFAULT;
+  private Supplier<String> traceContext = () -> "";
 
   /** HOST:PORT, separated by commas. Default: $ASSENT_COORDINATORS, or 127.0.0.1:7400. */
   public ClientOptions coordinators(String addresses) {
     coordinators = Checks.present("coordinators", addresses);
+    tlsFromEnvironment = false;
     return this;
   }
 
@@ -39,24 +45,28 @@ public final class ClientOptions {
     return agents != null;
   }
 
-  /** TLS for the coordinators. Default: none. */
+  /** Null for plaintext. Default: $ASSENT_TLS_*, if the environment names the coordinators. */
   public ClientOptions tls(Tls value) {
     tls = value;
+    tlsFromEnvironment = false;
     return this;
   }
 
   public Tls tls() {
-    return tls;
+    return tlsFromEnvironment ? Environment.tls() : tls;
   }
 
-  /** TLS for the agents. Default: none. */
+  /** Null for plaintext. Default: the files of $ASSENT_TLS_*, if the coordinators use them. */
   public ClientOptions agentTls(Tls value) {
     agentTls = value;
+    hasAgentTls = true;
     return this;
   }
 
   public Tls agentTls() {
-    return agentTls;
+    Tls shared = tlsFromEnvironment && !hasAgentTls ? tls() : null;
+    return shared == null ? agentTls
+        : new Tls(shared.caFile(), shared.certFile(), shared.keyFile());
   }
 
   public ClientOptions timeouts(Timeouts value) {
@@ -66,5 +76,18 @@ public final class ClientOptions {
 
   public Timeouts timeouts() {
     return timeouts;
+  }
+
+  /**
+   * Supplies the W3C traceparent of the calling thread's span, or null, to every transaction whose
+   * options have none.
+   */
+  public ClientOptions traceContext(Supplier<String> value) {
+    traceContext = Checks.present("traceContext", value);
+    return this;
+  }
+
+  public Supplier<String> traceContext() {
+    return traceContext;
   }
 }

@@ -4,5 +4,6 @@ package assent;
 public enum CommitProtocol {
   TWO_PHASE,
   THREE_PHASE,
+  /** Deprecated: current coordinators run two phases for it. */
   PARALLEL
 }

@@ -5,6 +5,10 @@ public final class InvalidRequestException extends AssentException {
   private static final long serialVersionUID = 1;
 
   public InvalidRequestException(String message) {
-    super(message, "", false, null);
+    this(message, null);
+  }
+
+  public InvalidRequestException(String message, Throwable cause) {
+    super(message, "", false, cause);
   }
 }

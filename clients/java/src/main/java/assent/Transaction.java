@@ -18,6 +18,11 @@ public interface Transaction {
   /** The text with which a called service joins. It may contain a secret token: do not log it. */
   String context();
 
+  /** The W3C parent for the spans of the work. Empty in a join, or if it is not traced. */
+  default String traceparent() {
+    return "";
+  }
+
   /** Runs a statement through the resource's agent. */
   Rows execute(String resource, Sql statement);
 

@@ -1,9 +1,12 @@
 package assent;
 
 import assent.internal.values.Checks;
+import assent.internal.values.Settings;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The settings of a transaction. Immutable: each method with a parameter returns a copy. */
@@ -12,6 +15,7 @@ public final class TransactionOptions implements Cloneable {
 
   private String label = "";
   private String key = "";
+  private String traceparent = "";
   private Duration timeout = Duration.ZERO;
   private Duration retryFor = Duration.ofSeconds(30);
   private CommitProtocol protocol = CommitProtocol.TWO_PHASE;
@@ -127,5 +131,20 @@ public final class TransactionOptions implements Cloneable {
 
   public List<AssentDataSource> dataSources() {
     return dataSources;
+  }
+
+  /** The W3C Trace Context of the caller's span. A malformed one, or null, is ignored. */
+  public TransactionOptions traceparent(String value) {
+    return with(copy -> copy.traceparent = Objects.toString(value, ""));
+  }
+
+  public String traceparent() {
+    return traceparent;
+  }
+
+  Settings settings(Supplier<String> traceContext) {
+    return new Settings(label, key, timeout, retryFor, protocol, serializable, onePhase,
+        waitApplied, resources,
+        traceparent.isEmpty() ? Objects.toString(traceContext.get(), "") : traceparent);
   }
 }

@@ -1,4 +1,2 @@
-/**
- * JTA for the jakarta.transaction API. The build generates both JTA packages from one source.
- */
+/** JTA and servlets for the jakarta APIs. The build generates both packages from one source. */
 package assent.jakarta;

@@ -151,8 +151,28 @@ public final class ConnectionHandle extends Handle<Connection> {
   <T> T work(Statement statement, List<String> texts, boolean rewritable, OwnBranch.Call<T> call)
       throws SQLException {
     String first = texts.isEmpty() ? "" : texts.get(0);
-    OwnBranch branch = started(first);
-    return branch == null ? call.run(first) : branch.run(statement, texts, rewritable, call);
+    return admitted(first, statement, texts, rewritable, sql -> {
+      lease.noteWork();
+      return call.run(sql);
+    });
+  }
+
+  /** Tells the lease if the call does not reach the driver. */
+  private <T> T admitted(String first, Statement statement, List<String> texts, boolean rewritable,
+      OwnBranch.Call<T> call) throws SQLException {
+    AtomicBoolean reached = new AtomicBoolean();
+    OwnBranch.Call<T> noted = sql -> {
+      reached.set(true);
+      return call.run(sql);
+    };
+    try {
+      OwnBranch branch = started(first);
+      return branch == null ? noted.run(first) : branch.run(statement, texts, rewritable, noted);
+    } finally {
+      if (!reached.get()) {
+        lease.noteRefusal();
+      }
+    }
   }
 
   /** Runs a call that reads the results of an earlier one, and so may report its failure. */
@@ -200,13 +220,16 @@ public final class ConnectionHandle extends Handle<Connection> {
 
   /** A driver may prepare a statement in the server, and then fail as if it were executed. */
   private Object prepare(Method method, Object[] arguments, String sql) throws SQLException {
-    OwnBranch branch = started(sql);
-    return branch == null ? statement(method, arguments, sql)
-        : branch.run(null, List.of(), false, unused -> statement(method, arguments, sql));
+    return admitted(sql, null, List.of(), false, unused -> statement(method, arguments, sql));
   }
 
   private Object statement(Method method, Object[] arguments, String sql) throws SQLException {
-    unitOfCall();
+    try {
+      unitOfCall();
+    } catch (SQLException e) {
+      lease.noteRefusal();
+      throw e;
+    }
     Statement statement = (Statement) forward(method, arguments);
     statements.add(statement);
     hasStatements = true;

@@ -2,8 +2,9 @@ package assent.internal.branch;
 
 import assent.BranchCause;
 import assent.internal.drivers.DatabaseErrors;
-import assent.internal.values.Causes;
+import assent.internal.generated.ErrorTable.Phase;
 import assent.v1.Common.BranchStatements;
+import assent.v1.Common.BranchSteps;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -19,6 +20,7 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
   final Session session;
   volatile String gid = "";
   BranchStatements statements = BranchStatements.getDefaultInstance();
+  BranchSteps steps = BranchSteps.getDefaultInstance();
   /** From the moment that it is set, the branch may be prepared. */
   volatile boolean prepareSent;
   /** Set once the session has shown its mark: its part of the evidence. */
@@ -34,15 +36,13 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
   /** Readies the connection for a branch. {@code fresh}: the application has not received it. */
   abstract void take(boolean fresh) throws SQLException;
 
+  /** The id from the driver's handshake may be that of a proxy. */
   abstract String queryConnectionId() throws SQLException;
 
-  /** Whether only this session can end the branch while it is connected. */
-  abstract boolean tiesPrepared();
-
-  abstract void begin(boolean serializable) throws SQLException;
+  abstract void begin() throws SQLException;
 
   /** Before a call with which the transaction could end unseen. */
-  void mark() throws SQLException {}
+  void mark(boolean inSavepoint) throws SQLException {}
 
   /** Before and after each call of the application. Fails if the transaction has ended. */
   abstract void checkStillOpen() throws SQLException;
@@ -55,8 +55,8 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
   /** Rolls back a branch that is not prepared. Returns whether the connection is clean. */
   abstract boolean abandon();
 
-  /** Runs the statement that commits or rolls back the prepared branch. */
-  abstract void finish(String sql) throws SQLException;
+  /** Runs the statements that commit or roll back the prepared branch. */
+  abstract void finish(List<String> sql) throws SQLException;
 
   /** Reverses {@link #take}. Fails if the connection is not clean. */
   void giveBack() throws SQLException {}
@@ -91,13 +91,11 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
 
   /** Whether the error says that this is not the session or transaction that was begun. */
   final boolean markCheckFailed(Exception error) {
-    // A driver may quote the statement, and so this text, in any error.
-    return Causes.mention(error, "session " + session.mark() + " was reset")
-        && (DatabaseErrors.hasState(error, "45000") || DatabaseErrors.hasState(error, "22P02"));
+    return DatabaseErrors.hasToken(error, steps.getOtherSessionToken());
   }
 
-  final BranchCause causeOf(Throwable error) {
+  final BranchCause causeOf(Phase phase, Throwable error) {
     return lease.driver().isClosed() && !lease.isDiscarded() ? BranchCause.CONNECTION_LOST
-        : DatabaseErrors.classify(error);
+        : DatabaseErrors.classify(phase, error);
   }
 }

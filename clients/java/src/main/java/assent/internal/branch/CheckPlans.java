@@ -20,22 +20,20 @@ final class CheckPlans {
   private final Map<String, String> names = new HashMap<>(); // By text.
   private int misses;
 
-  /** SQL with the effect and the result of the check. */
-  String sqlFor(String check, String gid) {
-    String literal = "'" + gid + "'";
-    if (misses >= MISSES_MAX || names.size() >= PLANS_MAX || !check.contains(literal)) {
+  /** SQL with the effect and the result of the check. The plan has $1 in place of the gid. */
+  String sqlFor(String check, String plan, String gid) {
+    if (misses >= MISSES_MAX || names.size() >= PLANS_MAX || plan.isEmpty()) {
       return check;
     }
-    String text = check.replace(literal, "$1");
-    String name = names.get(text);
+    String name = names.get(plan);
     String definition = "";
     if (name == null) {
       name = "assent_" + UUID.randomUUID().toString().replace("-", "");
-      names.put(text, name);
-      definition = "PREPARE " + name + "(text) AS " + text + "; ";
+      names.put(plan, name);
+      definition = "PREPARE " + name + "(text) AS " + plan + "; ";
     }
-    return "SAVEPOINT assent_check; " + definition + "EXECUTE " + name + "(" + literal
-        + "); RELEASE assent_check";
+    return "SAVEPOINT assent_check; " + definition + "EXECUTE " + name + "('" + gid
+        + "'); RELEASE assent_check";
   }
 
   /** Whether the error says that one of these statements is gone. If so, all are forgotten. */

@@ -5,6 +5,7 @@ import assent.BranchCause;
 import assent.InvalidRequestException;
 import assent.internal.drivers.DatabaseErrors;
 import assent.internal.drivers.DriverConnection;
+import assent.internal.generated.ErrorTable.Phase;
 import assent.internal.transport.Background;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -140,9 +141,9 @@ public final class ConnectionSource {
 
   /** The error for a connection that could not be borrowed in a transaction. */
   public AbortedException unavailable(SQLException error) {
-    BranchCause cause = DatabaseErrors.classify(error);
-    boolean passing =
-        error instanceof SQLTransientException || cause == BranchCause.CONNECTION_LOST;
+    BranchCause cause = DatabaseErrors.classify(Phase.CONNECT, error);
+    boolean passing = cause == BranchCause.CONNECTION_LOST
+        || cause == BranchCause.STATEMENT_FAILED && error instanceof SQLTransientException;
     return DatabaseErrors.failure(resource, "no connection",
         passing ? BranchCause.UNAVAILABLE : cause, error);
   }

@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 
 /** Decides which statements may run in a branch, and records what prevents its commit. */
 public final class Guard {
@@ -32,7 +31,6 @@ public final class Guard {
   }
 
   private final String resource;
-  private final Supplier<Dialect> dialect;
   private final Set<String> savepoints = new HashSet<>(); // Those set before the failure.
   private final List<Statement> running = new ArrayList<>(); // Null for other calls.
   private boolean serializable;
@@ -43,9 +41,8 @@ public final class Guard {
   private AbortedException lastFailure; // Even if it has been undone.
   private AbortedException lost; // The loss of the connection, even after another failure.
 
-  Guard(String resource, Supplier<Dialect> dialect) {
+  Guard(String resource) {
     this.resource = resource;
-    this.dialect = dialect;
   }
 
   synchronized void requireSerializable() {
@@ -54,6 +51,10 @@ public final class Guard {
 
   public synchronized boolean isSerializable() {
     return serializable;
+  }
+
+  synchronized boolean hasSavepoints() {
+    return !savepoints.isEmpty();
   }
 
   /** Null if there is none. With {@code undone}, even one that a savepoint has undone. */
@@ -111,9 +112,10 @@ public final class Guard {
   }
 
   /** Refuses the SQL, or turns a nested transaction into a savepoint if it is rewritable. */
-  synchronized Admitted screen(String sql, boolean rewritable) throws SQLException {
+  synchronized Admitted screen(String sql, Dialect dialect, boolean rewritable)
+      throws SQLException {
     if (serializable) {
-      Optional<String> why = Screening.whyNotSerializable(sql, dialect.get());
+      Optional<String> why = Screening.whyNotSerializable(sql, dialect);
       if (why.isPresent()) {
         throw misuse(why.get());
       }
@@ -121,12 +123,12 @@ public final class Guard {
     if (Screening.isPlain(sql)) {
       return new Admitted(sql, List.of());
     }
-    List<Screening.Command> commands = Screening.commands(sql, dialect.get());
+    List<Screening.Command> commands = Screening.commands(sql, dialect);
     for (Screening.Command command : commands) {
       switch (command.kind()) {
         case FORBIDDEN -> throw refuse(command.argument(), "remove the statement");
         case BEGIN, COMMIT, ROLLBACK -> {
-          return screen(asSavepoint(command, rewritable && commands.size() == 1), false);
+          return screen(asSavepoint(command, rewritable && commands.size() == 1), dialect, false);
         }
         default -> { }
       }

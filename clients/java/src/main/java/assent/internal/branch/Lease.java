@@ -21,6 +21,8 @@ public final class Lease {
   private final AtomicReference<OwnBranch> branch = new AtomicReference<>();
   private final AtomicBoolean discarded = new AtomicBoolean();
   private volatile boolean exposed;
+  private volatile boolean worked;
+  private volatile boolean dirty;
 
   Lease(ConnectionSource source, ConnectionSource.Login login, Connection pooled,
       DriverConnection driver, Session session) {
@@ -70,6 +72,16 @@ public final class Lease {
     session.expose();
   }
 
+  /** A statement of the application is about to reach the session. */
+  public void noteWork() {
+    worked = true;
+  }
+
+  /** A refused statement may have been meant to undo a session setting, or to release a lock. */
+  public void noteRefusal() {
+    dirty |= worked;
+  }
+
   /** False if the connection is already back in its pool. */
   public boolean retain() {
     return references.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
@@ -78,6 +90,9 @@ public final class Lease {
   public void release() throws SQLException {
     if (references.decrementAndGet() == 0) {
       try {
+        if (dirty) {
+          discard();
+        }
         pooled.close();
       } finally {
         source.noteReturned();

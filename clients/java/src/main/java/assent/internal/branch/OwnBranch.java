@@ -4,8 +4,10 @@ import assent.AbortedException;
 import assent.BranchCause;
 import assent.InvalidRequestException;
 import assent.internal.drivers.DatabaseErrors;
+import assent.internal.generated.ErrorTable.Phase;
 import assent.internal.transport.Background;
-import assent.internal.values.Causes;
+import assent.internal.values.Dialect;
+import assent.internal.values.Screening;
 import assent.v1.Common.AppHeld;
 import assent.v1.Common.BranchStatements;
 import assent.v1.Common.Finisher;
@@ -61,7 +63,7 @@ public final class OwnBranch {
     this.resource = lease.source().resource();
     this.lease = lease;
     this.session = lease.session();
-    this.guard = new Guard(resource, lease.driver()::dialect);
+    this.guard = new Guard(resource);
     this.sql = lease.driver().isPostgresql() ? new PostgresqlBranchSql(lease)
         : new XaBranchSql(lease);
   }
@@ -74,14 +76,14 @@ public final class OwnBranch {
           + "transaction uses it: get a new one from the DataSource");
     }
     try {
+      branch.sql.take(fresh);
       long handshake = lease.driver().handshakeId();
       if (!branch.session.isIdentified(handshake)) {
         branch.session.identify(branch.sql.queryConnectionId(), handshake);
       }
-      branch.sql.take(fresh);
       return branch;
     } catch (SQLException | RuntimeException e) {
-      BranchCause cause = branch.sql.causeOf(e);
+      BranchCause cause = branch.sql.causeOf(Phase.STATEMENT, e);
       branch.end(cause != BranchCause.CONNECTION_LOST);
       throw DatabaseErrors.failure(branch.resource, "its connection can't be enlisted", cause, e);
     }
@@ -123,7 +125,7 @@ public final class OwnBranch {
 
   /** Whether the application has ended the transaction on the driver's connection. */
   public boolean hasEscaped(Throwable applicationError) {
-    return sql.escaped && !Causes.mention(applicationError, PostgresqlBranchSql.REFUSED);
+    return sql.escaped && !DatabaseErrors.hasToken(applicationError, sql.steps.getTrapToken());
   }
 
   public Finish finish() {
@@ -133,7 +135,8 @@ public final class OwnBranch {
   /** Only a branch that Begin registers can vote itself. */
   public AppHeld describe(Finisher finisher, boolean votes) {
     AppHeld.Builder held = session.describe().setFinisher(finisher);
-    return (votes ? held.setMark(session.mark()).setTells(!sql.tiesPrepared()) : held).build();
+    boolean tells = lease.driver().isPostgresql();
+    return (votes ? held.setMark(session.mark()).setTells(tells).setPlans(tells) : held).build();
   }
 
   public boolean mayCommitInOnePhase() {
@@ -148,6 +151,8 @@ public final class OwnBranch {
           + "of database: check the name given to AssentDataSource");
     }
     sql.statements = statements;
+    sql.steps = statements.hasSteps() ? statements.getSteps()
+        : FallbackSteps.of(statements, lease.driver().isPostgresql(), newGid, session.mark());
     sql.gid = newGid;
   }
 
@@ -158,14 +163,14 @@ public final class OwnBranch {
       if (isWaiting()) {
         used = true;
         checkAndMark();
-        if (sql.statements.getBeginList().stream().anyMatch(one -> one.contains("SERIALIZABLE"))) {
+        if (sql.steps.getSerializable()) {
           guard.requireSerializable();
         }
-        sql.begin(guard.isSerializable());
+        sql.begin();
         state = State.WORKING;
       }
     } catch (SQLException | RuntimeException e) {
-      BranchCause cause = sql.causeOf(e);
+      BranchCause cause = sql.causeOf(Phase.STATEMENT, e);
       guard.explain(
           DatabaseErrors.failure(resource, "its connection could not begin a branch", cause, e));
       guard.seal();
@@ -207,12 +212,12 @@ public final class OwnBranch {
       List<Guard.Admitted> admitted = new ArrayList<>(texts.size());
       boolean needsMarker = session.isExposed();
       for (String text : texts) {
-        admitted.add(guard.screen(text, rewritable));
+        admitted.add(guard.screen(text, dialectOf(text), rewritable));
         needsMarker |= admitted.get(admitted.size() - 1).needsMarker();
       }
       sql.checkStillOpen();
       if (needsMarker) {
-        sql.mark();
+        sql.mark(guard.hasSavepoints());
       }
       T result = call.run(rewritable ? admitted.get(0).sql() : null);
       sql.checkStillOpen();
@@ -226,10 +231,22 @@ public final class OwnBranch {
     }
   }
 
+  /** The drivers of MariaDB and MySQL hide the SQL mode, so it is queried where it matters. */
+  private Dialect dialectOf(String text) throws SQLException {
+    Dialect dialect = lease.driver().dialect();
+    return dialect == Dialect.MYSQL && Screening.dependsOnSqlMode(text, guard.isSerializable())
+        && sql.run("SELECT @@session.sql_mode").contains("NO_BACKSLASH_ESCAPES")
+        ? Dialect.MYSQL_NO_BACKSLASHES : dialect;
+  }
+
   /** Prevents the commit, unless a rollback to a savepoint follows. */
   public void statementFailed(Throwable error) {
-    guard.record(DatabaseErrors.failure(resource, "a statement on its connection failed",
-        sql.causeOf(error), error));
+    BranchCause cause = sql.causeOf(Phase.STATEMENT, error);
+    if (cause == BranchCause.TRANSACTION_FAILED) {
+      lease.noteRefusal();
+    }
+    guard.record(
+        DatabaseErrors.failure(resource, "a statement on its connection failed", cause, error));
   }
 
   public void prepare() {
@@ -294,7 +311,7 @@ public final class OwnBranch {
         clean = true;
         return null;
       }
-      BranchCause cause = sql.causeOf(error);
+      BranchCause cause = sql.causeOf(Phase.COMMIT, error);
       clean = sql.attempt(String.join("; ", sql.statements.getAbandonList())) == null;
       return DatabaseErrors.failure(resource, "COMMIT failed on its connection", cause, error);
     } finally {
@@ -319,9 +336,10 @@ public final class OwnBranch {
 
   /**
    * Before a rollback of which the working thread is unaware. Its further calls on the driver's
-   * connection would run outside the branch.
+   * connection would run outside the branch, and it can no longer clean up the session.
    */
-  public void closeIfExposed() {
+  public void retireConnection() {
+    lease.noteRefusal();
     if (lease.isExposed() && (state == State.TAKEN || state == State.WORKING)) {
       lease.discard();
     }
@@ -345,7 +363,7 @@ public final class OwnBranch {
     BranchCause cause = failure == null ? null : failure.abort().branchCause();
     if (cause == BranchCause.READ_ONLY_VIOLATION && !sql.statements.getCheckWritable().isEmpty()) {
       Exception error = sql.attempt(sql.statements.getCheckWritable());
-      if (error != null && DatabaseErrors.classify(error) == BranchCause.NOT_PRIMARY) {
+      if (DatabaseErrors.classify(Phase.STATEMENT, error) == BranchCause.NOT_PRIMARY) {
         guard.explain(DatabaseErrors.failure(resource, "its server is read-only",
             BranchCause.NOT_PRIMARY, failure.getCause()));
         return true;
@@ -360,11 +378,11 @@ public final class OwnBranch {
     if (state != State.PREPARED) {
       return;
     }
-    Exception error = tryFinish(sql.statements.getCommit());
+    Exception error = tryFinish(sql.steps.getCommitList());
     if (error == null) {
       finish = Finish.COMMITTED;
     } else {
-      finish = isMissing(error) ? Finish.BRANCH_MISSING : Finish.LEFT_TO_AGENT;
+      finish = DatabaseErrors.branchVanished(error) ? Finish.BRANCH_MISSING : Finish.LEFT_TO_AGENT;
       Background.LOG.log(System.Logger.Level.INFO, resource + ": branch " + sql.gid
           + " is left to its agent, because the connection could not commit it: " + error);
     }
@@ -373,18 +391,18 @@ public final class OwnBranch {
   /** After ABORTED. */
   public void rollBack() {
     if (state == State.PREPARED) {
-      tryFinish(sql.statements.getRollback());
+      tryFinish(sql.steps.getRollbackList());
     }
   }
 
-  private Exception tryFinish(String statement) {
+  private Exception tryFinish(List<String> statements) {
     boolean clean = false;
     try {
-      sql.finish(statement);
+      sql.finish(statements);
       clean = true;
       return null;
     } catch (SQLException | RuntimeException e) {
-      clean = !sql.tiesPrepared() && isMissing(e);
+      clean = !sql.steps.getTiedToSession() && DatabaseErrors.branchVanished(e);
       return e;
     } finally {
       state = State.ENDING;
@@ -394,17 +412,13 @@ public final class OwnBranch {
     }
   }
 
-  private static boolean isMissing(Exception error) {
-    return DatabaseErrors.hasState(error, "42704") || DatabaseErrors.hasState(error, "XAE04");
-  }
-
   /**
    * Releases the connection in any state. A prepared branch is left to its agent; if it is tied to
    * its session, nobody else may use that.
    */
   public void release() {
     if (state == State.PREPARED || state == State.ENDING) {
-      giveBack(state == State.ENDING || !sql.tiesPrepared());
+      giveBack(state == State.ENDING || !sql.steps.getTiedToSession());
     } else {
       abandon();
     }

@@ -2,12 +2,10 @@ package assent.internal.branch;
 
 import assent.BranchCause;
 import assent.internal.drivers.DatabaseErrors;
-import assent.internal.values.Causes;
+import assent.internal.generated.ErrorTable.Phase;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * PostgreSQL. The driver sends BEGIN with the first statement, which is normally the tag.
@@ -17,22 +15,11 @@ import java.util.regex.Pattern;
  * it is set before the first call that could end the transaction unseen, or else with PREPARE.
  */
 final class PostgresqlBranchSql extends BranchSql {
-  private static final Pattern BEGIN =
-      Pattern.compile("BEGIN( ISOLATION LEVEL \\w+)?(?:; (.*))?", Pattern.DOTALL);
-  private static final String ENDED = "the Assent transaction was ended on this connection";
-  static final String REFUSED = "COMMIT is not allowed in an Assent transaction";
-  /** SET LOCAL takes no snapshot, so the application can still send SET TRANSACTION. */
-  private static final String MARKER = "SET LOCAL assent.enlisted = 'on'";
-  private static final String CHECK = "SELECT (CASE WHEN current_setting('assent.enlisted', true) "
-      + "= 'on' THEN '0' ELSE '" + ENDED + "' END)::int";
-  /** COMMIT evaluates a cursor WITH HOLD, and rolls back if that fails. */
-  private static final String COMMIT_TRAP = "DECLARE assent_guard CURSOR WITH HOLD FOR "
-      + "SELECT (CASE WHEN random() < 2 THEN '" + REFUSED + "' END)::int";
-
-  private final List<String> unsent = new ArrayList<>(); // The rest of BranchStatements.begin.
+  private final List<String> unsent = new ArrayList<>(); // The steps that begin the branch.
   private boolean poolAutoCommit;
   private boolean marked;
   private boolean trapped;
+  private boolean trapInSavepoint; // A rollback to that savepoint may have removed it.
   private boolean seenOpen;
 
   PostgresqlBranchSql(Lease lease) {
@@ -56,37 +43,25 @@ final class PostgresqlBranchSql extends BranchSql {
   }
 
   @Override
-  String queryConnectionId() {
-    return Long.toString(lease.driver().handshakeId());
+  String queryConnectionId() throws SQLException {
+    return run("SELECT pg_backend_pid()");
   }
 
   @Override
-  boolean tiesPrepared() {
-    return false;
-  }
-
-  @Override
-  void begin(boolean serializable) throws SQLException {
-    Matcher begin = BEGIN.matcher(String.join("; ", statements.getBeginList()));
-    if (!begin.matches()) {
-      throw new SQLException("unknown statement " + statements.getBeginList()
-          + ": upgrade this library");
-    }
-    if (serializable && lease.connection().isReadOnly()) {
+  void begin() throws SQLException {
+    if (steps.getSerializable() && lease.connection().isReadOnly()) {
       throw new SQLException("a serializable branch writes a row, but the connection is read-only: "
           + "use a writable one, or AssentClient.snapshot");
     }
     setAutoCommit(false);
-    if (begin.group(1) != null) {
-      unsent.add("SET TRANSACTION" + begin.group(1));
-    }
-    if (begin.group(2) != null) {
-      unsent.add(begin.group(2));
+    unsent.addAll(steps.getBeginInsideList());
+    if (!steps.getMarker().isEmpty()) {
+      unsent.add(steps.getMarker());
     }
     unsent.addAll(statements.getTagList());
-    if (begin.group(1) != null || statements.getTagCount() > 0 || session.isExposed()) {
+    if (steps.getSerializable() || statements.getTagCount() > 0 || session.isExposed()) {
       try {
-        mark();
+        mark(false);
       } catch (SQLException e) {
         lease.discard(); // Its transaction has begun.
         throw e;
@@ -95,18 +70,16 @@ final class PostgresqlBranchSql extends BranchSql {
   }
 
   @Override
-  void mark() throws SQLException {
+  void mark(boolean inSavepoint) throws SQLException {
     boolean trap = lease.isExposed() && !trapped;
-    if (!marked) {
-      unsent.add(MARKER);
-    }
     if (trap) {
-      unsent.add(COMMIT_TRAP);
+      unsent.add(steps.getCommitTrap());
     }
     if (!unsent.isEmpty()) {
       runAll(takeUnsent());
       marked = true;
       trapped |= trap;
+      trapInSavepoint |= trap && inSavepoint;
       seenOpen = true;
     }
   }
@@ -120,7 +93,7 @@ final class PostgresqlBranchSql extends BranchSql {
   @Override
   void checkStillOpen() throws SQLException {
     if (!isStillOpen()) {
-      throw new SQLException(ENDED, "25000");
+      throw new SQLException("the Assent transaction was ended on this connection", "25000");
     }
   }
 
@@ -136,11 +109,11 @@ final class PostgresqlBranchSql extends BranchSql {
     List<String> sql = beforeEnd();
     prepareSent = true;
     if (statements.getPrepareTells()) {
-      vote(sql, statements.getPrepareList());
+      vote(sql, statements.getPrepareList(), steps.getPrepareCheckPlan());
       return;
     }
     if (marked) {
-      sql.add(CHECK);
+      sql.add(steps.getMarkerCheck());
     }
     sql.addAll(statements.getPrepareList());
     runAll(sql);
@@ -148,20 +121,21 @@ final class PostgresqlBranchSql extends BranchSql {
 
   /** Runs BranchStatements.one_phase_check. */
   void checkForOnePhase() throws SQLException {
-    vote(beforeEnd(), List.of(statements.getOnePhaseCheck()));
+    vote(beforeEnd(), List.of(statements.getOnePhaseCheck()), steps.getOnePhaseCheckPlan());
   }
 
-  /** The first of the steps is the check, which returns the mark and the token. */
-  private void vote(List<String> before, List<String> steps) throws SQLException {
-    before.add(session.mayVote() ? session.plans().sqlFor(steps.get(0), gid) : steps.get(0));
-    before.addAll(steps.subList(1, steps.size()));
+  /** The first statement of {@code sql} is the check, which returns the mark and the token. */
+  private void vote(List<String> before, List<String> sql, String plan) throws SQLException {
+    before.add(session.mayVote() && lease.driver().allowsSqlPlans()
+        ? session.plans().sqlFor(sql.get(0), plan, gid) : sql.get(0));
+    before.addAll(sql.subList(1, sql.size()));
     try {
       told(run(String.join("; ", before)));
     } catch (SQLException e) {
       if (!session.plans().noteMiss(e)) {
         throw e;
       }
-      told(run(CheckPlans.UNDO + "; " + String.join("; ", steps)));
+      told(run(CheckPlans.UNDO + "; " + String.join("; ", sql)));
     }
   }
 
@@ -170,7 +144,7 @@ final class PostgresqlBranchSql extends BranchSql {
     checkStillOpen();
     List<String> sql = takeUnsent();
     if (trapped) {
-      sql.add("CLOSE ALL"); // A rollback to a savepoint may have closed the trap.
+      sql.add(trapInSavepoint ? FallbackSteps.RELEASE_ANY_TRAP : steps.getReleaseTrap());
       trapped = false;
     }
     return sql;
@@ -190,21 +164,21 @@ final class PostgresqlBranchSql extends BranchSql {
     escaped |= wasEnded(error) || markCheckFailed(error);
     seenOpen = false; // A failed PREPARE ends the transaction.
     marked = false;
-    BranchCause cause = causeOf(error);
+    BranchCause cause = causeOf(Phase.PREPARE, error);
     if (prepareSent) {
       abandon(); // Frees the session of a failed transaction; it leaves alone what is prepared.
     }
     return cause;
   }
 
-  private static boolean wasEnded(Exception error) {
-    return Causes.mention(error, ENDED) && DatabaseErrors.hasState(error, "22P02");
+  private boolean wasEnded(Exception error) {
+    return DatabaseErrors.hasToken(error, steps.getEndedToken());
   }
 
   @Override
   boolean abandon() {
     if (isStillOpen() && marked) {
-      escaped = wasEnded(attempt(CHECK));
+      escaped = wasEnded(attempt(steps.getMarkerCheck()));
     }
     seenOpen = false;
     marked = false; // A second call must not take this rollback for the application's.
@@ -213,9 +187,9 @@ final class PostgresqlBranchSql extends BranchSql {
   }
 
   @Override
-  void finish(String sql) throws SQLException {
+  void finish(List<String> sql) throws SQLException {
     setAutoCommit(true);
-    run(sql);
+    runAll(sql);
   }
 
   @Override

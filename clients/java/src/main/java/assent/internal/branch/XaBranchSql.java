@@ -2,7 +2,8 @@ package assent.internal.branch;
 
 import assent.BranchCause;
 import assent.internal.drivers.DatabaseErrors;
-import assent.internal.values.Causes;
+import assent.internal.generated.ErrorTable.Condition;
+import assent.internal.generated.ErrorTable.Phase;
 import java.sql.SQLException;
 import java.util.List;
 
@@ -23,16 +24,11 @@ final class XaBranchSql extends BranchSql {
 
   @Override
   String queryConnectionId() throws SQLException {
-    return run("SELECT CONNECTION_ID() + 0"); // The driver's own id may be that of a proxy.
+    return run("SELECT CONNECTION_ID() + 0");
   }
 
   @Override
-  boolean tiesPrepared() {
-    return true;
-  }
-
-  @Override
-  void begin(boolean serializable) throws SQLException {
+  void begin() throws SQLException {
     List<String> begin = statements.getBeginList();
     for (int i = 0; i < begin.size(); i++) {
       try {
@@ -41,7 +37,7 @@ final class XaBranchSql extends BranchSql {
         if (i > 0) { // An earlier statement has started the branch, or has set its level.
           lease.discard();
         }
-        if (DatabaseErrors.hasState(e, "XAE09") || DatabaseErrors.hasState(e, "25001")) {
+        if (DatabaseErrors.has(Condition.IN_TRANSACTION, Phase.STATEMENT, e)) {
           throw new SQLException(IN_TRANSACTION, "25001", e);
         }
         throw e;
@@ -99,15 +95,16 @@ final class XaBranchSql extends BranchSql {
   @Override
   BranchCause prepareFailed(Exception error) {
     if (!markCheckFailed(error)) {
-      return causeOf(error);
+      return causeOf(Phase.PREPARE, error);
     }
     prepareSent = false; // It failed before XA END: a demotion, or another session.
-    escaped = Causes.mention(attempt(statements.getAbandon(0)), "NON-EXISTING");
+    escaped = DatabaseErrors.has(Condition.BRANCH_LEFT, Phase.STATEMENT,
+        attempt(statements.getAbandon(0)));
     Exception demotion = attempt(statements.getCheckPrimary());
     // Whatever has removed the mark unseen would abort every transaction.
     session.loseMark(demotion == null);
     session.reset();
-    return demotion == null ? BranchCause.CONNECTION_LOST : causeOf(demotion);
+    return demotion == null ? BranchCause.CONNECTION_LOST : causeOf(Phase.PREPARE, demotion);
   }
 
   @Override
@@ -120,13 +117,8 @@ final class XaBranchSql extends BranchSql {
   }
 
   @Override
-  void finish(String sql) throws SQLException {
-    if (statements.getMark().isEmpty() || statements.getCheckPrimary().isEmpty()) {
-      checkPrimary();
-      run(sql);
-    } else { // Only MariaDB has marks, and it has compound statements.
-      run("BEGIN NOT ATOMIC " + statements.getCheckPrimary() + "; " + sql + "; END");
-    }
+  void finish(List<String> sql) throws SQLException {
+    runAll(sql);
   }
 
   private void checkPrimary() throws SQLException {

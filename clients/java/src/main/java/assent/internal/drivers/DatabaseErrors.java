@@ -4,6 +4,9 @@ import assent.Abort;
 import assent.AbortCause;
 import assent.AbortedException;
 import assent.BranchCause;
+import assent.internal.generated.ErrorTable;
+import assent.internal.generated.ErrorTable.Condition;
+import assent.internal.generated.ErrorTable.Phase;
 import assent.internal.values.Causes;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -11,51 +14,37 @@ import java.util.stream.Stream;
 
 /** Classifies the errors of JDBC drivers, also when a framework has wrapped them. */
 public final class DatabaseErrors {
-  /** In the errors of BranchStatements.check_primary and check_writable. */
-  private static final String NOT_PRIMARY = "assent: the server is not the primary";
-  /** A serializable branch has found no commit order guard. */
-  private static final String GUARD_MISSING = "assent_guard_missing";
-
   private DatabaseErrors() {}
 
-  public static BranchCause classify(Throwable error) {
-    if (Causes.mention(error, NOT_PRIMARY)) {
-      return BranchCause.NOT_PRIMARY;
-    }
-    if (Causes.mention(error, GUARD_MISSING)) {
-      return BranchCause.SERIALIZATION;
-    }
-    return sqlErrors(error).map(DatabaseErrors::byCode)
+  public static BranchCause classify(Phase phase, Throwable error) {
+    return sqlErrors(error)
+        .map(one -> BranchCause.valueOf(ErrorTable.causeOf(phase, code(one), one.getMessage())))
         .filter(cause -> cause != BranchCause.STATEMENT_FAILED).findFirst()
         .orElse(BranchCause.STATEMENT_FAILED);
   }
 
-  private static BranchCause byCode(SQLException error) {
-    return switch (error.getErrorCode()) {
-      case 1020, 1412 -> BranchCause.SERIALIZATION;
-      case 1205, 3572 -> BranchCause.LOCK_TIMEOUT;
-      case 1213, 1614 -> BranchCause.DEADLOCK;
-      case 1792 -> BranchCause.READ_ONLY_VIOLATION;
-      case 1836 -> BranchCause.NOT_PRIMARY;
-      case 1290 -> Causes.mention(error, "read-only") ? BranchCause.NOT_PRIMARY
-          : BranchCause.STATEMENT_FAILED;
-      case 1053, 1927, 2006, 2013, 4031 -> BranchCause.CONNECTION_LOST;
-      default -> byState(Objects.toString(error.getSQLState(), ""));
-    };
+  public static boolean has(Condition condition, Phase phase, Throwable error) {
+    return sqlErrors(error)
+        .anyMatch(one -> ErrorTable.has(condition, phase, code(one), one.getMessage()));
   }
 
-  private static BranchCause byState(String state) {
-    return switch (state) {
-      case "40001" -> BranchCause.SERIALIZATION;
-      case "40P01" -> BranchCause.DEADLOCK;
-      case "55P03" -> BranchCause.LOCK_TIMEOUT;
-      case "53200" -> BranchCause.PREPARED_LIMIT;
-      case "25006" -> BranchCause.READ_ONLY_VIOLATION;
-      case "57P03", "53300" -> BranchCause.UNAVAILABLE;
-      case "57P01", "57P02", "08000", "08001", "08003", "08004", "08006", "08007", "08S01", "25S03",
-          "25P03" -> BranchCause.CONNECTION_LOST;
-      default -> BranchCause.STATEMENT_FAILED;
-    };
+  /** In the format of Abort.databaseCode. */
+  private static String code(SQLException error) {
+    String state = Objects.toString(error.getSQLState(), "");
+    return error.getErrorCode() <= 0 ? state
+        : error.getErrorCode() + (state.isEmpty() ? "" : "/" + state);
+  }
+
+  /** Whether a check of BranchSteps has failed. A driver may quote its token in any other error. */
+  public static boolean hasToken(Throwable error, String token) {
+    return !token.isEmpty() && Causes.mention(error, token)
+        && (hasState(error, "22P02") || hasState(error, "45000"));
+  }
+
+  /** Whether finishing a prepared branch failed because it had already ended. */
+  public static boolean branchVanished(Throwable error) {
+    return has(Condition.BRANCH_MISSING, Phase.FINISH, error)
+        || has(Condition.PREPARED_ROLLED_BACK, Phase.FINISH, error);
   }
 
   public static boolean isConflict(BranchCause cause) {
@@ -65,23 +54,23 @@ public final class DatabaseErrors {
 
   /** Whether the server has cancelled the statement. */
   public static boolean wasCancelled(Throwable error) {
-    return hasState(error, "57014") || hasState(error, "70100");
+    return has(Condition.CANCELLED, Phase.STATEMENT, error);
   }
 
   public static boolean hasState(Throwable error, String state) {
     return sqlErrors(error).anyMatch(one -> state.equals(one.getSQLState()));
   }
 
+  /** The drivers give each database error a code. One without one has another source. */
   private static Stream<SQLException> sqlErrors(Throwable error) {
-    return Causes.of(error).filter(SQLException.class::isInstance).map(SQLException.class::cast);
+    return Causes.of(error).filter(SQLException.class::isInstance).map(SQLException.class::cast)
+        .filter(one -> !code(one).isEmpty());
   }
 
   /** Why a branch can't commit; {@code error} may be null. */
   public static AbortedException failure(String resource, String what, BranchCause cause,
       Throwable error) {
-    String code = sqlErrors(error).filter(one -> one.getSQLState() != null).findFirst()
-        .map(one -> (one.getErrorCode() > 0 ? one.getErrorCode() + "/" : "") + one.getSQLState())
-        .orElse("");
+    String code = sqlErrors(error).findFirst().map(DatabaseErrors::code).orElse("");
     String message = error == null ? what
         : what + ": " + Objects.toString(error.getMessage(), error.getClass().getName());
     return new AbortedException("",

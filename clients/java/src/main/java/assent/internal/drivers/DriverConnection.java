@@ -7,12 +7,13 @@ import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
  * The driver's own connection, below any pool. This library depends on no driver, so it calls
- * their extensions by reflection.
+ * their extensions by reflection, and only here.
  */
 public final class DriverConnection {
   private static final String POSTGRESQL = "org.postgresql.core.BaseConnection";
@@ -24,9 +25,11 @@ public final class DriverConnection {
       Map.entry("org.mariadb.jdbc.Connection", "getThreadId"),
       Map.entry(MYSQL, "getId"));
 
-  /** The extensions of one driver. The last two methods are null except for PostgreSQL. */
-  public record Api(Class<?> type, Method handshakeId, Method transactionState,
-      Method parameter) {}
+  private static final List<String> POSTGRESQL_GETTERS =
+      List.of("getTransactionState", "getParameterStatuses", "getPrepareThreshold", "getAutosave");
+
+  /** The extensions of one driver. Only PostgreSQL's has other getters. */
+  public record Api(Class<?> type, Method handshakeId, Map<String, Method> getters) {}
 
   private final Api api;
   private final Connection connection;
@@ -48,17 +51,19 @@ public final class DriverConnection {
       }
     }
     throw new InvalidRequestException(resource + ": the JDBC driver '"
-        + pooled.getMetaData().getDriverName() + "' is not supported, or its pool hides it from "
-        + "unwrap(): use pgJDBC, MariaDB Connector/J or MySQL Connector/J");
+        + pooled.getMetaData().getDriverName() + "' " + pooled.getMetaData().getDriverVersion()
+        + " is not supported, or its pool hides it from unwrap(): use pgJDBC 42.5, MariaDB "
+        + "Connector/J 2.7, MySQL Connector/J 8.0.33, or a later version");
   }
 
   private static Api load(String name, String idMethod, ClassLoader loader) {
     try {
       Class<?> type = Class.forName(name, false, loader);
-      boolean postgresql = name.equals(POSTGRESQL);
-      return new Api(type, type.getMethod(idMethod),
-          postgresql ? type.getMethod("getTransactionState") : null,
-          postgresql ? type.getMethod("getParameterStatus", String.class) : null);
+      Map<String, Method> getters = new HashMap<>();
+      for (String getter : name.equals(POSTGRESQL) ? POSTGRESQL_GETTERS : List.<String>of()) {
+        getters.put(getter, type.getMethod(getter));
+      }
+      return new Api(type, type.getMethod(idMethod), getters);
     } catch (ReflectiveOperationException absent) {
       return null;
     }
@@ -69,7 +74,7 @@ public final class DriverConnection {
   }
 
   public boolean isPostgresql() {
-    return api.transactionState() != null;
+    return api.type().getName().equals(POSTGRESQL);
   }
 
   /**
@@ -87,14 +92,25 @@ public final class DriverConnection {
 
   /** PostgreSQL: whether the server has reported that no transaction is open. */
   public boolean isIdle() {
-    return invoke(api.transactionState()).toString().equals("IDLE");
+    return get("getTransactionState").toString().equals("IDLE");
+  }
+
+  /**
+   * PostgreSQL: whether one text can define and use a prepared statement, and recover from its
+   * loss. With forced binary transfer the driver describes all statements before it runs the
+   * first, and with autosave it discards the text's savepoint after an error.
+   */
+  public boolean allowsSqlPlans() {
+    return (int) get("getPrepareThreshold") >= 0 && get("getAutosave").toString().equals("NEVER")
+        && !Boolean.getBoolean("org.postgresql.forceBinary");
   }
 
   public Dialect dialect() {
     if (!isPostgresql()) {
       return Dialect.MYSQL;
     }
-    return "off".equals(invoke(api.parameter(), "standard_conforming_strings"))
+    return "off".equals(
+            ((Map<?, ?>) get("getParameterStatuses")).get("standard_conforming_strings"))
         ? Dialect.POSTGRESQL_BACKSLASHES : Dialect.POSTGRESQL;
   }
 
@@ -106,9 +122,13 @@ public final class DriverConnection {
     }
   }
 
-  private Object invoke(Method method, Object... arguments) {
+  private Object get(String getter) {
+    return invoke(api.getters().get(getter));
+  }
+
+  private Object invoke(Method method) {
     try {
-      return method.invoke(connection, arguments);
+      return method.invoke(connection);
     } catch (ReflectiveOperationException e) {
       throw new AssentException("the JDBC driver failed in " + method.getName(), "", false, e);
     }

@@ -1,16 +1,15 @@
 package assent.internal.transaction;
 
-import assent.AlreadyCommittedException;
 import assent.InvalidRequestException;
-import assent.TransactionOptions;
 import assent.UnavailableException;
 import assent.internal.branch.OwnBranch;
 import assent.internal.transport.BegunAhead;
 import assent.internal.transport.CallFailure;
 import assent.internal.transport.Deadlines;
 import assent.internal.transport.Routes;
+import assent.internal.transport.Trace;
 import assent.internal.transport.Verb;
-import assent.internal.values.Checks;
+import assent.internal.values.Settings;
 import assent.v1.Common;
 import assent.v1.Common.AppHeld;
 import assent.v1.Common.Finisher;
@@ -32,19 +31,16 @@ final class Beginning {
   private final BeginRequest request;
   /** Equal for interchangeable requests; null if it can't be begun ahead. */
   private final List<Object> kind;
+  private final Trace trace;
   private boolean wantsNext;
 
-  Beginning(Cluster cluster, TransactionOptions options, TransactionIsolation isolation,
+  Beginning(Cluster cluster, Settings options, TransactionIsolation isolation,
       List<OwnBranch> own, boolean onePhase) {
     this.cluster = cluster;
     BeginRequest.Builder builder = BeginRequest.newBuilder().setLabel(options.label())
         .setTimeoutMs(Deadlines.millis(options.timeout())).setClientKey(options.key())
         .setClient(cluster.liveness.clientId()).setOnePhase(onePhase).setIsolation(isolation)
-        .setProtocol(switch (options.protocol()) {
-          case TWO_PHASE -> Protocol.PROTOCOL_UNSPECIFIED;
-          case THREE_PHASE -> Protocol.PROTOCOL_THREE_PHASE;
-          case PARALLEL -> Protocol.PROTOCOL_PARALLEL;
-        });
+        .setProtocol(options.wireProtocol());
     List<Object> traits = new ArrayList<>(List.of(options.label(), options.timeout(),
         options.protocol(), options.resources(), isolation, onePhase));
     options.resources().forEach(name -> builder.addBranchesBuilder().setResource(name));
@@ -54,7 +50,13 @@ final class Beginning {
       traits.addAll(List.of(branch.resource(), held.getConnectionId(), held.getMark()));
     }
     request = builder.build();
-    kind = options.key().isEmpty() && !isSnapshot() ? traits : null;
+    trace = new Trace(options.traceparent());
+    kind = options.key().isEmpty() && options.traceparent().isEmpty() && !isSnapshot() ? traits
+        : null;
+  }
+
+  String traceparent() {
+    return trace.child();
   }
 
   private boolean isSnapshot() {
@@ -83,7 +85,8 @@ final class Beginning {
         && failure.detail().getReason() != Reason.REASON_NOT_LEADER;
     BeginReply reply;
     try {
-      reply = cluster.coordinators.call(Verb.BEGIN, isSnapshot() ? Routes.FIRST_GROUP : null)
+      reply = cluster.coordinators
+          .call(trace.on(Verb.BEGIN), isSnapshot() ? Routes.FIRST_GROUP : null)
           .unless(refused).send(request, cluster.timeouts.begin());
     } catch (CallFailure failure) {
       if (refused.test(failure)) {
@@ -95,9 +98,7 @@ final class Beginning {
       throw Failures.notStarted(failure, "");
     }
     if (reply.getOutcome() == Common.Outcome.OUTCOME_COMMITTED) {
-      throw new AlreadyCommittedException("transaction " + reply.getGtrid() + " has already "
-          + "committed with the key '" + Checks.shown(request.getClientKey(), 128) + "'",
-          reply.getGtrid());
+      throw Failures.alreadyCommitted(reply.getGtrid(), request.getClientKey());
     }
     return reply;
   }

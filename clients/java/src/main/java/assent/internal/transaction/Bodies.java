@@ -6,6 +6,7 @@ import assent.InvalidRequestException;
 import assent.Result;
 import assent.Work;
 import assent.internal.drivers.DatabaseErrors;
+import assent.internal.generated.ErrorTable.Phase;
 import assent.internal.transport.Backoff;
 import assent.internal.transport.Deadlines;
 import assent.internal.values.Causes;
@@ -17,7 +18,7 @@ import java.util.function.Supplier;
 
 /** Runs the application's work in units, and retries it after transient errors. */
 public final class Bodies {
-  private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
+  static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
   /** The work's value, and the outcome of its transaction. */
   public record Done<T>(T value, Result result) {}
@@ -25,13 +26,20 @@ public final class Bodies {
   private Bodies() {}
 
   /** Each attempt runs in a new unit. */
-  public static <T, E extends Exception> Done<T> retry(Supplier<RootUnit> units, Work<T, E> work,
+  public static <T, E extends Exception> Done<T> retry(Cluster cluster, Supplier<RootUnit> units,
+      Work<T, E> work, Duration retryFor) throws E {
+    return cluster.admission.inBody(() -> repeat(units, work, retryFor));
+  }
+
+  private static <T, E extends Exception> Done<T> repeat(Supplier<RootUnit> units, Work<T, E> work,
       Duration retryFor) throws E {
     Deadline giveUp = Deadlines.after(retryFor);
     Backoff backoff = new Backoff(PAUSE_MAX);
     while (true) {
       RootUnit unit = units.get();
-      refuseNesting(unit);
+      if (!(unit instanceof SnapshotUnit)) {
+        refuseNesting();
+      }
       try {
         return new Done<>(runIn(unit, work), unit.result);
       } catch (Exception error) {
@@ -44,19 +52,21 @@ public final class Bodies {
   }
 
   public static <E extends Exception> String join(JoinUnit unit, Work<String, E> work) throws E {
-    refuseNesting(unit);
-    Optional<String> earlier = unit.register();
-    return earlier.isPresent() ? earlier.get() : runIn(unit, tx -> {
-      String value = work.call(tx);
-      unit.setResult(value);
-      return value;
+    refuseNesting();
+    return unit.cluster.admission.inBody(() -> {
+      Optional<String> earlier = unit.register();
+      return earlier.isPresent() ? earlier.get() : runIn(unit, tx -> {
+        String value = work.call(tx);
+        unit.setResult(value);
+        return value;
+      });
     });
   }
 
   /** A framework would keep using the outer transaction's sessions. */
-  private static void refuseNesting(Unit inner) {
+  static void refuseNesting() {
     Unit outer = Scope.current();
-    if (outer != null && !outer.hasEnded() && !(inner instanceof SnapshotUnit)) {
+    if (outer != null && !outer.hasEnded()) {
       throw new InvalidRequestException("this thread is already in " + outer + ": use "
           + "AssentClient.current(), or suspend it with the TransactionManager first");
     }
@@ -95,6 +105,6 @@ public final class Bodies {
     // A lost connection counts only if it was enlisted: another one may have committed something.
     AbortedException failure = unit.own.failure(false);
     return failure != null && failure.retryable()
-        || DatabaseErrors.isConflict(DatabaseErrors.classify(error));
+        || DatabaseErrors.isConflict(DatabaseErrors.classify(Phase.STATEMENT, error));
   }
 }

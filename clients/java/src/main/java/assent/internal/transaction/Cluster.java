@@ -1,7 +1,6 @@
 package assent.internal.transaction;
 
 import assent.ClientOptions;
-import assent.InvalidRequestException;
 import assent.Timeouts;
 import assent.internal.transport.Agents;
 import assent.internal.transport.Background;
@@ -9,6 +8,7 @@ import assent.internal.transport.Coordinators;
 import assent.internal.transport.Liveness;
 import assent.internal.transport.Reports;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,8 +27,8 @@ public final class Cluster implements AutoCloseable {
   /** The kind of each resource's database, once it is known. */
   final Map<String, String> kinds = new ConcurrentHashMap<>();
   final Set<Unit> openUnits = ConcurrentHashMap.newKeySet();
+  final Admission admission = new Admission();
   private final Thread exitHook;
-  private volatile boolean closed;
 
   public Cluster(ClientOptions options) {
     timeouts = options.timeouts();
@@ -56,14 +56,17 @@ public final class Cluster implements AutoCloseable {
   }
 
   void checkOpen() {
-    if (closed) {
-      throw new InvalidRequestException("the AssentClient is closed: create another");
-    }
+    admission.checkOpen();
   }
 
   @Override
   public void close() {
-    closed = true;
+    Unit own = Scope.current();
+    if (own != null && own.belongsTo(this)) {
+      own.stopForClose(); // Others may be waiting for its locks.
+    }
+    admission.drain(timeouts.commit());
+    background.together(List.copyOf(openUnits), Unit::stopForClose);
     try {
       Runtime.getRuntime().removeShutdownHook(exitHook);
     } catch (IllegalStateException exiting) {

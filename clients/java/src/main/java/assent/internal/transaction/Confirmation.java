@@ -12,7 +12,9 @@ import assent.v1.TransactionServiceOuterClass.BranchState;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -48,7 +50,7 @@ final class Confirmation {
       cluster.reports.sendOlderThan(Duration.ZERO);
     }
     if (!missing.isEmpty()) {
-      return awaitVerdict(known);
+      return withoutCommitted(Verdict.await(decided, missing, this::poll));
     }
     if (known.pending().isEmpty() || committed.size() < unit.own.used().size()
         || !unit.options.waitApplied()) {
@@ -62,19 +64,14 @@ final class Confirmation {
     }
   }
 
-  /** A prepared branch was gone. Only its agent can tell whether it was committed. */
-  private Result awaitVerdict(Result known) {
+  private Optional<Result> poll(Predicate<Result> condition) {
+    String gtrid = decided.gtrid();
     try {
-      Result verdict = Replies.of(known.gtrid(), Queries.get(cluster, Verb.GET.ending(),
-          known.gtrid(), cluster.timeouts.commit(), reply -> {
-            Result now = Replies.of(known.gtrid(), reply);
-            return now.committed() && (now.heuristic()
-                || now.pending().stream().noneMatch(one -> missing.contains(one.gid())));
-          }));
-      return withoutCommitted(verdict);
+      return Optional.of(Replies.of(gtrid, Queries.get(cluster, Verb.GET.ending(), gtrid,
+          cluster.timeouts.commit(), reply -> condition.test(Replies.of(gtrid, reply)))));
     } catch (CallFailure failure) {
-      return new Result(
-          known.gtrid(), known.outcome(), false, known.pending(), known.abort(), true);
+      Background.LOG.log(System.Logger.Level.INFO, failure.getMessage());
+      return Optional.empty();
     }
   }
 

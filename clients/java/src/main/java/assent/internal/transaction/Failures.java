@@ -4,6 +4,7 @@ import assent.Abort;
 import assent.AbortCause;
 import assent.AbortedException;
 import assent.AccessDeniedException;
+import assent.AlreadyCommittedException;
 import assent.AssentException;
 import assent.BranchCause;
 import assent.InvalidRequestException;
@@ -13,6 +14,7 @@ import assent.Result;
 import assent.UnavailableException;
 import assent.internal.transport.Agents;
 import assent.internal.transport.CallFailure;
+import assent.internal.values.Checks;
 import assent.v1.Common.Reason;
 import io.grpc.Status;
 
@@ -33,7 +35,7 @@ final class Failures {
       case ALREADY_EXISTS ->
           new KeyInUseException(message, gtrid.isEmpty() ? failure.detail().getGtrid() : gtrid);
       case INVALID_ARGUMENT, NOT_FOUND, FAILED_PRECONDITION, UNIMPLEMENTED ->
-          new InvalidRequestException(message);
+          new InvalidRequestException(message, failure);
       default -> new UnavailableException(message, gtrid, failure.isTransient());
     };
   }
@@ -74,5 +76,10 @@ final class Failures {
     return new OutcomeUnknownException("the outcome of transaction " + gtrid + " is not known ("
         + why + "). It may have committed: do not repeat the work, and call AssentClient.resolve "
         + "or `assentctl show " + gtrid + "`", gtrid);
+  }
+
+  static AlreadyCommittedException alreadyCommitted(String gtrid, String key) {
+    return new AlreadyCommittedException("transaction " + gtrid + " has already committed with "
+        + "the key '" + Checks.shown(key, 128) + "'", gtrid);
   }
 }

@@ -1,7 +1,6 @@
 package assent.internal.transaction;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import assent.LockLostException;
 import assent.LockNotAvailableException;
@@ -57,6 +56,7 @@ public final class LeasedLock implements NamedLock {
           .waitingUpTo(lock.maxWait()).send(AcquireLockRequest.newBuilder().setName(lock.name())
               .setOwner(owner).setShared(lock.shared()).setLabel(lock.label())
               .setWaitMs(Deadlines.millis(lock.maxWait())).setTransactionToken(transactionToken)
+              .setConfirmsGrant(owner.getGtrid().isEmpty())
               .build(), lock.maxWait().plus(cluster.timeouts.begin()));
     } catch (CallFailure failure) {
       if (failure.denied() && !owner.getGtrid().isEmpty()) {
@@ -95,19 +95,28 @@ public final class LeasedLock implements NamedLock {
   }
 
   private void obtain(LockRequest request) {
-    Deadline sent = Deadlines.after(Duration.ZERO);
-    AcquireLockReply reply = request(cluster, request, owner, "");
-    Duration lease = Duration.ofMillis(reply.getLeaseMs());
-    token = reply.getToken();
-    expires = sent.offset(lease.toNanos(), NANOSECONDS);
-    // The grant came at an unknown time during the wait.
-    if (Deadlines.left(expires).compareTo(lease.multipliedBy(3).dividedBy(4)) < 0) {
-      expires = renew(lease);
+    Deadline giveUp = Deadlines.after(request.maxWait());
+    Duration lease = requestFor(request, request.maxWait());
+    // The grant came at an unknown time during the wait. A repeated request confirms it.
+    for (boolean last = false;
+        !last && Deadlines.left(expires).compareTo(lease.multipliedBy(3).dividedBy(4)) < 0;) {
+      last = giveUp.isExpired();
+      lease = requestFor(request, Deadlines.left(giveUp));
     }
     if (!held()) {
       throw lost();
     }
     keep(lease.dividedBy(4));
+  }
+
+  /** Returns the lease, which is counted from before the request. */
+  private Duration requestFor(LockRequest lock, Duration wait) {
+    Deadline sent = Deadlines.after(Duration.ZERO);
+    AcquireLockReply reply =
+        request(cluster, new LockRequest(name, lock.shared(), wait, lock.label()), owner, "");
+    token = reply.getToken();
+    expires = sent.offset(reply.getLeaseMs(), MILLISECONDS);
+    return Duration.ofMillis(reply.getLeaseMs());
   }
 
   private void keep(Duration interval) {

@@ -6,6 +6,9 @@ import assent.OutcomeUnknownException;
 import assent.Result;
 import assent.UnavailableException;
 import assent.internal.branch.OwnBranch;
+import assent.internal.drivers.DatabaseErrors;
+import assent.internal.generated.ErrorTable.Condition;
+import assent.internal.generated.ErrorTable.Phase;
 import assent.internal.transport.Background;
 import assent.internal.transport.CallFailure;
 import assent.v1.Common.Ticket;
@@ -13,13 +16,9 @@ import assent.v1.TransactionServiceOuterClass.CommitReply;
 import assent.v1.TransactionServiceOuterClass.LocalCommit;
 import assent.v1.TransactionServiceOuterClass.OnePhase;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /** The application's rules of one-phase commit (docs/internals/protocols.md 5.6). */
 final class OnePhaseCommit {
-  /** The SQLSTATEs and classes with which a failed COMMIT proves a rollback. */
-  private static final Pattern REJECTION = Pattern.compile("23...|P0...|40001|40P01");
-
   private final Cluster cluster;
   private final Ending calls;
   private final OwnBranch writer;
@@ -71,7 +70,7 @@ final class OnePhaseCommit {
       cluster.reports.add(gtrid, writer.gid());
       return new Result(gtrid, Outcome.COMMITTED, true, List.of(), Replies.NO_ABORT, false);
     }
-    if (!REJECTION.matcher(failure.abort().sqlState()).matches()) {
+    if (!DatabaseErrors.has(Condition.COMMIT_REJECTED, Phase.COMMIT, failure)) {
       return inquire(gtrid);
     }
     calls.setLocalCommit(LocalCommit.LOCAL_COMMIT_NEVER);

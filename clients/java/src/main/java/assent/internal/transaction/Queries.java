@@ -1,6 +1,7 @@
 package assent.internal.transaction;
 
 import assent.AssentException;
+import assent.InvalidRequestException;
 import assent.Outcome;
 import assent.Result;
 import assent.Rows;
@@ -13,6 +14,9 @@ import assent.internal.values.Checks;
 import assent.internal.values.RowReader;
 import assent.v1.AdminServiceOuterClass.AskReply;
 import assent.v1.AdminServiceOuterClass.AskRequest;
+import assent.v1.AdminServiceOuterClass.GetStatusReply;
+import assent.v1.AdminServiceOuterClass.GetStatusRequest;
+import assent.v1.AdminServiceOuterClass.ResourceStatus;
 import assent.v1.TransactionServiceOuterClass.GetReply;
 import assent.v1.TransactionServiceOuterClass.GetRequest;
 import assent.v1.TransactionServiceOuterClass.State;
@@ -58,6 +62,30 @@ public final class Queries {
       throw new UnavailableException(
           "transaction " + gtrid + " ended before its work in " + resource + " began", gtrid, true);
     }
+  }
+
+  /** The kind of a resource's database, for a caller without a transaction. */
+  static String kindOf(Cluster cluster, String resource) {
+    if (cluster.kinds.containsKey(resource)) {
+      return cluster.kinds.get(resource);
+    }
+    GetStatusReply status;
+    try {
+      status = cluster.coordinators.call(Verb.GET_STATUS, null)
+          .send(GetStatusRequest.getDefaultInstance(), cluster.timeouts.begin());
+    } catch (CallFailure failure) {
+      throw Failures.notStarted(failure, "");
+    }
+    status.getResourcesList().stream().filter(one -> !one.getKind().isEmpty())
+        .forEach(one -> cluster.kinds.put(one.getName(), one.getKind()));
+    if (cluster.kinds.containsKey(resource)) {
+      return cluster.kinds.get(resource);
+    }
+    List<String> names = status.getResourcesList().stream().map(ResourceStatus::getName).toList();
+    String message = "no agent serves resource '" + Checks.shown(resource, 100)
+        + "'; the coordinators' resources are " + names;
+    throw names.contains(resource) || !status.getCatalogIncomplete().isEmpty()
+        ? new UnavailableException(message, "", true) : new InvalidRequestException(message);
   }
 
   public static Rows ask(Cluster cluster, String sql, List<String> resources, String reduce,

@@ -6,12 +6,12 @@ import assent.Abort;
 import assent.AbortCause;
 import assent.Outcome;
 import assent.Result;
-import assent.TransactionOptions;
 import assent.internal.branch.ConnectionSource;
 import assent.internal.branch.OwnBranch;
 import assent.internal.transport.Background;
 import assent.internal.transport.CallFailure;
 import assent.internal.transport.Deadlines;
+import assent.internal.values.Settings;
 import assent.v1.Common.Finisher;
 import assent.v1.Common.Ticket;
 import assent.v1.TransactionServiceOuterClass.BeginReply;
@@ -29,7 +29,7 @@ public class RootUnit extends Unit {
   /** How long a rollback without prepared branches is retried. The deadline also ends it. */
   private static final Duration LEAVING = Duration.ofSeconds(1);
 
-  final TransactionOptions options;
+  final Settings options;
   private final List<ConnectionSource> sources;
   private volatile Ending calls; // Set by Begin.
   private volatile boolean jta;
@@ -37,7 +37,7 @@ public class RootUnit extends Unit {
   private List<Ticket> tickets;
 
   /** The connections of {@code sources} are borrowed before the work starts. */
-  public RootUnit(Cluster cluster, TransactionOptions options, List<ConnectionSource> sources) {
+  public RootUnit(Cluster cluster, Settings options, List<ConnectionSource> sources) {
     super(cluster);
     this.options = options;
     this.sources = sources;
@@ -104,6 +104,7 @@ public class RootUnit extends Unit {
       return;
     }
     token = reply.getToken();
+    traceparent = beginning.traceparent();
     gtrid = reply.getGtrid();
     deadline = deadline.minimum(Deadline.after(reply.getRemainingMs(), MILLISECONDS));
     calls = new Ending(cluster, beginning, reply, options.waitApplied());
@@ -149,21 +150,13 @@ public class RootUnit extends Unit {
     if (onePhase != null) {
       result = onePhase.commit();
     } else {
-      result = sendCommit();
-      own.apply(result);
-      if (result.committed()) {
-        result = new Confirmation(this, result).await(this::sendCommit);
-      }
+      Result decided = sendCommit();
+      own.apply(decided);
+      result = decided.committed() ? new Confirmation(this, decided).await(this::sendCommit)
+          : decided;
     }
-    if (result.heuristic()) {
-      throw Confirmation.heuristic(cluster, result);
-    }
-    if (result.aborted()) {
-      throw Failures.aborted(result, onePhase == null ? null : onePhase.failure());
-    }
-    if (!result.committed()) {
-      throw Failures.unknown(gtrid, "it has expired");
-    }
+    Verdict.requireCommitted(result, onePhase == null ? null : onePhase.failure(),
+        () -> Confirmation.heuristic(cluster, result));
   }
 
   private Result sendCommit() {

@@ -4,21 +4,20 @@ import assent.AbortedException;
 import assent.CommitProtocol;
 import assent.InvalidRequestException;
 import assent.OutcomeUnknownException;
-import assent.TransactionOptions;
 import assent.internal.transport.Background;
 import assent.internal.values.Checks;
+import assent.internal.values.Settings;
 import assent.v1.TransactionServiceOuterClass.TransactionIsolation;
 import java.time.Duration;
 import java.util.List;
 
 /** A read-only transaction that sees the same global transactions in all its databases. */
 public final class SnapshotUnit extends RootUnit {
-  public SnapshotUnit(Cluster cluster, TransactionOptions options) {
+  public SnapshotUnit(Cluster cluster, Settings options) {
     super(cluster, options, List.of());
     Checks.count("a snapshot's resources", options.resources().size(), 1, 64);
-    if (!options.key().isEmpty() || !options.dataSources().isEmpty()
-        || options.protocol() != CommitProtocol.TWO_PHASE) {
-      throw new InvalidRequestException("a snapshot takes no key, dataSources or protocol");
+    if (!options.key().isEmpty() || options.protocol() != CommitProtocol.TWO_PHASE) {
+      throw new InvalidRequestException("a snapshot takes no key or protocol");
     }
   }
 

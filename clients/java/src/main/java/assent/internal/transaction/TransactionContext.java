@@ -9,14 +9,14 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 
 /** The text that passes a transaction to another service. Its token is a secret. */
-record TransactionContext(String gtrid, long remainingMs, String token) {
+public record TransactionContext(String gtrid, long remainingMs, String token) {
   private static final int CHARS_MAX = 256;
   private static final Pattern GTRID = Pattern.compile("[A-Za-z0-9_.:-]{1,64}");
   private static final Pattern TOKEN = Pattern.compile("[A-Za-z0-9_-]{1,64}");
   private static final long DAY_MS = Duration.ofDays(1).toMillis();
 
   /** Unknown fields are skipped. */
-  static TransactionContext parse(String text) {
+  public static TransactionContext parse(String text) {
     if (text == null || text.isEmpty()) {
       throw new InvalidRequestException("the header '" + Transaction.HEADER + "' is missing: call "
           + "this service in a transaction, with the value of Transaction.context()");

@@ -30,6 +30,12 @@ record TransactionHandle(Unit unit) implements Transaction {
   }
 
   @Override
+  public String traceparent() {
+    gtrid(); // The reply to Begin has it.
+    return unit.traceparent;
+  }
+
+  @Override
   public Rows execute(String resource, Sql statement) {
     return begun(() -> branch(resource).run(List.of(statement), false, false)).get(0);
   }

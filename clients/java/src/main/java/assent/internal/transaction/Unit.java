@@ -43,6 +43,7 @@ public abstract class Unit {
   final AtomicInteger threads = new AtomicInteger();
   volatile String gtrid = "";
   volatile String token = "";
+  volatile String traceparent = "";
   volatile Deadline deadline = Deadlines.after(Duration.ofDays(1));
   volatile Result result;
   /** Its context may have reached another service. */
@@ -60,6 +61,8 @@ public abstract class Unit {
   private volatile boolean rollbackOnly;
   private volatile boolean sealed;
   private boolean abortDone;
+  /** The thread that ends it was associated with it. */
+  private boolean endedFromInside;
 
   Unit(Cluster cluster) {
     cluster.checkOpen();
@@ -87,6 +90,7 @@ public abstract class Unit {
 
   /** Opens the unit, and associates the thread with it. */
   public final void begin() {
+    cluster.admission.enter(this);
     cluster.openUnits.add(this);
     Scope.swap(this);
     try {
@@ -128,6 +132,10 @@ public abstract class Unit {
 
   public boolean hasEnded() {
     return phase.compareTo(Phase.COMMITTED) >= 0;
+  }
+
+  boolean isEnding() {
+    return endedBy.get() != null;
   }
 
   public boolean wasEndedByThisThread() {
@@ -225,11 +233,22 @@ public abstract class Unit {
 
   /** Frees the locks of a unit whose deadline has passed. Its owner still has to end it. */
   final void expire() {
+    stop(timedOut());
+  }
+
+  /** Likewise, when its client closes. */
+  final void stopForClose() {
+    stop(new AbortedException(gtrid,
+        new Abort(AbortCause.CLIENT_ROLLBACK, "its AssentClient was closed"), null));
+  }
+
+  private void stop(AbortedException cause) {
     if (ending.tryLock()) {
       try {
         if (!sealed) {
-          fail(timedOut());
+          fail(cause);
           abortOnce();
+          cluster.admission.leave(this);
         }
       } finally {
         ending.unlock();
@@ -262,14 +281,20 @@ public abstract class Unit {
   private void end(Runnable way) {
     ending.lock();
     boolean interrupted = Thread.interrupted();
+    endedFromInside = Scope.current() == this;
     try {
-      way.run();
+      cluster.background.onPlatformThread(() -> {
+        try {
+          way.run();
+        } finally {
+          sealed = true;
+          own.release();
+        }
+      });
     } catch (AbortedException e) {
       own.throwIfEscaped(doom.get());
       throw e;
     } finally {
-      sealed = true;
-      own.release();
       cluster.openUnits.remove(this);
       phase = finalPhase();
       ending.unlock();
@@ -280,6 +305,7 @@ public abstract class Unit {
         Thread.currentThread().interrupt();
       }
       callbacks.afterCompletion(phase);
+      cluster.admission.leave(this);
     }
     own.throwIfEscaped(doom.get());
   }
@@ -325,8 +351,8 @@ public abstract class Unit {
     sealed = true;
     if (!abortDone) {
       abortDone = true;
-      if (Scope.current() != this || threads.get() > 1) {
-        own.all().forEach(OwnBranch::closeIfExposed);
+      if (!endedFromInside || threads.get() > 1) {
+        own.all().forEach(OwnBranch::retireConnection);
       }
       own.abandon(); // This may reveal the cause, so it comes first.
       abort();

@@ -6,6 +6,7 @@ import assent.ClientOptions;
 import assent.InvalidRequestException;
 import assent.internal.transport.AgentChoice.Refusal;
 import assent.internal.values.Checks;
+import assent.internal.values.Environment;
 import assent.v1.AdminServiceOuterClass.GetStatusRequest;
 import assent.v1.Common.Reason;
 import com.google.protobuf.Message;
@@ -49,9 +50,14 @@ public final class Agents implements AutoCloseable {
     List<String> entries = hasEntries ? List.of(options.agents().split(",", -1)) : List.of();
     Map<String, List<Server>> byResource = new HashMap<>();
     List<Server> all = new ArrayList<>();
+    String source = Environment.source("agents", Environment.AGENTS, options.agents());
     for (String entry : entries) {
       int equals = entry.indexOf('=');
-      Server server = server(Address.parse("agents", entry.substring(equals + 1)));
+      if (entry.strip().startsWith("=")) {
+        throw new InvalidRequestException(source + ": '" + Checks.shown(entry, 100)
+            + "' names no resource; use HOST:PORT or RESOURCE=HOST:PORT");
+      }
+      Server server = server(Address.parse(source, entry.substring(equals + 1)));
       all.add(server);
       if (equals >= 0) {
         // A later entry takes precedence.

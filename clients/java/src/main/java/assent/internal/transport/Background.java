@@ -2,20 +2,27 @@ package assent.internal.transport;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** A client's threads. They are daemons, and so do not keep the JVM alive. */
 public final class Background implements AutoCloseable {
   public static final System.Logger LOG = System.getLogger("assent");
+
+  /** Null before Java 21. */
+  private static final Method IS_VIRTUAL = Stream.of(Thread.class.getMethods())
+      .filter(method -> method.getName().equals("isVirtual")).findAny().orElse(null);
 
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(daemons("assent-timer"));
@@ -58,6 +65,33 @@ public final class Background implements AutoCloseable {
           i == 0 ? Runnable::run : this::startOrRun));
     }
     CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new)).join();
+  }
+
+  /**
+   * Runs a task on a platform thread, and waits for it. An interrupt of a virtual thread would
+   * close the socket that it is using.
+   */
+  public void onPlatformThread(Runnable task) {
+    if (!isVirtualThread()) {
+      task.run();
+      return;
+    }
+    try {
+      CompletableFuture.runAsync(task, this::startOrRun).join();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof Error error) {
+        throw error;
+      }
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+
+  private static boolean isVirtualThread() {
+    try {
+      return IS_VIRTUAL != null && (boolean) IS_VIRTUAL.invoke(Thread.currentThread());
+    } catch (ReflectiveOperationException e) {
+      throw new AssertionError(e);
+    }
   }
 
   private void startOrRun(Runnable task) {

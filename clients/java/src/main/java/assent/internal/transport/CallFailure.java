@@ -3,6 +3,7 @@ package assent.internal.transport;
 import assent.internal.values.Causes;
 import assent.internal.values.Checks;
 import assent.v1.Common.ErrorDetail;
+import assent.v1.Common.Reason;
 import assent.v1.StatusDetailsOuterClass.StatusDetails;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -127,6 +128,11 @@ public final class CallFailure extends Exception {
 
   void markAmbiguous() {
     markedAmbiguous = true;
+  }
+
+  /** Whether the server has found the request invalid, and not merely over a limit. */
+  public boolean invalid() {
+    return code == Status.Code.INVALID_ARGUMENT && detail.getReason() != Reason.REASON_LIMIT;
   }
 
   public boolean denied() {

@@ -4,6 +4,8 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import assent.Tls;
 import assent.internal.values.Checks;
+import assent.internal.values.Environment;
+import assent.v1.BatchServiceOuterClass.BatchReply;
 import assent.v1.TransactionServiceOuterClass.BeginReply;
 import com.google.protobuf.Message;
 import io.grpc.Deadline;
@@ -33,9 +35,10 @@ public final class Coordinators implements AutoCloseable {
 
   /** The addresses are separated by commas. */
   public Coordinators(String addresses, Tls tls, Duration attemptTimeout) {
+    String source = Environment.source("coordinators", Environment.COORDINATORS, addresses);
     List<Address> parsed =
-        Stream.of(addresses.split(",", -1)).map(one -> Address.parse("coordinators", one)).toList();
-    Checks.count("coordinators", parsed.size(), 1, Routes.NODES_MAX);
+        Stream.of(addresses.split(",", -1)).map(one -> Address.parse(source, one)).toList();
+    Checks.count(source, parsed.size(), 1, Routes.NODES_MAX);
     this.dialer = new Dialer(tls);
     this.routes = new Routes(parsed);
     this.attemptTimeout = attemptTimeout;
@@ -161,6 +164,8 @@ public final class Coordinators implements AutoCloseable {
       routes.answered(group, address, 0);
       if (reply instanceof BeginReply begun) {
         routes.answered(Routes.groupOf(begun.getGtrid()), address, begun.getGroups());
+      } else if (reply instanceof BatchReply batch) {
+        routes.answered(Routes.groupOf(batch.getGtrid()), address, batch.getGroups());
       }
       return reply;
     }

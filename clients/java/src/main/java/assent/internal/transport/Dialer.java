@@ -1,6 +1,5 @@
 package assent.internal.transport;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import assent.InvalidRequestException;
@@ -12,13 +11,9 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.TlsChannelCredentials;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.ProxySelector;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 
 /** Creates gRPC channels with one TLS configuration. */
 final class Dialer {
@@ -42,23 +37,15 @@ final class Dialer {
     }
     try {
       TlsChannelCredentials.Builder builder =
-          TlsChannelCredentials.newBuilder().trustManager(pem("caFile", tls.caFile()));
+          TlsChannelCredentials.newBuilder().trustManager(Checks.pem("caFile", tls.caFile()));
       if (tls.certFile() != null) {
-        builder.keyManager(pem("certFile", tls.certFile()), pem("keyFile", tls.keyFile()));
+        builder.keyManager(Checks.pem("certFile", tls.certFile()),
+            Checks.pem("keyFile", tls.keyFile()));
       }
       return builder.build();
     } catch (IOException e) {
       throw new InvalidRequestException("a TLS file can't be read: " + e);
     }
-  }
-
-  private static InputStream pem(String option, Path file) throws IOException {
-    byte[] content = Files.readAllBytes(Checks.present(option, file));
-    if (!new String(content, UTF_8).contains("-----BEGIN ")) {
-      throw new InvalidRequestException(
-          option + " '" + file + "' is not a PEM file: it must contain -----BEGIN");
-    }
-    return new ByteArrayInputStream(content);
   }
 
   ManagedChannel dial(Address address) {

@@ -6,6 +6,7 @@ import assent.v1.Common.ErrorDetail;
 import com.google.protobuf.Empty;
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
+import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
@@ -55,7 +56,8 @@ public final class Server implements AutoCloseable {
       nextRedial = Deadlines.after(REDIAL_PAUSE);
       channel.resetConnectBackoff();
     }
-    return channel.newCall(verb.method(), CallOptions.DEFAULT.withDeadline(deadline));
+    return ClientInterceptors.intercept(channel, verb.interceptors())
+        .newCall(verb.method(), CallOptions.DEFAULT.withDeadline(deadline));
   }
 
   /**

@@ -4,6 +4,8 @@ import assent.v1.AdminServiceOuterClass.AskReply;
 import assent.v1.AdminServiceOuterClass.AskRequest;
 import assent.v1.AdminServiceOuterClass.GetStatusReply;
 import assent.v1.AdminServiceOuterClass.GetStatusRequest;
+import assent.v1.BatchServiceOuterClass.BatchReply;
+import assent.v1.BatchServiceOuterClass.BatchRequest;
 import assent.v1.BranchServiceOuterClass.EnlistReply;
 import assent.v1.BranchServiceOuterClass.EnlistRequest;
 import assent.v1.BranchServiceOuterClass.ExecutePart;
@@ -41,10 +43,12 @@ import com.google.protobuf.Empty;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.grpc.ClientInterceptor;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
@@ -55,7 +59,8 @@ import java.util.function.Function;
  * @param direct its form on a direct connection, or null
  */
 public record Verb<Q extends Message, R extends Message>(
-    MethodDescriptor<Q, R> method, boolean interruptible, DirectForm<Q, R> direct) {
+    MethodDescriptor<Q, R> method, boolean interruptible, DirectForm<Q, R> direct,
+    List<ClientInterceptor> interceptors) {
 
   record DirectForm<Q, R>(BiConsumer<ClientCall.Builder, Q> wrap, ClientAnswer.AnswerCase answer,
       Function<ClientAnswer, R> unwrap) {}
@@ -91,7 +96,9 @@ public record Verb<Q extends Message, R extends Message>(
       of("LockService/RenewLease", RenewLeaseRequest.parser(), RenewLeaseReply.parser());
   public static final Verb<AskRequest, AskReply> ASK =
       of("AdminService/Ask", AskRequest.parser(), AskReply.parser());
-  static final Verb<GetStatusRequest, GetStatusReply> GET_STATUS =
+  public static final Verb<BatchRequest, BatchReply> BATCH =
+      of("BatchService/Batch", BatchRequest.parser(), BatchReply.parser()).ending();
+  public static final Verb<GetStatusRequest, GetStatusReply> GET_STATUS =
       of("AdminService/GetStatus", GetStatusRequest.parser(), GetStatusReply.parser());
   public static final Verb<DirectRequest, DirectOffer> OFFER =
       of("DirectService/Offer", DirectRequest.parser(), DirectOffer.parser());
@@ -116,23 +123,24 @@ public record Verb<Q extends Message, R extends Message>(
   private static <Q extends Message, R extends Message> Verb<Q, R> named(
       String name, Parser<Q> request, Parser<R> reply) {
     return new Verb<>(MethodDescriptor.newBuilder(new Codec<>(request), new Codec<>(reply))
-        .setType(MethodDescriptor.MethodType.UNARY).setFullMethodName(name).build(), true, null);
+        .setType(MethodDescriptor.MethodType.UNARY).setFullMethodName(name).build(), true, null,
+        List.of());
   }
 
   private Verb<Q, R> streaming() {
     return new Verb<>(method.toBuilder().setType(MethodDescriptor.MethodType.SERVER_STREAMING)
-        .build(), interruptible, direct);
+        .build(), interruptible, direct, interceptors);
   }
 
   /** The same call, which an interrupt does not cancel. */
   public Verb<Q, R> ending() {
-    return new Verb<>(method, false, direct);
+    return new Verb<>(method, false, direct, interceptors);
   }
 
   private Verb<Q, R> direct(BiConsumer<ClientCall.Builder, Q> wrap, String answer,
       Function<ClientAnswer, R> unwrap) {
     return new Verb<>(method, interruptible,
-        new DirectForm<>(wrap, ClientAnswer.AnswerCase.valueOf(answer), unwrap));
+        new DirectForm<>(wrap, ClientAnswer.AnswerCase.valueOf(answer), unwrap), interceptors);
   }
 
   @Override

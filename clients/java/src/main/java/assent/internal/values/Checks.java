@@ -3,6 +3,11 @@ package assent.internal.values;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import assent.InvalidRequestException;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 
 /** Validates arguments. Each method returns its value, or throws InvalidRequestException. */
@@ -47,6 +52,20 @@ public final class Checks {
           name + " has " + value + " entries: pass " + min + " to " + max);
     }
     return value;
+  }
+
+  /** Returns the contents of the file. */
+  public static InputStream pem(String name, Path file) {
+    try {
+      byte[] content = Files.readAllBytes(present(name, file));
+      if (!new String(content, UTF_8).contains("-----BEGIN ")) {
+        throw new InvalidRequestException(
+            name + " '" + file + "' is not a PEM file: it must contain -----BEGIN");
+      }
+      return new ByteArrayInputStream(content);
+    } catch (IOException e) {
+      throw new InvalidRequestException(name + " '" + file + "' can't be read: " + e);
+    }
   }
 
   /** The start of a text for a message or a log line, without control characters. */

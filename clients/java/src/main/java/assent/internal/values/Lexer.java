@@ -35,7 +35,7 @@ final class Lexer {
 
   private int endOfBlank(int at) {
     char first = sql.charAt(at);
-    boolean mysql = dialect == Dialect.MYSQL;
+    boolean mysql = dialect.isMysql();
     if (first <= ' ') {
       return at + 1;
     }
@@ -68,15 +68,15 @@ final class Lexer {
 
   private int endOfToken() {
     char first = sql.charAt(start);
-    boolean mysql = dialect == Dialect.MYSQL;
+    boolean mysql = dialect.isMysql();
     if (first == '\'') {
-      return endOfQuote(start, dialect != Dialect.POSTGRESQL);
+      return endOfQuote(start, dialect.hasBackslashEscapes());
     }
     if (first == '"' || mysql && first == '`') {
-      return endOfQuote(start, mysql && first == '"');
+      return endOfQuote(start, dialect == Dialect.MYSQL && first == '"');
     }
     if (!mysql && (first == 'e' || first == 'E') && charAt(start + 1) == '\'') {
-      return endOfQuote(start + 1, true);
+      return endOfEscapeString(start + 1);
     }
     if (!mysql && first == '$' && !Character.isDigit(charAt(start + 1))) {
       int tagEnd = skip(start + 1, Lexer::isWordPart);
@@ -88,6 +88,20 @@ final class Lexer {
       return start + 2;
     }
     return isWordPart(first) ? skip(start, c -> isWordPart(c) || c == '$') : start + 1;
+  }
+
+  /** Another quote after white space continues the string, or is a syntax error. */
+  private int endOfEscapeString(int open) {
+    int closed;
+    int next = open;
+    do {
+      closed = endOfQuote(next, true);
+      next = closed;
+      while (next < sql.length() && endOfBlank(next) > next) {
+        next = endOfBlank(next);
+      }
+    } while (charAt(next) == '\'');
+    return closed;
   }
 
   private int endOfQuote(int open, boolean backslashes) {

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -18,6 +19,9 @@ public final class Screening {
       Pattern.compile("(?i)\\s*+(?:SELECT|INSERT|UPDATE|DELETE|WITH)\\b");
   private static final Pattern MAYBE_UNTRACKED = Pattern.compile("(?i)NOTHING|LO_|AGAINST");
   private static final Set<String> NOISE = Set.of("WORK", "TRANSACTION", ",");
+  private static final Pattern ROUTINE =
+      Pattern.compile("CREATE (OR REPLACE )?(FUNCTION|PROCEDURE)\\b");
+  private static final Pattern ESCAPE = Pattern.compile("''|\\\\.", Pattern.DOTALL);
   private static final int NESTING_MAX = 8;
 
   /** FORBIDDEN is transaction control that has no equivalent in savepoints. */
@@ -36,8 +40,23 @@ public final class Screening {
   /** One entry for each statement of the text. */
   public static List<Command> commands(String sql, Dialect dialect) {
     List<Command> found = new ArrayList<>();
-    forEachStatement(sql, dialect, words -> found.add(classify(words, dialect == Dialect.MYSQL)));
+    forEachStatement(sql, dialect, words -> found.add(classify(words, dialect.isMysql())));
     return found;
+  }
+
+  /** MariaDB and MySQL: whether the findings depend on NO_BACKSLASH_ESCAPES. */
+  public static boolean dependsOnSqlMode(String sql, boolean serializable) {
+    if (sql.indexOf('\\') < 0) {
+      return false;
+    }
+    Dialect other = Dialect.MYSQL_NO_BACKSLASHES;
+    return !isPlain(sql) && !control(sql, Dialect.MYSQL).equals(control(sql, other))
+        || serializable
+            && !whyNotSerializable(sql, Dialect.MYSQL).equals(whyNotSerializable(sql, other));
+  }
+
+  static List<Command> control(String sql, Dialect dialect) {
+    return commands(sql, dialect).stream().filter(one -> one.kind() != Kind.OTHER).toList();
   }
 
   private static void forEachStatement(String sql, Dialect dialect, Consumer<List<String>> action) {
@@ -46,7 +65,8 @@ public final class Screening {
     for (Lexer lexer = new Lexer(sql, dialect); lexer.next();) {
       String token = lexer.token().toUpperCase(Locale.ROOT);
       String previous = words.isEmpty() ? "" : words.get(words.size() - 1);
-      if (token.equals("ATOMIC") && previous.equals("BEGIN") && words.get(0).equals("CREATE")) {
+      if (token.equals("ATOMIC") && previous.equals("BEGIN") && words.size() > 4
+          && ROUTINE.matcher(String.join(" ", words.subList(0, 4))).lookingAt()) {
         inFunction = true;
       } else if (token.equals("END") && (previous.equals(";") || previous.equals("ATOMIC"))) {
         inFunction = false;
@@ -101,7 +121,7 @@ public final class Screening {
       return;
     }
     forEachStatement(sql, dialect, words -> {
-      if (dialect == Dialect.MYSQL) {
+      if (dialect.isMysql()) {
         if (words.contains("MATCH") && has(words, "AGAINST", "(")) {
           reasons.add("a full-text search is not isolated: search outside this transaction, then "
               + "read the rows by key");
@@ -113,9 +133,27 @@ public final class Screening {
         reasons.add(
             "reading a large object is not serializable: use a bytea column, or a snapshot");
       } else if (words.get(0).equals("DO") && depth < NESTING_MAX) {
-        words.stream().filter(word -> word.startsWith("$")).forEach(body -> findUntracked(
-            body.substring(Math.max(1, body.indexOf('$', 1) + 1)), dialect, depth + 1, reasons));
+        words.forEach(word -> findUntracked(contents(word, dialect), dialect, depth + 1, reasons));
       }
+    });
+  }
+
+  /** The text of a string constant in upper case; empty for any other token. */
+  private static String contents(String token, Dialect dialect) {
+    if (token.startsWith("$")) {
+      return token.substring(Math.max(1, token.indexOf('$', 1) + 1));
+    }
+    if (!token.startsWith("'") && !token.startsWith("E'")) {
+      return "";
+    }
+    String text = token.substring(token.indexOf('\'') + 1);
+    if (token.startsWith("'") && !dialect.hasBackslashEscapes()) {
+      return text.replace("''", "'");
+    }
+    return ESCAPE.matcher(text).replaceAll(escape -> switch (escape.group().charAt(1)) {
+      case 'N', 'R' -> "\n";
+      case 'T', 'F' -> " ";
+      default -> Matcher.quoteReplacement(escape.group().substring(1));
     });
   }
 

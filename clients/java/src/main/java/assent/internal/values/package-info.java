@@ -1,2 +1,2 @@
-/** Settings, SQL text and values. Nothing here does I/O. */
+/** Settings, SQL text and values. */
 package assent.internal.values;

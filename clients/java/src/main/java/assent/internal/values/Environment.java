@@ -1,0 +1,51 @@
+package assent.internal.values;
+
+import assent.InvalidRequestException;
+import assent.Tls;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+/** Reads the environment variables that all clients share. */
+public final class Environment {
+  public static final String COORDINATORS = "ASSENT_COORDINATORS";
+  public static final String AGENTS = "ASSENT_AGENTS";
+  private static final String CA = "ASSENT_TLS_CA_FILE";
+  private static final String CERT = "ASSENT_TLS_CERT_FILE";
+  private static final String KEY = "ASSENT_TLS_KEY_FILE";
+  private static final String SERVER_NAME = "ASSENT_TLS_SERVER_NAME";
+
+  private Environment() {}
+
+  /** The name to blame for a value: the variable if it has that value, or else the option. */
+  public static String source(String option, String variable, String value) {
+    return value.equals(System.getenv(variable)) ? variable : option;
+  }
+
+  /** Null if no TLS variable is set. */
+  public static Tls tls() {
+    Stream.of(CERT, KEY, SERVER_NAME).forEach(variable -> require(variable, CA));
+    require(CERT, KEY);
+    require(KEY, CERT);
+    return get(CA) == null ? null : new Tls(file(CA), file(CERT), file(KEY), get(SERVER_NAME));
+  }
+
+  private static void require(String variable, String needed) {
+    if (get(variable) != null && get(needed) == null) {
+      throw new InvalidRequestException(variable + " is set without " + needed + ": set both");
+    }
+  }
+
+  private static Path file(String variable) {
+    if (get(variable) == null) {
+      return null;
+    }
+    Path file = Path.of(get(variable));
+    Checks.pem(variable, file);
+    return file;
+  }
+
+  private static String get(String variable) {
+    String value = System.getenv(variable);
+    return value == null || value.isEmpty() ? null : value;
+  }
+}
