@@ -1,18 +1,18 @@
 """Coordinators and agents with the settings that a scenario needs. They use the databases of
 cluster.shared(), each deployment under a cluster name of its own."""
 import atexit
-import functools
 import json
 import os
 import re
 import socket
+import ssl
 import subprocess
 import tempfile
 import uuid
 from contextlib import ExitStack, closing
-from http.client import HTTPConnection
+from http.client import HTTPConnection, HTTPSConnection
 from pathlib import Path
-from typing import Any, Dict, List, NamedTuple, Optional
+from typing import Any, Dict, List, NamedTuple, Optional, Set
 from urllib.parse import urlsplit
 
 import cluster
@@ -20,16 +20,18 @@ import cluster
 LONG_MS = int(1000 * cluster.HANG_TIMEOUT)
 _LONG_TIMEOUTS = dict.fromkeys(("join_wait_ms", "link_silence_max_ms", "prepare_timeout_ms",
                                 "apply_wait_ms", "lock_lease_ms"), LONG_MS)
+_serving: Set["Deployment"] = set()
+_by_options: Dict[str, "Deployment"] = {}
 
 
 def _toml(settings: Dict[str, Any]) -> str:
     return "".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items())
 
 
-def _metric(address: str, name: str) -> int:
+def _metric(connection: HTTPConnection, name: str) -> int:
     """The sum over all labels; 0 if the server does not listen yet."""
     try:
-        with closing(HTTPConnection(address, timeout=cluster.HANG_TIMEOUT)) as connection:
+        with closing(connection):
             connection.request("GET", "/metrics")
             page = connection.getresponse().read().decode()
     except ConnectionError:
@@ -45,7 +47,7 @@ class Agent(NamedTuple):
 class Deployment:
     """advertised: the nodes advertise ports of this process, which are "refused" or "silent"."""
 
-    def __init__(self, nodes: int = 1, advertised: Optional[str] = None, **settings: int) -> None:
+    def __init__(self, nodes: int = 1, advertised: Optional[str] = None, **settings: Any) -> None:
         self._cleanup = ExitStack()
         atexit.register(self._cleanup.close)
         self._directory = Path(self._cleanup.enter_context(tempfile.TemporaryDirectory()))
@@ -63,6 +65,7 @@ class Deployment:
         self.spares: Dict[str, Agent] = {}
         self._groups = settings.get("groups", 1)
         self.start_agent()
+        _serving.add(self)
 
     def start_agent(self) -> None:
         """On a new port."""
@@ -125,9 +128,12 @@ class Deployment:
         self._cleanup.callback(process.kill)
         return process
 
+    def _connect(self, page: str) -> HTTPConnection:
+        return HTTPConnection(page, timeout=cluster.HANG_TIMEOUT)
+
     def metric(self, name: str) -> List[int]:
         """Its value on each node."""
-        return [_metric(page, name) for page in self._pages]
+        return [_metric(self._connect(page), name) for page in self._pages]
 
     def leader(self) -> int:
         """The index of the leader of the only group."""
@@ -138,7 +144,50 @@ class Deployment:
         return cluster.wait_until("one node is the leader", only_leader).index(1)
 
 
-@functools.lru_cache(maxsize=None)
+class TlsDeployment(Deployment):
+    """Requires client certificates. Only the coordinator's certificate has SERVER_NAME."""
+
+    SERVER_NAME = "coordinator.example"
+
+    def __init__(self) -> None:
+        self._certificates = tempfile.TemporaryDirectory()
+        atexit.register(self._certificates.cleanup)
+        for role, *arguments in (
+                ("init",), ("node", "node0", "--host", "127.0.0.1", "--host", self.SERVER_NAME),
+                ("agent", "agent"), ("service", "shop")):
+            subprocess.check_output([f"{os.environ['ASSENT_BIN']}/assentctl", "certs", role,
+                                     self._certificates.name, *arguments], env={"PATH": os.defpath})
+        super().__init__()
+
+    def files(self, name: str) -> Dict[str, str]:
+        folder = self._certificates.name
+        return {"ca_file": f"{folder}/ca.pem", "cert_file": f"{folder}/{name}.pem",
+                "key_file": f"{folder}/{name}.key"}
+
+    def _start(self, program: str, name: str, config: str) -> "subprocess.Popen[bytes]":
+        tls = {f"tls_{key}": path for key, path in self.files(name).items()}
+        return super()._start(program, name, _toml(tls) + config)
+
+    def _connect(self, page: str) -> HTTPConnection:
+        files = self.files("shop")
+        context = ssl.create_default_context(cafile=files["ca_file"])
+        context.load_cert_chain(files["cert_file"], files["key_file"])
+        return HTTPSConnection(page, timeout=cluster.HANG_TIMEOUT, context=context)
+
+
 def deployment(**options: Any) -> Deployment:
-    """Starts one on first use, and keeps it until the end of the run."""
-    return Deployment(**options)
+    """Starts one on first use, and keeps it until it is retired."""
+    key = _toml(options)
+    if _by_options.get(key) not in _serving:
+        _by_options[key] = Deployment(**options)
+    return _by_options[key]
+
+
+def retire_special_deployments() -> None:
+    """Stops their agents, because the databases have too few connections for all deployments.
+    The coordinators stay, so that idle clients can close without a timeout."""
+    for servers in _serving - {_by_options.get("")}:
+        _serving.remove(servers)
+        for spare in servers.spares.values():
+            spare.process.kill()
+        servers.stop_agent()

@@ -9,7 +9,7 @@ import threading
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, Dict, List, Sequence
+from typing import Any, Dict, List, Optional, Sequence
 
 from cluster import HANG_TIMEOUT
 
@@ -28,26 +28,39 @@ class Client:
     idle: List["Driver"] = field(default_factory=list)
 
 
-CLIENTS = [
+_PYTHON_LACKS = {"pools": "only the SQLAlchemy integration takes connections from a pool",
+                 "final close": "a closed client reconnects when it is used again"}
+_SEPARATE_TLS = {"one TLS option": "agents have their own option, whose default is plaintext"}
+CLIENTS = ALL_CLIENTS = [
     Client("cpp", [f"{os.environ['ASSENT_BIN']}/conformance_driver"],
-           {"cancellation": "libassent's calls block and can't be cancelled"}),
-    Client("python_sync", [sys.executable, f"{_DRIVERS}/blocking_driver.py", "psycopg2"]),
+           {"cancellation": "libassent's calls block and can't be cancelled",
+            "callbacks": "the caller acts on the returned outcome",
+            "close": "a transaction keeps its client's connections open",
+            "pools": "the application passes each connection",
+            "screening": "libassent does not read the SQL of own connections"}),
+    Client("python_sync", [sys.executable, f"{_DRIVERS}/blocking_driver.py", "psycopg2"],
+           _PYTHON_LACKS),
     Client("python_asyncio", [sys.executable, f"{_DRIVERS}/asyncio_driver.py"],
-           {"bank_pg methods": "asyncpg's connection has no commit() or rollback()"}),
+           {"bank_pg methods": "asyncpg's connection has no commit() or rollback()",
+            **_PYTHON_LACKS}),
     Client("python_current",
            [os.getenv("ASSENT_PYTHON_CURRENT", ""), f"{_DRIVERS}/blocking_driver.py", "psycopg"],
+           _PYTHON_LACKS,
            missing="ASSENT_PYTHON_CURRENT is not set; its environment needs micromamba"),
     Client("node", [os.getenv("ASSENT_NODE", ""), f"{_DRIVERS}/driver.js"],
            {"bank_pg methods": "pg's client has no commit() or rollback()",
             "fork": "Node.js can't fork without exec"},
            missing="ASSENT_NODE is not set"),
     Client("go", [os.getenv("ASSENT_GO_DRIVER", "")],
-           {"fork": "Go can't fork without exec",
+           {"fork": "Go can't fork without exec", **_SEPARATE_TLS,
+            "close inside": "Close can't tell which goroutine runs a body",
             **dict.fromkeys(("bank_pg methods", "bank_my methods"),
                             "neither the handle nor sql.Conn has Commit or Rollback")},
            missing="ASSENT_GO_DRIVER is not set"),
     *(Client(name, [os.getenv("ASSENT_JAVA_DRIVER", ""), api],
-             {"fork": "Java can't fork without exec"}, missing="ASSENT_JAVA_DRIVER is not set")
+             {"fork": "Java can't fork without exec", **_SEPARATE_TLS,
+              "join callbacks": "a join ends before the outcome is known"},
+             missing="ASSENT_JAVA_DRIVER is not set")
       for name, api in (("java", "plain"), ("java_jta", "jta"))),
 ]
 if _CHOSEN := os.getenv("ASSENT_CONFORMANCE_CLIENTS"):
@@ -58,10 +71,11 @@ if _CHOSEN := os.getenv("ASSENT_CONFORMANCE_CLIENTS"):
 
 
 class Driver:
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: Client, environment: Optional[Dict[str, str]] = None) -> None:
         self._name = client.name
         self.process = subprocess.Popen(client.command, stdin=subprocess.PIPE, text=True, bufsize=1,
-                                        stdout=subprocess.PIPE, start_new_session=True)
+                                        stdout=subprocess.PIPE, start_new_session=True,
+                                        env={**os.environ, **(environment or {})})
         self._lines: "queue.Queue[str]" = queue.Queue()
         self.gtrid = self.context = ""  # Of the last body.
         threading.Thread(target=self._read, daemon=True).start()

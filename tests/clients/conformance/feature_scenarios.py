@@ -1,5 +1,7 @@
 """The features that every client has: expect, batches, ask and named locks."""
+import os
 import signal
+from decimal import Decimal
 
 from cluster import wait_until
 from deployments import LONG_MS, deployment
@@ -44,6 +46,47 @@ class Statements(Scenario):
         self.app.fails("batch", resource=self.variant,
                        statements=[{"sql": _UPDATE, "expect": 2}, {"sql": insert("b")}])
         self.assert_aborted(self.app.end(), retryable=False)
+
+
+class Exactness(Scenario):
+    def test_equal_statements_all_run(self) -> None:
+        app = self.driver()
+        app.begin()
+        self.write(app, "a")
+        for resource in 3 * BOTH:
+            app.call("execute", resource=resource, sql=_UPDATE)
+        app.finish()
+        for resource in BOTH:
+            self.assertEqual(run(observer(resource), "SELECT n FROM kept"), [3])
+
+    def test_decimal_with_an_exponent_keeps_all_digits(self) -> None:
+        run(observer(MY), "CREATE OR REPLACE TABLE wallet (n decimal(38, 18)) "
+            "SELECT 1234567890.123456789012345678 AS n")
+        app = self.driver()
+        app.begin()
+        for amount in ("5.0e-5", "1E-18", "1E+3"):
+            app.call("execute", resource=MY, sql="UPDATE wallet SET n = n + ?", decimal=amount)
+        app.finish()
+        self.assertEqual(run(observer(MY), "SELECT n FROM wallet"),
+                         [Decimal("1234568890.123506789012345679")])
+
+
+class Batches(Scenario):
+    inserts = [{"resource": resource, "sql": insert("a")} for resource in BOTH]
+
+    def test_batch_commits_once_for_its_key(self) -> None:
+        app = self.driver()
+        statements = [*self.inserts, {"resource": PG, "sql": insert("b")},
+                      {"resource": PG, "sql": _UPDATE, "expect": 2}]
+        self.assertEqual(app.call("run_batch", statements=statements, key=self.id()), [1, 1, 1, 2])
+        app.call("run_batch", statements=statements, key=self.id())
+        self.assert_kept("ab", "a")
+
+    def test_failed_batch_keeps_nothing(self) -> None:
+        app = self.driver()
+        for last in (self.inserts[0], {"resource": MY, "sql": _UPDATE, "expect": 0}):
+            self.assert_aborted(app.attempt("run_batch", statements=[*self.inserts, last]),
+                                retryable=False)
 
 
 class Procedures(Scenario):
@@ -126,3 +169,31 @@ class Locks(Scenario):
         running.call("unlock")
         wait_until("the holder notices its loss", lambda: not frozen.call("held"))
         frozen.attempt("unlock")
+
+
+class FrozenWaiter(Scenario):
+    runs_all_clients = True  # Their grants expire concurrently.
+
+    def test_grant_that_was_passed_on_is_not_used(self) -> None:
+        servers = deployment(lock_lease_ms=2000)
+        holder = self.driver(servers)
+        waiters = {f"frozen {number}": waiter
+                   for number, waiter in enumerate(self.driver_of_each_client(servers))}
+        holder.begin()
+        for name, waiter in waiters.items():
+            holder.call("lock", name=name)
+            waiter.send("lock", name=name, wait_ms=LONG_MS)
+        wait_until("all wait", lambda: servers.metric("assent_lock_waiters") == [len(waiters)])
+        for waiter in waiters.values():
+            waiter.process.send_signal(signal.SIGSTOP)
+            os.waitpid(waiter.process.pid, os.WUNTRACED)
+        holder.finish()
+        holder.begin()
+        tokens = {name: holder.call("lock", name=name, wait_ms=LONG_MS) for name in waiters}
+        for waiter in waiters.values():
+            waiter.process.send_signal(signal.SIGCONT)
+        holder.finish()
+        for name, waiter in waiters.items():
+            reply = waiter.receive()
+            self.assertGreater(reply.get("value", 0), tokens[name], (waiter.process.args, reply))
+            waiter.attempt("unlock")

@@ -152,3 +152,60 @@ class Guards(Scenario):
         self.refused(insert("b"))
         self.refused(insert("c"))
         self.assert_aborted(self.app.end(), retryable=True)
+
+
+class StringSyntax(Scenario):
+    def test_commit_after_an_escaped_quote_never_takes_effect(self) -> None:
+        app = self.driver()
+        app.call("query", resource=PG, sql="SET standard_conforming_strings = off")
+        app.call("query", resource=PG, sql="SET escape_string_warning = off")
+        app.begin(BOTH)
+        self.write(app, "a", BOTH)
+        app.fails("query", resource=PG, sql=insert(r"O\'Brien") + "; COMMIT")
+        self.assertIn(app.end().get("error"), ("aborted", "violated"))
+        self.assert_kept("", "")
+
+    def test_literal_after_a_backslash_is_not_a_command(self) -> None:
+        app = self.driver()
+        app.call("query", resource=MY, sql="SET sql_mode = 'NO_BACKSLASH_ESCAPES'")
+        app.begin(BOTH)
+        for resource in BOTH:
+            self.assertEqual(app.call("query", resource=resource,
+                                      sql=r"SELECT concat('C:\', 'one; commit of step')"),
+                             r"C:\one; commit of step")
+        app.finish()
+
+
+class PooledConnections(Scenario):
+    variants = BOTH
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.needs("pools")
+        self.app = self.driver(pool=True)
+
+    def query(self, in_postgresql: str, in_mariadb: str) -> str:
+        sql = in_postgresql if self.variant == PG else in_mariadb
+        return str(self.app.call("query", resource=self.variant, sql=sql))
+
+    def test_cleanup_after_an_error_runs_or_the_connection_is_closed(self) -> None:
+        self.app.begin(BOTH)
+        self.write(self.app, "a", BOTH)
+        self.query("SELECT 1 FROM pg_advisory_lock_shared(7)", "SET foreign_key_checks = 0")
+        cleanup = {PG: "SELECT pg_advisory_unlock_shared(7)", MY: "SET foreign_key_checks = 1"}
+        self.app.fails("query", resource=self.variant, sql=insert("a"))
+        self.app.attempt("query", resource=self.variant, sql=cleanup[self.variant])
+        self.app.fails("rethrow")
+        self.assertEqual(self.query(
+            "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 7 "
+            "AND pid = pg_backend_pid()", "SELECT 1 - @@foreign_key_checks"), "0")
+        self.assert_kept("", "")
+
+    def test_connection_is_reused_after_an_ordinary_abort(self) -> None:
+        session = "SELECT pg_backend_pid()", "SELECT CONNECTION_ID()"
+        self.app.begin(BOTH)
+        before = self.query(*session)
+        self.write(self.app, "a", BOTH)
+        self.app.fails("query", resource=self.variant, sql=insert("a"))
+        self.app.fails("rethrow")
+        self.assertEqual(self.query(*session), before)

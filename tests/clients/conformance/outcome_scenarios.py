@@ -2,6 +2,7 @@
 import signal
 from typing import Sequence
 
+import cluster
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run, wait_for_blocked
 
 
@@ -97,6 +98,19 @@ class Outcomes(Scenario):
         self.assertEqual(self.app.call("outcome", gtrid=self.app.gtrid), "ABORTED")
         self.assert_kept("", "")
 
+    def test_wrong_parameter_count_is_not_retried(self) -> None:
+        self.app.begin(BOTH, retry=True)
+        self.write(self.app, "a", BOTH)
+        self.app.fails("query", resource=PG, sql="SELECT $1::text, $2::text", parameters=["one"])
+        self.assertFalse(self.app.fails("rethrow").get("retryable"))
+        self.assert_kept("", "")
+
+    def test_parallel_option_commits(self) -> None:
+        self.app.begin(protocol="parallel")
+        self.write(self.app, "a")
+        self.app.finish()
+        self.assert_kept("a", "a")
+
     def test_committed_key_skips_the_body(self) -> None:
         self.app.begin(BOTH, key=self.id())
         self.write(self.app, "a", BOTH)
@@ -116,3 +130,35 @@ class Outcomes(Scenario):
         self.write(self.app, "b", [PG])
         self.app.finish()
         self.assert_kept("ab", "ab" if "error" in child else "abc")
+
+
+class DuplicateKeys(Scenario):
+    variants = ("2pc", "3pc")
+
+    def test_duplicate_during_the_commit_skips_the_body(self) -> None:
+        first, duplicate = (self.driver(coordinators=cluster.shared().coordinators.split(","),
+                                        agents={}) for _ in range(2))
+        for row in "abcde":
+            options = {"key": f"{self.id()} {row}", "protocol": self.variant}
+            first.begin(**options)
+            self.write(first, row)
+            first.send("return", value="")
+            reply = {"error": "key_in_use"}
+            while reply.get("error") == "key_in_use":
+                reply = duplicate.attempt("transaction", own=[], **options)
+            self.assertIn("value", first.receive())
+            self.assertIn("value", reply)
+        self.assert_kept("abcde", "abcde")
+
+
+class Callbacks(Scenario):
+    def test_callback_runs_only_after_a_commit(self) -> None:
+        self.needs("callbacks")
+        app = self.driver()
+        for end in ("throw", "return"):
+            app.begin(BOTH)
+            self.write(app, "a", BOTH)
+            called = self.add_callback(app)
+            self.assertFalse(called.exists())
+            app.attempt(end, value="")
+            self.assertEqual(called.exists(), end == "return")

@@ -1,12 +1,16 @@
 """The base class of all scenarios: drivers, and a view of what the databases have kept."""
 import functools
+import os
+import tempfile
 import unittest
 from contextlib import closing
-from typing import Any, List, Optional, Sequence, Tuple
+from pathlib import Path
+from typing import Any, Dict, List, Optional, Sequence, Tuple
 
 import cluster
-from deployments import LONG_MS, Deployment, deployment
-from driver_process import Client, Driver, Reply
+from deployments import LONG_MS, Deployment, deployment, retire_special_deployments
+from driver_process import CLIENTS, Client, Driver, Reply
+from proxies import shared_pgbouncer
 
 PG, MY = BOTH = ("bank_pg", "bank_my")
 
@@ -44,6 +48,13 @@ def wait_for_blocked(statement: str) -> None:
         observer(PG), "SELECT query FROM pg_stat_activity WHERE wait_event_type = 'Lock'")))
 
 
+def connect_options(servers: Deployment) -> Dict[str, Any]:
+    mode = os.getenv("ASSENT_CONFORMANCE_POOLER")
+    return {"coordinators": servers.coordinators, "agents": dict.fromkeys(BOTH, [servers.agent]),
+            "postgresql": shared_pgbouncer(mode) if mode else cluster.shared().postgresql,
+            "mariadb": cluster.shared().mariadb, "work_ms": LONG_MS}
+
+
 class Scenario(unittest.TestCase):
     """Each test runs once for every client and every variant of its class."""
 
@@ -75,6 +86,10 @@ class Scenario(unittest.TestCase):
                 driver.kill()
         return result
 
+    @classmethod
+    def setUpClass(cls) -> None:
+        unittest.addModuleCleanup(retire_special_deployments)
+
     def setUp(self) -> None:
         if not self.client.command[0]:
             self.skipTest(self.client.missing)
@@ -91,11 +106,17 @@ class Scenario(unittest.TestCase):
         servers, client = servers or deployment(), client or self.client
         driver = client.idle.pop() if client.idle else Driver(client)
         self._drivers.append((client, driver))
-        driver.call("connect", **{
-            "coordinators": servers.coordinators, "agents": dict.fromkeys(BOTH, [servers.agent]),
-            "postgresql": cluster.shared().postgresql, "mariadb": cluster.shared().mariadb,
-            "work_ms": LONG_MS, **options})
+        driver.call("connect", **{**connect_options(servers), **options})
         return driver
+
+    def driver_of_each_client(self, servers: Optional[Deployment] = None) -> List[Driver]:
+        return [self.driver(servers, client) for client in CLIENTS if client.command[0]]
+
+    def add_callback(self, driver: Driver) -> Path:
+        """Returns the file that the commit callback creates."""
+        path = Path(self.enterContext(tempfile.TemporaryDirectory()), "committed")
+        driver.call("on_commit", path=str(path))
+        return path
 
     def write(self, driver: Driver, row: str, own: Sequence[str] = ()) -> None:
         """Inserts the row into both databases: on the connections `own`, else through the agent."""

@@ -1,7 +1,6 @@
 """The tag of app-held branches, and branches that the database or an agent ends."""
 from cluster import wait_until
 from deployments import deployment
-from driver_process import CLIENTS
 from scenario import BOTH, MY, PG, Scenario, insert, observer, run
 
 _IDLE_LIMIT = "idle_in_transaction_session_timeout"
@@ -71,7 +70,7 @@ class SessionsOfAbortedWork(Scenario):
     runs_all_clients = True  # They wait for the agent concurrently.
 
     def test_no_statement_runs_after_the_agent_has_ended_them(self) -> None:
-        apps = [self.driver(client=one) for one in CLIENTS if one.command[0]]
+        apps = self.driver_of_each_client()
         for row, app in enumerate(apps):
             app.begin(BOTH)
             self.write(app, str(row), BOTH)

@@ -1,29 +1,26 @@
 """Runs every scenario against every client."""
 import atexit
+import importlib
+import os
+import re
 import unittest
+from pathlib import Path
 
-import agent_scenarios
-import feature_scenarios
-import guard_scenarios
-import join_scenarios
-import outcome_scenarios
-import routing_scenarios
-import session_scenarios
-import switchover_scenarios
 from driver_process import CLIENTS
 
-MODULES = (join_scenarios, guard_scenarios, outcome_scenarios, feature_scenarios, routing_scenarios,
-           agent_scenarios, session_scenarios, switchover_scenarios)
+MODULES = [importlib.import_module(file.stem)
+           for file in sorted(Path(__file__).parent.glob("*_scenarios.py"))]
+CLASSES = [member for module in MODULES for member in vars(module).values()
+           if hasattr(member, "variants")]
 
 
 def load_tests(loader: unittest.TestLoader, *_: object) -> unittest.TestSuite:
-    classes = [member for module in MODULES for member in vars(module).values()
-               if hasattr(member, "variants")]
-    return unittest.TestSuite(
-        scenario(method, client, variant) for scenario in classes
-        for method in loader.getTestCaseNames(scenario)
-        for variant in scenario.variants
-        for client in (CLIENTS[:1] if scenario.runs_all_clients else CLIENTS))
+    tests = (scenario(method, client, variant) for scenario in CLASSES
+             for method in loader.getTestCaseNames(scenario)
+             for variant in scenario.variants
+             for client in (CLIENTS[:1] if scenario.runs_all_clients else CLIENTS))
+    chosen = re.compile(os.getenv("ASSENT_CONFORMANCE_SCENARIOS", ""))
+    return unittest.TestSuite(test for test in tests if chosen.search(test.id()))
 
 
 @atexit.register
