@@ -35,6 +35,9 @@ CLIENTS = ALL_CLIENTS = [
     Client("cpp", [f"{os.environ['ASSENT_BIN']}/conformance_driver"],
            {"cancellation": "libassent's calls block and can't be cancelled",
             "callbacks": "the caller acts on the returned outcome",
+            "caught errors": "libassent sees a libpqxx error's code only if it leaves the body",
+            "guard behind a pooler": "a write after a local COMMIT or ROLLBACK is kept, and "
+                                     "reported as a violation",
             "close": "a transaction keeps its client's connections open",
             "pools": "the application passes each connection",
             "screening": "libassent does not read the SQL of own connections"}),

@@ -19,7 +19,8 @@ class ErrorCodes(Scenario):
         self.app.call("connect", **connect_options(deployment()))  # Errors can close connections.
         self.app.begin([self.variant] if op == "query" else [])
         self.app.fails(op, resource=self.variant, sql=sql)
-        reply = self.app.end()
+        unseen = (op, self.variant) == ("query", PG) and "caught errors" in self.client.lacks
+        reply = self.app.attempt("rethrow") if unseen else self.app.end()
         self.assert_aborted(reply)
         return bool(reply["retryable"])
 

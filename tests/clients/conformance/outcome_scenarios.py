@@ -136,15 +136,18 @@ class DuplicateKeys(Scenario):
     variants = ("2pc", "3pc")
 
     def test_duplicate_during_the_commit_skips_the_body(self) -> None:
+        agents = {resource: [address]
+                  for resource, address in zip(BOTH, cluster.shared().agents.split(","))}
         first, duplicate = (self.driver(coordinators=cluster.shared().coordinators.split(","),
-                                        agents={}) for _ in range(2))
+                                        agents=agents) for _ in range(2))
         for row in "abcde":
             options = {"key": f"{self.id()} {row}", "protocol": self.variant}
             first.begin(**options)
             self.write(first, row)
             first.send("return", value="")
             reply = {"error": "key_in_use"}
-            while reply.get("error") == "key_in_use":
+            # libassent reports a key in use as an unknown outcome with this status.
+            while reply.get("error") == "key_in_use" or "ALREADY_EXISTS" in str(reply):
                 reply = duplicate.attempt("transaction", own=[], **options)
             self.assertIn("value", first.receive())
             self.assertIn("value", reply)

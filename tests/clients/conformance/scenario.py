@@ -13,6 +13,7 @@ from driver_process import CLIENTS, Client, Driver, Reply
 from proxies import shared_pgbouncer
 
 PG, MY = BOTH = ("bank_pg", "bank_my")
+POOLER = os.getenv("ASSENT_CONFORMANCE_POOLER")
 
 
 def insert(row: str) -> str:
@@ -49,9 +50,8 @@ def wait_for_blocked(statement: str) -> None:
 
 
 def connect_options(servers: Deployment) -> Dict[str, Any]:
-    mode = os.getenv("ASSENT_CONFORMANCE_POOLER")
     return {"coordinators": servers.coordinators, "agents": dict.fromkeys(BOTH, [servers.agent]),
-            "postgresql": shared_pgbouncer(mode) if mode else cluster.shared().postgresql,
+            "postgresql": shared_pgbouncer(POOLER) if POOLER else cluster.shared().postgresql,
             "mariadb": cluster.shared().mariadb, "work_ms": LONG_MS}
 
 
