@@ -21,7 +21,7 @@ export type { EnlistOptions } from './branch/pool.js';
 export type { Middleware, MiddlewareOptions } from './integrations/middleware.js';
 export type { JoinOptions } from './api/join.js';
 export type { LockOptions, NamedLock } from './transaction/locks.js';
-export type { AgentAddresses } from './transport/agents.js';
+export type { AgentAddresses } from './transport/addresses.js';
 export type { Isolation } from './values/options.js';
 export type { BranchOptions } from './branch/agent-branch.js';
 export type { BeginOptions } from './transaction/begin-options.js';

@@ -26,6 +26,13 @@ test("a resource's agent is found among those of the environment, and remembered
   assert.deepEqual([other.names(), serving.names()], [['Open'], ['Open', 'Execute', 'Open', 'Execute']]);
 });
 
+test('an entry of the environment can name its resource', async (t) => {
+  const [other, named] = [await agent(), await agent()];
+  const client = await fromEnvironment(t, [other, {...named, endpoint: ` pg=${named.endpoint}`}]);
+  await client.transaction((tx) => work(tx).then(() => tx.execute('my', 'work')));
+  assert.deepEqual([other.names(), named.names()], [['Open'], ['Open', 'Execute']]);
+});
+
 test('a request that may have run is not sent to another agent', async (t) => {
   const second = await agent();
   const client = await fromEnvironment(t, [await agent({Open: () => { throw refusal('UNKNOWN', 'lost'); }}), second]);

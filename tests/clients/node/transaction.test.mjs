@@ -316,9 +316,10 @@ test('a client key: what was committed is not done again, what is alive is waite
 
 test('a signal ends the work and rolls back; after Commit was sent it makes nothing up', async () => {
   // The time is up when the call has arrived, however long its way took.
+  let answer;
   const hangs = (controller) => () => {
     controller.abort(Object.assign(new Error('the time is up'), {name: 'TimeoutError'}));
-    return new Promise(() => {});
+    return new Promise((resolve) => { answer = resolve; });
   };
   const [working, committing] = [new AbortController(), new AbortController()];
   const {client, leader} = await house({agents: {Execute: hangs(working)}});
@@ -332,6 +333,7 @@ test('a signal ends the work and rolls back; after Commit was sent it makes noth
   await assert.rejects(slow.client.transaction({signal: committing.signal}, () => 0),
     (error) => error instanceof UnknownOutcomeError && error.cause.name === 'TimeoutError');
   assert.deepEqual(slow.leader.names(), ['Begin', 'Commit']);
+  answer({outcome: 'OUTCOME_COMMITTED'});  // Closing the client waits for this commit.
 });
 
 test('work that nobody awaited is committed, too', async () => {

@@ -22,6 +22,7 @@ test('parameters keep their value', () => {
   assert.deepEqual(one(-5.5e-7), {text: '-0.00000055', decimal: true});
   assert.deepEqual(one(1.5e21), {text: '1500000000000000000000', decimal: true});
   assert.deepEqual(one(1e-300), {real: 1e-300});
+  assert.deepEqual(['5.0e-5', '1E+3', '1.25e1'].map((text) => decimal(text).digits), ['0.000050', '1000', '12.5']);
   assert.deepEqual(one(1e300), {real: 1e300});
   assert.deepEqual(one(NaN), {real: NaN});
   assert.deepEqual(one("'); DROP TABLE a; -- 💶"), {text: "'); DROP TABLE a; -- 💶"});

@@ -1,6 +1,6 @@
 import type { Links } from '../branch/links.js';
 import { type BatchRequest } from '../generated/messages.js';
-import type { BeginOptions } from '../transaction/begin-options.js';
+import { type BeginOptions } from '../transaction/begin-options.js';
 import type { BatchStatement } from '../transaction/transaction.js';
 import { type Isolation } from '../values/options.js';
 import { type Result } from '../values/rows.js';
@@ -8,7 +8,7 @@ import type { Draft } from '../wire/codec.js';
 export interface ResourceStatement extends BatchStatement {
     resource: string;
 }
-export interface BatchOptions extends Pick<BeginOptions, 'label' | 'clientKey' | 'timeoutMs' | 'protocol'> {
+export interface BatchOptions extends Pick<BeginOptions, 'label' | 'clientKey' | 'timeoutMs' | 'protocol' | 'traceparent'> {
     /** In every database. Default: the database's own. */
     isolation?: Isolation;
     /** No new attempt starts after this time. Default: 30 s. */
@@ -21,6 +21,7 @@ export declare class BatchCall {
     readonly links: Links;
     readonly request: Draft<BatchRequest>;
     readonly signal?: AbortSignal | undefined;
+    readonly traceparent?: string | undefined;
     private constructor();
     static create(links: Links, statements: readonly ResourceStatement[], options: BatchOptions): Promise<BatchCall>;
     /** One attempt. Undefined: the key had already been committed. */

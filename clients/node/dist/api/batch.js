@@ -6,6 +6,7 @@ const grpc_js_1 = require("@grpc/grpc-js");
 const fate_js_1 = require("../branch/fate.js");
 const messages_js_1 = require("../generated/messages.js");
 const begin_calls_js_1 = require("../transaction/begin-calls.js");
+const begin_options_js_1 = require("../transaction/begin-options.js");
 const begin_js_1 = require("../transaction/begin.js");
 const coordinators_js_1 = require("../transport/coordinators.js");
 const failure_js_1 = require("../transport/failure.js");
@@ -19,10 +20,9 @@ const rows_js_1 = require("../values/rows.js");
 const time_js_1 = require("../values/time.js");
 const OPTIONS = {
     label: 'string', clientKey: 'string', timeoutMs: 'any', protocol: 'string', isolation: 'string', retryForMs: 'any',
-    signal: 'object',
+    signal: 'object', traceparent: 'any',
 };
 const FIELDS = { resource: 'any', sql: 'any', parameters: 'any', expect: 'any' };
-const DEFAULT_TIMEOUT_MS = 60_000;
 const isTooLarge = ({ code, message }) => code === grpc_js_1.status.RESOURCE_EXHAUSTED && /larger than max/.test(message);
 const hadNoEffect = (failure) => failure.clear || !(0, failure_js_1.mayAskAgain)(failure) || isTooLarge(failure);
 async function toMessage({ kinds, dates }, statement) {
@@ -50,12 +50,14 @@ class BatchCall {
     links;
     request;
     signal;
+    traceparent;
     /** A try got no answer, so it may have committed or may still do so. No later refusal or abort disproves that. */
     #lost = false;
-    constructor(links, request, signal) {
+    constructor(links, request, signal, traceparent) {
         this.links = links;
         this.request = request;
         this.signal = signal;
+        this.traceparent = traceparent;
     }
     static async create(links, statements, options) {
         (0, options_js_1.checkOptions)('batch', options, OPTIONS);
@@ -69,7 +71,7 @@ class BatchCall {
             statements: await Promise.all(statements.map((statement) => toMessage(links, statement))),
             clientKey, label, isolation, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
             protocol: (0, protocols_js_1.toProtocol)(protocol),
-        }, signal);
+        }, signal, (0, begin_options_js_1.traceparentOf)(options));
     }
     /** One attempt. Undefined: the key had already been committed. */
     async run() {
@@ -91,8 +93,9 @@ class BatchCall {
         return this.#unknown(`an unanswered attempt may still commit, and its retry failed: ${(0, errors_js_1.messageOf)(error)}`);
     }
     async #send() {
-        const { links: { coordinators, beginForMs, commitForMs }, request, signal } = this;
-        const waitMs = request.timeoutMs || DEFAULT_TIMEOUT_MS;
+        const { links: { coordinators, beginForMs, commitForMs }, request, signal, traceparent } = this;
+        const headers = traceparent ? new Map([['traceparent', traceparent]]) : undefined;
+        const waitMs = request.timeoutMs || begin_options_js_1.DEFAULT_TIMEOUT_MS;
         const beginBy = new time_js_1.Deadline(beginForMs);
         let resolveBy;
         const mayRepeat = (failure) => {
@@ -103,7 +106,7 @@ class BatchCall {
             const passes = !hadNoEffect(failure) || failure.reason === 'KEY_IN_USE' || (0, failure_js_1.mayBeginAgain)(failure);
             return passes && !isTooLarge(failure) && (resolveBy ?? beginBy).left > 0;
         };
-        const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Batch, request, { giveUp: new time_js_1.Deadline(Infinity), waitMs, mayRepeat, signal, group: coordinators_js_1.ANY_GROUP })
+        const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Batch, request, { giveUp: new time_js_1.Deadline(Infinity), waitMs, mayRepeat, signal, headers, group: coordinators_js_1.ANY_GROUP })
             .catch((error) => { throw this.#unknown((0, errors_js_1.messageOf)(error)); });
         if (reply) {
             coordinators.noteBegun(reply, endpoint);

@@ -61,7 +61,8 @@ export declare abstract class CoreClient {
     /** Returns the outcome of any process's transaction, without changing it. A transaction whose Commit never reached
      * the coordinator is ABORTED at its deadline. */
     outcomeOf(gtrid: string, options?: OutcomeOptions): Promise<Outcome>;
-    /** Closes the connections to coordinators and agents. Call it after all transactions have ended. */
+    /** Refuses new work, waits for running transactions, joins and their hooks, releases the named locks, and
+     * disconnects. Called from a transaction's function, it disconnects after that transaction has ended. */
     close(): Promise<void>;
 }
 export {};

@@ -10,6 +10,8 @@ const begin_js_1 = require("../transaction/begin.js");
 const ending_js_1 = require("../transaction/ending.js");
 const locks_js_1 = require("../transaction/locks.js");
 const retries_js_1 = require("../transaction/retries.js");
+const agents_js_1 = require("../transport/agents.js");
+const activity_js_1 = require("../values/activity.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const outcome_js_1 = require("../values/outcome.js");
@@ -42,7 +44,7 @@ class CoreClient {
             throw (0, errors_js_1.invalid)(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
         }
         let left = options.attempts ?? 1;
-        return (0, retries_js_1.repeat)(() => this.#run(options, work), options.signal, ({ passes }) => left-- > 1 && passes);
+        return this.#repeat(options, work, ({ passes }) => left-- > 1 && passes);
     }
     async run(first, second, ...extra) {
         const [options = {}, work] = splitArguments('run', first, second, extra);
@@ -50,23 +52,35 @@ class CoreClient {
         (0, ending_js_1.checkAcknowledge)(options);
         const { connections = {} } = options;
         const giveUp = (0, retries_js_1.retryDeadline)(options);
-        return (0, retries_js_1.repeat)(() => this.#run(options, work), options.signal, ({ error, passes, notBegun }) => (passes || (notBegun === true && error instanceof errors_js_1.AssentError && error.retryable)) && giveUp.left > 0 &&
+        return this.#repeat(options, work, ({ error, passes, notBegun }) => (passes || (notBegun === true && error instanceof errors_js_1.AssentError && error.retryable)) && giveUp.left > 0 &&
             !Object.values(connections).some((source) => connections_js_1.closedConnections.has(source)));
     }
     async batch(statements, options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('client.batch([statements], options)', extra);
+        return this.#admitted.track(() => this.#batch(statements, options));
+    }
+    async #batch(statements, options) {
         const call = await batch_js_1.BatchCall.create(this.#links, statements, options);
         const giveUp = (0, retries_js_1.retryDeadline)(options);
         const attempt = () => call.run().then((result) => ({ result }), (error) => ({ error, passes: error instanceof errors_js_1.AssentError && error.retryable }));
         return (0, retries_js_1.repeat)(attempt, options.signal, ({ passes }) => passes && giveUp.left > 0)
             .catch((error) => { throw call.finalError(error); });
     }
-    async #run(options, work) {
+    get #admitted() {
+        this.#links.activity.admit();
+        return this.#links.activity;
+    }
+    #repeat(options, work, mayRetry) {
+        const activity = this.#admitted;
+        return activity.run(begin_options_js_1.DEFAULT_TIMEOUT_MS, (task) => (0, retries_js_1.repeat)(() => this.#run(task, options, work), options.signal, (failed) => !activity.closed.aborted && mayRetry(failed)));
+    }
+    async #run(task, options, work) {
         let tx;
         try {
             tx = await (0, begin_js_1.begin)(this.#links, options);
             if (tx.alreadyCommitted)
                 return { result: undefined };
+            task.deadline = new time_js_1.Deadline(tx.remainingMs + agents_js_1.DEADLINE_SLACK_MS);
             let result;
             try {
                 result = await tx.runFunction(work);
@@ -99,13 +113,13 @@ class CoreClient {
             if ((0, connections_js_1.isFramework)(source, this.#links.poolOf(source)))
                 throw (0, connections_js_1.needsScope)(resource);
         }
-        return (0, begin_js_1.begin)(this.#links, options);
+        return this.#admitted.track(() => (0, begin_js_1.begin)(this.#links, options), begin_options_js_1.DEFAULT_TIMEOUT_MS);
     }
     /** Runs `work` on a read-only view of these resources, and returns its result. The view sees each transaction in all
      * of them or in none, and every one that was acknowledged before. It takes no row locks. */
     async snapshot(resources, work, options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('client.snapshot([resources], work, options)', extra);
-        return (0, snapshot_js_1.snapshot)(this.#links, resources, work, options);
+        return this.#admitted.run(Infinity, (task) => (0, snapshot_js_1.snapshot)(this.#links, task, resources, work, options));
     }
     /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
      * this has resolved, so that the caller can commit. If `work` throws, the whole transaction is rolled back. */
@@ -116,16 +130,19 @@ class CoreClient {
     /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
     async lock(name, options = {}, ...extra) {
         (0, options_js_1.checkNoMore)('const lock = await client.lock(name, options)', extra);
+        this.#links.activity.admit();
         return locks_js_1.NamedLock.acquire(this.#links, name, options);
     }
     /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */
-    ask(sql, options = {}) {
-        return (0, ask_js_1.ask)(this.#links, sql, options);
+    async ask(sql, options = {}) {
+        return this.#admitted.track(() => (0, ask_js_1.ask)(this.#links, sql, options));
     }
     /** Returns the outcome of any process's transaction, without changing it. A transaction whose Commit never reached
      * the coordinator is ABORTED at its deadline. */
     async outcomeOf(gtrid, options = {}) {
         (0, options_js_1.checkOptions)('outcomeOf', options, { waitMs: 'any', signal: 'object' });
+        if (this.#links.activity.closed.aborted)
+            throw (0, activity_js_1.clientClosed)();
         const { waitMs = 0, signal } = options;
         const { coordinators, beginForMs, reports } = this.#links;
         try {
@@ -144,10 +161,12 @@ class CoreClient {
             throw error instanceof time_js_1.Interrupted ? error.reason : error;
         }
     }
-    /** Closes the connections to coordinators and agents. Call it after all transactions have ended. */
-    async close() {
-        const { agents, attendance, commits, coordinators, locks, reports } = this.#links;
-        await (0, time_js_1.finishesWithin)(Promise.allSettled([...commits, ...[...locks].map((lock) => lock.release())]), CLOSE_WAIT_MS);
+    /** Refuses new work, waits for running transactions, joins and their hooks, releases the named locks, and
+     * disconnects. Called from a transaction's function, it disconnects after that transaction has ended. */
+    close() { return this.#links.activity.close(() => this.#disconnect()); }
+    async #disconnect() {
+        const { agents, attendance, coordinators, locks, reports } = this.#links;
+        await (0, time_js_1.finishesWithin)(Promise.allSettled([...locks].map((lock) => lock.release())), CLOSE_WAIT_MS);
         await reports.close();
         await attendance.leave();
         agents.close();

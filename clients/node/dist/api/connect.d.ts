@@ -1,4 +1,4 @@
-import { type AgentAddresses } from '../transport/agents.js';
+import { type AgentAddresses } from '../transport/addresses.js';
 import { type TlsOptions } from '../transport/tls.js';
 import type { DateForm } from '../values/dates.js';
 export interface ClientOptions {
@@ -7,7 +7,7 @@ export interface ClientOptions {
     /** The agents, `host:port` or `unix:/path`: a list, or an address or array for each resource. The client uses
      * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
     agents?: AgentAddresses;
-    /** Default: plaintext. */
+    /** Default: the variables ASSENT_TLS_*, if the coordinators come from the environment; otherwise plaintext. */
     tls?: TlsOptions;
     /** How dates and times are returned. Default: `local`, as Date objects. */
     dates?: DateForm;

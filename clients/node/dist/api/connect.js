@@ -13,6 +13,7 @@ const begun_ahead_js_1 = require("../transport/begun-ahead.js");
 const coordinators_js_1 = require("../transport/coordinators.js");
 const reports_js_1 = require("../transport/reports.js");
 const tls_js_1 = require("../transport/tls.js");
+const activity_js_1 = require("../values/activity.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const time_js_1 = require("../values/time.js");
@@ -36,18 +37,21 @@ function connect(options, poolOf) {
         throw (0, errors_js_1.invalid)(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
     };
     (0, tls_js_1.checkTls)(tls);
-    const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.addressList)('coordinators', nodes), tls, TRY_TIMEOUT_MS);
+    // With other coordinators, the variables may be those of assentctl for another cluster.
+    const inherited = nodes || tls !== undefined ? undefined : (0, tls_js_1.tlsFromEnvironment)();
+    const agentTls = inherited ? { ...inherited, servername: undefined } : tls;
+    const coordinators = new coordinators_js_1.Coordinators((0, addresses_js_1.coordinatorAddresses)(nodes), inherited ?? tls, TRY_TIMEOUT_MS);
     const reports = new reports_js_1.Reports(coordinators);
     const ahead = new begun_ahead_js_1.BegunAhead(coordinators, (unused) => (0, begin_calls_js_1.discard)(coordinators, unused));
     return {
         coordinators,
-        agents: new agents_js_1.Agents(agents, tls, ms('executeForMs', 5000), new agent_directory_js_1.AgentDirectory(coordinators, (0, addresses_js_1.defaultAgent)(agents))),
+        agents: new agents_js_1.Agents(agents, agentTls, ms('executeForMs', 5000), new agent_directory_js_1.AgentDirectory(coordinators, (0, addresses_js_1.defaultAgent)(agents))),
         kinds: new links_js_1.Kinds(coordinators),
         reports,
         ahead,
-        attendance: new attendance_js_1.Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) => coordinators.call(messages_js_1.ReportFinished, { leaving }, { giveUp: new time_js_1.Deadline(reports_js_1.REPORT_FOR_MS), group }))), () => Promise.all([reports.flush(), ahead.discardAll()])),
+        attendance: new attendance_js_1.Attendance(coordinators.tls, (leaving) => Promise.all(coordinators.groups.map((group) => coordinators.call(messages_js_1.ReportFinished, { leaving }, { giveUp: new time_js_1.Deadline(reports_js_1.REPORT_FOR_MS), group }))), () => Promise.all([reports.flush(), ahead.discardAll()])),
         locks: new Set(),
-        commits: new Set(),
+        activity: new activity_js_1.Activity(),
         attached: new Set(),
         poolOf,
         dates,

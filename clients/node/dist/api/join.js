@@ -9,6 +9,7 @@ const own_branches_js_1 = require("../branch/own-branches.js");
 const join_calls_js_1 = require("../transaction/join-calls.js");
 const state_js_1 = require("../transaction/state.js");
 const transaction_js_1 = require("../transaction/transaction.js");
+const agents_js_1 = require("../transport/agents.js");
 const context_js_1 = require("../values/context.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
@@ -33,7 +34,7 @@ function restore({ result }, gtrid, key = '') {
             'successfully, but its result was not stored: return plain data, at most 1 MiB per transaction', { gtrid });
     }
 }
-async function join(links, context, work, options) {
+async function runJoin(links, task, context, work, options) {
     if (typeof work !== 'function')
         throw (0, errors_js_1.invalid)('misplaced argument: write client.join(context, work, options)');
     (0, options_js_1.checkOptions)('join', options, OPTIONS);
@@ -55,6 +56,7 @@ async function join(links, context, work, options) {
     // The header may be old by the time a retry arrives.
     if (started?.remainingMs)
         fate.deadline = new time_js_1.Deadline(Math.min(started.remainingMs, fate.deadline.left));
+    task.deadline = new time_js_1.Deadline(fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS);
     const tx = new transaction_js_1.Transaction(fate, links, new own_branches_js_1.OwnBranches(), started && calls);
     try {
         for (const [resource, source] of Object.entries(connections ?? {}))
@@ -69,4 +71,8 @@ async function join(links, context, work, options) {
     finally {
         await tx.close();
     }
+}
+async function join(links, context, work, options) {
+    links.activity.admit();
+    return links.activity.run(Infinity, (task) => runJoin(links, task, context, work, options));
 }

@@ -26,7 +26,7 @@ function check(resources, work, options) {
     (0, begin_options_js_1.checkBeginValues)(options);
 }
 /** `work` gets no scope: pools, frameworks and a surrounding transaction do not notice the snapshot. */
-async function snapshot(links, resources, work, options) {
+async function snapshot(links, task, resources, work, options) {
     check(resources, work, options);
     const { signal } = options;
     signal?.throwIfAborted();
@@ -36,6 +36,7 @@ async function snapshot(links, resources, work, options) {
     const { gtrid, token, isolation } = obtained.begun.reply;
     const fate = new state_js_1.State(gtrid, token, new time_js_1.Deadline(obtained.remainingMs), 'begun', signal);
     fate.adopt(obtained);
+    task.deadline = fate.deadline;
     const tx = new transaction_js_1.Transaction(fate, { ...links, commitForMs: Math.min(links.commitForMs, END_FOR_MS) }, new own_branches_js_1.OwnBranches());
     tx.enlistments.reached = true;
     try {

@@ -3,6 +3,7 @@ import type { Attendance } from '../transport/attendance.js';
 import type { BegunAhead } from '../transport/begun-ahead.js';
 import type { Coordinators } from '../transport/coordinators.js';
 import type { Reports } from '../transport/reports.js';
+import type { Activity } from '../values/activity.js';
 import type { DateForm } from '../values/dates.js';
 import type { PoolOf } from './pool.js';
 export interface Links {
@@ -16,8 +17,7 @@ export interface Links {
     readonly locks: Set<{
         release(): Promise<void>;
     }>;
-    /** Commits that continue after their callers were cancelled. */
-    readonly commits: Set<Promise<unknown>>;
+    readonly activity: Activity;
     /** The resources of `client.attach`. */
     readonly attached: Set<string>;
     readonly poolOf: PoolOf;

@@ -184,9 +184,10 @@ const CAUSES = [
     ["CONNECTION_LOST", "2027/", 31, []],
     ["CONNECTION_LOST", "4031/", 31, []],
     ["STATEMENT_FAILED", "1153/", 31, []],
+    ["SERIALIZATION", "/40001", 31, []],
+    ["STATEMENT_FAILED", "1644/", 31, []],
     ["CONNECTION_LOST", "/08000", 31, []],
     ["CONNECTION_LOST", "/08S01", 31, []],
-    ["SERIALIZATION", "/40001", 31, []],
     ["CONNECTION_LOST", "25S03", 31, []],
 ];
 const CONDITIONS = [

@@ -24,4 +24,7 @@ export interface BeginOptions<Own extends Connections = Connections> {
      * branch and join. A conflict aborts the transaction, so use `client.run`. */
     isolation?: 'serializable' | 'SERIALIZABLE';
 }
+export declare const DEFAULT_TIMEOUT_MS = 60000;
 export declare function checkBeginValues(options: Omit<BeginOptions, 'isolation'>): void;
+/** gRPC refuses to send other characters. The coordinator ignores a malformed value. */
+export declare const traceparentOf: ({ traceparent }: Pick<BeginOptions, "traceparent">) => string | undefined;

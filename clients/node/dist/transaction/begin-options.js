@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.BEGIN_OPTIONS = void 0;
+exports.traceparentOf = exports.DEFAULT_TIMEOUT_MS = exports.BEGIN_OPTIONS = void 0;
 exports.checkBeginValues = checkBeginValues;
 // The options of Begin, and their validation.
 const connections_js_1 = require("../branch/connections.js");
@@ -11,6 +11,7 @@ exports.BEGIN_OPTIONS = {
     label: 'string', clientKey: 'string', timeoutMs: 'any', signal: 'object', protocol: 'string', connections: 'object',
     traceparent: 'any', onePhase: 'boolean', isolation: 'string',
 };
+exports.DEFAULT_TIMEOUT_MS = 60_000;
 const NAME_BYTES_MAX = 128;
 const TIMEOUT_MAX_MS = 3_600_000;
 function checkBeginValues(options) {
@@ -31,3 +32,6 @@ function checkBeginValues(options) {
         throw (0, errors_js_1.invalid)(`protocol '${protocol}' does not support the option connections: use tx.execute, or '2pc'`);
     }
 }
+/** gRPC refuses to send other characters. The coordinator ignores a malformed value. */
+const traceparentOf = ({ traceparent = '' }) => /^[!-~]{1,256}$/.test(traceparent) ? traceparent : undefined;
+exports.traceparentOf = traceparentOf;

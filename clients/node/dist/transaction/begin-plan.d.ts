@@ -2,7 +2,7 @@ import { type Held } from '../branch/connections.js';
 import type { Links } from '../branch/links.js';
 import type { BeginRequest, TransactionIsolation } from '../generated/messages.js';
 import type { Draft } from '../wire/codec.js';
-import type { BeginOptions } from './begin-options.js';
+import { type BeginOptions } from './begin-options.js';
 export declare class BeginPlan {
     #private;
     readonly links: Links;
@@ -12,7 +12,6 @@ export declare class BeginPlan {
     /** `held`: the connections to register, by resource. `snapshotOf`: the resources, if it is a snapshot. */
     constructor(links: Links, options: BeginOptions, held: ReadonlyMap<string, Held>, snapshotOf?: readonly string[] | undefined);
     get isolation(): TransactionIsolation;
-    /** gRPC refuses to send what can't be one; the coordinator ignores what is none. */
     get traceparent(): string | undefined;
     /** Equal for plans whose transactions are interchangeable. Undefined: it needs a Begin of its own. */
     get kind(): string | undefined;

@@ -4,6 +4,7 @@ exports.BeginPlan = void 0;
 // What a transaction asks of Begin.
 const connections_js_1 = require("../branch/connections.js");
 const protocols_js_1 = require("../values/protocols.js");
+const begin_options_js_1 = require("./begin-options.js");
 class BeginPlan {
     links;
     options;
@@ -19,11 +20,7 @@ class BeginPlan {
     get isolation() {
         return this.snapshotOf ? 'SNAPSHOT' : this.options.isolation ? 'SERIALIZABLE' : 'UNSPECIFIED';
     }
-    /** gRPC refuses to send what can't be one; the coordinator ignores what is none. */
-    get traceparent() {
-        const { traceparent = '' } = this.options;
-        return /^[!-~]{1,256}$/.test(traceparent) ? traceparent : undefined;
-    }
+    get traceparent() { return (0, begin_options_js_1.traceparentOf)(this.options); }
     /** Equal for plans whose transactions are interchangeable. Undefined: it needs a Begin of its own. */
     get kind() {
         const { clientKey, label, timeoutMs, protocol } = this.options;

@@ -27,26 +27,28 @@ class CommitHooks {
     runWhenCommitted() {
         if (this.#hooks.length === 0)
             return;
-        this.#poll().catch((error) => {
+        this.links.activity.poll(this.#poll()).catch((error) => {
             (0, warnings_js_1.warn)(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
         });
     }
     async #poll() {
         const { fate: { gtrid, deadline }, links } = this;
+        const signal = links.activity.closed;
         const giveUp = new time_js_1.Deadline(deadline.left + links.commitForMs);
         // Hooks may read what was written, so they wait until the databases have applied the commit.
         const settled = (reply) => {
             const known = (0, verdict_js_1.verdictIn)(reply, this.fate);
             return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
         };
-        const { reply, failure } = await links.coordinators.call(messages_js_1.Get, { gtrid }, { giveUp, settled });
+        const { reply, failure } = await links.coordinators.call(messages_js_1.Get, { gtrid }, { giveUp, settled, signal })
+            .catch(time_js_1.rethrowInterrupted);
         if (failure)
             throw new Error(failure.message);
         const known = (0, verdict_js_1.verdictIn)(reply, this.fate);
         if (known?.heuristic)
             throw (0, errors_js_1.heuristicOutcome)(gtrid);
         if (known?.outcome === 'COMMITTED')
-            await this.run();
+            await links.activity.run(links.commitForMs, () => this.run());
     }
 }
 exports.CommitHooks = CommitHooks;

@@ -3,7 +3,7 @@ import { Deadline } from '../values/time.js';
 export type Run<T> = {
     readonly result: T | undefined;
 } | FailedRun;
-interface FailedRun {
+export interface FailedRun {
     readonly error: unknown;
     readonly passes: boolean;
     readonly notBegun?: boolean;
@@ -12,4 +12,3 @@ export declare function retryDeadline({ retryForMs }: {
     retryForMs?: number;
 }): Deadline;
 export declare function repeat<T>(attempt: () => Promise<Run<T>>, signal: AbortSignal | undefined, mayRetry: (failed: FailedRun) => boolean): Promise<T | undefined>;
-export {};

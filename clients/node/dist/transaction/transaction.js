@@ -5,6 +5,7 @@ exports.currentTransaction = exports.Transaction = void 0;
 const node_crypto_1 = require("node:crypto");
 const promises_1 = require("node:timers/promises");
 const agent_branch_js_1 = require("../branch/agent-branch.js");
+const activity_js_1 = require("../values/activity.js");
 const context_js_1 = require("../values/context.js");
 const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
@@ -129,7 +130,7 @@ class Transaction {
     /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
      * transaction can only roll back. */
     run(work) {
-        return this.#operations.run('tx.run', () => this.runFunction(work));
+        return this.#operations.run('tx.run', () => this.#links.activity.run(this.remainingMs, () => this.runFunction(work)));
     }
     /** @internal */
     async runFunction(work) {
@@ -156,6 +157,9 @@ class Transaction {
     async commit(options = {}) {
         (0, options_js_1.checkOptions)('commit', options, { acknowledge: 'string' });
         (0, ending_js_1.checkAcknowledge)(options);
+        return this.#links.activity.run(this.remainingMs + this.#links.commitForMs, () => this.#commit(options));
+    }
+    async #commit(options) {
         if (this.#fate.origin !== 'joined')
             await this.#endWork();
         const outcome = await this.#ending.commit(options).catch((error) => {
@@ -212,6 +216,9 @@ class Transaction {
         }
         if (this.#fate.enforcesDeadline && this.remainingMs === 0)
             this.#fate.expire();
+        // A branch that is prepared now would keep its locks until the deadline.
+        if (this.#links.activity.closed.aborted)
+            this.#fate.doom('CLIENT_ROLLBACK', (0, activity_js_1.clientClosed)());
         this.#fate.ended = true;
     }
     async #execute(resource, statements, { keepOnError, last = false }) {

@@ -1,4 +1,5 @@
 import type { Draft, Method } from '../wire/codec.js';
+import { type AgentAddresses } from './addresses.js';
 import { Refusal } from './agent-choice.js';
 import { type AgentDirectory } from './agent-directory.js';
 import { Channel } from './channel.js';
@@ -30,8 +31,6 @@ export declare class Agent {
 }
 /** gRPC would only say so after the sending, and then nobody could tell what was done. */
 export declare const sizeProblem: (bytes: Uint8Array) => string | undefined;
-/** The agents of each resource, or a list of agents: an array, or a string with commas. */
-export type AgentAddresses = string | readonly string[] | Readonly<Record<string, string | readonly string[]>>;
 export declare class Agents {
     #private;
     readonly tls: TlsOptions | undefined;

@@ -83,14 +83,6 @@ exports.Agent = Agent;
 const sizeProblem = (bytes) => bytes.length <= REQUEST_BYTES_MAX ? undefined :
     `a request of ${bytes.length} bytes exceeds the limit of ${REQUEST_BYTES_MAX}; send it in parts`;
 exports.sizeProblem = sizeProblem;
-const isList = (addresses) => typeof addresses !== 'object' || Array.isArray(addresses);
-function resourceAgents(resource, given) {
-    const list = Array.isArray(given) && given.length > 0 ? given : [given];
-    return list.map((address) => {
-        (0, channel_js_1.checkEndpoint)(`agents.${resource}`, address);
-        return address;
-    });
-}
 class Agents {
     tls;
     retryForMs;
@@ -101,8 +93,7 @@ class Agents {
         this.tls = tls;
         this.retryForMs = retryForMs;
         this.directory = directory;
-        const byResource = isList(addresses) ? [] : Object.entries(addresses);
-        this.#choice = new agent_choice_js_1.AgentChoice(new Map(byResource.map(([name, given]) => [name, resourceAgents(name, given)])), isList(addresses) ? (0, addresses_js_1.addressList)('agents', addresses) : []);
+        this.#choice = new agent_choice_js_1.AgentChoice(...(0, addresses_js_1.agentAddresses)(addresses));
     }
     /** Sends a branch's first request to each candidate in turn, until one does not refuse. */
     async first(method, request, resource, caller) {

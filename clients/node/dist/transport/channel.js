@@ -31,7 +31,7 @@ function checkEndpoint(option, endpoint) {
         'or unix:/path');
 }
 function isHostAndPort(endpoint) {
-    const [, port] = /^(?:\[[^\]]+\]|[^\s:/[\]]+):(\d+)$/.exec(endpoint) ?? [];
+    const [, port] = /^(?:\[[^\]]+\]|[^\s:/=[\]]+):(\d+)$/.exec(endpoint) ?? [];
     return Number(port) > 0 && Number(port) < 65536 && !endpoint.startsWith('unix:');
 }
 const isLoopback = (endpoint) => /^(localhost|127\.[\d.]+|\[::1\]):/.test(endpoint);

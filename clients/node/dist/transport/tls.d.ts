@@ -13,6 +13,8 @@ export interface TlsOptions {
 /** The host of `host:port`, without the brackets of an IPv6 address. */
 export declare const hostOf: (endpoint: string) => string;
 export declare function checkTls(tls: TlsOptions | undefined): void;
+/** The settings for the coordinators of ASSENT_COORDINATORS. Undefined: plaintext. */
+export declare function tlsFromEnvironment(): TlsOptions | undefined;
 /** For Node's own TLS sockets. SNI must not carry an IP address. */
 export declare function socketOptions(endpoint: string, tls: TlsOptions): ConnectionOptions;
 /** For a gRPC channel. A Unix socket uses no TLS. */

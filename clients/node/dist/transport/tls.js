@@ -2,9 +2,12 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.hostOf = void 0;
 exports.checkTls = checkTls;
+exports.tlsFromEnvironment = tlsFromEnvironment;
 exports.socketOptions = socketOptions;
 exports.channelSecurity = channelSecurity;
 // The TLS settings of connections to coordinators and agents.
+const node_crypto_1 = require("node:crypto");
+const node_fs_1 = require("node:fs");
 const node_net_1 = require("node:net");
 const node_tls_1 = require("node:tls");
 const grpc_js_1 = require("@grpc/grpc-js");
@@ -26,6 +29,33 @@ function checkTls(tls) {
     }
     if (!tls.cert !== !tls.key)
         throw (0, errors_js_1.invalid)(`tls.${tls.cert ? 'key' : 'cert'} is missing: pass both or neither`);
+}
+function readPem(variable, parse) {
+    const path = process.env[variable];
+    if (!path)
+        throw (0, errors_js_1.invalid)(`${variable} is not set, but the other TLS variables require it`);
+    try {
+        const pem = (0, node_fs_1.readFileSync)(path);
+        parse(pem);
+        return pem;
+    }
+    catch (error) {
+        throw (0, errors_js_1.invalid)(`${variable} is ${JSON.stringify(path)}, which is not a usable PEM file: ${(0, errors_js_1.messageOf)(error)}`);
+    }
+}
+/** The settings for the coordinators of ASSENT_COORDINATORS. Undefined: plaintext. */
+function tlsFromEnvironment() {
+    const { env } = process;
+    const hasCertificate = env.ASSENT_TLS_CERT_FILE || env.ASSENT_TLS_KEY_FILE;
+    const servername = env.ASSENT_TLS_SERVER_NAME;
+    if (!env.ASSENT_COORDINATORS || !(env.ASSENT_TLS_CA_FILE || hasCertificate || servername))
+        return undefined;
+    const parseCertificate = (pem) => new node_crypto_1.X509Certificate(pem.toString());
+    const ca = readPem('ASSENT_TLS_CA_FILE', parseCertificate);
+    if (!hasCertificate)
+        return { ca, servername };
+    const cert = readPem('ASSENT_TLS_CERT_FILE', parseCertificate);
+    return { ca, servername, cert, key: readPem('ASSENT_TLS_KEY_FILE', (key) => (0, node_tls_1.createSecureContext)({ cert, key })) };
 }
 /** For Node's own TLS sockets. SNI must not carry an IP address. */
 function socketOptions(endpoint, tls) {

@@ -35,20 +35,6 @@ function toValue(value, name, form) {
     }
 }
 const exact = (digits) => ({ text: digits, decimal: true });
-// The limits of DECIMAL in MySQL.
-const DIGITS_MAX = 65;
-const SCALE_MAX = 30;
-/** JavaScript writes an exponent below 1e-6 and from 1e21. It stays if a DECIMAL cannot hold the number. */
-function withoutExponent(text) {
-    const [, sign = '', mantissa, power] = /^(-?)([\d.]+)e(.+)$/.exec(text) ?? [];
-    if (!mantissa)
-        return text;
-    const [digits, exponent] = [mantissa.replace('.', ''), Number(power)];
-    if (exponent > 0)
-        return exponent < DIGITS_MAX ? sign + digits.padEnd(exponent + 1, '0') : text;
-    const fraction = '0'.repeat(-exponent - 1) + digits;
-    return fraction.length <= SCALE_MAX ? `${sign}0.${fraction}` : text;
-}
 function fromNumber(value, name) {
     if (Number.isSafeInteger(value))
         return { integer: value };
@@ -57,7 +43,7 @@ function fromNumber(value, name) {
             `such as BigInt('${BigInt(value)}')`);
     }
     // Exactly the digits that people see; else MariaDB and MySQL would compute with floating point.
-    const digits = withoutExponent(String(value));
+    const digits = (0, decimal_js_1.withoutExponent)(String(value));
     return /^-?[\d.]+$/.test(digits) ? exact(digits) : { real: value };
 }
 function fromObject(value, name, form) {

@@ -1,3 +1,4 @@
+import type { Deadline } from './time.js';
 /** One call of a framework's transaction function. `owner` is the first borrower of a connection in it. */
 export interface LocalCall {
     owner?: object;
@@ -9,12 +10,25 @@ export interface ScopeOwner {
 export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
     readonly tx: {
         readonly gtrid: string;
+        afterCommit(hook: () => unknown): void;
     };
     readonly enlistments: Owner;
     readonly parent: Scope | undefined;
     /** Outermost first. */
     readonly localCalls: readonly LocalCall[];
 }
+/** A call that `client.close` waits for. */
+export interface Task {
+    /** The wait ends at this time. */
+    deadline: Deadline;
+    /** The task whose code has started this one. */
+    parent: Task | undefined;
+    /** It has called `client.close`. */
+    closes?: boolean;
+}
+export declare const currentScope: () => Scope | undefined;
+export declare const currentTask: () => Task | undefined;
+export declare const inTask: <T>(task: Task, work: () => T) => T;
 export declare const inScope: <T>(tx: Scope["tx"], enlistments: ScopeOwner, work: () => T) => T;
 export declare function inLocalCall<T>(work: () => T): T;
 /** The innermost enclosing scope that matches. */
@@ -24,4 +38,3 @@ export declare const nestedTransaction: ({ tx }: Scope) => Error;
 export declare const unscoped: <T>(work: () => T) => T;
 /** Runs `work` outside the current transaction: its statements use other connections and commit independently. */
 export declare const outside: <T>(work: () => T | PromiseLike<T>) => Promise<T>;
-export declare const currentScope: () => Scope | undefined;

@@ -1,21 +1,29 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.currentScope = exports.outside = exports.unscoped = exports.nestedTransaction = exports.inScope = void 0;
+exports.outside = exports.unscoped = exports.nestedTransaction = exports.inScope = exports.inTask = exports.currentTask = exports.currentScope = void 0;
 exports.inLocalCall = inLocalCall;
 exports.findScope = findScope;
 // Tracks the transaction that the running code belongs to, across promises, timers and callbacks.
 const node_async_hooks_1 = require("node:async_hooks");
 const errors_js_1 = require("./errors.js");
+// One storage for both, because each storage slows every promise.
 const storage = new node_async_hooks_1.AsyncLocalStorage();
-const inScope = (tx, enlistments, work) => storage.run({ tx, enlistments, parent: storage.getStore(), localCalls: [] }, work);
+const currentScope = () => storage.getStore()?.scope;
+exports.currentScope = currentScope;
+const currentTask = () => storage.getStore()?.task;
+exports.currentTask = currentTask;
+const inTask = (task, work) => storage.run({ scope: (0, exports.currentScope)(), task }, work);
+exports.inTask = inTask;
+const enter = (scope, work) => storage.run({ scope, task: (0, exports.currentTask)() }, work);
+const inScope = (tx, enlistments, work) => enter({ tx, enlistments, parent: (0, exports.currentScope)(), localCalls: [] }, work);
 exports.inScope = inScope;
 function inLocalCall(work) {
-    const scope = storage.getStore();
-    return scope ? storage.run({ ...scope, localCalls: [...scope.localCalls, {}] }, work) : work();
+    const scope = (0, exports.currentScope)();
+    return scope ? enter({ ...scope, localCalls: [...scope.localCalls, {}] }, work) : work();
 }
 /** The innermost enclosing scope that matches. */
 function findScope(matches) {
-    let scope = storage.getStore();
+    let scope = (0, exports.currentScope)();
     while (scope && (scope.enlistments.suspended || !matches(scope.enlistments)))
         scope = scope.parent;
     return scope;
@@ -27,7 +35,5 @@ exports.nestedTransaction = nestedTransaction;
 const unscoped = (work) => storage.run(undefined, work);
 exports.unscoped = unscoped;
 /** Runs `work` outside the current transaction: its statements use other connections and commit independently. */
-const outside = (work) => (0, exports.unscoped)(async () => await work());
+const outside = (work) => enter(undefined, async () => await work());
 exports.outside = outside;
-const currentScope = () => storage.getStore();
-exports.currentScope = currentScope;

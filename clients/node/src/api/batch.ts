@@ -5,7 +5,7 @@ import type {Links} from '../branch/links.js';
 import {Batch, Commit, type BatchReply, type BatchRequest, type BatchStatement as StatementMessage}
   from '../generated/messages.js';
 import {beginError} from '../transaction/begin-calls.js';
-import type {BeginOptions} from '../transaction/begin-options.js';
+import {DEFAULT_TIMEOUT_MS, traceparentOf, type BeginOptions} from '../transaction/begin-options.js';
 import {checkBegin} from '../transaction/begin.js';
 import type {BatchStatement} from '../transaction/transaction.js';
 import {ANY_GROUP} from '../transport/coordinators.js';
@@ -25,7 +25,8 @@ export interface ResourceStatement extends BatchStatement {
   resource: string;
 }
 
-export interface BatchOptions extends Pick<BeginOptions, 'label' | 'clientKey' | 'timeoutMs' | 'protocol'> {
+export interface BatchOptions
+  extends Pick<BeginOptions, 'label' | 'clientKey' | 'timeoutMs' | 'protocol' | 'traceparent'> {
   /** In every database. Default: the database's own. */
   isolation?: Isolation;
   /** No new attempt starts after this time. Default: 30 s. */
@@ -36,10 +37,9 @@ export interface BatchOptions extends Pick<BeginOptions, 'label' | 'clientKey' |
 
 const OPTIONS: OptionTypes<BatchOptions> = {
   label: 'string', clientKey: 'string', timeoutMs: 'any', protocol: 'string', isolation: 'string', retryForMs: 'any',
-  signal: 'object',
+  signal: 'object', traceparent: 'any',
 };
 const FIELDS: OptionTypes<ResourceStatement> = {resource: 'any', sql: 'any', parameters: 'any', expect: 'any'};
-const DEFAULT_TIMEOUT_MS = 60_000;
 
 const isTooLarge = ({code, message}: Failure): boolean =>
   code === status.RESOURCE_EXHAUSTED && /larger than max/.test(message);
@@ -71,7 +71,8 @@ export class BatchCall {
   /** A try got no answer, so it may have committed or may still do so. No later refusal or abort disproves that. */
   #lost = false;
 
-  private constructor(readonly links: Links, readonly request: Draft<BatchRequest>, readonly signal?: AbortSignal) {}
+  private constructor(readonly links: Links, readonly request: Draft<BatchRequest>, readonly signal?: AbortSignal,
+    readonly traceparent?: string) {}
 
   static async create(links: Links, statements: readonly ResourceStatement[], options: BatchOptions):
     Promise<BatchCall> {
@@ -86,7 +87,7 @@ export class BatchCall {
       statements: await Promise.all(statements.map((statement) => toMessage(links, statement))),
       clientKey, label, isolation, timeoutMs: timeoutMs && Math.ceil(timeoutMs),
       protocol: toProtocol(protocol),
-    }, signal);
+    }, signal, traceparentOf(options));
   }
 
   /** One attempt. Undefined: the key had already been committed. */
@@ -107,7 +108,8 @@ export class BatchCall {
   }
 
   async #send(): Promise<BatchReply> {
-    const {links: {coordinators, beginForMs, commitForMs}, request, signal} = this;
+    const {links: {coordinators, beginForMs, commitForMs}, request, signal, traceparent} = this;
+    const headers = traceparent ? new Map([['traceparent', traceparent]]) : undefined;
     const waitMs = request.timeoutMs || DEFAULT_TIMEOUT_MS;
     const beginBy = new Deadline(beginForMs);
     let resolveBy: Deadline | undefined;
@@ -120,7 +122,7 @@ export class BatchCall {
       return passes && !isTooLarge(failure) && (resolveBy ?? beginBy).left > 0;
     };
     const {reply, endpoint, failure} = await coordinators.call(Batch, request,
-      {giveUp: new Deadline(Infinity), waitMs, mayRepeat, signal, group: ANY_GROUP})
+      {giveUp: new Deadline(Infinity), waitMs, mayRepeat, signal, headers, group: ANY_GROUP})
       .catch((error: unknown) => { throw this.#unknown(messageOf(error)); });
     if (reply) {
       coordinators.noteBegun(reply, endpoint);

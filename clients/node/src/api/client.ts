@@ -4,16 +4,19 @@ import {closedConnections, isFramework, needsScope, type Connections, type NoCon
 import type {Links} from '../branch/links.js';
 import {causesOf, isTransientConnectError, isTransientError} from '../drivers/driver-errors.js';
 import {Get} from '../generated/messages.js';
-import {BEGIN_OPTIONS, type BeginOptions} from '../transaction/begin-options.js';
+import {BEGIN_OPTIONS, DEFAULT_TIMEOUT_MS, type BeginOptions} from '../transaction/begin-options.js';
 import {begin} from '../transaction/begin.js';
 import {checkAcknowledge, type CommitOptions} from '../transaction/ending.js';
 import {NamedLock, type LockOptions} from '../transaction/locks.js';
-import {repeat, retryDeadline, type Run} from '../transaction/retries.js';
+import {repeat, retryDeadline, type FailedRun, type Run} from '../transaction/retries.js';
 import type {Transaction} from '../transaction/transaction.js';
+import {DEADLINE_SLACK_MS} from '../transport/agents.js';
+import {clientClosed, type Activity} from '../values/activity.js';
 import {AbortedError, AssentError, AtomicityViolatedError, invalid} from '../values/errors.js';
 import {checkNoMore, checkOptions, type OptionTypes} from '../values/options.js';
 import {readTransaction, UNKNOWN, unknownBecause, wordOf, type Outcome} from '../values/outcome.js';
 import type {AnyRow, Result} from '../values/rows.js';
+import type {Task} from '../values/scope.js';
 import {Deadline, finishesWithin, Interrupted} from '../values/time.js';
 import {ask, type AskOptions, type AskResult} from './ask.js';
 import {BatchCall, type BatchOptions, type ResourceStatement} from './batch.js';
@@ -78,7 +81,7 @@ export abstract class CoreClient {
       throw invalid(`attempts is ${String(options.attempts)}: pass a count, such as 3`);
     }
     let left = options.attempts ?? 1;
-    return repeat(() => this.#run(options, work), options.signal, ({passes}) => left-- > 1 && passes);
+    return this.#repeat(options, work, ({passes}) => left-- > 1 && passes);
   }
 
   /** As `transaction`, but retries after transient errors for `retryForMs`, which outlasts a database switchover. */
@@ -93,7 +96,7 @@ export abstract class CoreClient {
     checkAcknowledge(options);
     const {connections = {}} = options;
     const giveUp = retryDeadline(options);
-    return repeat(() => this.#run(options, work), options.signal, ({error, passes, notBegun}) =>
+    return this.#repeat(options, work, ({error, passes, notBegun}) =>
       (passes || (notBegun === true && error instanceof AssentError && error.retryable)) && giveUp.left > 0 &&
       !Object.values<object>(connections).some((source) => closedConnections.has(source)));
   }
@@ -107,6 +110,11 @@ export abstract class CoreClient {
   async batch<Row>(statements: readonly ResourceStatement[], options: BatchOptions = {}, ...extra: unknown[]):
     Promise<Result<Row>[] | undefined> {
     checkNoMore('client.batch([statements], options)', extra);
+    return this.#admitted.track(() => this.#batch<Row>(statements, options));
+  }
+
+  async #batch<Row>(statements: readonly ResourceStatement[], options: BatchOptions):
+    Promise<Result<Row>[] | undefined> {
     const call = await BatchCall.create(this.#links, statements, options);
     const giveUp = retryDeadline(options);
     const attempt = (): Promise<Run<Result<Row>[]>> => call.run<Row>().then((result) => ({result}),
@@ -115,11 +123,25 @@ export abstract class CoreClient {
       .catch((error: unknown) => { throw call.finalError(error); });
   }
 
-  async #run<T, Own extends Connections>(options: TransactionOptions<Own>, work: Work<Own, T>): Promise<Run<T>> {
+  get #admitted(): Activity {
+    this.#links.activity.admit();
+    return this.#links.activity;
+  }
+
+  #repeat<T, Own extends Connections>(options: TransactionOptions<Own>, work: Work<Own, T>,
+    mayRetry: (failed: FailedRun) => boolean): Promise<T | undefined> {
+    const activity = this.#admitted;
+    return activity.run(DEFAULT_TIMEOUT_MS, (task) => repeat(() => this.#run(task, options, work), options.signal,
+      (failed) => !activity.closed.aborted && mayRetry(failed)));
+  }
+
+  async #run<T, Own extends Connections>(task: Task, options: TransactionOptions<Own>, work: Work<Own, T>):
+    Promise<Run<T>> {
     let tx: Transaction<Own> | undefined;
     try {
       tx = await begin(this.#links, options);
       if (tx.alreadyCommitted) return {result: undefined};
+      task.deadline = new Deadline(tx.remainingMs + DEADLINE_SLACK_MS);
       let result: T;
       try {
         result = await tx.runFunction(work);
@@ -149,7 +171,7 @@ export abstract class CoreClient {
     for (const [resource, source] of Object.entries<object>(options.connections ?? {})) {
       if (isFramework(source, this.#links.poolOf(source))) throw needsScope(resource);
     }
-    return begin(this.#links, options);
+    return this.#admitted.track(() => begin(this.#links, options), DEFAULT_TIMEOUT_MS);
   }
 
   /** Runs `work` on a read-only view of these resources, and returns its result. The view sees each transaction in all
@@ -157,7 +179,7 @@ export abstract class CoreClient {
   async snapshot<T>(resources: readonly string[], work: (view: Snapshot) => T | PromiseLike<T>,
     options: SnapshotOptions = {}, ...extra: never[]): Promise<T> {
     checkNoMore('client.snapshot([resources], work, options)', extra);
-    return snapshot(this.#links, resources, work, options);
+    return this.#admitted.run(Infinity, (task) => snapshot(this.#links, task, resources, work, options));
   }
 
   /** Runs `work` in a caller's transaction; `context` is the request's `assent-transaction` header. Respond only after
@@ -171,18 +193,20 @@ export abstract class CoreClient {
   /** Takes a named lock for this process. Inside a transaction, use `tx.lock`. */
   async lock(name: string, options: LockOptions = {}, ...extra: never[]): Promise<NamedLock> {
     checkNoMore('const lock = await client.lock(name, options)', extra);
+    this.#links.activity.admit();
     return NamedLock.acquire(this.#links, name, options);
   }
 
   /** Runs a read-only query on several databases, as `assentctl ask` does. Rejects unless all of them answer. */
-  ask<Row = AnyRow>(sql: string, options: AskOptions = {}): Promise<AskResult<Row>> {
-    return ask(this.#links, sql, options);
+  async ask<Row = AnyRow>(sql: string, options: AskOptions = {}): Promise<AskResult<Row>> {
+    return this.#admitted.track(() => ask<Row>(this.#links, sql, options));
   }
 
   /** Returns the outcome of any process's transaction, without changing it. A transaction whose Commit never reached
    * the coordinator is ABORTED at its deadline. */
   async outcomeOf(gtrid: string, options: OutcomeOptions = {}): Promise<Outcome> {
     checkOptions('outcomeOf', options, {waitMs: 'any', signal: 'object'});
+    if (this.#links.activity.closed.aborted) throw clientClosed();
     const {waitMs = 0, signal} = options;
     const {coordinators, beginForMs, reports} = this.#links;
     try {
@@ -200,10 +224,13 @@ export abstract class CoreClient {
     }
   }
 
-  /** Closes the connections to coordinators and agents. Call it after all transactions have ended. */
-  async close(): Promise<void> {
-    const {agents, attendance, commits, coordinators, locks, reports} = this.#links;
-    await finishesWithin(Promise.allSettled([...commits, ...[...locks].map((lock) => lock.release())]), CLOSE_WAIT_MS);
+  /** Refuses new work, waits for running transactions, joins and their hooks, releases the named locks, and
+   * disconnects. Called from a transaction's function, it disconnects after that transaction has ended. */
+  close(): Promise<void> { return this.#links.activity.close(() => this.#disconnect()); }
+
+  async #disconnect(): Promise<void> {
+    const {agents, attendance, coordinators, locks, reports} = this.#links;
+    await finishesWithin(Promise.allSettled([...locks].map((lock) => lock.release())), CLOSE_WAIT_MS);
     await reports.close();
     await attendance.leave();
     agents.close();

@@ -3,14 +3,15 @@ import {Kinds, type Links} from '../branch/links.js';
 import type {PoolOf} from '../branch/pool.js';
 import {ReportFinished} from '../generated/messages.js';
 import {discard} from '../transaction/begin-calls.js';
-import {addressList, defaultAgent} from '../transport/addresses.js';
+import {coordinatorAddresses, defaultAgent, type AgentAddresses} from '../transport/addresses.js';
 import {AgentDirectory} from '../transport/agent-directory.js';
-import {Agents, type AgentAddresses} from '../transport/agents.js';
+import {Agents} from '../transport/agents.js';
 import {Attendance} from '../transport/attendance.js';
 import {BegunAhead} from '../transport/begun-ahead.js';
 import {Coordinators} from '../transport/coordinators.js';
 import {REPORT_FOR_MS, Reports} from '../transport/reports.js';
-import {checkTls, type TlsOptions} from '../transport/tls.js';
+import {checkTls, tlsFromEnvironment, type TlsOptions} from '../transport/tls.js';
+import {Activity} from '../values/activity.js';
 import type {DateForm} from '../values/dates.js';
 import {invalid} from '../values/errors.js';
 import {checkOptions, type OptionTypes} from '../values/options.js';
@@ -22,7 +23,7 @@ export interface ClientOptions {
   /** The agents, `host:port` or `unix:/path`: a list, or an address or array for each resource. The client uses
    * whichever can serve the resource. Default: ASSENT_AGENTS. For a resource without any, it asks the coordinators. */
   agents?: AgentAddresses;
-  /** Default: plaintext. */
+  /** Default: the variables ASSENT_TLS_*, if the coordinators come from the environment; otherwise plaintext. */
   tls?: TlsOptions;
   /** How dates and times are returned. Default: `local`, as Date objects. */
   dates?: DateForm;
@@ -57,20 +58,24 @@ export function connect(options: ClientOptions, poolOf: PoolOf): Links {
     throw invalid(`${name} is ${value}: pass milliseconds, such as ${byDefault}`);
   };
   checkTls(tls);
-  const coordinators = new Coordinators(addressList('coordinators', nodes), tls, TRY_TIMEOUT_MS);
+  // With other coordinators, the variables may be those of assentctl for another cluster.
+  const inherited = nodes || tls !== undefined ? undefined : tlsFromEnvironment();
+  const agentTls = inherited ? {...inherited, servername: undefined} : tls;
+  const coordinators = new Coordinators(coordinatorAddresses(nodes), inherited ?? tls, TRY_TIMEOUT_MS);
   const reports = new Reports(coordinators);
   const ahead = new BegunAhead(coordinators, (unused) => discard(coordinators, unused));
   return {
     coordinators,
-    agents: new Agents(agents, tls, ms('executeForMs', 5000), new AgentDirectory(coordinators, defaultAgent(agents))),
+    agents: new Agents(agents, agentTls, ms('executeForMs', 5000),
+      new AgentDirectory(coordinators, defaultAgent(agents))),
     kinds: new Kinds(coordinators),
     reports,
     ahead,
-    attendance: new Attendance(tls, (leaving) => Promise.all(coordinators.groups.map((group) =>
+    attendance: new Attendance(coordinators.tls, (leaving) => Promise.all(coordinators.groups.map((group) =>
       coordinators.call(ReportFinished, {leaving}, {giveUp: new Deadline(REPORT_FOR_MS), group}))),
     () => Promise.all([reports.flush(), ahead.discardAll()])),
     locks: new Set(),
-    commits: new Set(),
+    activity: new Activity(),
     attached: new Set(),
     poolOf,
     dates,

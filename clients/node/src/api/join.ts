@@ -8,9 +8,11 @@ import type {StartJoinReply} from '../generated/messages.js';
 import {JoinCalls, type JoinResult} from '../transaction/join-calls.js';
 import {State} from '../transaction/state.js';
 import {Transaction} from '../transaction/transaction.js';
+import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import {readContext} from '../values/context.js';
 import {AssentError, invalid} from '../values/errors.js';
 import {checkOptions, type OptionTypes} from '../values/options.js';
+import type {Task} from '../values/scope.js';
 import {Deadline, rethrowInterrupted} from '../values/time.js';
 
 export interface JoinOptions<Own extends Connections = Connections> {
@@ -47,7 +49,7 @@ function restore({result}: StartJoinReply, gtrid: string, key = ''): unknown {
   }
 }
 
-export async function join<T, Own extends Connections>(links: Links, context: unknown,
+async function runJoin<T, Own extends Connections>(links: Links, task: Task, context: unknown,
   work: (tx: Transaction<Own>) => T | PromiseLike<T>, options: JoinOptions<Own>): Promise<T> {
   if (typeof work !== 'function') throw invalid('misplaced argument: write client.join(context, work, options)');
   checkOptions('join', options, OPTIONS);
@@ -67,6 +69,7 @@ export async function join<T, Own extends Connections>(links: Links, context: un
   }
   // The header may be old by the time a retry arrives.
   if (started?.remainingMs) fate.deadline = new Deadline(Math.min(started.remainingMs, fate.deadline.left));
+  task.deadline = new Deadline(fate.deadline.left + DEADLINE_SLACK_MS);
   const tx = new Transaction<Own>(fate, links, new OwnBranches(), started && calls);
   try {
     for (const [resource, source] of Object.entries(connections ?? {})) await tx.enlist(resource, source);
@@ -78,4 +81,10 @@ export async function join<T, Own extends Connections>(links: Links, context: un
   } finally {
     await tx.close();
   }
+}
+
+export async function join<T, Own extends Connections>(links: Links, context: unknown,
+  work: (tx: Transaction<Own>) => T | PromiseLike<T>, options: JoinOptions<Own>): Promise<T> {
+  links.activity.admit();
+  return links.activity.run(Infinity, (task) => runJoin(links, task, context, work, options));
 }

@@ -11,6 +11,7 @@ import {Transaction} from '../transaction/transaction.js';
 import {invalid} from '../values/errors.js';
 import {checkOptions, type OptionTypes} from '../values/options.js';
 import {ignore} from '../values/patch.js';
+import type {Task} from '../values/scope.js';
 import {Deadline, Interrupted} from '../values/time.js';
 
 export type Snapshot = Pick<Transaction, 'gtrid' | 'execute' | 'executeBatch' | 'stream'>;
@@ -29,7 +30,7 @@ function check(resources: unknown, work: unknown, options: SnapshotOptions): voi
 }
 
 /** `work` gets no scope: pools, frameworks and a surrounding transaction do not notice the snapshot. */
-export async function snapshot<T>(links: Links, resources: readonly string[],
+export async function snapshot<T>(links: Links, task: Task, resources: readonly string[],
   work: (view: Snapshot) => T | PromiseLike<T>, options: SnapshotOptions): Promise<T> {
   check(resources, work, options);
   const {signal} = options;
@@ -40,6 +41,7 @@ export async function snapshot<T>(links: Links, resources: readonly string[],
   const {gtrid, token, isolation} = obtained.begun.reply;
   const fate = new State(gtrid, token, new Deadline(obtained.remainingMs), 'begun', signal);
   fate.adopt(obtained);
+  task.deadline = fate.deadline;
   const tx = new Transaction(fate, {...links, commitForMs: Math.min(links.commitForMs, END_FOR_MS)}, new OwnBranches());
   tx.enlistments.reached = true;
   try {

@@ -6,6 +6,7 @@ import type {BegunAhead} from '../transport/begun-ahead.js';
 import type {Coordinators} from '../transport/coordinators.js';
 import {deniedWork, isDenied} from '../transport/failure.js';
 import type {Reports} from '../transport/reports.js';
+import type {Activity} from '../values/activity.js';
 import type {DateForm} from '../values/dates.js';
 import {AssentError} from '../values/errors.js';
 import {Deadline} from '../values/time.js';
@@ -20,8 +21,7 @@ export interface Links {
   readonly attendance: Attendance;
   /** The named locks that this client waits for or has not released. */
   readonly locks: Set<{release(): Promise<void>}>;
-  /** Commits that continue after their callers were cancelled. */
-  readonly commits: Set<Promise<unknown>>;
+  readonly activity: Activity;
   /** The resources of `client.attach`. */
   readonly attached: Set<string>;
   readonly poolOf: PoolOf;

@@ -5,14 +5,13 @@ import {lentOutside, refusing, type Recipient} from '../drivers/borrower.js';
 import {driverOf} from '../drivers/drivers.js';
 import {makeHandle} from '../drivers/handle.js';
 import type {Enlistments} from '../transaction/enlistments.js';
-import type {Transaction} from '../transaction/transaction.js';
 import {invalid} from '../values/errors.js';
 import {findScope, unscoped, type Scope} from '../values/scope.js';
 
-const transactions = new WeakMap<object, Transaction>();
+const transactions = new WeakMap<object, Scope['tx']>();
 
 /** The transaction in which a pool lent this connection, if any. */
-export const transactionOf = (connection: unknown): Transaction | undefined => transactions.get(connection as object);
+export const transactionOf = (connection: unknown): Scope['tx'] | undefined => transactions.get(connection as object);
 
 export class SharedPool implements Pool {
   readonly attachments: Pool['attachments'] = new Map();
@@ -24,7 +23,7 @@ export class SharedPool implements Pool {
     const scope = this.#scope();
     return scope?.enlistments.branchOf(this).then(({held, guard}) => {
       const handle = makeHandle(held.driver.connection, guard.borrow(scope.localCalls));
-      transactions.set(handle, scope.tx as Transaction);
+      transactions.set(handle, scope.tx);
       return handle;
     });
   }

@@ -36,6 +36,7 @@ export const BEGIN_OPTIONS: OptionTypes<BeginOptions> = {
   traceparent: 'any', onePhase: 'boolean', isolation: 'string',
 };
 
+export const DEFAULT_TIMEOUT_MS = 60_000;
 const NAME_BYTES_MAX = 128;
 const TIMEOUT_MAX_MS = 3_600_000;
 
@@ -56,3 +57,7 @@ export function checkBeginValues(options: Omit<BeginOptions, 'isolation'>): void
     throw invalid(`protocol '${protocol}' does not support the option connections: use tx.execute, or '2pc'`);
   }
 }
+
+/** gRPC refuses to send other characters. The coordinator ignores a malformed value. */
+export const traceparentOf = ({traceparent = ''}: Pick<BeginOptions, 'traceparent'>): string | undefined =>
+  /^[!-~]{1,256}$/.test(traceparent) ? traceparent : undefined;

@@ -4,7 +4,7 @@ import type {Links} from '../branch/links.js';
 import type {BeginRequest, TransactionIsolation} from '../generated/messages.js';
 import {toProtocol} from '../values/protocols.js';
 import type {Draft} from '../wire/codec.js';
-import type {BeginOptions} from './begin-options.js';
+import {traceparentOf, type BeginOptions} from './begin-options.js';
 
 export class BeginPlan {
   /** `held`: the connections to register, by resource. `snapshotOf`: the resources, if it is a snapshot. */
@@ -15,11 +15,7 @@ export class BeginPlan {
     return this.snapshotOf ? 'SNAPSHOT' : this.options.isolation ? 'SERIALIZABLE' : 'UNSPECIFIED';
   }
 
-  /** gRPC refuses to send what can't be one; the coordinator ignores what is none. */
-  get traceparent(): string | undefined {
-    const {traceparent = ''} = this.options;
-    return /^[!-~]{1,256}$/.test(traceparent) ? traceparent : undefined;
-  }
+  get traceparent(): string | undefined { return traceparentOf(this.options); }
 
   /** Equal for plans whose transactions are interchangeable. Undefined: it needs a Begin of its own. */
   get kind(): string | undefined {

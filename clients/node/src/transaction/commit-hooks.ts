@@ -4,7 +4,7 @@ import type {Links} from '../branch/links.js';
 import {Get, type GetReply} from '../generated/messages.js';
 import {heuristicOutcome} from '../values/errors.js';
 import {outside} from '../values/scope.js';
-import {Deadline} from '../values/time.js';
+import {Deadline, rethrowInterrupted} from '../values/time.js';
 import {warn} from '../values/warnings.js';
 import {verdictIn} from './verdict.js';
 
@@ -26,23 +26,25 @@ export class CommitHooks {
   /** Polls for the outcome in the background, for a process that has not received it. */
   runWhenCommitted(): void {
     if (this.#hooks.length === 0) return;
-    this.#poll().catch((error: unknown) => {
+    this.links.activity.poll(this.#poll()).catch((error: unknown) => {
       warn(`transaction ${this.fate.gtrid} is not known to have committed: its after-commit hooks did not run`, error);
     });
   }
 
   async #poll(): Promise<void> {
     const {fate: {gtrid, deadline}, links} = this;
+    const signal = links.activity.closed;
     const giveUp = new Deadline(deadline.left + links.commitForMs);
     // Hooks may read what was written, so they wait until the databases have applied the commit.
     const settled = (reply: GetReply): boolean => {
       const known = verdictIn(reply, this.fate);
       return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
     };
-    const {reply, failure} = await links.coordinators.call(Get, {gtrid}, {giveUp, settled});
+    const {reply, failure} = await links.coordinators.call(Get, {gtrid}, {giveUp, settled, signal})
+      .catch(rethrowInterrupted);
     if (failure) throw new Error(failure.message);
     const known = verdictIn(reply, this.fate);
     if (known?.heuristic) throw heuristicOutcome(gtrid);
-    if (known?.outcome === 'COMMITTED') await this.run();
+    if (known?.outcome === 'COMMITTED') await links.activity.run(links.commitForMs, () => this.run());
   }
 }

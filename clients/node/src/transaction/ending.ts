@@ -43,13 +43,10 @@ export class Ending {
   /** Calls that come while one is under way share its answer. */
   async commit(options: CommitOptions): Promise<Outcome> {
     const {fate, links} = this;
-    const committing: Promise<Outcome> = this.#committing ??= this.#commit(options).finally(() => {
-      this.#committing = undefined;
-      links.commits.delete(committing);
-    });
+    const committing = this.#committing ??=
+      links.activity.track(() => this.#commit(options)).finally(() => { this.#committing = undefined; });
     // The signal ends only the wait. The commit continues, because its branches hold locks.
     if (!fate.signal.aborted && !await finishesWithin(committing, Infinity, fate.signal) && fate.commitSent) {
-      links.commits.add(committing);
       throw this.#unknown('the caller stopped waiting');
     }
     return this.#tell(await committing);
@@ -60,7 +57,7 @@ export class Ending {
     this.fate.ended = true;
     this.fate.rollsBack = true;
     if (this.fate.localCommitSent) await this.#committing;
-    const outcome = this.fate.final ?? await this.#rollBack(ROLLBACK_FOR_MS);
+    const outcome = this.fate.final ?? await this.links.activity.track(() => this.#rollBack(ROLLBACK_FOR_MS));
     this.#keep(outcome);
     return outcome;
   }

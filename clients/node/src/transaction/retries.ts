@@ -4,7 +4,7 @@ import {Backoff, Deadline, sleep} from '../values/time.js';
 
 /** What came of one attempt. `passes`: nothing was kept, and another one may well succeed. */
 export type Run<T> = {readonly result: T | undefined} | FailedRun;
-interface FailedRun {
+export interface FailedRun {
   readonly error: unknown;
   readonly passes: boolean;
   readonly notBegun?: boolean;

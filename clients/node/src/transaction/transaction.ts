@@ -6,6 +6,7 @@ import type {Connectable, Connections, Lent} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
 import type {OwnBranches} from '../branch/own-branches.js';
 import type {EnlistOptions} from '../branch/pool.js';
+import {clientClosed} from '../values/activity.js';
 import {TRANSACTION_HEADER, writeContext} from '../values/context.js';
 import {AssentError, invalid, UnknownOutcomeError} from '../values/errors.js';
 import {checkNoMore, checkOptions, type OptionTypes} from '../values/options.js';
@@ -168,7 +169,8 @@ export class Transaction<Own extends Connections = Connections> {
   /** For `client.begin`: pools and frameworks that `work` uses take part in this transaction. If `work` throws, the
    * transaction can only roll back. */
   run<T>(work: (tx: this) => T | PromiseLike<T>): Promise<T> {
-    return this.#operations.run('tx.run', () => this.runFunction(work));
+    return this.#operations.run('tx.run',
+      () => this.#links.activity.run(this.remainingMs, () => this.runFunction(work)));
   }
 
   /** @internal */
@@ -196,6 +198,10 @@ export class Transaction<Own extends Connections = Connections> {
   async commit(options: CommitOptions = {}): Promise<Outcome> {
     checkOptions('commit', options, {acknowledge: 'string'});
     checkAcknowledge(options);
+    return this.#links.activity.run(this.remainingMs + this.#links.commitForMs, () => this.#commit(options));
+  }
+
+  async #commit(options: CommitOptions): Promise<Outcome> {
     if (this.#fate.origin !== 'joined') await this.#endWork();
     const outcome = await this.#ending.commit(options).catch((error: unknown) => {
       if (error instanceof UnknownOutcomeError) this.#hooks.runWhenCommitted();
@@ -251,6 +257,8 @@ export class Transaction<Own extends Connections = Connections> {
       this.#operations.checkComplete();
     }
     if (this.#fate.enforcesDeadline && this.remainingMs === 0) this.#fate.expire();
+    // A branch that is prepared now would keep its locks until the deadline.
+    if (this.#links.activity.closed.aborted) this.#fate.doom('CLIENT_ROLLBACK', clientClosed());
     this.#fate.ended = true;
   }
 

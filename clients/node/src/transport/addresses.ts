@@ -1,18 +1,53 @@
 // Lists of server addresses, from an option or from the environment.
 import {checkEndpoint} from './channel.js';
 
-const DEFAULTS = {coordinators: '127.0.0.1:7400', agents: []};
-
 /** The fallback of a client that has no configured agents. */
 export const defaultAgent = (given: unknown): string | undefined =>
   (given ?? process.env.ASSENT_AGENTS) === undefined ? '127.0.0.1:7410' : undefined;
 
-/** A string separates its addresses with commas. An empty variable is an error, not a request for the default. */
-export function addressList(option: keyof typeof DEFAULTS, given: string | readonly string[] | undefined):
-  readonly string[] {
+type List = string | readonly string[];
+
+/** The agents of each resource, or a list of `ADDRESS` and `RESOURCE=ADDRESS`: an array, or a string with commas. */
+export type AgentAddresses = List | Readonly<Record<string, List>>;
+
+/** Returns the name for errors, and the entries. An empty variable is an error, not a request for the default. */
+function readList(option: string, given: List | undefined, byDefault: List): [string, readonly string[]] {
   const variable = `ASSENT_${option.toUpperCase()}`;
-  const value = given ?? process.env[variable] ?? DEFAULTS[option];
-  const list = typeof value === 'string' ? value.split(',').map((address) => address.trim()) : value;
-  for (const address of list) checkEndpoint(given === value ? option : variable, address);
+  const value = given ?? process.env[variable] ?? byDefault;
+  return [given === value ? option : variable,
+    typeof value === 'string' ? value.split(',').map((entry) => entry.trim()) : value];
+}
+
+export function coordinatorAddresses(given: List | undefined): readonly string[] {
+  const [name, list] = readList('coordinators', given, '127.0.0.1:7400');
+  for (const address of list) checkEndpoint(name, address);
   return list;
+}
+
+const isList = (addresses: AgentAddresses | undefined): addresses is List | undefined =>
+  typeof addresses !== 'object' || Array.isArray(addresses);
+
+function resourceAgents(resource: string, given: unknown): string[] {
+  const list: unknown[] = Array.isArray(given) && given.length > 0 ? given : [given];
+  return list.map((address) => {
+    checkEndpoint(`agents.${resource}`, address);
+    return address;
+  });
+}
+
+/** Returns the agents by resource, and those for all other resources. */
+export function agentAddresses(given: AgentAddresses | undefined): [Map<string, readonly string[]>, string[]] {
+  if (!isList(given)) {
+    return [new Map(Object.entries(given).map(([resource, list]) => [resource, resourceAgents(resource, list)])), []];
+  }
+  const [name, entries] = readList('agents', given, []);
+  const byResource = new Map<string, string[]>();
+  const others: string[] = [];
+  for (const entry of entries) {
+    const [, resource, address = entry] = /^([^\s:=]+)\s*=\s*(.+)$/.exec(entry) ?? [];
+    checkEndpoint(name, address);
+    if (resource) byResource.set(resource, [...byResource.get(resource) ?? [], address]);
+    else others.push(address);
+  }
+  return [byResource, others];
 }

@@ -3,10 +3,10 @@ import {status} from '@grpc/grpc-js';
 import {AssentError} from '../values/errors.js';
 import {Backoff, Deadline, finishesWithin, sleep} from '../values/time.js';
 import type {Draft, Method} from '../wire/codec.js';
-import {addressList} from './addresses.js';
+import {agentAddresses, type AgentAddresses} from './addresses.js';
 import {AgentChoice, isTransient, Refusal, refusalOf} from './agent-choice.js';
 import {LOOKUP_INTERVAL_MS, type AgentDirectory, type Candidates} from './agent-directory.js';
-import {Channel, checkEndpoint, encode} from './channel.js';
+import {Channel, encode} from './channel.js';
 import {isServiceError} from './coordinators.js';
 import {isPassing, serviceError, toFailure, type Failure} from './failure.js';
 import type {TlsOptions} from './tls.js';
@@ -86,29 +86,13 @@ export const sizeProblem = (bytes: Uint8Array): string | undefined =>
   bytes.length <= REQUEST_BYTES_MAX ? undefined :
     `a request of ${bytes.length} bytes exceeds the limit of ${REQUEST_BYTES_MAX}; send it in parts`;
 
-/** The agents of each resource, or a list of agents: an array, or a string with commas. */
-export type AgentAddresses = string | readonly string[] | Readonly<Record<string, string | readonly string[]>>;
-
-const isList = (addresses: AgentAddresses | undefined): addresses is string | readonly string[] | undefined =>
-  typeof addresses !== 'object' || Array.isArray(addresses);
-
-function resourceAgents(resource: string, given: unknown): string[] {
-  const list: unknown[] = Array.isArray(given) && given.length > 0 ? given : [given];
-  return list.map((address) => {
-    checkEndpoint(`agents.${resource}`, address);
-    return address;
-  });
-}
-
 export class Agents {
   readonly #byAddress = new Map<string, Agent>();
   readonly #choice: AgentChoice;
 
   constructor(addresses: AgentAddresses | undefined, readonly tls: TlsOptions | undefined,
     readonly retryForMs: number, readonly directory: AgentDirectory) {
-    const byResource = isList(addresses) ? [] : Object.entries(addresses);
-    this.#choice = new AgentChoice(new Map(byResource.map(([name, given]) => [name, resourceAgents(name, given)])),
-      isList(addresses) ? addressList('agents', addresses) : []);
+    this.#choice = new AgentChoice(...agentAddresses(addresses));
   }
 
   /** Sends a branch's first request to each candidate in turn, until one does not refuse. */

@@ -36,7 +36,7 @@ export function checkEndpoint(option: string, endpoint: unknown): asserts endpoi
 }
 
 export function isHostAndPort(endpoint: string): boolean {
-  const [, port] = /^(?:\[[^\]]+\]|[^\s:/[\]]+):(\d+)$/.exec(endpoint) ?? [];
+  const [, port] = /^(?:\[[^\]]+\]|[^\s:/=[\]]+):(\d+)$/.exec(endpoint) ?? [];
   return Number(port) > 0 && Number(port) < 65536 && !endpoint.startsWith('unix:');
 }
 

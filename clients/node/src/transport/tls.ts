@@ -1,8 +1,10 @@
 // The TLS settings of connections to coordinators and agents.
+import {X509Certificate} from 'node:crypto';
+import {readFileSync} from 'node:fs';
 import {isIP} from 'node:net';
-import {checkServerIdentity, type ConnectionOptions} from 'node:tls';
+import {checkServerIdentity, createSecureContext, type ConnectionOptions} from 'node:tls';
 import {credentials, type ChannelCredentials, type ChannelOptions} from '@grpc/grpc-js';
-import {invalid} from '../values/errors.js';
+import {invalid, messageOf} from '../values/errors.js';
 import {editTlsOptions} from '../values/library-internals.js';
 import {checkOptions} from '../values/options.js';
 
@@ -31,6 +33,31 @@ export function checkTls(tls: TlsOptions | undefined): void {
     throw invalid(`tls.${name} is not PEM text: pass the content of the file, such as readFileSync('${name}.pem')`);
   }
   if (!tls.cert !== !tls.key) throw invalid(`tls.${tls.cert ? 'key' : 'cert'} is missing: pass both or neither`);
+}
+
+function readPem(variable: string, parse: (pem: Buffer) => unknown): Buffer {
+  const path = process.env[variable];
+  if (!path) throw invalid(`${variable} is not set, but the other TLS variables require it`);
+  try {
+    const pem = readFileSync(path);
+    parse(pem);
+    return pem;
+  } catch (error) {
+    throw invalid(`${variable} is ${JSON.stringify(path)}, which is not a usable PEM file: ${messageOf(error)}`);
+  }
+}
+
+/** The settings for the coordinators of ASSENT_COORDINATORS. Undefined: plaintext. */
+export function tlsFromEnvironment(): TlsOptions | undefined {
+  const {env} = process;
+  const hasCertificate = env.ASSENT_TLS_CERT_FILE || env.ASSENT_TLS_KEY_FILE;
+  const servername = env.ASSENT_TLS_SERVER_NAME;
+  if (!env.ASSENT_COORDINATORS || !(env.ASSENT_TLS_CA_FILE || hasCertificate || servername)) return undefined;
+  const parseCertificate = (pem: Buffer): unknown => new X509Certificate(pem.toString());
+  const ca = readPem('ASSENT_TLS_CA_FILE', parseCertificate);
+  if (!hasCertificate) return {ca, servername};
+  const cert = readPem('ASSENT_TLS_CERT_FILE', parseCertificate);
+  return {ca, servername, cert, key: readPem('ASSENT_TLS_KEY_FILE', (key) => createSecureContext({cert, key}))};
 }
 
 /** For Node's own TLS sockets. SNI must not carry an IP address. */

@@ -3,7 +3,7 @@
 import type {Value} from '../generated/messages.js';
 import type {Draft} from '../wire/codec.js';
 import {writeDate, type DateForm} from './dates.js';
-import {Decimal} from './decimal.js';
+import {Decimal, withoutExponent} from './decimal.js';
 import {invalid} from './errors.js';
 
 /** A statement parameter: null, true, 7, 12.5, 7n, 'text', bytes, a Date, a decimal (also from decimal.js, big.js or
@@ -53,20 +53,6 @@ function toValue(value: unknown, name: string, form: ParameterForm): Draft<Value
 }
 
 const exact = (digits: string): Draft<Value> => ({text: digits, decimal: true});
-
-// The limits of DECIMAL in MySQL.
-const DIGITS_MAX = 65;
-const SCALE_MAX = 30;
-
-/** JavaScript writes an exponent below 1e-6 and from 1e21. It stays if a DECIMAL cannot hold the number. */
-function withoutExponent(text: string): string {
-  const [, sign = '', mantissa, power] = /^(-?)([\d.]+)e(.+)$/.exec(text) ?? [];
-  if (!mantissa) return text;
-  const [digits, exponent] = [mantissa.replace('.', ''), Number(power)];
-  if (exponent > 0) return exponent < DIGITS_MAX ? sign + digits.padEnd(exponent + 1, '0') : text;
-  const fraction = '0'.repeat(-exponent - 1) + digits;
-  return fraction.length <= SCALE_MAX ? `${sign}0.${fraction}` : text;
-}
 
 function fromNumber(value: number, name: string): Draft<Value> {
   if (Number.isSafeInteger(value)) return {integer: value};

@@ -1,6 +1,7 @@
 // Tracks the transaction that the running code belongs to, across promises, timers and callbacks.
 import {AsyncLocalStorage} from 'node:async_hooks';
 import {invalid} from './errors.js';
+import type {Deadline} from './time.js';
 
 /** One call of a framework's transaction function. `owner` is the first borrower of a connection in it. */
 export interface LocalCall { owner?: object }
@@ -9,26 +10,44 @@ export interface LocalCall { owner?: object }
 export interface ScopeOwner { readonly suspended: boolean }
 
 export interface Scope<Owner extends ScopeOwner = ScopeOwner> {
-  readonly tx: {readonly gtrid: string};
+  readonly tx: {readonly gtrid: string; afterCommit(hook: () => unknown): void};
   readonly enlistments: Owner;
   readonly parent: Scope | undefined;
   /** Outermost first. */
   readonly localCalls: readonly LocalCall[];
 }
 
-const storage = new AsyncLocalStorage<Scope | undefined>();
+/** A call that `client.close` waits for. */
+export interface Task {
+  /** The wait ends at this time. */
+  deadline: Deadline;
+  /** The task whose code has started this one. */
+  parent: Task | undefined;
+  /** It has called `client.close`. */
+  closes?: boolean;
+}
+
+// One storage for both, because each storage slows every promise.
+const storage = new AsyncLocalStorage<{readonly scope?: Scope; readonly task?: Task} | undefined>();
+
+export const currentScope = (): Scope | undefined => storage.getStore()?.scope;
+export const currentTask = (): Task | undefined => storage.getStore()?.task;
+
+export const inTask = <T>(task: Task, work: () => T): T => storage.run({scope: currentScope(), task}, work);
+
+const enter = <T>(scope: Scope | undefined, work: () => T): T => storage.run({scope, task: currentTask()}, work);
 
 export const inScope = <T>(tx: Scope['tx'], enlistments: ScopeOwner, work: () => T): T =>
-  storage.run({tx, enlistments, parent: storage.getStore(), localCalls: []}, work);
+  enter({tx, enlistments, parent: currentScope(), localCalls: []}, work);
 
 export function inLocalCall<T>(work: () => T): T {
-  const scope = storage.getStore();
-  return scope ? storage.run({...scope, localCalls: [...scope.localCalls, {}]}, work) : work();
+  const scope = currentScope();
+  return scope ? enter({...scope, localCalls: [...scope.localCalls, {}]}, work) : work();
 }
 
 /** The innermost enclosing scope that matches. */
 export function findScope<Owner extends ScopeOwner>(matches: (owner: Owner) => boolean): Scope<Owner> | undefined {
-  let scope = storage.getStore();
+  let scope = currentScope();
   while (scope && (scope.enlistments.suspended || !matches(scope.enlistments as Owner))) scope = scope.parent;
   return scope as Scope<Owner> | undefined;
 }
@@ -40,6 +59,4 @@ export const nestedTransaction = ({tx}: Scope): Error => invalid('a transaction 
 export const unscoped = <T>(work: () => T): T => storage.run(undefined, work);
 
 /** Runs `work` outside the current transaction: its statements use other connections and commit independently. */
-export const outside = <T>(work: () => T | PromiseLike<T>): Promise<T> => unscoped(async () => await work());
-
-export const currentScope = (): Scope | undefined => storage.getStore();
+export const outside = <T>(work: () => T | PromiseLike<T>): Promise<T> => enter(undefined, async () => await work());

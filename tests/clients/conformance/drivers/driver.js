@@ -1,16 +1,19 @@
 // The conformance driver of the Node.js client, with pg and mysql2. See ../README.md.
 'use strict';
 const {AsyncResource} = require('node:async_hooks');
+const {readFileSync, writeFileSync} = require('node:fs');
 const {createInterface} = require('node:readline');
+const {setTimeout: sleep} = require('node:timers/promises');
 const mysql = require('mysql2/promise');
 const pg = require('pg');
-const {Client, currentTransaction} = require('../../../../clients/node');
+const {Client, currentTransaction, decimal} = require('../../../../clients/node');
 
 const PATIENCE_MS = 60000;
 const KINDS = {ABORTED: 'aborted', UNKNOWN_OUTCOME: 'unknown', ATOMICITY_VIOLATED: 'violated', KEY_IN_USE: 'key_in_use'};
 
 const lines = createInterface({input: process.stdin})[Symbol.asyncIterator]();
-let client, connections, cancellation, lastError, lock, task;
+const outsideBodies = AsyncResource.bind((work) => work());
+let client, connections, cancellation, lastError, lock, task, view;
 
 const send = (reply) => console.log(JSON.stringify(reply, (_, value) => typeof value === 'bigint' ? Number(value) : value));
 const pick = (own) => Object.fromEntries(own.map((resource) => [resource, connections[resource]]));
@@ -20,8 +23,8 @@ async function receive() {
   return done ? process.exit(0) : JSON.parse(value);
 }
 
-async function body(tx) {
-  send({gtrid: tx.gtrid, context: tx.context});
+async function body({gtrid = '', context = ''}) {
+  send({gtrid, context});
   for (;;) {
     const command = await receive();
     if (command.op === 'return') return command.value;
@@ -31,31 +34,55 @@ async function body(tx) {
   }
 }
 
-async function query({resource, sql}) {
-  const result = await connections[resource].query(sql);
+async function query({resource, sql, parameters}) {
+  // pg's pool.query() discards its connection after any error.
+  const tx = currentTransaction();
+  const result = await (tx && tx.connections[resource] || connections[resource]).query(sql, parameters);
   const rows = resource === 'bank_pg' ? result.rows : result[0];
   return rows && rows[0] ? String(Object.values(rows[0])[0]) : null;
 }
 
 async function disconnect() {
-  if (client) await Promise.all([client.close(), connections.bank_pg.end(), connections.bank_my.destroy()]);
+  if (!client) return;
+  const {bank_pg: postgresql, bank_my: mariadb} = connections;
+  await Promise.all([client.close(), postgresql.end(), mariadb.pool ? mariadb.end() : mariadb.destroy()]);
+  client = undefined;
 }
 
 const commands = {
-  async connect({coordinators, agents, postgresql, mariadb, work_ms: executeForMs}) {
+  async connect({coordinators, agents, postgresql, mariadb, work_ms: executeForMs, tls, pool}) {
     await disconnect();
-    client = new Client({coordinators, agents, executeForMs, beginForMs: PATIENCE_MS, commitForMs: PATIENCE_MS});
-    connections = {bank_pg: new pg.Client(postgresql), bank_my: await mysql.createConnection(mariadb)};
+    client = new Client({
+      ...coordinators.length > 0 && {coordinators, agents}, executeForMs, beginForMs: PATIENCE_MS, commitForMs: PATIENCE_MS,
+      ...tls && {tls: {ca: readFileSync(tls.ca_file), cert: readFileSync(tls.cert_file), key: readFileSync(tls.key_file)}},
+    });
+    connections = pool ?
+      {bank_pg: new pg.Pool({connectionString: postgresql, max: 1}),
+        bank_my: mysql.createPool({...mariadb, connectionLimit: 1})} :
+      {bank_pg: new pg.Client(postgresql), bank_my: await mysql.createConnection(mariadb)};
     for (const connection of Object.values(connections)) connection.on('error', () => {});  // The next query reports it.
-    await connections.bank_pg.connect();
+    if (!pool) await connections.bank_pg.connect();
   },
-  async transaction({own, key, retry}) {
+  async transaction({own, key, retry, serializable, one_phase: onePhase, protocol, traceparent}) {
     cancellation = new AbortController();
-    await client.transaction({connections: pick(own), clientKey: key, attempts: retry ? 100 : 1, signal: cancellation.signal}, body);
+    await client.transaction({
+      connections: pick(own), clientKey: key, attempts: retry ? 100 : 1, signal: cancellation.signal, onePhase, protocol,
+      traceparent, isolation: serializable ? 'serializable' : undefined,
+    }, (tx) => body(onePhase ? {} : tx));
+  },
+  snapshot: ({resources}) => client.snapshot(resources, (opened) => body(view = opened)),
+  async run_batch({statements, key, traceparent}) {
+    return (await client.batch(statements, {clientKey: key, traceparent}) || []).map((result) => result.rowsAffected);
+  },
+  on_commit: ({path}) => currentTransaction().afterCommit(() => writeFileSync(path, '')),
+  close({wait_ms: waitMs, inside}) {
+    const closing = inside ? client.close() : outsideBodies(() => client.close());
+    return Promise.race([closing.then(() => true), sleep(waitMs, false)]);
   },
   join: ({context, own, ...options}) => client.join(context, body, {connections: pick(own), ...options}),
-  async execute({resource, sql, expect}) {
-    return (await currentTransaction().execute(resource, sql, [], {expect})).rowsAffected;
+  async execute({resource, sql, expect, decimal: digits}) {
+    const parameters = digits ? [decimal(digits)] : [];
+    return (await (currentTransaction() || view).execute(resource, sql, parameters, {expect})).rowsAffected;
   },
   async batch({resource, statements}) {
     return (await currentTransaction().executeBatch(resource, statements)).map((result) => result.rowsAffected);

@@ -19,7 +19,7 @@ export declare class Guard {
     constructor(resource: string, fate: Fate, session: BranchSession);
     borrow(localCalls: readonly LocalCall[]): Borrower;
     /** The session may have settings or locks that the application meant to remove: it has discarded the connection, a
-     * statement was refused, or a borrower has not finished. */
+     * statement was refused, or the transaction failed before a borrower had finished. */
     get dirty(): boolean;
     /** Begins the branch for its first statement, and throws if that may not run. */
     begin(): Promise<void>;

@@ -82,8 +82,8 @@ export class Guard {
   }
 
   /** The session may have settings or locks that the application meant to remove: it has discarded the connection, a
-   * statement was refused, or a borrower has not finished. */
-  get dirty(): boolean { return this.#dirty || this.#checkouts.size > 0; }
+   * statement was refused, or the transaction failed before a borrower had finished. */
+  get dirty(): boolean { return this.#dirty || (this.#checkouts.size > 0 && this.fate.doomed !== undefined); }
 
   /** Begins the branch for its first statement, and throws if that may not run. */
   async begin(): Promise<void> {
