@@ -32,7 +32,9 @@ final class SessionSettingsTest extends Bank {
     run(pg, "DEALLOCATE ALL");
     warmUp(pg, my);
     warmUp(pg);
-    client.run(TransactionOptions.DEFAULT.serializable(true), tx -> write("a"));
+    // With autosave, pgJDBC 42.5 sends SET TRANSACTION in a savepoint, where the server rejects it.
+    boolean serializable = !settings.startsWith("autosave");
+    client.run(TransactionOptions.DEFAULT.serializable(serializable), tx -> write("a"));
     assertKept("a", "a");
   }
 
