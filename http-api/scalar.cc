@@ -83,10 +83,9 @@ void SetValue(const Scalar& scalar, v1::Value* value) {
     case Scalar::Kind::kNumber:
       break;
   }
-  const std::optional<std::string> plain = WithoutExponent(scalar.text);
-  if (plain && Parse({scalar.kind, *plain}, &whole)) {
+  if (Parse(scalar, &whole)) {
     value->set_integer(whole);
-  } else if (plain) {
+  } else if (const auto plain = WithoutExponent(scalar.text)) {
     value->set_text(*plain);
     value->set_decimal(true);
   } else {

@@ -46,8 +46,11 @@ bool EndsBranch(const SqlError& error, bool rollback_on_timeout) {
 
 Cause CauseOf(const SqlError& error) {
   if (error.number == 0) return Cause::kStatementFailed;
+  // The SQLSTATE of a SIGNAL says nothing about the branch, which keep_on_error may continue.
+  constexpr unsigned kErSignal = 1644;
+  const std::string code = error.number == kErSignal ? std::to_string(kErSignal) : CodeOf(error);
   const Cause cause =
-      database_errors::CauseOf(database_errors::Phase::kStatement, CodeOf(error), error.message);
+      database_errors::CauseOf(database_errors::Phase::kStatement, code, error.message);
   return cause == Cause::kStatementFailed && MeansConnectionLost(error) ? Cause::kConnectionLost
                                                                         : cause;
 }

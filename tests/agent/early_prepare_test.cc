@@ -213,7 +213,7 @@ TEST_F(EarlyPrepareTest, ARepeatedOpenByGidAnswersAsTheFirst) {
   EXPECT_EQ(database_.CountsOf(gid).starts, 1);
   EXPECT_EQ(database_.CountsOf(gid).prepares, 1);
   v1::ExecuteReply replayed;  // Open with statements counts as seq 1.
-  ASSERT_TRUE(Execute(ToString(gid), 1, {}, &replayed).ok());
+  ASSERT_TRUE(Execute(ToString(gid), 1, {"write a", "select"}, &replayed).ok());
   EXPECT_EQ(replayed.results_size(), 2);
   EXPECT_TRUE(replayed.verdict().has_ticket());
 }

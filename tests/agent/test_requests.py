@@ -37,7 +37,7 @@ class Requests(unittest.TestCase):
         for transport, call in self.transports().items():
             with self.subTest(transport):
                 begun, entry = self.bed.begin(""), unique()
-                write = {"statements": [{"sql": insert(entry)}]}
+                write: Dict[str, Any] = {"statements": [{"sql": insert(entry)}]}
                 opening = {"gtrid": begun.gtrid, "resource": "bank_pg", "open_id": "a"}
                 gid = field(call("Open", **opening, **select(1)), "gid")
                 self.assertEqual(field(call("Open", **opening, **select(1)), "gid"), gid)
@@ -45,6 +45,7 @@ class Requests(unittest.TestCase):
                     self.assert_refused(call, "Open", **opening, **other)
                     self.assert_refused(call, "Execute", gid=gid, seq=1, **other)
                 self.assert_refused(call, "Open", **{**opening, "resource": "other"}, **select(1))
+                self.assert_refused(call, "Open", **opening, **select(1), read_only=True)
                 first = call("Execute", gid=gid, seq=2, **write)
                 self.assert_refused(call, "Execute", gid=gid, seq=2, **select(1))
                 self.assertEqual(call("Execute", gid=gid, seq=2, **write), first)
@@ -57,6 +58,14 @@ class Requests(unittest.TestCase):
         gid = call("Enlist", **request, app_held={"connection_id": "1"}).gid
         self.assertEqual(call("Enlist", **request, app_held={"connection_id": "1"}).gid, gid)
         self.assert_refused(call, "Enlist", **request, app_held={"connection_id": "2"})
+
+    def test_a_signal_does_not_end_the_branch(self) -> None:
+        for state in "40001", "08S01":
+            reply = self.bed.my.call(
+                "", "Open", gtrid=self.bed.begin("").gtrid, resource="bank_my", open_id="a",
+                statements=[{"sql": f"SIGNAL SQLSTATE '{state}'", "keep_on_error": True}])
+            error = reply.results[0].error
+            self.assertEqual((error.database_code, error.branch_doomed), (f"1644/{state}", False))
 
     def test_a_missed_expect_prevents_the_commit(self) -> None:
         for resource in databases():

@@ -48,6 +48,7 @@ std::optional<Answer<Gid>> Openings::ClaimSnapshot(const OpenAsked& asked) {
 
 void Openings::On(OpenAsked& event) {
   auto refuse = [&](const CallError& error) { event.reply(error); };
+  const std::pair options(event.start.isolation, event.start.read_only);
   const auto level = event.gid ? link::LevelInToken(event.holder, coordinators_.incarnation())
                                : link::GlobalIsolation::kNone;
   Impose(level, &event.start);
@@ -58,7 +59,7 @@ void Openings::On(OpenAsked& event) {
     Opening& known = it->second;
     if (auto error = WhyNotOpener(event.by.permit, known.opener)) return refuse(*error);
     if (known.enlisting.has_value()) return refuse(KeyIsTaken("an Enlist"));
-    if (known.digest != event.work.digest ||
+    if (known.digest != event.work.digest || known.options != options ||
         (!event.gid && known.resource->name() != event.resource)) {
       return refuse(DifferentRequest(event.gid ? "gid" : "open_id",
                                      "open another branch with a new open_id, or use Execute"));
@@ -99,6 +100,7 @@ void Openings::On(OpenAsked& event) {
   opening.session = session;
   opening.opener = event.by.permit.identity();
   opening.start = event.start;
+  opening.options = options;
   opening.digest = event.work.digest;
   opening.work = std::move(event.work);
   opening.waiting.push_back(std::move(event.reply));

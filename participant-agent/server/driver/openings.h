@@ -51,7 +51,8 @@ class Openings {
     MonotonicTime registers_until;
     adapters::StartOptions start;
     Work work;
-    uint64_t digest = 0;  // Of `work`, which moves to the branch.
+    uint64_t digest = 0;                           // Of `work`, which moves to the branch.
+    std::pair<adapters::Isolation, bool> options;  // The requested isolation and read_only.
     access::IdentityPtr opener;
     std::vector<Reply<OpenAnswer>> waiting;
     std::optional<OpenAnswer> answer;
