@@ -51,8 +51,12 @@ Result<ClientOptions> ClientOptions::FromEnvironment() {
   if (Status agents = internal::CheckAgentEntries(options.agents); !agents.ok()) {
     return InvalidArgument("ASSENT_AGENTS: " + agents.message());
   }
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): libassent sets none.
+  if (std::getenv("ASSENT_COORDINATORS") == nullptr) return options;
   std::vector<std::string> endpoints = ReadEntries("ASSENT_COORDINATORS");
-  if (endpoints.empty()) return options;
+  if (endpoints.empty()) {
+    return InvalidArgument("ASSENT_COORDINATORS is empty: list host:port entries, or unset it");
+  }
   for (const std::string& endpoint : endpoints) {
     const Status valid = internal::CheckEndpoint(endpoint, /*unix_allowed=*/true);
     if (!valid.ok()) return InvalidArgument("ASSENT_COORDINATORS: " + valid.message());

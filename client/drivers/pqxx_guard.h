@@ -121,7 +121,8 @@ class PqxxGuard final : public SessionGuard {
     const auto* failed = dynamic_cast<const pqxx::sql_error*>(&error);
     if (failed != nullptr && !failed->sqlstate().empty())
       return PostgresError(failed->sqlstate(), error.what());
-    // libpqxx 6 gives these two no SQLSTATE.
+    // libpqxx 6 gives these no SQLSTATE.
+    if (Is<pqxx::too_many_connections>(error)) return PostgresError("53300", error.what());
     if (Is<pqxx::deadlock_detected>(error)) return PostgresError("40P01", error.what());
     if (Is<pqxx::serialization_failure>(error)) return PostgresError("40001", error.what());
     if (Is<pqxx::failure>(error) && !connection_.is_open())

@@ -92,7 +92,7 @@ TEST_F(OutcomeVectorsTest, CommitGivesTheSharedResult) {
     for (int call = 0; call < 2; ++call) {
       const CommitResult result = transaction.Commit({.retry_for = std::chrono::seconds(1)});
       const std::string name(result.heuristic ? "VIOLATED" : OutcomeName(result.outcome));
-      EXPECT_EQ(name, vector.at("result"));
+      EXPECT_EQ(name, vector.at("result").get<std::string>());
       if (service.was_asked()) {
         EXPECT_EQ(result.committed(), name == "COMMITTED");
       }

@@ -177,12 +177,16 @@ void AppBranchImpl::FinishEnded(const SessionEnd& end) {
 }
 
 void AppBranchImpl::BeginEnded(const SessionEnd& end) {
+  const size_t sent = end.status.ok() ? 0 : BeginStep().statements.size();
   watch_.NoteDemotion(end.status);
   if (!identity_.statements.mark().empty()) session_.vote().marked = end.status.ok();
   if (end.status.ok()) {
     if (auto error = watch_.Begun()) failure_ = Failed("Begin", *error);
   } else {
     failure_ = Failed("Begin", Phase::kStatement, end.status);
+    // The last statement of a serializable XA branch runs inside the branch.
+    const bool inside = identity_.statements.begin_size() > 1 && end.failed + 1 == sent;
+    if (inside) (void)watch_.Begun();
   }
 }
 

@@ -91,10 +91,6 @@ Result<std::unique_ptr<HeldLock>> HeldLock::Take(std::shared_ptr<Coordinators> c
     sent = now;
     acquired = AcquireLock(*coordinators, name, release.owner(), again);
   }
-  if (acquired.ok() && coordinators->clock().Now() - sent >= milliseconds(acquired->lease_ms())) {
-    acquired = FailedPrecondition("the lease of lock '" + name +
-                                  "' expired before the grant arrived: try again");
-  }
   if (!acquired.ok()) {
     // It may have been granted to us all the same, by a leader whose answer was lost. Of what was
     // refused for the request itself there is nothing to give back.
@@ -103,6 +99,11 @@ Result<std::unique_ptr<HeldLock>> HeldLock::Take(std::shared_ptr<Coordinators> c
   }
   const Duration lasts = milliseconds(acquired->lease_ms());
   const Lease::Number lease = coordinators->lease().Kept(sent, lasts);
+  if (coordinators->clock().Now() - sent >= lasts) {
+    (void)GiveBack(*coordinators, release);
+    return FailedPrecondition("the lease of lock '" + name +
+                              "' expired before the grant arrived: try again");
+  }
   std::unique_ptr<HeldLock> lock(
       new HeldLock(coordinators, std::move(release), acquired->token(), lease));
   coordinators->reports().SendLater();

@@ -89,7 +89,8 @@ TEST_F(DriversTest, PqxxWorkOnTheRawConnectionKeepsNothing) {
     local.exec(Insert("b"));
     local.commit();
   };
-  EXPECT_THAT(save, testing::ThrowsMessage<pqxx::sql_error>(HasSubstr("in place of pqxx::work")));
+  EXPECT_THAT(save, testing::ThrowsMessage<pqxx::sql_error>(
+                        HasSubstr("COMMIT is not allowed in an Assent transaction")));
   EXPECT_THROW(save(), pqxx::sql_error);
   EXPECT_THAT(transaction.Commit(), IsViolated());
   EXPECT_EQ(Kept(), "|");
