@@ -210,6 +210,9 @@ void SystemChecker::Decide(txlog::Index index, const Entry& entry) {
   Result<coordinator::Record> record = codec_.Decode(entry.record);
   if (!record.ok()) return Wrong("entry " + std::to_string(index) + " is no record");
   TakeGroups(*record, entry.term);
+  if (const auto* begin = std::get_if<coordinator::QuorumBegin>(&*record)) {
+    first_->quorum_keys_.emplace(begin->client_key, begin->gtrid);
+  }
   if (std::holds_alternative<coordinator::Tick>(*record)) Tick();
   if (auto* decision = std::get_if<coordinator::Decision>(&*record)) Decide(*decision, entry.term);
   if (auto* ends = std::get_if<coordinator::OnePhaseEnds>(&*record))
@@ -552,6 +555,10 @@ void SystemChecker::OnKeyCommitted(const std::string& key, const Gtrid& gtrid) {
   if (gtrid.group != coordinator::HomeOf(key, layout_.open)) ++keys_found_moved_;
   // A node's copy of another group's log may still have a key that has expired there.
   if (!further_.empty() && key_commits_.contains({key, gtrid})) return;
+  // A three-phase transaction is committed before its decision is logged.
+  if (quorum_keys_.contains({key, gtrid}) && !key_commits_.contains({key, gtrid})) {
+    return Of(gtrid).OnOutcome(gtrid, true, "the reply to key " + key);
+  }
   auto known = keys_.find(key);
   if (known == keys_.end() || known->second.first != gtrid) {
     Wrong("key " + key + " did not commit as " + Short(gtrid) + ", but " +

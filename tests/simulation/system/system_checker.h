@@ -193,6 +193,7 @@ class SystemChecker {
   std::set<Gtrid> told_since_retired_;
   std::optional<Gtrid> last_begun_;                      // In any group.
   std::set<std::pair<std::string, Gtrid>> key_commits_;  // Likewise.
+  std::set<std::pair<std::string, Gtrid>> quorum_keys_;  // Likewise.
   size_t keys_found_moved_ = 0;
 
   std::vector<Entry> entries_;  // By index, from 1: what some node has applied.
