@@ -95,7 +95,6 @@ class Holder {
  public:
   Holder(Connection& connection, const LockArguments& arguments) : connection_(connection) {
     request_.set_name(arguments.name);
-    request_.mutable_owner()->set_client(SystemRandom64() >> 11 | 1);
     request_.set_shared(arguments.shared);
     request_.set_confirms_grant(true);  // With one lock per client, a renewal confirms it.
     request_.set_wait_ms(static_cast<uint32_t>(arguments.wait.count()));
@@ -105,16 +104,23 @@ class Holder {
   }
 
   Result<v1::AcquireLockReply> Acquire() {
-    auto reply = connection_.AcquireLock(request_);
-    if (!reply.ok() || reply->token() == 0) return reply;
-    lasts_ = milliseconds(reply->lease_ms());
-    until_ = steady_clock::now() + lasts_;
-    // The grant came at an unknown time in the wait, so only a renewal dates the lease.
-    while (left() > milliseconds(0)) {
-      if (Renew() && steady_clock::now() < deadlines().terminate) return reply;
-      std::this_thread::sleep_for(pause());
-    }
-    Release();
+    const auto wait_until = steady_clock::now() + milliseconds(request_.wait_ms());
+    do {
+      // A delayed release of the previous attempt must not free this one.
+      request_.mutable_owner()->set_client(SystemRandom64() >> 11 | 1);
+      auto reply = connection_.AcquireLock(request_);
+      if (!reply.ok() || reply->token() == 0) return reply;
+      lasts_ = milliseconds(reply->lease_ms());
+      until_ = steady_clock::now() + lasts_;
+      // The grant came at an unknown time in the wait, so only a renewal dates the lease.
+      while (left() > milliseconds(0)) {
+        if (Renew() && steady_clock::now() < deadlines().terminate) return reply;
+        std::this_thread::sleep_for(pause());
+      }
+      Release();
+      const auto wait = std::chrono::floor<milliseconds>(wait_until - steady_clock::now());
+      request_.set_wait_ms(static_cast<uint32_t>(std::max(wait, milliseconds(0)).count()));
+    } while (request_.wait_ms() > 0);
     return FailedPrecondition("the lock was lost immediately after it was acquired: try again");
   }
   // Whether the lease was extended.
