@@ -22,7 +22,6 @@ Result<v1::BatchRequest> BatchRequestOf(const std::vector<BatchStatement>& state
   request.set_timeout_ms(static_cast<uint32_t>(options.timeout.count()));
   request.set_isolation(internal::ToProto(options.isolation));
   if (options.protocol == Protocol::kThreePhase) request.set_protocol(v1::PROTOCOL_THREE_PHASE);
-  if (options.protocol == Protocol::kParallel) request.set_protocol(v1::PROTOCOL_PARALLEL);
   for (const auto& [resource, statement] : statements) {
     text = internal::CheckUtf8({{"resource", resource}});
     if (text.ok()) text = internal::CheckStatements({&statement, 1});

@@ -12,7 +12,6 @@ v1::BeginRequest ToProto(const BeginOptions& options) {
   request.set_isolation(static_cast<v1::TransactionIsolation>(options.isolation));
   request.set_one_phase(options.one_phase && options.branches.size() == 1);
   if (options.protocol == Protocol::kThreePhase) request.set_protocol(v1::PROTOCOL_THREE_PHASE);
-  if (options.protocol == Protocol::kParallel) request.set_protocol(v1::PROTOCOL_PARALLEL);
   for (const PlannedBranch& planned : options.branches) {
     v1::BranchRequest* branch = request.add_branches();
     branch->set_resource(planned.resource);
