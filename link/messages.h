@@ -124,6 +124,7 @@ struct FinishReported {
   Gid gid;
   BranchState state = BranchState::kCommitting;
   std::string detail;
+  bool listed = false;  // The agent found the branch prepared after the decision.
 };
 // "My database lists this prepared branch: what shall become of it?"
 struct Inquiry {
@@ -261,6 +262,7 @@ struct FinishOrder {
   // An operator wants it, against the decision that the agent is carrying out.
   bool overrule = false;
   bool deadlock = false;  // With an abort: that is why.
+  bool missing = false;   // With a commit: the application's commit did not find the branch.
 };
 struct InquiryReply {
   Gid gid;

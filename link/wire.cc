@@ -277,7 +277,8 @@ ReadInput FromProto(const v1::AgentMessage& message) {
     }
     read.input.finished.push_back({.gid = std::move(*gid),
                                    .state = static_cast<BranchState>(one.state()),
-                                   .detail = ForRecord(one.detail())});
+                                   .detail = ForRecord(one.detail()),
+                                   .listed = one.listed()});
   }
   for (const v1::BranchFinished& one : message.claims()) {
     if (Result<Gid> gid = gid_of(one.gid()); gid.ok()) {
@@ -398,6 +399,7 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
       to->set_overrule(one.overrule);
       to->set_evidence(one.evidence);
       to->set_deadlock(one.deadlock);
+      to->set_missing(one.missing);
       if (one.app_held) Fill(*one.app_held, to->mutable_app_held());
     }
     for (const InquiryReply& one : batch.answers) {
@@ -584,6 +586,7 @@ void Add(const AgentInput& said, v1::AgentMessage* message) {
     to->set_gid(ToString(one.gid));
     to->set_state(static_cast<v1::BranchState>(one.state));
     to->set_detail(Words(one.detail));
+    to->set_listed(one.listed);
   }
   for (const Claim& one : said.claims) {
     v1::BranchFinished* to = message->add_claims();
@@ -663,7 +666,8 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
                       .commit = one.commit(),
                       .evidence = one.evidence(),
                       .overrule = one.overrule(),
-                      .deadlock = one.deadlock()};
+                      .deadlock = one.deadlock(),
+                      .missing = one.missing()};
     if (read_app_held(one, &order.app_held)) output.finishes.push_back(std::move(order));
   }
   for (const v1::InquiryAnswer& one : message.answers()) {

@@ -38,6 +38,11 @@ Holder TakeHolder(Evidence* evidence) {
   return Holder::kAgent;
 }
 
+Evidence WithoutAppCommit(Evidence evidence) {
+  const Holder holder = TakeHolder(&evidence);
+  return WithHolder(std::move(evidence), holder == Holder::kAppFinishes ? Holder::kApp : holder);
+}
+
 Holder HolderOf(const AppHeldBranch& branch) {
   return branch.finished_by_app ? Holder::kAppFinishes : Holder::kApp;
 }

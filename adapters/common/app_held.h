@@ -21,6 +21,9 @@ Evidence WithHolder(Evidence evidence, Holder holder);
 // Cuts that end off.
 Holder TakeHolder(Evidence* evidence);
 
+// For a branch that the application is known not to have committed: kAppFinishes becomes kApp.
+Evidence WithoutAppCommit(Evidence evidence);
+
 Holder HolderOf(const AppHeldBranch& branch);
 
 PrepareAnswer VoteNo(Cause cause, std::string detail);

@@ -20,6 +20,7 @@ constexpr std::pair<std::string_view, size_t> kListLimits[] = {
     {"assent.v1.BeginRequest.finished", 1'000},
     {"assent.v1.CommitRequest.tickets", 256},
     {"assent.v1.CommitRequest.finished", 1'000},
+    {"assent.v1.GetRequest.missing", 1'000},
     {"assent.v1.ReportFinishedRequest.gids", 1'000},
     {"assent.v1.ReportFinishedRequest.unused", 1'000},
     {"assent.v1.ClientCalls.calls", 100'000},

@@ -271,7 +271,7 @@ ApplyAnswer DecisionTable::On(Term, const Heuristic& record) {
     return ApplyAnswer::kAlreadyDecided;
   }
   known.push_back(record);
-  state_.histories.NoteHeuristic(record.gid);
+  if (record.end == BranchEnd::kHeuristicRollback) state_.histories.NoteHeuristic(record.gid);
   return ApplyAnswer::kAccepted;
 }
 

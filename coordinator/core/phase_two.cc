@@ -67,7 +67,8 @@ bool PhaseTwo::IsLeftToApp(const Gid& gid) const {
 // Model: TellCommit.
 SendFinish PhaseTwo::Tell(const Branch& branch) const {
   // With evidence of a yes an agent that finds no branch would call an abort a hazard.
-  return {GidOf(branch), commit_, commit_ ? branch.decided.evidence : "", branch.app_held};
+  return {GidOf(branch), commit_, commit_ ? branch.decided.evidence : "", branch.app_held,
+          branch.missing};
 }
 
 std::vector<PhaseTwoAction> PhaseTwo::On(const StartPhaseTwo&) {
@@ -139,6 +140,16 @@ std::vector<PhaseTwoAction> PhaseTwo::On(const ApplicationReported& event) {
   if (branch == nullptr || branch->phase != BranchPhase::kPending) return {};
   if (!EndedByApp(*branch) && !MutantOn(Mutant::kAnyReportCounts)) return {};
   return On(BranchEnded{event.gid, BranchEnd::kCommitted, "committed by the application"});
+}
+
+// A later leader does not know the finisher, so any pending branch of a commit qualifies. The
+// report only removes an explanation for an absence.
+std::vector<PhaseTwoAction> PhaseTwo::On(const ApplicationMissed& event) {
+  Branch* branch = Find(event.gid);
+  if (!commit_ || branch == nullptr || branch->phase != BranchPhase::kPending) return {};
+  if (std::exchange(branch->missing, true) || branch->absent) return {};
+  branch->left_to_app = false;
+  return {Tell(*branch)};
 }
 
 std::vector<PhaseTwoAction> PhaseTwo::On(const BranchWaits& event) {

@@ -41,6 +41,10 @@ struct BranchEnded {
 struct ApplicationReported {
   Gid gid;
 };
+// The application's commit did not find this branch.
+struct ApplicationMissed {
+  Gid gid;
+};
 // Not done yet; for people.
 struct BranchWaits {
   Gid gid;
@@ -53,8 +57,9 @@ struct HeuristicLogged {
   BranchEnd end = BranchEnd::kHazard;
   std::string detail;
 };
-using PhaseTwoEvent = std::variant<StartPhaseTwo, GracePassed, TellAgain, BranchEnded,
-                                   ApplicationReported, BranchWaits, HeuristicLogged>;
+using PhaseTwoEvent =
+    std::variant<StartPhaseTwo, GracePassed, TellAgain, BranchEnded, ApplicationReported,
+                 ApplicationMissed, BranchWaits, HeuristicLogged>;
 
 // ---- What must happen next --------------------------------------------------------------------
 
@@ -63,6 +68,7 @@ struct SendFinish {
   bool commit = true;
   std::string evidence;
   std::optional<AppHeld> app_held;
+  bool missing = false;  // See ApplicationMissed.
 };
 // Some branches are the application's to commit: answer it at once, and start finish_grace.
 struct AwaitApplication {};
@@ -96,7 +102,8 @@ class PhaseTwo {
     BranchPhase phase = BranchPhase::kPending;
     BranchEnd end = BranchEnd::kCommitted;
     std::string detail;
-    bool absent = false;  // See BranchWaits.
+    bool absent = false;   // See BranchWaits.
+    bool missing = false;  // See ApplicationMissed.
   };
 
   // `app_held`: by branch number, as far as this node knows.
@@ -123,6 +130,7 @@ class PhaseTwo {
   std::vector<PhaseTwoAction> On(const TellAgain& event);
   std::vector<PhaseTwoAction> On(const BranchEnded& event);
   std::vector<PhaseTwoAction> On(const ApplicationReported& event);
+  std::vector<PhaseTwoAction> On(const ApplicationMissed& event);
   std::vector<PhaseTwoAction> On(const BranchWaits& event);
   std::vector<PhaseTwoAction> On(const HeuristicLogged& event);
 

@@ -7,7 +7,8 @@ namespace assent::agent {
 
 link::FinishReported FinishReport(const Gid& gid, const SendFinished& action,
                                   const FinishEvidence& evidence) {
-  link::FinishReported report{.gid = gid, .state = action.state, .detail = action.detail};
+  link::FinishReported report{
+      .gid = gid, .state = action.state, .detail = action.detail, .listed = action.listed};
   if (report.state == BranchState::kCommitted && evidence.word == JournalWord::kWill) {
     report.detail = link::kCommitUnconfirmed;
   }

@@ -129,7 +129,9 @@ void Ending::End(BranchState state, std::string detail, Actions& actions) {
 }
 
 void Ending::Repeat(Actions& actions) const {
-  actions.push_back(SendFinished{.state = state_, .detail = detail_});
+  // After END, a commit is ordered only in answer to a listing.
+  actions.push_back(SendFinished{
+      .state = state_, .detail = detail_, .listed = listed_after_decision_ || told_after_end_});
 }
 
 bool Ending::heuristic() const {

@@ -51,7 +51,9 @@ class Ending {
   // See StillListed.
   void NoteListed() {
     vanished_ = false;
-    if (under_way() && decision_ == Decision::kCommit && told_after_end_) listed_after_end_ = true;
+    if (!under_way() || decision_ != Decision::kCommit) return;
+    listed_after_decision_ = true;
+    if (told_after_end_) listed_after_end_ = true;
   }
   // How it ended, to who may have missed it.
   void Repeat(Actions& actions) const;
@@ -84,6 +86,7 @@ class Ending {
   bool voted_ = false;
   bool told_after_end_ = false;  // Of a commit: END drops the evidence from the group's record.
   bool vanished_ = false;
+  bool listed_after_decision_ = false;
   bool listed_after_end_ = false;
   bool rolled_back_here_ = false;
   JournalWord word_;

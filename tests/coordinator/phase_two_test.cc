@@ -62,6 +62,7 @@ class Player {
           .gid = GidOf(c.Word(0)), .end = EndOf(c.Word(1)), .detail = c.Option("detail")};
     }
     if (c.verb == "reported") return ApplicationReported{.gid = GidOf(c.Word(0))};
+    if (c.verb == "missed") return ApplicationMissed{.gid = GidOf(c.Word(0))};
     if (c.verb == "grace") return GracePassed{};
     if (c.verb == "waits") return BranchWaits{.gid = GidOf(c.Word(0))};
     if (c.verb == "logged")
@@ -88,7 +89,7 @@ class Player {
     std::string held;
     if (a.app_held) held = a.app_held->finisher == Finisher::kApp ? ":app" : ":held";
     return (a.commit ? "commit " : "abort ") + a.gid.bqual.resource + held +
-           (a.evidence.empty() ? "" : " " + a.evidence);
+           (a.evidence.empty() ? "" : " " + a.evidence) + (a.missing ? " missing" : "");
   }
   static std::string Say(const AwaitApplication&) { return "await application"; }
   static std::string Say(const ProposeHeuristic& a) {

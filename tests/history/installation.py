@@ -120,6 +120,7 @@ class Installation(Testbed):
 
     def swap_roles(self) -> None:
         self.primary, self.standby = self.standby, self.primary
+        self.agents["bank"] = self.primary.agent
 
     def client_of(self, host: Host, patience: assent.Patience = PATIENCE) -> assent.Client:
         tls = self._client_tls

@@ -11,7 +11,7 @@ from connect import PATIENCE
 from copyable import PostgresqlDatabase, template
 from installation import LOSSES, statements
 from scenario_case import Scenario
-from testbed import unique
+from testbed import insert, unique
 
 
 class Standbys(Scenario):
@@ -330,6 +330,91 @@ class ReplacedDataOnMariadb(ReplacedData):
     kind = "mariadb"
     revoke = ("REVOKE CREATE ON bank.* FROM ordinary;GRANT CREATE ON assent_witness TO ordinary;"
               "GRANT CREATE ON assent_identity TO ordinary")
+
+
+class StaleOrder(Scenario):
+    """A former primary's agent is told to commit while the primary is down, and keeps retrying."""
+
+    def test_failover_does_not_report_a_repaired_loss_again(self) -> None:
+        bed = self.install(apply_wait_ms=100)
+        bed.transfer_and_mark()
+        bed.build_standby(synchronous=True)
+        bed.transfer_and_mark()
+        bed.primary.database.stop()  # Only an agent that has served announces the resource.
+        bed.standby.database.take_over()
+        bed.swap_roles()
+        self.commit_past_a_logged_mark()
+        bed.primary.database.back_up(bed.backup)
+        self.commit_past_a_logged_mark()
+        with self.between_vote_and_decision("COMMITTED") as gtrid:
+            bed.primary.stop()
+        bed.expect("the order has arrived", lambda: gtrid in bed.standby.agent.log.read_text())
+        bed.primary.database.restore(bed.backup)
+        bed.primary.database.boot()
+        bed.primary.agent.start()
+        bed.wait_for_finding("heuristic_outcome")
+        bed.command("forget", gtrid)
+        bed.clear()
+        bed.build_standby(synchronous=True)
+        bed.wait_until_healthy()
+        bed.primary.stop()
+        bed.standby.database.take_over()
+        bed.expect("the report has arrived", lambda: "heuristic_outcome" in bed.findings() or
+                   "absence_dismissed" in bed.node.log.read_text())
+        self.assertNotIn("heuristic_outcome", bed.findings())
+
+
+class LateRollback(Scenario):
+    """After a failover, a branch of an ended commit is prepared, and the agent can't commit it."""
+
+    def test_manual_rollback_is_reported(self) -> None:
+        bed = self.install()
+        bed.transfer_and_mark()
+        bed.build_standby(synchronous=True)
+        begun, work = bed.begin(""), dict(statements(unique()))
+        gid = bed.open("", begun, "bank", work["bank"]).gid
+        bed.open("", begun, "ledger", work["ledger"])
+        self.assertEqual(bed.commit("", begun), "COMMITTED")
+        self.commit_past_a_logged_mark()
+        bed.primary.stop()
+        bed.standby.database.take_over()
+        bed.swap_roles()
+        bed.transfer_and_mark()
+        bed.primary.database.run("BEGIN", insert(unique()), f"PREPARE TRANSACTION '{gid}'")
+        bed.expect("the agent's commit is refused",
+                   lambda: "finish_waits" in bed.primary.agent.log.read_text())
+        bed.primary.database.run(f"ROLLBACK PREPARED '{gid}'")
+        bed.wait_for_finding("heuristic_outcome")
+
+
+class MissedCommit(Scenario):
+    """An administrator rolls back a branch just before its application commits it."""
+    kind = "mariadb"
+
+    def test_absence_is_not_taken_for_the_commit(self) -> None:
+        bed = self.install(finish_grace_ms=600_000)
+        database, work = bed.primary.database, dict(statements(unique()))
+        with closing(database.connect_as_application()) as connection:
+            begun = bed.begin("", branches=[{"resource": "bank", "app_held": {
+                "finisher": "FINISHER_APP", "connection_id": str(connection.thread_id())}}])
+            branch = begun.branches[0]
+            bed.open("", begun, "ledger", work["ledger"])
+            for sql in *branch.statements.begin, work["bank"], *branch.statements.prepare:
+                connection.cursor().execute(sql)
+            self.assertEqual(bed.commit("", begun), "COMMITTED")
+            session = connection.thread_id()
+        bed.expect("the session has ended", lambda: not database.run(
+            f"SELECT id FROM information_schema.processlist WHERE id = {session}"))
+        database.run(branch.statements.rollback)
+        bed.node.call("", "Get", gtrid=begun.gtrid, missing=[branch.gid])
+        bed.wait_for_finding("heuristic_outcome")
+        states = {one["gid"]: one["state"] for one in bed.report("show", begun.gtrid)["branches"]}
+        self.assertEqual(states[branch.gid], "HAZARD")
+
+
+@unittest.skipUnless(os.environ.get("ASSENT_MYSQL"), "MySQL could not be fetched")
+class MissedCommitOnMysql(MissedCommit):
+    kind = "mysql"
 
 
 class UnfinishedCommit(Scenario):

@@ -16,7 +16,7 @@ _PATIENCE = assent.Patience(one_try=TIMEOUT, begin=1, work=1, commit=TIMEOUT, ro
 _PAUSE, _PAUSE_AFTER_FAILURE = 0.03, 0.3  # Seconds. They limit the load.
 _PAUSE_WHILE_SLOWED = 2
 _EXPECTED = (assent.Aborted, assent.OutcomeUnknown, assent.AlreadyCommitted, assent.KeyInUse,
-             psycopg2.Error, pymysql.Error)
+             assent.AtomicityViolated, psycopg2.Error, pymysql.Error)
 
 
 def _is_open(connection: Any) -> bool:

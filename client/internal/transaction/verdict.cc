@@ -26,6 +26,9 @@ CommitResult AwaitVerdict(Coordinators& coordinators, const std::string& gtrid,
   const std::string remedy = ": run `assentctl show " + gtrid + "`";
   v1::GetRequest request;
   request.set_gtrid(gtrid);
+  for (const auto& branch : branches) {
+    if (branch->missing()) request.add_missing(branch->gid());
+  }
   for (Backoff backoff;; coordinators.clock().Sleep(backoff.Next({}))) {
     v1::GetReply reply;
     const Failure failure = coordinators.Call<v1::GetRequest, v1::GetReply>(

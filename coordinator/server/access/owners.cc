@@ -131,6 +131,7 @@ bool Owners::Admits(RollbackCall& call) {
 }
 
 bool Owners::Admits(GetCall& call) {
+  DropForeign(call.permit, &call.missing);
   if (!call.permit.IsService()) return true;
   RedactIfForgotten(call);
   return Passes(call, CheckParticipant(call.permit, call.gtrid, ""));

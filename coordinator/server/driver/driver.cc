@@ -256,6 +256,7 @@ void Driver::On(StatusCall& call) {
 
 void Driver::On(GetCall& call) {
   const Gtrid gtrid = call.gtrid;
+  for (const Gid& gid : call.missing) finishing_.Deliver(gtrid, ApplicationMissed{gid});
   one_phase_.Refresh(gtrid, [this, call = std::move(call)]() mutable { views_.Show(call); });
 }
 

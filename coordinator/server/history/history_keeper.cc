@@ -69,9 +69,12 @@ void HistoryKeeper::Inquire(AgentRegistry::Link& link, const Inquiry& inquiry) {
   }
 }
 
-// The agent of a former primary still has the branches that its successor's agent has finished.
+// An agent whose server was down or a standby keeps the orders that another agent has carried out.
 bool HistoryKeeper::Dismisses(AgentRegistry::Link& link, const FinishReported& report) const {
-  if (report.state != BranchState::kHazard || !node_.Ready()) return false;
+  const bool hazard = report.state == BranchState::kHazard;
+  // A branch that was still prepared may have been rolled back after the generation's check.
+  const bool stale_rollback = report.state == BranchState::kHeuristicRollback && !report.listed;
+  if ((!hazard && !stale_rollback) || !node_.Ready()) return false;
   const DecisionTable& table = node_.table();
   const Gid& gid = report.gid;
   const ResourceHistory* history = table.state().histories.Find(gid.bqual.resource);
@@ -83,8 +86,8 @@ bool HistoryKeeper::Dismisses(AgentRegistry::Link& link, const FinishReported& r
   const bool checked = word == DecisionTable::Word::kEnded && table.ListsCommit(gid) &&
                        table.state().histories.FindLoss(gid.bqual.resource) == nullptr;
   // Unless it has vanished from a server that had it, the failover has discarded the branch.
-  const bool discarded = word == DecisionTable::Word::kNoRecord && !live_.contains(gid.gtrid) &&
-                         gid.bqual.mode == Mode::kTwoPhase &&
+  const bool discarded = hazard && word == DecisionTable::Word::kNoRecord &&
+                         !live_.contains(gid.gtrid) && gid.bqual.mode == Mode::kTwoPhase &&
                          !report.detail.ends_with(branch::kUnexplainedAbsence);
   if (!checked && !discarded) return false;
   LogInfo("absence_dismissed", {{"gid", ToString(gid)}, {"agent", link.hello.agent_id}});

@@ -29,7 +29,7 @@ class HistoryKeeper {
   void Take(LinkId link, history::Report report);
   // Answers it, but orders no commit on a server that is unchecked or refused.
   void Inquire(AgentRegistry::Link& link, const Inquiry& inquiry);
-  // Takes a hazard about a commit that has ended, if a later generation has checked for it.
+  // Takes a report that an ended commit is absent, if a later generation has checked for it.
   bool Dismisses(AgentRegistry::Link& link, const FinishReported& report) const;
 
   // ---- The log ----

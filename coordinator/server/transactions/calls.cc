@@ -333,7 +333,14 @@ Result<RollbackCall> FromProto(const v1::RollbackRequest& request) {
 Result<GetCall> FromProto(const v1::GetRequest& request) {
   Result<Gtrid> gtrid = ParseGtrid(request.gtrid());
   if (!gtrid.ok()) return gtrid.status();
-  return GetCall{.gtrid = std::move(*gtrid)};
+  Result<std::vector<Gid>> missing = ReadGids("missing", request.missing());
+  if (!missing.ok()) return missing.status();
+  for (const Gid& gid : *missing) {
+    if (gid.gtrid == *gtrid) continue;
+    return InvalidArgument("missing: " + ToString(gid) + " is no branch of " + request.gtrid() +
+                           ": send it with its own gtrid");
+  }
+  return GetCall{.gtrid = std::move(*gtrid), .missing = std::move(*missing)};
 }
 
 Result<ReportCall> FromProto(const v1::ReportFinishedRequest& request) {

@@ -172,7 +172,8 @@ void FinishingTransactions::Perform(Transaction& transaction, const SendFinish& 
   link->gathered.finishes.push_back({.gid = action.gid,
                                      .commit = action.commit,
                                      .evidence = action.evidence,
-                                     .app_held = node_.NewsOf(action.app_held)});
+                                     .app_held = node_.NewsOf(action.app_held),
+                                     .missing = action.missing});
 }
 
 // True if no agent has inspected the branch or been notified of it since.

@@ -142,6 +142,7 @@ struct GetCall {
   Gtrid gtrid;
   Reply<TransactionView> reply{};
   access::Permit permit{};
+  std::vector<Gid> missing{};  // Branches that the application's commit did not find.
 };
 
 struct ListAnswer {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "adapters/common/app_held.h"
 #include "base/failpoint.h"
 #include "participant-agent/core/branch_rules.h"
 #include "participant-agent/server/state/convert.h"
@@ -304,6 +305,7 @@ void BranchTable::Perform(const Gid& gid, LiveBranch& live, const FinishOnSessio
 void BranchTable::Perform(const Gid& gid, LiveBranch& live, const FinishInPool& asked) {
   FinishInPool action = asked;
   if (live.left_behind) action.behind = live.resource->scan().PlaceOf(gid);
+  if (live.missing) action.evidence = adapters::WithoutAppCommit(std::move(action.evidence));
   std::optional<adapters::AppHeldBranch> app;
   if (live.app.has_value() && action.evidence.empty()) app = AppHeldOf(gid, *live.app);
   if (action.decision == Decision::kCommit && action.evidence.empty() && seats_.Has(gid) &&

@@ -34,6 +34,7 @@ struct LiveBranch {
   bool started_with_work = false;  // Open ran statements.
   bool left_behind = false;        // Found prepared and already decided: no caller waits for it.
   bool forgotten = false;          // Its forget arrived while it was being finished.
+  bool missing = false;            // The application's commit did not find it.
   access::IdentityPtr opener{};    // Null unless Open began it.
   bool read_only = false;
   history::Stamp stamp{};  // Of its first yes.
@@ -78,6 +79,7 @@ class BranchTable {
   }
   const LiveBranch& Adopt(const link::FinishOrder& order, Resource& resource);
   void NoteAppHeld(const Gid& gid, const AppHeldNews& app_held);
+  void NoteMissing(const Gid& gid) { live_.at(gid).missing = true; }
 
   // Steps the branch's state machine and performs its actions. Ignores an unknown gid.
   void Deliver(const Gid& gid, const BranchEvent& event);

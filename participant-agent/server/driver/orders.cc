@@ -90,6 +90,7 @@ void Orders::Finish(const link::FinishOrder& order) {
   }
   const std::string listed = resource->scan().EvidenceOf(gid);
   if (order.commit) {
+    if (order.missing) branches_.NoteMissing(gid);
     branches_.Deliver(gid, CommitTold{.evidence = order.evidence, .listed = listed});
   } else {
     const bool late = clock_.Now() + kDeadlineNear >= live->deadline;

@@ -15,6 +15,8 @@ _CLEAR = "DELETE FROM kept"
 
 
 class VanishedBranch(Scenario):
+    grace = _SHORT_GRACE
+
     def commit_after(self, verb: str) -> Reply:
         """Another session ends the PostgreSQL branch just before the client commits it."""
         ended: List[str] = []
@@ -24,7 +26,7 @@ class VanishedBranch(Scenario):
                 run(other, f"{verb} PREPARED '{gid}'")
                 ended.append(gid)
 
-        app = self.driver(deployment(**_SHORT_GRACE),
+        app = self.driver(deployment(**self.grace),
                           postgresql=self.enterContext(before_commit_prepared(end)))
 
         def attempt() -> Reply:
@@ -47,6 +49,11 @@ class VanishedBranch(Scenario):
     def test_committed_branch_is_a_success(self) -> None:
         self.assertIn("value", self.commit_after("COMMIT"))
         self.assert_kept("a", "a")
+
+
+class ReportedAbsence(VanishedBranch):
+    """Only the client's report can end this grace period before the commit times out."""
+    grace = {"finish_grace_ms": 600_000}
 
 
 class UnfinishedBranch(Scenario):
