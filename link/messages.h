@@ -124,7 +124,7 @@ struct FinishReported {
   Gid gid;
   BranchState state = BranchState::kCommitting;
   std::string detail;
-  bool listed = false;  // The agent found the branch prepared after the decision.
+  bool unlisted = false;  // The agent has not found the branch prepared since the decision.
 };
 // "My database lists this prepared branch: what shall become of it?"
 struct Inquiry {
@@ -268,6 +268,7 @@ struct InquiryReply {
   Gid gid;
   AgentAnswer answer = AgentAnswer::kRetry;
   std::string evidence;
+  bool missing = false;  // As in FinishOrder.
 };
 struct VoterAsked {
   Gid gid;

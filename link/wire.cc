@@ -278,7 +278,7 @@ ReadInput FromProto(const v1::AgentMessage& message) {
     read.input.finished.push_back({.gid = std::move(*gid),
                                    .state = static_cast<BranchState>(one.state()),
                                    .detail = ForRecord(one.detail()),
-                                   .listed = one.listed()});
+                                   .unlisted = one.unlisted()});
   }
   for (const v1::BranchFinished& one : message.claims()) {
     if (Result<Gid> gid = gid_of(one.gid()); gid.ok()) {
@@ -407,6 +407,7 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
       to->set_gid(ToString(one.gid));
       to->set_answer(static_cast<v1::InquiryAnswer::Answer>(one.answer));
       to->set_evidence(one.evidence);
+      to->set_missing(one.missing);
     }
     for (const Gid& gid : batch.forget) packer.Next().add_forget(ToString(gid));
     for (const Gid& gid : batch.absent) packer.Next().add_absent(ToString(gid));
@@ -586,7 +587,7 @@ void Add(const AgentInput& said, v1::AgentMessage* message) {
     to->set_gid(ToString(one.gid));
     to->set_state(static_cast<v1::BranchState>(one.state));
     to->set_detail(Words(one.detail));
-    to->set_listed(one.listed);
+    to->set_unlisted(one.unlisted);
   }
   for (const Claim& one : said.claims) {
     v1::BranchFinished* to = message->add_claims();
@@ -673,8 +674,10 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
   for (const v1::InquiryAnswer& one : message.answers()) {
     Result<Gid> gid = gid_of(one.gid());
     if (!gid.ok()) continue;
-    output.answers.push_back(
-        {.gid = *std::move(gid), .answer = Read(one.answer()), .evidence = one.evidence()});
+    output.answers.push_back({.gid = *std::move(gid),
+                              .answer = Read(one.answer()),
+                              .evidence = one.evidence(),
+                              .missing = one.missing()});
   }
   for (const std::string& one : message.forget()) {
     if (Result<Gid> gid = gid_of(one); gid.ok()) output.forget.push_back(*std::move(gid));

@@ -64,6 +64,12 @@ bool PhaseTwo::IsLeftToApp(const Gid& gid) const {
   return branch != nullptr && branch->phase == BranchPhase::kPending && branch->left_to_app;
 }
 
+// A later leader has no report, but knows the hazard that it caused.
+bool PhaseTwo::IsMissing(const Gid& gid) const {
+  const Branch* branch = Find(gid);
+  return branch != nullptr && (branch->missing || branch->phase == BranchPhase::kHeuristic);
+}
+
 // Model: TellCommit.
 SendFinish PhaseTwo::Tell(const Branch& branch) const {
   // With evidence of a yes an agent that finds no branch would call an abort a hazard.

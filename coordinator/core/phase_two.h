@@ -122,6 +122,8 @@ class PhaseTwo {
   bool AwaitsAgents() const;       // A branch is pending and not left to the application.
   bool AwaitsApplication() const;  // A branch is pending and left to the application.
   bool IsLeftToApp(const Gid& gid) const;
+  // Whether an agent must not take the branch's absence for the application's commit.
+  bool IsMissing(const Gid& gid) const;
   const Branch* Find(const Gid& gid) const;  // Null: the decision does not list it.
 
  private:

@@ -160,7 +160,7 @@ struct ReachDatabase {
 struct SendFinished {
   BranchState state = BranchState::kCommitting;
   std::string detail;
-  bool listed = false;  // As in link::FinishReported.
+  bool unlisted = false;  // As in link::FinishReported.
 };
 // See whether the database lists the app-held branch as prepared.
 struct LookUp {

@@ -8,7 +8,7 @@ namespace assent::agent {
 link::FinishReported FinishReport(const Gid& gid, const SendFinished& action,
                                   const FinishEvidence& evidence) {
   link::FinishReported report{
-      .gid = gid, .state = action.state, .detail = action.detail, .listed = action.listed};
+      .gid = gid, .state = action.state, .detail = action.detail, .unlisted = action.unlisted};
   if (report.state == BranchState::kCommitted && evidence.word == JournalWord::kWill) {
     report.detail = link::kCommitUnconfirmed;
   }

@@ -129,9 +129,9 @@ void Ending::End(BranchState state, std::string detail, Actions& actions) {
 }
 
 void Ending::Repeat(Actions& actions) const {
-  // After END, a commit is ordered only in answer to a listing.
-  actions.push_back(SendFinished{
-      .state = state_, .detail = detail_, .listed = listed_after_decision_ || told_after_end_});
+  // After END, a commit answers an inquiry, which concerns a listed or a vanished branch.
+  const bool listed = listed_after_decision_ || (told_after_end_ && !vanished_);
+  actions.push_back(SendFinished{.state = state_, .detail = detail_, .unlisted = !listed});
 }
 
 bool Ending::heuristic() const {

@@ -105,6 +105,14 @@ class Player {
   std::optional<PhaseTwo> core_;
 };
 
+TEST(PhaseTwo, ALaterLeaderKnowsAMissingBranchByItsHazard) {
+  PhaseTwo core(TwoBranches());
+  const Gid gid{kGtrid, core.branches().front().decided.bqual};
+  EXPECT_FALSE(core.IsMissing(gid));
+  core.Step(HeuristicLogged{.gid = gid, .end = BranchEnd::kHazard});
+  EXPECT_TRUE(core.IsMissing(gid));
+}
+
 TEST(PhaseTwo, Transcripts) {
   for (const auto& file : tests::Transcripts("phase_two")) {
     SCOPED_TRACE(file.filename().string());

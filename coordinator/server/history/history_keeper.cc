@@ -73,7 +73,7 @@ void HistoryKeeper::Inquire(AgentRegistry::Link& link, const Inquiry& inquiry) {
 bool HistoryKeeper::Dismisses(AgentRegistry::Link& link, const FinishReported& report) const {
   const bool hazard = report.state == BranchState::kHazard;
   // A branch that was still prepared may have been rolled back after the generation's check.
-  const bool stale_rollback = report.state == BranchState::kHeuristicRollback && !report.listed;
+  const bool stale_rollback = report.state == BranchState::kHeuristicRollback && report.unlisted;
   if ((!hazard && !stale_rollback) || !node_.Ready()) return false;
   const DecisionTable& table = node_.table();
   const Gid& gid = report.gid;

@@ -288,7 +288,11 @@ void RecordedTransactions::Inquire(AgentRegistry::Link& link, const Inquiry& inq
     answer = AgentAnswer::kPending;
   }
   InquiryReply reply{.gid = gid, .answer = answer};
-  if (answer == AgentAnswer::kCommit) reply.evidence = node_.table().EvidenceOf(gid);
+  if (answer == AgentAnswer::kCommit) {
+    reply.evidence = node_.table().EvidenceOf(gid);
+    const FinishingTransactions::Transaction* finishing = finishing_.Find(gid.gtrid);
+    reply.missing = finishing != nullptr && finishing->core.IsMissing(gid);
+  }
   // A vote in a journal holds no locks; the scan reports the branches that a database lists.
   if (answer == AgentAnswer::kHazard && !inquiry.voter) {
     LogWarning("hazard",

@@ -90,7 +90,8 @@ void Recovery::Answered(const link::InquiryReply& answer, bool latest) {
       // The reply is meant for a prepared branch; an open one is ended by other means.
       orders_.Finish({.gid = gid,
                       .commit = answer.answer == AgentAnswer::kCommit,
-                      .evidence = answer.evidence});
+                      .evidence = answer.evidence,
+                      .missing = answer.missing});
       return;
     }
     case AgentAnswer::kHazard:
