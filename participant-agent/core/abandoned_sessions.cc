@@ -91,6 +91,7 @@ std::optional<std::vector<AbandonedSessions::Holder>> AbandonedSessions::Begin(M
   }
   if (suspects.empty() && !(missed_ && now >= missed_->to + kGrace)) return std::nullopt;
   due_ = MonotonicTime::max();
+  sample_began_ = now;
   return suspects;
 }
 
@@ -126,8 +127,11 @@ AbandonedSessions::Verdict AbandonedSessions::Found(MonotonicTime now,
       continue;
     }
     if (!session.age || !session.locks_rows) continue;
-    const bool predates_abort = suspect != nullptr && began < suspect->last;
-    const bool was_missed = missed_ && missed_->from <= began && began <= missed_->to;
+    // The server measured the age at some time during the sample.
+    const MonotonicTime earliest = sample_began_ - *session.age;
+    const bool predates_abort = suspect != nullptr && earliest < suspect->last;
+    const bool was_missed =
+        missed_ && missed_->from - kAgeError <= began && earliest <= missed_->to + kAgeError;
     if (predates_abort) still_held.insert(suspect->holder.gid);
     missed_is_open = missed_is_open || was_missed;
     if ((predates_abort || was_missed) && !may_be_open && session.idle >= kIdleMax) {

@@ -22,6 +22,8 @@ class AbandonedSessions {
   static constexpr std::chrono::seconds kPeriod{2};
   // A session that may hold aborted work, without proof, is reported after this idle time.
   static constexpr std::chrono::seconds kIdleMax{10};
+  // MariaDB and MySQL give the age of a transaction in whole seconds.
+  static constexpr std::chrono::seconds kAgeError{1};
   static constexpr size_t kBranchesMax = 100'000;
 
   struct Holder {
@@ -77,6 +79,7 @@ class AbandonedSessions {
   // When each transaction of the last sample was first seen, by session and transaction.
   std::map<std::pair<std::string, std::string>, MonotonicTime> seen_;
   MonotonicTime due_{};
+  MonotonicTime sample_began_{};
 };
 
 }  // namespace assent::agent

@@ -1,5 +1,6 @@
 #include "participant-agent/core/abandoned_sessions.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace assent::agent {
@@ -27,7 +28,7 @@ class AbandonedSessionsTest : public testing::Test {
       for (const Holder& one : open_) watch_.Open(now_, one);
       if (!watch_.Begin(now_)) continue;
       ++samples_;
-      const auto verdict = watch_.Found(now_, sessions_);
+      const auto verdict = watch_.Found(now_ + latency_, sessions_);
       const std::string when = " after " + std::to_string(second);
       if (!verdict.end.empty()) return "end " + verdict.end[0].id + when;
       if (!verdict.unproven.empty()) return "report " + verdict.unproven[0].id + when;
@@ -44,6 +45,7 @@ class AbandonedSessionsTest : public testing::Test {
   AbandonedSessions watch_;
   std::vector<branch::OpenSession> sessions_;
   std::vector<Holder> open_;
+  std::chrono::milliseconds latency_{};  // From the server's answer to Found.
   bool idle_ = true;
   int samples_ = 0;
 };
@@ -155,6 +157,19 @@ TEST_F(AbandonedSessionsTest, ReportsOnlyTransactionsOfAMissedPeriod) {
   Add("7", false, 3);
   watch_.Missed(now_ - std::chrono::seconds(5), now_);
   EXPECT_EQ(Run(60), "report 7 after 10");
+}
+
+TEST_F(AbandonedSessionsTest, AnAgeThatIsRoundedDownDoesNotHideAMissedTransaction) {
+  Add("7", false, 0);  // It is 0.5 s old.
+  watch_.Missed(now_ - std::chrono::seconds(5), now_ - std::chrono::milliseconds(300));
+  EXPECT_EQ(Run(60), "report 7 after 10");
+}
+
+TEST_F(AbandonedSessionsTest, ASlowSampleDoesNotHideAnAbortedTransaction) {
+  Add("7", false, 0);
+  watch_.Aborted(now_ + std::chrono::milliseconds(50), On("7", 1));
+  latency_ = std::chrono::milliseconds(200);
+  EXPECT_THAT(Run(60), testing::StartsWith("report 7"));
 }
 
 TEST_F(AbandonedSessionsTest, AFailedSampleIsRepeated) {
