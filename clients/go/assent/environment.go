@@ -21,8 +21,9 @@ const (
 
 // readEnvironment supplies what the program has omitted (docs/internals/clients.md, section 6).
 func (c *Config) readEnvironment() error {
-	if value, set := os.LookupEnv(agentsVariable); set && len(c.Agents)+len(c.ResourceAgents)+len(c.ResourceAgentLists) == 0 {
-		if err := c.readAgents(value); err != nil {
+	agents := strings.TrimSpace(os.Getenv(agentsVariable))
+	if agents != "" && len(c.Agents)+len(c.ResourceAgents)+len(c.ResourceAgentLists) == 0 {
+		if err := c.readAgents(agents); err != nil {
 			return values.Invalid("%s: %v", agentsVariable, err)
 		}
 	}

@@ -29,3 +29,16 @@ func TestBadVariableMattersOnlyWithoutOptions(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyTheAgentsVariableMayBeBlank(t *testing.T) {
+	for _, blank := range []string{"", " \t"} {
+		t.Setenv("ASSENT_AGENTS", blank)
+		t.Setenv("ASSENT_COORDINATORS", "a:1")
+		var config Config
+		if err := config.complete(); err != nil || len(config.fallbackAgents()) == 0 {
+			t.Errorf("%q: got %v and the agents %q", blank, err, config.Agents)
+		}
+		t.Setenv("ASSENT_COORDINATORS", blank)
+		expectInvalid(t, "ASSENT_COORDINATORS", new(Config).complete())
+	}
+}

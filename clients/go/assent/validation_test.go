@@ -35,8 +35,6 @@ func TestInvalidConfig(t *testing.T) {
 		_, err := NewClient(config)
 		expectInvalid(t, text, err)
 	}
-	t.Setenv("ASSENT_AGENTS", "") // An empty variable must not select the default.
-	expectInvalid(t, `agent ""`, new(Config).complete())
 	_, err := LoadTLS(os.DevNull, "", "")
 	expectInvalid(t, "no PEM certificate", err)
 }
