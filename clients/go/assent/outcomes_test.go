@@ -55,13 +55,16 @@ func TestOutcomeVectors(t *testing.T) {
 			db.failures = map[string]error{"commit": v.FinishError.OfDriver(), "rollback": v.FinishError.OfDriver()}
 		}
 		err := scriptedClient(t, Timeouts{Commit: time.Millisecond}, func(request any) (proto.Message, error) {
-			switch request.(type) {
+			switch request := request.(type) {
 			case *pb.BeginRequest:
 				return scriptedBegin(), nil
 			case *pb.CommitRequest:
 				return v.Reply.commitReply(), nil
 			case *pb.GetRequest:
 				asked = true
+				if got := strings.Join(request.Missing, ","); got != "g" {
+					t.Errorf("%s: Get names %q as missing", v.Name, got)
+				}
 				return v.Verdict.getReply()
 			}
 			return nil, nil

@@ -147,7 +147,9 @@ func (c *Client) Status(ctx context.Context, gtrid string) (Status, error) {
 	return c.await(ctx, gtrid, c.config.Timeouts.Begin, func(Status) bool { return true })
 }
 
-func (c *Client) await(ctx context.Context, gtrid string, wait time.Duration, done func(Status) bool) (Status, error) {
+// await polls the status. missing has the gids of the branches that this process's commit did not find.
+func (c *Client) await(ctx context.Context, gtrid string, wait time.Duration, done func(Status) bool, missing ...string) (
+	Status, error) {
 	status := Status{GTRID: gtrid}
 	if !transaction.IsGTRID(gtrid) {
 		shown, _, _ := strings.Cut(gtrid, "token=") // It may be a whole header.
@@ -155,7 +157,8 @@ func (c *Client) await(ctx context.Context, gtrid string, wait time.Duration, do
 	}
 	c.reports.SendNow(ctx, gtrid)
 	var reply pb.GetReply
-	failure := c.coordinators.Do(ctx, transport.Call{Method: "TransactionService/Get", Request: &pb.GetRequest{Gtrid: gtrid},
+	request := &pb.GetRequest{Gtrid: gtrid, Missing: missing}
+	failure := c.coordinators.Do(ctx, transport.Call{Method: "TransactionService/Get", Request: request,
 		Reply: &reply, Group: transport.GroupOf(gtrid), RetryFor: wait, RetryIf: transport.Inconclusive, Settled: func() bool {
 			status = statusOfGet(gtrid, reply.Transaction)
 			return done(status)

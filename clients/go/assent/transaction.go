@@ -175,9 +175,15 @@ func (t *attempt) awaitVerdict(ctx context.Context, status Status) (Status, erro
 	if judged(status) {
 		return status, status.err()
 	}
+	var missing []string
+	for _, branch := range t.own {
+		if branch.Missing() {
+			missing = append(missing, branch.GID)
+		}
+	}
 	status, err := t.client.await(ctx, t.gtrid, t.client.config.Timeouts.Commit, func(s Status) bool {
 		return s.Outcome == Committed && judged(s)
-	})
+	}, missing...)
 	if err != nil {
 		return Status{GTRID: t.gtrid}, outcomeUnknown(t.gtrid, "another session has ended a prepared branch, and "+
 			"its agent has not confirmed the commit", ctx.Err())
