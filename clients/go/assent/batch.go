@@ -31,10 +31,10 @@ func (c *Client) Batch(ctx context.Context, statements []Statement, options ...O
 	if b.request, err = batchRequest(statements, o); err != nil {
 		return nil, err
 	}
-	if err := c.admit(); err != nil {
+	if err := c.admit(ctx); err != nil {
 		return nil, err
 	}
-	defer c.active.Done()
+	defer c.leave()
 	var result *BatchResult
 	err = retry(ctx, o.retryFor, func() (again bool, err error) {
 		result, err = b.attempt(ctx)

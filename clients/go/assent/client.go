@@ -74,15 +74,22 @@ func (c *Client) Close() {
 	})
 }
 
-// admit must be followed by c.active.Done if it succeeds.
-func (c *Client) admit() error {
+// admit must be followed by leave if it succeeds. A running body may make calls while the client drains.
+func (c *Client) admit(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closed {
+	if outer := FromContext(ctx); c.closed && (outer == nil || outer.client != c || outer.calls.Sealed()) {
 		return values.Invalid("the client is closed")
 	}
 	c.active.Add(1)
 	return nil
+}
+
+// leave takes the lock so that Close can't stop waiting for a body between admit's check and its count.
+func (c *Client) leave() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.active.Done()
 }
 
 func (c *Client) logf(format string, arguments ...any) {

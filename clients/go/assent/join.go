@@ -42,10 +42,10 @@ func (c *Client) JoinResult(ctx context.Context, header string, f func(*Tx) ([]b
 	if j.gtrid, j.token, err = transaction.ParseHeader(header); err != nil {
 		return nil, err
 	}
-	if err := c.admit(); err != nil {
+	if err := c.admit(ctx); err != nil {
 		return nil, err
 	}
-	defer c.active.Done()
+	defer c.leave()
 	return j.run(f)
 }
 

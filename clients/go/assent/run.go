@@ -23,10 +23,10 @@ func (c *Client) Run(ctx context.Context, f func(*Tx) error, options ...Option) 
 	if err != nil {
 		return err
 	}
-	if err := c.admit(); err != nil {
+	if err := c.admit(ctx); err != nil {
 		return err
 	}
-	defer c.active.Done()
+	defer c.leave()
 	return retry(ctx, o.retryFor, func() (bool, error) {
 		t := &attempt{Tx: c.newTx(ctx, o, pb.Finisher_FINISHER_APP)}
 		err := t.run(f)
@@ -47,10 +47,10 @@ func (c *Client) Snapshot(ctx context.Context, resources []string, f func(*Tx) e
 	if err := checkResources(resources...); err != nil {
 		return err
 	}
-	if err := c.admit(); err != nil {
+	if err := c.admit(ctx); err != nil {
 		return err
 	}
-	defer c.active.Done()
+	defer c.leave()
 	o.resources, o.isolation = resources, pb.TransactionIsolation_TRANSACTION_ISOLATION_SNAPSHOT
 	c.reports.SendAll(ctx) // The commit barrier waits for unreported branches.
 	var read bool

@@ -129,7 +129,7 @@ func (t *attempt) decide(tickets []*pb.Ticket) error {
 	}
 	t.client.active.Add(1)
 	go func() {
-		defer t.client.active.Done()
+		defer t.client.leave()
 		<-answered
 		t.conclude(t.client.background, tickets, reply, failure)
 	}()
