@@ -67,7 +67,7 @@ final class Confirmation {
   private Optional<Result> poll(Predicate<Result> condition) {
     String gtrid = decided.gtrid();
     try {
-      return Optional.of(Replies.of(gtrid, Queries.get(cluster, Verb.GET.ending(), gtrid,
+      return Optional.of(Replies.of(gtrid, Queries.get(cluster, Verb.GET.ending(), gtrid, missing,
           cluster.timeouts.commit(), reply -> condition.test(Replies.of(gtrid, reply)))));
     } catch (CallFailure failure) {
       Background.LOG.log(System.Logger.Level.INFO, failure.getMessage());

@@ -23,6 +23,7 @@ import assent.v1.TransactionServiceOuterClass.State;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -32,8 +33,14 @@ public final class Queries {
 
   static GetReply get(Cluster cluster, Verb<GetRequest, GetReply> verb, String gtrid,
       Duration retryFor, Predicate<GetReply> settled) throws CallFailure {
+    return get(cluster, verb, gtrid, Set.of(), retryFor, settled);
+  }
+
+  /** {@code missing} has the gids of the branches that this process's commit did not find. */
+  static GetReply get(Cluster cluster, Verb<GetRequest, GetReply> verb, String gtrid,
+      Set<String> missing, Duration retryFor, Predicate<GetReply> settled) throws CallFailure {
     return cluster.coordinators.call(verb, Routes.groupOf(gtrid)).until(settled)
-        .send(GetRequest.newBuilder().setGtrid(gtrid).build(), retryFor);
+        .send(GetRequest.newBuilder().setGtrid(gtrid).addAllMissing(missing).build(), retryFor);
   }
 
   public static Result resolve(Cluster cluster, String gtrid, Duration timeout) {
