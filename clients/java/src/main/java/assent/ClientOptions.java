@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 /** The settings of an {@link AssentClient}. Each setter returns this object. */
 public final class ClientOptions {
   private String coordinators = System.getenv(Environment.COORDINATORS);
-  private String agents = System.getenv(Environment.AGENTS);
+  private String agents = Environment.agents();
   private Tls tls;
   private Tls agentTls;
   private boolean tlsFromEnvironment = coordinators != null;

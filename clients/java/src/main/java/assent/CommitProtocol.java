@@ -4,6 +4,6 @@ package assent;
 public enum CommitProtocol {
   TWO_PHASE,
   THREE_PHASE,
-  /** Deprecated: current coordinators run two phases for it. */
+  /** Deprecated: it is requested as two-phase commit. */
   PARALLEL
 }

@@ -21,6 +21,12 @@ public final class Environment {
     return value.equals(System.getenv(variable)) ? variable : option;
   }
 
+  /** Null if the variable is unset or blank. */
+  public static String agents() {
+    String value = System.getenv(AGENTS);
+    return value == null || value.isBlank() ? null : value;
+  }
+
   /** Null if no TLS variable is set. */
   public static Tls tls() {
     Stream.of(CERT, KEY, SERVER_NAME).forEach(variable -> require(variable, CA));

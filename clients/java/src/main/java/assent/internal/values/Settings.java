@@ -11,9 +11,8 @@ public record Settings(String label, String key, Duration timeout, Duration retr
     List<String> resources, String traceparent) {
   public Protocol wireProtocol() {
     return switch (protocol) {
-      case TWO_PHASE -> Protocol.PROTOCOL_UNSPECIFIED;
+      case TWO_PHASE, PARALLEL -> Protocol.PROTOCOL_UNSPECIFIED;
       case THREE_PHASE -> Protocol.PROTOCOL_THREE_PHASE;
-      case PARALLEL -> Protocol.PROTOCOL_PARALLEL;
     };
   }
 }
