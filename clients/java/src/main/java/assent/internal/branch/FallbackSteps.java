@@ -9,7 +9,8 @@ import java.util.regex.Pattern;
 
 /**
  * Derives BranchSteps from the statements of a server that is older than that message. Those
- * statements no longer change, so this class is frozen. No other class parses or writes branch SQL.
+ * statements no longer change, so this class is frozen. No other class parses branch SQL.
+ * {@link PostgresqlBranchSql} and {@link CheckPlans} combine the steps, and add SQL around them.
  */
 final class FallbackSteps {
   /** Unlike release_trap, it also succeeds if the trap is gone. */
