@@ -164,8 +164,8 @@ public final class AssentClient implements AutoCloseable {
 
   /**
    * Refuses new work, waits for the transactions of other threads, and disconnects. It rolls back
-   * the caller's own transaction, and JTA transactions that are suspended or do not end within the
-   * commit timeout.
+   * the caller's own transactions, and JTA transactions that do not end within the commit timeout.
+   * An interrupt does not end the wait.
    */
   @Override
   public void close() {

@@ -1,22 +1,23 @@
 package assent.internal.transaction;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import assent.InvalidRequestException;
 import assent.internal.transport.Deadlines;
 import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 
 /** The transactions, joins and batches that a client has to finish before it closes. */
 final class Admission {
   private final Set<Object> running = new HashSet<>(); // Units, batches and threads.
   private boolean closed;
 
-  /** A body that is running may retry, and make other calls, while the client drains. */
+  /** A thread with running work may retry, and make other calls, while the client drains. */
   synchronized void checkOpen() {
-    if (closed && !running.contains(Thread.currentThread())) {
+    if (closed && running.stream().noneMatch(work -> work == Thread.currentThread()
+        || work instanceof Unit unit && unit.isOfThisThread())) {
       throw new InvalidRequestException("the AssentClient is closed: create another");
     }
   }
@@ -44,29 +45,42 @@ final class Admission {
   }
 
   /**
-   * Admits nothing more, and waits. A begun body or a commit ends by its own deadline; other work
-   * gets the grace period. An interrupt ends the wait.
+   * Admits only the calls of running work, and waits for that work. An interrupt does not end the
+   * wait.
+   *
+   * @return whether the thread was interrupted; its flag is left clear
    */
-  void drain(Duration grace) {
-    await(work -> !(work instanceof Unit unit && unit.isSuspended()), grace);
-    synchronized (this) {
-      running.removeIf(Thread.class::isInstance);
-    }
-    await(work -> !(work instanceof Unit unit) || unit.isEnding()
-        || !unit.isDemarcatedByJta() && !unit.gtrid.isEmpty(), Duration.ofDays(1));
-  }
-
-  private synchronized void await(Predicate<Object> awaited, Duration timeout) {
+  synchronized boolean drain(Duration commitTimeout) {
     closed = true;
     running.removeIf(work -> work == Thread.currentThread()
         || work instanceof Unit unit && unit.wasEndedByThisThread());
-    Deadline giveUp = Deadlines.after(timeout);
-    try {
-      while (running.stream().anyMatch(awaited) && !giveUp.isExpired()) {
-        TimeUnit.NANOSECONDS.timedWait(this, giveUp.timeRemaining(TimeUnit.NANOSECONDS));
+    Deadline grace = Deadlines.after(commitTimeout);
+    boolean interrupted = false;
+    for (long left; (left = running.stream()
+        .mapToLong(work -> nanosToWait(work, grace, commitTimeout)).max().orElse(0)) > 0;) {
+      try {
+        NANOSECONDS.timedWait(this, left);
+      } catch (InterruptedException e) {
+        interrupted = true;
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
+    running.clear();
+    notifyAll();
+    return Thread.interrupted() || interrupted;
+  }
+
+  private static long nanosToWait(Object work, Deadline grace, Duration commitTimeout) {
+    if (work instanceof Batch) {
+      return Long.MAX_VALUE; // It runs no application code, and its calls have timeouts.
+    }
+    if (work instanceof Unit unit) {
+      if (!unit.gtrid.isEmpty() && (unit.isEnding() || !unit.isDemarcatedByJta())) {
+        return unit.deadline.timeRemaining(NANOSECONDS) + commitTimeout.toNanos();
+      }
+      if (unit.isSuspended() && !unit.owner.isAlive()) {
+        return 0;
+      }
+    }
+    return grace.timeRemaining(NANOSECONDS);
   }
 }

@@ -61,11 +61,20 @@ public final class Cluster implements AutoCloseable {
 
   @Override
   public void close() {
-    Unit own = Scope.current();
-    if (own != null && own.belongsTo(this)) {
-      own.stopForClose(); // Others may be waiting for its locks.
+    boolean interrupted = Thread.interrupted();
+    try {
+      // They can't finish while this thread waits, and others may be waiting for their locks.
+      openUnits.stream().filter(Unit::isOfThisThread).forEach(Unit::stopForClose);
+      interrupted |= admission.drain(timeouts.commit());
+      disconnect();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
     }
-    admission.drain(timeouts.commit());
+  }
+
+  private void disconnect() {
     background.together(List.copyOf(openUnits), Unit::stopForClose);
     try {
       Runtime.getRuntime().removeShutdownHook(exitHook);

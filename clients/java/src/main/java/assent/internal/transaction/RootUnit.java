@@ -105,8 +105,8 @@ public class RootUnit extends Unit {
     }
     token = reply.getToken();
     traceparent = beginning.traceparent();
-    gtrid = reply.getGtrid();
     deadline = deadline.minimum(Deadline.after(reply.getRemainingMs(), MILLISECONDS));
+    gtrid = reply.getGtrid(); // After the deadline, which a closing client then relies on.
     calls = new Ending(cluster, beginning, reply, options.waitApplied());
     beginning.check(reply);
     int planned = options.resources().size();

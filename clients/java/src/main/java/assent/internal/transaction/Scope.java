@@ -21,6 +21,9 @@ public final class Scope {
       }
       if (unit != null) {
         unit.threads.incrementAndGet();
+        if (unit.isDemarcatedByJta()) {
+          unit.owner = Thread.currentThread();
+        }
       }
       CURRENT.set(unit);
     }

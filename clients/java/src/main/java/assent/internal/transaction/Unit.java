@@ -41,6 +41,8 @@ public abstract class Unit {
   final AgentWork agentWork = new AgentWork(this);
   /** The number of threads that are associated with it. */
   final AtomicInteger threads = new AtomicInteger();
+  /** The thread that began it, or the last one that resumed it if JTA demarcates it. */
+  volatile Thread owner = Thread.currentThread();
   volatile String gtrid = "";
   volatile String token = "";
   volatile String traceparent = "";
@@ -128,6 +130,11 @@ public abstract class Unit {
 
   public boolean isSuspended() {
     return threads.get() == 0;
+  }
+
+  /** Also true if this thread has suspended it. */
+  boolean isOfThisThread() {
+    return owner == Thread.currentThread() || Scope.current() == this;
   }
 
   public boolean hasEnded() {
