@@ -1,3 +1,4 @@
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -15,10 +16,12 @@ import jakarta.servlet.http.HttpServletResponse;
 import jakarta.transaction.RollbackException;
 import java.net.URI;
 import java.net.http.HttpClient;
+import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -36,6 +39,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class FilterTest extends Bank {
   private static final Logger TOMCAT_LOG = Logger.getLogger("org.apache");
   private static final String FORM = "application/x-www-form-urlencoded; charset=UTF-8";
+  private static final String BARE_FORM = "application/x-www-form-urlencoded";
+  private static final String MULTIPART = "multipart/form-data; boundary=B";
+  private static final String PARTS =
+      "--B\r\nContent-Disposition: form-data; name=\"n\"\r\n\r\nZoë\r\n--B--\r\n";
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
@@ -93,11 +100,109 @@ final class FilterTest extends Bank {
   }
 
   private HttpResponse<String> post(String body, String... headers) throws Exception {
+    return post(HttpResponse.BodyHandlers.ofString(), body, headers);
+  }
+
+  private <T> HttpResponse<T> post(HttpResponse.BodyHandler<T> reader, String body,
+      String... headers) throws Exception {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(url).POST(HttpRequest.BodyPublishers.ofString(body));
     client.current().ifPresent(tx -> request.header(Transaction.HEADER, tx.context()));
-    return HTTP.send((headers.length == 0 ? request : request.headers(headers)).build(),
-        HttpResponse.BodyHandlers.ofString());
+    return HTTP.send((headers.length == 0 ? request : request.headers(headers)).build(), reader);
+  }
+
+  private List<Object> exchange(String body, String... headers) throws Exception {
+    HttpResponse<byte[]> response = post(HttpResponse.BodyHandlers.ofByteArray(), body, headers);
+    return List.of(response.statusCode(), Arrays.toString(response.body()),
+        HttpHeaders.of(response.headers().map(),
+            (name, value) -> !name.equalsIgnoreCase("Date")).map());
+  }
+
+  private void assertJoinChangesNothing(String body, String... headers) throws Exception {
+    List<Object> alone = exchange(body, headers);
+    assertEquals(200, alone.get(0));
+    assertEquals(alone, client.call(tx -> exchange(body, headers)));
+  }
+
+  private static void echoField(HttpServletRequest request, HttpServletResponse response)
+      throws Exception {
+    response.setContentType("text/plain; charset=UTF-8");
+    response.getWriter().print(request.getParameter("n"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {MULTIPART, "multipart/mixed; boundary=B", FORM})
+  void handlerReadsTheRawBody(String type) throws Exception {
+    handler = (request, response) ->
+        request.getInputStream().transferTo(response.getOutputStream());
+    assertJoinChangesNothing(PARTS, "Content-Type", type);
+  }
+
+  @Test
+  void handlerChoosesTheEncodingOfAForm() throws Exception {
+    handler = (request, response) -> {
+      request.setCharacterEncoding("UTF-8");
+      echoField(request, response);
+    };
+    assertJoinChangesNothing(PARTS, "Content-Type", MULTIPART);
+    assertJoinChangesNothing("n=Zo%C3%AB", "Content-Type", BARE_FORM);
+    assertJoinChangesNothing("n=Zo%C3%AB", "Content-Type", BARE_FORM, "Idempotency-Key", "k");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n=Zo%C3%AB", "n=Zo%EB", "n=Zoë"})
+  void keyedFormWithoutACharsetIsUtf8OrLatin1(String body) throws Exception {
+    handler = FilterTest::echoField;
+    client.run(tx ->
+        assertEquals("Zoë", post(body, "Content-Type", BARE_FORM, "Idempotency-Key", "k").body()));
+  }
+
+  @Test
+  void parsedPartsAreNotReadAgain() throws Exception {
+    handler = (request, response) -> {
+      assertThrows(IllegalStateException.class, request::getInputStream);
+      assertThrows(IllegalStateException.class, request::getReader);
+      assertThrows(IllegalStateException.class, () -> request.setCharacterEncoding("ISO-8859-1"));
+      request.setCharacterEncoding("utf8");
+      echoField(request, response);
+    };
+    client.run(tx -> assertEquals("Zoë", post(PARTS, "Content-Type", MULTIPART + "; charset=UTF-8",
+        "Idempotency-Key", "k").body()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"forward", "setHeader", "addHeader", "reset", "both"})
+  void responseKeepsItsCharset(String way) throws Exception {
+    handler = (request, response) -> {
+      if (request.getDispatcherType() == DispatcherType.FORWARD) {
+        response.setContentType("application/json");
+        response.getOutputStream().write("\"Zoë\"".getBytes(UTF_8));
+        return;
+      }
+      switch (way) {
+        case "forward" -> request.getRequestDispatcher("/view").forward(request, response);
+        case "setHeader" -> {
+          response.getWriter().print("Zoë");
+          response.setHeader("Content-Type", "text/plain;charset=UTF-8");
+        }
+        case "addHeader" -> {
+          response.getWriter().print("Zoë");
+          response.addHeader("content-type", "text/plain;charset=UTF-8");
+        }
+        case "reset" -> {
+          response.getOutputStream().write(1);
+          response.reset();
+          response.getWriter().print("a");
+          response.reset();
+          response.getOutputStream().write(2);
+        }
+        default -> {
+          response.getWriter().print("Zoë");
+          assertThrows(IllegalStateException.class, response::getOutputStream);
+        }
+      }
+    };
+    assertJoinChangesNothing("");
   }
 
   @Test
@@ -169,7 +274,7 @@ final class FilterTest extends Bank {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {FORM, "multipart/form-data; boundary=B"})
+  @ValueSource(strings = {FORM, MULTIPART})
   void formsAreParsedAndCompared(String type) throws Exception {
     handler = (request, response) ->
         response.getWriter().print(request.getParameter("q") + request.getParameter("n"));

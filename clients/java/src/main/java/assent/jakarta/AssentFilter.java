@@ -62,7 +62,10 @@ public final class AssentFilter implements Filter {
     return this;
   }
 
-  /** Limits the request and the response of a join, which are held in memory. Default: 10 MiB. */
+  /**
+   * Limits a request's declared length, and what is held in memory: the response of a join, and the
+   * body of a request with an Idempotency-Key. Default: 10 MiB.
+   */
   public AssentFilter bodyBytesMax(int value) {
     if (value < 1 || value > 1 << 30) {
       throw new InvalidRequestException("bodyBytesMax is " + value + ": pass 1 to " + (1 << 30));
@@ -90,7 +93,7 @@ public final class AssentFilter implements Filter {
     request.setAttribute(JOINED, true);
     HeldResponse response = new HeldResponse((HttpServletResponse) anyResponse, bodyBytesMax);
     if (contexts.size() == 1) {
-      serve(contexts.get(0), new HeldRequest(request), response, chain);
+      serve(contexts.get(0), request, response, chain);
     } else {
       response.replace(400, "the request has " + contexts.size() + " headers " + Transaction.HEADER
           + ": call this service in a transaction, and send the header once");
@@ -98,25 +101,28 @@ public final class AssentFilter implements Filter {
     response.send();
   }
 
-  private void serve(String context, HeldRequest request, HeldResponse response, FilterChain chain)
-      throws IOException, ServletException {
+  private void serve(String context, HttpServletRequest request, HeldResponse response,
+      FilterChain chain) throws IOException, ServletException {
+    String key = Objects.toString(request.getHeader("Idempotency-Key"), "");
+    KeyedRequest keyed = key.isEmpty() ? null : new KeyedRequest(request);
     JoinOptions options;
     try {
       TransactionContext.parse(context);
-      if (!request.readBody(bodyBytesMax)) {
+      if (request.getContentLengthLong() > bodyBytesMax
+          || keyed != null && !keyed.readBody(bodyBytesMax)) {
         response.replace(413, "the request body exceeds " + bodyBytesMax
             + " bytes: send less, or raise the service's bodyBytesMax");
         return;
       }
-      String key = Objects.toString(request.getHeader("Idempotency-Key"), "");
       String label = request.getMethod() + " " + request.getRequestURI();
       options = new JoinOptions(Checks.shown(label.replaceAll("[^ -~]", "?"), 125), key,
-          key.isEmpty() ? "" : request.fingerprint());
+          keyed == null ? "" : keyed.fingerprint());
     } catch (InvalidRequestException e) {
       response.replace(400, e.getMessage());
       return;
     }
-    join(context, options, response, tx -> chain.doFilter(request, response));
+    HeldRequest held = keyed == null ? new HeldRequest(request) : keyed;
+    join(context, options, response, tx -> chain.doFilter(held, response));
   }
 
   private void join(String context, JoinOptions options, HeldResponse response,

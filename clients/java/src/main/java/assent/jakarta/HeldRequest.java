@@ -1,174 +1,16 @@
 package assent.jakarta;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import assent.internal.transport.Background;
 import jakarta.servlet.AsyncContext;
-import jakarta.servlet.ReadListener;
-import jakarta.servlet.ServletException;
-import jakarta.servlet.ServletInputStream;
 import jakarta.servlet.ServletRequest;
 import jakarta.servlet.ServletResponse;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import jakarta.servlet.http.HttpUpgradeHandler;
-import jakarta.servlet.http.Part;
-import java.io.BufferedReader;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.io.OutputStream;
-import java.net.URLDecoder;
-import java.nio.charset.Charset;
-import java.security.DigestInputStream;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
-import java.util.Enumeration;
-import java.util.HexFormat;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 
-/** The request of a join. Its body is read first, so that no handler acts on a part of it. */
-final class HeldRequest extends HttpServletRequestWrapper {
-  private byte[] body;
-  private Collection<Part> parts = List.of();
-  private ServletInputStream stream;
-  private BufferedReader reader;
-  private Map<String, String[]> parameters;
-
+/** The request of a join, which ends when its handler returns. */
+class HeldRequest extends HttpServletRequestWrapper {
   HeldRequest(HttpServletRequest request) {
     super(request);
-  }
-
-  /** False if the body is too large. */
-  boolean readBody(int bytesMax) throws IOException {
-    if (getContentLengthLong() > bytesMax) {
-      return false;
-    }
-    if (hasType("multipart/")) {
-      try {
-        parts = getParts();
-      } catch (IllegalStateException | ServletException e) {
-        // The servlet parses the body itself, or will receive the same error.
-        Background.LOG.log(System.Logger.Level.DEBUG, "the container has parsed no parts", e);
-      }
-    }
-    body = parts.isEmpty() ? super.getInputStream().readNBytes(bytesMax + 1) : new byte[0];
-    stream = new Input(body);
-    return body.length <= bytesMax;
-  }
-
-  private boolean hasType(String prefix) {
-    return Objects.toString(getContentType(), "").toLowerCase(Locale.ROOT).startsWith(prefix);
-  }
-
-  private boolean isForm() {
-    return hasType("application/x-www-form-urlencoded");
-  }
-
-  /** It includes the container's parameters, because an earlier filter may have parsed a form. */
-  String fingerprint() throws IOException, ServletException {
-    if (body.length < getContentLengthLong() && parts.isEmpty() && !isForm()) {
-      throw new ServletException(
-          "an earlier filter has consumed the request body: put AssentFilter before it");
-    }
-    MessageDigest digest;
-    try {
-      digest = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError(e);
-    }
-    add(digest, getMethod(), getRequestURI(), getQueryString());
-    new TreeMap<>(super.getParameterMap()).forEach((name, values) -> {
-      add(digest, name);
-      add(digest, values);
-    });
-    for (Part part : parts) {
-      add(digest, part.getName(), part.getSubmittedFileName(), Long.toString(part.getSize()));
-      try (InputStream content = new DigestInputStream(part.getInputStream(), digest)) {
-        content.transferTo(OutputStream.nullOutputStream());
-      }
-    }
-    return HexFormat.of().formatHex(digest.digest(body));
-  }
-
-  private static void add(MessageDigest digest, String... texts) {
-    for (String text : texts) {
-      digest.update((text == null ? "-" : text.length() + ":" + text).getBytes(UTF_8));
-    }
-    digest.update((byte) ';');
-  }
-
-  private Charset charset() {
-    return Charset.forName(Objects.toString(getCharacterEncoding(), "ISO-8859-1"));
-  }
-
-  @Override
-  public ServletInputStream getInputStream() {
-    return stream;
-  }
-
-  @Override
-  public BufferedReader getReader() {
-    if (reader == null) {
-      reader = new BufferedReader(new InputStreamReader(stream, charset()));
-    }
-    return reader;
-  }
-
-  /** A forward or include may add parameters. */
-  @Override
-  public void setRequest(ServletRequest request) {
-    super.setRequest(request);
-    parameters = null;
-  }
-
-  /** The container no longer parses a form once its body has been read. */
-  @Override
-  public Map<String, String[]> getParameterMap() {
-    if (!isForm() || !getMethod().equals("POST")) {
-      return super.getParameterMap();
-    }
-    if (parameters == null) {
-      Map<String, List<String>> lists = new LinkedHashMap<>();
-      super.getParameterMap()
-          .forEach((name, values) -> lists.put(name, new ArrayList<>(List.of(values))));
-      Charset charset = charset();
-      for (String field : new String(body, charset).split("&")) {
-        String[] pair = field.split("=", 2);
-        if (!field.isEmpty()) {
-          lists.computeIfAbsent(URLDecoder.decode(pair[0], charset), name -> new ArrayList<>())
-              .add(pair.length == 1 ? "" : URLDecoder.decode(pair[1], charset));
-        }
-      }
-      parameters = new LinkedHashMap<>();
-      lists.forEach((name, values) -> parameters.put(name, values.toArray(String[]::new)));
-    }
-    return Collections.unmodifiableMap(parameters);
-  }
-
-  @Override
-  public String getParameter(String name) {
-    String[] values = getParameterValues(name);
-    return values == null ? null : values[0];
-  }
-
-  @Override
-  public String[] getParameterValues(String name) {
-    return getParameterMap().get(name);
-  }
-
-  @Override
-  public Enumeration<String> getParameterNames() {
-    return Collections.enumeration(getParameterMap().keySet());
   }
 
   @Override
@@ -194,43 +36,5 @@ final class HeldRequest extends HttpServletRequestWrapper {
   static IllegalStateException notAsync() {
     return new IllegalStateException("a request in an Assent transaction can't be asynchronous: "
         + "finish its work before the servlet returns");
-  }
-
-  private static final class Input extends ServletInputStream {
-    private final ByteArrayInputStream bytes;
-
-    Input(byte[] body) {
-      bytes = new ByteArrayInputStream(body);
-    }
-
-    @Override
-    public int read() {
-      return bytes.read();
-    }
-
-    @Override
-    public int read(byte[] buffer, int offset, int length) {
-      return bytes.read(buffer, offset, length);
-    }
-
-    @Override
-    public int available() {
-      return bytes.available();
-    }
-
-    @Override
-    public boolean isFinished() {
-      return available() == 0;
-    }
-
-    @Override
-    public boolean isReady() {
-      return true;
-    }
-
-    @Override
-    public void setReadListener(ReadListener listener) {
-      throw notAsync();
-    }
   }
 }

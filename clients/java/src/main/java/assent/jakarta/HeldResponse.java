@@ -18,6 +18,7 @@ import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -38,6 +39,7 @@ final class HeldResponse extends HttpServletResponseWrapper {
   private final ByteArrayOutputStream body = new ByteArrayOutputStream();
   private final ServletOutputStream stream = new Output();
   private PrintWriter writer;
+  private boolean usesStream;
   private boolean overflowed;
   private boolean ended; // By sendError or sendRedirect.
   private String error; // The message of sendError.
@@ -165,11 +167,19 @@ final class HeldResponse extends HttpServletResponseWrapper {
 
   @Override
   public ServletOutputStream getOutputStream() {
+    if (writer != null) {
+      throw new IllegalStateException("getWriter() has already been called for this response");
+    }
+    usesStream = true;
     return stream;
   }
 
   @Override
   public PrintWriter getWriter() throws IOException {
+    if (usesStream) {
+      throw new IllegalStateException(
+          "getOutputStream() has already been called for this response");
+    }
     if (writer == null) {
       setCharacterEncoding(getCharacterEncoding()); // Adds it to the content type.
       writer = new PrintWriter(new OutputStreamWriter(stream, getCharacterEncoding()));
@@ -182,6 +192,29 @@ final class HeldResponse extends HttpServletResponseWrapper {
   public void setCharacterEncoding(String encoding) {
     if (writer == null) {
       super.setCharacterEncoding(encoding);
+    }
+  }
+
+  /** Overrides a method of Servlet 6.1. */
+  public void setCharacterEncoding(Charset encoding) {
+    setCharacterEncoding(encoding == null ? null : encoding.name());
+  }
+
+  @Override
+  public void setHeader(String name, String value) {
+    if ("Content-Type".equalsIgnoreCase(name)) {
+      setContentType(value);
+    } else {
+      super.setHeader(name, value);
+    }
+  }
+
+  @Override
+  public void addHeader(String name, String value) {
+    if (value != null && "Content-Type".equalsIgnoreCase(name)) {
+      setContentType(value);
+    } else {
+      super.addHeader(name, value);
     }
   }
 
@@ -224,6 +257,7 @@ final class HeldResponse extends HttpServletResponseWrapper {
     super.reset();
     resetBuffer();
     writer = null;
+    usesStream = false;
     ended = false;
     error = null;
   }
