@@ -86,6 +86,7 @@ export interface RollbackRequest {
 export declare const RollbackRequest: Message<RollbackRequest>;
 export interface GetRequest {
     gtrid: string;
+    missing: string[];
 }
 export declare const GetRequest: Message<GetRequest>;
 export interface ReportFinishedRequest {

@@ -110,6 +110,7 @@ exports.RollbackRequest = new codec_js_1.Message('RollbackRequest', [
 ]);
 exports.GetRequest = new codec_js_1.Message('GetRequest', [
     [1, 'gtrid', 'string', 'single'],
+    [2, 'missing', 'string', 'repeated'],
 ]);
 exports.ReportFinishedRequest = new codec_js_1.Message('ReportFinishedRequest', [
     [1, 'gids', 'string', 'repeated'],

@@ -280,10 +280,12 @@ class GetReply(_message.Message):
     def __init__(self, transaction: _Optional[_Union[Transaction, _Mapping]] = ...) -> None: ...
 
 class GetRequest(_message.Message):
-    __slots__ = ["gtrid"]
+    __slots__ = ["gtrid", "missing"]
     GTRID_FIELD_NUMBER: _ClassVar[int]
+    MISSING_FIELD_NUMBER: _ClassVar[int]
     gtrid: str
-    def __init__(self, gtrid: _Optional[str] = ...) -> None: ...
+    missing: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, gtrid: _Optional[str] = ..., missing: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class JoinFailure(_message.Message):
     __slots__ = ["branch_cause", "database_code", "message", "resource"]
