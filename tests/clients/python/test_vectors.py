@@ -106,6 +106,8 @@ class Outcomes(WithServers):
             self.assertEqual((told, bool(self.coordinator.requests("Get")), callback.called),
                              (vector["result"], vector["awaits_verdict"], told == "COMMITTED"),
                              vector["name"])
+            for request in self.coordinator.requests("Get"):
+                self.assertEqual(request.missing, [GID], vector["name"])
 
     def test_repeated_commit_still_needs_the_verdict(self) -> None:
         self.coordinator.then("Commit", *[commit_reply("COMMITTED", False, False)] * 2)

@@ -91,11 +91,13 @@ class Shared:
     async def resolve(self, gtrid: str, wait: float) -> Result:
         return await self.watch(gtrid, wait, lambda status: not status.unknown)
 
-    async def watch(self, gtrid: str, wait: float, settled: Callable[[Result], bool]) -> Result:
-        """UNKNOWN unless the status is `settled` within `wait` seconds."""
+    async def watch(self, gtrid: str, wait: float, settled: Callable[[Result], bool],
+                    missing: Sequence[str] = ()) -> Result:
+        """UNKNOWN unless the status is `settled` within `wait` seconds.
+        `missing`: the gids of the branches that this process could not find to commit."""
         await self.reports.send_now(gtrid)
         try:
-            reply = await self.coordinators.call("Get", api.GetRequest(gtrid=gtrid),
+            reply = await self.coordinators.call("Get", api.GetRequest(gtrid=gtrid, missing=missing),
                                                  time.monotonic() + wait, may_ask_again,
                                                  lambda reply: settled(replies.from_get(reply)))
         except CallFailed as failed:

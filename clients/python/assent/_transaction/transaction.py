@@ -204,7 +204,8 @@ class TransactionCore(Unit):
                 one.gid in missing for one in status.pending)
 
         with suppress(Error):
-            verdict = await self.shared.watch(self.gtrid, self.shared.patience.commit, judged)
+            verdict = await self.shared.watch(self.gtrid, self.shared.patience.commit, judged,
+                                              sorted(missing))
             if judged(verdict):
                 return verdict
         raise OutcomeUnknown(
