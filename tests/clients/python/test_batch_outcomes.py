@@ -24,6 +24,11 @@ class Batches(WithServers):
                               answers(common_pb2.OUTCOME_COMMITTED, already_committed=True))
         self.assertRaises(assent.AlreadyCommitted, self.client.batch, WORK, client_key="k")
 
+    def test_committed_key_with_a_heuristic_outcome_is_a_violation(self) -> None:
+        self.coordinator.then("Batch", answers(common_pb2.OUTCOME_COMMITTED, already_committed=True,
+                                               heuristic=True))
+        self.assertRaises(assent.AtomicityViolated, self.client.batch, WORK, client_key="k")
+
     def test_failed_retry_says_nothing_about_the_lost_attempt(self) -> None:
         self.coordinator.then("Batch", AWAY, answers(common_pb2.OUTCOME_ABORTED))
         self.assertRaises(assent.OutcomeUnknown, self.client.batch, WORK, client_key="k")

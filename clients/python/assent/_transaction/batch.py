@@ -108,7 +108,7 @@ class BatchCall:
                 raise InvalidArgument(f"coordinator {failed.address} is too old for Client.batch: "
                                       "upgrade all coordinators, or use Client.run") from failed
             raise not_begun(failed.failure) from failed
-        if reply.already_committed:
+        if reply.already_committed and not reply.heuristic:
             raise already_committed(self._options.client_key, reply.gtrid)
         result = await self._outcome(reply)
         if result.heuristic:
