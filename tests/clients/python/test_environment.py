@@ -25,6 +25,13 @@ class Environment(WithServers):
         self.assertEqual([[request.resource for request in agent.requests("Open")]
                           for agent in (self.agent, named)], [["pg"], ["my"]])
 
+    def test_blank_agents_are_unset_but_blank_coordinators_are_refused(self) -> None:
+        for blank in ("", " \t"):
+            with self.variables(AGENTS=blank), assent.Client() as client:
+                self.assertFalse(client._shared.agents_configured)
+            with self.variables(COORDINATORS=blank):
+                self.assertRaisesRegex(assent.InvalidArgument, "ASSENT_COORDINATORS", assent.Client)
+
     def test_bad_variable_is_refused_by_name(self) -> None:
         for name, value, named in (("COORDINATORS", "pg=127.0.0.1:1", "COORDINATORS"),
                                    ("AGENTS", "pg=", "AGENTS"),

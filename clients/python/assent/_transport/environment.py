@@ -16,7 +16,7 @@ def coordinators() -> List[str]:
 
 
 def agents() -> Optional[List[str]]:
-    if not os.environ.get(_AGENTS):
+    if not os.environ.get(_AGENTS, "").strip():
         return None
     listed = entries(os.environ[_AGENTS])
     for entry in listed:
