@@ -41,6 +41,18 @@ class Closing(WithPolicy):
 
         asyncio.run(main())
 
+    def test_new_work_is_refused_while_the_channels_close(self) -> None:
+        agents = self.client._shared.agents
+        close = agents.close
+
+        async def begin_and_close() -> None:
+            with self.assertRaisesRegex(assent.Unavailable, "being closed"):
+                self.client.run(lambda _: None)
+            await close()
+
+        with mock.patch.object(agents, "close", begin_and_close):
+            self.client.close()
+
     def test_no_wait_for_the_caller_or_an_idle_transaction(self) -> None:
         with ThreadPoolExecutor(1) as other:
             other.submit(self.client.transaction().begin).result()

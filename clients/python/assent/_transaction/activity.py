@@ -2,8 +2,9 @@
 import os
 import threading
 import time
+from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import List, Set, Tuple
+from typing import Iterator, List, Set, Tuple
 
 from .._branch import scope
 from .._transport.backoff import left
@@ -46,7 +47,7 @@ class Activity:
     def __init__(self, io: Io) -> None:
         self._io = io
         self._running: Set[Work] = set()
-        self._closing: List[int] = []  # The process of each running drain().
+        self._closing: List[int] = []  # The process of each running close().
 
     def work(self, limit: float, unit: object = None) -> Work:
         return Work(self._running, limit, unit)
@@ -71,18 +72,23 @@ class Activity:
         return [work for work in self._all() if work in _entered.get() or work.unit in units or
                 self._io.blocks and work.thread is threading.current_thread()]
 
+    @contextmanager
+    def closing(self) -> Iterator[None]:
+        """Refuses new work during the block."""
+        self._closing.append(os.getpid())
+        try:
+            yield
+        finally:
+            self._closing.pop()
+
     async def drain(self) -> None:
         # Removed, so that two bodies which both close the client don't wait for each other.
         self._running.difference_update(self._of_caller())
-        self._closing.append(os.getpid())
-        try:
-            while any(left(work.until) for work in self._all()):
-                await self._io.sleep(_POLL_INTERVAL)
-            give_up_at = time.monotonic() + _CALLBACK_WAIT
-            while left(give_up_at) and any(work.callbacks_of for work in self._all()):
-                await self._io.sleep(_POLL_INTERVAL)
-        finally:
-            self._closing.pop()
+        while any(left(work.until) for work in self._all()):
+            await self._io.sleep(_POLL_INTERVAL)
+        give_up_at = time.monotonic() + _CALLBACK_WAIT
+        while left(give_up_at) and any(work.callbacks_of for work in self._all()):
+            await self._io.sleep(_POLL_INTERVAL)
         for work in self._all():
             if work.callbacks_of:
                 work.end()

@@ -109,9 +109,10 @@ class Shared:
         return replies.from_get(reply)
 
     async def close(self) -> None:
-        await self.activity.drain()
-        self.closed = True
-        self.open_joins.close()
-        await self.io.outside(self._leave)
-        await self.coordinators.close()
-        await self.agents.close()
+        with self.activity.closing():
+            await self.activity.drain()
+            self.closed = True
+            self.open_joins.close()
+            await self.io.outside(self._leave)
+            await self.coordinators.close()
+            await self.agents.close()
