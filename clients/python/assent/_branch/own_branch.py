@@ -347,6 +347,11 @@ class OwnBranch:
             self.state = State.OVER
             await (self._close() if self._steps.tied_to_session else self._give_back(None))
 
+    async def discard_if_refused(self) -> None:
+        """Ends the session if a statement was refused, which may have been its cleanup."""
+        if self.guard.refused and not self.discarded:
+            await self._close()
+
     async def _try(self, statements: Sequence[str]) -> Optional[Exception]:
         """Runs all of them, and returns the error of the last. (XA END fails in a deadlock victim,
         and XA ROLLBACK then succeeds.)"""

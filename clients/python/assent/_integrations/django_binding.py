@@ -1,6 +1,7 @@
 """Makes Django treat an Assent transaction as its outermost atomic block."""
 import functools
 import threading
+from contextlib import suppress
 from typing import Any, Callable, Dict
 
 from django.conf import settings
@@ -84,6 +85,17 @@ def _run_hook(hook: Callable[[], Any]) -> None:
             connections.close_all()
 
 
+def note_refusal(wrapper: Any) -> None:
+    """Called before a statement. After a failure, Django refuses it before the guard sees it."""
+    if wrapper.needs_rollback and (guard := guard_of(vars(wrapper).get("connection"))):
+        guard.refused = True
+
+
+def _watch_statement(execute: Any, sql: Any, params: Any, many: bool, context: Any) -> Any:
+    note_refusal(context["connection"])
+    return execute(sql, params, many, context)
+
+
 class DjangoBinding:
     """Inside an atomic block Django uses savepoints, defers on_commit, refuses commit() and
     rollback(), and does not reconnect. It adds itself to the unit's bindings."""
@@ -96,6 +108,7 @@ class DjangoBinding:
                  "needs_rollback": wrapper.needs_rollback, "savepoint_ids": [], "run_on_commit": [],
                  "atomic_blocks": [transaction.atomic(wrapper.alias)]}
         self._saved = self._swap(state)
+        wrapper.execute_wrappers.insert(0, _watch_statement)  # Django pops others from the end.
         unit.bindings.append(self)
 
     def _swap(self, state: Dict[str, Any]) -> Dict[str, Any]:
@@ -169,6 +182,12 @@ class DjangoBinding:
         self._unit.callbacks += [functools.partial(_run_hook, entry[1])
                                  for entry in wrapper.run_on_commit]
         self._swap(self._saved)
+        with suppress(ValueError):  # The application may have replaced the list.
+            wrapper.execute_wrappers.remove(_watch_statement)
+        for own in self._unit.own:
+            # A driver's connection that the application has passed in is not managed.
+            if own.driver.connection is self._connection and own.driver.managed:
+                await own.discard_if_refused()
         if self._unit.discarded(self._connection) or wrapper.closed_in_transaction:
             if getattr(wrapper, "pool", None):
                 wrapper.close()  # Frees its slot.

@@ -10,7 +10,7 @@ from .._branch import threads
 from .._branch.guard import guard_of, late_work
 from .._branch.patching import returns_coroutine, wrap_method
 from .._drivers.screening import may_write
-from .._integrations import django_exposure
+from .._integrations import django_binding, django_exposure
 from .._integrations.django_dormant import dormant_of
 from .._transaction import running
 from .._values import private
@@ -25,6 +25,7 @@ Function = TypeVar("Function", bound=Callable[..., Any])
 
 def _refuse_escape(original: Any, cursor: Any, sql: Any, *args: Any, **kwargs: Any) -> Any:
     unit, database = running.unit() or running.starter(), cursor.db
+    django_binding.note_refusal(database)  # callproc() bypasses Django's execute wrappers.
     resource = database.settings_dict.get(RESOURCE, "")
     if (unit is None or resource is None or guard_of(database.connection) is not None or
             not may_write(str(sql), database.vendor == "postgresql")):

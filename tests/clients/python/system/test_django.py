@@ -14,9 +14,9 @@ import asgiref.sync
 import assent
 import assent.django
 import django.conf
-from cluster import HANG_TIMEOUT, shared
+from cluster import HANG_TIMEOUT, shared, wait_until
 from connect import PATIENCE
-from django.db import IntegrityError, connections, models, transaction
+from django.db import DatabaseError, IntegrityError, connections, models, transaction
 from django.http import HttpResponse, StreamingHttpResponse
 from django.test import AsyncClient, Client
 from django.urls import path
@@ -272,6 +272,71 @@ class Transactions(EntriesTest):
                 add("a")
                 assent.django.atomic(add)("b")
         self.assert_kept("a b", "a b")
+
+
+class Cleanup(EntriesTest):
+    def setUp(self) -> None:
+        super().setUp()
+        add("a")
+
+    def fail_and_unlock(self, database: Any) -> None:
+        execute(database, "SELECT pg_advisory_lock(7)")
+        try:
+            execute(database, "SELECT 1 / 0")
+        finally:
+            execute(database, "SELECT pg_advisory_unlock(7)")
+
+    def assert_lock_is_freed(self, database: Any) -> None:
+        with self.assertRaises(DatabaseError):
+            with self.client.transaction(connections={"bank_pg": database}):
+                session, = execute(database, SESSION_ID["bank_pg"])
+                self.fail_and_unlock(database)
+        self.assertNotEqual(execute(database, SESSION_ID["bank_pg"]), [session])
+        wait_until("the end of the session",
+                   lambda: not execute(self.pg, f"SELECT 1 FROM pg_locks WHERE pid = {session}"))
+
+    def test_refusal_by_postgresql_ends_the_session(self) -> None:
+        self.assert_lock_is_freed(connections["default"])
+
+    def test_refusal_by_postgresql_ends_a_pooled_session(self) -> None:
+        default = connections["default"]
+        if not hasattr(default, "pool") or default.Database.__name__ != "psycopg":
+            self.skipTest("the pool needs Django 5.1 and psycopg 3")
+        pool = {"min_size": 1, "max_size": 1, "timeout": HANG_TIMEOUT}
+        database = type(default)({**default.settings_dict, "OPTIONS": {"pool": pool}}, "default")
+        self.addCleanup(database.close_pool)
+        self.addCleanup(database.close)
+        self.assert_lock_is_freed(database)
+
+    def test_refusal_by_django_ends_the_session(self) -> None:
+        stock = connections["stock"]
+        for clean_up in (lambda cursor: cursor.execute("SET foreign_key_checks = 1"),
+                         lambda cursor: cursor.callproc("enable_checks")):
+            with self.assertRaises(transaction.TransactionManagementError), assent.django.atomic():
+                execute(stock, "SET foreign_key_checks = 0")
+                try:
+                    Entry.objects.using("stock").create(v="a")
+                finally:
+                    with stock.cursor() as cursor:
+                        clean_up(cursor)
+            self.assertEqual(execute(stock, "SELECT @@foreign_key_checks"), [1])
+
+    def test_session_is_kept_after_an_ordinary_failure(self) -> None:
+        for alias, resource in zip(ALIASES, RESOURCES):
+            session = execute(connections[alias], SESSION_ID[resource])
+            with self.assertRaises(IntegrityError), assent.django.atomic():
+                with suppress(IntegrityError), transaction.atomic(alias):
+                    Entry.objects.using(alias).create(v="a")
+                Entry.objects.using(alias).create(v="a")
+            self.assertEqual(execute(connections[alias], SESSION_ID[resource]), session)
+            self.assertEqual(connections[alias].execute_wrappers, [])
+
+    def test_connection_of_the_driver_stays_open(self) -> None:
+        raw = connections["default"].connection
+        with self.assertRaises(DatabaseError):
+            with self.client.transaction(connections={"bank_pg": raw}):
+                self.fail_and_unlock(connections["default"])
+        self.assertEqual(execute(raw, "SELECT pg_advisory_unlock(7)"), [True])
 
 
 class Requests(EntriesTest):
