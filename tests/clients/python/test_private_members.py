@@ -31,6 +31,13 @@ def test_no_other_module_uses_a_foreign_private_member() -> None:
                 if re.fullmatch(r"_(?!assent|proxy)[a-z]\w+", name)}
 
 
+def test_no_other_module_identifies_the_functions_of_a_library() -> None:
+    # scope.py compares only public names: those of packages and of the context manager protocol.
+    assert {path.name for path in Path(assent.__file__).parent.rglob("*.py")
+            if re.search(r"\.f_(code|globals|locals)", path.read_text("utf-8"))
+            } == {"private.py", "scope.py"}
+
+
 def test_version_without_a_member_is_refused_by_name(monkeypatch: Any) -> None:
     library = types.ModuleType("psycopg")
     vars(library).update(__version__="9.1", Connection=object)

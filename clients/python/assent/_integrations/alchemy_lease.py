@@ -159,8 +159,7 @@ class Lease:
             return lambda **_: self.close()
         value = getattr(self.checkout.pooled, name)
         # SQLAlchemy itself needs the driver's connection before the branch begins, to set modes.
-        caller = private.frame_at(1).f_globals.get("__name__", "")
-        if name not in _POOL_ATTRIBUTES and not caller.startswith(("sqlalchemy.", "assent.")):
+        if name not in _POOL_ATTRIBUTES and not private.caller_is_in(("sqlalchemy.", "assent.")):
             if not (self in self.checkout.exposed or self.checkout.unit.sealed):
                 self.expose()
         return value

@@ -27,7 +27,7 @@ class _SupportsIgnoreConflicts:
     refuses ON CONFLICT DO NOTHING. Other callers get that refusal, because it names the remedy."""
 
     def __get__(self, features: Any, _owner: object = None) -> bool:
-        if private.frame_at(1).f_code.co_name != private.DJANGO_ADD_PLAN.name:
+        if not private.caller_is_django_add():
             return True
         wrapper = features.connection
         # Reading `connection` begins a dormant branch. Only then does a join know its level.

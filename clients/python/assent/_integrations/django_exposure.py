@@ -83,10 +83,7 @@ class _Pgconn:
             pgconn = self._slot.__get__(holder) if self._slot else vars(holder)[self._name]
         except KeyError:
             raise AttributeError(self._name) from None
-        caller = private.frame_at(1)
-        # Django's cursor forwards attributes for the application.
-        if (not caller.f_globals.get("__name__", "").startswith(_LIBRARIES) or
-                caller.f_code.co_name == "__getattr__"):
+        if not private.caller_is_in(_LIBRARIES) or private.caller_forwards_attribute():
             if (connection := _owners.get(id(pgconn))) is not None:
                 _expose(connection)
         return pgconn

@@ -8,7 +8,8 @@ import pkgutil
 import platform
 import sys
 import threading
-from typing import Any, List
+import traceback
+from typing import Any, List, Tuple
 
 from ..errors import InvalidArgument
 
@@ -91,7 +92,6 @@ PYMYSQL_RECEIVE = Member("pymysql.connections.Connection._read_query_result", de
 PYMYSQL_SEND = Member("pymysql.connections.Connection._execute_command", declared=True)
 
 _WRAPPER = "django.db.backends.base.base.BaseDatabaseWrapper"
-DJANGO_ADD_PLAN = Member("django.ManyRelatedManager._get_add_plan")
 DJANGO_NON_ATOMIC = Member("django.View._non_atomic_requests")
 DJANGO_RELEASE = Member(f"{_WRAPPER}._savepoint_commit", declared=True)
 DJANGO_ROLLBACK_TO = Member(f"{_WRAPPER}._savepoint_rollback", declared=True)
@@ -114,7 +114,7 @@ ALCHEMY_RESTORE = Member(f"{_TRANSACTION}._restore_snapshot", declared=True)
 ALCHEMY_SESSIONS = Member("sqlalchemy.orm.session._sessions", declared=True)
 
 TASK_EXCEPTION = Member("asyncio.Task._exception")
-frame_at = Member("sys._getframe").get(sys)
+_frame_at = Member("sys._getframe").get(sys)
 running_loop = Member("asyncio._get_running_loop").get(asyncio)
 
 _EXIT_STATUSES = {"multiprocessing.process._bootstrap": "exitcode",
@@ -131,6 +131,28 @@ def multiprocessing_failed() -> bool:
             return bool(frame.f_locals.get(status))
         frame = frame.f_back
     return False
+
+
+def caller_is_django_add() -> bool:
+    """Whether a many-to-many add() of Django has called the calling function."""
+    return bool(_frame_at(2).f_code.co_name == "_get_add_plan")
+
+
+def caller_is_in(packages: Tuple[str, ...]) -> bool:
+    """Whether a module of these packages has called the calling function."""
+    return bool(_frame_at(2).f_globals.get("__name__", "").startswith(packages))
+
+
+def caller_forwards_attribute() -> bool:
+    """Whether a proxy, such as Django's cursor, has called the calling function."""
+    return bool(_frame_at(2).f_code.co_name == "__getattr__")
+
+
+def raised_in_connect(error: BaseException, packages: Tuple[str, ...]) -> bool:
+    """Whether the error has passed through a function of these packages that opens a connection."""
+    return any(frame.f_code.co_name.lower() in ("connect", "_connect") and
+               frame.f_globals.get("__name__", "").startswith(packages)
+               for frame, _ in traceback.walk_tb(error.__traceback__))
 
 
 def is_grpc_aio_poller(thread: threading.Thread) -> bool:
