@@ -40,7 +40,7 @@ class CommitHooks {
             const known = (0, verdict_js_1.verdictIn)(reply, this.fate);
             return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
         };
-        const { reply, failure } = await links.coordinators.call(messages_js_1.Get, { gtrid }, { giveUp, settled, signal })
+        const { reply, failure } = await links.coordinators.call(messages_js_1.Get, (0, verdict_js_1.verdictRequest)(this.fate), { giveUp, settled, signal })
             .catch(time_js_1.rethrowInterrupted);
         if (failure)
             throw new Error(failure.message);

@@ -1,8 +1,10 @@
 import type { Fate } from '../branch/fate.js';
 import type { Links } from '../branch/links.js';
-import { type GetReply } from '../generated/messages.js';
+import { type GetReply, type GetRequest } from '../generated/messages.js';
 import { type Outcome } from '../values/outcome.js';
 /** Undefined: the outcome, or the end of a vanished branch, is not known yet. */
 export declare function verdictIn({ transaction }: GetReply, { vanished }: Fate): Outcome | undefined;
+/** The agent must not take the absence of a vanished branch for this client's commit. */
+export declare const verdictRequest: ({ gtrid, vanished }: Fate) => GetRequest;
 /** Never rejects. */
 export declare function awaitVerdict(fate: Fate, { coordinators, commitForMs }: Links): Promise<Outcome>;

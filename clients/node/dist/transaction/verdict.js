@@ -1,5 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
+exports.verdictRequest = void 0;
 exports.verdictIn = verdictIn;
 exports.awaitVerdict = awaitVerdict;
 const messages_js_1 = require("../generated/messages.js");
@@ -19,9 +20,12 @@ function verdictIn({ transaction }, { vanished }) {
     const confirmed = branches.filter(({ state }) => CONFIRMED.includes(state)).map(({ gid }) => gid);
     return known.applied || vanished.every(({ gid }) => confirmed.includes(gid)) ? known : undefined;
 }
+/** The agent must not take the absence of a vanished branch for this client's commit. */
+const verdictRequest = ({ gtrid, vanished }) => ({ gtrid, missing: vanished.map(({ gid }) => gid) });
+exports.verdictRequest = verdictRequest;
 /** Never rejects. */
 async function awaitVerdict(fate, { coordinators, commitForMs }) {
-    const answer = await coordinators.call(messages_js_1.Get, { gtrid: fate.gtrid }, { giveUp: new time_js_1.Deadline(commitForMs), settled: (reply) => verdictIn(reply, fate) !== undefined }).catch(patch_js_1.ignore);
+    const answer = await coordinators.call(messages_js_1.Get, (0, exports.verdictRequest)(fate), { giveUp: new time_js_1.Deadline(commitForMs), settled: (reply) => verdictIn(reply, fate) !== undefined }).catch(patch_js_1.ignore);
     const resources = fate.vanished.map(({ resource }) => resource).join(', ');
     return (answer?.reply && verdictIn(answer.reply, fate)) ?? (0, outcome_js_1.unknownBecause)(`another session has ended its prepared branch in ${resources}, and the agent has not confirmed the commit`);
 }

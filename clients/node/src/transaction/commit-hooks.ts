@@ -6,7 +6,7 @@ import {heuristicOutcome} from '../values/errors.js';
 import {outside} from '../values/scope.js';
 import {Deadline, rethrowInterrupted} from '../values/time.js';
 import {warn} from '../values/warnings.js';
-import {verdictIn} from './verdict.js';
+import {verdictIn, verdictRequest} from './verdict.js';
 
 export class CommitHooks {
   readonly #hooks: (() => unknown)[] = [];
@@ -40,7 +40,7 @@ export class CommitHooks {
       const known = verdictIn(reply, this.fate);
       return known !== undefined && (known.heuristic || known.pending.length === 0 || giveUp.left === 0);
     };
-    const {reply, failure} = await links.coordinators.call(Get, {gtrid}, {giveUp, settled, signal})
+    const {reply, failure} = await links.coordinators.call(Get, verdictRequest(this.fate), {giveUp, settled, signal})
       .catch(rethrowInterrupted);
     if (failure) throw new Error(failure.message);
     const known = verdictIn(reply, this.fate);

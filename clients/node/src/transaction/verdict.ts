@@ -1,7 +1,7 @@
 // A prepared branch that is gone may have been committed by its agent, or rolled back by anyone. The agent finds out.
 import type {Fate} from '../branch/fate.js';
 import type {Links} from '../branch/links.js';
-import {Get, type BranchState, type GetReply} from '../generated/messages.js';
+import {Get, type BranchState, type GetReply, type GetRequest} from '../generated/messages.js';
 import {isSettled, readTransaction, unknownBecause, type Outcome} from '../values/outcome.js';
 import {ignore} from '../values/patch.js';
 import {Deadline} from '../values/time.js';
@@ -19,9 +19,12 @@ export function verdictIn({transaction}: GetReply, {vanished}: Fate): Outcome | 
   return known.applied || vanished.every(({gid}) => confirmed.includes(gid)) ? known : undefined;
 }
 
+/** The agent must not take the absence of a vanished branch for this client's commit. */
+export const verdictRequest = ({gtrid, vanished}: Fate): GetRequest => ({gtrid, missing: vanished.map(({gid}) => gid)});
+
 /** Never rejects. */
 export async function awaitVerdict(fate: Fate, {coordinators, commitForMs}: Links): Promise<Outcome> {
-  const answer = await coordinators.call(Get, {gtrid: fate.gtrid},
+  const answer = await coordinators.call(Get, verdictRequest(fate),
     {giveUp: new Deadline(commitForMs), settled: (reply) => verdictIn(reply, fate) !== undefined}).catch(ignore);
   const resources = fate.vanished.map(({resource}) => resource).join(', ');
   return (answer?.reply && verdictIn(answer.reply, fate)) ?? unknownBecause(
