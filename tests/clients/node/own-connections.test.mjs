@@ -61,6 +61,14 @@ test('commits on the connections themselves, and reports it with the next call',
     {name: 'AbortedError', message: /an enlisted connection: use tx.connections.pg/});
 });
 
+test('the deprecated protocol parallel is requested as two-phase commit', async () => {
+  const {client, leader} = await house();
+  const connections = {pg: connection()};
+  await client.transaction({protocol: 'parallel', connections}, (tx) => tx.connections.pg.run('work'));
+  assert.deepEqual(connections.pg.ran, ['BEGIN', 'work', 'PREPARE', 'COMMIT PREPARED']);
+  assert.equal(leader.calls[0][1].protocol ?? 'PROTOCOL_UNSPECIFIED', 'PROTOCOL_UNSPECIFIED');
+});
+
 test('gives the work up when the function throws', async () => {
   const {client, leader} = await house();
   const connections = {pg: connection(), my: connection()};

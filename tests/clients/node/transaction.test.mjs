@@ -34,22 +34,12 @@ test('commits what the function did, and answers what it answered', async () => 
   assert.equal(worker.calls[1][1].seq, '2');
 });
 
-test('the deprecated protocol parallel commits, without one-phase commit or connections', async () => {
-  const {client, leader} = await house({nodes: [{Begin: ({protocol}) => ({gtrid: 'g1', remainingMs: 1e5, protocol})}]});
-  await assert.rejects(client.begin({protocol: 'parallel', connections: {pg: {}}}), /'parallel' does not support/);
-  await client.transaction({protocol: 'parallel', onePhase: true}, (tx) => tx.execute('pg', 'UPDATE a SET c = 1'));
-  assert.deepEqual(leader.names(), ['Begin', 'Commit']);
-  assert.equal(leader.calls[0][1].protocol, 'PROTOCOL_PARALLEL');
-  assert(!leader.calls[0][1].onePhase);
+test('a coordinator that ignores the protocol 3pc is too old', async () => {
+  const {client, leader} = await house();
+  await assert.rejects(client.begin({protocol: '3pc', connections: {pg: {}}}), /'3pc' does not support/);
+  await assert.rejects(client.begin({protocol: '3pc'}), /'3pc', but the coordinator is too old/);
+  assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
 });
-
-for (const protocol of ['3pc', 'parallel']) {
-  test(`a coordinator that ignores the protocol ${protocol} is too old`, async () => {
-    const {client, leader} = await house();
-    await assert.rejects(client.begin({protocol}), new RegExp(`'${protocol}', but the coordinator is too old`));
-    assert.deepEqual(leader.names(), ['Begin', 'Rollback']);
-  });
-}
 
 test('a coordinator that ignores the isolation is too old', async () => {
   const {client, leader} = await house();

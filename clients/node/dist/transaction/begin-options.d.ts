@@ -10,8 +10,8 @@ export interface BeginOptions<Own extends Connections = Connections> {
     /** Cancels the work and rolls back. After Commit was sent it only cancels the wait, with UnknownOutcomeError; the
      * commit continues in the background. */
     signal?: AbortSignal;
-    /** `3pc`: a majority of the agents decides, even without coordinators. `parallel` is deprecated, and runs two
-     * phases. Both exclude `connections`. Default: 2pc. */
+    /** `3pc`: a majority of the agents decides, even without coordinators. It excludes `connections`. `parallel` is
+     * deprecated, and means `2pc`. Default: 2pc. */
     protocol?: '2pc' | '3pc' | 'parallel';
     /** Connections or pools to enlist, by resource; see `tx.connections`. */
     connections?: Own;

@@ -28,7 +28,7 @@ function checkBeginValues(options) {
     if (!(0, protocols_js_1.isProtocol)(protocol)) {
         throw (0, errors_js_1.invalid)(`protocol is ${JSON.stringify(protocol)}: pass '2pc', '3pc' or 'parallel'`);
     }
-    if (protocol !== '2pc' && Object.keys(connections).length > 0) {
+    if (protocol === '3pc' && Object.keys(connections).length > 0) {
         throw (0, errors_js_1.invalid)(`protocol '${protocol}' does not support the option connections: use tx.execute, or '2pc'`);
     }
 }

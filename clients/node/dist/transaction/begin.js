@@ -74,7 +74,7 @@ async function begin(links, options) {
         own.add(branch);
     const problem = registered.some(({ branch }) => !branch.statements) ?
         'the coordinator has not registered the connections with Begin: it is older than this client; use tx.enlist' :
-        protocol !== '2pc' && reply.protocol !== (0, protocols_js_1.toProtocol)(protocol) ?
+        protocol === '3pc' && reply.protocol !== (0, protocols_js_1.toProtocol)(protocol) ?
             `protocol is '${protocol}', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'` :
             reply.isolation !== obtained.plan.isolation ? exports.NO_ISOLATION : undefined;
     const failure = problem ? { error: (0, errors_js_1.invalid)(problem) } : await own.open();

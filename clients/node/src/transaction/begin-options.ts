@@ -15,8 +15,8 @@ export interface BeginOptions<Own extends Connections = Connections> {
   /** Cancels the work and rolls back. After Commit was sent it only cancels the wait, with UnknownOutcomeError; the
    * commit continues in the background. */
   signal?: AbortSignal;
-  /** `3pc`: a majority of the agents decides, even without coordinators. `parallel` is deprecated, and runs two
-   * phases. Both exclude `connections`. Default: 2pc. */
+  /** `3pc`: a majority of the agents decides, even without coordinators. It excludes `connections`. `parallel` is
+   * deprecated, and means `2pc`. Default: 2pc. */
   protocol?: '2pc' | '3pc' | 'parallel';
   /** Connections or pools to enlist, by resource; see `tx.connections`. */
   connections?: Own;
@@ -53,7 +53,7 @@ export function checkBeginValues(options: Omit<BeginOptions, 'isolation'>): void
   if (!isProtocol(protocol)) {
     throw invalid(`protocol is ${JSON.stringify(protocol)}: pass '2pc', '3pc' or 'parallel'`);
   }
-  if (protocol !== '2pc' && Object.keys(connections).length > 0) {
+  if (protocol === '3pc' && Object.keys(connections).length > 0) {
     throw invalid(`protocol '${protocol}' does not support the option connections: use tx.execute, or '2pc'`);
   }
 }

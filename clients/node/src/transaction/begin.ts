@@ -73,7 +73,7 @@ export async function begin<Own extends Connections>(links: Links, options: Begi
   for (const branch of registered) own.add(branch);
   const problem = registered.some(({branch}) => !branch.statements) ?
     'the coordinator has not registered the connections with Begin: it is older than this client; use tx.enlist' :
-    protocol !== '2pc' && reply.protocol !== toProtocol(protocol) ?
+    protocol === '3pc' && reply.protocol !== toProtocol(protocol) ?
       `protocol is '${protocol}', but the coordinator is too old for it: upgrade the coordinator, or use '2pc'` :
       reply.isolation !== obtained.plan.isolation ? NO_ISOLATION : undefined;
   const failure = problem ? {error: invalid(problem)} : await own.open();

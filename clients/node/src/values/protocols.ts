@@ -1,6 +1,6 @@
 // The values of the option `protocol`.
 
-const ON_WIRE = {'2pc': 'UNSPECIFIED', '3pc': 'THREE_PHASE', parallel: 'PARALLEL'} as const;
+const ON_WIRE = {'2pc': 'UNSPECIFIED', '3pc': 'THREE_PHASE', parallel: 'UNSPECIFIED'} as const;
 
 type Name = keyof typeof ON_WIRE;
 
