@@ -1,6 +1,7 @@
 // Addresses from the environment, and the search for a resource's agent, against scripted servers.
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
+import {agentAddresses, defaultAgent} from '../../../clients/node/dist/transport/addresses.js';
 import {AgentDirectory} from '../../../clients/node/dist/transport/agent-directory.js';
 import {Client} from '../../../clients/node/dist/index.mjs';
 import {agent, coordinator, refusal, unreachable} from './servers.mjs';
@@ -52,7 +53,16 @@ test('an option overrides the environment, and a bad variable is named', async (
   t.after(given.close);
   await (await fromEnvironment(t, [], {agents: given.endpoint})).transaction(work);
   assert.deepEqual(given.names(), ['Open', 'Execute']);
-  assert.throws(() => new Client(), /ASSENT_AGENTS is "": use host:port/);
+  process.env.ASSENT_AGENTS = 'pg';
+  assert.throws(() => new Client(), /ASSENT_AGENTS is "pg": use host:port/);
+});
+
+test('a blank ASSENT_AGENTS is unset, but a blank ASSENT_COORDINATORS is refused', () => {
+  for (const blank of ['', ' \t']) {
+    Object.assign(process.env, {ASSENT_AGENTS: blank, ASSENT_COORDINATORS: blank});
+    assert.deepEqual([agentAddresses(), defaultAgent()], [[new Map(), []], '127.0.0.1:7410']);
+    assert.throws(() => new Client(), /ASSENT_COORDINATORS is "": use host:port/);
+  }
 });
 
 test('an agent that is lost inside a branch is avoided by the next transaction', async (t) => {

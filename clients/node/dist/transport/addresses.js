@@ -5,18 +5,20 @@ exports.coordinatorAddresses = coordinatorAddresses;
 exports.agentAddresses = agentAddresses;
 // Lists of server addresses, from an option or from the environment.
 const channel_js_1 = require("./channel.js");
+/** A blank variable counts as unset. */
+const agentsVariable = () => process.env.ASSENT_AGENTS?.trim() || undefined;
 /** The fallback of a client that has no configured agents. */
-const defaultAgent = (given) => (given ?? process.env.ASSENT_AGENTS) === undefined ? '127.0.0.1:7410' : undefined;
+const defaultAgent = (given) => (given ?? agentsVariable()) === undefined ? '127.0.0.1:7410' : undefined;
 exports.defaultAgent = defaultAgent;
-/** Returns the name for errors, and the entries. An empty variable is an error, not a request for the default. */
-function readList(option, given, byDefault) {
-    const variable = `ASSENT_${option.toUpperCase()}`;
-    const value = given ?? process.env[variable] ?? byDefault;
-    return [given === value ? option : variable,
+/** Returns the name for errors, and the entries. */
+function readList(option, given, fromEnvironment) {
+    const value = given ?? fromEnvironment;
+    return [given === value ? option : `ASSENT_${option.toUpperCase()}`,
         typeof value === 'string' ? value.split(',').map((entry) => entry.trim()) : value];
 }
 function coordinatorAddresses(given) {
-    const [name, list] = readList('coordinators', given, '127.0.0.1:7400');
+    // An empty variable is an error, because the default may be another cluster.
+    const [name, list] = readList('coordinators', given, process.env.ASSENT_COORDINATORS ?? '127.0.0.1:7400');
     for (const address of list)
         (0, channel_js_1.checkEndpoint)(name, address);
     return list;
@@ -34,7 +36,7 @@ function agentAddresses(given) {
     if (!isList(given)) {
         return [new Map(Object.entries(given).map(([resource, list]) => [resource, resourceAgents(resource, list)])), []];
     }
-    const [name, entries] = readList('agents', given, []);
+    const [name, entries] = readList('agents', given, agentsVariable() ?? []);
     const byResource = new Map();
     const others = [];
     for (const entry of entries) {
