@@ -47,7 +47,7 @@ test('SQL screening', () => {
 const RESULTS = {ABORTED: 'ABORTED', UNKNOWN_OUTCOME: 'UNKNOWN', ATOMICITY_VIOLATED: 'VIOLATED'};
 const statements = {begin: ['begin'], prepare: ['prepare'], steps: {commit: ['finish'], rollback: ['finish']}};
 
-/** @type {(t: any, vector: any) => Promise<{client: Client, leader: any, connections: object}>} */
+/** @type {(t: any, vector: any) => Promise<{client: Client, leader: any, pg: object, custom: object}>} */
 async function play(t, {reply, finish_error: finishError, verdict}) {
   const answer = () => ({...reply, outcome: `OUTCOME_${reply.outcome}`, pending: reply.applied ? [] : [{gid: 'b'}]});
   const leader = await coordinator({
@@ -64,24 +64,39 @@ async function play(t, {reply, finish_error: finishError, verdict}) {
   const client = new Client({coordinators: leader.endpoint, commitForMs: 0});
   t.after(() => client.close().then(leader.close));
   const run = async (sql) => { if (sql === 'finish' && finishError) throw driverError(finishError); };
-  return {client, leader, connections: {db: {connectionId: 1, run, close: () => undefined}}};
+  const query = (sql) => run(sql).then(() => ({rows: [{id: 1}]}));
+  const close = () => undefined;
+  return {client, leader, pg: {query, end: close}, custom: {connectionId: 1, run, close}};
 }
 
 for (const vector of vectors('outcomes')) {
   test(`outcome: ${vector.name}`, async (t) => {
-    const {client, leader, connections} = await play(t, vector);
+    const {client, leader, pg} = await play(t, vector);
     const hook = t.mock.fn();
-    const tx = await client.begin({connections});
+    const tx = await client.begin({connections: {db: pg}});
     const commit = () => tx.commit().then(({outcome}) => outcome, ({code}) => RESULTS[code]);
     tx.afterCommit(hook);
     assert.equal(await commit(), vector.result);
     assert.equal(leader.asked('Get').length > 0, vector.awaits_verdict);
+    for (const [name, {missing}] of leader.calls) if (name === 'Get') assert.deepEqual(missing, ['b']);
     if (vector.result === 'UNKNOWN') assert.match((await once(process, 'warning'))[0].message, /hooks did not run/);
     assert.equal(await commit(), vector.result);
     assert.equal(hook.mock.callCount(), Number(vector.result === 'COMMITTED'));
     await tx.close();
   });
 }
+
+test('only a transient error of an OwnConnection needs no verdict', async (t) => {
+  for (const [code, message, result] of [
+    ['P2010', 'Raw query failed', 'VIOLATED'], ['', 'existiert nicht', 'VIOLATED'],
+    ['57P01', 'terminating connection', 'COMMITTED'], ['', 'Connection terminated unexpectedly', 'COMMITTED'],
+  ]) {
+    const {client, custom} = await play(t,
+      {reply: {outcome: 'COMMITTED'}, finish_error: {code, message}, verdict: {outcome: 'COMMITTED', heuristic: true}});
+    const told = client.transaction({connections: {db: custom}}, () => 'COMMITTED');
+    assert.equal(await told.catch((error) => RESULTS[error.code]), result, message);
+  }
+});
 
 test('a heuristic outcome fails a batch, and drops the hooks of a join', async (t) => {
   const heuristic = {outcome: 'COMMITTED', heuristic: true};

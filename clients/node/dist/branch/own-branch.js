@@ -306,7 +306,10 @@ class OwnBranch {
             const missing = (0, driver_errors_js_1.hasCondition)('BRANCH_MISSING', 'FINISH', error);
             // MySQL detaches a prepared branch, so the agent may roll it back first. The session is then clean.
             this.#spoiled ||= outcome === 'COMMITTED' || !missing;
-            if (outcome === 'COMMITTED' && (missing || (0, driver_errors_js_1.hasCondition)('PREPARED_ROLLED_BACK', 'FINISH', error))) {
+            const rolledBack = (0, driver_errors_js_1.hasCondition)('PREPARED_ROLLED_BACK', 'FINISH', error);
+            // An OwnConnection may replace the database's code and text.
+            const unexplained = this.held.driver.family === 'custom' && !(0, driver_errors_js_1.hasTransientCause)('FINISH', error);
+            if (outcome === 'COMMITTED' && (missing || rolledBack || unexplained)) {
                 this.fate.vanished.push({ gid: this.branch.gid, resource: this.resource });
             }
             return false;

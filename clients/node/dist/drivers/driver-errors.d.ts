@@ -14,6 +14,8 @@ export declare function hasCondition(condition: Condition, phase: Phase, error: 
 export declare const isSessionBusy: (error: unknown) => boolean;
 /** The server is a standby or read-only. */
 export declare const isNotPrimary: (error: unknown) => boolean;
+/** For the error of a statement that this package has sent. */
+export declare const hasTransientCause: (phase: Phase, error: unknown) => boolean;
 /** For an error of any origin: whether a new transaction may succeed. */
 export declare const isTransientError: (phase: Phase, error: unknown) => boolean;
 export declare const isTransientConnectError: (error: unknown) => boolean;

@@ -1,6 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.isDriverTimeout = exports.isTransientConnectError = exports.isTransientError = exports.isNotPrimary = exports.isSessionBusy = exports.isCopiedRefusal = exports.isSameError = void 0;
+exports.isDriverTimeout = exports.isTransientConnectError = exports.isTransientError = exports.hasTransientCause = exports.isNotPrimary = exports.isSessionBusy = exports.isCopiedRefusal = exports.isSameError = void 0;
 exports.codeOf = codeOf;
 exports.causesOf = causesOf;
 exports.hasCondition = hasCondition;
@@ -65,8 +65,11 @@ exports.isSessionBusy = isSessionBusy;
 /** The server is a standby or read-only. */
 const isNotPrimary = (error) => branchCauseOf('STATEMENT', error) === 'NOT_PRIMARY';
 exports.isNotPrimary = isNotPrimary;
+/** For the error of a statement that this package has sent. */
+const hasTransientCause = (phase, error) => (0, database_errors_js_1.isRetryable)(branchCauseOf(phase, error));
+exports.hasTransientCause = hasTransientCause;
 /** For an error of any origin: whether a new transaction may succeed. */
-const isTransientError = (phase, error) => isFromDriver(error) && (0, database_errors_js_1.isRetryable)(branchCauseOf(phase, error));
+const isTransientError = (phase, error) => isFromDriver(error) && (0, exports.hasTransientCause)(phase, error);
 exports.isTransientError = isTransientError;
 const isTransientConnectError = (error) => (0, exports.isTransientError)('CONNECT', error);
 exports.isTransientConnectError = isTransientConnectError;

@@ -1,7 +1,8 @@
 // Branches that live on connections of the application's own. The rules that bind an application
 // (docs/internals/protocols.md, section 5) are kept here: a branch that may be prepared is never ended before the
 // outcome is known.
-import {driverFailure, hasCondition, isDriverTimeout, isNotPrimary, isSessionBusy} from '../drivers/driver-errors.js';
+import {driverFailure, hasCondition, hasTransientCause, isDriverTimeout, isNotPrimary, isSessionBusy}
+  from '../drivers/driver-errors.js';
 import {firstValue, idQuery, isInTransaction} from '../drivers/session.js';
 import type {Phase} from '../generated/database-errors.js';
 import type {Finisher, Ticket} from '../generated/messages.js';
@@ -302,7 +303,10 @@ export class OwnBranch {
       const missing = hasCondition('BRANCH_MISSING', 'FINISH', error);
       // MySQL detaches a prepared branch, so the agent may roll it back first. The session is then clean.
       this.#spoiled ||= outcome === 'COMMITTED' || !missing;
-      if (outcome === 'COMMITTED' && (missing || hasCondition('PREPARED_ROLLED_BACK', 'FINISH', error))) {
+      const rolledBack = hasCondition('PREPARED_ROLLED_BACK', 'FINISH', error);
+      // An OwnConnection may replace the database's code and text.
+      const unexplained = this.held.driver.family === 'custom' && !hasTransientCause('FINISH', error);
+      if (outcome === 'COMMITTED' && (missing || rolledBack || unexplained)) {
         this.fate.vanished.push({gid: this.branch.gid, resource: this.resource});
       }
       return false;

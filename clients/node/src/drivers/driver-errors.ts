@@ -69,9 +69,12 @@ export const isSessionBusy = (error: unknown): boolean => hasCondition('IN_TRANS
 /** The server is a standby or read-only. */
 export const isNotPrimary = (error: unknown): boolean => branchCauseOf('STATEMENT', error) === 'NOT_PRIMARY';
 
+/** For the error of a statement that this package has sent. */
+export const hasTransientCause = (phase: Phase, error: unknown): boolean => isRetryable(branchCauseOf(phase, error));
+
 /** For an error of any origin: whether a new transaction may succeed. */
 export const isTransientError = (phase: Phase, error: unknown): boolean =>
-  isFromDriver(error) && isRetryable(branchCauseOf(phase, error));
+  isFromDriver(error) && hasTransientCause(phase, error);
 
 export const isTransientConnectError = (error: unknown): boolean => isTransientError('CONNECT', error);
 
