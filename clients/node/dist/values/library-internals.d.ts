@@ -58,7 +58,7 @@ export declare class Mysql2Command {
     get harmless(): boolean;
     /** execute() queues two commands. If the first fails, mysql2 reports that and disables the second. */
     get disabled(): boolean;
-    /** It closes a statement or the connection. Only these commands have no method that reads a reply. */
+    /** It closes a statement, whose id it holds, or the connection. */
     get closes(): boolean;
     wrapCallback(wrapper: (original: Method, args: unknown[]) => void): void;
 }

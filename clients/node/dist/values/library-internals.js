@@ -85,10 +85,21 @@ class Mysql2Command {
     get harmless() { return this.#members.query !== undefined || (0, patch_js_1.can)(this.#members, 'pingResponse'); }
     /** execute() queues two commands. If the first fails, mysql2 reports that and disables the second. */
     get disabled() { return Object.hasOwn(this.#members, 'start'); }
-    /** It closes a statement or the connection. Only these commands have no method that reads a reply. */
+    /** It closes a statement, whose id it holds, or the connection. */
     get closes() {
-        return this.sql === undefined &&
-            Object.getOwnPropertyNames(Object.getPrototypeOf(this.#members)).join() === 'constructor,start';
+        return this.sql === undefined && !this.harmless && (typeof this.#members.id === 'number' || this.#quits);
+    }
+    /** Quit has the same fields as a reset, but marks its connection as closing. A blank copy is started on a dummy. */
+    get #quits() {
+        const dummy = { _closing: false, writePacket: patch_js_1.ignore };
+        const blank = Object.create(Object.getPrototypeOf(this.#members));
+        try {
+            blank.start?.(undefined, dummy);
+        }
+        catch {
+            // Other commands need their fields or a real connection.
+        }
+        return dummy._closing;
     }
     wrapCallback(wrapper) {
         (0, patch_js_1.patch)(this.#members, 'onResult', wrapper);

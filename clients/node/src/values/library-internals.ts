@@ -3,7 +3,7 @@
 import type {EventEmitter} from 'node:events';
 import type {ConnectionOptions} from 'node:tls';
 import {AssentError} from './errors.js';
-import {can, patch, type Callback, type Method} from './patch.js';
+import {can, ignore, patch, type Callback, type Method} from './patch.js';
 
 // Without one of these methods, statements or commit hooks would bypass the transaction.
 const LIBRARIES = {
@@ -110,7 +110,9 @@ interface CommandMembers {
   /** Of a command that prepares a statement. */
   readonly query?: string;
   readonly statement?: {readonly query: string};
+  readonly id?: unknown;
   onResult?: Callback;
+  start?(packet: undefined, connection: object): unknown;
 }
 
 /** A request of mysql2's protocol. Class names cannot identify it, because minifiers change them. */
@@ -126,10 +128,21 @@ export class Mysql2Command {
   /** execute() queues two commands. If the first fails, mysql2 reports that and disables the second. */
   get disabled(): boolean { return Object.hasOwn(this.#members, 'start'); }
 
-  /** It closes a statement or the connection. Only these commands have no method that reads a reply. */
+  /** It closes a statement, whose id it holds, or the connection. */
   get closes(): boolean {
-    return this.sql === undefined &&
-      Object.getOwnPropertyNames(Object.getPrototypeOf(this.#members)).join() === 'constructor,start';
+    return this.sql === undefined && !this.harmless && (typeof this.#members.id === 'number' || this.#quits);
+  }
+
+  /** Quit has the same fields as a reset, but marks its connection as closing. A blank copy is started on a dummy. */
+  get #quits(): boolean {
+    const dummy = {_closing: false, writePacket: ignore};
+    const blank = Object.create(Object.getPrototypeOf(this.#members) as object) as CommandMembers;
+    try {
+      blank.start?.(undefined, dummy);
+    } catch {
+      // Other commands need their fields or a real connection.
+    }
+    return dummy._closing;
   }
 
   wrapCallback(wrapper: (original: Method, args: unknown[]) => void): void {

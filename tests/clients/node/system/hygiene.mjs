@@ -71,3 +71,20 @@ test('mysql2 works with minified class names', async (t) => {
   await client.transaction({connections: {bank_my: db}}, () => exercise().then(() => db.query(insert(1))));
   await assertKept('bank_my', [1]);
 });
+
+test('mysql2 may add methods to its commands', async (t) => {
+  const [probe, db] = await Promise.all([1, 2].map(() => mysql.createConnection(MARIADB_URL)));
+  t.after(() => db.destroy());
+  const closeStatement = (connection) => connection.execute('SELECT 1').then(() => connection.unprepare('SELECT 1'));
+  const {mock} = t.mock.method(probe.connection, 'addCommand');
+  await closeStatement(probe);
+  await probe.end();
+  for (const {arguments: [{constructor: {prototype}}]} of mock.calls) {
+    prototype.added = ignore;
+    t.after(() => delete prototype.added);
+  }
+  await client.transaction({connections: {bank_my: db}}, () => closeStatement(db).then(() => db.query(insert(1))));
+  await assertKept('bank_my', [1]);
+  await assert.rejects(client.transaction({connections: {bank_my: db}}, () => db.query(insert(2)).then(() => db.end())),
+    {name: 'AbortedError', branchCause: 'CONNECTION_LOST'});
+});
