@@ -1,5 +1,6 @@
 // Several copies of the package, and unsupported versions of libraries.
 import assert from 'node:assert/strict';
+import {readdirSync, readFileSync} from 'node:fs';
 import {createRequire} from 'node:module';
 import {test} from 'node:test';
 import * as first from '../../../clients/node/dist/index.mjs';
@@ -40,4 +41,12 @@ test('a library that lacks a method of the guards is refused by name', async (t)
     await assert.rejects(client.transaction({connections: {db}}, assert.fail),
       {code: 'UNSUPPORTED', message: new RegExp(`this version of ${name} is not supported`)});
   }
+});
+
+test('one module names the private members of other libraries', () => {
+  const sources = new URL('../../../clients/node/src/', import.meta.url);
+  const privateName = /\._[a-z]|\b_\??promise|\bhandle(Error|ReadyForQuery)|query\.cursor|\['uuid'/;
+  assert.deepEqual(readdirSync(sources, {recursive: true})
+    .filter((path) => path.endsWith('.ts') && privateName.test(readFileSync(new URL(path, sources), 'utf8'))),
+  ['values/library-internals.ts']);
 });

@@ -27,7 +27,7 @@ function makeHandle(connection, borrower) {
         callback(error, statement && (0, library_internals_js_1.statementOn)(statement, handle));
     };
     // Not shared with other borrowers: the methods that this one replaces, and Sequelize's mark of a checkout.
-    const own = new Map([['uuid', undefined]]);
+    const own = new Map([[library_internals_js_1.SEQUELIZE_CHECKOUT, undefined]]);
     const handle = new Proxy(connection, {
         set(target, name, value) {
             // Knex gives up on a statement without telling the driver.
@@ -46,7 +46,7 @@ function makeHandle(connection, borrower) {
                 return release;
             const value = Reflect.get(target, name);
             // promise() and the disposers must see the handle as `this`.
-            if (typeof value !== 'function' || typeof name === 'symbol' || /^(constructor|_?promise)$/i.test(name)) {
+            if (typeof value !== 'function' || typeof name === 'symbol' || name === 'constructor' || (0, library_internals_js_1.makesPromiseWrapper)(name)) {
                 return value;
             }
             if (name === 'end' || name === 'destroy' || name === 'close')

@@ -2,40 +2,41 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.EarlyClose = void 0;
 // pg-cursor ignores close() until it is submitted, which the guard delays. It would then occupy the connection forever.
+const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 class EarlyClose {
     #state = 'waiting';
     #reading = false;
     #postponed = [];
     /** `end` ends the cursor without rows. Other submittables are left unchanged. */
-    constructor(cursor, end) {
-        if (!(0, patch_js_1.can)(cursor, 'read', 'close'))
-            return;
-        (0, patch_js_1.patch)(cursor, 'read', (original, args) => {
-            this.#reading = true;
-            return original(...args);
-        });
-        (0, patch_js_1.patch)(cursor, 'submit', (original, args) => {
-            const result = original(...args);
-            if (!this.#reading)
-                this.resume();
-            return result;
-        });
-        (0, patch_js_1.patch)(cursor, 'close', (original, args) => {
-            // The server executes a cursor's statement only when it is read.
-            if (this.#state === 'waiting' && !this.#reading) {
-                this.#state = 'dropped';
-                end();
-            }
-            if (this.#state === 'dropped' || this.#state === 'open')
+    constructor(query, end) {
+        (0, library_internals_js_1.wrapCursor)(query, {
+            read: (original, args) => {
+                this.#reading = true;
                 return original(...args);
-            const { promise, resolve, reject } = (0, patch_js_1.deferred)();
-            const settle = (error) => { if (error)
-                reject(error);
-            else
-                resolve(undefined); };
-            this.#postponed.push(() => original(args[0] ?? settle));
-            return args[0] ? undefined : promise;
+            },
+            submit: (original, args) => {
+                const result = original(...args);
+                if (!this.#reading)
+                    this.resume();
+                return result;
+            },
+            close: (original, args) => {
+                // The server executes a cursor's statement only when it is read.
+                if (this.#state === 'waiting' && !this.#reading) {
+                    this.#state = 'dropped';
+                    end();
+                }
+                if (this.#state === 'dropped' || this.#state === 'open')
+                    return original(...args);
+                const { promise, resolve, reject } = (0, patch_js_1.deferred)();
+                const settle = (error) => { if (error)
+                    reject(error);
+                else
+                    resolve(undefined); };
+                this.#postponed.push(() => original(args[0] ?? settle));
+                return args[0] ? undefined : promise;
+            },
         });
     }
     /** False: the cursor was closed unread, and must not be sent. */

@@ -10,24 +10,22 @@ const borrower_js_1 = require("./borrower.js");
 const driver_errors_js_1 = require("./driver-errors.js");
 const pg_cursor_js_1 = require("./pg-cursor.js");
 const pg_gate_js_1 = require("./pg-gate.js");
-const PAUSES = ['handleError', 'handleReadyForQuery', 'handlePortalSuspended'];
 const CANCEL_REQUEST = 80877102;
 const CANCEL_TIMEOUT_MS = 5000;
 function submittable(client, query, sql, send) {
     const context = new node_async_hooks_1.AsyncResource('assent.query');
-    const early = new pg_cursor_js_1.EarlyClose(query.cursor ?? query, () => { query.handleReadyForQuery(client.connection); });
+    const succeed = () => { client.succeed(query); };
+    const early = new pg_cursor_js_1.EarlyClose(query, succeed);
     let finished = patch_js_1.ignore;
-    for (const name of [...PAUSES, 'handleDataRow', 'handleCommandComplete']) {
-        (0, patch_js_1.patch)(query, name, (original, args) => {
-            if (name === 'handleError')
-                finished(args[0]);
-            if (name === 'handleReadyForQuery')
-                finished();
-            context.runInAsyncScope(original, undefined, ...args);
-            if (PAUSES.includes(name))
-                early.resume();
-        });
-    }
+    (0, library_internals_js_1.wrapReplies)(query, (reply, original, args) => {
+        if (reply === 'error')
+            finished(args[0]);
+        if (reply === 'ready')
+            finished();
+        context.runInAsyncScope(original, undefined, ...args);
+        if (reply !== 'data')
+            early.resume();
+    });
     return {
         sql, streams: true,
         start: (done) => {
@@ -37,8 +35,8 @@ function submittable(client, query, sql, send) {
             else
                 done();
         },
-        succeed: () => { query.handleReadyForQuery(client.connection); },
-        fail: (error) => { query.handleError(error, client.connection); },
+        succeed,
+        fail: (error) => { client.fail(query, error); },
     };
 }
 const copyValues = (values) => Array.isArray(values) ? values.slice() : values;
@@ -53,7 +51,7 @@ function snapshot(config) {
 }
 function submit(client, recipient, send, [config, ...rest]) {
     const query = (typeof config === 'string' ? { text: config } : config ?? {});
-    const text = query.text ?? query.cursor?.text ?? client.textOf(query.name ?? '');
+    const text = query.text ?? (0, library_internals_js_1.cursorTextOf)(query) ?? client.textOf(query.name ?? '');
     const sql = typeof text === 'string' ? text : '';
     const callback = rest.find((argument) => typeof argument === 'function') ?? query.callback;
     if ((0, patch_js_1.can)(query, 'submit')) {

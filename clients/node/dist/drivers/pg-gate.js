@@ -38,7 +38,7 @@ class PgGate {
                     resolve(result);
             });
             if (!client.queueWorks) {
-                query.handleError(new Error('Connection terminated'), client.connection);
+                client.fail(query, new Error('Connection terminated'));
                 return;
             }
             this.#own.add(query);
@@ -73,7 +73,7 @@ class PgGate {
         if (index < 0)
             return;
         this.#queue.splice(index, 1);
-        process.nextTick(() => { query.handleError(error, this.#client.connection); });
+        process.nextTick(() => { this.#client.fail(query, error); });
     }
     get #queue() { return this.#client.queue; }
 }

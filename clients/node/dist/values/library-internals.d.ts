@@ -23,7 +23,11 @@ type Library = keyof typeof LIBRARIES;
 export declare function checkSupported(library: Library, instance: object): void;
 export declare function editTlsOptions(credentials: object, edit: (options: ConnectionOptions) => void): void;
 export interface PgQuery {
+    readonly cursor?: {
+        readonly text?: unknown;
+    };
     handleError(error: unknown, connection: unknown): void;
+    handleReadyForQuery(connection: unknown): void;
 }
 type PgCallback = (error: Error | null, result: unknown) => void;
 export declare class PgInternals {
@@ -34,8 +38,6 @@ export declare class PgInternals {
     get queue(): PgQuery[];
     get ready(): boolean;
     get queryTimeoutMs(): number | undefined;
-    /** The argument that the methods of a query expect. */
-    get connection(): unknown;
     get cancelKey(): {
         processID: unknown;
         secretKey: unknown;
@@ -44,9 +46,19 @@ export declare class PgInternals {
     pulse(): void;
     wrapPulse(wrapper: (pulse: Method) => unknown): void;
     newQuery(sql: string, callback: PgCallback): PgQuery;
+    fail(query: PgQuery, error: unknown): void;
+    succeed(query: PgQuery): void;
     textOf(statementName: string): string | undefined;
     onMessage(type: string, listener: (message: Record<string, string | undefined>) => void): void;
 }
+type Wrapper = (original: Method, args: unknown[]) => unknown;
+type PgReply = 'error' | 'ready' | 'suspended' | 'data';
+/** Wraps the methods through which a submittable receives the server's replies. */
+export declare function wrapReplies(query: PgQuery, wrapper: (reply: PgReply, ...call: Parameters<Wrapper>) => void): void;
+/** The SQL of a stream, which keeps it in its cursor. */
+export declare const cursorTextOf: (query: PgQuery) => unknown;
+/** Wraps the methods of a cursor, or of a stream's cursor. Other submittables are left unchanged. */
+export declare function wrapCursor(query: PgQuery, wrappers: Record<'read' | 'submit' | 'close', Wrapper>): void;
 /** A request of mysql2's protocol. Class names cannot identify it, because minifiers change them. */
 export declare class Mysql2Command {
     #private;
@@ -64,6 +76,8 @@ export declare class Mysql2Command {
 }
 /** A copy of a prepared statement that sends its commands to `connection`. */
 export declare const statementOn: (statement: object, connection: object) => unknown;
+/** Members that derive a promise wrapper from their receiver. */
+export declare const makesPromiseWrapper: (name: string) => boolean;
 export declare const hasLeftPool: (connection: object) => boolean;
 /** A pool of mysql2's callback API, or a namespace of its pool cluster. */
 export declare const takesCallbacks: (pool: object) => boolean;
@@ -71,5 +85,7 @@ export declare const takesCallbacks: (pool: object) => boolean;
 export declare const isPackageMysql: (connection: object) => boolean;
 /** A pool discards a connection that has this property. Its value is the reason. */
 export declare const KNEX_DISPOSED = "__knex__disposed";
+/** The property that marks a connection as checked out by a transaction. */
+export declare const SEQUELIZE_CHECKOUT = "uuid";
 export declare function commitHooksOf<Local extends object>(transaction: Local): ((transaction: Local) => unknown)[];
 export {};

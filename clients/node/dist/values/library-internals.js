@@ -1,8 +1,10 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.KNEX_DISPOSED = exports.isPackageMysql = exports.takesCallbacks = exports.hasLeftPool = exports.statementOn = exports.Mysql2Command = exports.PgInternals = void 0;
+exports.SEQUELIZE_CHECKOUT = exports.KNEX_DISPOSED = exports.isPackageMysql = exports.takesCallbacks = exports.hasLeftPool = exports.makesPromiseWrapper = exports.statementOn = exports.Mysql2Command = exports.cursorTextOf = exports.PgInternals = void 0;
 exports.checkSupported = checkSupported;
 exports.editTlsOptions = editTlsOptions;
+exports.wrapReplies = wrapReplies;
+exports.wrapCursor = wrapCursor;
 exports.commitHooksOf = commitHooksOf;
 const errors_js_1 = require("./errors.js");
 const patch_js_1 = require("./patch.js");
@@ -54,8 +56,6 @@ class PgInternals {
     get queue() { return this.#client._queryQueue ?? this.#client.queryQueue; }
     get ready() { return this.#client.readyForQuery === true; }
     get queryTimeoutMs() { return this.#client.connectionParameters?.query_timeout; }
-    /** The argument that the methods of a query expect. */
-    get connection() { return this.#client.connection; }
     get cancelKey() {
         const { processID, secretKey, connection } = this.#client;
         return { processID, secretKey, address: connection?.stream?.remoteAddress };
@@ -63,6 +63,8 @@ class PgInternals {
     pulse() { this.#client._pulseQueryQueue(); }
     wrapPulse(wrapper) { (0, patch_js_1.patch)(this.#client, '_pulseQueryQueue', wrapper); }
     newQuery(sql, callback) { return new this.#client.constructor.Query(sql, callback); }
+    fail(query, error) { query.handleError(error, this.#client.connection); }
+    succeed(query) { query.handleReadyForQuery(this.#client.connection); }
     textOf(statementName) {
         return this.#client.connection?.parsedStatements?.[statementName];
     }
@@ -71,6 +73,27 @@ class PgInternals {
     }
 }
 exports.PgInternals = PgInternals;
+const PG_HANDLERS = {
+    handleError: 'error', handleReadyForQuery: 'ready', handlePortalSuspended: 'suspended', handleDataRow: 'data',
+    handleCommandComplete: 'data',
+};
+/** Wraps the methods through which a submittable receives the server's replies. */
+function wrapReplies(query, wrapper) {
+    for (const [name, reply] of Object.entries(PG_HANDLERS)) {
+        (0, patch_js_1.patch)(query, name, (original, args) => { wrapper(reply, original, args); });
+    }
+}
+/** The SQL of a stream, which keeps it in its cursor. */
+const cursorTextOf = (query) => query.cursor?.text;
+exports.cursorTextOf = cursorTextOf;
+/** Wraps the methods of a cursor, or of a stream's cursor. Other submittables are left unchanged. */
+function wrapCursor(query, wrappers) {
+    const cursor = query.cursor ?? query;
+    if (!(0, patch_js_1.can)(cursor, 'read', 'close'))
+        return;
+    for (const [name, wrapper] of Object.entries(wrappers))
+        (0, patch_js_1.patch)(cursor, name, wrapper);
+}
 /** A request of mysql2's protocol. Class names cannot identify it, because minifiers change them. */
 class Mysql2Command {
     emitter;
@@ -109,6 +132,9 @@ exports.Mysql2Command = Mysql2Command;
 /** A copy of a prepared statement that sends its commands to `connection`. */
 const statementOn = (statement, connection) => Object.create(statement, { _connection: { value: connection } });
 exports.statementOn = statementOn;
+/** Members that derive a promise wrapper from their receiver. */
+const makesPromiseWrapper = (name) => /^_?promise$/i.test(name);
+exports.makesPromiseWrapper = makesPromiseWrapper;
 const hasLeftPool = (connection) => connection._pool === null;
 exports.hasLeftPool = hasLeftPool;
 /** A pool of mysql2's callback API, or a namespace of its pool cluster. */
@@ -121,6 +147,8 @@ exports.isPackageMysql = isPackageMysql;
 /** A pool discards a connection that has this property. Its value is the reason. */
 exports.KNEX_DISPOSED = '__knex__disposed';
 // Sequelize.
+/** The property that marks a connection as checked out by a transaction. */
+exports.SEQUELIZE_CHECKOUT = 'uuid';
 function commitHooksOf(transaction) {
     const hooks = transaction._afterCommitHooks;
     if (!Array.isArray(hooks))

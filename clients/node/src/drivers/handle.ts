@@ -1,5 +1,5 @@
 // What a pool lends inside a transaction: a proxy of the enlisted connection that belongs to one borrower.
-import {KNEX_DISPOSED, statementOn} from '../values/library-internals.js';
+import {KNEX_DISPOSED, makesPromiseWrapper, SEQUELIZE_CHECKOUT, statementOn} from '../values/library-internals.js';
 import {can, type Callback, type Method} from '../values/patch.js';
 import {callAs, CLOSED, KNEX_TIMEOUT, type Borrower} from './borrower.js';
 
@@ -26,7 +26,7 @@ export function makeHandle(connection: object, borrower: Borrower): object {
     callback(error, statement && statementOn(statement, handle));
   };
   // Not shared with other borrowers: the methods that this one replaces, and Sequelize's mark of a checkout.
-  const own = new Map<string | symbol, unknown>([['uuid', undefined]]);
+  const own = new Map<string | symbol, unknown>([[SEQUELIZE_CHECKOUT, undefined]]);
   const handle: object = new Proxy(connection, {
     set(target, name, value): boolean {
       // Knex gives up on a statement without telling the driver.
@@ -42,7 +42,7 @@ export function makeHandle(connection: object, borrower: Borrower): object {
       if (name === 'release') return release;
       const value: unknown = Reflect.get(target, name);
       // promise() and the disposers must see the handle as `this`.
-      if (typeof value !== 'function' || typeof name === 'symbol' || /^(constructor|_?promise)$/i.test(name)) {
+      if (typeof value !== 'function' || typeof name === 'symbol' || name === 'constructor' || makesPromiseWrapper(name)) {
         return value;
       }
       if (name === 'end' || name === 'destroy' || name === 'close') return destroy;

@@ -1,5 +1,6 @@
 // pg-cursor ignores close() until it is submitted, which the guard delays. It would then occupy the connection forever.
-import {can, deferred, patch, type Callback} from '../values/patch.js';
+import {wrapCursor, type PgQuery} from '../values/library-internals.js';
+import {deferred, type Callback} from '../values/patch.js';
 
 export class EarlyClose {
   #state: 'waiting' | 'dropped' | 'sent' | 'open' = 'waiting';
@@ -7,28 +8,29 @@ export class EarlyClose {
   readonly #postponed: (() => unknown)[] = [];
 
   /** `end` ends the cursor without rows. Other submittables are left unchanged. */
-  constructor(cursor: object, end: () => void) {
-    if (!can(cursor, 'read', 'close')) return;
-    patch(cursor, 'read', (original, args) => {
-      this.#reading = true;
-      return original(...args);
-    });
-    patch(cursor, 'submit', (original, args) => {
-      const result = original(...args);
-      if (!this.#reading) this.resume();
-      return result;
-    });
-    patch(cursor, 'close', (original, args) => {
-      // The server executes a cursor's statement only when it is read.
-      if (this.#state === 'waiting' && !this.#reading) {
-        this.#state = 'dropped';
-        end();
-      }
-      if (this.#state === 'dropped' || this.#state === 'open') return original(...args);
-      const {promise, resolve, reject} = deferred();
-      const settle: Callback = (error) => { if (error) reject(error); else resolve(undefined); };
-      this.#postponed.push(() => original(args[0] ?? settle));
-      return args[0] ? undefined : promise;
+  constructor(query: PgQuery, end: () => void) {
+    wrapCursor(query, {
+      read: (original, args) => {
+        this.#reading = true;
+        return original(...args);
+      },
+      submit: (original, args) => {
+        const result = original(...args);
+        if (!this.#reading) this.resume();
+        return result;
+      },
+      close: (original, args) => {
+        // The server executes a cursor's statement only when it is read.
+        if (this.#state === 'waiting' && !this.#reading) {
+          this.#state = 'dropped';
+          end();
+        }
+        if (this.#state === 'dropped' || this.#state === 'open') return original(...args);
+        const {promise, resolve, reject} = deferred();
+        const settle: Callback = (error) => { if (error) reject(error); else resolve(undefined); };
+        this.#postponed.push(() => original(args[0] ?? settle));
+        return args[0] ? undefined : promise;
+      },
     });
   }
 

@@ -1,7 +1,7 @@
 // Intercepts a client of pg: promises, callbacks, named statements, and submittables such as cursors and streams.
 import {AsyncResource} from 'node:async_hooks';
 import {connect} from 'node:net';
-import {PgInternals} from '../values/library-internals.js';
+import {cursorTextOf, PgInternals, wrapReplies, type PgQuery} from '../values/library-internals.js';
 import {can, deferred, ignore, patch, type Callback, type Method} from '../values/patch.js';
 import {callAs, recipientFor, type Operation, type Recipient} from './borrower.js';
 import {isSessionBusy} from './driver-errors.js';
@@ -19,32 +19,27 @@ export interface PgClient {
   readonly port: number;
 }
 
-interface Query {
+interface Query extends PgQuery {
   readonly text?: unknown;
   readonly name?: string;
   readonly values?: unknown;
-  readonly cursor?: Query;
   callback?: Callback | undefined;
-  handleError(error: unknown, connection: unknown): void;
-  handleReadyForQuery(connection: unknown): void;
 }
 
-const PAUSES = ['handleError', 'handleReadyForQuery', 'handlePortalSuspended'];
 const CANCEL_REQUEST = 80877102;
 const CANCEL_TIMEOUT_MS = 5000;
 
 function submittable(client: PgInternals, query: Query, sql: string, send: Method): Operation {
   const context = new AsyncResource('assent.query');
-  const early = new EarlyClose(query.cursor ?? query, () => { query.handleReadyForQuery(client.connection); });
+  const succeed = (): void => { client.succeed(query); };
+  const early = new EarlyClose(query, succeed);
   let finished: (error?: unknown) => void = ignore;
-  for (const name of [...PAUSES, 'handleDataRow', 'handleCommandComplete']) {
-    patch(query, name, (original, args) => {
-      if (name === 'handleError') finished(args[0]);
-      if (name === 'handleReadyForQuery') finished();
-      context.runInAsyncScope(original, undefined, ...args);
-      if (PAUSES.includes(name)) early.resume();
-    });
-  }
+  wrapReplies(query, (reply, original, args) => {
+    if (reply === 'error') finished(args[0]);
+    if (reply === 'ready') finished();
+    context.runInAsyncScope(original, undefined, ...args);
+    if (reply !== 'data') early.resume();
+  });
   return {
     sql, streams: true,
     start: (done) => {
@@ -52,8 +47,8 @@ function submittable(client: PgInternals, query: Query, sql: string, send: Metho
       if (early.start()) send(query);
       else done();
     },
-    succeed: () => { query.handleReadyForQuery(client.connection); },
-    fail: (error) => { query.handleError(error, client.connection); },
+    succeed,
+    fail: (error) => { client.fail(query, error); },
   };
 }
 
@@ -70,7 +65,7 @@ function snapshot(config: unknown): unknown {
 
 function submit(client: PgInternals, recipient: Recipient, send: Method, [config, ...rest]: unknown[]): unknown {
   const query = (typeof config === 'string' ? {text: config} : config ?? {}) as Query;
-  const text = query.text ?? query.cursor?.text ?? client.textOf(query.name ?? '');
+  const text = query.text ?? cursorTextOf(query) ?? client.textOf(query.name ?? '');
   const sql = typeof text === 'string' ? text : '';
   const callback = rest.find((argument) => typeof argument === 'function') as Callback | undefined ?? query.callback;
   if (can(query, 'submit')) {

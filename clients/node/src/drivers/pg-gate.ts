@@ -40,7 +40,7 @@ export class PgGate implements Gate {
         else resolve(result);
       });
       if (!client.queueWorks) {
-        query.handleError(new Error('Connection terminated'), client.connection);
+        client.fail(query, new Error('Connection terminated'));
         return;
       }
       this.#own.add(query);
@@ -72,7 +72,7 @@ export class PgGate implements Gate {
     const index = this.#queue.indexOf(query);
     if (index < 0) return;
     this.#queue.splice(index, 1);
-    process.nextTick(() => { query.handleError(error, this.#client.connection); });
+    process.nextTick(() => { this.#client.fail(query, error); });
   }
 
   get #queue(): PgQuery[] { return this.#client.queue; }

@@ -46,7 +46,11 @@ export function editTlsOptions(credentials: object, edit: (options: ConnectionOp
 
 // pg. These members are optional, and its native client lacks some: a branch then begins when it is enlisted.
 
-export interface PgQuery { handleError(error: unknown, connection: unknown): void }
+export interface PgQuery {
+  readonly cursor?: {readonly text?: unknown};
+  handleError(error: unknown, connection: unknown): void;
+  handleReadyForQuery(connection: unknown): void;
+}
 type PgCallback = (error: Error | null, result: unknown) => void;
 
 interface PgMembers {
@@ -83,8 +87,6 @@ export class PgInternals {
   get queue(): PgQuery[] { return this.#client._queryQueue ?? this.#client.queryQueue; }
   get ready(): boolean { return this.#client.readyForQuery === true; }
   get queryTimeoutMs(): number | undefined { return this.#client.connectionParameters?.query_timeout; }
-  /** The argument that the methods of a query expect. */
-  get connection(): unknown { return this.#client.connection; }
 
   get cancelKey(): {processID: unknown; secretKey: unknown; address: string | undefined} {
     const {processID, secretKey, connection} = this.#client;
@@ -94,6 +96,8 @@ export class PgInternals {
   pulse(): void { this.#client._pulseQueryQueue(); }
   wrapPulse(wrapper: (pulse: Method) => unknown): void { patch(this.#client, '_pulseQueryQueue', wrapper); }
   newQuery(sql: string, callback: PgCallback): PgQuery { return new this.#client.constructor.Query(sql, callback); }
+  fail(query: PgQuery, error: unknown): void { query.handleError(error, this.#client.connection); }
+  succeed(query: PgQuery): void { query.handleReadyForQuery(this.#client.connection); }
   textOf(statementName: string): string | undefined {
     return this.#client.connection?.parsedStatements?.[statementName];
   }
@@ -101,6 +105,33 @@ export class PgInternals {
   onMessage(type: string, listener: (message: Record<string, string | undefined>) => void): void {
     this.#client.connection?.prependListener?.(type, listener);
   }
+}
+
+// The submittables of pg, such as those of pg-cursor and pg-query-stream.
+
+type Wrapper = (original: Method, args: unknown[]) => unknown;
+type PgReply = 'error' | 'ready' | 'suspended' | 'data';
+
+const PG_HANDLERS: Readonly<Record<string, PgReply>> = {
+  handleError: 'error', handleReadyForQuery: 'ready', handlePortalSuspended: 'suspended', handleDataRow: 'data',
+  handleCommandComplete: 'data',
+};
+
+/** Wraps the methods through which a submittable receives the server's replies. */
+export function wrapReplies(query: PgQuery, wrapper: (reply: PgReply, ...call: Parameters<Wrapper>) => void): void {
+  for (const [name, reply] of Object.entries(PG_HANDLERS)) {
+    patch(query, name, (original, args) => { wrapper(reply, original, args); });
+  }
+}
+
+/** The SQL of a stream, which keeps it in its cursor. */
+export const cursorTextOf = (query: PgQuery): unknown => query.cursor?.text;
+
+/** Wraps the methods of a cursor, or of a stream's cursor. Other submittables are left unchanged. */
+export function wrapCursor(query: PgQuery, wrappers: Record<'read' | 'submit' | 'close', Wrapper>): void {
+  const cursor = query.cursor ?? query;
+  if (!can(cursor, 'read', 'close')) return;
+  for (const [name, wrapper] of Object.entries(wrappers)) patch(cursor, name, wrapper);
 }
 
 // mysql2 and mysql.
@@ -154,6 +185,9 @@ export class Mysql2Command {
 export const statementOn = (statement: object, connection: object): unknown =>
   Object.create(statement, {_connection: {value: connection}});
 
+/** Members that derive a promise wrapper from their receiver. */
+export const makesPromiseWrapper = (name: string): boolean => /^_?promise$/i.test(name);
+
 export const hasLeftPool = (connection: object): boolean => (connection as {_pool?: unknown})._pool === null;
 
 /** A pool of mysql2's callback API, or a namespace of its pool cluster. */
@@ -168,6 +202,9 @@ export const isPackageMysql = (connection: object): boolean => '_protocol' in co
 export const KNEX_DISPOSED = '__knex__disposed';
 
 // Sequelize.
+
+/** The property that marks a connection as checked out by a transaction. */
+export const SEQUELIZE_CHECKOUT = 'uuid';
 
 export function commitHooksOf<Local extends object>(transaction: Local): ((transaction: Local) => unknown)[] {
   const hooks = (transaction as {_afterCommitHooks?: []})._afterCommitHooks;
