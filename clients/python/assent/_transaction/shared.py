@@ -96,8 +96,9 @@ class Shared:
         """UNKNOWN unless the status is `settled` within `wait` seconds.
         `missing`: the gids of the branches that this process could not find to commit."""
         await self.reports.send_now(gtrid)
+        request = api.GetRequest(gtrid=gtrid, missing=missing)
         try:
-            reply = await self.coordinators.call("Get", api.GetRequest(gtrid=gtrid, missing=missing),
+            reply = await self.coordinators.call("Get", request,
                                                  time.monotonic() + wait, may_ask_again,
                                                  lambda reply: settled(replies.from_get(reply)))
         except CallFailed as failed:
