@@ -46,7 +46,8 @@ function makeHandle(connection, borrower) {
                 return release;
             const value = Reflect.get(target, name);
             // promise() and the disposers must see the handle as `this`.
-            if (typeof value !== 'function' || typeof name === 'symbol' || name === 'constructor' || (0, library_internals_js_1.makesPromiseWrapper)(name)) {
+            if (typeof value !== 'function' || typeof name === 'symbol' || name === 'constructor' ||
+                (0, library_internals_js_1.makesPromiseWrapper)(name)) {
                 return value;
             }
             if (name === 'end' || name === 'destroy' || name === 'close')

@@ -42,7 +42,8 @@ export function makeHandle(connection: object, borrower: Borrower): object {
       if (name === 'release') return release;
       const value: unknown = Reflect.get(target, name);
       // promise() and the disposers must see the handle as `this`.
-      if (typeof value !== 'function' || typeof name === 'symbol' || name === 'constructor' || makesPromiseWrapper(name)) {
+      if (typeof value !== 'function' || typeof name === 'symbol' || name === 'constructor' ||
+        makesPromiseWrapper(name)) {
         return value;
       }
       if (name === 'end' || name === 'destroy' || name === 'close') return destroy;
