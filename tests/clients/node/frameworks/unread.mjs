@@ -2,12 +2,18 @@
 import assert from 'node:assert/strict';
 import {once} from 'node:events';
 import {Agent, request} from 'node:http';
+import {createRequire} from 'node:module';
+import {resolve} from 'node:path';
 import express from 'express';
 import mysql from 'mysql2/promise';
 import pg from 'pg';
 import Cursor from 'pg-cursor';
 import QueryStream from 'pg-query-stream';
 import {assertKept, client, insert, MARIADB_URL, POSTGRESQL_URL, test} from '../system/fixture.mjs';
+
+const require = createRequire(import.meta.url);
+// In this version a destroyed stream pauses its connection forever, also outside a transaction.
+const MYSQL2_RESUMES = require(resolve(require.resolve('mysql2'), '../package.json')).version !== '3.0.0';
 
 test('a cursor or stream that is closed early frees the connection', async (t) => {
   const connections =
@@ -20,7 +26,7 @@ test('a cursor or stream that is closed early frees the connection', async (t) =
     const cursor = db.query(new Cursor(sql));
     assert.deepEqual(await Promise.all([cursor.read(1), cursor.close()]), [[{n: 1}], undefined]);
     await db.query(insert(1));
-    my.connection.query('SELECT 1').stream().destroy();
+    if (MYSQL2_RESUMES) my.connection.query('SELECT 1').stream().destroy();
     await my.query(insert(1));
     for (const last of [new Cursor(sql), new Cursor(sql)]) await db.query(last).close();
   });
@@ -31,7 +37,10 @@ test('a keyed request with a large unread body leaves its connection usable', as
   const handler = t.mock.fn((_, response) => response.end());
   const server = express().post('/', client.middleware(), handler).listen(0, '127.0.0.1');
   const agent = new Agent({keepAlive: true, maxSockets: 1});
-  t.after(() => { server.close().closeAllConnections(); });
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   await once(server, 'listening');
   await client.transaction(async (tx) => {
     for (const [fill, status] of [['a', 200], ['a', 200], ['b', 422], ['a', 200]]) {
