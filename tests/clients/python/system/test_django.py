@@ -310,15 +310,14 @@ class Cleanup(EntriesTest):
 
     def test_refusal_by_django_ends_the_session(self) -> None:
         stock = connections["stock"]
-        for clean_up in (lambda cursor: cursor.execute("SET foreign_key_checks = 1"),
-                         lambda cursor: cursor.callproc("enable_checks")):
+        for method, sql in (("execute", "SET foreign_key_checks = 1"), ("callproc", "clean_up")):
             with self.assertRaises(transaction.TransactionManagementError), assent.django.atomic():
                 execute(stock, "SET foreign_key_checks = 0")
                 try:
                     Entry.objects.using("stock").create(v="a")
                 finally:
                     with stock.cursor() as cursor:
-                        clean_up(cursor)
+                        getattr(cursor, method)(sql)
             self.assertEqual(execute(stock, "SELECT @@foreign_key_checks"), [1])
 
     def test_session_is_kept_after_an_ordinary_failure(self) -> None:
