@@ -364,6 +364,34 @@ class StaleOrder(Scenario):
         self.assertNotIn("heuristic_outcome", bed.findings())
 
 
+class OrderAtStandby(Scenario):
+    """The standby's agent is told to commit while the primary's agent is down."""
+
+    def test_report_before_the_new_generation_is_dismissed(self) -> None:
+        bed = self.install(apply_wait_ms=100)
+        bed.build_standby(synchronous=True)
+        bed.transfer_and_mark()
+        bed.primary.database.stop()  # Only an agent that has served announces the resource.
+        bed.standby.database.take_over()
+        bed.swap_roles()
+        bed.build_standby(synchronous=True)
+        # An attempt on a session from before the rebuild counts as a possible commit.
+        for _ in range(3):
+            self.commit_past_a_logged_mark()
+            with self.between_vote_and_decision("COMMITTED") as gtrid:
+                bed.primary.agent.stop()
+            bed.expect("the order has arrived", lambda: gtrid in bed.standby.agent.log.read_text())
+            bed.primary.agent.start()
+            bed.expect("it has ended", lambda: not bed.report("list")["transactions"])
+        bed.primary.agent.freeze()  # The next generation waits for its check.
+        bed.primary.database.stop()
+        bed.standby.database.take_over()
+        bed.expect("the report has arrived", lambda: "heuristic_outcome" in bed.findings() or
+                   "absence_dismissed" in bed.node.log.read_text())
+        bed.primary.agent.thaw()
+        self.assertNotIn("heuristic_outcome", bed.findings())
+
+
 class LateRollback(Scenario):
     """After a failover, a branch of an ended commit is prepared, and the agent can't commit it."""
 

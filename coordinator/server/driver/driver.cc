@@ -400,14 +400,7 @@ void Driver::On(LinkInput& event) {
   }
   absent_.NoteQuestions(link->hello.agent_id, event.input);
   for (const FinishReported& report : event.input.finished) {
-    if (resolutions_.Heard(*link, report) || histories_.Dismisses(*link, report) ||
-        absent_.Takes(link->hello.agent_id, report))
-      continue;
-    if (finishing_.Find(report.gid.gtrid) != nullptr) {
-      finishing_.Report(link->hello.agent_id, report);
-    } else {
-      recorded_.Finished(*link, report);
-    }
+    if (!resolutions_.Heard(*link, report)) OnFinished(*link, report);
   }
   for (const link::Claim& claim : event.input.claims) absent_.Claimed(link->hello.agent_id, claim);
   for (const Inquiry& inquiry : event.input.inquiries) histories_.Inquire(*link, inquiry);
@@ -422,6 +415,21 @@ void Driver::On(LinkInput& event) {
     link->gathered.owner_answers.push_back(owners_.Answer(question));
   }
   if (event.input.access) link->access = std::move(event.input.access);
+}
+
+void Driver::OnFinished(AgentRegistry::Link& link, const FinishReported& report) {
+  if (histories_.Dismisses(link, report)) return;
+  if (histories_.IsPremature(link, report)) {
+    return histories_.Postpone(link.id, report.gid, [this, id = link.id, report] {
+      OnFinished(*node_.agents().Find(id), report);
+    });
+  }
+  if (absent_.Takes(link.hello.agent_id, report)) return;
+  if (finishing_.Find(report.gid.gtrid) != nullptr) {
+    finishing_.Report(link.hello.agent_id, report);
+  } else {
+    recorded_.Finished(link, report);
+  }
 }
 
 void Driver::OnRegister(AgentRegistry::Link& link, const RegisterAsked& asked) {

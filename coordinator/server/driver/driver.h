@@ -193,6 +193,7 @@ class Driver final : public txlog::Listener {
   void On(LinkInput& event);
   void On(LinkClosed& event);
   void OnRegister(AgentRegistry::Link& link, const RegisterAsked& asked);
+  void OnFinished(AgentRegistry::Link& link, const FinishReported& report);
 
   // The log.
   template <typename LogEvent>

@@ -11,6 +11,12 @@ namespace {
 constexpr std::chrono::seconds kOtherAgentsConnect{2};
 constexpr std::chrono::milliseconds kWhenCheckedTimeout{500};
 
+// A branch that was still prepared may have been rolled back after the generation's check.
+bool MayBeOutdated(const FinishReported& report) {
+  return report.state == BranchState::kHazard ||
+         (report.state == BranchState::kHeuristicRollback && report.unlisted);
+}
+
 void LogHistoryChange(const HistoryChange& change) {
   if (change.kind == HistoryChange::Kind::kGeneration) {
     LogInfo("generation_started", {{"resource", change.resource},
@@ -69,12 +75,25 @@ void HistoryKeeper::Inquire(AgentRegistry::Link& link, const Inquiry& inquiry) {
   }
 }
 
+// A promoted standby's agent may retry an order before the leader has checked its server.
+bool HistoryKeeper::IsPremature(const AgentRegistry::Link& link,
+                                const FinishReported& report) const {
+  if (!MayBeOutdated(report) || !node_.Ready()) return false;
+  const Gid& gid = report.gid;
+  const Standing standing = link.StandingOf(gid.bqual.resource);
+  return standing != Standing::kServing && standing != Standing::kRefused &&
+         watched_.contains(gid.bqual.resource) && !live_.contains(gid.gtrid) &&
+         finishing_.Find(gid.gtrid) == nullptr;
+}
+
+void HistoryKeeper::Postpone(LinkId link, const Gid& gid, Task retry) {
+  watched_.at(gid.bqual.resource).reports[link].insert_or_assign(gid, std::move(retry));
+}
+
 // An agent whose server was down or a standby keeps the orders that another agent has carried out.
 bool HistoryKeeper::Dismisses(AgentRegistry::Link& link, const FinishReported& report) const {
+  if (!MayBeOutdated(report) || !node_.Ready()) return false;
   const bool hazard = report.state == BranchState::kHazard;
-  // A branch that was still prepared may have been rolled back after the generation's check.
-  const bool stale_rollback = report.state == BranchState::kHeuristicRollback && report.unlisted;
-  if ((!hazard && !stale_rollback) || !node_.Ready()) return false;
   const DecisionTable& table = node_.table();
   const Gid& gid = report.gid;
   const ResourceHistory* history = table.state().histories.Find(gid.bqual.resource);
@@ -156,7 +175,10 @@ void HistoryKeeper::FollowRole() {
   const bool active = node_.Has(LogFeature::kHistory) &&
                       (active_ || node_.Ready() || node_.table().group()->group == 0);
   if (std::exchange(led_term_, led_term) != led_term) {
-    for (auto& [resource, watched] : watched_) Change(resource)->LeadershipChanged();
+    for (auto& [resource, watched] : watched_) {
+      Change(resource)->LeadershipChanged();
+      watched.reports.clear();
+    }
   }
   if (std::exchange(active_, active) == active) return;
   for (auto& [id, link] : node_.agents().links()) LinkOpened(link);
@@ -189,6 +211,7 @@ void HistoryKeeper::Advance(const std::string& resource, Watched& watched) {
     if (node_.agents().Find(link) != nullptr) continue;
     watched.watch.Remove(link);
     watched.inquiries.erase(link);
+    watched.reports.erase(link);
   }
   HistoryWatch::Actions actions = watched.watch.Advance(ContextOf(resource));
   for (auto& [link, query] : actions.queries) {
@@ -238,6 +261,7 @@ void HistoryKeeper::Publish(const std::string& resource, Watched& watched) {
     for (const auto& [gid, inquiry] : std::exchange(watched.inquiries[link->id], {})) {
       Inquire(*link, inquiry);
     }
+    for (const auto& [gid, retry] : std::exchange(watched.reports[link->id], {})) retry();
     if (node_.Ready()) finishing_.ResumeWith(*link);
   }
   if (settled.empty()) return;

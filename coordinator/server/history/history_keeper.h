@@ -29,6 +29,10 @@ class HistoryKeeper {
   void Take(LinkId link, history::Report report);
   // Answers it, but orders no commit on a server that is unchecked or refused.
   void Inquire(AgentRegistry::Link& link, const Inquiry& inquiry);
+  // Whether Dismisses can't judge the report yet, because its server may start a generation.
+  bool IsPremature(const AgentRegistry::Link& link, const FinishReported& report) const;
+  // Runs `retry` at the link's next change of standing. A later leader receives the report again.
+  void Postpone(LinkId link, const Gid& gid, Task retry);
   // Takes a report that an ended commit is absent, if a later generation has checked for it.
   bool Dismisses(AgentRegistry::Link& link, const FinishReported& report) const;
 
@@ -54,6 +58,7 @@ class HistoryKeeper {
     HistoryWatch watch;
     std::optional<TimerQueue::Id> timer{};
     std::map<LinkId, std::map<Gid, Inquiry>> inquiries{};  // Of unchecked links.
+    std::map<LinkId, std::map<Gid, Task>> reports{};       // See Postpone.
     std::optional<Position> unwatched_from = Position{};   // Unset while an agent serves.
   };
 
