@@ -1,6 +1,6 @@
 """Repeated requests and row expectations, on every transport of a real agent."""
 import unittest
-from typing import Any, Callable, Dict
+from typing import Any, Callable, Dict, List
 
 from testbed import Testbed, databases, insert, stored_in, unique
 from wire import Direct, Refused
@@ -37,11 +37,12 @@ class Requests(unittest.TestCase):
         for transport, call in self.transports().items():
             with self.subTest(transport):
                 begun, entry = self.bed.begin(""), unique()
-                write: Dict[str, Any] = {"statements": [{"sql": insert(entry)}]}
+                write = {"statements": [{"sql": insert(entry)}]}
                 opening = {"gtrid": begun.gtrid, "resource": "bank_pg", "open_id": "a"}
                 gid = field(call("Open", **opening, **select(1)), "gid")
                 self.assertEqual(field(call("Open", **opening, **select(1)), "gid"), gid)
-                for other in select(2), write, {}:
+                others: List[Dict[str, Any]] = [select(2), write, {}]
+                for other in others:
                     self.assert_refused(call, "Open", **opening, **other)
                     self.assert_refused(call, "Execute", gid=gid, seq=1, **other)
                 self.assert_refused(call, "Open", **{**opening, "resource": "other"}, **select(1))
