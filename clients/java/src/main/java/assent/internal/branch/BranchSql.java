@@ -94,8 +94,9 @@ abstract sealed class BranchSql permits PostgresqlBranchSql, XaBranchSql {
     return DatabaseErrors.hasToken(error, steps.getOtherSessionToken());
   }
 
+  /** A pool may close a connection after a permanent error, so a database's code comes first. */
   final BranchCause causeOf(Phase phase, Throwable error) {
-    return lease.driver().isClosed() && !lease.isDiscarded() ? BranchCause.CONNECTION_LOST
-        : DatabaseErrors.classify(phase, error);
+    return lease.driver().isClosed() && !lease.isDiscarded() && !DatabaseErrors.isConclusive(error)
+        ? BranchCause.CONNECTION_LOST : DatabaseErrors.classify(phase, error);
   }
 }

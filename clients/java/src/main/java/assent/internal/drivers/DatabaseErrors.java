@@ -23,6 +23,12 @@ public final class DatabaseErrors {
         .orElse(BranchCause.STATEMENT_FAILED);
   }
 
+  /** Whether it has a code, and the driver has not appended the loss of the connection to it. */
+  public static boolean isConclusive(Throwable error) {
+    return sqlErrors(error).findAny().isPresent() && sqlErrors(error).noneMatch(
+        one -> classify(Phase.STATEMENT, one.getNextException()) == BranchCause.CONNECTION_LOST);
+  }
+
   public static boolean has(Condition condition, Phase phase, Throwable error) {
     return sqlErrors(error)
         .anyMatch(one -> ErrorTable.has(condition, phase, code(one), one.getMessage()));

@@ -2,6 +2,7 @@ package assent.internal.drivers;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import assent.Abort;
 import assent.BranchCause;
@@ -9,6 +10,7 @@ import assent.Vectors;
 import assent.internal.generated.ErrorTable.Condition;
 import assent.internal.generated.ErrorTable.Phase;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -18,6 +20,15 @@ import org.junit.jupiter.api.Test;
 final class DatabaseErrorsTest {
   record Vector(Phase phase, String code, String message, BranchCause cause, boolean retryable,
       Set<Condition> conditions) {}
+
+  @Test
+  void onlyACodeWithoutALostConnectionIsConclusive() {
+    SQLException error = new SQLException("wrong number of parameters", "08P01");
+    assertTrue(DatabaseErrors.isConclusive(new RuntimeException(error)));
+    error.setNextException(new SQLException("I/O error", "08006"));
+    assertFalse(DatabaseErrors.isConclusive(error));
+    assertFalse(DatabaseErrors.isConclusive(new SQLException("Connection is closed")));
+  }
 
   @Test
   void followsTheSharedVectors() throws IOException {
