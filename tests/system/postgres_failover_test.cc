@@ -35,6 +35,10 @@ std::string UntilCtlSays(LosingFailover& house, const test_support::Argv& comman
 void ExpectTheLostCommitNamed(LosingFailover& house) {
   UntilCtlSays(house, {"status"}, "orders_pg has lost commits");
   UntilCtlSays(house, {"resource", "torn", "orders_pg"}, house.lost() + "  lost");
+}
+
+// Only after a failover: on a restored server, the next mark may take the lost xid first.
+void ExpectTheAgentLogsIt(LosingFailover& house) {
   ASSERT_TRUE(WaitUntil([&] { return house.agent().Logged("committed_branch_missing"); }))
       << house.agent().Log();
   const std::string log = house.agent().Log();
@@ -49,6 +53,7 @@ TEST(PostgresFailover, CommitsThatItHasLostAreNamed) {
   ASSERT_NO_FATAL_FAILURE(house.Start());
   ASSERT_NO_FATAL_FAILURE(house.FailOver());
   ExpectTheLostCommitNamed(house);
+  ExpectTheAgentLogsIt(house);
 }
 
 TEST(PostgresFailover, SoAreThoseThatABackupLacks) {
