@@ -27,6 +27,8 @@ struct AppHeldNews {
   std::string connection_id;  // As the database counts its sessions; may be empty.
   Finisher finisher = Finisher::kAgent;
   Duration age{};  // So long ago, at least, the session had this id.
+  bool promoted = false;
+  std::string local_name{};  // Only in a client's request, and in its registration.
 
   bool operator==(const AppHeldNews&) const = default;
 };
@@ -38,7 +40,8 @@ struct ServedResource {
   std::string kind;
   std::string identity;
   std::string server;
-  std::string user{};  // The agent's database user. Older agents leave it empty.
+  std::string user{};            // The agent's database user. Older agents leave it empty.
+  std::string names_database{};  // As in assent.v1.ServedResource.
 
   bool operator==(const ServedResource&) const = default;
 };
@@ -313,6 +316,7 @@ struct AppSession {
   Gtrid gtrid;
   std::optional<Bqual> bqual{};
   std::chrono::milliseconds age{0};  // Of connection_id.
+  bool promoted = false;
 };
 // "Look at the locks of this database now."
 struct LocksAsked {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "adapters/common/kinds.h"
+#include "adapters/common/promotion.h"
 #include "base/visible.h"
 #include "link/access_wire.h"
 #include "link/batch_wire.h"
@@ -65,6 +66,7 @@ void FillSteps(adapters::BranchSteps from, v1::BranchSteps* to) {
   to->set_tied_to_session(from.tied_to_session);
   for (std::string& sql : from.commit) to->add_commit(std::move(sql));
   for (std::string& sql : from.rollback) to->add_rollback(std::move(sql));
+  for (std::string& sql : from.promote) to->add_promote(std::move(sql));
   for (std::string& sql : from.prepare_unmarked) to->add_prepare_unmarked(std::move(sql));
   for (std::string& sql : from.begin_inside) to->add_begin_inside(std::move(sql));
   to->set_other_session_token(std::move(from.other_session_token));
@@ -102,6 +104,8 @@ void Fill(const AppHeldNews& from, v1::AppHeld* to) {
   to->set_connection_id(from.connection_id);
   to->set_finisher(static_cast<v1::Finisher>(from.finisher));
   to->set_age_ms(Milliseconds(from.age));
+  to->set_promoted(from.promoted);
+  if (!from.local_name.empty()) to->set_local_name(from.local_name);
 }
 
 Result<AppHeldNews> FromProto(const v1::AppHeld& from) {
@@ -113,7 +117,15 @@ Result<AppHeldNews> FromProto(const v1::AppHeld& from) {
                            "': must be the decimal id of the database session, from "
                            "pg_backend_pid() or CONNECTION_ID() + 0");
   }
-  AppHeldNews news{.connection_id = id, .age = std::chrono::milliseconds(from.age_ms())};
+  const std::string& name = from.local_name();
+  if (!name.empty() && !(from.promoted() && adapters::IsLocalName(name))) {
+    return InvalidArgument("app_held.local_name '" + name.substr(0, 64) +
+                           "': must be 32 lowercase hexadecimal digits, and needs `promoted`");
+  }
+  AppHeldNews news{.connection_id = id,
+                   .age = std::chrono::milliseconds(from.age_ms()),
+                   .promoted = from.promoted(),
+                   .local_name = name};
   switch (from.finisher()) {
     case v1::FINISHER_UNSPECIFIED:
     case v1::FINISHER_AGENT:
@@ -145,7 +157,8 @@ AgentHello FromProto(const v1::Hello& hello, std::string peer) {
                               .kind = served.kind(),
                               .identity = served.identity(),
                               .server = served.server(),
-                              .user = served.user()});
+                              .user = served.user(),
+                              .names_database = served.names_database()});
   }
   made.configured.assign(hello.configured().begin(), hello.configured().end());
   made.queries = hello.queries();
@@ -431,6 +444,7 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
         told->set_gtrid(ToString(session.gtrid));
         if (session.bqual) told->set_bqual(ToString(*session.bqual));
         told->set_age_ms(Milliseconds(session.age));
+        told->set_promoted(session.promoted);
       }
     }
   }
@@ -467,6 +481,7 @@ v1::Hello ToProto(const AgentHello& hello) {
     served->set_identity(resource.identity);
     served->set_server(resource.server);
     served->set_user(resource.user);
+    served->set_names_database(resource.names_database);
   }
   for (const std::string& name : hello.configured) made.add_configured(name);
   return made;
@@ -714,7 +729,7 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
         const Result<Bqual> bqual = ParseBqual(session.bqual());
         asked.sessions.push_back({session.connection_id(), *std::move(gtrid),
                                   bqual.ok() ? std::optional(*bqual) : std::nullopt,
-                                  std::chrono::milliseconds(session.age_ms())});
+                                  std::chrono::milliseconds(session.age_ms()), session.promoted()});
       } else {
         read.problems.push_back(gtrid.status().message());
       }

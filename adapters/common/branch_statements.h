@@ -20,6 +20,7 @@ struct BranchTerms {
   // Of the agent that has to finish the branch. Empty: unknown.
   std::string agent_user{};
   std::string identity{};
+  std::optional<Promotion> promotion{};
 };
 
 // Released clients parse every field but `steps`, so those texts must not change.

@@ -7,6 +7,7 @@
 #include "adapters/common/branch_statements.h"
 #include "adapters/common/commit_order.h"
 #include "adapters/common/finishable.h"
+#include "adapters/common/promotion.h"
 #include "adapters/common/xid.h"
 #include "base/concat.h"
 
@@ -168,7 +169,8 @@ constexpr std::array<Kind, 3> kKinds{{
                           .commit = steps.commit + ";",
                           .rollback = steps.rollback + ";"};
          },
-     .tag = PostgresTag},
+     .tag = PostgresTag,
+     .promote = PromoteOnPostgres},
     {.name = "mariadb",
      .product = "MariaDB",
      .always_ties_prepared = true,
@@ -180,14 +182,18 @@ constexpr std::array<Kind, 3> kKinds{{
      .vote_itself = MariadbVotesItself,
      .later_evidence = LaterMariadbEvidence,
      // Shows gids as COMMIT and ROLLBACK want them.
-     .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER FORMAT='SQL';", gid); }},
+     .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER FORMAT='SQL';", gid); },
+     .needs_local_name = true,
+     .promote = PromoteOnXa},
     {.name = "mysql",
      .product = "MySQL",
      .session_id_sql = "SELECT CONNECTION_ID() + 0",
      .statements = XaStatements,
      .add_steps = AddXaSteps,
      .order_commit = OrderOnInnodb,
-     .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER CONVERT XID;", gid); }},
+     .hand_sql = [](const Gid& gid) { return XaHandSql("XA RECOVER CONVERT XID;", gid); },
+     .needs_local_name = true,
+     .promote = PromoteOnXa},
 }};
 
 template <typename Matches>

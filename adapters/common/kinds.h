@@ -18,6 +18,7 @@ struct BranchSteps {
   bool tied_to_session = false;
   std::vector<std::string> commit;
   std::vector<std::string> rollback;
+  std::vector<std::string> promote;
   std::vector<std::string> prepare_unmarked;
   std::vector<std::string> begin_inside;
   std::string other_session_token;
@@ -60,6 +61,12 @@ struct BranchStatements {
 struct SessionMark {
   std::string text;           // Drawn for the connection.
   std::string connection_id;  // As its database counts them.
+};
+
+// Describes the local transaction that becomes a branch. Both are empty on PostgreSQL.
+struct Promotion {
+  std::string local_name;  // As IsLocalName requires.
+  std::string database;    // Contains the table assent_names.
 };
 
 // The SQL by which a person looks at a prepared branch, or ends it.
@@ -105,6 +112,11 @@ struct Kind {
   HandSql (*hand_sql)(const Gid& gid) = nullptr;
   // BranchStatements::tag for a branch with this much time left. Null: agents need no tag.
   std::vector<std::string> (*tag)(std::chrono::nanoseconds remaining) = nullptr;
+
+  // A transaction is named when it begins, so a promoted branch keeps its local name.
+  bool needs_local_name = false;
+  // Changes the complete statements for a promoted branch.
+  void (*promote)(const Gid& gid, const Promotion& promotion, BranchStatements* to) = nullptr;
 };
 
 // Identifies a run of a PostgreSQL server. A crash of one backend keeps the start time, but resets

@@ -5,7 +5,7 @@ add_library(assent_mysql STATIC
   open_sessions.cc order_guard.cc position.cc primary.cc probe.cc replica.cc rights.cc routine.cc routines.cc screening.cc server_facts.cc server_watch.cc setup.cc snapshot.cc statement.cc
   login_defaults.cc prepared_quota.cc session_timeouts.cc statement_cache.cc succession.cc values.cc
   detached_holders.cc metadata_waits.cc replication_hazards.cc typed_sql.cc
-  witness.cc work_ahead.cc work_session.cc)
+  delete_rows.cc listing.cc local_names.cc witness.cc work_ahead.cc work_session.cc)
 add_library(assent::mysql ALIAS assent_mysql)
 target_include_directories(assent_mysql PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(assent_mysql PUBLIC assent::adapters_common

@@ -9,6 +9,7 @@
 
 #include "adapters/mysql/detached.h"
 #include "adapters/mysql/kill.h"
+#include "adapters/mysql/listing.h"
 
 namespace assent::adapters::mysql {
 namespace {
@@ -82,7 +83,7 @@ std::optional<FinishAnswer> CloseAppSession(const FinishTools& tools, const Gid&
     // The session may only be invisible, and the caller's listing may be some seconds old.
     const auto listed = ListPrepared(connection);
     if (const auto* error = std::get_if<SqlError>(&listed)) return NotSent(*error, "XA RECOVER");
-    if (std::ranges::count(std::get<std::vector<Gid>>(listed), gid) == 0) return std::nullopt;
+    if (std::ranges::count(std::get<Listing>(listed).gids, gid) == 0) return std::nullopt;
   }
   auto error = KillOrCallRds(connection, KillTarget::kConnection, id);
   if (error && error->number == kErNoSuchThread && !is_there) {

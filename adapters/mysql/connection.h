@@ -113,6 +113,7 @@ class Connection {
   void MarkLost() { lost_ = true; }
 
   const ServerFacts& facts() const { return facts_; }
+  const ConnectOptions& options() const { return options_; }
   const Login& login() const { return login_; }
   int socket() const;
 

@@ -1,23 +1,21 @@
 #include "adapters/mysql/detached_holders.h"
 
-#include <cstdlib>
+#include <algorithm>
+#include <utility>
 #include <variant>
 #include <vector>
 
-#include "adapters/common/xid.h"
+#include "adapters/mysql/listing.h"
+#include "adapters/mysql/local_names.h"
 
 namespace assent::adapters::mysql {
 namespace {
 
 // One of the branches, if all belong to the same global transaction.
-std::optional<Gid> OfOneTransaction(const std::set<Row>& branches) {
+std::optional<Gid> OfOneTransaction(const std::set<Row>& branches, const LocalNames& names) {
   std::optional<Gid> found;
   for (const Row& row : branches) {
-    const auto number = [&row](size_t column) {
-      return std::strtoull(row[column].value_or("0").c_str(), nullptr, 10);
-    };
-    const std::optional<Gid> gid = GidFromXaRecover(static_cast<int64_t>(number(0)), number(1),
-                                                    number(2), row[3].value_or(""));
+    const std::optional<Gid> gid = GidOfListed(row, names);
     if (!gid || (found && found->gtrid != gid->gtrid)) return std::nullopt;
     found = gid;
   }
@@ -34,6 +32,14 @@ std::optional<SqlError> DetachedHolders::Update(Connection& connection,
   if (const auto* error = std::get_if<SqlError>(&answer)) return *error;
   const auto& rows = std::get<std::vector<Row>>(answer);
   const std::set<Row> listed(rows.begin(), rows.end());
+  LocalNames names;
+  if (std::ranges::any_of(rows, [&](const Row& row) {
+        return !LocalNameOfListed(row, connection.options().resource).empty();
+      })) {
+    auto read = ReadLocalNames(connection);
+    if (const auto* error = std::get_if<SqlError>(&read)) return *error;
+    names = std::get<LocalNames>(std::move(read));
+  }
   std::set<Row> unclaimed = listed;
   for (const auto& [id, holder] : holders_) {
     if (holder.branch && holder.candidates.size() == 1) unclaimed.erase(*holder.candidates.begin());
@@ -48,7 +54,7 @@ std::optional<SqlError> DetachedHolders::Update(Connection& connection,
     }
     // The holder has outlived the previous listing, so that listing had its branch.
     if (!holder.branch) {
-      holder.branch = OfOneTransaction(holder.candidates);
+      holder.branch = OfOneTransaction(holder.candidates, names);
     }
     const std::set<Row>& possible = holder.branch ? listed : unclaimed;
     std::erase_if(holder.candidates, [&](const Row& row) { return !possible.contains(row); });

@@ -16,6 +16,7 @@
 #include "adapters/mysql/detached.h"
 #include "adapters/mysql/finish.h"
 #include "adapters/mysql/identity.h"
+#include "adapters/mysql/listing.h"
 #include "adapters/mysql/lock_waits.h"
 #include "adapters/mysql/metadata_waits.h"
 #include "adapters/mysql/primary.h"
@@ -248,8 +249,8 @@ Result<Examination> Examine(std::unique_ptr<Connection> connection, Succession& 
   if (Status looked = ReadClockAndCount(*connection, &examined); !looked.ok()) return looked;
   if (!IsFit(examined.report)) return examined;
   const auto listed = ListPrepared(*connection);
-  if (const auto* prepared = std::get_if<std::vector<Gid>>(&listed)) {
-    AdviseOnForeignBranches(*prepared, options.cluster, &examined.report);
+  if (const auto* prepared = std::get_if<Listing>(&listed)) {
+    AdviseOnForeignBranches(prepared->gids, options.cluster, &examined.report);
   }
   examined.trial = Try(std::move(connection), options);
   return examined;

@@ -2,15 +2,16 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdlib>
 #include <utility>
 
 #include "adapters/common/current_server.h"
+#include "adapters/common/promotion.h"
 #include "adapters/common/trial.h"
 #include "adapters/common/xid.h"
 #include "adapters/mysql/app_session.h"
 #include "adapters/mysql/detached.h"
 #include "adapters/mysql/gtid.h"
+#include "adapters/mysql/listing.h"
 #include "adapters/mysql/origin.h"
 #include "adapters/mysql/witness.h"
 
@@ -20,29 +21,10 @@ namespace {
 using Rows = std::variant<std::vector<Row>, SqlError>;
 using std::chrono::steady_clock;
 
-// Columns: formatID, gtrid_length, bqual_length, data. All programs' branches of the server.
-constexpr char kListPrepared[] = "XA RECOVER";
 constexpr char kNotSent[] = "not sent: ";
 // How long a prepared branch may be held by a session of an agent before that is closed: the host
 // of that agent may have vanished, and the server would wait for hours.
 constexpr std::chrono::seconds kHeldMax{10};
-
-Listing Read(const std::vector<Row>& listed) {
-  Listing read;
-  for (const Row& row : listed) {
-    auto number = [&row](size_t i) {
-      return std::strtoll(row[i].value_or("-1").c_str(), nullptr, 10);
-    };
-    if (number(1) < 0 || number(2) < 0) continue;
-    const auto gtrid_bytes = static_cast<size_t>(number(1));
-    const std::string data = row[3].value_or("");
-    auto gid = GidFromXaRecover(number(0), gtrid_bytes, static_cast<size_t>(number(2)), data);
-    if (gid) read.gids.push_back(*std::move(gid));
-    std::string trial = TrialFromXaRecover(number(0), gtrid_bytes, data);
-    if (!trial.empty()) read.trials.push_back(std::move(trial));
-  }
-  return read;
-}
 
 FinishAnswer Unanswered(const SqlError& error, const std::string& what) {
   FinishAnswer answer{.finish = Finish::kTransient,
@@ -148,9 +130,13 @@ std::optional<FinishAnswer> JudgeByServer(const FinishTools& tools, const Finish
 }
 
 // The server does not list the branch. That is settled by the server, then by evidence; when both
-// are silent the branch is a hazard.
+// are silent the branch is a hazard. `unidentified` is that of the listing.
 FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request,
-                          FinishAnswer answer) {
+                          const std::string& unidentified, FinishAnswer answer) {
+  if (request.decision == Decision::kCommit && !unidentified.empty()) {
+    answer.detail = kProvesNothing + UnidentifiedText(unidentified);
+    return answer;
+  }
   const VoteEvidence evidence = ParseEvidence(request.evidence);
   if (auto judged = JudgeByServer(tools, request, evidence)) {
     if (judged->code.empty()) judged->code = answer.code;
@@ -200,28 +186,21 @@ FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request
   return answer;
 }
 
-// Nothing if the server can't be asked; then `unanswered` says why.
-std::optional<bool> IsListed(Connection& connection, const Gid& gid, const std::string& why,
-                             FinishAnswer* unanswered) {
-  auto listed = ListPrepared(connection);
-  if (auto* error = std::get_if<SqlError>(&listed)) {
-    *unanswered = Unanswered(*error, why);
-    return std::nullopt;
+// Notes the names of all promoted branches, so that a backlog needs only one listing.
+void NoteLocalNames(FinishMemory& memory, const Listing& listing) {
+  for (const auto& [gid, name] : listing.local_names) {
+    memory.Change(gid, [&name](Remembered& branch) { branch.local_name = name; });
   }
-  auto& gids = std::get<std::vector<Gid>>(listed);
-  return std::find(gids.begin(), gids.end(), gid) != gids.end();
 }
 
 // XAER_NOTA and XAER_RMERR are questions: is the branch listed all the same?
 FinishAnswer JudgeByListing(const FinishTools& tools, const FinishRequest& request,
-                            const SqlError& error) {
+                            const SqlError& error, const Listing& listing) {
   const bool failed = error.number == kErXaRmerr;
   FinishAnswer answer{.finish = Finish::kTransient, .code = CodeOf(error)};
-  FinishAnswer unanswered;
-  auto listed = IsListed(tools.connection, request.gid,
-                         error.message + ", and listing the prepared branches failed", &unanswered);
-  if (!listed) return unanswered;
-  if (!*listed) return JudgeAbsence(tools, request, std::move(answer));
+  if (std::ranges::count(listing.gids, request.gid) == 0) {
+    return JudgeAbsence(tools, request, listing.unidentified, std::move(answer));
+  }
   answer.no_effect = true;
   tools.memory.Change(request.gid, [](Remembered& branch) {
     branch.commit_failed = false;
@@ -273,7 +252,7 @@ std::optional<FinishAnswer> UnlessDetached(const FinishTools& tools, const Finis
     const auto& seen = std::get<ServerWatch::Seen>(looked);
     if (evidence.holder != Holder::kAgent) {
       // Nobody's session is closed for a branch that is not there.
-      if (!seen.listed) return JudgeAbsence(tools, request, std::move(answer));
+      if (!seen.listed) return JudgeAbsence(tools, request, seen.unidentified, std::move(answer));
       if (auto closing = CloseAppSession(tools, request.gid, evidence, !seen.gone_since))
         return closing;
     } else if (!seen.gone_since) {
@@ -309,7 +288,9 @@ std::optional<FinishAnswer> WhyNotYet(const FinishTools& tools, const FinishRequ
 // to start after a crash.
 std::string VerbOf(const FinishRequest& request) {
   return (request.decision == Decision::kCommit ? "XA COMMIT " : "XA ROLLBACK ") +
-         XaLiteral(request.gid);
+         (request.local_name.empty()
+              ? XaLiteral(request.gid)
+              : LocalXaLiteral(request.local_name, request.gid.bqual.resource));
 }
 
 // What is to be known later of a verb that was sent. `lost`: with the connection, perhaps before it
@@ -350,12 +331,25 @@ FinishAnswer ConfirmDone(const FinishTools& tools, const FinishRequest& request)
 }
 
 // `error`: what the server said to the verb; nothing: that it is done.
-FinishAnswer AnswerTo(const FinishTools& tools, const FinishRequest& request,
+// If the branch turns out to be promoted, the verb is sent again with its local name.
+FinishAnswer AnswerTo(const FinishTools& tools, FinishRequest& request,
                       const std::optional<SqlError>& error) {
   if (!error) return ConfirmDone(tools, request);
   auto classified = ClassifyFinish(tools.connection.facts().flavour, request.decision, *error);
   if (classified) return *std::move(classified);
-  FinishAnswer answer = JudgeByListing(tools, request, *error);
+  const auto listed = ListPrepared(tools.connection);
+  const auto* listing = std::get_if<Listing>(&listed);
+  if (listing != nullptr && request.local_name.empty() &&
+      listing->local_names.contains(request.gid)) {
+    NoteLocalNames(tools.memory, *listing);
+    request.local_name = listing->local_names.at(request.gid);
+    return AnswerTo(tools, request, Send(tools.connection, tools.memory, request));
+  }
+  FinishAnswer answer =
+      listing != nullptr
+          ? JudgeByListing(tools, request, *error, *listing)
+          : Unanswered(std::get<SqlError>(listed),
+                       error->message + ", and listing the prepared branches failed");
   answer.no_effect = answer.no_effect || error->number == kErXaNota;
   return answer;
 }
@@ -367,8 +361,9 @@ FinishAnswer Told(Connection& connection, const FinishRequest& request, FinishAn
 
 }  // namespace
 
-FinishAnswer FinishBranch(const FinishTools& tools, const FinishRequest& request) {
+FinishAnswer FinishBranch(const FinishTools& tools, FinishRequest request) {
   Connection& connection = tools.connection;
+  request.local_name = tools.memory.Of(request.gid).local_name;
   if (connection.Idle() == nullptr) {
     return Told(connection, request,
                 {.finish = Finish::kTransient,
@@ -387,12 +382,13 @@ FinishAnswer FinishBranch(const FinishTools& tools, const FinishRequest& request
 }
 
 std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
-                                         const std::vector<FinishRequest>& requests) {
+                                         std::vector<FinishRequest> requests) {
   Connection& connection = tools.connection;
   std::vector<std::optional<FinishAnswer>> known(requests.size());
   std::vector<size_t> sent;
   std::vector<std::string> verbs;
   for (size_t i = 0; i < requests.size(); ++i) {
+    requests[i].local_name = tools.memory.Of(requests[i].gid).local_name;
     known[i] = WhyNotYet(tools, requests[i]);
     if (known[i]) {
       known[i]->no_effect = true;
@@ -455,57 +451,12 @@ FinishAnswer FinishOwn(Connection& connection, FinishMemory& memory, const Finis
   return Lose(connection, std::move(answer));
 }
 
-std::variant<std::vector<Gid>, SqlError> ListPrepared(Connection& connection) {
-  auto listed = connection.Query(kListPrepared);
-  if (auto* error = std::get_if<SqlError>(&listed)) return std::move(*error);
-  return Read(std::get<std::vector<Row>>(listed)).gids;
-}
-
-std::variant<Listing, SqlError> ListAndProve(Connection& connection) {
-  std::vector<std::string> questions = {kListPrepared,
-                                        ExecutedQuestion(connection.facts().flavour)};
-  for (std::string& question : PrimaryQuestions(connection.facts())) {
-    questions.push_back(std::move(question));
-  }
-  std::vector<Rows> answers = connection.QueryEach(questions);
-  if (answers.empty()) {
-    return SqlError{.number = 0, .state = "", .message = "no result from the server for a query"};
-  }
-  Rows listed = std::move(answers.front());
-  if (auto* error = std::get_if<SqlError>(&listed)) return std::move(*error);
-  answers.erase(answers.begin());
-  Listing listing = Read(std::get<std::vector<Row>>(listed));
-  if (!answers.empty()) {
-    if (auto* error = std::get_if<SqlError>(&answers.front())) return std::move(*error);
-    listing.executed = std::get<std::vector<Row>>(answers.front()).at(0)[0].value_or("");
-    answers.erase(answers.begin());
-  }
-  listing.why_not_primary = WhyNotPrimaryBy(connection.facts(), answers);
-  return listing;
-}
-
 std::optional<SqlError> EndTrial(Connection& connection, const std::string& trial) {
   auto error =
       connection.Run(OnlyWhereWritable(connection.facts(), "XA ROLLBACK " + XaTrialLiteral(trial)));
   // MariaDB says so of a branch without any work, once its session is gone.
   if (error && error->number == kErXaRbrollback) return std::nullopt;
   return error;
-}
-
-Status WhyNotListed(const SqlError& error, const std::string& user) {
-  if (error.number == kErXaRecoverPrivilege) {
-    return PermissionDenied("XA RECOVER is denied (error " + CodeOf(error) +
-                            "): grant XA_RECOVER_ADMIN to \"" + user + "\"");
-  }
-  return Unavailable("XA RECOVER: " + TextOf(error));
-}
-
-Status Proven(const Why& why_not_primary) {
-  if (const auto* error = std::get_if<SqlError>(&why_not_primary)) {
-    return Unavailable("checking whether this is the primary: " + TextOf(*error));
-  }
-  const auto& why = std::get<std::optional<std::string>>(why_not_primary);
-  return why ? Unavailable(*why) : Ok();
 }
 
 }  // namespace assent::adapters::mysql

@@ -3,7 +3,6 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "adapters/mysql/connection.h"
@@ -21,6 +20,7 @@ struct FinishRequest {
   Gid gid;
   Evidence evidence;
   JournalWord journal = JournalWord::kNothing;
+  std::string local_name{};  // Of a promoted branch. FinishBranch sets it.
 };
 
 // What a finish session finishes with.
@@ -36,33 +36,17 @@ struct FinishTools {
 // Sends XA COMMIT or XA ROLLBACK, never ONE PHASE, and classifies the answer. Sent only on a
 // writable primary and, where a branch stays tied to its session, only after that is gone: the
 // answer is kTransient until then. An answer with session_lost has marked the connection lost.
-FinishAnswer FinishBranch(const FinishTools& tools, const FinishRequest& request);
+FinishAnswer FinishBranch(const FinishTools& tools, FinishRequest request);
 
 // The same for several, whose verbs travel together. The answers in order.
 std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
-                                         const std::vector<FinishRequest>& requests);
+                                         std::vector<FinishRequest> requests);
 
 // The same on the session that prepared the branch and still holds it. Whatever this can't settle
 // is kTransient, for a finish session to find out.
 FinishAnswer FinishOwn(Connection& connection, FinishMemory& memory, const FinishRequest& request);
 
-// Every prepared branch of this server whose id has our format, of any cluster and resource.
-std::variant<std::vector<Gid>, SqlError> ListPrepared(Connection& connection);
-
-// What ListPrepared and then WhyNotPrimary answer, in one round trip. On connections of
-// Purpose::kFinish. An error: the listing failed.
-struct Listing {
-  std::vector<Gid> gids;
-  std::vector<std::string> trials;  // As adapters/common/trial.h writes them.
-  std::string executed;             // As ExecutedQuestion has it, with the GTIDs of these branches.
-  Why why_not_primary;
-};
-std::variant<Listing, SqlError> ListAndProve(Connection& connection);
 // Rolls a trial back, whose session must be gone where that matters (detached.h).
 std::optional<SqlError> EndTrial(Connection& connection, const std::string& trial);
-// What a caller of ours hears of a listing that failed.
-Status WhyNotListed(const SqlError& error, const std::string& user);
-// UNAVAILABLE unless this is a writable primary, as far as can be seen.
-Status Proven(const Why& why_not_primary);
 
 }  // namespace assent::adapters::mysql

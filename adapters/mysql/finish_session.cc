@@ -8,6 +8,8 @@
 #include "adapters/common/xid.h"
 #include "adapters/mysql/finish.h"
 #include "adapters/mysql/gtid.h"
+#include "adapters/mysql/listing.h"
+#include "adapters/mysql/local_names.h"
 #include "adapters/mysql/lock_waits.h"
 #include "adapters/mysql/look_up.h"
 #include "adapters/mysql/open_sessions.h"
@@ -61,7 +63,7 @@ std::vector<FinishAnswer> MysqlFinishSession::FinishAll(const std::vector<Finish
                         .journal = order.journal});
   }
   if (requests.size() > 1 && requests.size() == orders.size()) {
-    return FinishBranches(Tools(), requests);
+    return FinishBranches(Tools(), std::move(requests));
   }
   std::vector<FinishAnswer> answers;
   for (const FinishOrder& order : orders) answers.push_back(FinishSession::End(order));
@@ -110,6 +112,7 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
   auto evidence = identity_.ReadEvidence(*connection_);
   if (!evidence.ok()) return evidence.status();
   EndTrials(std::move(listing.trials));
+  DeleteCommittedNames(*connection_);
   KeepOurs(&listing.gids);
   NoteListing(listing.gids);
   // To end a branch MariaDB goes through all transactions (trx_get_trx_by_xid in trx0trx.cc), which

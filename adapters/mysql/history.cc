@@ -5,7 +5,7 @@
 #include "adapters/common/history.h"
 #include "adapters/common/remedy.h"
 #include "adapters/common/text.h"
-#include "adapters/mysql/finish.h"
+#include "adapters/mysql/listing.h"
 #include "adapters/mysql/primary.h"
 #include "adapters/mysql/setup.h"
 

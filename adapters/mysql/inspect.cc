@@ -9,10 +9,11 @@
 #include <utility>
 
 #include "adapters/common/inspect.h"
+#include "adapters/common/promotion.h"
 #include "adapters/common/text.h"
 #include "adapters/mysql/detached.h"
-#include "adapters/mysql/finish.h"
 #include "adapters/mysql/identity.h"
+#include "adapters/mysql/listing.h"
 #include "adapters/mysql/origin.h"
 #include "adapters/mysql/witness.h"
 #include "base/concat.h"
@@ -240,6 +241,13 @@ void JudgeAbsence(Connection& connection, const ConnectOptions& options,
   }
 }
 
+// XA statements with the gid do not find a promoted branch.
+std::string LocalNameNote(const Listing& listing, const Gid& gid) {
+  const auto name = listing.local_names.find(gid);
+  if (name == listing.local_names.end()) return "";
+  return "; in XA statements its name is " + LocalXaLiteral(name->second, gid.bqual.resource);
+}
+
 }  // namespace
 
 Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOptions& options,
@@ -274,6 +282,10 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
     for (const InspectedBranch& branch : request.branches) {
       Inspection& one = inspections.emplace_back();
       one.gid = branch.gid;
+      if (!listed.contains(branch.gid) && !listing.unidentified.empty()) {
+        one.evidence = "not listed, but " + UnidentifiedText(listing.unidentified);
+        continue;
+      }
       if (!listed.contains(branch.gid)) {
         JudgeAbsence(connection, options, branch, !request.endings_only, memory, identity, log,
                      &one);
@@ -296,13 +308,15 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
         one = of_detached;
         one.gid = branch.gid;
       }
+      one.evidence += LocalNameNote(listing, branch.gid);
     }
   }
   if (request.list_all) {
     for (const Gid& gid : listing.gids) {
       if (gid.gtrid.cluster != options.cluster) continue;
-      inspections.push_back(
-          {.gid = gid, .found = Found::kPrepared, .evidence = "listed as prepared"});
+      inspections.push_back({.gid = gid,
+                             .found = Found::kPrepared,
+                             .evidence = "listed as prepared" + LocalNameNote(listing, gid)});
     }
   }
   return inspections;

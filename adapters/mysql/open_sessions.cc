@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/common/promotion.h"
 #include "adapters/common/text.h"
 #include "adapters/common/xid.h"
 #include "adapters/mysql/detached.h"
-#include "adapters/mysql/finish.h"
 #include "adapters/mysql/kill.h"
+#include "adapters/mysql/listing.h"
+#include "adapters/mysql/local_names.h"
 #include "adapters/mysql/session_timeouts.h"
 
 namespace assent::adapters::mysql {
@@ -42,6 +44,17 @@ Result<std::vector<Row>> SessionFinder::QueryIfPermitted(const std::string& sql)
   return Unavailable(TextOf(*error));
 }
 
+// Without the privilege, Probe has reported the table.
+Status SessionFinder::ReadPromoted() {
+  auto names = ReadLocalNames(connection_);
+  if (const auto* error = std::get_if<SqlError>(&names)) {
+    return error->number == kErTableAccessDenied ? Ok() : Unavailable(TextOf(*error));
+  }
+  gids_by_name_ = std::get<LocalNames>(std::move(names));
+  for (const auto& [name, gid] : gids_by_name_) names_by_gid_.emplace(gid, name);
+  return Ok();
+}
+
 // trx_started is in the system's time zone.
 Result<SessionFinder::Sessions> SessionFinder::Transactions() {
   const auto rows = QueryIfPermitted(
@@ -66,18 +79,20 @@ Result<SessionFinder::Sessions> SessionFinder::Transactions() {
 // The performance schema shows them by default on MySQL, but not on MariaDB.
 Result<std::map<Gid, std::string>> SessionFinder::ShownBranches() {
   const auto rows = QueryIfPermitted(
-      "SELECT t.processlist_id, e.xid_gtrid, e.xid_bqual"
+      "SELECT t.processlist_id, e.xid_gtrid, e.xid_bqual, e.xid_format_id"
       " FROM performance_schema.events_transactions_current e"
       " JOIN performance_schema.threads t USING (thread_id) WHERE e.state = 'ACTIVE'"
       " AND e.xa_state IN ('ACTIVE', 'IDLE') AND t.name NOT LIKE '%replica%'"
-      " AND t.name NOT LIKE '%slave%' AND e.xid_format_id = " +
-      std::to_string(kXidFormatId));
+      " AND t.name NOT LIKE '%slave%' AND e.xid_format_id IN (" +
+      std::to_string(kXidFormatId) + ", " + std::to_string(kLocalXidFormatId) + ")");
   if (!rows.ok()) return rows.status();
   std::map<Gid, std::string> shown;
   for (const Row& row : *rows) {
     const std::string gtrid = row[1].value_or("");
     const std::string bqual = row[2].value_or("");
-    const auto gid = GidFromXaRecover(kXidFormatId, gtrid.size(), bqual.size(), gtrid + bqual);
+    const auto gid = GidOfListed(
+        {row[3], std::to_string(gtrid.size()), std::to_string(bqual.size()), gtrid + bqual},
+        gids_by_name_);
     if (gid && row[0] && IsOurs(*gid, options_.cluster, options_.resource)) shown[*gid] = *row[0];
   }
   return shown;
@@ -95,7 +110,10 @@ Result<bool> SessionFinder::Exists(const Gid& gid) {
   if (std::get<std::vector<Row>>(taken).at(0)[0] != "1") {
     return Unavailable("another agent holds the lock " + lock);
   }
-  const std::string xid = XaLiteral(gid);
+  const auto name = names_by_gid_.find(gid);
+  const std::string xid = name == names_by_gid_.end()
+                              ? XaLiteral(gid)
+                              : LocalXaLiteral(name->second, gid.bqual.resource);
   const std::string release = "DO RELEASE_LOCK(" + lock + ")";
   const auto answers =
       connection_.QueryEach({"XA START " + xid, "XA END " + xid, "XA ROLLBACK " + xid, release});
@@ -110,6 +128,7 @@ Result<std::vector<branch::OpenSession>> SessionFinder::Read(
     const std::vector<AppHeldBranch>& suspects) {
   const auto prepared = Prepared();
   if (!prepared.ok()) return prepared.status();
+  if (Status read = ReadPromoted(); !read.ok()) return read;
   auto sessions = Transactions();
   if (!sessions.ok()) return sessions.status();
   auto holders = ShownBranches();
@@ -147,6 +166,7 @@ Result<bool> SessionFinder::End(const branch::OpenSession& session) {
   const auto prepared = Prepared();
   if (!prepared.ok()) return prepared.status();
   if (!session.gid || std::ranges::binary_search(*prepared, *session.gid)) return false;
+  if (Status read = ReadPromoted(); !read.ok()) return read;
   Result<bool> exists = Exists(*session.gid);
   if (!exists.ok() || !*exists) return exists;
   const uint64_t id = ToUnsigned(session.id);

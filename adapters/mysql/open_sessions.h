@@ -24,12 +24,16 @@ class SessionFinder {
 
   Result<std::vector<Gid>> Prepared();
   Result<std::vector<Row>> QueryIfPermitted(const std::string& sql);
+  Status ReadPromoted();
   Result<Sessions> Transactions();
   Result<std::map<Gid, std::string>> ShownBranches();
   Result<bool> Exists(const Gid& gid);
 
   Connection& connection_;
   const ConnectOptions& options_;
+  // Of promoted branches.
+  std::map<std::string, Gid> gids_by_name_;
+  std::map<Gid, std::string> names_by_gid_;
 };
 
 }  // namespace assent::adapters::mysql

@@ -1,10 +1,13 @@
 #include "adapters/mysql/probe.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <map>
 #include <utility>
 
-#include "adapters/mysql/finish.h"
+#include "adapters/common/promotion.h"
+#include "adapters/mysql/listing.h"
+#include "adapters/mysql/local_names.h"
 #include "adapters/mysql/primary.h"
 #include "adapters/mysql/setup.h"
 #include "adapters/mysql/witness.h"
@@ -156,6 +159,16 @@ bool IsLocal(const std::string& host) {
          host == "localhost";
 }
 
+Finding UnidentifiedFinding(const Listing& listing) {
+  return {.name = "promoted branch",
+          .value = UnidentifiedText(listing.unidentified),
+          .remedy =
+              "unless it belongs to another cluster with the same resource name, find its "
+              "outcome in the data, finish it with XA COMMIT or XA ROLLBACK, and make "
+              "replication include assent_names",
+          .urgent = true};
+}
+
 Status Lost(const std::string& what, const SqlError& error) {
   return Unavailable(what + ": " + TextOf(error));
 }
@@ -184,7 +197,17 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
   prober.Settings();
 
   auto listed = ListPrepared(connection);
-  if (auto* error = std::get_if<SqlError>(&listed)) {
+  if (const auto* listing = std::get_if<Listing>(&listed)) {
+    if (!listing->unidentified.empty()) report.findings.push_back(UnidentifiedFinding(*listing));
+  } else if (auto* error = std::get_if<SqlError>(&listed); error->number == kErTableAccessDenied) {
+    report.findings.push_back(
+        {.fatal = true,
+         .name = "assent_names",
+         .value = TextOf(*error),
+         .remedy = "grant it: a promoted branch is prepared",
+         .sql = {GrantSql(connection, options.user,
+                          "SELECT, DELETE ON " + NamesTable(options.database))}});
+  } else {
     if (connection.lost()) return Lost("XA RECOVER", *error);
     // MySQL's own message for the missing privilege suggests damaged data.
     const bool denied = error->number == kErXaRecoverPrivilege;
@@ -260,6 +283,11 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
   if (options.witness && IsPrimary(why) && !prober.IsReadOnly()) {
     auto finding = PrepareWitnesses(connection, options);
     if (connection.lost()) return Unavailable("checking " + std::string(kWitnessTable));
+    if (finding) report.findings.push_back(*std::move(finding));
+  }
+  if (std::ranges::none_of(report.findings, &Finding::fatal)) {
+    auto finding = PrepareLocalNames(connection);
+    if (connection.lost()) return Unavailable("checking " + NamesTable(options.database));
     if (finding) report.findings.push_back(*std::move(finding));
   }
   if (options.tls_ca_file.empty() && !IsLocal(options.host)) {

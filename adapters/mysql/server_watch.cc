@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "adapters/mysql/finish.h"
+#include "adapters/mysql/listing.h"
 
 namespace assent::adapters::mysql {
 namespace {
@@ -36,12 +36,12 @@ std::variant<ServerWatch::Seen, SqlError> ServerWatch::Look(Connection& connecti
   auto prepared = ListPrepared(connection);
   if (auto* error = std::get_if<SqlError>(&prepared)) {
     if (must_list || error->number != kErXaRecoverPrivilege) return std::move(*error);
-    prepared = std::vector<Gid>();
+    prepared = mysql::Listing();
   }
   auto connections = connection.Query(kAllConnections);
   if (auto* error = std::get_if<SqlError>(&connections)) return std::move(*error);
   Listing listing{.at = steady_clock::now(), .prepared = {}, .connections = {}};
-  for (Gid& one : std::get<std::vector<Gid>>(prepared)) listing.prepared.insert(std::move(one));
+  for (Gid& one : std::get<mysql::Listing>(prepared).gids) listing.prepared.insert(std::move(one));
   for (const Row& row : std::get<std::vector<Row>>(connections)) {
     listing.connections.insert(std::strtoull(row[0].value_or("0").c_str(), nullptr, 10));
   }
@@ -51,7 +51,9 @@ std::variant<ServerWatch::Seen, SqlError> ServerWatch::Look(Connection& connecti
                     .state = "70100",
                     .message = "the server's process list is incomplete: it lacks this connection"};
   }
-  Seen seen{.listed = listing.prepared.contains(gid), .gone_since = {}};
+  Seen seen{.listed = listing.prepared.contains(gid),
+            .gone_since = {},
+            .unidentified = std::get<mysql::Listing>(prepared).unidentified};
   if (!listing.connections.contains(preparer)) {
     seen.gone_since = listing.at;
     listing.helped = seen.listed;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <string>
 #include <unordered_set>
 #include <variant>
 
@@ -24,6 +25,7 @@ class ServerWatch {
     bool listed = false;  // The branch, as prepared.
     // When the session that prepared it was seen to be gone; nothing: it is in the process list.
     std::optional<Time> gone_since;
+    std::string unidentified{};  // As in mysql::Listing.
   };
   // Of a branch that was prepared by connection `preparer`. A user without the privilege PROCESS
   // sees its own connections, which are those of the agent. Without the privilege to list (MySQL)

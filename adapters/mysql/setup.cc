@@ -3,6 +3,8 @@
 #include <variant>
 #include <vector>
 
+#include "adapters/common/promotion.h"
+
 namespace assent::adapters::mysql {
 namespace {
 
@@ -77,6 +79,8 @@ Finding DatabaseFinding(Connection& connection, const ConnectOptions& options,
     finding.sql.push_back(GrantOnDatabase(connection, options));
     finding.sql.push_back(GrantSql(connection, options.user,
                                    "CREATE ON " + Quoted(options.database) + ".assent_history"));
+    finding.sql.push_back(
+        GrantSql(connection, options.user, "CREATE ON " + NamesTable(options.database)));
   }
   return finding;
 }

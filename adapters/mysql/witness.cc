@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "adapters/common/xid.h"
+#include "adapters/mysql/delete_rows.h"
 #include "adapters/mysql/primary.h"
 #include "adapters/mysql/setup.h"
 
 namespace assent::adapters::mysql {
 namespace {
 
-constexpr size_t kDeletedAtOnce = 500;
 constexpr size_t kReadAtOnce = 1'000;
 
 std::string TableIn(const std::string& database) { return Quoted(database) + "." + kWitnessTable; }
@@ -126,31 +126,18 @@ Result<checkup::Check> InitWitnesses(Connection& connection, const ConnectOption
 
 std::optional<SqlError> DeleteWitnesses(Connection& connection, const std::string& database,
                                         const std::vector<Gid>& gids) {
-  // Nobody should hold a lock on them. If a person does, nothing else shall wait for that.
-  if (auto error = connection.Run("SET SESSION innodb_lock_wait_timeout=1")) return error;
   const std::string table = TableIn(database);
-  for (size_t begin = 0; begin < gids.size(); begin += kDeletedAtOnce) {
+  for (size_t begin = 0; begin < gids.size(); begin += kRowsDeletedAtOnce) {
     std::string list;
-    for (size_t i = begin; i < std::min(gids.size(), begin + kDeletedAtOnce); ++i) {
+    for (size_t i = begin; i < std::min(gids.size(), begin + kRowsDeletedAtOnce); ++i) {
       list += (list.empty() ? "" : ",") + Text(gids[i]);
     }
-    // To delete one that is missing would lock the gap where it would be, and other branches that
-    // write theirs there would wait.
     const auto found =
         connection.Query("SELECT gid FROM " + table + " WHERE gid IN (" + list + ")");
     if (const auto* error = std::get_if<SqlError>(&found)) return *error;
-    // One look at the index for each. With IN the server would go through ranges of the table, and
-    // wait for the rows of branches that are prepared.
-    std::string there;
-    for (const Row& row : std::get<std::vector<Row>>(found)) {
-      there += (there.empty() ? "SELECT _ascii'" : " UNION ALL SELECT _ascii'") +
-               row[0].value_or("") + "' COLLATE ascii_bin AS gid";
-    }
-    if (there.empty()) continue;
-    if (auto error = connection.Run("DELETE w FROM (" + there + ") f STRAIGHT_JOIN " + table +
-                                    " w ON w.gid = f.gid")) {
-      return error;
-    }
+    std::vector<std::string> there;
+    for (const Row& row : std::get<std::vector<Row>>(found)) there.push_back(row[0].value_or(""));
+    if (auto error = DeleteRows(connection, table, "gid", there)) return error;
   }
   return std::nullopt;
 }

@@ -54,6 +54,7 @@ struct AppHeld {
   std::string connection_id;  // As the database counts its sessions; may be empty.
   Finisher finisher = Finisher::kAgent;
   MonotonicTime named{};  // The session had this id then, or before.
+  bool promoted = false;  // Its transaction began before the branch was registered.
 
   bool operator==(const AppHeld&) const = default;
 };

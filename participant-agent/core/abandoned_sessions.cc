@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace assent::agent {
 
@@ -22,8 +23,10 @@ class AbandonedSessions::Sample {
         const Watched*& suspect = suspects_[id];
         if (suspect == nullptr || one.last > suspect->last) suspect = &one;
       } else if (!one.aborted && now < one.last + kGrace) {
-        MonotonicTime& oldest = open_.try_emplace(id, one.first).first->second;
-        oldest = std::min(oldest, one.first);
+        const MonotonicTime first = one.holder.promoted ? MonotonicTime::min() : one.first;
+        MonotonicTime& oldest = open_.try_emplace(id, first).first->second;
+        oldest = std::min(oldest, first);
+        // A stream of promoted branches on other sessions must not protect this one forever.
         if (!tagged.contains(id)) unplaced_ = std::min(unplaced_, one.first);
       }
     }
@@ -35,8 +38,8 @@ class AbandonedSessions::Sample {
     return found == suspects_.end() ? nullptr : found->second;
   }
 
-  // Whether the session's transaction may be an undecided branch. A branch is registered before it
-  // begins, and the agent hears of it within kPeriod.
+  // Whether the session's transaction may be an undecided branch. Unless it is promoted, a branch
+  // is registered before it begins, and the agent hears of it within kPeriod.
   bool MayBeOpen(const OpenSession& session, MonotonicTime began) const {
     const auto named = open_.find(session.id);
     if (named != open_.end() && named->second <= began + kPeriod) return true;
@@ -104,9 +107,9 @@ AbandonedSessions::Verdict AbandonedSessions::Found(MonotonicTime now,
   std::set<Gid> still_held;
   bool missed_is_open = missed_ && now < missed_->to + kIdleMax;
   for (const OpenSession& session : sessions) {
-    const auto earlier = seen_before.find({session.id, session.transaction});
+    const auto earlier = seen_before.find({session.id, session.transaction, session.tagged});
     const MonotonicTime seen = earlier == seen_before.end() ? now : earlier->second;
-    seen_[{session.id, session.transaction}] = seen;
+    seen_[{session.id, session.transaction, session.tagged}] = seen;
     const MonotonicTime began = session.age ? now - *session.age : seen;
     // Most branches that the server shows are healthy, and over before the next sample.
     if (session.gid && seen == now && !branches_.contains(*session.gid)) continue;

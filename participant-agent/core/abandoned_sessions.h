@@ -5,7 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "base/clock.h"
@@ -31,6 +31,7 @@ class AbandonedSessions {
     std::string session{};  // Empty: unknown.
     MonotonicTime named{};  // The session had this id no later than this.
     bool app_held = false;
+    bool promoted = false;  // Its transaction may have begun at any time before.
   };
   struct Verdict {
     std::vector<branch::OpenSession> end;
@@ -76,8 +77,9 @@ class AbandonedSessions {
 
   std::map<Gid, Watched> branches_;
   std::optional<Period> missed_;
-  // When each transaction of the last sample was first seen, by session and transaction.
-  std::map<std::pair<std::string, std::string>, MonotonicTime> seen_;
+  // When each transaction of the last sample was first seen, by session, transaction and tag. A
+  // local transaction gains the tag at its promotion, and the agent hears of that within kPeriod.
+  std::map<std::tuple<std::string, std::string, bool>, MonotonicTime> seen_;
   MonotonicTime due_{};
   MonotonicTime sample_began_{};
 };

@@ -163,7 +163,8 @@ DeadlockBreaker::AppWork DeadlockBreaker::AppHeldWork() {
       AppSessions& there = work[branch.gid.bqual.resource];
       there.sessions.push_back(
           {branch.app_held->connection_id, gtrid, branch.gid.bqual,
-           std::chrono::floor<std::chrono::milliseconds>(node_.now() - branch.app_held->named)});
+           std::chrono::floor<std::chrono::milliseconds>(node_.now() - branch.app_held->named),
+           branch.app_held->promoted});
       if (!granted && branch.phase != CommitProtocol::BranchPhase::kOpen) continue;
       there.since = std::min(there.since, live.holders[branch.gid.bqual.branch].times.registered);
     }

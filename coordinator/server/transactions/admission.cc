@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "adapters/common/kinds.h"
+#include "adapters/common/promotion.h"
 #include "base/mutant.h"
 #include "coordinator/core/scoped_key.h"
 
@@ -127,6 +128,39 @@ std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& reso
   return std::nullopt;
 }
 
+std::optional<Refusal> WhyNotPromoted(const Node& node, const std::string& resource,
+                                      const std::optional<AppHeldNews>& app_held,
+                                      GlobalIsolation isolation) {
+  if (!app_held || !app_held->promoted) return std::nullopt;
+  const std::string subject = "resource " + resource + ": ";
+  if (isolation != GlobalIsolation::kNone) {
+    return Refusal{InvalidArgument(
+        subject +
+        "a local transaction can't be promoted into one with global isolation, because "
+        "its earlier reads were not tracked: begin the branch after the transaction")};
+  }
+  const ServedResource* served = node.agents().AsServed(resource);
+  const adapters::Kind* kind = served == nullptr ? nullptr : adapters::FindKind(served->kind);
+  if (kind == nullptr || !kind->needs_local_name) return std::nullopt;
+  if (Status status = adapters::CheckPromotion(*kind, app_held->local_name); !status.ok()) {
+    return Refusal{InvalidArgument(subject + status.message())};
+  }
+  // An agent that does not see the prepared branch would take it for finished.
+  bool recognized = !served->names_database.empty();
+  std::string agent = node.agents().LastAgentOf(resource);
+  for (const LinkId id : node.agents().AnnouncingLinks(resource)) {
+    const AgentHello& hello = node.agents().links().at(id).hello;
+    if (std::ranges::find(hello.resources, resource, &ServedResource::name)
+            ->names_database.empty()) {
+      recognized = false;
+      agent = hello.agent_id;
+    }
+  }
+  if (recognized) return std::nullopt;
+  return Refusal{FailedPrecondition(subject + "agent " + agent +
+                                    " is too old for local-first transactions: upgrade it")};
+}
+
 std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::string& resource) {
   if (!link.hello.voter_address.empty()) return std::nullopt;
   return Refusal{FailedPrecondition(
@@ -156,6 +190,9 @@ std::optional<Refusal> WhyNotBegin(Node& node, const LiveLoad& live, const Begin
   }
   for (const BranchAsked& asked : call.branches) {
     if (auto refusal = WhyNotBranch(node, asked)) return refusal;
+    if (auto refusal = WhyNotPromoted(node, asked.resource, asked.app_held, call.isolation)) {
+      return refusal;
+    }
     if (call.mode != Mode::kQuorum) continue;
     if (auto refusal = WhyNotVoter(node, asked)) return refusal;
   }

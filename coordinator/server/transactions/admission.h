@@ -25,4 +25,9 @@ std::optional<Refusal> WhyNotNewBranch(const Node& node, const std::string& reso
 // The same for a branch of a three-phase commit that this agent holds.
 std::optional<Refusal> WhyNotVoter(const AgentRegistry::Link& link, const std::string& resource);
 
+// Refuses a promoted branch that could not be recovered or isolated (docs/internals/promotion.md).
+std::optional<Refusal> WhyNotPromoted(const Node& node, const std::string& resource,
+                                      const std::optional<AppHeldNews>& app_held,
+                                      GlobalIsolation isolation);
+
 }  // namespace assent::coordinator

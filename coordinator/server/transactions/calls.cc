@@ -130,6 +130,7 @@ void Fill(const BeginAnswer& from, v1::BeginReply* to) {
       if (!mark.text.empty() && !mark.connection_id.empty()) {
         terms.mark = {mark.text, mark.connection_id};
       }
+      if (branch.local_name) terms.promotion = {*branch.local_name, branch.served.names_database};
       link::Fill(adapters::StatementsFor(*kind, *branch.gid, terms), one->mutable_statements());
     }
   }

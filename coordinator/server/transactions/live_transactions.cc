@@ -191,6 +191,7 @@ std::vector<BegunBranch> LiveTransactions::RegisterAtBegin(Transaction& live,
       begun.back().holder = link::HolderToken(branch.holder, call.isolation);
     } else if (const ServedResource* served = node_.agents().AsServed(asked.resource)) {
       begun.back().served = *served;
+      if (asked.app_held->promoted) begun.back().local_name = asked.app_held->local_name;
     }
     registered.push_back(begun.size() - 1);
     live.holders.push_back(std::move(holder));
@@ -522,6 +523,10 @@ std::optional<Refusal> LiveTransactions::WhyNotHeldBy(const AgentRegistry::Link&
                                                       const RegisterAsked& asked) const {
   if (!asked.again) {
     if (auto refusal = WhyNotNewBranch(node_, asked.resource, &link)) return refusal;
+  }
+  if (auto refusal =
+          WhyNotPromoted(node_, asked.resource, asked.app_held, IsolationOf(asked.gtrid))) {
+    return refusal;
   }
   if (IsolationOf(asked.gtrid) == GlobalIsolation::kSnapshot) {
     const auto on_resource = [&](const auto& one) {

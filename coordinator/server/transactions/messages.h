@@ -39,6 +39,7 @@ struct BegunBranch {
   uint64_t holder = 0;  // Incarnation of the agent that is to open it.
   SessionMark mark{};
   link::ServedResource served{};  // App-held: as described by the agent that has to finish it.
+  std::optional<std::string> local_name{};  // Set, but possibly empty, if it is promoted.
 };
 struct BeginAnswer {
   Gtrid gtrid;

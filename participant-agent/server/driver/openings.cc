@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "adapters/common/branch_statements.h"
+#include "adapters/common/promotion.h"
 #include "link/isolation.h"
 #include "participant-agent/server/state/refusals.h"
 
@@ -120,7 +121,9 @@ void Openings::On(EnlistAsked& event) {
     std::optional<Opening::Enlisting>& known = it->second.enlisting;
     if (!known.has_value()) return refuse(KeyIsTaken("an Open"));
     if (it->second.resource->name() != event.resource || known->again != event.again ||
-        known->app_held.connection_id != event.app_held.connection_id) {
+        known->app_held.connection_id != event.app_held.connection_id ||
+        known->app_held.promoted != event.app_held.promoted ||
+        known->app_held.local_name != event.app_held.local_name) {
       return refuse(DifferentRequest("open_id", "use a unique open_id for each branch"));
     }
     if (known->answer.has_value()) return event.reply(*known->answer);
@@ -137,6 +140,10 @@ void Openings::On(EnlistAsked& event) {
     return refuse(InvalidCall("app_held.connection_id is empty, and the database of resource " +
                               event.resource + " ties a prepared branch to its session: " +
                               std::string(resource.kind().session_id_sql) + " returns the id"));
+  }
+  if (event.app_held.promoted) {
+    const Status named = adapters::CheckPromotion(resource.kind(), event.app_held.local_name);
+    if (!named.ok()) return refuse(InvalidCall(named.message()));
   }
   if (auto error = resource.WhyNoRoom()) return refuse(*error);
   Opening& opening = Add(key, event.gtrid, resource);
@@ -363,6 +370,9 @@ void Openings::Enlisted(const Gid& gid, Opening& opening, Duration remaining) {
   if (resource.report().has_value()) {
     terms.agent_user = resource.options().user;
     terms.identity = resource.report()->identity;
+  }
+  if (enlisting.app_held.promoted) {
+    terms.promotion = {enlisting.app_held.local_name, resource.options().database};
   }
   enlisting.answer =
       EnlistAnswer{.gid = gid,

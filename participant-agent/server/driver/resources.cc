@@ -29,11 +29,13 @@ std::vector<link::ServedResource> Resources::Served() const {
   std::vector<link::ServedResource> served;
   for (const auto& [name, resource] : resources_) {
     if (!resource.accepted()) continue;
-    served.push_back({.name = name,
-                      .kind = std::string(resource.kind().name),
-                      .identity = resource.report()->identity,
-                      .server = resource.report()->server,
-                      .user = resource.options().user});
+    served.push_back(
+        {.name = name,
+         .kind = std::string(resource.kind().name),
+         .identity = resource.report()->identity,
+         .server = resource.report()->server,
+         .user = resource.options().user,
+         .names_database = resource.kind().needs_local_name ? resource.options().database : ""});
   }
   return served;
 }

@@ -62,7 +62,8 @@ void SessionMonitor::Hear(const AgentOutput& said) {
     for (const link::AppSession& one : asked.sessions) {
       // An older coordinator sends no bqual. The branch must still protect its session.
       const Gid gid{one.gtrid, one.bqual.value_or(Bqual{.resource = one.connection_id})};
-      watches_[asked.resource].Open(now, {gid, one.connection_id, now - one.age, true});
+      watches_[asked.resource].Open(now,
+                                    {gid, one.connection_id, now - one.age, true, one.promoted});
     }
   }
   for (const link::FinishOrder& order : said.finishes) {

@@ -1,0 +1,29 @@
+// The SQL of a branch that began as a local transaction (docs/internals/promotion.md).
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "adapters/common/kinds.h"
+#include "base/status.h"
+
+namespace assent::adapters {
+
+// The X/Open format id of transactions with a local name: "ASNL".
+inline constexpr int32_t kLocalXidFormatId = 0x41534E4C;
+
+bool IsLocalName(std::string_view text);
+// The XID under which a client began the transaction, as XA statements take it.
+std::string LocalXaLiteral(std::string_view name, std::string_view resource);
+// The table that maps local names to gids, as SQL.
+std::string NamesTable(const std::string& database);
+
+// INVALID_ARGUMENT if this kind of database needs a local name and `local_name` is empty.
+Status CheckPromotion(const Kind& kind, const std::string& local_name);
+
+// The values of Kind::promote.
+void PromoteOnPostgres(const Gid& gid, const Promotion& promotion, BranchStatements* to);
+void PromoteOnXa(const Gid& gid, const Promotion& promotion, BranchStatements* to);
+
+}  // namespace assent::adapters

@@ -1,0 +1,97 @@
+#include "adapters/mysql/local_names.h"
+
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "adapters/common/promotion.h"
+#include "adapters/mysql/delete_rows.h"
+#include "adapters/mysql/setup.h"
+
+namespace assent::adapters::mysql {
+namespace {
+
+constexpr std::chrono::milliseconds kDeletionTimeMax{500};
+
+// The explicit transaction consumes the isolation level even if the query fails.
+std::variant<std::vector<Row>, SqlError> QueryAtLevel(Connection& connection,
+                                                      const std::string& level,
+                                                      const std::string& query) {
+  constexpr char kEnd[] = "ROLLBACK AND NO CHAIN NO RELEASE";
+  auto answers = connection.QueryEach(
+      {"SET TRANSACTION ISOLATION LEVEL " + level, "START TRANSACTION READ ONLY", query, kEnd});
+  if (!std::holds_alternative<SqlError>(answers.back())) return std::move(answers.at(2));
+  if (connection.Run(kEnd)) connection.MarkLost();
+  return std::move(answers.back());
+}
+
+std::optional<SqlError> TryNamesTable(Connection& connection, const std::string& table) {
+  return connection.Run("DELETE FROM " + table + " WHERE name = '' AND gid = '' AND FALSE");
+}
+
+}  // namespace
+
+std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection) {
+  const ConnectOptions& options = connection.options();
+  // The LIMIT overrides sql_select_limit.
+  auto answer = QueryAtLevel(connection, "READ UNCOMMITTED",
+                             "SELECT /*M! SQL_NO_CACHE */ name, gid FROM " +
+                                 NamesTable(options.database) + " LIMIT 18446744073709551615");
+  if (auto* error = std::get_if<SqlError>(&answer)) {
+    if (error->number == kErNoSuchTable) return LocalNames();
+    if (error->number == kErTableAccessDenied) {
+      error->message += " (the agent needs this privilege to recognize promoted branches)";
+    }
+    return std::move(*error);
+  }
+  LocalNames names;
+  for (const Row& row : std::get<std::vector<Row>>(answer)) {
+    const std::string name = row[0].value_or("");
+    Result<Gid> gid = ParseGid(row[1].value_or(""));
+    if (IsLocalName(name) && gid.ok() && gid->bqual.resource == options.resource) {
+      names.emplace(name, *std::move(gid));
+    }
+  }
+  return names;
+}
+
+void DeleteCommittedNames(Connection& connection) {
+  const std::string table = NamesTable(connection.options().database);
+  const auto until = std::chrono::steady_clock::now() + kDeletionTimeMax;
+  std::vector<std::string> names;
+  do {
+    // If the server's default is READ UNCOMMITTED, the deletion would wait for open branches.
+    const auto answer =
+        QueryAtLevel(connection, "READ COMMITTED",
+                     "SELECT name FROM " + table + " LIMIT " + std::to_string(kRowsDeletedAtOnce));
+    const auto* rows = std::get_if<std::vector<Row>>(&answer);
+    if (rows == nullptr) return;
+    names.clear();
+    for (const Row& row : *rows) names.push_back(row[0].value_or(""));
+  } while (!DeleteRows(connection, table, "name", names) && names.size() == kRowsDeletedAtOnce &&
+           std::chrono::steady_clock::now() < until);
+}
+
+std::optional<Finding> PrepareLocalNames(Connection& connection) {
+  const ConnectOptions& options = connection.options();
+  const std::string table = NamesTable(options.database);
+  const std::string creation =
+      "CREATE TABLE IF NOT EXISTS " + table +
+      " (name CHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL PRIMARY KEY,"
+      " gid VARCHAR(200) CHARACTER SET ascii COLLATE ascii_bin NOT NULL) ENGINE=InnoDB";
+  std::optional<SqlError> error = TryNamesTable(connection, table);
+  if (error && error->number == kErNoSuchTable) {
+    error = connection.Run(creation);
+    if (!error) error = TryNamesTable(connection, table);
+  }
+  if (!error) return std::nullopt;
+  return Finding{
+      .name = "assent_names",
+      .value = TextOf(*error),
+      .remedy =
+          "create this table if applications use local-first transactions: "
+          "otherwise a transaction that begins here can't use a second database",
+      .sql = {creation, GrantSql(connection, options.user, "SELECT, DELETE ON " + table)}};
+}
+
+}  // namespace assent::adapters::mysql
