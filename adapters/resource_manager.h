@@ -267,6 +267,7 @@ struct AppHeldBranch {
   // How long ago the session was named, at least: a server that has been up for less has none of
   // that id that is meant.
   std::chrono::milliseconds age{0};
+  std::string local_name{};  // Of a promoted branch that OpenSessions looks for.
 };
 
 // One verb of phase two.
@@ -336,8 +337,9 @@ class FinishSession {
   //    stay tied to their sessions and this user may not see and close those. Otherwise OK.
   virtual Status CheckRole(const std::string& role) = 0;
 
-  // Whether new transactions are read-only by default, as the server last reported. Sends nothing.
-  virtual bool DefaultsToReadOnly() const { return false; }
+  // Whether the session has seen a condition that only Probe reports: a server whose transactions
+  // are read-only by default, or a prepared branch whose gid is unknown. Sends nothing.
+  virtual bool SeesProbeFinding() const { return false; }
 
   // The rows of ConnectOptions::witness; unless overridden there are none.
   // Deletes those of branches of which nobody will ask any more how they ended.
@@ -424,6 +426,7 @@ struct Examination {
 };
 
 class CurrentServer;
+class PromotedNames;
 
 struct ConnectOptions {
   std::string cluster;   // Only gids of this cluster are ours.
@@ -448,6 +451,8 @@ struct ConnectOptions {
   std::map<std::string, std::string> parameters{};
   // Set by the adapter: every new connection reports there which server it has reached.
   std::shared_ptr<CurrentServer> current_server{};
+  // Set by the adapter, if its database needs local names.
+  std::shared_ptr<PromotedNames> promoted_names{};
 };
 
 // What an operator wants to know of prepared branches.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/common/promotion.h"
 #include "base/ids.h"
 #include "base/visible.h"
 
@@ -13,7 +14,7 @@ std::vector<HandSql> HandSqlFor(const v1::Branch& branch) {
   if (!gid.ok()) return {};
   std::vector<HandSql> all;
   for (const adapters::Kind& kind : adapters::Kinds()) {
-    HandSql sql{kind.hand_sql(*gid), std::string(kind.name)};
+    HandSql sql{adapters::HandSqlOf(kind, *gid, branch.evidence()), std::string(kind.name)};
     if (kind.name == branch.kind()) return {std::move(sql)};
     all.push_back(std::move(sql));
   }

@@ -28,7 +28,7 @@ struct AppHeldNews {
   Finisher finisher = Finisher::kAgent;
   Duration age{};  // So long ago, at least, the session had this id.
   bool promoted = false;
-  std::string local_name{};  // Only in a client's request, and in its registration.
+  std::string local_name{};
 
   bool operator==(const AppHeldNews&) const = default;
 };
@@ -247,6 +247,7 @@ struct RegisterAnswer {
   Duration remaining{};
   Refusal refusal;
   bool serializable = false;
+  bool promoted = false;
 };
 struct PrepareOrder {
   Gid gid;
@@ -317,6 +318,7 @@ struct AppSession {
   std::optional<Bqual> bqual{};
   std::chrono::milliseconds age{0};  // Of connection_id.
   bool promoted = false;
+  std::string local_name{};
 };
 // "Look at the locks of this database now."
 struct LocksAsked {

@@ -372,6 +372,7 @@ void Pack(const RegisterAnswer& from, v1::BranchRegistered* to) {
   if (from.gid) {
     to->set_gid(ToString(*from.gid));
     to->set_serializable(from.serializable);
+    to->set_promoted(from.promoted);
     to->set_remaining_ms(Milliseconds(from.remaining));
     return;
   }
@@ -445,6 +446,7 @@ std::vector<v1::CoordinatorMessage> ToProto(const std::vector<AgentOutput>& batc
         if (session.bqual) told->set_bqual(ToString(*session.bqual));
         told->set_age_ms(Milliseconds(session.age));
         told->set_promoted(session.promoted);
+        told->set_local_name(session.local_name);
       }
     }
   }
@@ -524,7 +526,9 @@ void FillFailure(const BranchFailure& from, Proto* to) {
 }
 
 RegisterAnswer Read(const v1::BranchRegistered& from) {
-  RegisterAnswer answer{.request = from.request_id(), .serializable = from.serializable()};
+  RegisterAnswer answer{.request = from.request_id(),
+                        .serializable = from.serializable(),
+                        .promoted = from.promoted()};
   if (from.code() != 0) {
     answer.refusal = {.status = {static_cast<Code>(from.code()), from.message()},
                       .reason = static_cast<Reason>(from.reason())};
@@ -729,7 +733,8 @@ ReadOutput FromProto(const v1::CoordinatorMessage& message) {
         const Result<Bqual> bqual = ParseBqual(session.bqual());
         asked.sessions.push_back({session.connection_id(), *std::move(gtrid),
                                   bqual.ok() ? std::optional(*bqual) : std::nullopt,
-                                  std::chrono::milliseconds(session.age_ms()), session.promoted()});
+                                  std::chrono::milliseconds(session.age_ms()), session.promoted(),
+                                  session.local_name()});
       } else {
         read.problems.push_back(gtrid.status().message());
       }

@@ -77,8 +77,7 @@ BranchStatements StatementsFor(const Kind& kind, const Gid& gid, const BranchTer
   if (kind.tag != nullptr) statements.tag = kind.tag(terms.remaining);
   kind.add_steps(gid, &statements);
   if (terms.promotion) {
-    // Coordinators refuse this combination. If an older one has not, the client finds no steps.
-    if (!terms.serializable) kind.promote(gid, *terms.promotion, &statements);
+    kind.promote(gid, *terms.promotion, &statements);
   } else if (terms.plans && statements.prepare_tells) {
     steps.prepare_check_plan = WithGidParameter(statements.prepare.front(), gid);
     steps.one_phase_check_plan = WithGidParameter(statements.one_phase_check, gid);

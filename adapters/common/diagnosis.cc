@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/common/kinds.h"
+#include "adapters/common/promotion.h"
 #include "adapters/common/remedy.h"
 
 namespace assent::adapters {
@@ -116,17 +117,20 @@ bool IsFit(const ProbeReport& report) {
 
 // The command is not in Finding::sql, which is meant to be pasted: clusters may share a server.
 void AdviseOnForeignBranches(std::vector<Gid> prepared, const std::string& cluster,
-                             ProbeReport* report) {
+                             ProbeReport* report, const std::map<Gid, std::string>& local_names) {
   std::erase_if(prepared, [&cluster](const Gid& gid) { return gid.gtrid.cluster == cluster; });
   const Kind* kind = KindOfServer(report->server);
   if (prepared.empty() || kind == nullptr) return;
   const Gid& first = *std::ranges::min_element(prepared);
+  const auto name = local_names.find(first);
+  const Evidence evidence = name == local_names.end() ? "" : WithLocalName(name->second, "");
   report->findings.push_back(
       {.name = "branches of other clusters",
        .value = std::to_string(prepared.size()) + " prepared and holding locks, such as " +
                 ToString(first),
        .remedy = "no agent of this cluster ends them. Only if this server is a copy that cluster " +
-                 first.gtrid.cluster + " does not use, run " + kind->hand_sql(first).rollback});
+                 first.gtrid.cluster + " does not use, run " +
+                 HandSqlOf(*kind, first, evidence).rollback});
 }
 
 void AdviseOnVanishedClients(uint64_t seconds, const std::string& remedy,

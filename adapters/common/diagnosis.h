@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -28,7 +29,8 @@ std::chrono::milliseconds ClockAhead(std::chrono::milliseconds server,
 
 // Adds advice if a branch in `prepared` belongs to another cluster, as on a copy of its database.
 void AdviseOnForeignBranches(std::vector<Gid> prepared, const std::string& cluster,
-                             ProbeReport* report);
+                             ProbeReport* report,
+                             const std::map<Gid, std::string>& local_names = {});
 
 // Adds advice if the server needs too many `seconds` to end the session of an application whose
 // host has vanished.

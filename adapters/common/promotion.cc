@@ -9,6 +9,7 @@ namespace assent::adapters {
 namespace {
 
 constexpr size_t kLocalNameBytes = 32;
+constexpr std::string_view kNameKey = "name=";
 
 // The binary form does not depend on the session's settings.
 constexpr std::string_view kTransactionStartSql =
@@ -52,6 +53,29 @@ std::string NamesTable(const std::string& database) {
   return Concat({"`", quoted, "`.assent_names"});
 }
 
+std::string WithLocalName(const std::string& name, const std::string& evidence) {
+  if (name.empty() || evidence.starts_with(kNameKey)) return evidence;
+  return Concat({kNameKey, name, " ", evidence});
+}
+
+std::string TakeLocalName(std::string* evidence) {
+  if (!evidence->starts_with(kNameKey)) return "";
+  std::string name = evidence->substr(kNameKey.size(), kLocalNameBytes);
+  if (!IsLocalName(name)) return "";
+  evidence->erase(0, kNameKey.size() + kLocalNameBytes + 1);
+  return name;
+}
+
+HandSql HandSqlOf(const Kind& kind, const Gid& gid, std::string evidence) {
+  HandSql sql = kind.hand_sql(gid);
+  const std::string name = TakeLocalName(&evidence);
+  if (name.empty()) return sql;
+  for (std::string* statement : {&sql.commit, &sql.rollback}) {
+    ReplaceInSql(XaLiteral(gid), LocalXaLiteral(name, gid.bqual.resource), statement);
+  }
+  return sql;
+}
+
 Status CheckPromotion(const Kind& kind, const std::string& local_name) {
   if (!kind.needs_local_name || !local_name.empty()) return Ok();
   return InvalidArgument(Concat({"app_held.local_name is empty, but ", kind.product,
@@ -78,14 +102,14 @@ void PromoteOnPostgres(const Gid& gid, const Promotion& /*promotion*/, BranchSta
 
 void PromoteOnXa(const Gid& gid, const Promotion& promotion, BranchStatements* to) {
   ReplaceInEndings(XaLiteral(gid), LocalXaLiteral(promotion.local_name, gid.bqual.resource), to);
-  const std::string id = "'" + ToString(gid) + "'";
+  const std::string insert = "INSERT INTO " + NamesTable(promotion.database) + " (name, gid) ";
   const std::string record =
-      Concat({"INSERT INTO ", NamesTable(promotion.database), " (name, gid) VALUES ('",
-              promotion.local_name, "', ", id, ") ON DUPLICATE KEY UPDATE gid = ", id});
+      Concat({insert, "VALUES ('", promotion.local_name, "', '", ToString(gid), "')"});
   to->begin.clear();
-  to->steps.promote = {record};
-  // The row is written again, because ROLLBACK TO SAVEPOINT may have removed it. With a mark,
-  // `prepare` is one compound statement.
+  // This only checks the table and the privilege. ROLLBACK TO SAVEPOINT could undo an early row,
+  // and on MySQL that leaves a gap lock which blocks all other promoted branches.
+  to->steps.promote = {insert + "SELECT '', '' FROM DUAL WHERE FALSE"};
+  // With a mark, `prepare` is one compound statement.
   if (to->mark.empty()) {
     to->prepare.insert(to->prepare.begin(), record);
     return;

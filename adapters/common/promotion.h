@@ -19,6 +19,13 @@ std::string LocalXaLiteral(std::string_view name, std::string_view resource);
 // The table that maps local names to gids, as SQL.
 std::string NamesTable(const std::string& database);
 
+// The evidence of a promoted branch starts with its local name, if the sender knows it.
+std::string WithLocalName(const std::string& name, const std::string& evidence);
+// Removes that name and returns it. Empty if there is none.
+std::string TakeLocalName(std::string* evidence);
+// Kind::hand_sql, with the local name if the evidence has one.
+HandSql HandSqlOf(const Kind& kind, const Gid& gid, std::string evidence);
+
 // INVALID_ARGUMENT if this kind of database needs a local name and `local_name` is empty.
 Status CheckPromotion(const Kind& kind, const std::string& local_name);
 

@@ -1,21 +1,19 @@
 #include "adapters/mysql/detached_holders.h"
 
 #include <algorithm>
-#include <utility>
 #include <variant>
 #include <vector>
 
 #include "adapters/mysql/listing.h"
-#include "adapters/mysql/local_names.h"
 
 namespace assent::adapters::mysql {
 namespace {
 
 // One of the branches, if all belong to the same global transaction.
-std::optional<Gid> OfOneTransaction(const std::set<Row>& branches, const LocalNames& names) {
+std::optional<Gid> OfOneTransaction(const std::set<Row>& branches, const ConnectOptions& options) {
   std::optional<Gid> found;
   for (const Row& row : branches) {
-    const std::optional<Gid> gid = GidOfListed(row, names);
+    const std::optional<Gid> gid = GidOfListed(row, options);
     if (!gid || (found && found->gtrid != gid->gtrid)) return std::nullopt;
     found = gid;
   }
@@ -32,14 +30,9 @@ std::optional<SqlError> DetachedHolders::Update(Connection& connection,
   if (const auto* error = std::get_if<SqlError>(&answer)) return *error;
   const auto& rows = std::get<std::vector<Row>>(answer);
   const std::set<Row> listed(rows.begin(), rows.end());
-  LocalNames names;
-  if (std::ranges::any_of(rows, [&](const Row& row) {
-        return !LocalNameOfListed(row, connection.options().resource).empty();
-      })) {
-    auto read = ReadLocalNames(connection);
-    if (const auto* error = std::get_if<SqlError>(&read)) return *error;
-    names = std::get<LocalNames>(std::move(read));
-  }
+  // This listing learns the gids of promoted branches.
+  const auto is_unknown = [&](const Row& row) { return !GidOfListed(row, connection.options()); };
+  if (std::ranges::any_of(rows, is_unknown)) (void)ListPrepared(connection);
   std::set<Row> unclaimed = listed;
   for (const auto& [id, holder] : holders_) {
     if (holder.branch && holder.candidates.size() == 1) unclaimed.erase(*holder.candidates.begin());
@@ -54,7 +47,7 @@ std::optional<SqlError> DetachedHolders::Update(Connection& connection,
     }
     // The holder has outlived the previous listing, so that listing had its branch.
     if (!holder.branch) {
-      holder.branch = OfOneTransaction(holder.candidates, names);
+      holder.branch = OfOneTransaction(holder.candidates, connection.options());
     }
     const std::set<Row>& possible = holder.branch ? listed : unclaimed;
     std::erase_if(holder.candidates, [&](const Row& row) { return !possible.contains(row); });

@@ -250,7 +250,8 @@ Result<Examination> Examine(std::unique_ptr<Connection> connection, Succession& 
   if (!IsFit(examined.report)) return examined;
   const auto listed = ListPrepared(*connection);
   if (const auto* prepared = std::get_if<Listing>(&listed)) {
-    AdviseOnForeignBranches(prepared->gids, options.cluster, &examined.report);
+    AdviseOnForeignBranches(prepared->gids, options.cluster, &examined.report,
+                            prepared->local_names);
   }
   examined.trial = Try(std::move(connection), options);
   return examined;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "adapters/common/current_server.h"
+#include "adapters/common/promoted_names.h"
 #include "adapters/common/promotion.h"
 #include "adapters/common/trial.h"
 #include "adapters/common/xid.h"
@@ -134,7 +135,7 @@ std::optional<FinishAnswer> JudgeByServer(const FinishTools& tools, const Finish
 FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request,
                           const std::string& unidentified, FinishAnswer answer) {
   if (request.decision == Decision::kCommit && !unidentified.empty()) {
-    answer.detail = kProvesNothing + UnidentifiedText(unidentified);
+    answer.detail = kProvesNothing + unidentified;
     return answer;
   }
   const VoteEvidence evidence = ParseEvidence(request.evidence);
@@ -186,11 +187,12 @@ FinishAnswer JudgeAbsence(const FinishTools& tools, const FinishRequest& request
   return answer;
 }
 
-// Notes the names of all promoted branches, so that a backlog needs only one listing.
-void NoteLocalNames(FinishMemory& memory, const Listing& listing) {
-  for (const auto& [gid, name] : listing.local_names) {
-    memory.Change(gid, [&name](Remembered& branch) { branch.local_name = name; });
-  }
+// Empty unless the branch is known to be promoted.
+std::string KnownLocalName(const FinishTools& tools, const FinishRequest& request) {
+  Evidence evidence = request.evidence;
+  const std::string name = TakeLocalName(&evidence);
+  if (!name.empty()) tools.options.promoted_names->Add(name, request.gid);
+  return tools.options.promoted_names->NameOf(request.gid);
 }
 
 // XAER_NOTA and XAER_RMERR are questions: is the branch listed all the same?
@@ -341,7 +343,6 @@ FinishAnswer AnswerTo(const FinishTools& tools, FinishRequest& request,
   const auto* listing = std::get_if<Listing>(&listed);
   if (listing != nullptr && request.local_name.empty() &&
       listing->local_names.contains(request.gid)) {
-    NoteLocalNames(tools.memory, *listing);
     request.local_name = listing->local_names.at(request.gid);
     return AnswerTo(tools, request, Send(tools.connection, tools.memory, request));
   }
@@ -363,7 +364,7 @@ FinishAnswer Told(Connection& connection, const FinishRequest& request, FinishAn
 
 FinishAnswer FinishBranch(const FinishTools& tools, FinishRequest request) {
   Connection& connection = tools.connection;
-  request.local_name = tools.memory.Of(request.gid).local_name;
+  request.local_name = KnownLocalName(tools, request);
   if (connection.Idle() == nullptr) {
     return Told(connection, request,
                 {.finish = Finish::kTransient,
@@ -388,7 +389,7 @@ std::vector<FinishAnswer> FinishBranches(const FinishTools& tools,
   std::vector<size_t> sent;
   std::vector<std::string> verbs;
   for (size_t i = 0; i < requests.size(); ++i) {
-    requests[i].local_name = tools.memory.Of(requests[i].gid).local_name;
+    requests[i].local_name = KnownLocalName(tools, requests[i]);
     known[i] = WhyNotYet(tools, requests[i]);
     if (known[i]) {
       known[i]->no_effect = true;

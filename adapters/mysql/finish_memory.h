@@ -6,7 +6,6 @@
 #include <deque>
 #include <functional>
 #include <optional>
-#include <string>
 #include <unordered_map>
 
 #include "adapters/mysql/succession.h"
@@ -29,7 +28,6 @@ struct Remembered {
   std::optional<std::chrono::steady_clock::time_point> gone_since;
   // When a session of an agent was first seen to hold it though it was to be ended from elsewhere.
   std::optional<std::chrono::steady_clock::time_point> held_since;
-  std::string local_name;  // If a listing has shown it as a promoted branch.
 };
 
 // Keeps the last kCountMax branches. Thread-safe.

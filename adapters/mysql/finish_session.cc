@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "adapters/common/current_server.h"
+#include "adapters/common/promoted_names.h"
+#include "adapters/common/promotion.h"
 #include "adapters/common/xid.h"
 #include "adapters/mysql/finish.h"
 #include "adapters/mysql/gtid.h"
@@ -112,6 +114,7 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
   auto evidence = identity_.ReadEvidence(*connection_);
   if (!evidence.ok()) return evidence.status();
   EndTrials(std::move(listing.trials));
+  options_.promoted_names->NoteScan(listing.unidentified);
   DeleteCommittedNames(*connection_);
   KeepOurs(&listing.gids);
   NoteListing(listing.gids);
@@ -121,8 +124,9 @@ Result<std::vector<PreparedBranch>> MysqlFinishSession::Recover() {
   std::vector<PreparedBranch> branches;
   for (Gid& gid : listing.gids) {
     const bool witnessed = gid.bqual.mode == Mode::kParallel;
-    branches.push_back(
-        {.gid = std::move(gid), .evidence = witnessed ? WithWitness(*evidence) : *evidence});
+    Evidence own =
+        WithLocalName(listing.local_names[gid], witnessed ? WithWitness(*evidence) : *evidence);
+    branches.push_back({.gid = std::move(gid), .evidence = std::move(own)});
   }
   return branches;
 }
@@ -153,6 +157,9 @@ Result<std::vector<PrepareAnswer>> MysqlFinishSession::LookUp(
   std::vector<PrepareAnswer> votes;
   for (const AppHeldBranch& branch : branches) {
     votes.push_back(VoteOf(branch, look, FactsFor(branch.gid)));
+    if (votes.back().error.cause == Cause::kNotPrepared && !listing.unidentified.empty()) {
+      votes.back().error.detail += "; " + listing.unidentified;
+    }
     votes.back().stamp = StampAt(facts, options_, LastOf(facts.server_uuid, listing.executed));
   }
   // Only the applications have heard the GTIDs of these branches.
@@ -176,6 +183,10 @@ Status MysqlFinishSession::CheckRole(const std::string& role) {
   }
   const auto& privileges = std::get<std::string>(missing);
   return privileges.empty() ? Ok() : PermissionDenied(RightsRemedy(privileges, options_.user));
+}
+
+bool MysqlFinishSession::SeesProbeFinding() const {
+  return !options_.promoted_names->LastingUnidentified().empty();
 }
 
 Status MysqlFinishSession::Forget(const std::vector<Gid>& gids) {

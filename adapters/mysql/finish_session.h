@@ -35,6 +35,7 @@ class MysqlFinishSession final : public FinishSession {
   // Roles own no branches here. For the empty role, the agent's own: PERMISSION_DENIED if it could
   // not close the session that a branch is tied to. Only a new session sees a GRANT.
   Status CheckRole(const std::string& role) override;
+  bool SeesProbeFinding() const override;
   Status Forget(const std::vector<Gid>& gids) override;
   Result<std::vector<Gid>> Unforgotten() override;
   Result<std::vector<branch::LockWait>> LockWaits() override;

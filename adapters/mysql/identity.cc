@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "adapters/common/promotion.h"
 #include "adapters/common/witness.h"
 #include "base/random.h"
 
@@ -63,6 +64,7 @@ Evidence WithPreparer(const Evidence& server, const Preparer& preparer) {
 
 VoteEvidence ParseEvidence(const Evidence& whole) {
   Evidence evidence = whole;
+  TakeLocalName(&evidence);
   const Holder holder = TakeHolder(&evidence);
   const size_t at = evidence.rfind(kPreparer);
   VoteEvidence parsed{.server = evidence.substr(0, at), .holder = holder};

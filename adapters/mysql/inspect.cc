@@ -283,7 +283,7 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
       Inspection& one = inspections.emplace_back();
       one.gid = branch.gid;
       if (!listed.contains(branch.gid) && !listing.unidentified.empty()) {
-        one.evidence = "not listed, but " + UnidentifiedText(listing.unidentified);
+        one.evidence = "not listed, but " + listing.unidentified;
         continue;
       }
       if (!listed.contains(branch.gid)) {
@@ -312,6 +312,7 @@ Result<std::vector<Inspection>> Inspect(Connection& connection, const ConnectOpt
     }
   }
   if (request.list_all) {
+    if (!listing.unidentified.empty()) return Unavailable(listing.unidentified);
     for (const Gid& gid : listing.gids) {
       if (gid.gtrid.cluster != options.cluster) continue;
       inspections.push_back({.gid = gid,

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "adapters/common/promoted_names.h"
 #include "adapters/common/promotion.h"
 #include "adapters/common/trial.h"
 #include "adapters/common/xid.h"
@@ -28,31 +29,57 @@ struct ListedXid {
     return std::strtoll(text.value_or("0").c_str(), nullptr, 10);
   }
 
+  // Empty unless it is a promoted branch of this resource.
+  std::string LocalName(const std::string& resource) const {
+    if (format_id != kLocalXidFormatId) return "";
+    std::string name = data.substr(0, gtrid_bytes);
+    return IsLocalName(name) && data == name + resource ? name : "";
+  }
+
   int64_t format_id;
   size_t gtrid_bytes;
   size_t bqual_bytes;
   std::string data;
 };
 
-// Adds the promoted branches with these names to the listing.
-std::optional<SqlError> AddPromoted(Connection& connection, std::set<std::string> listed,
-                                    Listing* to) {
-  auto names = ReadLocalNames(connection);
-  if (auto* error = std::get_if<SqlError>(&names)) return std::move(*error);
-  for (const auto& [name, gid] : std::get<LocalNames>(names)) {
-    if (listed.erase(name) == 0) continue;
+// Adds the gids of the promoted branches to the listing. An unreadable table does not fail the
+// listing, because all other branches depend on it.
+std::optional<SqlError> AddPromoted(Connection& connection, Listing* to) {
+  std::set<std::string> listed = to->promoted;
+  const ConnectOptions& options = connection.options();
+  const auto add = [&](const std::string& name, const Gid& gid) {
+    options.promoted_names->Add(name, gid);
     to->gids.push_back(gid);
     to->local_names.emplace(gid, name);
+  };
+  std::erase_if(listed, [&](const std::string& name) {
+    const std::optional<Gid> known = options.promoted_names->GidOf(name);
+    if (known) add(name, *known);
+    return known.has_value();
+  });
+  if (listed.empty()) return std::nullopt;
+  std::string reason = "it has no row in assent_names";
+  auto read = ReadLocalNames(connection);
+  if (auto* error = std::get_if<SqlError>(&read)) {
+    if (connection.lost()) return std::move(*error);
+    reason = "assent_names can't be read (" + TextOf(*error) + ")";
+  } else {
+    for (const auto& [name, gid] : std::get<LocalNames>(read)) {
+      if (listed.erase(name) > 0) add(name, gid);
+    }
   }
   if (listed.empty()) return std::nullopt;
   // A branch that has ended since the listing may have no row.
   auto again = connection.Query(kXaRecover);
   if (auto* error = std::get_if<SqlError>(&again)) return std::move(*error);
-  const std::string& resource = connection.options().resource;
+  std::string least;
   for (const Row& row : std::get<std::vector<Row>>(again)) {
-    const std::string name = LocalNameOfListed(row, resource);
-    if (listed.contains(name)) to->unidentified = LocalXaLiteral(name, resource);
+    std::string name = ListedXid(row).LocalName(options.resource);
+    if (listed.contains(name) && (least.empty() || name < least)) least = std::move(name);
   }
+  if (least.empty()) return std::nullopt;
+  to->unidentified = "the gid of the prepared branch " + LocalXaLiteral(least, options.resource) +
+                     " is unknown, because " + reason;
   return std::nullopt;
 }
 
@@ -60,7 +87,6 @@ std::variant<Listing, SqlError> ReadListing(Connection& connection,
                                             std::variant<std::vector<Row>, SqlError> answer) {
   if (auto* error = std::get_if<SqlError>(&answer)) return std::move(*error);
   Listing listing;
-  std::set<std::string> promoted;
   for (const Row& row : std::get<std::vector<Row>>(answer)) {
     const ListedXid xid(row);
     if (auto gid = GidFromXaRecover(xid.format_id, xid.gtrid_bytes, xid.bqual_bytes, xid.data)) {
@@ -69,11 +95,11 @@ std::variant<Listing, SqlError> ReadListing(Connection& connection,
     }
     std::string trial = TrialFromXaRecover(xid.format_id, xid.gtrid_bytes, xid.data);
     if (!trial.empty()) listing.trials.push_back(std::move(trial));
-    std::string name = LocalNameOfListed(row, connection.options().resource);
-    if (!name.empty()) promoted.insert(std::move(name));
+    std::string name = xid.LocalName(connection.options().resource);
+    if (!name.empty()) listing.promoted.insert(std::move(name));
   }
-  if (promoted.empty()) return listing;
-  if (auto error = AddPromoted(connection, std::move(promoted), &listing)) return *std::move(error);
+  if (listing.promoted.empty()) return listing;
+  if (auto error = AddPromoted(connection, &listing)) return *std::move(error);
   return listing;
 }
 
@@ -105,25 +131,11 @@ std::variant<Listing, SqlError> ListAndProve(Connection& connection) {
   return read;
 }
 
-std::optional<Gid> GidOfListed(const Row& row, const std::map<std::string, Gid>& local_names) {
+std::optional<Gid> GidOfListed(const Row& row, const ConnectOptions& options) {
   const ListedXid xid(row);
-  if (xid.format_id != kLocalXidFormatId) {
-    return GidFromXaRecover(xid.format_id, xid.gtrid_bytes, xid.bqual_bytes, xid.data);
-  }
-  const auto found = local_names.find(xid.data.substr(0, xid.gtrid_bytes));
-  return found == local_names.end() ? std::nullopt : std::optional(found->second);
-}
-
-std::string LocalNameOfListed(const Row& row, const std::string& resource) {
-  const ListedXid xid(row);
-  std::string name = xid.data.substr(0, xid.gtrid_bytes);
-  const bool promoted =
-      xid.format_id == kLocalXidFormatId && IsLocalName(name) && xid.data == name + resource;
-  return promoted ? name : "";
-}
-
-std::string UnidentifiedText(const std::string& xid) {
-  return "the prepared branch " + xid + " has no row in assent_names, so its gid is unknown";
+  const std::string name = xid.LocalName(options.resource);
+  if (!name.empty()) return options.promoted_names->GidOf(name);
+  return GidFromXaRecover(xid.format_id, xid.gtrid_bytes, xid.bqual_bytes, xid.data);
 }
 
 Status WhyNotListed(const SqlError& error, const std::string& user) {

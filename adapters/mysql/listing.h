@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -16,7 +17,8 @@ struct Listing {
   // Of any cluster and resource. Promoted branches appear only if they are of this resource.
   std::vector<Gid> gids;
   std::map<Gid, std::string> local_names;  // Of the promoted branches among `gids`.
-  // The XID of a promoted branch whose gid is unknown, as SQL. Any unlisted gid may be this branch.
+  std::set<std::string> promoted;  // The local names of all promoted branches of this resource.
+  // Describes a promoted branch whose gid is unknown. Any unlisted gid may be that branch.
   std::string unidentified;
   std::vector<std::string> trials;  // As adapters/common/trial.h writes them.
   // ---- Set only by ListAndProve ----
@@ -28,13 +30,9 @@ std::variant<Listing, SqlError> ListPrepared(Connection& connection);
 // Runs ListPrepared and then WhyNotPrimary, in one round trip unless a branch is promoted.
 std::variant<Listing, SqlError> ListAndProve(Connection& connection);
 
-// The gid in a row of XA RECOVER. A promoted branch must be in `local_names`.
-std::optional<Gid> GidOfListed(const Row& row, const std::map<std::string, Gid>& local_names);
-// The local name in a row of XA RECOVER. Empty unless it is a promoted branch of this resource.
-std::string LocalNameOfListed(const Row& row, const std::string& resource);
+// The gid in a row of XA RECOVER, or nothing if it is not known to be one of Assent's.
+std::optional<Gid> GidOfListed(const Row& row, const ConnectOptions& options);
 
-// Explains Listing::unidentified.
-std::string UnidentifiedText(const std::string& xid);
 // The status for a listing that failed.
 Status WhyNotListed(const SqlError& error, const std::string& user);
 // UNAVAILABLE unless this is a writable primary, as far as can be seen.

@@ -13,20 +13,33 @@ namespace {
 
 constexpr std::chrono::milliseconds kDeletionTimeMax{500};
 
+constexpr char kLimitLockWaits[] = "SET SESSION lock_wait_timeout = 1";
+constexpr char kRestoreLockWaits[] = "SET SESSION lock_wait_timeout = DEFAULT";
+
+void RunOrLose(Connection& connection, const std::string& sql) {
+  if (connection.Run(sql)) connection.MarkLost();
+}
+
 // The explicit transaction consumes the isolation level even if the query fails.
 std::variant<std::vector<Row>, SqlError> QueryAtLevel(Connection& connection,
                                                       const std::string& level,
                                                       const std::string& query) {
   constexpr char kEnd[] = "ROLLBACK AND NO CHAIN NO RELEASE";
-  auto answers = connection.QueryEach(
-      {"SET TRANSACTION ISOLATION LEVEL " + level, "START TRANSACTION READ ONLY", query, kEnd});
-  if (!std::holds_alternative<SqlError>(answers.back())) return std::move(answers.at(2));
-  if (connection.Run(kEnd)) connection.MarkLost();
+  constexpr size_t kQuery = 3;
+  auto answers =
+      connection.QueryEach({kLimitLockWaits, "SET TRANSACTION ISOLATION LEVEL " + level,
+                            "START TRANSACTION READ ONLY", query, kEnd, kRestoreLockWaits});
+  if (!std::holds_alternative<SqlError>(answers.back())) return std::move(answers.at(kQuery));
+  RunOrLose(connection, kEnd);
+  RunOrLose(connection, kRestoreLockWaits);
   return std::move(answers.back());
 }
 
+// Preparing a statement checks its privileges.
 std::optional<SqlError> TryNamesTable(Connection& connection, const std::string& table) {
-  return connection.Run("DELETE FROM " + table + " WHERE name = '' AND gid = '' AND FALSE");
+  auto error = connection.PrepareAs("assent_names", "DELETE FROM " + table + " WHERE name = gid");
+  connection.Deallocate("assent_names");
+  return error;
 }
 
 }  // namespace
@@ -37,13 +50,7 @@ std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection) {
   auto answer = QueryAtLevel(connection, "READ UNCOMMITTED",
                              "SELECT /*M! SQL_NO_CACHE */ name, gid FROM " +
                                  NamesTable(options.database) + " LIMIT 18446744073709551615");
-  if (auto* error = std::get_if<SqlError>(&answer)) {
-    if (error->number == kErNoSuchTable) return LocalNames();
-    if (error->number == kErTableAccessDenied) {
-      error->message += " (the agent needs this privilege to recognize promoted branches)";
-    }
-    return std::move(*error);
-  }
+  if (auto* error = std::get_if<SqlError>(&answer)) return std::move(*error);
   LocalNames names;
   for (const Row& row : std::get<std::vector<Row>>(answer)) {
     const std::string name = row[0].value_or("");
@@ -58,18 +65,20 @@ std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection) {
 void DeleteCommittedNames(Connection& connection) {
   const std::string table = NamesTable(connection.options().database);
   const auto until = std::chrono::steady_clock::now() + kDeletionTimeMax;
-  std::vector<std::string> names;
-  do {
-    // If the server's default is READ UNCOMMITTED, the deletion would wait for open branches.
+  while (std::chrono::steady_clock::now() < until) {
+    // If the server's default is READ UNCOMMITTED, the deletion would wait for prepared branches.
     const auto answer =
         QueryAtLevel(connection, "READ COMMITTED",
                      "SELECT name FROM " + table + " LIMIT " + std::to_string(kRowsDeletedAtOnce));
     const auto* rows = std::get_if<std::vector<Row>>(&answer);
-    if (rows == nullptr) return;
-    names.clear();
+    if (rows == nullptr || rows->empty()) return;
+    std::vector<std::string> names;
     for (const Row& row : *rows) names.push_back(row[0].value_or(""));
-  } while (!DeleteRows(connection, table, "name", names) && names.size() == kRowsDeletedAtOnce &&
-           std::chrono::steady_clock::now() < until);
+    RunOrLose(connection, kLimitLockWaits);
+    const bool failed = DeleteRows(connection, table, "name", names).has_value();
+    RunOrLose(connection, kRestoreLockWaits);
+    if (failed || names.size() < kRowsDeletedAtOnce) return;
+  }
 }
 
 std::optional<Finding> PrepareLocalNames(Connection& connection) {
@@ -79,18 +88,21 @@ std::optional<Finding> PrepareLocalNames(Connection& connection) {
       "CREATE TABLE IF NOT EXISTS " + table +
       " (name CHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL PRIMARY KEY,"
       " gid VARCHAR(200) CHARACTER SET ascii COLLATE ascii_bin NOT NULL) ENGINE=InnoDB";
+  RunOrLose(connection, kLimitLockWaits);
   std::optional<SqlError> error = TryNamesTable(connection, table);
   if (error && error->number == kErNoSuchTable) {
     error = connection.Run(creation);
     if (!error) error = TryNamesTable(connection, table);
   }
+  RunOrLose(connection, kRestoreLockWaits);
   if (!error) return std::nullopt;
   return Finding{
       .name = "assent_names",
       .value = TextOf(*error),
       .remedy =
-          "create this table if applications use local-first transactions: "
-          "otherwise a transaction that begins here can't use a second database",
+          "if applications use local-first transactions, create this table, and also grant their "
+          "users INSERT on it: otherwise a transaction that begins here can't use a second "
+          "database",
       .sql = {creation, GrantSql(connection, options.user, "SELECT, DELETE ON " + table)}};
 }
 

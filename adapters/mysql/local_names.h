@@ -1,5 +1,6 @@
 // The table assent_names, in which a promoted branch records the gid for its local name
-// (docs/internals/promotion.md). All functions take a connection of Purpose::kFinish.
+// (docs/internals/promotion.md). All functions take a connection of Purpose::kFinish, and wait at
+// most a second for a lock: DDL on the table itself waits for the prepared branches.
 #pragma once
 
 #include <map>
@@ -12,8 +13,7 @@
 
 namespace assent::adapters::mysql {
 
-// The local names of the resource's promoted branches. It includes all that are open or prepared,
-// and some that have committed. Empty if the table does not exist.
+// The gids of the resource by local name, including those of uncommitted rows.
 using LocalNames = std::map<std::string, Gid>;
 std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection);
 

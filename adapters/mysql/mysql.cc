@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "adapters/common/current_server.h"
+#include "adapters/common/promoted_names.h"
 #include "adapters/mysql/connection.h"
 #include "adapters/mysql/examine.h"
 #include "adapters/mysql/finish.h"
@@ -40,6 +41,7 @@ class MysqlResourceManager final : public ResourceManager {
  public:
   explicit MysqlResourceManager(ConnectOptions options) : options_(std::move(options)) {
     options_.current_server = std::make_shared<CurrentServer>();
+    options_.promoted_names = std::make_shared<PromotedNames>();
   }
 
   std::variant<std::unique_ptr<WorkSession>, WorkError> OpenWorkSession() override {

@@ -9,7 +9,6 @@
 #include "adapters/mysql/detached.h"
 #include "adapters/mysql/kill.h"
 #include "adapters/mysql/listing.h"
-#include "adapters/mysql/local_names.h"
 #include "adapters/mysql/session_timeouts.h"
 
 namespace assent::adapters::mysql {
@@ -24,16 +23,22 @@ branch::OpenSession SessionWithId(const std::string& id) {
   return {.id = id, .command = "KILL CONNECTION " + id};
 }
 
+// A client that repeats Begin after a lost reply registers one local name under several gids. The
+// name of a suspect is therefore used only to find its session.
+bool IsPreparedIn(const Listing& listing, const Gid& gid, const std::string& local_name) {
+  return std::ranges::binary_search(listing.gids, gid) || listing.promoted.contains(local_name);
+}
+
 }  // namespace
 
 // Only on a primary: on a replica, Exists could take an XID that the applier needs.
-Result<std::vector<Gid>> SessionFinder::Prepared() {
+Result<Listing> SessionFinder::Prepared() {
   auto answer = ListAndProve(connection_);
   if (auto* error = std::get_if<SqlError>(&answer)) return WhyNotListed(*error, options_.user);
   auto& listing = std::get<Listing>(answer);
   if (Status primary = Proven(listing.why_not_primary); !primary.ok()) return primary;
   std::ranges::sort(listing.gids);
-  return std::move(listing.gids);
+  return std::move(listing);
 }
 
 Result<std::vector<Row>> SessionFinder::QueryIfPermitted(const std::string& sql) {
@@ -42,17 +47,6 @@ Result<std::vector<Row>> SessionFinder::QueryIfPermitted(const std::string& sql)
   if (error == nullptr) return std::get<std::vector<Row>>(std::move(answer));
   if (error->state.starts_with("42")) return std::vector<Row>();
   return Unavailable(TextOf(*error));
-}
-
-// Without the privilege, Probe has reported the table.
-Status SessionFinder::ReadPromoted() {
-  auto names = ReadLocalNames(connection_);
-  if (const auto* error = std::get_if<SqlError>(&names)) {
-    return error->number == kErTableAccessDenied ? Ok() : Unavailable(TextOf(*error));
-  }
-  gids_by_name_ = std::get<LocalNames>(std::move(names));
-  for (const auto& [name, gid] : gids_by_name_) names_by_gid_.emplace(gid, name);
-  return Ok();
 }
 
 // trx_started is in the system's time zone.
@@ -77,7 +71,8 @@ Result<SessionFinder::Sessions> SessionFinder::Transactions() {
 }
 
 // The performance schema shows them by default on MySQL, but not on MariaDB.
-Result<std::map<Gid, std::string>> SessionFinder::ShownBranches() {
+Result<std::map<Gid, std::string>> SessionFinder::ShownBranches(
+    const std::map<Gid, std::string>& local_names) {
   const auto rows = QueryIfPermitted(
       "SELECT t.processlist_id, e.xid_gtrid, e.xid_bqual, e.xid_format_id"
       " FROM performance_schema.events_transactions_current e"
@@ -87,20 +82,27 @@ Result<std::map<Gid, std::string>> SessionFinder::ShownBranches() {
       std::to_string(kXidFormatId) + ", " + std::to_string(kLocalXidFormatId) + ")");
   if (!rows.ok()) return rows.status();
   std::map<Gid, std::string> shown;
+  std::map<std::string, std::string> sessions_by_name;
   for (const Row& row : *rows) {
+    if (!row[0]) continue;
     const std::string gtrid = row[1].value_or("");
     const std::string bqual = row[2].value_or("");
-    const auto gid = GidOfListed(
-        {row[3], std::to_string(gtrid.size()), std::to_string(bqual.size()), gtrid + bqual},
-        gids_by_name_);
-    if (gid && row[0] && IsOurs(*gid, options_.cluster, options_.resource)) shown[*gid] = *row[0];
+    const auto gid = GidFromXaRecover(kXidFormatId, gtrid.size(), bqual.size(), gtrid + bqual);
+    if (row[3] == std::to_string(kLocalXidFormatId)) {
+      sessions_by_name[gtrid] = *row[0];
+    } else if (gid && IsOurs(*gid, options_.cluster, options_.resource)) {
+      shown[*gid] = *row[0];
+    }
+  }
+  for (const auto& [gid, name] : local_names) {
+    if (sessions_by_name.contains(name)) shown[gid] = sessions_by_name.at(name);
   }
   return shown;
 }
 
 // XA START fails while any session has the XID. The lock keeps two agents from finding each other's
 // attempts.
-Result<bool> SessionFinder::Exists(const Gid& gid) {
+Result<bool> SessionFinder::Exists(const Gid& gid, const std::string& name) {
   const std::string lock = "'assent.find." + options_.resource + "'";
   const auto taken = connection_
                          .QueryEach({"SET SESSION " + SilenceAssignments(connection_.facts()),
@@ -110,10 +112,7 @@ Result<bool> SessionFinder::Exists(const Gid& gid) {
   if (std::get<std::vector<Row>>(taken).at(0)[0] != "1") {
     return Unavailable("another agent holds the lock " + lock);
   }
-  const auto name = names_by_gid_.find(gid);
-  const std::string xid = name == names_by_gid_.end()
-                              ? XaLiteral(gid)
-                              : LocalXaLiteral(name->second, gid.bqual.resource);
+  const std::string xid = name.empty() ? XaLiteral(gid) : LocalXaLiteral(name, gid.bqual.resource);
   const std::string release = "DO RELEASE_LOCK(" + lock + ")";
   const auto answers =
       connection_.QueryEach({"XA START " + xid, "XA END " + xid, "XA ROLLBACK " + xid, release});
@@ -126,12 +125,16 @@ Result<bool> SessionFinder::Exists(const Gid& gid) {
 
 Result<std::vector<branch::OpenSession>> SessionFinder::Read(
     const std::vector<AppHeldBranch>& suspects) {
+  std::map<Gid, std::string> local_names;
+  for (const AppHeldBranch& one : suspects) {
+    if (IsLocalName(one.local_name) && IsOurs(one.gid, options_.cluster, options_.resource))
+      local_names[one.gid] = one.local_name;
+  }
   const auto prepared = Prepared();
   if (!prepared.ok()) return prepared.status();
-  if (Status read = ReadPromoted(); !read.ok()) return read;
   auto sessions = Transactions();
   if (!sessions.ok()) return sessions.status();
-  auto holders = ShownBranches();
+  auto holders = ShownBranches(local_names);
   if (!holders.ok()) return holders.status();
   size_t unlikely = 0;
   for (const AppHeldBranch& one : suspects) {
@@ -141,8 +144,9 @@ Result<std::vector<branch::OpenSession>> SessionFinder::Read(
     if ((moved_on || there == sessions->end()) && ++unlikely > kUnlikelyMax) continue;
     if (!IsOurs(one.gid, options_.cluster, options_.resource) || holders->contains(one.gid))
       continue;
+    const std::string& name = local_names[one.gid];
     const Result<bool> exists =
-        std::ranges::binary_search(*prepared, one.gid) ? false : Exists(one.gid);
+        IsPreparedIn(*prepared, one.gid, name) ? false : Exists(one.gid, name);
     if (!exists.ok()) return exists.status();
     if (!*exists) continue;
     const bool named =
@@ -157,6 +161,7 @@ Result<std::vector<branch::OpenSession>> SessionFinder::Read(
     open.push_back(SessionWithId(id));
     open.back().gid = gid;
     open.back().transaction = ToString(gid);
+    open.back().local_name = local_names[gid];
   }
   for (auto& [id, session] : *sessions) open.push_back(std::move(session));
   return open;
@@ -165,9 +170,8 @@ Result<std::vector<branch::OpenSession>> SessionFinder::Read(
 Result<bool> SessionFinder::End(const branch::OpenSession& session) {
   const auto prepared = Prepared();
   if (!prepared.ok()) return prepared.status();
-  if (!session.gid || std::ranges::binary_search(*prepared, *session.gid)) return false;
-  if (Status read = ReadPromoted(); !read.ok()) return read;
-  Result<bool> exists = Exists(*session.gid);
+  if (!session.gid || IsPreparedIn(*prepared, *session.gid, session.local_name)) return false;
+  Result<bool> exists = Exists(*session.gid, session.local_name);
   if (!exists.ok() || !*exists) return exists;
   const uint64_t id = ToUnsigned(session.id);
   const auto error = id == 0 ? SqlError{.number = kErNoSuchThread}

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "adapters/mysql/connection.h"
+#include "adapters/mysql/listing.h"
 #include "adapters/resource_manager.h"
 
 namespace assent::adapters::mysql {
@@ -22,18 +23,15 @@ class SessionFinder {
  private:
   using Sessions = std::map<std::string, branch::OpenSession>;  // By id.
 
-  Result<std::vector<Gid>> Prepared();
+  Result<Listing> Prepared();  // With sorted gids.
   Result<std::vector<Row>> QueryIfPermitted(const std::string& sql);
-  Status ReadPromoted();
   Result<Sessions> Transactions();
-  Result<std::map<Gid, std::string>> ShownBranches();
-  Result<bool> Exists(const Gid& gid);
+  Result<std::map<Gid, std::string>> ShownBranches(const std::map<Gid, std::string>& local_names);
+  // `name`: its local name, or empty.
+  Result<bool> Exists(const Gid& gid, const std::string& name);
 
   Connection& connection_;
   const ConnectOptions& options_;
-  // Of promoted branches.
-  std::map<std::string, Gid> gids_by_name_;
-  std::map<Gid, std::string> names_by_gid_;
 };
 
 }  // namespace assent::adapters::mysql

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "adapters/common/promoted_names.h"
 #include "adapters/common/promotion.h"
 #include "adapters/mysql/listing.h"
 #include "adapters/mysql/local_names.h"
@@ -159,13 +160,14 @@ bool IsLocal(const std::string& host) {
          host == "localhost";
 }
 
-Finding UnidentifiedFinding(const Listing& listing) {
+Finding UnidentifiedFinding(const std::string& description) {
   return {.name = "promoted branch",
-          .value = UnidentifiedText(listing.unidentified),
+          .value = description,
           .remedy =
-              "unless it belongs to another cluster with the same resource name, find its "
-              "outcome in the data, finish it with XA COMMIT or XA ROLLBACK, and make "
-              "replication include assent_names",
+              "let the agent read the table, for example by ending DDL that waits for it. If "
+              "the row is missing and no other cluster uses this resource name, find the "
+              "outcome in the data, finish the branch with XA COMMIT or XA ROLLBACK, and make "
+              "replication include the table",
           .urgent = true};
 }
 
@@ -197,17 +199,11 @@ Result<ProbeReport> RunProbe(Connection& connection, IdentityReader& identity,
   prober.Settings();
 
   auto listed = ListPrepared(connection);
-  if (const auto* listing = std::get_if<Listing>(&listed)) {
-    if (!listing->unidentified.empty()) report.findings.push_back(UnidentifiedFinding(*listing));
-  } else if (auto* error = std::get_if<SqlError>(&listed); error->number == kErTableAccessDenied) {
-    report.findings.push_back(
-        {.fatal = true,
-         .name = "assent_names",
-         .value = TextOf(*error),
-         .remedy = "grant it: a promoted branch is prepared",
-         .sql = {GrantSql(connection, options.user,
-                          "SELECT, DELETE ON " + NamesTable(options.database))}});
-  } else {
+  if (const std::string unidentified = options.promoted_names->LastingUnidentified();
+      !unidentified.empty()) {
+    report.findings.push_back(UnidentifiedFinding(unidentified));
+  }
+  if (auto* error = std::get_if<SqlError>(&listed)) {
     if (connection.lost()) return Lost("XA RECOVER", *error);
     // MySQL's own message for the missing privilege suggests damaged data.
     const bool denied = error->number == kErXaRecoverPrivilege;

@@ -52,7 +52,7 @@ class PostgresFinishSession final : public FinishSession {
   size_t TakesAtOnce() const override { return 32; }
   std::vector<FinishAnswer> FinishAll(const std::vector<FinishOrder>& orders) override;
   Result<std::vector<PreparedBranch>> Recover() override;
-  bool DefaultsToReadOnly() const override { return connection_->defaults_to_read_only(); }
+  bool SeesProbeFinding() const override { return connection_->defaults_to_read_only(); }
   // One round trip for any number of branches; two where commits wait for a synchronous standby.
   Result<std::vector<PrepareAnswer>> LookUp(const std::vector<AppHeldBranch>& branches) override;
   Evidence SessionEvidence(const AppHeldBranch& branch) override;

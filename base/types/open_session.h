@@ -19,6 +19,7 @@ struct OpenSession {
   std::optional<std::chrono::milliseconds> age{};
   std::chrono::milliseconds idle{0};  // Since its last statement ended.
   std::string command{};              // The SQL with which an administrator ends the session.
+  std::string local_name{};           // With `gid`, if the branch is promoted.
 };
 
 }  // namespace assent::branch

@@ -53,8 +53,9 @@ struct AbortReason {
 struct AppHeld {
   std::string connection_id;  // As the database counts its sessions; may be empty.
   Finisher finisher = Finisher::kAgent;
-  MonotonicTime named{};  // The session had this id then, or before.
-  bool promoted = false;  // Its transaction began before the branch was registered.
+  MonotonicTime named{};     // The session had this id then, or before.
+  bool promoted = false;     // Its transaction began before the branch was registered.
+  std::string local_name{};  // Of a promoted branch on MariaDB or MySQL.
 
   bool operator==(const AppHeld&) const = default;
 };

@@ -23,11 +23,9 @@ class AbandonedSessions::Sample {
         const Watched*& suspect = suspects_[id];
         if (suspect == nullptr || one.last > suspect->last) suspect = &one;
       } else if (!one.aborted && now < one.last + kGrace) {
-        const MonotonicTime first = one.holder.promoted ? MonotonicTime::min() : one.first;
-        MonotonicTime& oldest = open_.try_emplace(id, first).first->second;
-        oldest = std::min(oldest, first);
-        // A stream of promoted branches on other sessions must not protect this one forever.
-        if (!tagged.contains(id)) unplaced_ = std::min(unplaced_, one.first);
+        open_[id].Add(one);
+        if (!one.holder.local_name.empty()) open_names_.insert(one.holder.local_name);
+        if (!tagged.contains(id)) unplaced_.Add(one);
       }
     }
   }
@@ -38,19 +36,36 @@ class AbandonedSessions::Sample {
     return found == suspects_.end() ? nullptr : found->second;
   }
 
-  // Whether the session's transaction may be an undecided branch. Unless it is promoted, a branch
-  // is registered before it begins, and the agent hears of it within kPeriod.
-  bool MayBeOpen(const OpenSession& session, MonotonicTime began) const {
+  // Whether the session's transaction may be an undecided branch. `seen` is when a sample first
+  // showed it with its present tag.
+  bool MayBeOpen(const OpenSession& session, MonotonicTime began, MonotonicTime seen) const {
     const auto named = open_.find(session.id);
-    if (named != open_.end() && named->second <= began + kPeriod) return true;
-    return session.tagged && unplaced_ <= began + kPeriod;
+    if (named != open_.end() && named->second.MayOwn(began, seen)) return true;
+    return session.tagged && unplaced_.MayOwn(began, seen);
   }
+  bool IsNameOpen(const std::string& local_name) const { return open_names_.contains(local_name); }
 
  private:
+  // The oldest of some undecided branches.
+  struct Oldest {
+    void Add(const Watched& one) {
+      MonotonicTime& oldest = one.holder.promoted ? promoted : ordinary;
+      oldest = std::min(oldest, one.first);
+    }
+    // A branch is registered before it begins or, if it is promoted, before it gets the tag. The
+    // agent hears of it within kPeriod.
+    bool MayOwn(MonotonicTime began, MonotonicTime seen) const {
+      return ordinary <= began + kPeriod || promoted <= seen + kPeriod;
+    }
+
+    MonotonicTime ordinary = MonotonicTime::max();
+    MonotonicTime promoted = MonotonicTime::max();
+  };
+
   std::map<std::string, const Watched*> suspects_;
-  std::map<std::string, MonotonicTime> open_;  // The oldest undecided branch of each session.
-  // The oldest one that is not on the session that it names, as behind a pooler.
-  MonotonicTime unplaced_ = MonotonicTime::max();
+  std::map<std::string, Oldest> open_;  // By session.
+  std::set<std::string> open_names_;
+  Oldest unplaced_;  // Of those that are not on the session that they name, as behind a pooler.
 };
 
 AbandonedSessions::Watched* AbandonedSessions::Watch(MonotonicTime now, const Holder& holder) {
@@ -113,7 +128,9 @@ AbandonedSessions::Verdict AbandonedSessions::Found(MonotonicTime now,
     const MonotonicTime began = session.age ? now - *session.age : seen;
     // Most branches that the server shows are healthy, and over before the next sample.
     if (session.gid && seen == now && !branches_.contains(*session.gid)) continue;
-    const bool may_be_open = !session.gid && sample.MayBeOpen(session, began);
+    // A repeated Begin gives one local name to several branches.
+    const bool may_be_open = session.gid ? sample.IsNameOpen(session.local_name)
+                                         : sample.MayBeOpen(session, began, seen);
     const Watched* suspect = session.gid ? Watch(now, {*session.gid}) : sample.SuspectOn(session);
     // The session has gone on to other work.
     if (!session.gid && suspect != nullptr && session.age && began > suspect->last + kGrace) {

@@ -32,6 +32,7 @@ class AbandonedSessions {
     MonotonicTime named{};  // The session had this id no later than this.
     bool app_held = false;
     bool promoted = false;  // Its transaction may have begun at any time before.
+    std::string local_name{};
   };
   struct Verdict {
     std::vector<branch::OpenSession> end;

@@ -67,6 +67,48 @@ TEST_F(AbandonedSessionsTest, EndsATaggedSessionOnItsSecondSightingUntilItIsGone
   EXPECT_EQ(Run(60), "nothing");
 }
 
+TEST_F(AbandonedSessionsTest, SparesAPromotedBranchThatBeganBeforeItsRegistration) {
+  Add("7", true, /*age=*/30);
+  watch_.Aborted(now_, On("7", 1));
+  open_ = {On("7", 2)};
+  open_[0].promoted = true;
+  EXPECT_EQ(Run(60), "nothing");
+
+  watch_.Aborted(now_, open_[0]);
+  open_.clear();
+  EXPECT_THAT(Run(60), testing::StartsWith("end 7"));
+}
+
+TEST_F(AbandonedSessionsTest, SparesAPromotedBranchThatNamesAnotherSession) {
+  Add("7", true, /*age=*/30);
+  watch_.Aborted(now_, On("7", 1));
+  open_ = {On("8", 2)};
+  open_[0].promoted = true;
+  EXPECT_EQ(Run(60), "nothing");
+}
+
+TEST_F(AbandonedSessionsTest, SparesALocalNameThatARepeatedBeginRegisteredAgain) {
+  Holder lost_reply = On("7", 1);
+  open_ = {On("7", 2)};
+  lost_reply.local_name = open_[0].local_name = "name";
+  sessions_ = {{.id = "7", .gid = lost_reply.gid, .local_name = "name"}};
+  watch_.Aborted(now_, lost_reply);
+  EXPECT_EQ(Run(60), "nothing");
+  open_.clear();
+  EXPECT_THAT(Run(60), testing::StartsWith("end 7"));
+}
+
+TEST_F(AbandonedSessionsTest, SparesALocalTransactionThatWasJustPromoted) {
+  idle_ = false;
+  Add("7", false, /*age=*/30);
+  watch_.Aborted(now_, On("7", 1));
+  EXPECT_EQ(Run(5), "nothing");
+  // The next sample precedes the leader's news of the new branch.
+  sessions_[0].tagged = true;
+  EXPECT_EQ(Run(1), "nothing");
+  EXPECT_EQ(samples_, 2);
+}
+
 TEST_F(AbandonedSessionsTest, SparesASessionThatRunsShortBranches) {
   Add("7", true);
   watch_.Aborted(now_, On("7", 1));

@@ -74,6 +74,17 @@ class AppHeldTest : public AgentFixture {
   std::string evidence_;  // Of the last vote.
 };
 
+// The fake coordinator, like a released one, does not acknowledge the promotion.
+TEST_F(AppHeldTest, PromotionThatTheLeaderIgnoresIsRefused) {
+  StartServing();
+  v1::AppHeld promoted = NewSession();
+  promoted.set_promoted(true);
+  v1::EnlistReply reply;
+  const grpc::Status status = Enlist(EnlistRequestOf(promoted), &reply);
+  EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
+  EXPECT_THAT(status.error_message(), HasSubstr("upgrade it"));
+}
+
 // ---- Enlist -------------------------------------------------------------------------------------
 
 TEST_F(AppHeldTest, EnlistHandsOutAGidAndItsStatements) {

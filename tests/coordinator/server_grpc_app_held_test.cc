@@ -45,6 +45,19 @@ class AppHeldGrpcTest : public GrpcTest {
   }
 };
 
+TEST_F(AppHeldGrpcTest, MalformedLocalNameIsRefused) {
+  auto agent = Connect();
+  for (const std::string& name :
+       {std::string("x','y"), std::string(32, 'A'), std::string(33, 'a')}) {
+    v1::BeginRequest request = NamingPg(v1::FINISHER_APP);
+    request.mutable_branches(0)->mutable_app_held()->set_promoted(true);
+    request.mutable_branches(0)->mutable_app_held()->set_local_name(name);
+    v1::BeginReply reply;
+    ExpectRefusal(Begin(request, &reply), grpc::StatusCode::INVALID_ARGUMENT,
+                  {name, "32 lowercase"});
+  }
+}
+
 TEST_F(AppHeldGrpcTest, TheApplicationPreparesCommitsAndReports) {
   auto agent = Connect();
   v1::BeginReply begun;

@@ -164,7 +164,7 @@ DeadlockBreaker::AppWork DeadlockBreaker::AppHeldWork() {
       there.sessions.push_back(
           {branch.app_held->connection_id, gtrid, branch.gid.bqual,
            std::chrono::floor<std::chrono::milliseconds>(node_.now() - branch.app_held->named),
-           branch.app_held->promoted});
+           branch.app_held->promoted, branch.app_held->local_name});
       if (!granted && branch.phase != CommitProtocol::BranchPhase::kOpen) continue;
       there.since = std::min(there.since, live.holders[branch.gid.bqual.branch].times.registered);
     }

@@ -130,12 +130,13 @@ std::string Node::LaterEvidenceOf(const Gid& gid, const std::string& evidence,
 std::optional<AppHeldNews> Node::NewsOf(const std::optional<AppHeld>& app_held) const {
   if (!app_held) return std::nullopt;
   return AppHeldNews{app_held->connection_id, app_held->finisher, now() - app_held->named,
-                     app_held->promoted};
+                     app_held->promoted, app_held->local_name};
 }
 
 std::optional<AppHeld> Node::AppHeldOf(const std::optional<AppHeldNews>& news) const {
   if (!news) return std::nullopt;
-  return AppHeld{news->connection_id, news->finisher, now() - news->age, news->promoted};
+  return AppHeld{news->connection_id, news->finisher, now() - news->age, news->promoted,
+                 news->local_name};
 }
 
 // The client retries immediately at the leader, if that is known.

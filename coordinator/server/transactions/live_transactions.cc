@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/common/promotion.h"
 #include "base/failpoint.h"
 #include "base/log/log.h"
 #include "base/mutant.h"
@@ -309,7 +310,8 @@ void LiveTransactions::NoteVotes(Transaction& live) {
 void LiveTransactions::Perform(Transaction& live, const AcknowledgeRegistration& action,
                                LinkId from) {
   const uint32_t branch = action.gid.bqual.branch;
-  if (live.core->branches()[branch].app_held) hooks_.app_held(action.gid.gtrid);
+  const std::optional<AppHeld>& app_held = live.core->branches()[branch].app_held;
+  if (app_held) hooks_.app_held(action.gid.gtrid);
   if (live.holders.size() <= branch) live.holders.resize(branch + 1);
   SetOnce(live.holders[branch].times.registered, node_.now());
   AgentRegistry::Link* link = node_.agents().Find(from);
@@ -322,7 +324,8 @@ void LiveTransactions::Perform(Transaction& live, const AcknowledgeRegistration&
        .gid = action.gid,
        .remaining = live.deadline - node_.now(),
        .refusal = {},
-       .serializable = live.isolation == GlobalIsolation::kSerializable});
+       .serializable = live.isolation == GlobalIsolation::kSerializable,
+       .promoted = app_held && app_held->promoted});
 }
 
 void LiveTransactions::Perform(Transaction& live, const RefuseRegistration& action, LinkId from) {
@@ -370,6 +373,11 @@ void LiveTransactions::Perform(Transaction& live, const ProposeCommit& action, L
   ASSENT_FAILPOINT("coord.propose.before");
   finishing_.ends().LetRide();
   Decision decision = action.decision;
+  for (DecidedBranch& branch : decision.branches) {
+    const std::optional<AppHeld>& held = live.core->branches()[branch.bqual.branch].app_held;
+    if (held && !held->local_name.empty())
+      branch.evidence = adapters::WithLocalName(held->local_name, branch.evidence);
+  }
   if (node_.KeepsActs()) decision.label = live.label;
   decision.at_ms = LogTimeNow(node_);
   node_.ProposeIn(term, decision, [this, gtrid = action.decision.gtrid](txlog::Fate fate) {

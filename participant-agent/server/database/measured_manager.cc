@@ -189,7 +189,7 @@ class MeasuredFinishSession final : public adapters::FinishSession {
     return session_->SessionEvidence(branch);
   }
   Status CheckRole(const std::string& role) override { return session_->CheckRole(role); }
-  bool DefaultsToReadOnly() const override { return session_->DefaultsToReadOnly(); }
+  bool SeesProbeFinding() const override { return session_->SeesProbeFinding(); }
   Status Forget(const std::vector<Gid>& gids) override { return session_->Forget(gids); }
   Result<std::vector<Gid>> Unforgotten() override { return session_->Unforgotten(); }
   Result<std::vector<branch::LockWait>> LockWaits() override {

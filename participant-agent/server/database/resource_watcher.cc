@@ -87,7 +87,7 @@ void ResourceWatcher::Run() {
   Trouble trouble = Trouble::kNone;
   Duration next{};
   int left_out = 0;
-  bool read_only = false;
+  bool sees_finding = false;
   do {
     owed = owed || ask_all;
     if (finishers_.WorksOffBacklog() && fit && !owed && ++left_out <= kLeftOutMax) continue;
@@ -101,8 +101,8 @@ void ResourceWatcher::Run() {
       owed = owed && listing != Trouble::kNone;
     }
     // Such a server still lists and ends branches, so only a probe reports it.
-    if (trouble == Trouble::kNone && session_ && session_->DefaultsToReadOnly() != read_only) {
-      read_only = !read_only;
+    if (trouble == Trouble::kNone && session_ && session_->SeesProbeFinding() != sees_finding) {
+      sees_finding = !sees_finding;
       trouble = Probe(&reached);
     }
     fit = trouble == Trouble::kNone;

@@ -221,6 +221,12 @@ void Openings::Registered(const link::RegisterAnswer& registered) {
     Refuse(key, *over);
     return;
   }
+  if (opening.enlisting && opening.enlisting->app_held.promoted && !registered.promoted) {
+    Refuse(key, {.code = Code::kFailedPrecondition,
+                 .reason = Reason::kNone,
+                 .message = "the coordinator is too old for local-first transactions: upgrade it"});
+    return;
+  }
   StopRegistering(opening);
   if (registered.serializable) Impose(link::GlobalIsolation::kSerializable, &opening.start);
   if (opening.enlisting.has_value()) {

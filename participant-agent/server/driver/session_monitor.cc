@@ -36,7 +36,8 @@ void SessionMonitor::Tick(MonotonicTime now) {
     for (const AbandonedSessions::Holder& one : *holders) {
       suspects.push_back({.gid = one.gid,
                           .connection_id = one.session,
-                          .age = std::chrono::floor<std::chrono::milliseconds>(now - one.named)});
+                          .age = std::chrono::floor<std::chrono::milliseconds>(now - one.named),
+                          .local_name = one.local_name});
     }
     resource.database().SampleSessions(suspects);
   }
@@ -62,14 +63,15 @@ void SessionMonitor::Hear(const AgentOutput& said) {
     for (const link::AppSession& one : asked.sessions) {
       // An older coordinator sends no bqual. The branch must still protect its session.
       const Gid gid{one.gtrid, one.bqual.value_or(Bqual{.resource = one.connection_id})};
-      watches_[asked.resource].Open(now,
-                                    {gid, one.connection_id, now - one.age, true, one.promoted});
+      watches_[asked.resource].Open(
+          now, {gid, one.connection_id, now - one.age, true, one.promoted, one.local_name});
     }
   }
   for (const link::FinishOrder& order : said.finishes) {
     if (order.commit || !order.app_held || resources_.Of(order.gid) == nullptr) continue;
     watches_[order.gid.bqual.resource].Aborted(
-        now, {order.gid, order.app_held->connection_id, now - order.app_held->age, true});
+        now, {order.gid, order.app_held->connection_id, now - order.app_held->age, true,
+              order.app_held->promoted, order.app_held->local_name});
   }
   for (const link::InquiryReply& reply : said.answers) {
     // A transaction whose outcome has expired is not active either.

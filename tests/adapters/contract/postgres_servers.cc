@@ -17,12 +17,13 @@ class PostgresSession final : public AppSession {
                     " user=" + options.user + " dbname=" + options.database) {}
 
   using AppSession::Run;
-  bool Run(const std::string& sql) override {
+  bool Run(const std::string& sql) override { return FirstValue(sql).has_value(); }
+  std::optional<std::string> FirstValue(const std::string& sql) override {
     try {
-      pqxx::nontransaction(connection_).exec(sql);
-      return true;
+      const pqxx::result result = pqxx::nontransaction(connection_).exec(sql);
+      return result.empty() || result.columns() == 0 ? "" : result[0][0].c_str();
     } catch (const std::exception&) {
-      return false;
+      return std::nullopt;
     }
   }
   std::string id() override { return std::to_string(connection_.backendpid()); }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <string_view>
@@ -24,6 +25,10 @@ class AppSession {
   virtual ~AppSession() = default;
   // False: the server refused it, or the session is gone.
   virtual bool Run(const std::string& sql) = 0;
+  // As Run. Returns the first value of the result, if the driver of this test can read it.
+  virtual std::optional<std::string> FirstValue(const std::string& sql) {
+    return Run(sql) ? std::optional<std::string>("") : std::nullopt;
+  }
   // What the server calls it.
   virtual std::string id() = 0;
 
