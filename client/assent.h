@@ -33,5 +33,6 @@
 #include "client/lock.h"         // IWYU pragma: export
 #include "client/options.h"      // IWYU pragma: export
 #include "client/outcome.h"      // IWYU pragma: export
+#include "client/scope.h"        // IWYU pragma: export
 #include "client/transaction.h"  // IWYU pragma: export
 #include "client/value.h"        // IWYU pragma: export

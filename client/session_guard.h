@@ -1,6 +1,7 @@
 // The interface between libassent and a driver integration, such as client/pqxx.h.
 #pragma once
 
+#include <cstdint>
 #include <exception>
 #include <optional>
 #include <string>
@@ -9,6 +10,8 @@
 #include "client/outcome.h"
 
 namespace assent::client {
+
+enum class Dialect : uint8_t { kPostgres, kMysql };  // kMysql includes MariaDB.
 
 // A database error with the BranchCause that its code stands for.
 WorkError PostgresError(const std::string& sqlstate, const std::string& message);
@@ -52,6 +55,7 @@ class SessionGuard {
 
   // Whether the branch reads from a snapshot that was taken when it began.
   virtual bool has_snapshot() const { return false; }
+  virtual std::optional<Dialect> dialect() const { return std::nullopt; }
 };
 
 }  // namespace assent::client

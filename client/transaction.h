@@ -19,6 +19,7 @@
 #include "client/lock.h"
 #include "client/options.h"
 #include "client/outcome.h"
+#include "client/scope.h"
 
 namespace assent::client {
 
@@ -172,6 +173,7 @@ class Transaction {
  private:
   friend class Client;
   friend class JoinedWork;
+  friend class Scope;
   explicit Transaction(std::shared_ptr<internal::TransactionImpl> impl);
   std::shared_ptr<internal::TransactionImpl> impl_;  // Shared with its branches.
 };
@@ -203,6 +205,9 @@ class Client {
   //   ABORTED                         a session could not begin its branch; everything was rolled
   //                                   back.
   Result<Transaction> Begin(BeginOptions options = {});
+
+  // Begins a transaction that involves no coordinator until it needs a second database.
+  Scope BeginScope(ScopeOptions options = {}) const;
 
   // Begins a read-only transaction that sees each transaction in all of these resources or in none,
   // and every one that was acknowledged before. Open each resource at most once, and end with
@@ -268,6 +273,7 @@ class Client {
 
  private:
   friend class internal::Connector;
+  friend class Scope;
   // Sets `*session_cause` if a session could not begin its branch.
   Result<Transaction> BeginWithCause(BeginOptions options, BranchCause* session_cause);
   explicit Client(std::shared_ptr<internal::Coordinators> impl) : impl_(std::move(impl)) {}

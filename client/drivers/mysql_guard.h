@@ -123,6 +123,7 @@ class MysqlGuard final : public SessionGuard {
   }
 
   const void* connection() const override { return &connection_; }
+  std::optional<Dialect> dialect() const override { return Dialect::kMysql; }
 
   std::string Execute(const std::string& text) override {
     const std::lock_guard lock(mutex_);

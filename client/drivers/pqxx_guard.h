@@ -110,6 +110,7 @@ class PqxxGuard final : public SessionGuard {
   }
 
   const void* connection() const override { return &connection_; }
+  std::optional<Dialect> dialect() const override { return Dialect::kPostgres; }
   bool has_snapshot() const override { return working_ && snapshot_; }
 
   std::string Execute(const std::string& sql) override {

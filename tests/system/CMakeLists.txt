@@ -14,8 +14,12 @@ if(ASSENT_GRPC)
                   assent::link_metrics assent::proto assent::rpc PkgConfig::LIBPQXX mysqlcppconn
     PROGRAMS ${programs} bank_transfer)
 
-  assent_test(NAME short_paths_test LABEL db system_quick SOURCES batch_test.cc isolation_test.cc one_phase_test.cc
-    LIBS assent_system_fixture assent::test_support assent::test_scrape assent::client assent::pqxx assent::proto assent::rpc
+  assent_test(NAME short_paths_test LABEL db system_quick SOURCES batch_test.cc isolation_test.cc one_phase_test.cc scope_test.cc
+    LIBS assent_system_fixture assent::test_support assent::test_scrape assent::client assent::pqxx assent::mysqlcppconn
+         assent::proto assent::rpc
+    PROGRAMS ${programs})
+  assent_test(NAME scope_crash_test LABEL chaos SOURCES scope_crash_test.cc
+    LIBS assent_system_fixture assent::test_support assent::pqxx assent::mysqlcppconn
     PROGRAMS ${programs})
 
   assent_test(NAME in_doubt_test LABEL db system_quick SOURCES in_doubt_test.cc lost_decision_test.cc

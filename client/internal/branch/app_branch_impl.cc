@@ -4,6 +4,7 @@
 
 #include "base/random.h"
 #include "client/internal/branch/app_core.h"
+#include "client/internal/branch/local_steps.h"
 
 namespace assent::client::internal {
 namespace {
@@ -159,6 +160,73 @@ std::optional<v1::Ticket> AppBranchImpl::OwnTicket() const {
   return ticket;
 }
 
+// ---- Local members ------------------------------------------------------------------------------
+
+Outcome AppBranchImpl::CommitLocally() {
+  const v1::BranchStatements& local = identity_.statements;
+  Seal();
+  for (const std::string& sql : local.prepare()) {
+    if (failure_) break;
+    const Status ended = session_.Execute(sql);
+    if (!ended.ok()) failure_ = Failed("COMMIT", Phase::kStatement, ended);
+  }
+  if (failure_) {
+    Abandon(false);
+    return Outcome::kAborted;
+  }
+  // PostgreSQL's COMMIT also succeeds if the transaction has failed or ended, so a check precedes
+  // it.
+  std::vector<std::string> commit = {local.one_phase_commit()};
+  watch_.AdjustEnd(&commit);
+  const std::string& check = local.steps().marker_check();
+  const Status status = session_.Execute((check.empty() ? "" : check + "; ") + commit.back());
+  Outcome outcome = Outcome::kCommitted;
+  if (!status.ok()) {
+    failure_ = Failed("COMMIT", Phase::kCommit, status);
+    if (watch_.HadFailed(status)) {
+      Abandon(false);
+      return Outcome::kAborted;
+    }
+    outcome =
+        IsCommitRejected(failure_->error.database_code) ? Outcome::kAborted : Outcome::kUnknown;
+  }
+  watch_.LocalCommitEnded(status);
+  Over();
+  return outcome;
+}
+
+std::optional<WorkFailure> AppBranchImpl::Promote(const v1::RegisteredBranch& registered) {
+  v1::BranchStatements statements = registered.statements();
+  std::vector<std::string> steps(statements.steps().promote().begin(),
+                                 statements.steps().promote().end());
+  if (steps.empty()) {
+    return Doomed(
+        AbortCause::kClientRollback,
+        {Code::kUnimplemented, "the coordinator is too old to promote the transaction on '" +
+                                   resource() + "': upgrade it, or use Begin"});
+  }
+  // A rollback would undo the mark, so the session counts as marked only after PREPARE.
+  if (!statements.mark().empty() && !session_.vote().marked)
+    steps.insert(steps.begin(), statements.mark());
+  std::string token;
+  for (const std::string& sql : steps) {
+    const Status status = session_.Execute(sql, &token);
+    if (status.ok()) continue;
+    WorkFailure failure = Failed("Promotion", Phase::kStatement, status);
+    if (statements.steps().tied_to_session() && !IsRetryable(failure.error.cause)) {
+      failure.error.status = Aborted(failure.error.status.message() +
+                                     "; run `assentctl doctor`, and check that this user has "
+                                     "INSERT on assent_names");
+    }
+    return failure;
+  }
+  CompletePromotedSteps(token, identity_.statements.steps(), &statements);
+  identity_.gid = registered.gid();
+  identity_.kind = registered.kind();
+  identity_.statements = std::move(statements);
+  return std::nullopt;
+}
+
 // -------------------------------------------------------------------------------------------------
 
 // A branch that ends on a demoted server stays prepared on the new primary, and its second end
@@ -196,6 +264,7 @@ void AppBranchImpl::PrepareEnded(const SessionEnd& end) {
   if (end.status.ok()) {
     state_ = State::kPrepared;
     told_ = end.told;
+    if (!identity_.statements.mark().empty()) session_.vote().marked = true;
     if (!Told()) LoseMark();
     return;
   }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "assent/v1/common.pb.h"
+#include "assent/v1/transaction_service.pb.h"
 #include "client/app_session.h"
 #include "client/internal/branch/legacy_steps.h"
 #include "client/internal/branch/session_watch.h"
@@ -96,6 +97,12 @@ class AppBranchImpl {
   Outcome CommitInOnePhase();
   // The agent has looked: how the session votes for itself in later branches.
   void Vouched(const std::string& later_evidence);
+
+  // ---- For a branch that began with MakeLocalSteps ----
+  // As CommitInOnePhase.
+  Outcome CommitLocally();
+  // Makes it the registered branch. After a failure it is still local.
+  std::optional<WorkFailure> Promote(const v1::RegisteredBranch& registered);
 
  private:
   template <typename Statements>

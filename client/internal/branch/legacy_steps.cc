@@ -3,9 +3,8 @@
 #include <string_view>
 
 namespace assent::client::internal {
-namespace {
 
-void AddLegacyPostgresSteps(const std::string& gid_literal, bool marked, v1::BranchSteps* steps) {
+void AddPostgresGuardSteps(const std::string& gid_literal, bool marked, v1::BranchSteps* steps) {
   const auto fail_if = [&](const std::string& setting, const char* comparison) {
     return "SELECT (CASE WHEN current_setting('assent." + setting + "', true) " + comparison + " " +
            gid_literal + " THEN concat('assent: branch', ' was left') ELSE '0' END)::int";
@@ -21,8 +20,6 @@ void AddLegacyPostgresSteps(const std::string& gid_literal, bool marked, v1::Bra
   steps->set_release_trap("CLOSE assent_guard");
 }
 
-}  // namespace
-
 void AddLegacySteps(const std::string& mark, v1::BranchStatements* statements) {
   if (statements->has_steps()) return;
   v1::BranchSteps* steps = statements->mutable_steps();
@@ -30,7 +27,7 @@ void AddLegacySteps(const std::string& mark, v1::BranchStatements* statements) {
   if (marked) steps->set_other_session_token("session " + mark + " was reset");
   constexpr std::string_view kCommit = "COMMIT PREPARED ";
   if (statements->commit().starts_with(kCommit)) {
-    AddLegacyPostgresSteps(statements->commit().substr(kCommit.size()), marked, steps);
+    AddPostgresGuardSteps(statements->commit().substr(kCommit.size()), marked, steps);
   }
   steps->set_tied_to_session(statements->commit().starts_with("XA "));
   const std::string check = steps->tied_to_session() ? statements->check_primary() : "";

@@ -192,6 +192,18 @@ void SessionWatch::PrepareEnded(const SessionEnd& end) {
   }
 }
 
+void SessionWatch::LocalCommitEnded(const Status& status) {
+  in_branch_ = false;
+  if (status.ok()) return FinishEnded(status);
+  Inspect(status);
+  SendAbandon();
+}
+
+bool SessionWatch::HadFailed(const Status& status) const {
+  return session_.last_error().value_or(WorkError{}).cause == BranchCause::kTransactionFailed ||
+         Mentions(status.message(), "current transaction is aborted");
+}
+
 void SessionWatch::SendAbandon() {
   Status status;
   for (const std::string& statement : statements_.abandon()) {

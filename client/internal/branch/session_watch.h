@@ -34,6 +34,10 @@ class SessionWatch {
   std::optional<WorkError> Begun();
   void FinishEnded(const Status& status);
   void PrepareEnded(const SessionEnd& end);
+  // The commit of a local transaction has returned. After an error, the session is rolled back.
+  void LocalCommitEnded(const Status& status);
+  // PostgreSQL refused the statement because an earlier one had failed the transaction.
+  bool HadFailed(const Status& status) const;
   // Rolls back work that is not prepared.
   void Abandon();
   // The same without the checks.

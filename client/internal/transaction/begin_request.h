@@ -1,6 +1,8 @@
 // BeginOptions as a request.
 #pragma once
 
+#include <chrono>
+#include <memory>
 #include <string>
 
 #include "assent/v1/transaction_service.pb.h"
@@ -8,9 +10,23 @@
 
 namespace assent::client::internal {
 
+class Coordinators;
+class TransactionImpl;
+
 v1::BeginRequest ToProto(const BeginOptions& options);
 
 // What two requests have in common if one's answer serves the other. Empty: none does.
 std::string BeginKind(const BeginOptions& options);
+
+Status CheckBegin(const BeginOptions& options);
+// Retries for `wait` while no coordinator answers or one is at a limit.
+Status AskToBegin(Coordinators& coordinators, v1::BeginRequest request,
+                  std::chrono::milliseconds wait, v1::BeginReply* reply, std::string* traceparent);
+// Takes the token out of the reply.
+std::shared_ptr<TransactionImpl> MakeBegun(const std::shared_ptr<Coordinators>& coordinators,
+                                           v1::BeginReply* reply, std::string traceparent);
+// Adds the branches that Begin registered, and begins those on the application's sessions.
+Status TakeRegistered(const BeginOptions& options, v1::BeginReply reply,
+                      TransactionImpl* transaction);
 
 }  // namespace assent::client::internal

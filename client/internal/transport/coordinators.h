@@ -25,6 +25,7 @@
 #include "client/internal/transport/finished_reports.h"
 #include "client/internal/transport/lease.h"
 #include "client/internal/transport/open_transactions.h"
+#include "client/internal/transport/promotion_gate.h"
 #include "client/internal/transport/rpc.h"
 #include "client/internal/values/fork.h"
 #include "client/internal/values/session_threads.h"
@@ -145,6 +146,7 @@ class Coordinators {
   // when it breaks, until the outcome of each is known: the coordinator must not miss us.
   void NoteBegun();
   OpenTransactions& open() { return open_; }
+  PromotionGate& promotions() { return promotions_; }
   SessionThreads& session_threads() { return session_threads_; }
   bool HasOpenTransactions() const { return open_.Any(clock_->Now()); }
   // For a named lock, among those of this client.
@@ -222,6 +224,7 @@ class Coordinators {
   const std::shared_ptr<ClientClock> clock_;
   const uint64_t client_ = SystemRandom64() >> 11 | 1;  // Few enough digits for JSON.
   OpenTransactions open_;
+  PromotionGate promotions_;
   SessionThreads session_threads_;
   std::atomic<uint64_t> last_lock_ = 0;
   Lease lease_{*clock_};

@@ -139,14 +139,20 @@ TEST_F(DriversTest, ManualSamples) {
   const auto& mariadb = mariadb_;
 #include "client_sample_1.inc"
   EXPECT_THAT(result, IsCommitted());
+  const Status scoped = [&]() -> Status {
 #include "client_sample_2.inc"
+    EXPECT_THAT(committed, IsCommitted());
+    return Ok();
+  }();
+  EXPECT_TRUE(scoped.ok()) << scoped.ToString();
+#include "client_sample_3.inc"
   EXPECT_THAT(charged, IsCommitted());
   Transaction caller = client.Begin().value();
   const std::string header = caller.context().ToString(), request_id = "request-1";
-#include "client_sample_3.inc"
+#include "client_sample_4.inc"
   EXPECT_EQ(joined.result, "refunded");
   EXPECT_THAT(caller.Commit(), IsCommitted());
-#include "client_sample_4.inc"
+#include "client_sample_5.inc"
   EXPECT_EQ(total.value().Scalar()->AsInt64().value(), 398);
 }
 
