@@ -158,6 +158,7 @@ TEST_F(RunbookDocTest, TheCommandsWithinItsTextRun) {
       // It is for a transaction that a person has settled.
       if (command.find(" forget ") != std::string::npos) RollBackByHand(*gtrid);
     }
+    ReplaceAll("NAME", test_support::Deployment::kPostgresResource, &command);
     std::vector<std::string> words;
     std::istringstream text(command);
     for (std::string word; text >> word;) words.push_back(word);
@@ -167,9 +168,15 @@ TEST_F(RunbookDocTest, TheCommandsWithinItsTextRun) {
     CtlAnswer answer;
     EXPECT_TRUE(WaitUntil(kRunbookPatience, [&] {  // Databases may be slow to answer.
       answer = Ctl(words);
+      // No database has changed here. tests/history runs these two after a change.
+      if (command.starts_with("assentctl resource accept"))
+        return answer.output.find("has no refused server") != std::string::npos;
+      if (command.starts_with("assentctl resource clear"))
+        return answer.output.find("has no finding of lost commits") != std::string::npos;
       // The transaction is heuristic, and this group has no policy.
       return answer.code == 0 || ((words[0] == "show" || words[0] == "policy") && answer.code == 3);
     })) << answer.output;
+    if (words[0] == "pause") EXPECT_EQ(Ctl({"resume", words.at(1)}).code, 0);
     // It does nothing while a database is slow to answer.
     EXPECT_TRUE(WaitUntil(kRunbookPatience, [&] {
       answer = Ctl({"resolve", "--all", "--rollback", "--known-outcome", "--yes", "--reason",
