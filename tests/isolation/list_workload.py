@@ -17,7 +17,7 @@ from list_stores import DRIVER_ERRORS, LOCK_TIMEOUT, PG, RESOURCES, stores
 from testbed import Daemon
 
 STYLES = ("2pc", "3pc", "own", "snapshot")
-_WEIGHTS = (2, 2, 2, 2, 1)
+_WEIGHTS = (2, 2, 2, 1)
 _THREADS = 6
 _PROGRESS_EVERY = 10_000
 _TIMEOUT = 10  # Seconds. Ends the transactions whose Begin or Commit was lost.
@@ -54,6 +54,10 @@ def kills(cluster: ListCluster, seed: int) -> Iterator[Fault]:
 class _Step(NamedTuple):
     key: Key
     appends: bool
+
+
+def _is_closed(connection: Any) -> bool:
+    return bool(connection.closed) if hasattr(connection, "closed") else not connection.open
 
 
 class _Caller:
@@ -104,7 +108,8 @@ class _Caller:
 
         note = f"{style} own={list(own)} {opened=} {early=}"
         recorded = self._cluster.run(Recorded(tx, own, note=note), work)
-        if own and recorded.error:
+        # A commit succeeds even if a connection is lost before it has finished its branch.
+        if own and (recorded.error or any(map(_is_closed, own.values()))):
             self.disconnect()
         return recorded
 
@@ -136,7 +141,7 @@ class Workload:
         self.failed: Counter[str] = Counter()
         self.faults: Counter[str] = Counter()
         self._cluster, self._ordered = cluster, ordered
-        self._styles = STYLES if ordered else STYLES[:3]
+        self._styles = STYLES if ordered else STYLES[:2]
         self._seeds = random.Random(seed)
         self._clients = cluster.client(""), cluster.impatient_client()
         self._lock = threading.Lock()

@@ -137,8 +137,9 @@ class WithoutWitness(unittest.TestCase):
 
     def test_slow_rolled_back_manually(self) -> None:
         entry = unique()
-        self.application.commit(insert(entry), decided=lambda: stores()[PG].server.run(
-            f"ROLLBACK PREPARED '{self.prepared_gid()}'"))
+        with self.assertRaises(assent.AtomicityViolated):
+            self.application.commit(insert(entry), decided=lambda: stores()[PG].server.run(
+                f"ROLLBACK PREPARED '{self.prepared_gid()}'"))
         self.application.report()  # The barrier then waits only for the lost branch.
         with self.assertRaisesRegex(assent.Error, f"{PG}.* has a heuristic or unknown outcome"):
             self.fail(f"the snapshot counts {self.count(entry)}")
