@@ -409,6 +409,16 @@ std::optional<SqlError> Connection::Run(const std::string& sql) {
   return std::nullopt;
 }
 
+std::optional<SqlError> Connection::Check(const std::string& sql) {
+  MYSQL* handle = Idle();
+  if (handle == nullptr) return Failed();
+  const std::unique_ptr<MYSQL_STMT, decltype(&mysql_stmt_close)> statement(mysql_stmt_init(handle),
+                                                                           mysql_stmt_close);
+  if (statement == nullptr) return Failed();
+  if (mysql_stmt_prepare(statement.get(), sql.data(), sql.size()) == 0) return std::nullopt;
+  return Failed(statement.get());
+}
+
 std::optional<SqlError> Connection::PrepareAs(const std::string& name, const std::string& sql) {
   auto error = Run("PREPARE " + name + " FROM _utf8mb4 X'" + Hex(sql) + "'");
   if (!error) named_.insert(name);

@@ -60,7 +60,10 @@ class Connection {
   std::optional<SqlError> Run(const std::string& sql);
   std::variant<std::vector<Row>, SqlError> Query(const std::string& sql);
 
-  // Prepares a statement of anybody's, for EXECUTE `name`.
+  // Checks the statement's tables and privileges without running it.
+  std::optional<SqlError> Check(const std::string& sql);
+
+  // Prepares a statement of anybody's, for EXECUTE `name`. MySQL does not accept this form.
   std::optional<SqlError> PrepareAs(const std::string& name, const std::string& sql);
   void Deallocate(const std::string& name);
   // For a query that every branch needs: prepares it, unless it is prepared, or that does not pay.

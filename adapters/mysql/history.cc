@@ -118,10 +118,8 @@ Status HistoryCheck::WriteRow(const history::Query& query, history::Report* repo
   if (!error && query.write) {
     error = RunWhileWritable(connection_, {WriteMarkSql(table, key, *report->row, *query.write)});
   } else if (!error) {
-    // Preparing a statement checks its privileges.
-    error = connection_.PrepareAs(
-        "assent_mark", WriteMarkSql(table, key, {}, {}) + " ON DUPLICATE KEY UPDATE mark = 0");
-    connection_.Deallocate("assent_mark");
+    error =
+        connection_.Check(WriteMarkSql(table, key, {}, {}) + " ON DUPLICATE KEY UPDATE mark = 0");
   }
   if (Status read = ReadRow(query, report); !read.ok()) return read;
   if (error) report->table_problem = TextOf(*error);

@@ -35,13 +35,6 @@ std::variant<std::vector<Row>, SqlError> QueryAtLevel(Connection& connection,
   return std::move(answers.back());
 }
 
-// Preparing a statement checks its privileges.
-std::optional<SqlError> TryNamesTable(Connection& connection, const std::string& table) {
-  auto error = connection.PrepareAs("assent_names", "DELETE FROM " + table + " WHERE name = gid");
-  connection.Deallocate("assent_names");
-  return error;
-}
-
 }  // namespace
 
 std::variant<LocalNames, SqlError> ReadLocalNames(Connection& connection) {
@@ -88,11 +81,12 @@ std::optional<Finding> PrepareLocalNames(Connection& connection) {
       "CREATE TABLE IF NOT EXISTS " + table +
       " (name CHAR(32) CHARACTER SET ascii COLLATE ascii_bin NOT NULL PRIMARY KEY,"
       " gid VARCHAR(200) CHARACTER SET ascii COLLATE ascii_bin NOT NULL) ENGINE=InnoDB";
+  const std::string deletion = "DELETE FROM " + table + " WHERE name = gid";
   RunOrLose(connection, kLimitLockWaits);
-  std::optional<SqlError> error = TryNamesTable(connection, table);
+  std::optional<SqlError> error = connection.Check(deletion);
   if (error && error->number == kErNoSuchTable) {
     error = connection.Run(creation);
-    if (!error) error = TryNamesTable(connection, table);
+    if (!error) error = connection.Check(deletion);
   }
   RunOrLose(connection, kRestoreLockWaits);
   if (!error) return std::nullopt;

@@ -57,5 +57,17 @@ TEST_P(Examining, SaysThatTheLoginIsRefused) {
   EXPECT_EQ(examined.status().code(), Code::kPermissionDenied) << examined.status().ToString();
 }
 
+TEST_P(Examining, HistoryTableThatWorksHasNoProblem) {
+  const auto finish = Finisher();
+  const history::Report server = finish->CheckHistory({}).value();
+  // The first mark creates the table.
+  ASSERT_TRUE(finish
+                  ->CheckHistory({.identity = server.identity,
+                                  .run = server.now.run,
+                                  .write = history::Mark{.number = 1}})
+                  .ok());
+  EXPECT_EQ(finish->CheckHistory({.explain = true}).value().table_problem, "");
+}
+
 }  // namespace
 }  // namespace assent::adapters::contract
