@@ -34,6 +34,8 @@ export interface AppHeld {
     mark: string;
     tells: boolean;
     plans: boolean;
+    promoted: boolean;
+    localName: string;
 }
 export declare const AppHeld: Message<AppHeld>;
 export interface BranchRequest {
@@ -171,6 +173,7 @@ export interface BranchSteps {
     rollback: string[];
     prepareUnmarked: string[];
     otherSessionToken: string;
+    promote: string[];
     beginInside: string[];
     marker: string;
     markerCheck: string;

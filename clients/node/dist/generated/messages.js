@@ -50,6 +50,8 @@ exports.AppHeld = new codec_js_1.Message('AppHeld', [
     [4, 'mark', 'string', 'single'],
     [5, 'tells', 'bool', 'single'],
     [6, 'plans', 'bool', 'single'],
+    [7, 'promoted', 'bool', 'single'],
+    [8, 'localName', 'string', 'single'],
 ]);
 exports.BranchRequest = new codec_js_1.Message('BranchRequest', [
     [1, 'resource', 'string', 'single'],
@@ -210,6 +212,7 @@ exports.BranchSteps = new codec_js_1.Message('BranchSteps', [
     [4, 'rollback', 'string', 'repeated'],
     [5, 'prepareUnmarked', 'string', 'repeated'],
     [6, 'otherSessionToken', 'string', 'single'],
+    [18, 'promote', 'string', 'repeated'],
     [7, 'beginInside', 'string', 'repeated'],
     [8, 'marker', 'string', 'single'],
     [9, 'markerCheck', 'string', 'single'],

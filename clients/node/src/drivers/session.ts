@@ -48,7 +48,9 @@ export class Session {
   /** For Enlist. */
   describe(finisher: Finisher): AppHeld {
     const ageMs = Math.min(Math.floor(performance.now() - this.since), 2 ** 32 - 1);
-    return {connectionId: this.id, finisher, ageMs, mark: '', tells: false, plans: false};
+    return {
+      connectionId: this.id, finisher, ageMs, mark: '', tells: false, plans: false, promoted: false, localName: '',
+    };
   }
 
   /** For Begin, whose branches can vote for themselves. */
