@@ -4,6 +4,7 @@ import {once} from 'node:events';
 import {after, test} from 'node:test';
 import {classify, defaultSyntax} from '../../../clients/node/dist/branch/guards/sql.js';
 import {Client} from '../../../clients/node/dist/index.mjs';
+import realTimers from '../../../clients/node/dist/values/timers.js';
 import {agent, coordinator, refusal, unreachable} from './servers.mjs';
 import {HANG_TIMEOUT_MS} from './timeouts.mjs';
 
@@ -125,7 +126,7 @@ test('transactions are spread over the groups, and each commits at its own leade
 test('a lock renews its lease, and reports its loss', {timeout: HANG_TIMEOUT_MS}, async (t) => {
   const replies = [() => ({leaseMs: 3_600_000}), refuses('FAILED_PRECONDITION', {reason: 'REASON_LOCK_LOST'})];
   const {client} = await cluster([{AcquireLock: () => ({token: 5}), RenewLease: () => replies.shift()()}]);
-  const timers = t.mock.method(globalThis, 'setTimeout');
+  const timers = t.mock.method(realTimers, 'setTimeout');
   const lock = await client.lock('a');
   assert.deepEqual([lock.token, lock.held], [5n, true]);
   const [renew] = timers.mock.calls.map((call) => call.arguments).find(([, ms]) => ms > 600_000 && ms < 1_800_000);

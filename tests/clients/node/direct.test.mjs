@@ -6,6 +6,7 @@ import {DirectConnection} from '../../../clients/node/dist/transport/direct/conn
 import {FrameReader, KIND, writeFrame} from '../../../clients/node/dist/transport/direct/frames.js';
 import {toFailure} from '../../../clients/node/dist/transport/failure.js';
 import {DirectError} from '../../../clients/node/dist/generated/messages.js';
+import realTimers from '../../../clients/node/dist/values/timers.js';
 import {HANG_TIMEOUT_MS} from './timeouts.mjs';
 
 function open(t) {
@@ -39,7 +40,7 @@ test('a closed connection and an invalid frame fail the calls that wait', async 
 });
 
 test('a silent server is pinged, and given up unless it answers', async (t) => {
-  const {mock} = t.mock.method(globalThis, 'setInterval', () => ({unref: () => undefined}));
+  const {mock} = t.mock.method(realTimers, 'setInterval', () => ({unref: () => undefined}));
   const {sent, socket, call} = open(t);
   const waiting = call();
   const tick = (count) => Array.from({length: count}, mock.calls[0].arguments[0]);

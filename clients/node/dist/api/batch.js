@@ -64,7 +64,7 @@ class BatchCall {
         (0, begin_js_1.checkBegin)(options);
         const { clientKey, label, timeoutMs, protocol, isolation, signal } = options;
         (0, options_js_1.checkIsolation)(isolation);
-        if (!(statements instanceof Array) || statements.length === 0) {
+        if (!(0, options_js_1.isArray)(statements) || statements.length === 0) {
             throw (0, errors_js_1.invalid)('batch: pass an array of one or more {resource, sql, parameters, expect}');
         }
         return new BatchCall(links, {

@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Held = exports.needsScope = exports.isFramework = exports.alreadyInTransaction = exports.closedConnections = void 0;
 exports.checkConnections = checkConnections;
+const node_util_1 = require("node:util");
 const borrower_js_1 = require("../drivers/borrower.js");
 const drivers_js_1 = require("../drivers/drivers.js");
 const handle_js_1 = require("../drivers/handle.js");
@@ -12,6 +13,7 @@ const library_internals_js_1 = require("../values/library-internals.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
+const timers_js_1 = require("../values/timers.js");
 const warnings_js_1 = require("../values/warnings.js");
 /** The connections that this client has closed and that no pool replaces. */
 exports.closedConnections = new WeakSet();
@@ -33,7 +35,7 @@ const needsScope = (resource) => (0, errors_js_1.invalid)(`the framework instanc
     'commit independently here: use client.transaction, or client.attach and tx.run(work)');
 exports.needsScope = needsScope;
 function checkConnections(connections) {
-    if (connections instanceof Map || connections instanceof Promise || connections instanceof Set) {
+    if (node_util_1.types.isMap(connections) || node_util_1.types.isPromise(connections) || node_util_1.types.isSet(connections)) {
         throw (0, errors_js_1.invalid)(`connections is a ${connections.constructor.name}: pass a plain object, such as {orders: pool}`);
     }
 }
@@ -142,14 +144,14 @@ class Held {
                 this.interrupt();
                 reject(unresponsive(signal));
             };
-            let timer = ms === Infinity ? undefined : setTimeout(giveUp, ms + GRACE_MS);
+            let timer = ms === Infinity ? undefined : (0, timers_js_1.setTimeout)(giveUp, ms + GRACE_MS);
             const stopWatching = () => {
-                clearTimeout(timer);
+                (0, timers_js_1.clearTimeout)(timer);
                 signal?.removeEventListener('abort', hurry);
             };
             const hurry = () => {
-                clearTimeout(timer);
-                timer = setTimeout(giveUp, GRACE_MS);
+                (0, timers_js_1.clearTimeout)(timer);
+                timer = (0, timers_js_1.setTimeout)(giveUp, GRACE_MS);
             };
             if (signal?.aborted)
                 hurry();

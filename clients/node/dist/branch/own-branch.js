@@ -8,6 +8,7 @@ const driver_errors_js_1 = require("../drivers/driver-errors.js");
 const session_js_1 = require("../drivers/session.js");
 const agents_js_1 = require("../transport/agents.js");
 const errors_js_1 = require("../values/errors.js");
+const timers_js_1 = require("../values/timers.js");
 const branch_sql_js_1 = require("./branch-sql.js");
 const connections_js_1 = require("./connections.js");
 const guard_js_1 = require("./guards/guard.js");
@@ -136,7 +137,7 @@ class OwnBranch {
         if (this.#deadlineTimer)
             return;
         this.held.admit(this.guard);
-        this.#deadlineTimer = setTimeout(() => { this.#expire(); }, this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS).unref();
+        this.#deadlineTimer = (0, timers_js_1.setTimeout)(() => { this.#expire(); }, this.fate.deadline.left + agents_js_1.DEADLINE_SLACK_MS).unref();
     }
     async #begin() {
         const { driver, session } = this.held;
@@ -176,7 +177,7 @@ class OwnBranch {
     }
     async #checkPrimary() {
         const { connection } = this.held.driver;
-        const now = performance.now();
+        const now = timers_js_1.performance.now();
         if (!this.#sql.given.checkPrimary || now < (nextCheck.get(connection) ?? now))
             return;
         await this.run(this.#sql.given.checkPrimary);
@@ -317,7 +318,7 @@ class OwnBranch {
     }
     /** Gives the connection back; or closes it, where the branch may still live on it. */
     leave() {
-        clearTimeout(this.#deadlineTimer);
+        (0, timers_js_1.clearTimeout)(this.#deadlineTimer);
         const tied = this.#sql.steps.tiedToSession && (this.#spoiled || this.live);
         const demoted = [this.failure?.error, this.guard.lastFailure].some((error) => error?.branchCause === 'NOT_PRIMARY');
         if (tied || demoted || this.#stuck || (this.held.pool && this.guard.dirty))

@@ -5,10 +5,11 @@ exports.callAs = callAs;
 exports.recipientFor = recipientFor;
 // Decides which transaction a call on a connection belongs to.
 const scope_js_1 = require("../values/scope.js");
+const timers_js_1 = require("../values/timers.js");
 /** Fails every call with the error that `refusal` returns. */
 const refusing = (refusal) => ({ submit: (operation) => {
         const error = refusal();
-        process.nextTick(() => { operation.fail(error); });
+        (0, timers_js_1.nextTick)(() => { operation.fail(error); });
     } });
 exports.refusing = refusing;
 exports.CLOSED = 'the application closed the connection before the transaction ended';

@@ -33,17 +33,17 @@ function causesOf(error) {
 }
 // The promise API of older releases of mysql2 rejects with a copy of each error, including those of this package.
 // The copy loses the class and the cause, and always has the property sqlMessage.
-const mayBeCopy = (error) => error instanceof Error && 'sqlMessage' in error;
+const mayBeCopy = (error) => (0, errors_js_1.isError)(error) && 'sqlMessage' in error;
 /** `error` is `original`, or mysql2's copy of it. */
 const isSameError = (error, original) => error === original ||
-    (mayBeCopy(error) && original instanceof Error && error.message === original.message &&
+    (mayBeCopy(error) && (0, errors_js_1.isError)(original) && error.message === original.message &&
         error.code === original.code);
 exports.isSameError = isSameError;
 /** mysql2's copy of the error for a statement that followed a failure of its transaction. */
 const isCopiedRefusal = (error) => mayBeCopy(error) && error.code === 'NOT_ACTIVE';
 exports.isCopiedRefusal = isCopiedRefusal;
 const isLost = (error) => LOST.has(String(error?.code)) ||
-    (error instanceof Error && !codeOf(error) && BROKEN.test(error.message));
+    ((0, errors_js_1.isError)(error) && !codeOf(error) && BROKEN.test(error.message));
 /** Whether the error is known to come from a database or its driver, and not from the application. */
 const isFromDriver = (error) => codeOf(error) !== '' || isLost(error);
 /** An OwnConnection may wrap the errors of its driver. */

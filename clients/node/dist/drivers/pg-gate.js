@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.PgGate = void 0;
+const timers_js_1 = require("../values/timers.js");
 class PgGate {
     #client;
     #own = new WeakSet();
@@ -29,9 +30,9 @@ class PgGate {
         const client = this.#client;
         return new Promise((resolve, reject) => {
             const timeoutMs = client.queryTimeoutMs;
-            const timer = timeoutMs ? setTimeout(() => { reject(new Error('Query read timeout')); }, timeoutMs) : undefined;
+            const timer = timeoutMs ? (0, timers_js_1.setTimeout)(() => { reject(new Error('Query read timeout')); }, timeoutMs) : undefined;
             const query = client.newQuery(sql, (error, result) => {
-                clearTimeout(timer);
+                (0, timers_js_1.clearTimeout)(timer);
                 if (error)
                     reject(error);
                 else
@@ -73,7 +74,7 @@ class PgGate {
         if (index < 0)
             return;
         this.#queue.splice(index, 1);
-        process.nextTick(() => { this.#client.fail(query, error); });
+        (0, timers_js_1.nextTick)(() => { this.#client.fail(query, error); });
     }
     get #queue() { return this.#client.queue; }
 }

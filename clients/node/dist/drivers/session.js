@@ -6,6 +6,7 @@ exports.isInTransaction = isInTransaction;
 // What is known about a connection's database session, so that nothing is asked twice.
 const node_crypto_1 = require("node:crypto");
 const node_util_1 = require("node:util");
+const timers_js_1 = require("../values/timers.js");
 // A pool that resets its connections removes every mark. After this many losses, the agent votes for the session.
 const LOSSES_MAX = 3;
 const sessions = new WeakMap();
@@ -39,7 +40,7 @@ class Session {
     }
     static known(driver) { return sessions.get(driver.connection); }
     static async identify(driver) {
-        const since = performance.now();
+        const since = timers_js_1.performance.now();
         const id = driver.family === 'custom' ? String(driver.connection.connectionId) :
             firstValue(await driver.run((0, exports.idQuery)(driver)));
         const session = new Session(driver, id, since);
@@ -48,7 +49,7 @@ class Session {
     }
     /** For Enlist. */
     describe(finisher) {
-        const ageMs = Math.min(Math.floor(performance.now() - this.since), 2 ** 32 - 1);
+        const ageMs = Math.min(Math.floor(timers_js_1.performance.now() - this.since), 2 ** 32 - 1);
         return {
             connectionId: this.id, finisher, ageMs, mark: '', tells: false, plans: false, promoted: false, localName: '',
         };

@@ -4,6 +4,7 @@ exports.fingerprintOf = fingerprintOf;
 exports.discardUnreadBody = discardUnreadBody;
 // A digest of an HTTP request, which detects an idempotency key that is reused for another request.
 const node_crypto_1 = require("node:crypto");
+const node_util_1 = require("node:util");
 const errors_js_1 = require("../values/errors.js");
 const BODY_BYTES_MAX = 1 << 20;
 /** Reads the first bytes of the body, and puts them back for the handler. */
@@ -26,7 +27,7 @@ function peek(request, bytes) {
 async function bodyOf(request) {
     const { body = '', headers } = request;
     if (request.readableDidRead) {
-        return body instanceof Uint8Array ? body :
+        return node_util_1.types.isUint8Array(body) ? body :
             JSON.stringify(body, (_, value) => typeof value === 'bigint' ? String(value) : value);
     }
     const bytes = Math.min(Number(headers['content-length'] ?? 0), BODY_BYTES_MAX);

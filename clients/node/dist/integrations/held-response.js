@@ -1,7 +1,9 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.HeldResponse = void 0;
+const node_util_1 = require("node:util");
 const patch_js_1 = require("../values/patch.js");
+const timers_js_1 = require("../values/timers.js");
 class HeldResponse {
     response;
     #ended = (0, patch_js_1.deferred)();
@@ -88,14 +90,14 @@ class HeldResponse {
         const { response } = this;
         if (this.#status !== response.statusCode && this.#state === 'holding')
             response.writeHead(response.statusCode);
-        if (!this.#complete && chunk instanceof Uint8Array)
+        if (!this.#complete && node_util_1.types.isUint8Array(chunk))
             this.#chunks.push(Buffer.from(chunk));
         if (!this.#complete && typeof chunk === 'string') {
             this.#chunks.push(Buffer.from(chunk, typeof encoding === 'string' ? encoding : 'utf8'));
         }
         const callback = args.at(-1);
         if (typeof callback === 'function')
-            process.nextTick(callback);
+            (0, timers_js_1.nextTick)(callback);
     }
     /** A new status means that an error handler is replacing the response. */
     #restartIfChanged(status) {

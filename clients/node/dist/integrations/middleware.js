@@ -3,7 +3,6 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.middleware = middleware;
 // Express-style middleware that runs a request as a join of its caller's transaction.
 const node_async_hooks_1 = require("node:async_hooks");
-const promises_1 = require("node:timers/promises");
 const join_js_1 = require("../api/join.js");
 const transaction_js_1 = require("../transaction/transaction.js");
 const context_js_1 = require("../values/context.js");
@@ -12,6 +11,7 @@ const options_js_1 = require("../values/options.js");
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
 const time_js_1 = require("../values/time.js");
+const timers_js_1 = require("../values/timers.js");
 const warnings_js_1 = require("../values/warnings.js");
 const fingerprint_js_1 = require("./fingerprint.js");
 const held_response_js_1 = require("./held-response.js");
@@ -69,8 +69,8 @@ async function runHandler(tx, request, held, next) {
     const respond = async () => {
         await Promise.all([next(), held.ended]);
         // Express takes up to two turns of the event loop to report an exception that follows the response.
-        await (0, promises_1.setImmediate)();
-        await (0, promises_1.setImmediate)();
+        await (0, timers_js_1.nextTurn)();
+        await (0, timers_js_1.nextTurn)();
     };
     const handled = Promise.race([destroyed, respond()]);
     if (!await (0, time_js_1.finishesWithin)(handled, tx.remainingMs)) {

@@ -12,6 +12,7 @@ const reports_js_1 = require("../transport/reports.js");
 const errors_js_1 = require("../values/errors.js");
 const outcome_js_1 = require("../values/outcome.js");
 const time_js_1 = require("../values/time.js");
+const timers_js_1 = require("../values/timers.js");
 const TRACEPARENT = 'traceparent';
 // A Commit begins the next transaction in its own group. With several groups, the load moves on after this many.
 const CHAIN_MAX = 8;
@@ -21,7 +22,7 @@ async function obtain(plan, forMs, signal) {
     const { begun, again = false } = kind === undefined ? {} : ahead.take(kind);
     if (begun) {
         // The coordinator allows for the wait only if a Commit has begun the transaction.
-        const remainingMs = begun.reply.remainingMs - (begun.chain > 0 ? 0 : performance.now() - begun.since);
+        const remainingMs = begun.reply.remainingMs - (begun.chain > 0 ? 0 : timers_js_1.performance.now() - begun.since);
         const movesOn = coordinators.severalGroups && begun.chain >= CHAIN_MAX;
         return { plan, begun, remainingMs, traceparent: '', again: again && !movesOn };
     }
@@ -36,7 +37,7 @@ async function callBegin(plan, giveUp, signal, headers) {
     for (;;) {
         // With several groups it is not known which of them receives the call.
         const finished = coordinators.severalGroups ? [] : reports.take();
-        const since = performance.now();
+        const since = timers_js_1.performance.now();
         const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Begin, { ...plan.request(), finished }, { giveUp, mayRepeat: failure_js_1.mayBeginAgain, signal, headers, group: plan.snapshotOf ? coordinators_js_1.FIRST_GROUP : coordinators_js_1.ANY_GROUP });
         if (reply) {
             coordinators.noteBegun(reply, endpoint);

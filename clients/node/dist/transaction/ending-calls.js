@@ -6,6 +6,7 @@ const coordinators_js_1 = require("../transport/coordinators.js");
 const errors_js_1 = require("../values/errors.js");
 const outcome_js_1 = require("../values/outcome.js");
 const time_js_1 = require("../values/time.js");
+const timers_js_1 = require("../values/timers.js");
 const FINAL = { WANTED: ['GRANTED', 'DECLINED', 'UNPROVABLE'], SENT: ['UNPROVABLE'] };
 class EndingCalls {
     fate;
@@ -41,7 +42,7 @@ class EndingCalls {
         const { tickets, giveUp, acknowledgement, localCommit = this.#never, signal } = call;
         const plan = obtained?.again && !this.#nextRequested ? obtained.plan : undefined;
         const kind = plan?.kind;
-        const since = performance.now();
+        const since = timers_js_1.performance.now();
         this.#nextRequested = true;
         const { reply, endpoint, failure } = await coordinators.call(messages_js_1.Commit, { gtrid, acknowledgement, tickets, finished, next: plan?.request(), localCommit, token }, { giveUp, signal, settled: (one) => (0, outcome_js_1.isSettled)(one) || FINAL[localCommit]?.includes(one.onePhase) === true });
         if (!reply)

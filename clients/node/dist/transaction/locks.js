@@ -10,6 +10,7 @@ const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const patch_js_1 = require("../values/patch.js");
 const time_js_1 = require("../values/time.js");
+const timers_js_1 = require("../values/timers.js");
 const OPTIONS = { waitMs: 'number', shared: 'boolean', label: 'string' };
 /** Returns the fencing token. */
 async function acquire(links, name, owner, options, signal, transactionToken) {
@@ -101,17 +102,17 @@ class NamedLock {
     }
     async #renew() {
         const { coordinators, beginForMs } = this.#links;
-        const sent = performance.now();
+        const sent = timers_js_1.performance.now();
         const { reply, failure } = await coordinators.call(messages_js_1.RenewLease, { client: this.#owner.client }, { giveUp: this.#lease ?? new time_js_1.Deadline(beginForMs), signal: this.signal });
         if (failure)
             this.#end(failure.message);
         if (!reply || !this.held)
             return failure;
-        const { left } = this.#lease = new time_js_1.Deadline(reply.leaseMs - (performance.now() - sent));
+        const { left } = this.#lease = new time_js_1.Deadline(reply.leaseMs - (timers_js_1.performance.now() - sent));
         this.#timers.forEach(clearTimeout);
         this.#timers = [
-            setTimeout(() => { this.#renew().catch(patch_js_1.ignore); }, left / 4).unref(),
-            setTimeout(() => { this.#end('its lease has expired'); }, left).unref(),
+            (0, timers_js_1.setTimeout)(() => { this.#renew().catch(patch_js_1.ignore); }, left / 4).unref(),
+            (0, timers_js_1.setTimeout)(() => { this.#end('its lease has expired'); }, left).unref(),
         ];
         return undefined;
     }

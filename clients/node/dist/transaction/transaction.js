@@ -3,7 +3,6 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.currentTransaction = exports.Transaction = void 0;
 // A global transaction, from Begin to its outcome.
 const node_crypto_1 = require("node:crypto");
-const promises_1 = require("node:timers/promises");
 const agent_branch_js_1 = require("../branch/agent-branch.js");
 const activity_js_1 = require("../values/activity.js");
 const context_js_1 = require("../values/context.js");
@@ -11,6 +10,7 @@ const errors_js_1 = require("../values/errors.js");
 const options_js_1 = require("../values/options.js");
 const rows_js_1 = require("../values/rows.js");
 const scope_js_1 = require("../values/scope.js");
+const timers_js_1 = require("../values/timers.js");
 const commit_hooks_js_1 = require("./commit-hooks.js");
 const ending_js_1 = require("./ending.js");
 const enlistments_js_1 = require("./enlistments.js");
@@ -18,7 +18,7 @@ const locks_js_1 = require("./locks.js");
 const operations_js_1 = require("./operations.js");
 const EXECUTE_OPTIONS = { keepOnError: 'boolean', last: 'boolean', expect: 'number' };
 const STATEMENT_FIELDS = { sql: 'string', parameters: 'any', expect: 'number' };
-const nextTick = () => new Promise((resolve) => { process.nextTick(resolve); });
+const afterTick = () => new Promise((resolve) => { (0, timers_js_1.nextTick)(resolve); });
 /** A transaction across several databases. */
 class Transaction {
     #branches = new Map();
@@ -82,7 +82,7 @@ class Transaction {
     executeBatch(resource, statements, options = {}) {
         return this.#operations.run(`a batch on ${resource}`, async () => {
             (0, options_js_1.checkOptions)('executeBatch', options, { last: 'boolean' });
-            if (!(statements instanceof Array))
+            if (!(0, options_js_1.isArray)(statements))
                 throw (0, errors_js_1.invalid)('executeBatch: pass an array of {sql, parameters, expect}');
             for (const statement of statements)
                 (0, options_js_1.checkOptions)('a statement of executeBatch', statement, STATEMENT_FIELDS);
@@ -206,7 +206,7 @@ class Transaction {
             await guard.drainStream();
         // A framework call that was not awaited reaches its connection only after some microtasks or ticks. The first
         // check precedes any I/O, so that a running statement cannot finish unnoticed.
-        for (const turn of [nextTick, promises_1.setImmediate]) {
+        for (const turn of [afterTick, timers_js_1.nextTurn]) {
             await turn();
             if (this.#fate.signal.aborted)
                 this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);

@@ -5,6 +5,7 @@ exports.AgentDirectory = exports.LOOKUP_INTERVAL_MS = void 0;
 const grpc_js_1 = require("@grpc/grpc-js");
 const messages_js_1 = require("../generated/messages.js");
 const time_js_1 = require("../values/time.js");
+const timers_js_1 = require("../values/timers.js");
 const channel_js_1 = require("./channel.js");
 const coordinators_js_1 = require("./coordinators.js");
 const failure_js_1 = require("./failure.js");
@@ -43,7 +44,7 @@ class AgentDirectory {
         const { reply, failure } = await this.coordinators.call(messages_js_1.GetStatus, {}, { giveUp: new time_js_1.Deadline(LOOKUP_TIMEOUT_MS), mayRepeat: failure_js_1.isPassing, group, signal });
         this.#status = reply ?? this.#status;
         this.#failure = failure;
-        this.#updatedAt = performance.now();
+        this.#updatedAt = timers_js_1.performance.now();
         this.#nextLookup = new time_js_1.Deadline(exports.LOOKUP_INTERVAL_MS);
     }
     find(resource) {

@@ -5,6 +5,7 @@ exports.Agents = exports.sizeProblem = exports.Agent = exports.DEADLINE_SLACK_MS
 const grpc_js_1 = require("@grpc/grpc-js");
 const errors_js_1 = require("../values/errors.js");
 const time_js_1 = require("../values/time.js");
+const timers_js_1 = require("../values/timers.js");
 const addresses_js_1 = require("./addresses.js");
 const agent_choice_js_1 = require("./agent-choice.js");
 const agent_directory_js_1 = require("./agent-directory.js");
@@ -99,7 +100,7 @@ class Agents {
     async first(method, request, resource, caller) {
         const configured = this.#choice.isConfigured(resource);
         const refused = new Map();
-        const started = performance.now();
+        const started = timers_js_1.performance.now();
         let since = -Infinity;
         let giveUp;
         for (const backoff = new time_js_1.Backoff();;) {
@@ -130,7 +131,7 @@ class Agents {
                 return { failed: (0, work_failure_js_1.readFailure)({ ...failure, message }, false, 0, { gtrid: caller.gtrid, resource }) };
             }
             await (0, time_js_1.sleep)(pause, caller.signal);
-            since = performance.now() - agent_directory_js_1.LOOKUP_INTERVAL_MS;
+            since = timers_js_1.performance.now() - agent_directory_js_1.LOOKUP_INTERVAL_MS;
             for (const [address, one] of refused)
                 if (one.refusal !== agent_choice_js_1.Refusal.UnknownResource)
                     refused.delete(address);

@@ -10,6 +10,7 @@ const node_querystring_1 = require("node:querystring");
 const node_tls_1 = require("node:tls");
 const grpc_js_1 = require("@grpc/grpc-js");
 const messages_js_1 = require("../generated/messages.js");
+const timers_js_1 = require("../values/timers.js");
 const warnings_js_1 = require("../values/warnings.js");
 const tls_js_1 = require("./tls.js");
 const AGAIN_AFTER_MS = 1000;
@@ -57,7 +58,7 @@ class Place {
     }
     stop() {
         this.#attends = false;
-        clearTimeout(this.#again);
+        (0, timers_js_1.clearTimeout)(this.#again);
         const session = this.#session;
         this.#session = undefined;
         session?.destroy();
@@ -75,15 +76,15 @@ class Place {
         let silent = false;
         const giveUp = () => { if (silent || session.connecting)
             session.destroy(); };
-        const asking = setInterval(() => {
+        const asking = (0, timers_js_1.setInterval)(() => {
             // If this process was busy, the answer has come meanwhile and is read first.
             if (silent || session.connecting)
-                setImmediate(giveUp);
+                (0, timers_js_1.setImmediate)(giveUp);
             else
                 silent = session.ping(() => { silent = false; });
         }, ASKED_EVERY_MS).unref();
         call.on('close', () => {
-            clearInterval(asking);
+            (0, timers_js_1.clearInterval)(asking);
             session.destroy();
             if (session === this.#session)
                 this.#ended(answered);
@@ -98,7 +99,7 @@ class Place {
             (0, warnings_js_1.warn)(`Attend at coordinator ${this.endpoint}: ${(0, node_querystring_1.unescape)(String(message))}`);
         }
         if (code === undefined) {
-            this.#again = setTimeout(() => { this.#call(); }, AGAIN_AFTER_MS).unref();
+            this.#again = (0, timers_js_1.setTimeout)(() => { this.#call(); }, AGAIN_AFTER_MS).unref();
         }
         else {
             this.#attends = false; // Denied, or not the leader: wait for the next Begin.

@@ -3,6 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.BegunAhead = void 0;
 const patch_js_1 = require("../values/patch.js");
 const scope_js_1 = require("../values/scope.js");
+const timers_js_1 = require("../values/timers.js");
 const KEPT_MS = 250;
 // Two transactions of a kind within this time are probably followed by a third.
 const AGAIN_WITHIN_MS = 1000;
@@ -19,7 +20,7 @@ class BegunAhead {
     /** `again`: another transaction of this kind is likely to follow. */
     take(name) {
         const kind = this.#kind(name);
-        const now = performance.now();
+        const now = timers_js_1.performance.now();
         const again = now - kind.asked < AGAIN_WITHIN_MS;
         kind.asked = now;
         const last = kind.waiting.at(-1);
@@ -46,10 +47,10 @@ class BegunAhead {
         return kind;
     }
     #sweepLater() {
-        this.#timer ??= (0, scope_js_1.unscoped)(() => setTimeout(() => void this.#sweep(performance.now()), KEPT_MS).unref());
+        this.#timer ??= (0, scope_js_1.unscoped)(() => (0, timers_js_1.setTimeout)(() => void this.#sweep(timers_js_1.performance.now()), KEPT_MS).unref());
     }
     async #sweep(now) {
-        clearTimeout(this.#timer);
+        (0, timers_js_1.clearTimeout)(this.#timer);
         this.#timer = undefined;
         const unused = [];
         for (const kind of this.#kinds.values()) {

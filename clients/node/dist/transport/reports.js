@@ -6,6 +6,7 @@ exports.Reports = exports.REPORT_FOR_MS = void 0;
 // than the coordinator's finish_grace: the agent then looks, and finds the branch committed.
 const messages_js_1 = require("../generated/messages.js");
 const time_js_1 = require("../values/time.js");
+const timers_js_1 = require("../values/timers.js");
 const coordinators_js_1 = require("./coordinators.js");
 exports.REPORT_FOR_MS = 1000;
 const ALONE_AFTER_MS = 250; // Well before finish_grace (2 s) has passed.
@@ -25,7 +26,7 @@ class Reports {
         this.#waiting.push(...gids.slice(0, WAITING_MAX - this.#waiting.length));
         if (this.#waiting.length === 0 || this.#timer)
             return;
-        this.#timer = setTimeout(() => {
+        this.#timer = (0, timers_js_1.setTimeout)(() => {
             this.#timer = undefined;
             this.flush().catch(() => undefined); // The client was closed.
         }, ALONE_AFTER_MS);
@@ -51,7 +52,7 @@ class Reports {
         await Promise.all(calls);
     }
     close() {
-        clearTimeout(this.#timer);
+        (0, timers_js_1.clearTimeout)(this.#timer);
         return this.flush();
     }
 }

@@ -96,4 +96,6 @@ export declare class AtomicityViolatedError extends AssentError {
 export declare const heuristicOutcome: (gtrid: string, resource?: string) => AtomicityViolatedError;
 export declare const isAccessDenied: (error: unknown) => boolean;
 export declare const invalid: (message: string) => AssentError;
+/** Also true for the errors of another realm, such as those of Node.js inside Jest. */
+export declare const isError: (value: unknown) => value is Error;
 export declare const messageOf: (error: unknown) => string;

@@ -1,6 +1,9 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.messageOf = exports.invalid = exports.isAccessDenied = exports.heuristicOutcome = exports.AtomicityViolatedError = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
+exports.messageOf = exports.isError = exports.invalid = exports.isAccessDenied = exports.heuristicOutcome = exports.AtomicityViolatedError = exports.UnknownOutcomeError = exports.AbortedError = exports.StatementError = exports.AssentError = void 0;
+// What this package throws. An error of yours that leaves the function of a transaction is thrown on
+// as it is.
+const node_util_1 = require("node:util");
 /** The base of all errors of this package. */
 class AssentError extends Error {
     name = 'AssentError';
@@ -71,5 +74,8 @@ const isAccessDenied = (error) => error instanceof AssentError && error.code ===
 exports.isAccessDenied = isAccessDenied;
 const invalid = (message) => new AssentError('INVALID_ARGUMENT', message);
 exports.invalid = invalid;
-const messageOf = (error) => error instanceof Error ? error.message : String(error);
+/** Also true for the errors of another realm, such as those of Node.js inside Jest. */
+const isError = (value) => value instanceof Error || node_util_1.types.isNativeError(value);
+exports.isError = isError;
+const messageOf = (error) => (0, exports.isError)(error) ? error.message : String(error);
 exports.messageOf = messageOf;

@@ -1,5 +1,6 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
+exports.isArray = void 0;
 exports.checkOptions = checkOptions;
 exports.checkNoMore = checkNoMore;
 exports.checkMs = checkMs;
@@ -7,16 +8,19 @@ exports.checkIsolation = checkIsolation;
 // Refuses unknown options: a misspelled idempotency key that is ignored would let the work run twice.
 const node_util_1 = require("node:util");
 const errors_js_1 = require("./errors.js");
-function checkOptions(call, options, types) {
-    const valid = () => Object.keys(types).join(', ');
+/** Unlike Array.isArray, it keeps the type of the elements. */
+const isArray = (value) => Array.isArray(value);
+exports.isArray = isArray;
+function checkOptions(call, options, known) {
+    const valid = () => Object.keys(known).join(', ');
     if (typeof options !== 'object' || options === null || Array.isArray(options) ||
-        [AbortSignal, Map, Promise].some((type) => options instanceof type)) {
+        options instanceof AbortSignal || node_util_1.types.isMap(options) || node_util_1.types.isPromise(options)) {
         throw (0, errors_js_1.invalid)(`${call}: the options are ${(0, node_util_1.inspect)(options, { depth: -1 })}; pass an object with any of ${valid()}`);
     }
     for (const [name, value] of Object.entries(options)) {
         if (value === undefined)
             continue;
-        const type = Object.hasOwn(types, name) ? types[name] : undefined;
+        const type = Object.hasOwn(known, name) ? known[name] : undefined;
         if (!type)
             throw (0, errors_js_1.invalid)(`${call}: unknown option ${JSON.stringify(name)}; the options are ${valid()}`);
         if (value !== null && type !== 'any' && typeof value !== type) {

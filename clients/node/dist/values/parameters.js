@@ -1,19 +1,23 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.toValues = exports.needKind = void 0;
+// Parameters of statements: JavaScript's values as the protocol has them. They travel beside the SQL
+// and never become a part of it.
+const node_util_1 = require("node:util");
 const dates_js_1 = require("./dates.js");
 const decimal_js_1 = require("./decimal.js");
 const errors_js_1 = require("./errors.js");
 const INT64_MAX = 2n ** 63n - 1n;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 /** Whether some parameter is written in another way on PostgreSQL than on MariaDB and MySQL. */
-const needKind = (parameters) => parameters.some((value) => value instanceof Date || Array.isArray(value));
+const needKind = (parameters) => parameters.some((value) => node_util_1.types.isDate(value) || Array.isArray(value));
 exports.needKind = needKind;
 const toValues = (parameters, form) => parameters.map((value, index) => toValue(value, `parameter ${index + 1}`, form));
 exports.toValues = toValues;
+// Each realm, such as a test file of Jest, has its own Object.prototype.
 const isPlainObject = (value) => {
     const prototype = Object.getPrototypeOf(value);
-    return prototype === null || prototype === Object.prototype;
+    return prototype === null || Object.getPrototypeOf(prototype) === null;
 };
 // `name` begins the message of an error.
 function toValue(value, name, form) {
@@ -47,9 +51,9 @@ function fromNumber(value, name) {
     return /^-?[\d.]+$/.test(digits) ? exact(digits) : { real: value };
 }
 function fromObject(value, name, form) {
-    if (value instanceof Uint8Array)
+    if (node_util_1.types.isUint8Array(value))
         return { blob: value };
-    if (value instanceof Date) {
+    if (node_util_1.types.isDate(value)) {
         if (Number.isNaN(value.getTime()))
             throw (0, errors_js_1.invalid)(`${name} is an invalid Date`);
         return { text: (0, dates_js_1.writeDate)(value, form.dates, form.postgres) };
@@ -72,7 +76,7 @@ function fromObject(value, name, form) {
         return { text: JSON.stringify(value) };
     }
     catch (error) {
-        throw (0, errors_js_1.invalid)(`${name} can't be written as JSON: ${error instanceof Error ? error.message : ''}`);
+        throw (0, errors_js_1.invalid)(`${name} can't be written as JSON: ${(0, errors_js_1.messageOf)(error)}`);
     }
 }
 // PostgreSQL's own form of an array: {"a","b",NULL}.

@@ -1,10 +1,11 @@
 "use strict";
-// Helpers for objects of drivers and frameworks, whose types this package does not import.
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.can = exports.ignore = void 0;
 exports.patch = patch;
 exports.callBack = callBack;
 exports.deferred = deferred;
+// Helpers for objects of drivers and frameworks, whose types this package does not import.
+const timers_js_1 = require("./timers.js");
 const ignore = () => undefined;
 exports.ignore = ignore;
 const can = (object, ...methods) => methods.every((method) => typeof object?.[method] === 'function');
@@ -19,7 +20,7 @@ function patch(object, name, replacement) {
 }
 /** Calls back outside the promise chain, so that an exception of the callback is uncaught, as with the driver. */
 function callBack(results, callback, ...onError) {
-    results.then((values) => { queueMicrotask(() => { callback(null, ...values); }); }, (error) => { queueMicrotask(() => { callback(error, ...onError); }); });
+    results.then((values) => { (0, timers_js_1.queueMicrotask)(() => { callback(null, ...values); }); }, (error) => { (0, timers_js_1.queueMicrotask)(() => { callback(error, ...onError); }); });
 }
 function deferred() {
     let resolve = exports.ignore;

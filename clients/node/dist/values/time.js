@@ -5,12 +5,12 @@ exports.sleep = sleep;
 exports.rethrowInterrupted = rethrowInterrupted;
 exports.finishesWithin = finishesWithin;
 // Times are counted from now on the monotonic clock; wall time plays no part.
-const promises_1 = require("node:timers/promises");
+const timers_js_1 = require("./timers.js");
 class Deadline {
     #at;
-    constructor(ms) { this.#at = performance.now() + ms; }
+    constructor(ms) { this.#at = timers_js_1.performance.now() + ms; }
     /** Whole milliseconds, never negative. */
-    get left() { return Math.max(0, Math.ceil(this.#at - performance.now())); }
+    get left() { return Math.max(0, Math.ceil(this.#at - timers_js_1.performance.now())); }
 }
 exports.Deadline = Deadline;
 /** The caller's signal ended a call or a pause: `reason` is the signal's. What was asked may have been
@@ -26,7 +26,7 @@ exports.Interrupted = Interrupted;
 /** Rejects with Interrupted alone. */
 async function sleep(ms, signal) {
     try {
-        await (0, promises_1.setTimeout)(ms, undefined, { signal });
+        await (0, timers_js_1.pause)(ms, undefined, { signal });
     }
     catch {
         throw new Interrupted(signal?.reason);
@@ -52,12 +52,12 @@ function rethrowInterrupted(error) { throw error instanceof Interrupted ? error.
 function finishesWithin(work, ms, signal) {
     return new Promise((resolve) => {
         const end = (finished) => {
-            clearTimeout(timer);
+            (0, timers_js_1.clearTimeout)(timer);
             signal?.removeEventListener('abort', giveUp);
             resolve(finished);
         };
         const giveUp = () => { end(false); };
-        const timer = ms === Infinity ? undefined : setTimeout(giveUp, ms);
+        const timer = ms === Infinity ? undefined : (0, timers_js_1.setTimeout)(giveUp, ms);
         work.then(() => { end(true); }, () => { end(true); });
         if (signal?.aborted)
             giveUp();

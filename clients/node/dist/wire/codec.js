@@ -1,9 +1,10 @@
 "use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Message = void 0;
 // The part of protobuf's wire format that proto/assent/v1 uses. With a table of fields for each
 // message there is no need for a protobuf library, which would take longer to load than all the rest
 // of this package.
-Object.defineProperty(exports, "__esModule", { value: true });
-exports.Message = void 0;
+const node_util_1 = require("node:util");
 // How a field stands on the wire.
 const VARINT = 0, FIXED64 = 1, LENGTH = 2, FIXED32 = 5;
 function wireOf(kind) {
@@ -183,7 +184,7 @@ class Message {
 }
 exports.Message = Message;
 const isDefault = (value) => value === 0 || value === 0n || value === '' || value === false || value === 'UNSPECIFIED' ||
-    (value instanceof Uint8Array && value.length === 0);
+    (node_util_1.types.isUint8Array(value) && value.length === 0);
 function defaultOf(kind) {
     if (kind === 'bool')
         return false;

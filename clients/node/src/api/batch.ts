@@ -13,7 +13,7 @@ import {mayAskAgain, mayBeginAgain, type Failure} from '../transport/failure.js'
 import {readRefusal} from '../transport/work-failure.js';
 import {AbortedError, AssentError, AtomicityViolatedError, heuristicOutcome, invalid, messageOf, UnknownOutcomeError}
   from '../values/errors.js';
-import {checkIsolation, checkOptions, type Isolation, type OptionTypes} from '../values/options.js';
+import {checkIsolation, checkOptions, isArray, type Isolation, type OptionTypes} from '../values/options.js';
 import {isSettled, readReply, unknownBecause, type Abort, type Outcome} from '../values/outcome.js';
 import {needKind, toValues} from '../values/parameters.js';
 import {toProtocol} from '../values/protocols.js';
@@ -80,7 +80,7 @@ export class BatchCall {
     checkBegin(options);
     const {clientKey, label, timeoutMs, protocol, isolation, signal} = options;
     checkIsolation(isolation);
-    if (!(statements instanceof Array) || statements.length === 0) {
+    if (!isArray(statements) || statements.length === 0) {
       throw invalid('batch: pass an array of one or more {resource, sql, parameters, expect}');
     }
     return new BatchCall(links, {

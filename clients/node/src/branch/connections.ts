@@ -1,6 +1,7 @@
 // Connections of the application's own: of pg, of mysql2, and of any driver that can run a text. Pools
 // lend one for as long as a transaction lasts.
 import type {EventEmitter} from 'node:events';
+import {types} from 'node:util';
 import {enlisted, refusing} from '../drivers/borrower.js';
 import type {Driver} from '../drivers/driver.js';
 import {driverOf, unwrap} from '../drivers/drivers.js';
@@ -12,6 +13,7 @@ import {takesCallbacks} from '../values/library-internals.js';
 import {can, ignore} from '../values/patch.js';
 import {outside} from '../values/scope.js';
 import {finishesWithin} from '../values/time.js';
+import {clearTimeout, setTimeout} from '../values/timers.js';
 import {warn} from '../values/warnings.js';
 import type {Guard} from './guards/guard.js';
 import type {Lease, Pool} from './pool.js';
@@ -65,7 +67,7 @@ export const needsScope = (resource: string): AssentError => invalid(`the framew
   'commit independently here: use client.transaction, or client.attach and tx.run(work)');
 
 export function checkConnections(connections: object | undefined): void {
-  if (connections instanceof Map || connections instanceof Promise || connections instanceof Set) {
+  if (types.isMap(connections) || types.isPromise(connections) || types.isSet(connections)) {
     throw invalid(`connections is a ${connections.constructor.name}: pass a plain object, such as {orders: pool}`);
   }
 }

@@ -10,6 +10,7 @@ import {DEADLINE_SLACK_MS} from '../transport/agents.js';
 import type {WorkFailure} from '../transport/work-failure.js';
 import {invalid, type AssentError} from '../values/errors.js';
 import type {OutcomeWord} from '../values/outcome.js';
+import {clearTimeout, performance, setTimeout} from '../values/timers.js';
 import {BranchSql, type Registered} from './branch-sql.js';
 import {alreadyInTransaction, type Held} from './connections.js';
 import type {Fate} from './fate.js';

@@ -1,5 +1,6 @@
 // Decides which transaction a call on a connection belongs to.
 import {findScope, type LocalCall, type ScopeOwner} from '../values/scope.js';
+import {nextTick} from '../values/timers.js';
 
 export type StatementKind =
   | 'begin' | 'commit' | 'rollback'
@@ -36,7 +37,7 @@ export interface Recipient { submit(operation: Operation): void }
 /** Fails every call with the error that `refusal` returns. */
 export const refusing = (refusal: () => unknown): Recipient => ({submit: (operation) => {
   const error = refusal();
-  process.nextTick(() => { operation.fail(error); });
+  nextTick(() => { operation.fail(error); });
 }});
 
 /** One checkout from a pool. All borrowers of a transaction share its one connection to that database. */

@@ -2,7 +2,7 @@
 import {causeOf, has, isRetryable, type Condition, type Phase} from '../generated/database-errors.js';
 import type {BranchCause} from '../generated/messages.js';
 import type {Place} from '../transport/work-failure.js';
-import {AssentError, messageOf} from '../values/errors.js';
+import {AssentError, isError, messageOf} from '../values/errors.js';
 
 /** The database's code, as the protocol has it: SQLSTATE, or errno/SQLSTATE. Empty: no database has said it. */
 export function codeOf(error: unknown): string {
@@ -31,18 +31,18 @@ export function causesOf(error: unknown): unknown[] {
 // The promise API of older releases of mysql2 rejects with a copy of each error, including those of this package.
 // The copy loses the class and the cause, and always has the property sqlMessage.
 const mayBeCopy = (error: unknown): error is Error & {code?: unknown} =>
-  error instanceof Error && 'sqlMessage' in error;
+  isError(error) && 'sqlMessage' in error;
 
 /** `error` is `original`, or mysql2's copy of it. */
 export const isSameError = (error: unknown, original: unknown): boolean => error === original ||
-  (mayBeCopy(error) && original instanceof Error && error.message === original.message &&
+  (mayBeCopy(error) && isError(original) && error.message === original.message &&
     error.code === (original as {code?: unknown}).code);
 
 /** mysql2's copy of the error for a statement that followed a failure of its transaction. */
 export const isCopiedRefusal = (error: unknown): boolean => mayBeCopy(error) && error.code === 'NOT_ACTIVE';
 
 const isLost = (error: unknown): boolean => LOST.has(String((error as {code?: unknown} | undefined)?.code)) ||
-  (error instanceof Error && !codeOf(error) && BROKEN.test(error.message));
+  (isError(error) && !codeOf(error) && BROKEN.test(error.message));
 
 /** Whether the error is known to come from a database or its driver, and not from the application. */
 const isFromDriver = (error: unknown): boolean => codeOf(error) !== '' || isLost(error);

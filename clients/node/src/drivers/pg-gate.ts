@@ -1,6 +1,7 @@
 // Keeps statements in the queue of a client of pg until its branch has begun. The application may have bound `query`
 // before that was intercepted, but every call still passes through the queue.
 import type {PgInternals, PgQuery} from '../values/library-internals.js';
+import {clearTimeout, nextTick, setTimeout} from '../values/timers.js';
 import type {Gate} from './driver.js';
 
 export class PgGate implements Gate {
@@ -72,7 +73,7 @@ export class PgGate implements Gate {
     const index = this.#queue.indexOf(query);
     if (index < 0) return;
     this.#queue.splice(index, 1);
-    process.nextTick(() => { this.#client.fail(query, error); });
+    nextTick(() => { this.#client.fail(query, error); });
   }
 
   get #queue(): PgQuery[] { return this.#client.queue; }

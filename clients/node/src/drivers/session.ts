@@ -2,6 +2,7 @@
 import {randomUUID} from 'node:crypto';
 import {inspect} from 'node:util';
 import type {AppHeld, Finisher} from '../generated/messages.js';
+import {performance} from '../values/timers.js';
 import type {Driver} from './driver.js';
 
 // A pool that resets its connections removes every mark. After this many losses, the agent votes for the session.

@@ -1,6 +1,7 @@
 // A digest of an HTTP request, which detects an idempotency key that is reused for another request.
 import {createHash} from 'node:crypto';
 import type {IncomingMessage} from 'node:http';
+import {types} from 'node:util';
 import {invalid} from '../values/errors.js';
 
 const BODY_BYTES_MAX = 1 << 20;
@@ -23,7 +24,7 @@ function peek(request: IncomingMessage, bytes: number): Promise<Buffer> {
 async function bodyOf(request: IncomingMessage & {body?: unknown}): Promise<string | Uint8Array> {
   const {body = '', headers} = request;
   if (request.readableDidRead) {
-    return body instanceof Uint8Array ? body :
+    return types.isUint8Array(body) ? body :
       JSON.stringify(body, (_, value: unknown) => typeof value === 'bigint' ? String(value) : value);
   }
   const bytes = Math.min(Number(headers['content-length'] ?? 0), BODY_BYTES_MAX);

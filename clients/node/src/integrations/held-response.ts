@@ -1,6 +1,8 @@
 // Buffers an HTTP response, so that the caller receives it only after the join has finished.
 import type {OutgoingHttpHeader, OutgoingHttpHeaders, ServerResponse} from 'node:http';
+import {types} from 'node:util';
 import {deferred, patch} from '../values/patch.js';
+import {nextTick} from '../values/timers.js';
 
 export interface StoredResponse {
   readonly status: number;
@@ -89,12 +91,12 @@ export class HeldResponse {
     const [chunk, encoding] = args;
     const {response} = this;
     if (this.#status !== response.statusCode && this.#state === 'holding') response.writeHead(response.statusCode);
-    if (!this.#complete && chunk instanceof Uint8Array) this.#chunks.push(Buffer.from(chunk));
+    if (!this.#complete && types.isUint8Array(chunk)) this.#chunks.push(Buffer.from(chunk));
     if (!this.#complete && typeof chunk === 'string') {
       this.#chunks.push(Buffer.from(chunk, typeof encoding === 'string' ? encoding as BufferEncoding : 'utf8'));
     }
     const callback = args.at(-1);
-    if (typeof callback === 'function') process.nextTick(callback);
+    if (typeof callback === 'function') nextTick(callback as () => void);
   }
 
   /** A new status means that an error handler is replacing the response. */

@@ -1,7 +1,6 @@
 // Express-style middleware that runs a request as a join of its caller's transaction.
 import {AsyncResource} from 'node:async_hooks';
 import type {IncomingMessage, ServerResponse} from 'node:http';
-import {setImmediate as nextTurn} from 'node:timers/promises';
 import {join} from '../api/join.js';
 import type {Connections} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
@@ -12,6 +11,7 @@ import {checkOptions, type OptionTypes} from '../values/options.js';
 import {patch} from '../values/patch.js';
 import {unscoped} from '../values/scope.js';
 import {finishesWithin} from '../values/time.js';
+import {nextTurn} from '../values/timers.js';
 import {warn} from '../values/warnings.js';
 import {discardUnreadBody, fingerprintOf} from './fingerprint.js';
 import {HeldResponse, type StoredResponse} from './held-response.js';

@@ -8,6 +8,7 @@ import {REPORT_FOR_MS, Reports} from '../transport/reports.js';
 import {AssentError, type ErrorCode} from '../values/errors.js';
 import {wordOf} from '../values/outcome.js';
 import {Deadline} from '../values/time.js';
+import {performance} from '../values/timers.js';
 import type {BeginPlan} from './begin-plan.js';
 
 const TRACEPARENT = 'traceparent';

@@ -8,6 +8,7 @@ import type {Failure} from '../transport/failure.js';
 import {messageOf} from '../values/errors.js';
 import {isSettled, readReply, unknownBecause, type Outcome} from '../values/outcome.js';
 import {Deadline} from '../values/time.js';
+import {performance} from '../values/timers.js';
 import type {State} from './state.js';
 
 interface CommitCall {

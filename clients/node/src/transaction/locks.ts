@@ -7,6 +7,7 @@ import {AssentError, invalid} from '../values/errors.js';
 import {checkMs, checkOptions, type OptionTypes} from '../values/options.js';
 import {ignore} from '../values/patch.js';
 import {Deadline, rethrowInterrupted} from '../values/time.js';
+import {performance, setTimeout} from '../values/timers.js';
 import type {Draft} from '../wire/codec.js';
 
 export interface LockOptions {

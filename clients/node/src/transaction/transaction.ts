@@ -1,6 +1,5 @@
 // A global transaction, from Begin to its outcome.
 import {randomUUID} from 'node:crypto';
-import {setImmediate as nextTurn} from 'node:timers/promises';
 import {AgentBranch, type BranchOptions} from '../branch/agent-branch.js';
 import type {Connectable, Connections, Lent} from '../branch/connections.js';
 import type {Links} from '../branch/links.js';
@@ -9,11 +8,12 @@ import type {EnlistOptions} from '../branch/pool.js';
 import {clientClosed} from '../values/activity.js';
 import {TRANSACTION_HEADER, writeContext} from '../values/context.js';
 import {AssentError, invalid, UnknownOutcomeError} from '../values/errors.js';
-import {checkNoMore, checkOptions, type OptionTypes} from '../values/options.js';
+import {checkNoMore, checkOptions, isArray, type OptionTypes} from '../values/options.js';
 import type {Outcome} from '../values/outcome.js';
 import type {Parameter} from '../values/parameters.js';
 import {readMoreResults, readResult, rowReader, type AnyRow, type Result, type RowStream} from '../values/rows.js';
 import {currentScope, inScope} from '../values/scope.js';
+import {nextTick, nextTurn} from '../values/timers.js';
 import {CommitHooks} from './commit-hooks.js';
 import {checkAcknowledge, Ending, type CommitOptions} from './ending.js';
 import {Enlistments} from './enlistments.js';
@@ -39,7 +39,7 @@ export interface BatchStatement extends Pick<ExecuteOptions, 'expect'> {
 const EXECUTE_OPTIONS: OptionTypes<ExecuteOptions> = {keepOnError: 'boolean', last: 'boolean', expect: 'number'};
 const STATEMENT_FIELDS: OptionTypes<BatchStatement> = {sql: 'string', parameters: 'any', expect: 'number'};
 
-const nextTick = (): Promise<void> => new Promise((resolve) => { process.nextTick(resolve); });
+const afterTick = (): Promise<void> => new Promise((resolve) => { nextTick(resolve); });
 
 /** A transaction across several databases. */
 export class Transaction<Own extends Connections = Connections> {
@@ -115,7 +115,7 @@ export class Transaction<Own extends Connections = Connections> {
     options: Pick<ExecuteOptions, 'last'> = {}): Promise<Result<Row>[]> {
     return this.#operations.run(`a batch on ${resource}`, async () => {
       checkOptions('executeBatch', options, {last: 'boolean'});
-      if (!(statements instanceof Array)) throw invalid('executeBatch: pass an array of {sql, parameters, expect}');
+      if (!isArray(statements)) throw invalid('executeBatch: pass an array of {sql, parameters, expect}');
       for (const statement of statements) checkOptions('a statement of executeBatch', statement, STATEMENT_FIELDS);
       return statements.length === 0 ? [] : this.#execute<Row>(resource, statements, options);
     });
@@ -250,7 +250,7 @@ export class Transaction<Own extends Connections = Connections> {
     for (const guard of guards) await guard.drainStream();
     // A framework call that was not awaited reaches its connection only after some microtasks or ticks. The first
     // check precedes any I/O, so that a running statement cannot finish unnoticed.
-    for (const turn of [nextTick, nextTurn]) {
+    for (const turn of [afterTick, nextTurn]) {
       await turn();
       if (this.#fate.signal.aborted) this.#fate.doom('CLIENT_ROLLBACK', this.#fate.signal.reason);
       for (const guard of guards) guard.checkComplete();

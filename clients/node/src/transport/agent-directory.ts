@@ -2,6 +2,7 @@
 import {status} from '@grpc/grpc-js';
 import {GetStatus, type GetStatusReply} from '../generated/messages.js';
 import {Deadline, finishesWithin, Interrupted, sleep} from '../values/time.js';
+import {performance} from '../values/timers.js';
 import {isHostAndPort} from './channel.js';
 import {groupOf, type Coordinators} from './coordinators.js';
 import {isPassing, mayAskAgain, type Failure} from './failure.js';

@@ -2,6 +2,7 @@
 import {status} from '@grpc/grpc-js';
 import {AssentError} from '../values/errors.js';
 import {Backoff, Deadline, finishesWithin, sleep} from '../values/time.js';
+import {performance} from '../values/timers.js';
 import type {Draft, Method} from '../wire/codec.js';
 import {agentAddresses, type AgentAddresses} from './addresses.js';
 import {AgentChoice, isTransient, Refusal, refusalOf} from './agent-choice.js';

@@ -7,6 +7,7 @@ import {unescape} from 'node:querystring';
 import {connect as connectTls} from 'node:tls';
 import {status} from '@grpc/grpc-js';
 import {Attend} from '../generated/messages.js';
+import {clearInterval, clearTimeout, setImmediate, setInterval, setTimeout} from '../values/timers.js';
 import {warn} from '../values/warnings.js';
 import {hostOf, socketOptions, type TlsOptions} from './tls.js';
 

@@ -2,6 +2,7 @@
 import type {BeginReply} from '../generated/messages.js';
 import {ignore} from '../values/patch.js';
 import {unscoped} from '../values/scope.js';
+import {clearTimeout, performance, setTimeout} from '../values/timers.js';
 
 const KEPT_MS = 250;
 // Two transactions of a kind within this time are probably followed by a third.

@@ -3,6 +3,7 @@
 // than the coordinator's finish_grace: the agent then looks, and finds the branch committed.
 import {ReportFinished} from '../generated/messages.js';
 import {Deadline} from '../values/time.js';
+import {clearTimeout, setTimeout} from '../values/timers.js';
 import {groupOf, type Coordinators} from './coordinators.js';
 
 export const REPORT_FOR_MS = 1000;

@@ -1,20 +1,23 @@
 // Refuses unknown options: a misspelled idempotency key that is ignored would let the work run twice.
-import {inspect} from 'node:util';
+import {inspect, types} from 'node:util';
 import {invalid} from './errors.js';
 
 /** The valid options of a call, each with its type. `any`: the caller checks the value. */
 export type OptionTypes<Options> = Readonly<Record<keyof Options,
   'string' | 'number' | 'boolean' | 'object' | 'function' | 'any'>>;
 
-export function checkOptions(call: string, options: unknown, types: Readonly<Record<string, string>>): void {
-  const valid = (): string => Object.keys(types).join(', ');
+/** Unlike Array.isArray, it keeps the type of the elements. */
+export const isArray = (value: unknown): boolean => Array.isArray(value);
+
+export function checkOptions(call: string, options: unknown, known: Readonly<Record<string, string>>): void {
+  const valid = (): string => Object.keys(known).join(', ');
   if (typeof options !== 'object' || options === null || Array.isArray(options) ||
-    [AbortSignal, Map, Promise].some((type) => options instanceof type)) {
+    options instanceof AbortSignal || types.isMap(options) || types.isPromise(options)) {
     throw invalid(`${call}: the options are ${inspect(options, {depth: -1})}; pass an object with any of ${valid()}`);
   }
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined) continue;
-    const type = Object.hasOwn(types, name) ? types[name] : undefined;
+    const type = Object.hasOwn(known, name) ? known[name] : undefined;
     if (!type) throw invalid(`${call}: unknown option ${JSON.stringify(name)}; the options are ${valid()}`);
     if (value !== null && type !== 'any' && typeof value !== type) {
       throw invalid(`${call}: ${name} is ${inspect(value, {depth: -1})}; pass a value of type ${type}`);

@@ -1,10 +1,11 @@
 // Parameters of statements: JavaScript's values as the protocol has them. They travel beside the SQL
 // and never become a part of it.
+import {types} from 'node:util';
 import type {Value} from '../generated/messages.js';
 import type {Draft} from '../wire/codec.js';
 import {writeDate, type DateForm} from './dates.js';
 import {Decimal, withoutExponent} from './decimal.js';
-import {invalid} from './errors.js';
+import {invalid, messageOf} from './errors.js';
 
 /** A statement parameter: null, true, 7, 12.5, 7n, 'text', bytes, a Date, a decimal (also from decimal.js, big.js or
  * bignumber.js), a plain object for a JSON column, or on PostgreSQL an array. */
@@ -22,14 +23,15 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** Whether some parameter is written in another way on PostgreSQL than on MariaDB and MySQL. */
 export const needKind = (parameters: readonly unknown[]): boolean =>
-  parameters.some((value) => value instanceof Date || Array.isArray(value));
+  parameters.some((value) => types.isDate(value) || Array.isArray(value));
 
 export const toValues = (parameters: readonly unknown[], form: ParameterForm): Draft<Value>[] =>
   parameters.map((value, index) => toValue(value, `parameter ${index + 1}`, form));
 
+// Each realm, such as a test file of Jest, has its own Object.prototype.
 const isPlainObject = (value: object): boolean => {
   const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === null || prototype === Object.prototype;
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
 };
 
 // `name` begins the message of an error.
@@ -66,8 +68,8 @@ function fromNumber(value: number, name: string): Draft<Value> {
 }
 
 function fromObject(value: object, name: string, form: ParameterForm): Draft<Value> {
-  if (value instanceof Uint8Array) return {blob: value as Buffer};
-  if (value instanceof Date) {
+  if (types.isUint8Array(value)) return {blob: value as Buffer};
+  if (types.isDate(value)) {
     if (Number.isNaN(value.getTime())) throw invalid(`${name} is an invalid Date`);
     return {text: writeDate(value, form.dates, form.postgres)};
   }
@@ -85,7 +87,7 @@ function fromObject(value: object, name: string, form: ParameterForm): Draft<Val
   try {
     return {text: JSON.stringify(value)};
   } catch (error) {
-    throw invalid(`${name} can't be written as JSON: ${error instanceof Error ? error.message : ''}`);
+    throw invalid(`${name} can't be written as JSON: ${messageOf(error)}`);
   }
 }
 

@@ -1,4 +1,5 @@
 // Helpers for objects of drivers and frameworks, whose types this package does not import.
+import {queueMicrotask} from './timers.js';
 
 export type Method = (...args: unknown[]) => unknown;
 export type Callback = (error: unknown, ...results: unknown[]) => void;

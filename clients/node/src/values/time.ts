@@ -1,5 +1,5 @@
 // Times are counted from now on the monotonic clock; wall time plays no part.
-import {setTimeout as pause} from 'node:timers/promises';
+import {clearTimeout, pause, performance, setTimeout} from './timers.js';
 
 export class Deadline {
   readonly #at: number;

@@ -1,6 +1,7 @@
 // The part of protobuf's wire format that proto/assent/v1 uses. With a table of fields for each
 // message there is no need for a protobuf library, which would take longer to load than all the rest
 // of this package.
+import {types} from 'node:util';
 
 /** What a 64-bit field holds: a number where that is exact, else a bigint. */
 export type Integer64 = number | bigint;
@@ -202,7 +203,7 @@ export class Message<T> {
 
 const isDefault = (value: unknown): boolean =>
   value === 0 || value === 0n || value === '' || value === false || value === 'UNSPECIFIED' ||
-  (value instanceof Uint8Array && value.length === 0);
+  (types.isUint8Array(value) && value.length === 0);
 
 function defaultOf(kind: Kind): unknown {
   if (kind === 'bool') return false;

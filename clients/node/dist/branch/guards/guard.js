@@ -5,6 +5,7 @@ const driver_errors_js_1 = require("../../drivers/driver-errors.js");
 const errors_js_1 = require("../../values/errors.js");
 const patch_js_1 = require("../../values/patch.js");
 const time_js_1 = require("../../values/time.js");
+const timers_js_1 = require("../../values/timers.js");
 const local_transactions_js_1 = require("./local-transactions.js");
 const screen_js_1 = require("./screen.js");
 const sql_js_1 = require("./sql.js");
@@ -128,7 +129,7 @@ class Guard {
     }
     get waitsForStream() { return this.#running?.call.operation.streams === true && this.#queue.length > 0; }
     #advance() {
-        clearTimeout(this.#timer);
+        (0, timers_js_1.clearTimeout)(this.#timer);
         if (this.#queue.length === 0)
             return;
         if (!this.#active) {
@@ -165,7 +166,7 @@ class Guard {
     }
     #waitForLocal() {
         const reads = this.#queue.filter(({ kind, overdue }) => kind === 'read' && !overdue);
-        this.#timer = setTimeout(() => {
+        this.#timer = (0, timers_js_1.setTimeout)(() => {
             for (const read of reads)
                 read.overdue = true;
             if (reads.length === 0) {
@@ -197,7 +198,7 @@ class Guard {
                 `statement: ${this.failure.message}`, { ...this.#place, cause: this.failure }));
         }
         else if (CONTROL.has(kind) && await this.#emulate(call)) {
-            process.nextTick(() => { operation.succeed(); });
+            (0, timers_js_1.nextTick)(() => { operation.succeed(); });
         }
         else {
             if (kind === 'write' && borrower.readOnly) {
@@ -258,7 +259,7 @@ class Guard {
             };
             const interrupt = (error) => {
                 done(error);
-                process.nextTick(() => { operation.fail(error); });
+                (0, timers_js_1.nextTick)(() => { operation.fail(error); });
             };
             this.#interrupt = interrupt;
             try {
@@ -274,7 +275,7 @@ class Guard {
         const cleanup = kind.startsWith('rollback') && this.#locals.has(borrower);
         if (!cleanup)
             this.#dirty = true;
-        process.nextTick(() => { if (cleanup)
+        (0, timers_js_1.nextTick)(() => { if (cleanup)
             operation.succeed();
         else
             operation.fail(error); });

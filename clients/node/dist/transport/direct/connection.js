@@ -3,7 +3,9 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.DirectConnection = void 0;
 const grpc_js_1 = require("@grpc/grpc-js");
 const messages_js_1 = require("../../generated/messages.js");
+const errors_js_1 = require("../../values/errors.js");
 const time_js_1 = require("../../values/time.js");
+const timers_js_1 = require("../../values/timers.js");
 const failure_js_1 = require("../failure.js");
 const frames_js_1 = require("./frames.js");
 const TICK_MS = 500;
@@ -46,22 +48,22 @@ class DirectConnection {
             const id = this.#nextId++;
             const end = (result) => {
                 this.#calls.delete(id);
-                clearTimeout(timer);
+                (0, timers_js_1.clearTimeout)(timer);
                 signal?.removeEventListener('abort', interrupt);
-                if (result instanceof Error)
+                if ((0, errors_js_1.isError)(result))
                     reject(result);
                 else
                     resolve(result);
             };
             const interrupt = () => { end(new time_js_1.Interrupted(signal?.reason)); };
-            const timer = setTimeout(() => {
+            const timer = (0, timers_js_1.setTimeout)(() => {
                 end((0, failure_js_1.serviceError)(grpc_js_1.status.DEADLINE_EXCEEDED, `no reply within ${timeoutMs} ms`));
             }, timeoutMs);
             if (kind === frames_js_1.KIND.hello)
                 timer.unref();
             signal?.addEventListener('abort', interrupt);
             this.#calls.set(id, end);
-            this.#ticker ??= setInterval(() => { this.#tick(); }, TICK_MS).unref();
+            this.#ticker ??= (0, timers_js_1.setInterval)(() => { this.#tick(); }, TICK_MS).unref();
             this.socket.write((0, frames_js_1.writeFrame)({ kind, id, payload }));
         });
     }
@@ -70,7 +72,7 @@ class DirectConnection {
         if (this.#closed)
             return;
         this.#closed = true;
-        clearInterval(this.#ticker);
+        (0, timers_js_1.clearInterval)(this.#ticker);
         this.socket.destroy();
         this.onClose();
         for (const end of this.#calls.values())
@@ -90,7 +92,7 @@ class DirectConnection {
     }
     #tick() {
         if (this.#calls.size === 0) {
-            clearInterval(this.#ticker);
+            (0, timers_js_1.clearInterval)(this.#ticker);
             this.#ticker = undefined;
         }
         else if (++this.#silentTicks === PING_AT_TICK) {

@@ -5,6 +5,7 @@ import {AssentError, messageOf} from '../../values/errors.js';
 import {ignore} from '../../values/patch.js';
 import type {LocalCall} from '../../values/scope.js';
 import {finishesWithin} from '../../values/time.js';
+import {clearTimeout, nextTick, setTimeout} from '../../values/timers.js';
 import type {Fate} from '../fate.js';
 import {LocalTransactions, type BranchSession} from './local-transactions.js';
 import {excerpt, screen} from './screen.js';
@@ -193,7 +194,7 @@ export class Guard {
       this.#reject(call, new AssentError('NOT_ACTIVE', 'only a rollback to a savepoint can follow a failed ' +
         `statement: ${this.failure.message}`, {...this.#place, cause: this.failure}));
     } else if (CONTROL.has(kind) && await this.#emulate(call)) {
-      process.nextTick(() => { operation.succeed(); });
+      nextTick(() => { operation.succeed(); });
     } else {
       if (kind === 'write' && borrower.readOnly) {
         throw this.#misuse(`${excerpt(operation.sql)} is refused in a read-only transaction`);
@@ -248,7 +249,7 @@ export class Guard {
       };
       const interrupt = (error: unknown): void => {
         done(error);
-        process.nextTick(() => { operation.fail(error); });
+        nextTick(() => { operation.fail(error); });
       };
       this.#interrupt = interrupt;
       try {
@@ -263,7 +264,7 @@ export class Guard {
   #reject({operation, borrower, kind}: Call, error: unknown): void {
     const cleanup = kind.startsWith('rollback') && this.#locals.has(borrower);
     if (!cleanup) this.#dirty = true;
-    process.nextTick(() => { if (cleanup) operation.succeed(); else operation.fail(error); });
+    nextTick(() => { if (cleanup) operation.succeed(); else operation.fail(error); });
   }
 
   get #active(): boolean { return !this.#stopped && !this.fate.ended && !this.fate.doomed; }

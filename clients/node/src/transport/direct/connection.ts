@@ -2,7 +2,9 @@
 import type {Socket} from 'node:net';
 import {status} from '@grpc/grpc-js';
 import {DirectError} from '../../generated/messages.js';
+import {isError} from '../../values/errors.js';
 import {Interrupted} from '../../values/time.js';
+import {clearInterval, clearTimeout, setInterval, setTimeout} from '../../values/timers.js';
 import {serviceError} from '../failure.js';
 import {FrameReader, KIND, writeFrame, type Frame} from './frames.js';
 
@@ -43,7 +45,7 @@ export class DirectConnection {
         this.#calls.delete(id);
         clearTimeout(timer);
         signal?.removeEventListener('abort', interrupt);
-        if (result instanceof Error) reject(result);
+        if (isError(result)) reject(result);
         else resolve(result);
       };
       const interrupt = (): void => { end(new Interrupted(signal?.reason)); };
